@@ -186,10 +186,10 @@ func (b *batch) record() {
 // isHousekeeping reports whether nobody asked for cmd, and nothing can be seen of it.
 func isHousekeeping(cmd Command) bool {
 	switch c := cmd.(type) {
-	case *writeAhead, *cleanContent:
+	case *writeAhead, *cleanContent, *expireReceipts:
 		return true
-	case *Batch: // of uploads that are settled
-		return len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
+	case *Batch: // a retry that wrote nothing, or uploads that are settled
+		return c.Once != nil && c.Once.Replayed || len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
 	}
 	return false
 }

@@ -28,8 +28,9 @@ func written(d docstore.Document) Written {
 
 // Put stores one document.
 type Put struct {
-	In  docstore.Put
-	Out Written
+	In       docstore.Put
+	Identity bool // In.ID ends with a number that the cluster has just given out
+	Out      Written
 }
 
 // Run implements Command.
@@ -111,11 +112,20 @@ func (c *DeletePrefix) SizeBytes() int { return len(c.Prefix) }
 type Batch struct {
 	Reads    ReadSet // what has to be so before the first of them
 	Commands []Command
-	Failed   int // which of them was refused, when that was what refused the batch
+	Once     *Once // nil: the batch is applied each time it is run
+	Failed   int   // which of them was refused, when that was what refused the batch
+	Etag     int64 // the last one of the database when they had run
 }
 
 // Run implements Command. The error is that of the read set, or the first command's that fails.
 func (c *Batch) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	if c.Once != nil {
+		return c.Once.run(tx, store, c)
+	}
+	return c.runCommands(tx, store)
+}
+
+func (c *Batch) runCommands(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	if err := c.Reads.check(tx, store.Documents()); err != nil {
 		return err
 	}
@@ -125,7 +135,8 @@ func (c *Batch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 			return err
 		}
 	}
-	return nil
+	c.Etag, err = store.LastEtag(tx)
+	return err
 }
 
 // SizeBytes implements Command.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -16,8 +17,9 @@ func (s *Server) OtherMembers(ctx context.Context, name string) (int, error) {
 	return len(slices.DeleteFunc(slices.Clone(u.latest.Load().Topology.Members), func(tag string) bool { return tag == s.NodeTag() })), nil
 }
 
-// AwaitMembers returns when n other members of a database group have, durably, all that was written to this node's replica before the call. When ctx ends before that, have says how many they are.
-func (s *Server) AwaitMembers(ctx context.Context, name string, n int) (have int, err error) {
+// AwaitMembers returns when n other members of a database group have, durably, the writes up to a position, and this one has them, too. The zero position stands for
+// all that was written to this node's replica before the call. When ctx ends before that, have says how many they are.
+func (s *Server) AwaitMembers(ctx context.Context, name string, at changevector.Entry, n int) (have int, err error) {
 	u, err := s.settled(ctx, name)
 	if err != nil {
 		return 0, err
@@ -25,9 +27,16 @@ func (s *Server) AwaitMembers(ctx context.Context, name string, n int) (have int
 	if u.err != nil {
 		return 0, u.err
 	}
-	var last int64
-	if err := u.db.View(func(tx *storage.ReadTx) (err error) { last, err = u.db.Store().LastEtag(tx); return err }); err != nil {
+	switch tag, id := u.db.Store().Owner(); at.DatabaseID {
+	case id:
+	case "":
+		at.Tag, at.DatabaseID = tag, id
+		err = u.db.View(func(tx *storage.ReadTx) (err error) { at.Etag, err = u.db.Store().LastEtag(tx); return err })
+	default:
+		err = u.db.AwaitKnown(ctx, changevector.Vector{at})
+	}
+	if err != nil {
 		return 0, err
 	}
-	return u.links.Await(ctx, last, n, func(tag string) bool { return slices.Contains(u.latest.Load().Topology.Members, tag) })
+	return u.links.Await(ctx, at, n, func(tag string) bool { return slices.Contains(u.latest.Load().Topology.Members, tag) })
 }

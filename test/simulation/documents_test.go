@@ -27,6 +27,7 @@ var documentActs = []act{
 	{"overwrite", 15, overwrite},
 	{"delete", 12, deleteOnce},
 	{"increment", 15, increment},
+	{"retry", 4, retryIncrement},
 	{"append", 10, appendEntry},
 	{"delete range", 4, deleteEntry},
 	{"attach", 8, attach},

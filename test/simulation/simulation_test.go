@@ -151,7 +151,7 @@ const enoughSeeds = 40
 // wantedParts are all commands of the cluster's log, and all kinds of changes that replicas send each other.
 func wantedParts() []string {
 	list := cluster.CommandTypes()
-	for k := bundle.Documents; k <= bundle.RemovedRevisions; k++ {
+	for k := bundle.Documents; bundle.AllKinds&bundle.KindsOf(k) != 0; k++ {
 		if bundle.Replicated&bundle.KindsOf(k) != 0 {
 			list = append(list, kindName(k))
 		}

@@ -23,6 +23,7 @@ const (
 	TimeSeries
 	DeletedRanges    // of time series
 	RemovedRevisions // by somebody, not by a policy
+	Receipts         // of retryable writes
 
 	kindCount = iota
 )
@@ -58,6 +59,7 @@ var feeds = [kindCount]func(s *Store, tx storage.Tx, after int64) (table.Sequenc
 		return s.series.DeletedRows(tx, after)
 	},
 	RemovedRevisions: (*Store).RemovedRows,
+	Receipts:         func(s *Store, tx storage.Tx, after int64) (table.Sequence, error) { return s.receipts.Rows(tx, after) },
 }
 
 // Change is a row as its last write left it.

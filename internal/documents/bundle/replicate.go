@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/receipt"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -47,6 +48,10 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 		return item, err == nil, err
 	case Attachments:
 		return item, false, nil
+	case Receipts:
+		r, err := receipt.OfRow(&c.Row)
+		item.ID, item.ChangeVector, item.Row = r.Writer, r.Position, r.AppendOutcome(nil)
+		return item, err == nil, err
 	case RemovedRevisions:
 		r, err := docstore.RemovedRevisionOfRow(&c.Row)
 		item.ID, item.ChangeVector, item.Ticks, item.Collection, item.Row = r.ID, r.ChangeVector, docrow.TicksOf(r.At), r.Collection, r.Gone
@@ -229,6 +234,8 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 			return err
 		}
 		return s.Relist(tx, item.ID) // counters and time series may have come before
+	case Receipts:
+		return s.applyReceipt(tx, item)
 	case Revisions:
 		return s.applyRevision(tx, item)
 	case RemovedRevisions:

@@ -1,10 +1,13 @@
 package bundle
 
 import (
+	"time"
+
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/receipt"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
 )
 
@@ -20,6 +23,8 @@ type Store struct {
 	attachments *attachment.Store
 	released    bool // see TakeReleased
 	counters    *counter.Store
+	receipts    *receipt.Store
+	now         func() time.Time
 }
 
 // Documents returns the documents alone.
@@ -29,7 +34,7 @@ func (s *Store) Documents() *docstore.Store { return s.Store }
 func New(o Options) *Store {
 	blobs := blob.New()
 	replica := o.NodeTag + "-" + o.DatabaseID
-	s := &Store{replica: replica, blobs: blobs, attachments: attachment.New(blobs), counters: counter.New(replica)}
+	s := &Store{replica: replica, blobs: blobs, attachments: attachment.New(blobs), counters: counter.New(replica), receipts: receipt.New(), now: o.Now}
 	o.Parts = s
 	s.Store = docstore.New(o)
 	s.series = seriesstore.New(s.TakeEtag)

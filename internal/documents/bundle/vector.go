@@ -3,6 +3,7 @@ package bundle
 import (
 	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/receipt"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 )
 
@@ -24,6 +25,8 @@ func (c *Change) BeginsCommand() bool {
 // VectorText returns the change vector of a change as it is stored, in place.
 func (c *Change) VectorText() []byte {
 	switch c.Kind {
+	case Receipts:
+		return c.Row.Field(receipt.FieldPosition)
 	case Counters:
 		return c.Row.Field(countrow.FieldVector)
 	case TimeSeries:

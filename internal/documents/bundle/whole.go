@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/receipt"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -24,6 +25,7 @@ func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 			s.checkLists(tx),
 			s.checkCounters(tx),
 			s.checkConsumers(tx),
+			s.receipts.Check(tx),
 		} {
 			for problem := range part {
 				if !yield(problem) {
@@ -42,6 +44,7 @@ func CopyParts() []storage.Part {
 		attachment.CopyParts(),
 		blob.CopyParts(),
 		counter.CopyParts(),
-		[]storage.Part{storage.TreePart(consumersTree)},
+		receipt.CopyParts(),
+		[]storage.Part{storage.TreePart(consumersTree), storage.TreePart(positionsTree)},
 	)
 }

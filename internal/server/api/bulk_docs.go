@@ -84,6 +84,8 @@ func (h *handler) postBulkDocs(r *request) error {
 	case mode == "" || mode == "SingleNode":
 	case mode != "ClusterWide":
 		return &invalidError{what: "property TransactionMode", value: mode, want: "SingleNode or ClusterWide"}
+	case r.header[writeIDHeader] != nil:
+		return &unsupportedError{what: "the header " + writeIDHeader + " in a cluster-wide transaction", hint: "use the parameter raft-request-id"}
 	case hasRead:
 		return &unsupportedError{what: "a ReadSet in a cluster-wide transaction", hint: "atomic guards check the documents that it writes"}
 	default:
@@ -99,29 +101,54 @@ func (h *handler) postBulkDocs(r *request) error {
 	if err := b.readContents(); err != nil {
 		return err
 	}
-	batch := database.Batch{Reads: reads, Commands: make([]database.Command, len(commands))}
+	if err := b.run(commands, reads, hasRead, &waiting); err != nil {
+		return err
+	}
+	b.memory.release() // not after an error: somebody may still be at work for a client that has gone
+	return nil
+}
+
+// run commits commands, waits for what the client has asked for, and answers.
+func (b *bulk) run(commands []bulkCommand, reads database.ReadSet, hasRead bool, waiting *batchWait) error {
+	r := b.r
+	once, err := r.readOnce(func(kept *reply) { kept.batchResults(commands) })
+	if err != nil {
+		return err
+	}
+	batch := database.Batch{Reads: reads, Once: once, Commands: make([]database.Command, len(commands))}
 	for i, c := range commands {
 		batch.Commands[i] = c.run
 	}
-	if len(commands) > 0 || hasRead {
-		if err := h.executor.Do(r.http.Context(), r.db, &batch); err != nil {
+	if len(commands) > 0 || hasRead || once != nil {
+		if err := b.h.executor.Do(r.http.Context(), r.db, &batch); err != nil {
 			return err
 		}
-		if err := waiting.await(r, writtenIn(batch.Commands)); err != nil {
+		collections := writtenIn(batch.Commands)
+		if once != nil && once.Replayed {
+			collections = nil
+		}
+		waiting.replicas.position = r.db.PositionOf(&batch)
+		if err := waiting.await(r, collections); err != nil {
 			return err
 		}
 	}
 	r.status = http.StatusCreated
+	if once != nil {
+		return r.respondOnce(once)
+	}
+	r.batchResults(commands)
+	return nil
+}
+
+func (r *reply) batchResults(commands []bulkCommand) {
 	r.str(`{"Results":[`)
 	for i, c := range commands {
 		if i > 0 {
 			r.str(`,`)
 		}
-		c.answer(r.reply)
+		c.answer(r)
 	}
 	r.str(`]}`)
-	b.memory.release() // not after an error: somebody may still be at work for a client that has gone
-	return nil
 }
 
 // decodeCommands reads the entries of Commands.

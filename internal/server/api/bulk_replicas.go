@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/server"
 )
 
@@ -16,6 +17,8 @@ type replicaWait struct {
 	nodes  int
 	most   time.Duration
 	throws bool // it is an error when they take longer
+
+	position changevector.Entry // of the batch; zero: all that this replica has
 }
 
 // readReplicaWait reads for how many nodes a batch is to wait. More than there are is refused, unless the client does not want to know.
@@ -57,13 +60,10 @@ func (w *replicaWait) await(r *request) error {
 	}
 	ctx, cancel := context.WithTimeout(r.http.Context(), w.most)
 	defer cancel()
-	have, err := w.server.AwaitMembers(ctx, r.db.Name(), w.nodes)
-	switch {
-	case err == nil, !w.throws:
+	have, err := w.server.AwaitMembers(ctx, r.db.Name(), w.position, w.nodes)
+	if err == nil || !w.throws {
 		return nil
-	case ctx.Err() == nil:
-		return err
-	default:
-		return &replicasLateError{wanted: w.nodes, have: have, most: w.most}
 	}
+	// Also if the database has closed: its 503 would make the client send the committed batch to the next node.
+	return &replicasLateError{wanted: w.nodes, have: have, most: w.most}
 }

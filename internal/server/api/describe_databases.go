@@ -200,7 +200,7 @@ func describeNode() []openapi.Route {
 				openapi.Param{"applicationIdentifier", "string", "who asks; means nothing to the server"},
 				openapi.Param{"private", "bool", "accepted and ignored"},
 			),
-			Gives: []string{"200 {Etag: int, Nodes: {Url: string, Database: string, ClusterTag: string, ServerRole: string}[]}"},
+			Gives: []string{"200 {Etag: int, Nodes: {Url: string, Database: string, ClusterTag: string, ServerRole: string}[], RetryableWrites: bool}"},
 		},
 		{
 			At: "GET /cluster/topology", Does: "Returns the cluster topology.", Query: updateReasons(openapi.Param{"tag", "string", "accepted and ignored"}),

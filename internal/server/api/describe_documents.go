@@ -61,7 +61,7 @@ func describeDocuments() []openapi.Route {
 				{"debug", "bool", "include the output and actions of the script"},
 				{"test", "bool", "write nothing"},
 			},
-			Headers: []string{"If-Match"}, Takes: []string{"{Patch?: Script | null, PatchIfMissing?: Script | null, JsonPatch?: JsonPatch | null}"}, Gives: []string{"200 Patched", "304"},
+			Headers: []string{"If-Match", writeIDHeader, triedHeader}, Takes: []string{"{Patch?: Script | null, PatchIfMissing?: Script | null, JsonPatch?: JsonPatch | null}"}, Gives: []string{"200 Patched", "304"},
 		},
 		{
 			At: "POST /databases/{db}/bulk_docs", Does: "Runs a batch of commands in one transaction.",
@@ -75,7 +75,7 @@ func describeDocuments() []openapi.Route {
 				{"disableAtomicDocumentWrites", "bool", "in a cluster-wide transaction: no atomic guards"},
 				requestID,
 			},
-			Takes: []string{"Batch", "multipart/form-data"}, Gives: []string{"201 {Results: object[], TransactionIndex?: int}"},
+			Headers: []string{writeIDHeader, triedHeader}, Takes: []string{"Batch", "multipart/form-data"}, Gives: []string{"201 {Results: object[], TransactionIndex?: int}"},
 		},
 		{
 			At: "POST /databases/{db}/bulk_insert", Does: "Inserts documents from a streamed request body.",

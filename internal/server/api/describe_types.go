@@ -119,6 +119,8 @@ func requestHeaders() []openapi.Param {
 		{"If-Match", "string", "write only if the document still has this change vector; if *, only if it exists; if empty, only if it does not"},
 		{"If-None-Match", "string", "the ETag of an earlier answer: 304 when nothing has changed"},
 		{"Rookery-Snapshot", "string", "the token of the snapshot to read from"},
+		{writeIDHeader, "string", "WRITER/NUMBER: the write is applied once, however often it is sent"},
+		{triedHeader, "string", "tags of the nodes that may have received this write already, separated by commas"},
 	}
 }
 

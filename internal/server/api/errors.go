@@ -123,6 +123,8 @@ func answerTo(err error) answer {
 		a = answer{http.StatusInternalServerError, exceptions + "Documents.BulkInsert.BulkInsertAbortedException"}
 	case is[*routeError](err):
 		a.typ = exceptions + "Routing.RouteNotFoundException"
+	case is[*database.BehindError](err), is[*database.UnsafeRetryError](err): // the node is healthy, and another one may know more
+		a = answer{http.StatusTooEarly, exceptions + "ReplicaBehindException"}
 	case is[*rangeError](err):
 		a.status = http.StatusRequestedRangeNotSatisfiable
 	}

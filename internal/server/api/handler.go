@@ -183,6 +183,9 @@ func (h *handler) dispatch(r *request) error {
 	if err := r.chooseSnapshot(rt); err != nil {
 		return err
 	}
+	if err := r.checkWriteID(rt); err != nil {
+		return err
+	}
 	if name != "" {
 		r.dbName = name
 		db, err := h.server.DatabaseAt(r.http.Context(), name, known)
@@ -191,6 +194,9 @@ func (h *handler) dispatch(r *request) error {
 		}
 		r.db, r.source = db, db
 		h.addRefreshHeaders(r)
+		if err := r.awaitPosition(); err != nil {
+			return err
+		}
 	}
 	return rt.handle(h, r)
 }

@@ -4,6 +4,9 @@ import "time"
 
 // Bounds of a request.
 const (
+	// positionWaitMax is how long a request waits for writes that its client made on another node. They mostly take milliseconds; after this, a third node is the better bet.
+	positionWaitMax = 500 * time.Millisecond
+
 	// bodyBytesMax bounds a request body: the largest document with room for the batch around it.
 	bodyBytesMax = 512 << 20
 	// largeBodyBytes is from which length on bodies share a part of the memory that the server plans with, one in bodyRoomShare: one of many small values takes

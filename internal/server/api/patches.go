@@ -33,17 +33,28 @@ func (h *handler) patchDocument(r *request) error {
 	if err != nil {
 		return err
 	}
-	if test {
-		debug, c.In.Show.Original = true, true
+	respond := func(to *reply) {
+		to.str(`{"Status":`)
+		to.patched(&c.Out, debug || test)
+	}
+	once, err := r.readOnce(respond)
+	switch {
+	case err != nil:
+	case test:
+		c.In.Show.Original = true
 		err = r.db.Test(r.http.Context(), &c)
-	} else {
+	case once != nil:
+		if err := r.db.Do(r.http.Context(), &database.Batch{Commands: []database.Command{&c}, Once: once}); err != nil {
+			return err
+		}
+		return r.respondOnce(once)
+	default:
 		err = r.db.Do(r.http.Context(), &c)
 	}
 	if err != nil {
 		return err
 	}
-	r.str(`{"Status":`)
-	r.patched(&c.Out, debug)
+	respond(r.reply)
 	return nil
 }
 

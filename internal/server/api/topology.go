@@ -31,7 +31,7 @@ func (h *handler) getDatabaseTopology(r *request) error {
 		r.quote(tag)
 		r.str(`,"ServerRole":"Member"}`)
 	}
-	r.str(`]}`)
+	r.str(`],"RetryableWrites":true}`)
 	return nil
 }
 

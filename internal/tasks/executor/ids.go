@@ -65,6 +65,7 @@ func (e *Executor) prepareID(asked []identityPut, db *database.DB, put *database
 	if id[len(id)-1] != '|' {
 		return asked
 	}
+	put.Identity = true
 	p := identityPut{put: put, name: id, any: put.In.Expected == docstore.Any()}
 	if p.any {
 		put.In.Expected = docstore.Missing()

@@ -15,6 +15,7 @@ var jobs = []Job{
 	expiration,
 	refresh,
 	tombstoneCleanup,
+	receiptCleanup,
 	autoIndexCleanup,
 	conflictResolution,
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-// Await returns when n other copies have all that was written here up to an etag, durably. Only those count whose tag counts accepts, at the moment at which one of them confirms. The error is that of ctx; have says how many they
+// Await returns when n other copies have all that one copy has written up to a position, durably. Only those count whose tag counts accepts, at the moment at which one of them confirms. The error is that of ctx; have says how many they
 // were then.
-func (s *Set) Await(ctx context.Context, etag int64, n int, counts func(tag string) bool) (have int, err error) {
+func (s *Set) Await(ctx context.Context, at changevector.Entry, n int, counts func(tag string) bool) (have int, err error) {
 	for {
 		s.mu.Lock()
 		if s.confirmed == nil {
@@ -17,7 +17,7 @@ func (s *Set) Await(ctx context.Context, etag int64, n int, counts func(tag stri
 		next := s.confirmed
 		have = 0
 		for tag, l := range s.links {
-			if l.confirmedUpto() >= etag && counts(tag) {
+			if l.has(at) && counts(tag) {
 				have++
 			}
 		}
@@ -35,16 +35,17 @@ func (s *Set) Await(ctx context.Context, etag int64, n int, counts func(tag stri
 	}
 }
 
-func (l *link) confirmedUpto() int64 {
+// has tells whether the other side has confirmed a position, or is where it was written.
+func (l *link) has(at changevector.Entry) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.state.Durable
+	return l.member.Replica == at.DatabaseID || l.known.Etag(at.Tag, at.DatabaseID) >= at.Etag
 }
 
 // confirm notes what the other side knows, and tells those who wait for it.
 func (l *link) confirm(theirs changevector.Vector) {
 	tag, id := l.set.o.DB.Store().Owner()
-	l.note(func(s *LinkState) { s.Durable = max(s.Durable, theirs.Etag(tag, id)) })
+	l.note(func(s *LinkState) { s.Durable, l.known = max(s.Durable, theirs.Etag(tag, id)), theirs })
 	l.set.mu.Lock()
 	defer l.set.mu.Unlock()
 	if l.set.confirmed != nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -17,7 +18,7 @@ func (g *group) await(c *copyOf, id string, n int, most time.Duration) (have int
 	defer cancel()
 	var last int64
 	must(g.t, c.db.View(func(tx *storage.ReadTx) (err error) { last, err = c.db.Store().LastEtag(tx); return err }))
-	have, err = c.set.Await(ctx, last, n, func(string) bool { return true })
+	have, err = c.set.Await(ctx, changevector.Entry{Tag: c.tag, Etag: last, DatabaseID: c.db.ID()}, n, func(string) bool { return true })
 	there := 0
 	for _, other := range g.copies {
 		if other == c {

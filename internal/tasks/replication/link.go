@@ -22,6 +22,7 @@ type link struct {
 
 	mu    sync.Mutex // guards what follows
 	state LinkState
+	known changevector.Vector // what the other side has confirmed last
 }
 
 // LinkState says how a link is.

@@ -1,0 +1,166 @@
+package database
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/receipt"
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Once makes a Batch take effect once, however often and wherever it is sent. See ADR 0060.
+type Once struct {
+	ID    receipt.ID
+	Tried []string // tags of the nodes that may have run the batch already
+	// Respond turns the outcomes of the commands into the response that is kept. It runs in the writer; an error rolls the batch back.
+	Respond func() ([]byte, error)
+
+	Out      receipt.Receipt
+	Replayed bool // Out is of an earlier attempt: the commands have not run, and have no outcomes
+}
+
+// run runs batch unless it has a receipt. Besides the errors of batch: *SupersededError, *UnsafeRetryError.
+func (o *Once) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
+	last, ok, err := store.Receipts().Get(tx, o.ID.Writer)
+	if err != nil {
+		return err
+	}
+	if o.Replayed = ok && last.Number == o.ID.Number; o.Replayed {
+		o.Out = last
+		o.Out.Response = bytes.Clone(last.Response)
+		return nil
+	}
+	if ok && last.Number > o.ID.Number {
+		return &SupersededError{ID: o.ID, Last: last.Number}
+	}
+	if err := batch.runCommands(tx, store); err != nil {
+		return err
+	}
+	if err := o.checkRetry(tx, store, batch); err != nil { // only now is it known what scripts write
+		return err
+	}
+	response, err := o.Respond()
+	if err != nil {
+		return err
+	}
+	o.Out, err = store.PutReceipt(tx, o.ID, response)
+	return err
+}
+
+// checkRetry refuses a batch that would count twice if another node has run it, too.
+func (o *Once) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batch) (err error) {
+	self, _ := store.Owner()
+	r := retry{others: slices.DeleteFunc(slices.Clone(o.Tried), func(tag string) bool { return tag == self })}
+	if len(r.others) == 0 {
+		return nil
+	}
+	if r.known, err = store.Known(tx); err != nil {
+		return err
+	}
+	if why := r.hazard(batch); why != "" {
+		return &UnsafeRetryError{ID: o.ID, Nodes: r.others, Why: why}
+	}
+	return nil
+}
+
+// retry is what a replica knows about the other nodes that may have run a write.
+type retry struct {
+	others []string
+	known  changevector.Vector
+}
+
+// hazard says why two runs of cmd on different replicas would not merge into one; it is empty if they would. cmd has run.
+func (r *retry) hazard(cmd Command) string {
+	switch c := cmd.(type) {
+	case *Batch:
+		for _, one := range c.Commands {
+			if why := r.hazard(one); why != "" {
+				return why
+			}
+		}
+	case *Put:
+		if c.In.ID == "" || c.Identity || !strings.EqualFold(c.In.ID, c.Out.ID) {
+			return "it generates a document ID"
+		}
+		return r.overtaken(c.Out.ChangeVector)
+	case *Delete:
+		return r.overtaken(c.Out.ChangeVector)
+	case *Patch:
+		for w := range c.plan.Writes() {
+			if !isOwnDocument(w, c.In.ID) {
+				return "its script writes more than its own document"
+			}
+		}
+		return r.overtaken(c.Out.ChangeVector)
+	case *ChangeCounters:
+		if slices.ContainsFunc(c.Ops, func(op counter.Op) bool { return op.Act == counter.Increment || op.Act == counter.Put }) {
+			return "it changes a counter"
+		}
+	case *ChangeSeries:
+		if len(c.In.Increments) > 0 {
+			return "it increments a time series"
+		}
+	case *PutAttachment, *DeleteAttachment, *CopyAttachment, *MoveAttachment, *SaveRevision, *DeletePrefix:
+	default:
+		return "one of its commands cannot be repeated"
+	}
+	return ""
+}
+
+func isOwnDocument(w *patch.Write, id string) bool {
+	return w.OfDocument() && strings.EqualFold(w.ID, id)
+}
+
+// overtaken recognises a document with a change of one of the other nodes that came through a third one. That change may be the write itself, ahead of its receipt.
+func (r *retry) overtaken(vector string) string {
+	v, err := changevector.Parse(vector)
+	if err != nil || slices.ContainsFunc(v, r.lacks) {
+		return "its document has a newer change from there"
+	}
+	return ""
+}
+
+func (r *retry) lacks(e changevector.Entry) bool {
+	if !slices.Contains(r.others, e.Tag) {
+		return false
+	}
+	if have := r.known.Etag(e.Tag, e.DatabaseID); have > 0 {
+		return have < e.Etag
+	}
+	// If the node is known under another ID, the entry is of the database from which the document was imported.
+	return !slices.ContainsFunc(r.known, func(k changevector.Entry) bool { return k.Tag == e.Tag })
+}
+
+// SupersededError reports a write whose writer has gone on to a later one. Nothing was written.
+type SupersededError struct {
+	ID   receipt.ID
+	Last uint64
+}
+
+// Kind implements the fault package's contract.
+func (e *SupersededError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *SupersededError) Error() string {
+	return fmt.Sprintf("write %s is older than write %d of the same writer: give each write a higher number, and send one at a time", e.ID, e.Last)
+}
+
+// UnsafeRetryError reports a retry that could be applied twice. Nothing was written on this node.
+type UnsafeRetryError struct {
+	ID    receipt.ID
+	Nodes []string
+	Why   string
+}
+
+// Kind implements the fault package's contract.
+func (e *UnsafeRetryError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *UnsafeRetryError) Error() string {
+	return fmt.Sprintf("write %s may have been applied on node %s, and %s: retry when that node is reachable", e.ID, strings.Join(e.Nodes, " or "), e.Why)
+}

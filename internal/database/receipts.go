@@ -1,0 +1,41 @@
+package database
+
+import (
+	"context"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// CleanReceipts removes the receipts that no retry needs any more, and counts them. It ends early with ctx.
+func (db *DB) CleanReceipts(ctx context.Context) (removed int, err error) {
+	cmd := expireReceipts{now: db.options.Now()}
+	for {
+		var due []string
+		if err := db.View(func(tx *storage.ReadTx) (err error) {
+			due, err = db.store.Receipts().Expired(tx, cmd.now, 1)
+			return err
+		}); err != nil || len(due) == 0 {
+			return removed, err
+		}
+		if err := db.Do(ctx, &cmd); err != nil {
+			return removed, err
+		}
+		removed += cmd.count
+	}
+}
+
+type expireReceipts struct {
+	now   time.Time
+	count int
+}
+
+// Run implements Command.
+func (c *expireReceipts) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	c.count, err = store.Receipts().Expire(tx, c.now, forgottenMax)
+	return err
+}
+
+// SizeBytes implements Command.
+func (c *expireReceipts) SizeBytes() int { return 0 }

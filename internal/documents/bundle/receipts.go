@@ -1,0 +1,35 @@
+package bundle
+
+import (
+	"github.com/rookerydb/rookery/internal/documents/receipt"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Receipts returns the receipts of retryable writes.
+func (s *Store) Receipts() *receipt.Store { return s.receipts }
+
+// PutReceipt records a write that has just run in tx. Its position is behind all that the write has changed.
+func (s *Store) PutReceipt(tx *storage.WriteTx, id receipt.ID, response []byte) (receipt.Receipt, error) {
+	etag, vector, err := s.TakeEtag(tx)
+	if err != nil {
+		return receipt.Receipt{}, err
+	}
+	r := receipt.Receipt{ID: id, Position: string(vector), Response: response}
+	return r, s.receipts.Put(tx, &r, etag, s.now())
+}
+
+// applyReceipt stores a receipt of another replica, unless this one has it or a later one.
+func (s *Store) applyReceipt(tx *storage.WriteTx, item *Item) error {
+	r, ok := receipt.Decode(item.ID, item.ChangeVector, item.Row)
+	if !ok {
+		return &ItemError{Why: "a receipt without its writer, number or position"}
+	}
+	if here, ok, err := s.receipts.Get(tx, r.Writer); err != nil || ok && here.Number >= r.Number {
+		return err
+	}
+	etag, _, err := s.TakeEtag(tx)
+	if err != nil {
+		return err
+	}
+	return s.receipts.Put(tx, &r, etag, s.now())
+}

@@ -1,0 +1,93 @@
+package receipt
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/storage/table"
+)
+
+const (
+	rowKind   = 12
+	etagIndex = "etag"
+)
+
+// The fields of a row.
+const (
+	fieldWriter = iota
+	fieldEtag
+	fieldStored
+	FieldPosition
+	fieldOutcome
+
+	fieldCount
+)
+
+func newTable() *table.Table {
+	return table.New(table.Schema{
+		Name: "receipts", Kind: rowKind, Fields: fieldCount,
+		Primary: table.Index{Name: "writer", Fields: []int{fieldWriter}},
+		Indexes: []table.Index{{Name: etagIndex, Fields: []int{fieldEtag}, Uint64: true}},
+	})
+}
+
+// ID names one write. A writer sends one write at a time, each with a higher number.
+type ID struct {
+	Writer string
+	Number uint64
+}
+
+func (id ID) String() string { return fmt.Sprintf("%s/%d", id.Writer, id.Number) }
+
+// Receipt records that a write was applied.
+type Receipt struct {
+	ID
+	Position string // a change vector: a replica that has all of it has the write
+	Response []byte // nil if it was too large to keep
+}
+
+// AppendOutcome appends the number and the response, as they are stored and replicated.
+func (r *Receipt) AppendOutcome(dst []byte) []byte {
+	dst = binary.BigEndian.AppendUint64(dst, r.Number)
+	if len(r.Response) > ResponseBytesMax {
+		return dst
+	}
+	return append(dst, r.Response...)
+}
+
+// Decode puts a receipt together from its parts. The response lies in outcome.
+func Decode(writer, position string, outcome []byte) (r Receipt, ok bool) {
+	if writer == "" || len(writer) > WriterBytesMax || len(outcome) < 8 {
+		return r, false
+	}
+	if v, err := changevector.Parse(position); err != nil || len(v) != 1 {
+		return r, false
+	}
+	r = Receipt{ID: ID{writer, binary.BigEndian.Uint64(outcome)}, Position: position}
+	if len(outcome) > 8 {
+		r.Response = outcome[8:]
+	}
+	return r, true
+}
+
+// OfRow reads a row. The response lies in it.
+func OfRow(row *table.Row) (Receipt, error) {
+	writer := string(row.Field(fieldWriter))
+	r, ok := Decode(writer, string(row.Field(FieldPosition)), row.Field(fieldOutcome))
+	if !ok || len(row.Field(fieldStored)) != 8 {
+		return Receipt{}, &CorruptError{Writer: writer}
+	}
+	return r, nil
+}
+
+// CorruptError reports a row that is not a receipt.
+type CorruptError struct{ Writer string }
+
+// Kind implements the fault package's contract.
+func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
+
+func (e *CorruptError) Error() string {
+	return fmt.Sprintf("the receipt of writer %q is damaged", e.Writer)
+}

@@ -1,0 +1,97 @@
+package receipt
+
+import (
+	"encoding/binary"
+	"iter"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/table"
+)
+
+// Store is the receipts of one database.
+type Store struct{ rows *table.Table }
+
+// New returns a store.
+func New() *Store { return &Store{rows: newTable()} }
+
+// Get returns the last receipt of a writer. Its response lies in a page: it is valid until tx changes or ends.
+func (s *Store) Get(tx storage.Tx, writer string) (Receipt, bool, error) {
+	row, ok, err := s.rows.Get(tx, []byte(writer))
+	if err != nil || !ok {
+		return Receipt{}, false, err
+	}
+	r, err := OfRow(&row)
+	return r, err == nil, err
+}
+
+// Put replaces the receipt of r's writer.
+func (s *Store) Put(tx *storage.WriteTx, r *Receipt, etag int64, now time.Time) error {
+	var numbers [16]byte
+	binary.BigEndian.PutUint64(numbers[:], uint64(etag))
+	binary.BigEndian.PutUint64(numbers[8:], uint64(now.Unix()))
+	return s.rows.Put(tx, [][]byte{
+		fieldWriter: []byte(r.Writer), fieldEtag: numbers[:8], fieldStored: numbers[8:], FieldPosition: []byte(r.Position), fieldOutcome: r.AppendOutcome(nil),
+	})
+}
+
+// Rows returns the rows that were written after an etag, in the order of etags.
+func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
+	return s.rows.Sequence(tx, etagIndex, uint64(after)+1)
+}
+
+// Expired returns up to most writers whose receipts are older than Retention.
+func (s *Store) Expired(tx storage.Tx, now time.Time, most int) (writers []string, err error) {
+	before := now.Add(-Retention).Unix()
+	for row, err := range s.rows.Ascend(tx, etagIndex, make([]byte, 8)) {
+		if err != nil {
+			return nil, err
+		}
+		r, err := OfRow(&row)
+		if err != nil {
+			return nil, err
+		}
+		stored := int64(binary.BigEndian.Uint64(row.Field(fieldStored)))
+		if stored > now.Unix() {
+			continue // the clock was set back: older rows may follow
+		}
+		if stored >= before || len(writers) == most {
+			break
+		}
+		writers = append(writers, r.Writer)
+	}
+	return writers, nil
+}
+
+// Expire deletes what Expired returns, and counts it.
+func (s *Store) Expire(tx *storage.WriteTx, now time.Time, most int) (int, error) {
+	writers, err := s.Expired(tx, now, most)
+	for _, writer := range writers {
+		if _, err := s.rows.Delete(tx, []byte(writer)); err != nil {
+			return 0, err
+		}
+	}
+	return len(writers), err
+}
+
+// Check yields all problems of the table and its rows.
+func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
+	return func(yield func(error) bool) {
+		for problem := range s.rows.Check(tx) {
+			if !yield(problem) {
+				return
+			}
+		}
+		for row, err := range s.rows.Ascend(tx, "", nil) {
+			if err != nil {
+				return // the table's own check has reported it
+			}
+			if _, err := OfRow(&row); err != nil && !yield(err) {
+				return
+			}
+		}
+	}
+}
+
+// CopyParts says how receipts are copied into another environment; see storage.Copy.
+func CopyParts() []storage.Part { return []storage.Part{newTable().Part()} }

@@ -1,0 +1,24 @@
+package api
+
+import (
+	"net"
+
+	"golang.org/x/sys/unix"
+)
+
+// hungUp asks the kernel whether the other side has closed conn. The context of the request only tells that after another goroutine has run.
+func hungUp(conn net.Conn) (closed bool) {
+	tcp, ok := conn.(*net.TCPConn)
+	if !ok {
+		return false
+	}
+	raw, err := tcp.SyscallConn()
+	if err != nil {
+		return true
+	}
+	err = raw.Control(func(fd uintptr) {
+		n, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0) // it is only interrupted when there is no event
+		closed = n > 0
+	})
+	return closed || err != nil
+}

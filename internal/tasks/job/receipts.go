@@ -1,0 +1,19 @@
+package job
+
+import (
+	"context"
+
+	"github.com/rookerydb/rookery/internal/documents/receipt"
+)
+
+// receiptCleanup removes the receipts of writers that have been quiet for long.
+var receiptCleanup = Job{
+	Name: "ReceiptCleanup", Place: EachNode,
+	Failed: "receipts not removed",
+	Plan: func(o Options, _ []byte) (Plan, error) {
+		return Plan{Every: receipt.Retention / 4, Pass: func(ctx context.Context) (int64, error) {
+			removed, err := o.DB.CleanReceipts(ctx)
+			return int64(removed), err
+		}}, nil
+	},
+}

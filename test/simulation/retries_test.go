@@ -1,0 +1,36 @@
+package simulation_test
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/receipt"
+)
+
+// retryIncrement sends one increment to its node, and again to any node, as if the response were lost. It must count once.
+func retryIncrement(c *client) error {
+	id, n := fmt.Sprint("counts/", c.rand.IntN(few)), int64(1+c.rand.IntN(1000))
+	if !c.has(id) {
+		return errSkipped
+	}
+	batch := func(tried ...string) *database.Batch {
+		return &database.Batch{
+			Commands: []database.Command{&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: n}}}},
+			Once: &database.Once{
+				ID: receipt.ID{Writer: fmt.Sprint(c.number), Number: 1}, Tried: tried, Respond: func() ([]byte, error) { return []byte("{}"), nil },
+			},
+		}
+	}
+	return c.w.model.add(id, n, func() error {
+		err := c.do(batch())
+		pause(time.Duration(c.rand.IntN(50)) * time.Millisecond)
+		tag, _ := c.db.Store().Owner()
+		next := c.w.nodes[c.rand.IntN(len(c.w.nodes))].now()
+		if db := next.db(c.ctx); db != nil && next.live(db.Do(c.ctx, batch(tag))) == nil {
+			return nil
+		}
+		return err
+	})
+}
