@@ -14,7 +14,7 @@ type effect int
 const (
 	reads      effect = iota // nothing: it may be sent to any node, whatever happened before
 	repeatable               // it takes effect once, or twice without harm
-	once                     // it may take effect twice: sent again only if it cannot have arrived
+	once                     // it may take effect twice: sent again only if it cannot have arrived, or with a write ID
 )
 
 // call is one request, whichever node gets it.
@@ -31,9 +31,17 @@ type call struct {
 	stream      bool        // the body is handed out unread
 	ifNoneMatch string      // change vector of the caller; not together with cacheable
 	snapshot    string      // token of the state to read; empty for the newest
-	turn        int         // for balance; 0 begins with the first node
+	route       route       // which node is asked first
+	after       string      // the node must have the writes up to this position
+	write       *writeID    // lets a call whose effect is once be sent again; nil: it is not
+	probe       bool        // it only asks for a sign of life, and must not wait for anything
 	node        string      // address of the only node that knows the answer; empty: any
 	header      http.Header // what else the head says
+}
+
+// canMove tells whether another node can take over when the first one may have received c.
+func (c *call) canMove() bool {
+	return c.node == "" && (c.effect != once || c.write != nil) && (c.upload == nil || c.upload.rewinds)
 }
 
 // answer is what a node said. 404 and 304 are answers too.

@@ -51,7 +51,7 @@ func (s *Session) Exists(ctx context.Context, id string) (bool, error) {
 	if err := s.spend(); err != nil {
 		return false, err
 	}
-	a, err := s.send(ctx, &call{method: http.MethodHead, path: "/docs", query: url.Values{"id": {id}}, effect: reads, turn: s.turn})
+	a, err := s.send(ctx, &call{method: http.MethodHead, path: "/docs", query: url.Values{"id": {id}}, effect: reads})
 	if err != nil {
 		return false, err
 	}

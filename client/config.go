@@ -6,15 +6,17 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 )
 
 // ReadBalance says which node serves reads.
 type ReadBalance int
 
-// Ways to choose the node for a read. Writes always go to the first node that is well.
+// Ways to choose the node for a read. Writes go to the first healthy node, and a session that has written reads from there.
 const (
-	FirstNode  ReadBalance = iota // the first of the topology that is well
-	RoundRobin                    // each session the next one; all requests of a session the same
+	FirstNode   ReadBalance = iota // the first of the topology that is well
+	RoundRobin                     // each session the next one; all requests of a session the same
+	FastestNode                    // the one with the lowest latency, measured every minute
 )
 
 // Config says which database to talk to. URLs is needed; the zero value of everything else works.
@@ -33,6 +35,9 @@ type Config struct {
 	Conventions Conventions
 	// ReadBalance chooses the node for reads. Default FirstNode.
 	ReadBalance ReadBalance
+	// FailoverTimeout is how long a node may be silent, while others respond, before its requests move to another node. It does not limit slow requests: health checks
+	// show that their node is alive, so an HTTPClient must allow a spare connection. Default 600 ms; negative: wait for the context or the connection.
+	FailoverTimeout time.Duration
 	// MaxRequests is how many requests a session may make. Default 30; negative: no limit. Raised, it hides loads in loops.
 	MaxRequests int
 	// CacheBytes bounds the memory for answers that are kept to be asked for again with If-None-Match. Default 32 MiB; negative: none.
@@ -56,6 +61,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.HTTPClient == nil {
 		c.HTTPClient = ownHTTPClient(c.TLS)
+	}
+	if c.FailoverTimeout == 0 {
+		c.FailoverTimeout = failoverTimeoutDefault
 	}
 	if c.MaxRequests == 0 {
 		c.MaxRequests = requestsPerSessionMax

@@ -60,7 +60,7 @@ func (c Counters) IncrementNow(ctx context.Context, name string, delta int64) (i
 	}
 	increment := &act{id: c.id, body: &countersCommand{"Counters", c.id, counterOperations{c.id, []counterOperation{{"Increment", name, delta}}}}}
 	one := command{json: mustJSON(increment.body), entity: c.session.entityOfAct(increment), act: increment}
-	a, err := c.session.store.do(ctx, &call{method: http.MethodPost, path: "/bulk_docs", body: batchBody([]command{one}, nil), effect: once})
+	a, err := c.session.write(ctx, &call{method: http.MethodPost, path: "/bulk_docs", body: batchBody([]command{one}, nil), effect: once})
 	if err != nil {
 		return 0, err
 	}

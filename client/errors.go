@@ -157,8 +157,8 @@ func (e *NodesDownError) Unwrap() []error {
 	return reasons
 }
 
-// UncertainError tells that a write was sent and its answer never came: it may have happened or not. It was not sent
-// again, because then it could have happened twice. Load what was written to find out.
+// UncertainError tells that a write was sent and its answer never came: it may have happened or not. No other node could
+// take it without the risk that it happens twice. Load what was written to find out, or see Session.SaveChanges for when a second call is safe.
 type UncertainError struct {
 	URL string
 	Err error // why there is no answer

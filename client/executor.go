@@ -34,7 +34,10 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, err // before anything is sent: a write is known not to have happened
 		}
-		n, ok := s.nodes.next(c.turn, asked)
+		if c.write != nil && c.write.expired() {
+			return nil, c.write.doubt
+		}
+		n, ok := s.nodes.next(c.route, asked)
 		if c.node != "" {
 			n, ok = node{url: c.node, name: s.config.Database}, len(asked) == 0
 		}
@@ -42,7 +45,7 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 			return nil, down
 		}
 		asked = append(asked, n.url)
-		a, err := s.attempt(ctx, n, c)
+		a, err := s.watchedAttempt(ctx, n, c)
 		if err == nil {
 			s.nodes.recover(n.url)
 			return a, nil
@@ -88,12 +91,18 @@ func (s *Store) judge(ctx context.Context, n node, c *call, err error) error {
 	case status == http.StatusTooEarly:
 		return nil
 	case status != 0 && !nodeIsDown(status), is[*DatabaseMissingError](err), is[*AnswerError](err), isCallers(err):
+		if c.write != nil {
+			c.write.noteFinal(n, err)
+		}
 		return err
 	case ctx.Err() == nil:
 		s.nodeFailed(n)
 	}
 	if c.effect == once && mayHaveArrived(status, err) {
-		return &UncertainError{URL: n.url, Err: err}
+		if c.write == nil {
+			return &UncertainError{URL: n.url, Err: err}
+		}
+		c.write.mayBeOn(n, err)
 	}
 	return ctx.Err()
 }
@@ -146,6 +155,7 @@ func (s *Store) attempt(ctx context.Context, n node, c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.probes.hear(n.url)
 	s.noteHeaders(resp.Header)
 	a, err := s.read(c, n, address, resp)
 	if err != nil {
@@ -184,8 +194,14 @@ func (s *Store) newRequest(ctx context.Context, c *call, address string) (*http.
 	if c.snapshot != "" {
 		req.Header.Set(snapshotHeader, c.snapshot)
 	}
+	if c.write != nil {
+		c.write.setHeaders(req.Header)
+	}
+	if c.after != "" {
+		req.Header.Set(afterHeader, c.after)
+	}
 	maps.Copy(req.Header, c.header)
-	if index := s.raftIndex.Load(); index > 0 {
+	if index := s.raftIndex.Load(); index > 0 && !c.probe {
 		req.Header.Set("Known-Raft-Index", strconv.FormatInt(index, 10))
 	}
 	if !c.serverWide {

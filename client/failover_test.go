@@ -316,7 +316,7 @@ func TestTopology_DoesNotLeaveTLS(t *testing.T) {
 func TestContext_EndsARequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFleet("a", "b")
-		store := f.open(t, client.Config{})
+		store := f.open(t, client.Config{FailoverTimeout: time.Minute})
 		f.set("a", func(req *http.Request) outcome {
 			<-req.Context().Done()
 			return outcome{err: req.Context().Err()}

@@ -72,7 +72,7 @@ func LazyQuery[T any](b *LazyBatch, rql string, options ...QueryOption) *Lazy[[]
 	s := b.session
 	settings := s.querySettings(rql, options)
 	l := &Lazy[[]*T]{}
-	c, err := queryCall(settings, s.turn)
+	c, err := queryCall(settings)
 	l.call = &lazyCall{call: c, err: err, done: err != nil, take: func(a *answer) error {
 		rows, err := s.queryAnswer(settings, a)
 		if err != nil {
@@ -167,7 +167,7 @@ func (s *Session) multiGet(ctx context.Context, calls []*lazyCall) ([]lazyAnswer
 	if err != nil {
 		return nil, &UsageError{"a lazy request", err.Error()}
 	}
-	a, err := s.send(ctx, &call{method: http.MethodPost, path: "/multi_get", body: body, effect: reads, turn: s.turn})
+	a, err := s.send(ctx, &call{method: http.MethodPost, path: "/multi_get", body: body, effect: reads})
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,17 @@ const (
 	healthCheckLast    = 5 * time.Second
 	healthCheckTimeout = 5 * time.Second
 
+	// failoverTimeoutDefault keeps the pause after the loss of a host below a second. A false alarm costs one retry.
+	failoverTimeoutDefault = 600 * time.Millisecond
+
+	// retryWindow is how long a write may be sent again under its ID: half of the time for which servers keep its receipt.
+	retryWindow = 30 * time.Minute
+
+	// FastestNode times speedTestRounds health checks of each member, for speedTestMax at most, and does so again after speedTestEvery.
+	speedTestRounds = 3
+	speedTestMax    = 2 * time.Second
+	speedTestEvery  = time.Minute
+
 	// snapshotSeconds is how long the server keeps the state of a SnapshotSession: the most that it does.
 	snapshotSeconds = "30"
 

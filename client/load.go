@@ -161,7 +161,7 @@ func (s *Session) fetch(ctx context.Context, ids, include []string) (fetched, er
 
 // loadCall is the request for documents by id. Long lists go into the body.
 func (s *Session) loadCall(ids, include []string) *call {
-	c := &call{method: http.MethodGet, path: "/docs", query: url.Values{}, effect: reads, cacheable: !s.options.ClusterWide, turn: s.turn}
+	c := &call{method: http.MethodGet, path: "/docs", query: url.Values{}, effect: reads, cacheable: !s.options.ClusterWide}
 	if s.options.ClusterWide {
 		c.query.Set("txMode", clusterWide) // change vectors tell of the atomic guards then
 	}

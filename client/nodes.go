@@ -1,6 +1,8 @@
 package client
 
 import (
+	"bytes"
+	"crypto/sha256"
 	"slices"
 	"sync"
 )
@@ -17,13 +19,42 @@ type node struct {
 type topology struct {
 	etag  int64 // grows with each change; 0 while only the given addresses are known
 	nodes []node
+
+	retryableWrites bool // its nodes recognise write IDs
+}
+
+// route says which of the healthy members a request tries first. The zero value takes them in the order of the topology.
+type route struct {
+	prefer string // this one, by its URL
+	key    string // otherwise the one that this hashes to
+	turn   int    // otherwise this one, counted round
+}
+
+// order sorts members by preference, in place.
+func (r route) order(members []node) {
+	if len(members) < 2 {
+		return
+	}
+	if r.key != "" {
+		// Rendezvous hashing: when a node comes or goes, the keys of the others stay where they are.
+		slices.SortStableFunc(members, func(a, b node) int {
+			x, y := sha256.Sum256([]byte(a.tag+"/"+r.key)), sha256.Sum256([]byte(b.tag+"/"+r.key))
+			return bytes.Compare(x[:], y[:])
+		})
+	} else if turn := r.turn % len(members); turn > 0 {
+		copy(members, slices.Concat(members[turn:], members[:turn]))
+	}
+	if i := slices.IndexFunc(members, func(n node) bool { return n.url == r.prefer }); i > 0 {
+		copy(members, slices.Concat(members[i:i+1], members[:i]))
+	}
 }
 
 // nodes knows which nodes there are and which of them failed. It is safe for concurrent use and holds no lock while anybody waits.
 type nodes struct {
-	mu     sync.Mutex // guards what follows
-	now    topology
-	failed map[string]bool // by url
+	mu      sync.Mutex // guards what follows
+	now     topology
+	failed  map[string]bool // by url
+	changes int             // of both
 }
 
 func newNodes(t topology) *nodes { return &nodes{now: t, failed: map[string]bool{}} }
@@ -41,12 +72,13 @@ func (n *nodes) learn(t topology) {
 	defer n.mu.Unlock()
 	if t.etag > n.now.etag {
 		n.now = t
+		n.changes++
 	}
 }
 
 // next is the node to ask, given those that were asked already: members that are well first, then others that are well, then
-// those that failed, as they may be back. turn moves the beginning within the members that are well, for balance.
-func (n *nodes) next(turn int, asked []string) (node, bool) {
+// those that failed, as they may be back.
+func (n *nodes) next(r route, asked []string) (node, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	var ranks [3][]node
@@ -60,10 +92,7 @@ func (n *nodes) next(turn int, asked []string) (node, bool) {
 		}
 		ranks[rank] = append(ranks[rank], candidate)
 	}
-	if members := ranks[0]; len(members) > 0 {
-		turn %= len(members)
-		ranks[0] = slices.Concat(members[turn:], members[:turn])
-	}
+	r.order(ranks[0])
 	for _, candidate := range slices.Concat(ranks[0], ranks[1], ranks[2]) {
 		if !slices.Contains(asked, candidate.url) {
 			return candidate, true
@@ -77,7 +106,10 @@ func (n *nodes) fail(url string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	news := !n.failed[url]
-	n.failed[url] = true
+	if news {
+		n.failed[url] = true
+		n.changes++
+	}
 	return news
 }
 
@@ -85,7 +117,17 @@ func (n *nodes) fail(url string) bool {
 func (n *nodes) recover(url string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	delete(n.failed, url)
+	if n.failed[url] {
+		delete(n.failed, url)
+		n.changes++
+	}
+}
+
+// version changes with the topology, and when a node fails or recovers.
+func (n *nodes) version() int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.changes
 }
 
 // isFailed tells whether a node failed and has not answered since.

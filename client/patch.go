@@ -96,7 +96,7 @@ func PatchNow[T any](ctx context.Context, s *Session, id, script string, options
 	if err != nil {
 		return Patched[T]{}, &UsageError{"a parameter of a patch", err.Error()}
 	}
-	a, err := s.store.do(ctx, &call{method: http.MethodPatch, path: "/docs", query: url.Values{"id": {id}}, body: body, effect: once})
+	a, err := s.write(ctx, &call{method: http.MethodPatch, path: "/docs", query: url.Values{"id": {id}}, body: body, effect: once})
 	if err != nil {
 		return Patched[T]{}, err
 	}

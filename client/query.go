@@ -18,6 +18,7 @@ type querySettings struct {
 	body      queryBody
 	untracked bool
 	stats     *QueryStats
+	warnings  *[]string
 }
 
 // queryBody is what POST /queries takes.
@@ -73,6 +74,11 @@ type QueryStats struct {
 	IsStale        bool
 	DurationInMs   int64
 	NodeTag        string
+}
+
+// Warnings fills into with what the node says about how it answered, such as by a scan because it is cut off from its cluster.
+func Warnings(into *[]string) QueryOption {
+	return queryOptionFunc(func(s *querySettings) { s.warnings = into })
 }
 
 // Statistics fills into when the first result is there.
@@ -138,7 +144,7 @@ func (s *Session) query(ctx context.Context, settings querySettings) ([]*rawDocu
 	if err := s.spend(); err != nil {
 		return nil, err
 	}
-	c, err := queryCall(settings, s.turn)
+	c, err := queryCall(settings)
 	if err != nil {
 		return nil, err
 	}
@@ -150,12 +156,12 @@ func (s *Session) query(ctx context.Context, settings querySettings) ([]*rawDocu
 }
 
 // queryCall is the request of a query. It reads, whatever its method.
-func queryCall(settings querySettings, turn int) (*call, error) {
+func queryCall(settings querySettings) (*call, error) {
 	body, err := json.Marshal(settings.body)
 	if err != nil {
 		return nil, &UsageError{"a parameter of the query", err.Error()}
 	}
-	return &call{method: http.MethodPost, path: "/queries", body: body, effect: reads, cacheable: true, turn: turn}, nil
+	return &call{method: http.MethodPost, path: "/queries", body: body, effect: reads, cacheable: true}, nil
 }
 
 // queryAnswer reads the answer to queryCall.
@@ -163,12 +169,18 @@ func (s *Session) queryAnswer(settings querySettings, a *answer) ([]*rawDocument
 	if !a.found() {
 		return nil, &IndexMissingError{&ServerError{Status: a.status, Message: "the query names an index that is not there", URL: a.url}}
 	}
-	var stats QueryStats
+	var stats struct {
+		QueryStats
+		Warnings []string
+	}
 	if err := json.Unmarshal(a.body, &stats); err != nil {
 		return nil, &AnswerError{a.url, err}
 	}
 	if settings.stats != nil {
-		*settings.stats = stats
+		*settings.stats = stats.QueryStats
+	}
+	if settings.warnings != nil {
+		*settings.warnings = stats.Warnings
 	}
 	if wait := settings.body.WaitForNonStaleResultsTimeout; wait > 0 && stats.IsStale {
 		return nil, &StaleError{Index: stats.IndexName, Waited: time.Duration(wait) * time.Millisecond}

@@ -1,7 +1,9 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -42,8 +44,9 @@ type batchResult struct {
 // SaveChanges sends all that was stored, changed and deleted as one transaction: all of it happens, or nothing. Without changes
 // it sends nothing.
 //
-// When it fails the session keeps its changes, and SaveChanges may be called again. After an *UncertainError that may give a
-// *ConcurrencyError, of the first call's own doing.
+// When it fails the session keeps its changes, and SaveChanges may be called again. If the database has several nodes and the changes are
+// the same, they are applied once, also after an *UncertainError or a *TimeoutError. Otherwise the second call may apply them again, or give a
+// *ConcurrencyError of the first call's own doing.
 func (s *Session) SaveChanges(ctx context.Context) error {
 	commands, err := s.commands()
 	if err != nil || len(commands) == 0 {
@@ -58,11 +61,7 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 	if err := s.spend(); err != nil {
 		return err
 	}
-	c, err := s.batch(commands)
-	if err != nil {
-		return err
-	}
-	a, err := s.store.do(ctx, c)
+	a, err := s.sendBatch(ctx, commands)
 	if err != nil {
 		return err
 	}
@@ -81,14 +80,32 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 	return s.saved(commands, body.Results)
 }
 
+// sendBatch sends commands, under the ID of the last attempt if that failed with the same ones.
+func (s *Session) sendBatch(ctx context.Context, commands []command) (*answer, error) {
+	body := batchBody(commands, s.readSet(s.guards(commands)))
+	last := s.pending
+	if last != (pendingSave{}) && last.sum != sha256.Sum256(body) {
+		last = pendingSave{}
+	}
+	c, err := s.batch(commands, body, last)
+	if err != nil {
+		return nil, err
+	}
+	a, err := s.write(ctx, c)
+	s.pending = pendingSave{}
+	if refused := is[*ServerError](err) && !is[*NodesDownError](err) && !is[*TimeoutError](err); c.write != nil || err != nil && !refused {
+		s.pending = pendingSave{sum: sha256.Sum256(body), write: c.write, requestID: c.query.Get("raft-request-id")}
+	}
+	return a, err
+}
+
 // batch is the request that runs commands.
-func (s *Session) batch(commands []command) (c *call, err error) {
-	c = &call{method: http.MethodPost, path: "/bulk_docs", body: batchBody(commands, s.readSet(s.guards(commands))), effect: once}
-	c.query = s.options.replicas()
+func (s *Session) batch(commands []command, body []byte, last pendingSave) (c *call, err error) {
+	c = &call{method: http.MethodPost, path: "/bulk_docs", query: s.options.waits(), body: body, effect: once, write: last.write}
 	if s.options.ClusterWide {
-		c.body = append(c.body[:len(c.body)-1], `,"TransactionMode":"`+clusterWide+`"}`...)
+		c.body = append(slices.Clip(body[:len(body)-1]), `,"TransactionMode":"`+clusterWide+`"}`...)
 		c.effect = repeatable
-		c.query.Set("raft-request-id", requestID())
+		c.query.Set("raft-request-id", cmp.Or(last.requestID, requestID()))
 		return c, nil
 	}
 	var contents []*content
@@ -104,9 +121,12 @@ func (s *Session) batch(commands []command) (c *call, err error) {
 	return c, err
 }
 
-// replicas are the parameters that make a save wait for other nodes.
-func (o *SessionOptions) replicas() url.Values {
+// waits are the parameters that make a save wait for indexes and other nodes.
+func (o *SessionOptions) waits() url.Values {
 	query := url.Values{}
+	if o.WaitForIndexes > 0 {
+		query.Set("waitForIndexesTimeout", timeSpan(o.WaitForIndexes))
+	}
 	switch {
 	case o.Replicas == 0:
 		return query
@@ -115,10 +135,15 @@ func (o *SessionOptions) replicas() url.Values {
 	default:
 		query.Set("numberOfReplicasToWaitFor", strconv.Itoa(o.Replicas))
 	}
-	if most := o.ReplicasTimeout; most > 0 {
-		query.Set("waitForReplicasTimeout", fmt.Sprintf("%d.%02d:%02d:%02d.%07d", most/(24*time.Hour), most/time.Hour%24, most/time.Minute%60, most/time.Second%60, most%time.Second/100))
+	if o.ReplicasTimeout > 0 {
+		query.Set("waitForReplicasTimeout", timeSpan(o.ReplicasTimeout))
 	}
 	return query
+}
+
+// timeSpan writes a duration as the protocol does.
+func timeSpan(d time.Duration) string {
+	return fmt.Sprintf("%d.%02d:%02d:%02d.%07d", d/(24*time.Hour), d/time.Hour%24, d/time.Minute%60, d/time.Second%60, d%time.Second/100)
 }
 
 // commands lists what has to be sent: deletions first, so that others may take their place; acts last, as they may be about new documents.

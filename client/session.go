@@ -13,8 +13,12 @@ import (
 type Session struct {
 	store    *Store
 	options  SessionOptions
-	turn     int // which node serves reads
 	requests int
+
+	reads    route  // which node serves reads until the session has a home
+	home     string // URL of the node that took its last write, or holds its snapshot
+	position string // of its writes
+	pending  pendingSave
 
 	entities []*entity               // tracked, in the order in which they came
 	byID     map[string]*entity      // by idKey; those whose id the server will complete are not in it
@@ -49,6 +53,7 @@ type deletion struct {
 // Clear forgets all documents, and all that was to be done.
 func (s *Session) Clear() {
 	s.entities, s.deletes, s.acts = nil, nil, nil
+	s.pending = pendingSave{}
 	s.byID, s.byDoc = map[string]*entity{}, map[any]*entity{}
 	s.included = map[string]*rawDocument{}
 }

@@ -42,7 +42,7 @@ type readDocument struct {
 // make room for writes, gives a *SnapshotOverError to reads; what was read before can still be saved.
 func (s *Store) SnapshotSession(ctx context.Context) (*Session, error) {
 	session := s.SessionWith(SessionOptions{})
-	session.options.LastWriteWins, session.turn = false, 0 // a snapshot is one node's, and saves go to the first
+	session.options.LastWriteWins = false
 	if err := session.spend(); err != nil {
 		return nil, err
 	}
@@ -54,6 +54,7 @@ func (s *Store) SnapshotSession(ctx context.Context) (*Session, error) {
 	if err := json.Unmarshal(a.body, &begun); err != nil {
 		return nil, &AnswerError{a.url, err}
 	}
+	session.home = a.node // a snapshot is one node's
 	session.snapshot = &snapshot{
 		token: begun.Token, state: begun.State,
 		documents: map[string]readDocument{}, prefixes: map[string]bool{}, collections: map[string]bool{},
@@ -67,10 +68,10 @@ func (s *Session) End() {
 		return
 	}
 	s.snapshot.over = true
-	token := s.snapshot.token
+	token, home := s.snapshot.token, s.home
 	s.store.tasks.start(func(ctx context.Context) {
 		// When this fails the snapshot expires.
-		_, _ = s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: repeatable, snapshot: token})
+		_, _ = s.store.do(ctx, &call{method: http.MethodDelete, path: "/snapshots", effect: repeatable, snapshot: token, node: home})
 	})
 }
 
@@ -82,7 +83,7 @@ func (s *Session) send(ctx context.Context, c *call) (*answer, error) {
 		}
 		c.snapshot = s.snapshot.token
 	}
-	return s.store.do(ctx, c)
+	return s.do(ctx, c)
 }
 
 // ask sends a read of what belongs to documents. A save cannot check that, so sessions of which it has to be true do not read it.
@@ -93,7 +94,6 @@ func (s *Session) ask(ctx context.Context, c *call) (*answer, error) {
 	if err := s.spend(); err != nil {
 		return nil, err
 	}
-	c.turn = s.turn
 	return s.send(ctx, c)
 }
 

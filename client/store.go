@@ -18,6 +18,10 @@ type Store struct {
 	cache  *httpcache.Cache
 	tasks  *tasks
 
+	writers writers
+	probes  probes
+	speed   speedTest
+
 	raftIndex  atomic.Int64  // the newest decision of the cluster that this store knows of
 	sessions   atomic.Uint64 // counts sessions, for RoundRobin
 	refreshing atomic.Bool   // a refresh of the topology is on its way
@@ -34,6 +38,7 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{config: c, nodes: newNodes(given(c)), cache: httpcache.New(c.CacheBytes), tasks: newTasks(), hilo: map[string]*hilo{}}
+	s.probes.heard, s.probes.last = map[string]time.Time{}, map[string]*verdict{}
 	if c.Database == "" {
 		return s, nil
 	}
@@ -74,6 +79,14 @@ type SessionOptions struct {
 	// database. When that takes longer than ReplicasTimeout (0: 15 s), SaveChanges returns a *TimeoutError, although everything is written and reaches the others later.
 	Replicas        int
 	ReplicasTimeout time.Duration
+	// WaitForIndexes is how long SaveChanges waits until the indexes of its node have what it wrote; 0: not at all. When they take longer it returns a
+	// *TimeoutError, although everything is written.
+	WaitForIndexes time.Duration
+	// RoutingKey sends the reads and writes of all sessions with the same key, such as a tenant's name, to the same node while that is healthy.
+	// This spreads writes over the cluster without causing conflicts. It takes precedence over Config.ReadBalance.
+	RoutingKey string
+	// After is the Position of an earlier session. This one is only served by nodes that have that session's writes.
+	After string
 }
 
 // Majority is a value for SessionOptions.Replicas.
@@ -88,16 +101,10 @@ func (s *Store) SessionWith(o SessionOptions) *Session {
 		o.MaxRequests = s.config.MaxRequests
 	}
 	o.LastWriteWins = o.LastWriteWins || s.config.LastWriteWins
-	session := &Session{store: s, options: o}
-	if s.config.ReadBalance == RoundRobin {
-		session.turn = int(s.sessions.Add(1)-1) & turnMask
-	}
+	session := &Session{store: s, options: o, reads: s.readRoute(), position: o.After}
 	session.Clear()
 	return session
 }
-
-// turnMask keeps a turn positive where int has 32 bits.
-const turnMask = 1<<30 - 1
 
 // noteRaftIndex remembers a decision of the cluster, so that whichever node is asked next has made it too.
 func (s *Store) noteRaftIndex(index int64) {

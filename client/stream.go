@@ -22,7 +22,7 @@ func Stream[T any](ctx context.Context, s *Session, rql string, options ...Query
 			return
 		}
 		settings := s.querySettings(rql, options)
-		c, err := queryCall(settings, s.turn)
+		c, err := queryCall(settings)
 		if err != nil {
 			yield(nil, err)
 			return
@@ -66,7 +66,7 @@ func LoadStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) ite
 // StreamStartingWith is LoadStartingWith that decodes one by one while they come, untracked.
 func StreamStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
-		c, err := q.call(s.turn)
+		c, err := q.call()
 		if err != nil {
 			yield(nil, err)
 			return
@@ -77,7 +77,7 @@ func StreamStartingWith[T any](ctx context.Context, s *Session, q PrefixQuery) i
 }
 
 func (s *Session) startingWith(ctx context.Context, q PrefixQuery) ([]*rawDocument, error) {
-	c, err := q.call(s.turn)
+	c, err := q.call()
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func (s *Session) startingWith(ctx context.Context, q PrefixQuery) ([]*rawDocume
 }
 
 // call is the request for the documents of q.
-func (q PrefixQuery) call(turn int) (*call, error) {
+func (q PrefixQuery) call() (*call, error) {
 	if q.Prefix == "" || q.Start < 0 || q.PageSize < 0 {
 		return nil, &UsageError{"PrefixQuery", "Prefix is not empty, Start and PageSize are not negative"}
 	}
@@ -117,7 +117,7 @@ func (q PrefixQuery) call(turn int) (*call, error) {
 	if q.Start > 0 {
 		v.Set("start", strconv.Itoa(q.Start))
 	}
-	return &call{method: http.MethodGet, path: "/docs", query: v, effect: reads, turn: turn}, nil
+	return &call{method: http.MethodGet, path: "/docs", query: v, effect: reads}, nil
 }
 
 // stream sends c and yields the documents of its answer while they come.

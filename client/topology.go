@@ -15,6 +15,8 @@ import (
 type topologyBody struct {
 	Etag  int64
 	Nodes []struct{ URL, Database, ClusterTag, ServerRole string }
+
+	RetryableWrites bool
 }
 
 // given is the topology before any node was asked: the addresses of the configuration.
@@ -76,7 +78,7 @@ func (s *Store) askTopology(ctx context.Context, n node) (topology, error) {
 	ctx, cancel := context.WithTimeout(ctx, topologyTimeout)
 	defer cancel()
 	c := &call{method: http.MethodGet, path: "/topology", query: url.Values{"name": {s.config.Database}}, serverWide: true, effect: reads}
-	a, err := s.attempt(ctx, n, c)
+	a, err := s.watchedAttempt(ctx, n, c)
 	if err != nil {
 		return topology{}, err
 	}
@@ -84,7 +86,7 @@ func (s *Store) askTopology(ctx context.Context, n node) (topology, error) {
 	if err := json.Unmarshal(a.body, &body); err != nil {
 		return topology{}, &AnswerError{a.url, err}
 	}
-	t := topology{etag: body.Etag}
+	t := topology{etag: body.Etag, retryableWrites: body.RetryableWrites}
 	for _, n := range body.Nodes {
 		if s.config.onlyTLS() && !isTLS(n.URL) {
 			continue // who asked for TLS does not want documents in clear on the next wire
@@ -119,7 +121,7 @@ func (s *Store) nodeFailed(n node) {
 	}
 }
 
-// watchHealth asks n for its health, with growing pauses, until it is well, or some request has found that it is.
+// watchHealth asks n for its health, with growing pauses, until it is well or has left the topology, or some request has found that it is.
 func (s *Store) watchHealth(ctx context.Context, n node) {
 	pause := healthCheckFirst
 	timer := time.NewTimer(pause)
@@ -133,7 +135,8 @@ func (s *Store) watchHealth(ctx context.Context, n node) {
 		if !s.nodes.isFailed(n.url) {
 			return
 		}
-		if s.isWell(ctx, n) {
+		removed := !slices.ContainsFunc(s.nodes.topology().nodes, func(m node) bool { return m.url == n.url })
+		if removed || s.isWell(ctx, n) {
 			s.nodes.recover(n.url)
 			return
 		}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"mime/multipart"
 	"net/textproto"
+	"slices"
 	"sync"
 )
 
@@ -14,6 +15,7 @@ type upload struct {
 	contentType string
 	open        func() (io.Reader, error) // from its beginning, each time; an error when it was read and cannot be read again
 	abort       func()                    // makes a read that waits return; nil where reads end by themselves
+	rewinds     bool                      // open can be called again
 }
 
 // borrowed is the caller's reader for the time of one attempt. The transport may go on reading when it has the answer already; giveBack ends that.
@@ -107,7 +109,8 @@ func formOf(batch []byte, contents []*content) (*upload, error) {
 	if err := form.Close(); err != nil {
 		return nil, err
 	}
-	return &upload{contentType: form.FormDataContentType(), open: func() (io.Reader, error) {
+	rewinds := !slices.ContainsFunc(contents, func(c *content) bool { return c.start < 0 })
+	return &upload{contentType: form.FormDataContentType(), rewinds: rewinds, open: func() (io.Reader, error) {
 		var all []io.Reader
 		for i, c := range contents {
 			in, err := c.open()

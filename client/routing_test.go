@@ -1,0 +1,172 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+)
+
+const oneUser = `{"Results":[{"Name":"Ada","@metadata":{"@id":"users/1","@change-vector":"A:1-x"}}]}`
+
+// delayed answers requests whose path ends with suffix after d, and others at once.
+func delayed(suffix string, d time.Duration) func(*http.Request) outcome {
+	return func(req *http.Request) outcome {
+		if strings.HasSuffix(req.URL.Path, suffix) {
+			select {
+			case <-time.After(d):
+			case <-req.Context().Done():
+				return outcome{err: req.Context().Err()}
+			}
+		}
+		return outcome{status: 200, body: oneUser}
+	}
+}
+
+// served returns the nodes that got loads and saves since the last time.
+func (f *fleet) served() (nodes string) {
+	for _, line := range f.take() {
+		if strings.HasSuffix(line, "docs") {
+			nodes += line[:1]
+		}
+	}
+	return nodes
+}
+
+func threeNodes(t *testing.T, c client.Config) (*fleet, *client.Store) {
+	t.Helper()
+	f := newFleet("a", "b", "c")
+	store := f.open(t, c)
+	t.Cleanup(func() { must(t, store.Close(t.Context())) })
+	return f, store
+}
+
+func TestSilence_OnlyASilentNodeIsLeft(t *testing.T) {
+	for name, c := range map[string]struct {
+		a, others func(*http.Request) outcome
+		timeout   time.Duration
+		want      string
+		took      time.Duration // of virtual time
+	}{
+		"silent":            {delayed("", time.Hour), nil, 0, "ab", 600 * time.Millisecond},
+		"longer timeout":    {delayed("", time.Hour), nil, time.Minute, "ab", time.Minute},
+		"switched off":      {delayed("", time.Hour), nil, -1, "a", time.Hour},
+		"slow request":      {delayed("/docs", time.Minute), nil, 0, "a", time.Minute},
+		"slow links":        {delayed("", 2*time.Second), delayed("", time.Second), 0, "a", 2 * time.Second},
+		"client is cut off": {delayed("", time.Minute), delayed("", time.Minute), 0, "a", time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f, store := threeNodes(t, client.Config{FailoverTimeout: c.timeout})
+				f.set("a", c.a)
+				f.set("b", c.others)
+				f.set("c", c.others)
+				begun := time.Now()
+				must(t, read(t.Context(), store))
+				if got, took := f.served(), time.Since(begun); got != c.want || took != c.took {
+					t.Errorf("asked %q in %v, want %q in %v", got, took, c.want, c.took)
+				}
+			})
+		})
+	}
+}
+
+// Requests that began at different times all move when the node is found silent.
+func TestSilence_RequestsShareAProbe(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, store := threeNodes(t, client.Config{})
+		f.set("a", delayed("", time.Hour))
+		ctx, cancel := context.WithTimeout(t.Context(), 800*time.Millisecond)
+		defer cancel()
+		errs := make([]error, 50)
+		var readers sync.WaitGroup
+		for i := range errs {
+			readers.Go(func() { errs[i] = read(ctx, store) })
+			<-time.After(11 * time.Millisecond)
+		}
+		readers.Wait()
+		must(t, errors.Join(errs...))
+		if probes := slices.DeleteFunc(f.take(), func(s string) bool { return s != "a GET /build/version" }); len(probes) != 1 {
+			t.Errorf("%d probes, want 1", len(probes))
+		}
+	})
+}
+
+// These nodes do not recognise write IDs, so a save cannot move.
+func TestSilence_AWriteThatCannotMoveWaitsLonger(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, store := threeNodes(t, client.Config{})
+		f.set("a", delayed("", 15*time.Second))
+		must(t, write(t.Context(), store))
+		f.set("a", delayed("", time.Minute))
+		wantAs[*client.UncertainError](t, write(t.Context(), store))
+		if got := f.served(); got != "aa" {
+			t.Errorf("asked %q, want only a", got)
+		}
+	})
+}
+
+func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, store := threeNodes(t, client.Config{ReadBalance: client.FastestNode})
+		for _, fastest := range []string{"c", "b"} {
+			for _, n := range f.nodes {
+				f.set(n, delayed("", 20*time.Millisecond))
+			}
+			f.set(fastest, delayed("", time.Millisecond))
+			store.Session() // starts the race
+			<-time.After(time.Second)
+			must(t, errors.Join(read(t.Context(), store), write(t.Context(), store)))
+			if got, want := f.served(), fastest+"a"; got != want {
+				t.Errorf("a read and a write went to %q, want %q", got, want)
+			}
+			<-time.After(time.Minute)
+		}
+	})
+}
+
+func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, store := threeNodes(t, client.Config{ReadBalance: client.RoundRobin})
+		homes := func() (all string) {
+			for i := range 90 {
+				s := store.SessionWith(client.SessionOptions{RoutingKey: fmt.Sprint("tenant ", i)})
+				u, _, err := client.Load[user](t.Context(), s, "users/1")
+				must(t, err)
+				u.Name = "Grace"
+				must(t, s.SaveChanges(t.Context()))
+				got := f.served()
+				if got = got[len(got)-2:]; got[0] != got[1] {
+					t.Errorf("tenant %d read and wrote on %q", i, got)
+				}
+				all += got[:1]
+			}
+			return all
+		}
+		before := homes()
+		for _, n := range f.nodes {
+			if strings.Count(before, n) < 15 {
+				t.Errorf("node %s has few tenants: %s", n, before)
+			}
+		}
+		f.set("b", refused)
+		for i, n := range homes() {
+			if before[i] != 'b' && n != rune(before[i]) {
+				t.Errorf("tenant %d moved from %c, which is healthy", i, before[i])
+			}
+		}
+		f.set("b", nil)
+		<-time.After(time.Minute)
+		if after := homes(); after != before {
+			t.Errorf("tenants are on %s, want them back on %s", after, before)
+		}
+	})
+}

@@ -1,0 +1,159 @@
+package failover_test
+
+import (
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/config"
+)
+
+var hosts = []string{"a", "b", "c"}
+
+// fault is how a node treats the client.
+type fault int
+
+const (
+	healthy fault = iota
+	down          // it refuses connections
+	silent        // it neither runs requests nor answers them
+	crashes       // it runs the next write, has time to replicate it, and is down before it answers
+	resets        // the same, but only that connection breaks
+)
+
+// nodes is a cluster with the database "shop" on a, b and c, in that order of preference. It is the client's http.RoundTripper.
+type nodes struct {
+	t        *testing.T
+	links    clustertest.Network
+	handlers map[string]http.Handler
+	store    *client.Store
+
+	mu     sync.Mutex // guards faults
+	faults map[string]fault
+}
+
+// newCluster starts a cluster on which all nodes have accounts/1. The test runs in a bubble.
+func newCluster(t *testing.T) *nodes {
+	t.Helper()
+	c := &nodes{t: t, handlers: map[string]http.Handler{}, faults: map[string]fault{}}
+	first := c.start(hosts[0])
+	for _, host := range hosts[1:] {
+		c.start(host)
+		_, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host}})
+		must(t, err)
+	}
+	c.settle()
+	c.ask("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop","Topology":{"Members":["A","B","C"]}}`)
+	c.ask("a", "PUT", "/databases/shop/docs?id=accounts/1", `{"Balance":0,"@metadata":{"@collection":"Accounts"}}`)
+	c.settle()
+	var err error
+	c.store, err = client.Open(t.Context(), client.Config{URLs: []string{"http://c"}, Database: "shop", HTTPClient: &http.Client{Transport: c}})
+	must(t, err)
+	t.Cleanup(func() { must(t, c.store.Close(t.Context())) })
+	return c
+}
+
+func (c *nodes) start(host string) *server.Server {
+	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
+	must(c.t, err)
+	port, log := c.links.Join(host), slog.New(slog.DiscardHandler)
+	s, err := server.Open(server.Options{
+		Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(host[0]))), Logger: log, Version: "test",
+		URL: "http://" + host, Network: port,
+	})
+	must(c.t, err)
+	s.TellAddress("http://"+host, host)
+	go func() { _ = s.Cluster().Serve(port) }() // ends with the port
+	c.t.Cleanup(func() { must(c.t, errors.Join(port.Close(), s.Close())) })
+	c.handlers[host] = api.New(api.Options{Server: s, Now: time.Now, Logger: log})
+	return s
+}
+
+func (c *nodes) set(host string, f fault) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.faults[host] = f
+}
+
+// settle ends all faults, and gives nodes and client the time to notice.
+func (c *nodes) settle() {
+	for _, host := range hosts {
+		c.set(host, healthy)
+	}
+	c.links.HealAll()
+	<-time.After(10 * time.Second)
+}
+
+func (c *nodes) RoundTrip(req *http.Request) (*http.Response, error) {
+	host := req.URL.Host
+	c.mu.Lock()
+	f := c.faults[host]
+	c.mu.Unlock()
+	if f == down {
+		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+	}
+	if f == silent {
+		<-req.Context().Done()
+		return nil, req.Context().Err()
+	}
+	w := httptest.NewRecorder()
+	c.handlers[host].ServeHTTP(w, req)
+	if f == healthy || req.Header.Get("Rookery-Write-Id") == "" {
+		return w.Result(), nil
+	}
+	<-time.After(10 * time.Millisecond)
+	c.set(host, map[fault]fault{crashes: down, resets: healthy}[f])
+	return nil, &net.OpError{Op: "read", Err: syscall.ECONNRESET}
+}
+
+// ask sends a request past all faults, and returns the body.
+func (c *nodes) ask(host, method, path, body string) string {
+	c.t.Helper()
+	w := httptest.NewRecorder()
+	c.handlers[host].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body)))
+	if w.Code >= 300 {
+		c.t.Fatalf("%s %s on %s: %d %s", method, path, host, w.Code, w.Body)
+	}
+	return w.Body.String()
+}
+
+// wantEverywhere heals the cluster, and checks that each node's response to a read contains want.
+func (c *nodes) wantEverywhere(path, want string) {
+	c.t.Helper()
+	c.settle()
+	for _, host := range hosts {
+		if got := c.ask(host, "GET", "/databases/shop"+path, ""); !strings.Contains(got, want) {
+			c.t.Errorf("node %s has %s, want %s", host, got, want)
+		}
+	}
+}
+
+type account struct{ Balance int }
+
+func (account) Collection() string { return "Accounts" }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func is[E error](err error) bool {
+	_, ok := errors.AsType[E](err)
+	return ok
+}

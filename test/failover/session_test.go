@@ -1,0 +1,116 @@
+package failover_test
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+)
+
+// count returns how many accounts a session sees, and on which node.
+func count(t *testing.T, s *client.Session) (int, string, error) {
+	t.Helper()
+	var stats client.QueryStats
+	all, err := client.All(client.Query[account](t.Context(), s, "from Accounts", client.Statistics(&stats)))
+	return len(all), stats.NodeTag, err
+}
+
+func wantCount(t *testing.T, s *client.Session, want int, wantNode string) {
+	t.Helper()
+	if n, node, err := count(t, s); n != want || node != wantNode || err != nil {
+		t.Errorf("%d accounts on node %q, %v; want %d on %s", n, node, err, want, wantNode)
+	}
+}
+
+func saveAccount(t *testing.T, c *nodes) *client.Session {
+	t.Helper()
+	s := c.store.Session()
+	must(t, create("accounts/2")(t.Context(), s))
+	must(t, s.SaveChanges(t.Context()))
+	return s
+}
+
+func TestSession_SkipsANodeThatLacksItsWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.links.Cut("b")
+		s := saveAccount(t, c)
+		c.set("a", down)
+		wantCount(t, s, 2, "C")
+		wantCount(t, c.store.SessionWith(client.SessionOptions{After: s.Position()}), 2, "C")
+		wantCount(t, c.store.Session(), 1, "B")
+		c.settle()
+		wantCount(t, c.store.Session(), 2, "A")
+	})
+}
+
+func TestSession_GetsAnErrorInsteadOfOldData(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.links.Cut("a")
+		s := saveAccount(t, c)
+		c.set("a", down)
+		if _, _, err := count(t, s); !is[*client.NodesDownError](err) || !strings.Contains(err.Error(), "has not received the writes") {
+			t.Errorf("got %v, want the reason of each node", err)
+		}
+		c.links.HealAll()
+		<-time.After(10 * time.Second)
+		wantCount(t, s, 2, "B")
+	})
+}
+
+// Both nodes count the same number of writes, and have different data.
+func TestCache_IsNotPoisonedByAFailover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.links.Cut("a")
+		c.ask("a", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance = 1"}}`)
+		c.ask("b", "PATCH", "/databases/shop"+firstAccount, `{"Patch":{"Script":"this.Balance = 2"}}`)
+		for _, want := range []int{1, 2} {
+			loaded, _, err := client.Load[account](t.Context(), c.store.Session(), "accounts/1")
+			must(t, err)
+			queried, _, err := client.First(client.Query[account](t.Context(), c.store.Session(), "from Accounts"))
+			if must(t, err); loaded.Balance != want || queried.Balance != want {
+				t.Errorf("loaded %d and queried %d, want %d", loaded.Balance, queried.Balance, want)
+			}
+			c.set("a", down)
+		}
+	})
+}
+
+func TestTransact_StartsOverOnTheNextNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		must(t, c.store.Transact(t.Context(), func(s *client.Session) error {
+			c.set("a", down)
+			return deposit(t.Context(), s)
+		}))
+		c.wantEverywhere(firstAccount, `"Balance":1,`)
+	})
+}
+
+// A compaction copies all that replication and retries keep in the database.
+func TestCompact_AReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		s := c.store.Session()
+		must(t, like(t.Context(), s))
+		c.set("a", crashes)
+		c.set("b", down)
+		c.set("c", down)
+		if err := s.SaveChanges(t.Context()); !is[*client.UncertainError](err) {
+			t.Fatalf("got %v, want an uncertain outcome", err)
+		}
+		c.set("b", healthy)
+		compaction, err := c.store.Compact(t.Context(), "shop")
+		must(t, err)
+		_, err = compaction.Wait(t.Context())
+		must(t, err)
+		must(t, s.SaveChanges(t.Context()))
+		saveAccount(t, c)
+		c.wantEverywhere(likes, `"TotalValue":1`)
+		c.wantEverywhere("/stats", `"CountOfDocuments":2,`)
+	})
+}
