@@ -54,6 +54,7 @@ type header struct {
 	Items    int
 	Known    string `json:",omitempty"` // change vector of what the other side has with this batch
 	Settled  string `json:",omitempty"` // and of what all copies have
+	Complete bool   `json:",omitempty"` // with this batch, the other side has all that the source had when it connected, whoever wrote it
 }
 
 // batch is a run of changes.

@@ -1,6 +1,8 @@
 package replication
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -26,6 +28,9 @@ type reader struct {
 
 	whole          int64  // up to this etag the other side has all changes, also those of other copies, with what was read last
 	known, settled string // as told last
+
+	first    int64 // the last etag at the first look
+	complete bool  // all changes up to first were sent
 }
 
 // next returns the next batch for a copy that has what theirs says. ok is false when there is nothing to send or to say.
@@ -37,6 +42,7 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 			return err
 		}
 		r.ripen(last)
+		r.first = cmp.Or(r.first, last)
 		own, err := r.collect(tx, &b, &r.at.Own, last, func(v changevector.Vector) bool { return r.isOwn(v, theirs) })
 		if err != nil {
 			return err
@@ -57,11 +63,12 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 		if all {
 			r.whole = last
 		}
+		b.Complete = r.complete || all || relayed && r.at.Relayed >= r.first
 		return r.tell(tx, &b, last, own, all)
 	})
 	b.To = r.at
-	if ok = err == nil && (b.Items > 0 || b.Known != "" || b.Settled != ""); ok {
-		r.sent = b.To
+	if ok = err == nil && (b.Items > 0 || b.Known != "" || b.Settled != "" || b.Complete != r.complete); ok {
+		r.sent, r.complete = b.To, b.Complete
 	}
 	return b, ok, err
 }
@@ -96,10 +103,16 @@ func (r *reader) ripensIn() (wait time.Duration, ok bool) {
 	return max(0, r.markedAt.Add(relayDelay).Sub(r.now())), r.at.Relayed < r.mark || r.mark < r.at.Own
 }
 
-// isOwn tells whether a change has a write of this copy that the other one lacks.
+// isOwn tells whether a change has a write of this copy that the other one lacks. Each copy writes the documents of cluster-wide transactions itself, and nothing tells
+// whether the other one has done so.
 func (r *reader) isOwn(v, theirs changevector.Vector) bool {
 	tag, id := r.db.Store().Owner()
-	return v.Etag(tag, id) > theirs.Etag(tag, id)
+	return v.Etag(tag, id) > theirs.Etag(tag, id) || isDecided(v)
+}
+
+// isDecided tells whether only cluster-wide transactions have written what has this vector.
+func isDecided(v changevector.Vector) bool {
+	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag != docstore.DecisionTag && e.Tag != docstore.OrderTag })
 }
 
 // collect adds what wanted takes of the changes after *at and up to an etag, and moves *at on. It is false when the batch is full.

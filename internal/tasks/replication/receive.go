@@ -146,7 +146,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 		break
 	}
 	r.set.countTraffic(cmd)
-	if known != nil {
+	if h.Complete {
 		r.set.o.Filled(Member{Tag: r.source.Tag, Replica: r.source.Replica})
 	}
 	return ack{To: h.To, Known: cmd.Out.String()}, nil
