@@ -292,6 +292,9 @@ func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 		_, noLeader := errors.AsType[*raft.NoLeaderError](err)
 		_, uncertain := errors.AsType[*UncertainError](err)
 		if !noLeader && (!uncertain || p.RequestID == "" && !planted.Is(planted.RepeatUncertain) || c.isAlone()) || c.awaitLeader(ctx) != nil {
+			if open && noLeader {
+				err = before // "nothing was changed" is only true of this try
+			}
 			return result, err
 		}
 		if !open || uncertain {

@@ -163,3 +163,23 @@ func TestPropose_SaysWhetherItsOutcomeIsOpen(t *testing.T) {
 		}
 	})
 }
+
+// When a first try may have reached the others, a second one that finds no leader must not say that nothing was changed.
+func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
+	inBubble(t, func(s *several) {
+		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		leader := s.leader(s.nodes...)
+		leader.disk.SetSizeBytesMax(leader.disk.UsedBytes())
+		later := time.AfterFunc(time.Millisecond, func() {
+			s.network.Cut(leader.address)
+			leader.disk.SetSizeBytesMax(0)
+		})
+		defer later.Stop()
+		ctx, cancel := context.WithTimeout(s.t.Context(), 2*time.Second+7*time.Millisecond)
+		defer cancel()
+		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + noise(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
+		if _, err := leader.Propose(ctx, cluster.Proposal{Command: large, RequestID: "once"}); !errors.As(err, new(*cluster.UncertainError)) {
+			s.t.Errorf("got %v, want a *cluster.UncertainError", err)
+		}
+	})
+}
