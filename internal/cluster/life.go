@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/raft"
@@ -176,7 +178,7 @@ func (c *Cluster) isAlone() bool {
 	return len(now.Nodes) == 1 && now.Nodes[0].ID() == c.identity.Load().RaftID && now.Index > 0
 }
 
-// Barrier returns when this node has applied all that was decided anywhere before the call. Errors: that of ctx while no majority answers, *ClosedError, *FailedError,
+// Barrier returns when this node has applied all that was decided anywhere before the call. Errors: that of ctx, with a *raft.NoLeaderError if no majority answered until its deadline, *ClosedError, *FailedError,
 // *MovedError.
 func (c *Cluster) Barrier(ctx context.Context) error {
 	if c.endpoint == nil || c.isAlone() {
@@ -198,6 +200,9 @@ func (c *Cluster) Barrier(ctx context.Context) error {
 		case <-c.done:
 			return c.ended()
 		case <-ctx.Done():
+			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				return fmt.Errorf("%w (%w)", &raft.NoLeaderError{}, ctx.Err())
+			}
 			return ctx.Err()
 		}
 	}

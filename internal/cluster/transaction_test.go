@@ -173,3 +173,24 @@ func TestTransaction_RowsOfADeletedDatabaseGo(t *testing.T) {
 		t.Errorf("rows left: %v, %v", first, err)
 	}
 }
+
+// A new replica becomes a member while the newest documents are still on their way to it. It needs their rows to serve cluster-wide sessions.
+func TestTransaction_RowsStayForAReplicaThatIsBeingFilled(t *testing.T) {
+	inBubble(t, func(s *several) {
+		n := s.nodes[0]
+		s.decide(n, state.CreateDatabase{Name: "db", ReplicationFactor: 1})
+		d := mustDatabase(s.t, n.Cluster, "db")
+		member, added := d.Topology.Members[0], "A"
+		if member == added {
+			added = "B"
+		}
+		s.decide(n, state.AddReplica{Name: "db", Tag: added})
+		s.decide(n, values.Transaction{Name: "db", Documents: []values.DocumentWrite{document("x", 0)}})
+		for i, tag := range []string{member, added} {
+			s.decide(n, values.ConfirmTransactions{Name: "db", DatabaseID: d.ID, Tag: tag, Index: n.State().Index})
+			if got := strings.Count(pendingOf(s.t, n.Cluster, "db", 0), "\n"); got != 1-i {
+				s.t.Errorf("%d rows are left after %s has confirmed, want %d", got, tag, 1-i)
+			}
+		}
+	})
+}

@@ -22,11 +22,14 @@ type Guards struct {
 	of map[string]uint64 // index of each guard, by its key; those that are missing are not there
 }
 
-// Guards reads the guards of the documents called ids.
+// Guards reads the guards of the documents called ids, as this node has applied them. Sessions use ViewDecided.
 func (s *Server) Guards(name string, ids []string) (Guards, error) {
 	d, ok := s.cluster.State().Database(name)
 	if !ok {
 		return Guards{}, &state.DatabaseMissingError{Name: name}
+	}
+	if err := s.checkComplete(d); err != nil {
+		return Guards{}, err
 	}
 	g := Guards{id: d.Topology.ClusterTransactionID, of: make(map[string]uint64, len(ids))}
 	err := s.cluster.ViewValues(name, func(v *values.View) error {
@@ -107,7 +110,10 @@ func (s *Server) guard(ctx context.Context, cmd *values.Transaction, seen []stri
 			case w.Document == nil:
 				w.AnyGuard = true
 			case !exists: // a guard may be left of a document that an ordinary write has deleted
-				w.Guard, _, _ = guards.OfMissing(ids[i])
+				var deleted uint64
+				if deleted, err = guards.writtenAt(tx, db.Store().Documents(), ids[i]); deleted <= guards.Index { // a later transaction took the guard along
+					w.Guard, _, _ = guards.OfMissing(ids[i])
+				}
 			}
 			if err != nil {
 				return err

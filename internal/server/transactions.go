@@ -28,8 +28,10 @@ func (s *Server) Transact(
 ) (cluster.Result, *database.DB, error) {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
-	if err := s.guard(ctx, &cmd, seen); err != nil && !s.cluster.KnowsRequest(requestID) {
-		return cluster.Result{}, nil, err
+	if err := s.guard(ctx, &cmd, seen); err != nil {
+		if err := s.unlessRepeated(ctx, requestID, err); err != nil {
+			return cluster.Result{}, nil, err
+		}
 	}
 	result, err := s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
 	if err != nil {
@@ -43,6 +45,20 @@ func (s *Server) Transact(
 		err = &TransactionWaitsError{Name: cmd.Name, Index: result.Index, Cause: err}
 	}
 	return result, db, err
+}
+
+// unlessRepeated returns refusal, this node's reason not to propose a transaction, unless the cluster has decided on that request before: then the first
+// outcome counts, whatever has happened to the documents since.
+func (s *Server) unlessRepeated(ctx context.Context, requestID string, refusal error) error {
+	if _, stale := errors.AsType[*StaleDocumentError](refusal); stale && requestID != "" && !s.cluster.KnowsRequest(requestID) {
+		if err := s.cluster.Barrier(ctx); err != nil { // documents can arrive before the log does
+			return err
+		}
+	}
+	if s.cluster.KnowsRequest(requestID) {
+		return nil
+	}
+	return refusal
 }
 
 // DatabaseAt is Database once it has all documents of cluster-wide transactions that were decided up to index.

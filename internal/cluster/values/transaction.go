@@ -50,7 +50,7 @@ type DocumentWrite struct {
 	SaveBefore bool            `json:",omitempty"` // keep the document as it was as a revision
 }
 
-// ConfirmTransactions says that the database of the node called Tag has all documents of transactions up to Index. Rows that all members have
+// ConfirmTransactions says that the database of the node called Tag has all documents of transactions up to Index. Rows that all replicas have
 // confirmed are removed, transactionsClearMax at most.
 type ConfirmTransactions struct {
 	Name, DatabaseID, Tag string

@@ -90,9 +90,9 @@ type Writer struct {
 	table        *table.Table
 	transactions *table.Table
 	applied      uint64
-	id           string   // of the database of the entry at hand
-	members      []string // that hold it
-	gone         bool     // some database went
+	id           string          // of the database of the entry at hand
+	topology     *state.Topology // of the nodes that hold it
+	gone         bool            // some database went
 	clock        *clock
 }
 
@@ -142,7 +142,7 @@ func (w *Writer) Run(s *state.State, cmd Command, e state.Entry) (Result, error)
 	if err != nil {
 		return Result{Index: e.Index, Err: err}, nil
 	}
-	w.id, w.members = d.ID, d.Topology.Members
+	w.id, w.topology = d.ID, &d.Topology
 	out, refused, err := cmd.apply(w, e)
 	if refused != nil || err != nil {
 		return Result{Index: e.Index, Err: refused}, err

@@ -266,17 +266,40 @@ func (o *clusterOutcome) isOurs(changeVector string) bool {
 // loadGuards are the atomic guards of the documents that a cluster-wide session loads.
 type loadGuards struct{ server.Guards }
 
-// guardsOf returns the guards of the documents called ids, and has r read them in a state that is no older; nil for other sessions, and where
-// the state was chosen before: what the documents say themselves is right there, and guards may be newer.
-func (h *handler) guardsOf(r *request, ids []string) (*loadGuards, error) {
-	if !strings.EqualFold(r.params.get("txMode"), "ClusterWide") || r.lease != "" || r.tx != nil {
-		return nil, nil
+// isClusterWide reports whether r is a load of a cluster-wide session.
+func (r *request) isClusterWide() bool {
+	return strings.EqualFold(r.params.get("txMode"), "ClusterWide")
+}
+
+// viewLoaded is r.view for a load of the documents called ids; linearizable if clusterWide is set. guards is nil for other sessions, and where the
+// state was chosen before: what the documents say themselves is right there, and guards may be newer.
+func (h *handler) viewLoaded(r *request, ids []string, clusterWide bool, read func(tx *storage.ReadTx, guards *loadGuards) error) error {
+	if !clusterWide || r.lease != "" || r.tx != nil {
+		return r.view(func(tx *storage.ReadTx) error { return read(tx, nil) })
 	}
-	guards, err := h.server.Guards(r.dbName, ids)
-	if err == nil {
-		r.db, err = h.server.DatabaseAt(r.http.Context(), r.dbName, guards.Index)
+	return h.server.ViewDecided(r.http.Context(), r.dbName, ids, &r.holding, func(v server.DecidedView) error {
+		r.db = v.DB
+		return read(v.Tx, &loadGuards{v.Guards})
+	})
+}
+
+// clusterWideIDs returns the IDs that the requests of a multi_get load for a cluster-wide session. A broken request is reported when it is answered.
+func clusterWideIDs(outer *request, requests jsondoc.Value) (ids []string) {
+	for v := range requests.Items() {
+		inner, err := innerRequest(outer, v, &reply{})
+		if err != nil || !inner.isClusterWide() {
+			continue
+		}
+		ids = append(ids, inner.params.all("id")...)
+		if inner.method == http.MethodPost {
+			_ = guarded(inner, func(r *request) error {
+				posted, err := r.postedIDs()
+				ids = append(ids, posted...)
+				return err
+			})
+		}
 	}
-	return &loadGuards{guards}, err
+	return ids
 }
 
 // leftGuard is the guard of a document that is not there.

@@ -30,13 +30,22 @@ func (h *handler) getDocuments(r *request) error {
 
 // postDocuments loads by ids like getDocuments, for lists that do not fit into a URL.
 func (h *handler) postDocuments(r *request) error {
-	body, err := r.readObject()
+	ids, err := r.postedIDs()
 	if err != nil {
 		return err
 	}
+	return h.loadDocuments(r, ids)
+}
+
+// postedIDs reads the list of IDs in the body.
+func (r *request) postedIDs() ([]string, error) {
+	body, err := r.readObject()
+	if err != nil {
+		return nil, err
+	}
 	list, err := arrayMember(body, "Ids", "document IDs")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	ids := make([]string, 0, list.Len())
 	for item := range list.Items() {
@@ -46,10 +55,10 @@ func (h *handler) postDocuments(r *request) error {
 		case jsondoc.Null:
 			ids = append(ids, "")
 		default:
-			return &invalidError{what: "an entry of Ids", json: clip(string(item.Raw())), want: "a string or null"}
+			return nil, &invalidError{what: "an entry of Ids", json: clip(string(item.Raw())), want: "a string or null"}
 		}
 	}
-	return h.loadDocuments(r, ids)
+	return ids, nil
 }
 
 // loadDocuments answers with one entry for each id, in their order, null where there is no document.
@@ -59,18 +68,14 @@ func (h *handler) loadDocuments(r *request, ids []string) error {
 		return err
 	}
 	includes := r.params.all("include")
-	if r.lease != "" && (r.params.has("cmpxchg") || strings.EqualFold(r.params.get("txMode"), "ClusterWide")) {
+	if r.lease != "" && (r.params.has("cmpxchg") || r.isClusterWide()) {
 		return &unsupportedError{what: "reading compare-exchange values and atomic guards on a snapshot", hint: "they are the cluster's, and not part of it"}
 	}
 	series, err := r.params.seriesIncludes()
 	if err != nil {
 		return err
 	}
-	guards, err := h.guardsOf(r, ids)
-	if err != nil {
-		return err
-	}
-	return r.view(func(tx *storage.ReadTx) error {
+	return h.viewLoaded(r, ids, r.isClusterWide(), func(tx *storage.ReadTx, guards *loadGuards) error {
 		store := r.db.Store().Documents()
 		exchanges := r.params.all("cmpxchg")
 		counters := r.params.all("counter")

@@ -33,7 +33,8 @@ func (h *handler) postMultiGet(r *request) error {
 	for i := range opened {
 		opened[i] = h.openIndex(r, &indexes, list.At(i))
 	}
-	return r.view(func(tx *storage.ReadTx) error {
+	ids := clusterWideIDs(r, list)
+	return h.viewLoaded(r, ids, len(ids) > 0, func(tx *storage.ReadTx, _ *loadGuards) error {
 		r.tx = tx
 		r.str(`{"Results":[`)
 		for i := range list.Len() {

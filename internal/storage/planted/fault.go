@@ -77,6 +77,12 @@ const (
 	RepeatUncertain Fault = "repeat-uncertain" // a command whose outcome is open is proposed again
 )
 
+// Those of what clients of several nodes are promised. test/histories finds them.
+const (
+	SkipGuard Fault = "skip-guard" // a cluster-wide transaction does not check its atomic guards, and loses updates
+	StaleLoad Fault = "stale-load" // a cluster-wide session loads without asking a majority
+)
+
 // Those of what nodes tell each other of themselves.
 const (
 	TakeOlder   Fault = "take-older"    // an older text of a node replaces a newer one

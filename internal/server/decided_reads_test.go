@@ -1,0 +1,119 @@
+package server_test
+
+import (
+	"encoding/json"
+	"maps"
+	"runtime"
+	"sync"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// writeFunc is a command of the write loop. S is the store, whose package this one does not import.
+type writeFunc[S any] func(tx *storage.WriteTx) error
+
+func (f writeFunc[S]) Run(tx *storage.WriteTx, _ S) error { return f(tx) }
+func (writeFunc[S]) SizeBytes() int                       { return 0 }
+
+func commandFor[S any](_ S, f func(tx *storage.WriteTx) error) writeFunc[S] { return f }
+
+// decideBoth has a transaction decided that writes x and y, or deletes them, and does not apply it to the database.
+func decideBoth(t *testing.T, s *server.Server, body json.RawMessage) uint64 {
+	t.Helper()
+	result, err := s.ProposeValues(t.Context(), "", values.Transaction{Name: "db", Documents: []values.DocumentWrite{
+		{ID: "x", Document: body, AnyGuard: true}, {ID: "y", Document: body, AnyGuard: true},
+	}})
+	if err != nil {
+		t.Error(err)
+	}
+	return result.Index
+}
+
+// replicateX writes x as replication does when it brings a part of the transaction at index.
+func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index uint64, body json.RawMessage) error {
+	d, _ := s.Cluster().State().Database("db")
+	at := docstore.Decision{Index: int64(index), ID: d.Topology.ClusterTransactionID, At: d.Topology.Stamp.At}
+	if body == nil {
+		_, _, err := db.Store().DeleteDecided(tx, "x", at)
+		return err
+	}
+	data, err := jsondoc.Parse(body)
+	if err == nil {
+		_, err = db.Store().Put(tx, docstore.Put{ID: "x", Data: data, Decision: at})
+	}
+	return err
+}
+
+// overtake runs a request. After that has read its guards, another transaction writes body to x and y, and only x reaches the database.
+func overtake(t *testing.T, body json.RawMessage, request func(s *server.Server)) {
+	t.Helper()
+	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
+	db := create(t, s, "db")
+	if _, err := s.DatabaseAt(t.Context(), "db", decideBoth(t, s, json.RawMessage(`{"v":1}`))); err != nil {
+		t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	defer running.Wait()
+	err := db.Do(t.Context(), commandFor(db.Store(), func(tx *storage.WriteTx) error {
+		decideBoth(t, s, json.RawMessage(`{"v":2}`))
+		running.Go(func() { request(s) })
+		for db.WritesQueued() == 0 && !t.Failed() { // the request has to apply that transaction first
+			runtime.Gosched()
+		}
+		return replicateX(s, db, tx, decideBoth(t, s, body), body)
+	}))
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+func wantDecided(t *testing.T, s *server.Server, x, y string) {
+	t.Helper()
+	got, ids := map[string]string{"x": "", "y": ""}, []string{"x", "y"}
+	err := s.ViewDecided(t.Context(), "db", ids, new(database.Holding), func(v server.DecidedView) error {
+		for _, id := range ids {
+			if doc, ok, err := v.DB.Store().Get(v.Tx, id); err != nil {
+				return err
+			} else if ok {
+				got[id] = string(doc.Data.Text())
+			}
+		}
+		return nil
+	})
+	if want := map[string]string{"x": x, "y": y}; err != nil || !maps.Equal(got, want) {
+		t.Errorf("got %v, %v; want %v", got, err, want)
+	}
+}
+
+func TestViewDecided_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) {
+	for _, body := range []json.RawMessage{json.RawMessage(`{"v":3}`), nil} {
+		overtake(t, body, func(s *server.Server) { wantDecided(t, s, string(body), string(body)) })
+	}
+}
+
+// After the recovery of a cluster, documents may be of transactions that its log has lost.
+func TestViewDecided_DoesNotWaitForALostTransaction(t *testing.T) {
+	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
+	db := create(t, s, "db")
+	lost := commandFor(db.Store(), func(tx *storage.WriteTx) error { return replicateX(s, db, tx, 1000, json.RawMessage(`{"v":1}`)) })
+	if err := db.Do(t.Context(), lost); err != nil {
+		t.Fatal(err)
+	}
+	wantDecided(t, s, `{"v":1}`, "")
+}
+
+func TestTransact_CreatesADocumentWhoseDeletionIsAheadOfTheLog(t *testing.T) {
+	overtake(t, nil, func(s *server.Server) {
+		cmd := values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: "x", Document: json.RawMessage(`{}`)}}}
+		if _, _, err := s.Transact(t.Context(), "", cmd, []string{""}); err != nil {
+			t.Error(err)
+		}
+	})
+}
