@@ -27,7 +27,7 @@ CRASH_IMAGES ?= 100000
 SAME_ANSWER_RUNS ?= 200
 QUESTIONS ?= 200000
 KILL_LOOPS ?= 20
-HISTORY_DISTURBANCES ?= 40
+HISTORY_ROUNDS ?= 4
 # What "make test" runs of the tests that start the real binary; "make e2e" runs all.
 MAIN_E2E := KeepsAcknowledgedWrites|TestStart|TestGuides|TestVersion|TestHealthcheck
 CHECKS ?= 1000
@@ -209,8 +209,11 @@ clients: $(BUILT) test/e2e/node_modules/.package-lock.json ## the newest officia
 	ROOKERY_BIN=$(BIN) ROOKERY_KILL_LOOPS=$(KILL_LOOPS) go test -count=1 -vet=off -timeout 10m -run '$(MAIN_E2E)' ./test/e2e
 
 .PHONY: histories
-histories: $(BUILT) ## what clients of three real nodes saw while HISTORY_DISTURBANCES of these were killed or paused, held against what is promised
-	ROOKERY_BIN=$(BIN) ROOKERY_HISTORY_DISTURBANCES=$(HISTORY_DISTURBANCES) go test -count=1 -vet=off -timeout 30m -v -run TestHistories ./test/e2e
+histories: ## check what clients of three real nodes see in HISTORY_ROUNDS of kills, pauses and cuts; SEED repeats the faults, PLANTED names a bug to find
+	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/storage/planted.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery
+	go test -count=1 -vet=off $(TAGS) -timeout $$((10 + 2 * $(HISTORY_ROUNDS)))m -v -run TestHistories ./test/histories \
+		-binary $(CURDIR)/bin/histories/rookery -out $(CURDIR)/bin/histories -rounds $(HISTORY_ROUNDS) $(if $(SEED),-seed $(SEED))
+	go test -count=1 -vet=off $(TAGS) -run TestMatrix_SeveralNodes ./test/isolation
 
 .PHONY: simulation
 simulation: ## whole nodes in virtual time, with all that can happen to them: SEEDS of them, from FIRST on; PLANTED names a fault to look for

@@ -55,6 +55,14 @@ simulated() {
 	esac
 	return 1
 }
+# Those that clients of real processes notice: prints the anomaly that make histories must report.
+anomaly() {
+	case $1 in
+	skip-guard) echo "lost update" ;;
+	stale-load) echo "not linearizable" ;;
+	*) return 1 ;;
+	esac
+}
 # Of the many tests of databases, those that should find it.
 selection() {
 	case $1 in
@@ -80,6 +88,9 @@ for fault in ${FAULTS:-none $listed}; do
 	# shellcheck disable=SC2046,SC2086 # lists of words
 	if simulated "$fault"; then
 		if out=$(make -s simulation PLANTED="$fault" SEEDS=1000 2>&1); then verdict=ok; else verdict=$(grep -m1 -oE 'seed [0-9]+ fails|build failed' <<<"$out") || verdict="an error"; fi
+	elif wanted=$(anomaly "$fault"); then
+		out=$(make -s histories PLANTED="$fault" HISTORY_ROUNDS=1 2>&1) || true
+		verdict=$(grep -m1 -oE "anomaly: $wanted in [a-z-]+" <<<"$out") || verdict=ok
 	elif out=$(go test $(library "$fault") -count=1 $SHORT -failfast -timeout 10m -tags "$(tags "$fault")" -ldflags "-X $symbol=$fault" $(packages "$fault") $(selection "$fault") 2>&1); then
 		verdict=ok
 	else

@@ -30,6 +30,11 @@ var parts = []part{
 		run:      []string{"make", "simulation"},
 	},
 	{
+		name: "histories", proves: "clients of three real nodes see no anomalies while these are killed, paused and cut off",
+		packages: []string{binary, "./test/histories", "./test/isolation"},
+		run:      []string{"make", "histories"},
+	},
+	{
 		name: "clients", proves: "both official Node.js clients, servers killed 30 times, and the commands work with the real binary",
 		packages: []string{binary, "./test/e2e"},
 		run:      []string{"make", "e2e", "KILL_LOOPS=30"},

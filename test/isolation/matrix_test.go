@@ -117,16 +117,18 @@ func (w *world) check() []isolation.Anomaly {
 	return isolation.Check(w.history)
 }
 
-// promises reads the table of docs/isolation.md: for each mode, whether an anomaly is possible.
-func promises(t *testing.T) map[mode]map[isolation.Kind]bool {
+// promises reads the table under a heading of docs/isolation.md: for each mode, whether an anomaly is possible.
+func promises(t *testing.T, heading string) map[mode]map[isolation.Kind]bool {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/isolation.md")
 	if err != nil {
 		t.Fatal(err)
 	}
+	_, section, _ := strings.Cut(string(text), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
 	var modes []string
 	table := map[mode]map[isolation.Kind]bool{}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(section) {
 		var cells []string
 		for cell := range strings.SplitSeq(strings.Trim(strings.TrimSpace(line), "|"), "|") {
 			cells = append(cells, strings.Trim(cell, " *"))
@@ -146,13 +148,6 @@ func promises(t *testing.T) map[mode]map[isolation.Kind]bool {
 			}
 		}
 	}
-	return table
-}
-
-// Every cell of the table in docs/isolation.md: where an anomaly is possible its scenario must lead to it, elsewhere it must not, nor to
-// any other that is prevented.
-func TestMatrix(t *testing.T) {
-	table := promises(t)
 	if len(table) != 5 {
 		t.Fatalf("the table has %d modes", len(table))
 	}
@@ -160,6 +155,15 @@ func TestMatrix(t *testing.T) {
 		if len(row) != len(scenarios) {
 			t.Errorf("%s: %d anomalies, want %d", m, len(row), len(scenarios))
 		}
+	}
+	return table
+}
+
+// Every cell of the table for one node in docs/isolation.md: where an anomaly is possible its scenario must lead to it, elsewhere it must not, nor to
+// any other that is prevented.
+func TestMatrix(t *testing.T) {
+	table := promises(t, "One node")
+	for m, row := range table {
 		for kind, possible := range row {
 			t.Run(fmt.Sprintf("%s/%s", m, kind), func(t *testing.T) {
 				w := newWorld(t, m)
@@ -185,7 +189,7 @@ func wantPossible(t *testing.T, found []isolation.Anomaly, possible map[isolatio
 
 // Clients that do whatever comes to their minds, all at once, find nothing that the table calls prevented.
 func TestMatrix_ManyClients(t *testing.T) {
-	for m, row := range promises(t) {
+	for m, row := range promises(t, "One node") {
 		t.Run(string(m), func(t *testing.T) {
 			w := newWorld(t, m)
 			var clients sync.WaitGroup

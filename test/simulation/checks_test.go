@@ -1,7 +1,6 @@
 package simulation_test
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -48,6 +47,7 @@ func (w *world) check(size int) {
 		w.t.Error(err)
 	}
 	w.checkDecisions()
+	w.checkRegisters(ctx, l)
 }
 
 func kindName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
@@ -266,40 +266,6 @@ func (w *world) checkDecisions() {
 		for number, times := range w.model.given[name] {
 			if times > 1 {
 				w.t.Errorf("%s has given number %d to %d clients", name, number, times)
-			}
-		}
-	}
-	for _, key := range sortedKeys(w.model.values) {
-		w.checkValue(key, w.model.values[key])
-	}
-}
-
-// checkValue looks whether the history of a value is linearizable. The index of a version orders the writes, so three rules say it all: each write follows on the
-// version that it replaced, a read gives what was written, and who begins after somebody has ended sees no older version.
-func (w *world) checkValue(key string, list []access) {
-	written, follows, refused := map[uint64]int{}, map[uint64]uint64{}, map[int]bool{}
-	for _, a := range list {
-		if a.refused {
-			refused[a.value] = true
-		} else if a.wrote && !a.open {
-			written[a.index] = a.value
-			if other, ok := follows[a.after]; ok {
-				w.t.Errorf("%s: versions %d and %d both replaced %d", key, other, a.index, a.after)
-			}
-			follows[a.after] = a.index
-		}
-	}
-	slices.SortStableFunc(list, func(a, b access) int { return cmp.Compare(a.begun.UnixNano(), b.begun.UnixNano()) })
-	for _, a := range list {
-		if value, ok := written[a.index]; ok && !a.wrote && value != a.value {
-			w.t.Errorf("%s: version %d is %d for a reader, and was written as %d", key, a.index, a.value, value)
-		}
-		if !a.wrote && refused[a.value] {
-			w.t.Errorf("%s: %d was refused, and is there", key, a.value)
-		}
-		for _, before := range list {
-			if !before.open && !a.open && !a.refused && !before.refused && before.ended.Before(a.begun) && a.index < before.index {
-				w.t.Errorf("%s: at %v somebody saw version %d, though another client had seen %d before", key, a.begun.Sub(w.began), a.index, before.index)
 			}
 		}
 	}

@@ -4,108 +4,22 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// access is how a client has met a compare-exchange value. Its versions are indexes of the log, so that their order is known.
-type access struct {
-	begun, ended time.Time
-	index        uint64 // of the value that it read or wrote; 0: there was none
-	after        uint64 // of the value that it replaced
-	wrote        bool
-	open         bool // the outcome is not known
-	refused      bool // the value was not written
-	value        int
-}
-
 // decisionActs are what clients ask of the cluster.
 var decisionActs = []act{
-	{"read value", 12, readValue},
+	{"read values", 8, readValues},
+	{"read registers", 4, readRegisters},
+	{"swap registers", 12, swapRegisters},
 	{"write value", 12, writeValue},
 	{"take number", 8, takeNumber},
-	{"transaction", 6, transact},
+	{"transaction", 3, transact},
 	{"administer", 24, administer},
 	{"change members", 3, changeMembers},
-}
-
-func (c *client) key() string { return fmt.Sprint("key/", c.rand.IntN(few)) }
-
-func readValue(c *client) error { return c.read(c.l, c.key()) }
-
-// readElsewhere reads, on another node, what was written just now.
-func (c *client) readElsewhere(key string) error {
-	l := c.w.nodes[c.rand.IntN(len(c.w.nodes)-1)].now()
-	if l == nil || l.Server == nil || l.over.Load() {
-		return nil
-	}
-	_ = c.read(l, key) // the write went well
-	return nil
-}
-
-func (c *client) read(l *life, key string) error {
-	a := access{begun: time.Now()}
-	err := l.live(l.ReadValues(c.ctx, dbName, func(v *values.View) error {
-		found, ok, err := v.Get(key)
-		if ok {
-			a.index, a.value = found.Index, numberIn(found.Value)
-		}
-		return err
-	}))
-	if err == nil {
-		c.w.model.meet(key, a)
-	}
-	return err
-}
-
-func numberIn(value []byte) int {
-	var v struct{ Object int }
-	_ = json.Unmarshal(value, &v) // 0 is nobody's number
-	return v.Object
-}
-
-// writeValue replaces the value that the client's node knows, unless somebody else was first.
-func writeValue(c *client) error {
-	key := c.key()
-	a := access{wrote: true, value: c.number + 1}
-	err := c.l.Cluster().ViewValues(dbName, func(v *values.View) error {
-		found, _, err := v.Get(key)
-		a.after = found.Index
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	a.begun = time.Now()
-	cmd, err := values.NewPutCompareExchange(dbName, key, a.after, fmt.Append(nil, a.value), nil)
-	if err != nil {
-		return err
-	}
-	result, err := c.l.ProposeValues(c.ctx, "", cmd)
-	err = c.live(err)
-	switch {
-	case err != nil:
-		a.open = true
-	case !result.Exchange.Successful:
-		a.refused = true
-	default:
-		a.index = result.Exchange.Index
-	}
-	c.w.model.meet(key, a)
-	if a.index == 0 {
-		return err
-	}
-	return c.readElsewhere(key)
-}
-
-func (m *model) meet(key string, a access) {
-	a.ended = time.Now()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.values[key] = append(m.values[key], a)
 }
 
 func takeNumber(c *client) error {

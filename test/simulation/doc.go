@@ -3,7 +3,7 @@
 // A seed decides everything. From it comes a plan (plan_test.go): how many nodes, what clients do and when, and which faults befall whom. There are power cuts, also in the middle of an operation
 // of the disk, and restarts; nodes and directions of links that are cut; messages that are late, lost, doubled or overtaken; full and failing disks; clocks that jump; leaders that hand over; a node
 // that joins, watches and is removed. Clients (documents_test.go, decisions_test.go) remember what was confirmed (model_test.go). When all faults are over the cluster has 10 seconds to agree.
-// Then checks_test.go looks whether anything that was confirmed is lost, or deleted and back.
+// Then checks_test.go looks whether anything that was confirmed is lost, or deleted and back, and registers_test.go whether compare-exchange values and cluster-wide transactions were linearizable.
 //
 // Each seed runs in a process of its own, on one processor. The same seed does the same each time, if the Go runtime leaves nothing to chance: "make simulation" builds the tests with the overlay of
 // the command repeatable. Without it a seed is only a beginning.

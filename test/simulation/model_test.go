@@ -3,6 +3,9 @@ package simulation_test
 import (
 	"math/rand/v2"
 	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/test/histories"
 )
 
 // model is what clients know for sure.
@@ -12,8 +15,10 @@ type model struct {
 	order  []string // keys of facts, in the order in which they began
 	sums   map[string]*sum
 	given  map[string]map[int64]int // how often each number of an identity was given
-	values map[string][]access      // of compare-exchange values
 	failed map[*node]bool           // nodes whose disk had errors
+
+	history []histories.Op // of registers
+	stamped time.Duration  // the last time in it
 }
 
 // fact is one thing that a client wrote, such as a document that is written once, an attachment, or an entry of a time series.
@@ -31,7 +36,7 @@ type sum struct {
 }
 
 func (m *model) init() {
-	m.facts, m.sums, m.given, m.values, m.failed = map[string]*fact{}, map[string]*sum{}, map[string]map[int64]int{}, map[string][]access{}, map[*node]bool{}
+	m.facts, m.sums, m.given, m.failed = map[string]*fact{}, map[string]*sum{}, map[string]map[int64]int{}, map[*node]bool{}
 }
 
 func (m *model) begin(key, value string) *fact {

@@ -100,6 +100,7 @@ type client struct {
 	rand   *rand.Rand
 	number int
 	about  string // for the trace
+	final  bool   // it reads after all others have ended
 }
 
 var errPowerless = errors.New("the node has lost its power meanwhile")

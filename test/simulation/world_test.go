@@ -20,6 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -326,6 +327,9 @@ func (g *log) note(w *world, l *life, d cluster.Decision) {
 	command, err := json.Marshal(d.Command)
 	if err != nil {
 		w.t.Error(err)
+	}
+	if errors.As(d.Err, new(*values.TransactionConflictError)) {
+		d.Err = nil // a node that replays its log after a restart does not work this out again; the history of registers checks it
 	}
 	text := fmt.Sprintf("%d %s %s %v", d.Term, d.Command.Type(), command, d.Err)
 	if before, ok := g.at[d.Index]; ok && before != text {

@@ -1,0 +1,42 @@
+package histories
+
+// CheckBank checks a history of transfers between accounts that begin at 0 and may be overdrawn. A transfer has the old balances in Reads and the new ones in
+// Writes. An operation without Writes reads all accounts at once: they must add up to 0. Final balances must show each acknowledged transfer once.
+func CheckBank(history []Op) []Anomaly {
+	return checkGroups(history, func(ops []Op, found findings) {
+		least, most := balances(ops)
+		for _, op := range ops {
+			if len(op.Writes) > 0 {
+				continue
+			}
+			total := 0
+			for _, account := range sortedKeys(op.Reads) {
+				balance := op.Reads[account]
+				total += balance
+				if op.Final && (balance < least[account] || balance > most[account]) {
+					found.add("wrong balance", "%s is %d on node %s, but its transfers make %d to %d", account, balance, op.Node, least[account], most[account])
+				}
+			}
+			if total != 0 {
+				found.add("wrong total", "off by %d: %v", total, op)
+			}
+		}
+	})
+}
+
+// balances returns the range in which each account must end. It is one number unless the outcome of a transfer is unknown.
+func balances(ops []Op) (least, most map[string]int) {
+	least, most = map[string]int{}, map[string]int{}
+	for _, op := range ops {
+		for account, balance := range op.Writes {
+			change := balance - op.Reads[account]
+			if op.Outcome == OK || op.Outcome == Unknown && change < 0 {
+				least[account] += change
+			}
+			if op.Outcome == OK || op.Outcome == Unknown && change > 0 {
+				most[account] += change
+			}
+		}
+	}
+	return least, most
+}

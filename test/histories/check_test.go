@@ -1,0 +1,117 @@
+package histories_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/test/histories"
+)
+
+// parse reads operations such as "x=1 y:1,2 x<3": read 1 in x, read the list y, wrote 3 to x. Each follows the one before, unless it has "&" and runs at the same
+// time. "!" is a conflict, "?" an unknown outcome, "." a final read.
+func parse(text string) (history []histories.Op) {
+	var now time.Duration
+	number := func(s string) int { n, _ := strconv.Atoi(s); return n }
+	for part := range strings.SplitSeq(text, ";") {
+		if !strings.Contains(part, "&") {
+			now += 2 * time.Second
+		}
+		op := histories.Op{
+			Client: "c", Node: "A", Group: "g", Begin: now, End: now + time.Second, Outcome: histories.OK, Final: strings.Contains(part, "."),
+			Reads: map[string]int{}, Writes: map[string]int{}, Lists: map[string][]int{},
+		}
+		for word := range strings.FieldsSeq(part) {
+			if key, value, ok := strings.Cut(word, "="); ok {
+				op.Reads[key] = number(value)
+			} else if key, value, ok := strings.Cut(word, "<"); ok {
+				op.Writes[key] = number(value)
+			} else if key, values, ok := strings.Cut(word, ":"); ok {
+				op.Lists[key] = nil
+				for value := range strings.FieldsSeq(strings.ReplaceAll(values, ",", " ")) {
+					op.Lists[key] = append(op.Lists[key], number(value))
+				}
+			} else if word == "!" {
+				op.Outcome = histories.Conflict
+			} else if word == "?" {
+				op.Outcome = histories.Unknown
+			}
+		}
+		history = append(history, op)
+	}
+	return history
+}
+
+func expect(t *testing.T, check func([]histories.Op) []histories.Anomaly) func(want, history string) {
+	t.Helper()
+	return func(want, history string) {
+		t.Helper()
+		var kinds []string
+		found := check(parse(history))
+		for _, a := range found {
+			kinds = append(kinds, a.Kind)
+		}
+		if strings.Join(kinds, ", ") != want {
+			t.Errorf("%s: found %v, want %q", history, found, want)
+		}
+	}
+}
+
+func TestCheckRegisters(t *testing.T) {
+	f := expect(t, histories.CheckRegisters)
+	const bad = "not linearizable"
+	f("", "x=0 x<1; x=0 &; x=1 &; x=0 x<2 !; x=1 x<0; x=0 .")
+	f("", "x=0 x<1 ?; x=0; x=1 .") // takes effect late
+	f("", "x=0 x<1 ?; x=0 .")
+	f("", "x=0 x<1; x=1 x<0 ?; x=1; x=0 .")
+	f("", "x=0 x<1; x=1 x<0 ?; x=1 .")
+	f(bad, "x=0 x<1; x=0; x=1 .")                   // stale read
+	f(bad, "x=0 x<1; x=0 x<2 &; x=2 .")             // lost update
+	f(bad, "x=0 x<1 !; x=0 .")                      // conflict without a cause
+	f(bad, "x=0 x<1 !; x=1 .")                      // refused, but written
+	f(bad, "x=0 x<1 ?; x=1; x=0 .")                 // seen, then gone
+	f(bad, "x=1; x=0 x<1 ?; x=1 .")                 // seen before it was sent
+	f(bad, "x=0 y=0 x<1 y<2; x=1 y=0 &; x=1 y=2 .") // half a transaction
+	f("unchecked", "x=0 x<1")
+}
+
+func TestCheckRegisters_ExplainsWhatItFinds(t *testing.T) {
+	const want = `not linearizable in g
+  1. c on A at 2.000000-3.000000, read x=0, write x=1: ok
+  the registers are now map[x:1], which does not allow
+  c on A at 4.000000-5.000000, read x=0: ok`
+	if got := histories.CheckRegisters(parse("x=0 x<1; x=0; x=1 .")); len(got) != 1 || got[0].String() != want {
+		t.Errorf("got %v, want %s", got, want)
+	}
+}
+
+func TestCheckLists(t *testing.T) {
+	f := expect(t, histories.CheckLists)
+	f("", "x: x<1; x: &; x: x<2 & !; x:1 x<3 ?; x:1 x<4 ?; x:1; x:1,4 .")
+	f("lost update, lost write", "x: x<1; x: x<2 &; x:2 .")
+	f("lost write", "x: x<1; x: .")
+	f("aborted read", "x: x<1 !; x:1 .")
+	f("real-time order", "x: x<1; x:; x:1 .")
+	f("fractured read", "x: y: x<1 y<2; x:1 y: &; x:1 y:2 .")
+}
+
+func TestCheckBank(t *testing.T) {
+	f := expect(t, histories.CheckBank)
+	f("", "a=0 b=0 a<-5 b<5; a=0 b=0 a<1 b<-1 !; a=-5 b=5 .")
+	f("", "a=0 b=0 a<-5 b<5 ?; a=-5 b=5 .")
+	f("", "a=0 b=0 a<-5 b<5 ?; a=0 b=0 .")
+	f("wrong total", "a=0 b=0 a<-5 b<5; a=-5 b=0 &; a=-5 b=5 .")
+	f("wrong balance", "a=0 b=0 a<-5 b<5; a=0 b=0 a<-2 b<2 &; a=-2 b=2 .")
+	f("wrong balance", "a=0 b=0 a<-5 b<5; a=-10 b=10 .")
+}
+
+func TestCheckSet(t *testing.T) {
+	f := expect(t, histories.CheckSet)
+	f("", "set<1; set<2 ?; set<3 ?; set<4 !; set:1,2 .; set:2,1 .")
+	f("lost write", "set<1; set<2; set:2 .")
+	f("duplicate write", "set<1; set:1,1 .")
+	f("unexpected element", "set<1 !; set:1 .")
+	f("unexpected element", "set:7 .")
+	f("divergence", "set<1 ?; set:1 .; set: .")
+}

@@ -1,0 +1,61 @@
+//go:build unix
+
+package histories_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/test/histories"
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+type element struct{ Value int }
+
+// openStore returns the Go client. It reads from all nodes in turn, so mostly not where it has written.
+func (r *run) openStore() *client.Store {
+	store, err := client.Open(r.t.Context(), client.Config{URLs: r.PublicURLs(), Database: nodes.Database, ReadBalance: client.RoundRobin})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	r.t.Cleanup(func() { _ = store.Close(context.Background()) }) // the test's own context has ended
+	return store
+}
+
+// addWithClient is addToSet through the Go client, which fails over and retries by itself. A save that was applied twice shows as a duplicate if the server
+// generates the ID, and as a conflict with itself otherwise. Then it reads its own write.
+func addWithClient(ctx context.Context, u *user) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	op, value, generated := u.begin(), u.number(), u.random.IntN(2) == 0
+	op.Node, op.Writes[histories.SetKey] = "any node", value
+	id := u.id(fmt.Sprint(value))
+	if generated {
+		id += "/"
+	}
+	s := u.store.SessionWith(client.SessionOptions{RoutingKey: nodes.Tag(u.node)})
+	if err := s.Store(ctx, &element{value}, id); err != nil {
+		return err
+	}
+	switch err := s.SaveChanges(ctx); {
+	case err == nil:
+		u.record(op, histories.OK)
+	case !errors.As(err, new(*client.UncertainError)) && (errors.As(err, new(*client.ConcurrencyError)) || errors.As(err, new(*client.NodesDownError))):
+		u.record(op, histories.Conflict) // the client says that nothing was written
+		return err
+	default:
+		u.record(op, histories.Unknown)
+		return err
+	}
+	if generated {
+		return nil
+	}
+	_, found, err := client.Load[element](ctx, u.store.SessionWith(client.SessionOptions{After: s.Position()}), id)
+	if err == nil && !found {
+		u.t.Errorf("anomaly: stale read in %s\n  %s does not see its own write of %s at %.6f", u.group, u.name, id, u.now().Seconds())
+	}
+	return err
+}

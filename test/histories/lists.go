@@ -1,0 +1,61 @@
+package histories
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/test/isolation"
+)
+
+// CheckLists checks that a list-append history is strictly serializable. A transaction reads its Lists, and appends the unique numbers in Writes to them.
+func CheckLists(history []Op) []Anomaly {
+	return checkGroups(history, func(ops []Op, found findings) {
+		seen := observedIn(ops)
+		txns := make([]isolation.Txn, len(ops))
+		for i, op := range ops {
+			if op.Outcome == Unknown {
+				op.End, op.Outcome = never, Conflict
+				if happened, _ := seen.settle(op); happened {
+					op.Outcome = OK
+				}
+			}
+			// Only the order of times counts, and an int may be too small for them: they become the number of transactions that have begun.
+			end, _ := slices.BinarySearchFunc(ops, op, func(other, op Op) int {
+				if other.Begin <= op.End {
+					return -1
+				}
+				return 1
+			})
+			txns[i] = transaction(op, i+1, end)
+			if op.Final {
+				findLostAppends(ops, op, found)
+			}
+		}
+		for _, a := range isolation.Check(txns) {
+			found.add(string(a.Kind), "%s", strings.Join(a.Why, "; "))
+		}
+	})
+}
+
+func transaction(op Op, begin, end int) isolation.Txn {
+	txn := isolation.Txn{Name: fmt.Sprintf("(%s on %s at %.6f)", op.Client, op.Node, op.Begin.Seconds()), Aborted: op.Outcome != OK, Begin: begin, End: end}
+	for _, key := range sortedKeys(op.Lists) {
+		txn.Ops = append(txn.Ops, isolation.Op{Key: key, Read: op.Lists[key]})
+	}
+	for _, key := range sortedKeys(op.Writes) {
+		txn.Ops = append(txn.Ops, isolation.Op{Key: key, Append: op.Writes[key]})
+	}
+	return txn
+}
+
+// findLostAppends finds acknowledged appends that a final read lacks. If nobody has read them, they are part of no cycle.
+func findLostAppends(ops []Op, final Op, found findings) {
+	for _, op := range ops {
+		for _, key := range sortedKeys(op.Writes) {
+			if op.Outcome == OK && !slices.Contains(final.Lists[key], op.Writes[key]) {
+				found.add("lost write", "%s on node %s lacks %v", key, final.Node, op)
+			}
+		}
+	}
+}

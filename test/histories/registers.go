@@ -1,0 +1,91 @@
+package histories
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+)
+
+// searchTimeout bounds the search in one group, which usually takes milliseconds. A search that is cut short counts as an anomaly.
+const searchTimeout = time.Minute
+
+// CheckRegisters checks that a history of registers is linearizable. An operation atomically compares registers with its Reads and, if all are equal, does its
+// Writes. It reads all that it writes. 0 stands for a register that does not exist; every other number is written only once.
+func CheckRegisters(history []Op) []Anomaly {
+	model := porcupine.Model{
+		Init:  func() any { return registers{} },
+		Step:  func(state, input, _ any) (bool, any) { return state.(registers).step(input.(Op)) },
+		Equal: func(a, b any) bool { return maps.Equal(a.(registers), b.(registers)) },
+	}
+	return checkGroups(history, func(ops []Op, found findings) {
+		ops = settleRegisters(ops)
+		calls := make([]porcupine.Operation, len(ops))
+		for i, op := range ops {
+			calls[i] = porcupine.Operation{Input: op, Call: int64(op.Begin), Return: int64(op.End)}
+		}
+		switch result, info := porcupine.CheckOperationsVerbose(model, calls, searchTimeout); result {
+		case porcupine.Ok:
+		case porcupine.Unknown:
+			found.add("unchecked", "no result for %d operations after %v", len(ops), searchTimeout)
+		case porcupine.Illegal:
+			explain(ops, info.PartialLinearizations()[0], found)
+		}
+	})
+}
+
+// registers is the state of the model. It is never changed in place.
+type registers map[string]int
+
+func (r registers) step(op Op) (possible bool, next registers) {
+	for key, value := range op.Reads {
+		if r[key] != value {
+			return op.Outcome != OK, r
+		}
+	}
+	if op.Outcome == Conflict || len(op.Writes) == 0 {
+		return op.Outcome != Conflict, r
+	}
+	next = maps.Clone(r)
+	maps.Copy(next, op.Writes)
+	return true, next
+}
+
+// settleRegisters resolves unknown outcomes where it can: each one that is left may double the search.
+func settleRegisters(ops []Op) (settled []Op) {
+	seen := observedIn(ops)
+	for _, op := range ops {
+		if op.Outcome == Unknown {
+			op.End = never
+			if happened, known := seen.settle(op); happened {
+				op.Outcome = OK
+			} else if known {
+				continue
+			}
+		}
+		settled = append(settled, op)
+	}
+	return settled
+}
+
+// explain shows the end of the longest valid order, and the operation that cannot follow it.
+func explain(ops []Op, orders [][]int, found findings) {
+	const kind, shown = "not linearizable", 5
+	longest := slices.MaxFunc(append(orders, nil), func(a, b []int) int { return cmp.Compare(len(a), len(b)) })
+	state := registers{}
+	for n, i := range longest {
+		if _, state = state.step(ops[i]); n >= len(longest)-shown {
+			found.add(kind, "%d. %v", n+1, ops[i])
+		}
+	}
+	stuck := Op{End: never}
+	for i, op := range ops {
+		if op.End <= stuck.End && !slices.Contains(longest, i) {
+			stuck = op
+		}
+	}
+	found.add(kind, "the registers are now %v, which does not allow", state)
+	found.add(kind, "%v", stuck)
+}

@@ -1,0 +1,234 @@
+//go:build unix
+
+package histories_test
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/test/histories"
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+var (
+	binaryFlag = flag.String("binary", "", "the rookery to run")
+	seedFlag   = flag.Uint64("seed", 0, "decides the faults and the choices of clients; 0 draws one")
+	roundsFlag = flag.Int("rounds", 1, "how often each fault happens")
+	outFlag    = flag.String("out", "", "folder for the history and the logs of a failed run")
+)
+
+const (
+	// clientsEach is the number of clients of a workload: one begins on each node.
+	clientsEach = nodes.Count
+	// writesMin is how many writes of each workload must be acknowledged after each fault. A history in which little happens proves nothing.
+	writesMin = 20
+	// groupSteps is after how many steps a workload moves on to new keys: checkers take more than linear time.
+	groupSteps = 300
+)
+
+// run is one test of a cluster.
+type run struct {
+	*nodes.Cluster
+	t       *testing.T
+	store   *client.Store
+	seed    uint64
+	began   time.Time
+	numbers atomic.Int64
+	retried atomic.Int64 // requests that were sent to another node for lack of a response
+	repeats atomic.Int64 // requests that were sent to another node to compare the responses
+	active  []*recording
+	faults  bytes.Buffer // what happened when
+}
+
+// recording is a workload in a run.
+type recording struct {
+	workload
+	stop    func() // waits for the clients
+	steps   atomic.Int64
+	written atomic.Int64 // acknowledged writes
+
+	mu      sync.Mutex // guards history while clients run
+	history []histories.Op
+}
+
+// See the package.
+func TestHistories(t *testing.T) {
+	if *binaryFlag == "" {
+		t.Skip("no -binary: see make histories")
+	}
+	r := &run{t: t, seed: cmp.Or(*seedFlag, 1+rand.Uint64N(1e9))}
+	t.Logf("seed %d; repeat with: make histories SEED=%d HISTORY_ROUNDS=%d", r.seed, r.seed, *roundsFlag)
+	dir := filepath.Join(cmp.Or(*outFlag, t.ArtifactDir()), fmt.Sprint("seed-", r.seed))
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	var all []*recording
+	t.Cleanup(func() { r.saveOnFailure(dir, all) })
+	r.Cluster, r.began = nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir}), time.Now()
+	r.store = r.openStore()
+	for i, w := range workloads {
+		all = append(all, r.start(w, i))
+	}
+	r.active = all
+	r.awaitProgress()
+
+	random := rand.New(rand.NewPCG(r.seed, 0))
+	for range *roundsFlag {
+		for _, i := range random.Perm(len(faults)) {
+			r.inflict(faults[i], random)
+		}
+	}
+	r.finish(func(w *recording) bool { return !w.survivesLoss }, 0, 1, 2)
+	lost := r.Leader()
+	r.lose(lost)
+	r.finish(func(*recording) bool { return true }, (lost+1)%nodes.Count, (lost+2)%nodes.Count)
+
+	t.Logf("%d requests were retried on another node, and %d more were repeated there to compare the responses", r.retried.Load(), r.repeats.Load())
+	if r.retried.Load() == 0 || r.repeats.Load() == 0 {
+		t.Error("too little happened: retries were not tested")
+	}
+}
+
+func (r *run) now() time.Duration { return time.Since(r.began) }
+
+func (r *run) note(text string) {
+	line := fmt.Sprintf("%7.3f %s", r.now().Seconds(), text)
+	fmt.Fprintln(&r.faults, time.Now().Format(time.StampMilli), line)
+	r.t.Log(line)
+}
+
+// start starts the clients of the nth workload.
+func (r *run) start(w workload, nth int) *recording {
+	ctx, cancel := context.WithCancel(r.t.Context())
+	var clients sync.WaitGroup
+	rec := &recording{workload: w, stop: func() { cancel(); clients.Wait() }}
+	r.t.Cleanup(rec.stop)
+	for i := range clientsEach {
+		u := &user{run: r, rec: rec, name: fmt.Sprint("client ", i), node: i, random: rand.New(rand.NewPCG(r.seed, uint64(1+nth*clientsEach+i)))}
+		clients.Go(func() { u.work(ctx) })
+	}
+	return rec
+}
+
+// inflict lets a fault last for a while, from less than an election to several of them. Most faults hit the leader.
+func (r *run) inflict(f fault, random *rand.Rand) {
+	victim := random.IntN(nodes.Count)
+	if random.IntN(2) == 0 {
+		victim = r.Leader()
+	}
+	other := (victim + 1 + random.IntN(nodes.Count-1)) % nodes.Count
+	length := time.Duration(200+random.IntN(2800)) * time.Millisecond
+	r.note(strings.NewReplacer("$victim", nodes.Tag(victim), "$other", nodes.Tag(other)).Replace(f.name) + " for " + length.String())
+	end := f.begin(r.Cluster, victim, other)
+	<-time.After(length)
+	if random.IntN(3) == 0 {
+		r.note("break all connections")
+		r.Break(nodes.Everything)
+	}
+	end()
+	r.awaitProgress()
+}
+
+// lose ends a node for good. It is cut off first, so that it takes along whatever it acknowledges on its own.
+func (r *run) lose(node int) {
+	r.note("isolate " + nodes.Tag(node) + ", then lose it for good")
+	r.Cut(nodes.Between(node, nodes.Any, nodes.Everything)...)
+	<-time.After(2 * time.Second)
+	r.awaitProgress()
+	r.Kill(node)
+	r.awaitProgress()
+}
+
+func (r *run) awaitProgress() {
+	before := map[*recording]int64{}
+	for _, w := range r.active {
+		before[w] = w.written.Load()
+	}
+	r.Until("all workloads make progress", func() error {
+		for _, w := range r.active {
+			if n := w.written.Load() - before[w]; n < writesMin {
+				return fmt.Errorf("too little happened: %s has %d new writes, want %d", w.name, n, writesMin)
+			}
+		}
+		return nil
+	})
+}
+
+// finish stops some of the workloads, reads what they have left on the given nodes, and checks their histories.
+func (r *run) finish(which func(*recording) bool, on ...int) {
+	var stopped, rest []*recording
+	for _, w := range r.active {
+		if which(w) {
+			w.stop()
+			stopped = append(stopped, w)
+		} else {
+			rest = append(rest, w)
+		}
+	}
+	r.active = rest
+	for _, w := range stopped {
+		outcomes := map[histories.Outcome]int{}
+		for _, op := range w.history {
+			outcomes[op.Outcome]++
+		}
+		r.t.Logf("%s: %d operations, %d acknowledged writes, %d refused, %d unknown", w.name, len(w.history), w.written.Load(), outcomes[histories.Conflict], outcomes[histories.Unknown])
+		for _, a := range r.check(w, on) {
+			r.t.Errorf("anomaly: %v", a)
+		}
+	}
+}
+
+// check adds the final reads to a history, and checks it.
+func (r *run) check(w *recording, on []int) []histories.Anomaly {
+	recorded := len(w.history)
+	for deadline := time.Now().Add(w.converges); ; <-time.After(200 * time.Millisecond) {
+		w.history = w.history[:recorded]
+		for step := int64(0); step <= w.steps.Load(); step += groupSteps {
+			for _, node := range on {
+				u := &user{run: r, rec: w, name: "final reader", node: node, group: w.group(step), final: true}
+				r.Until("the final read succeeds", func() error { return w.read(r.t.Context(), u) })
+			}
+		}
+		if found := w.check(w.history); len(found) == 0 || !time.Now().Before(deadline) {
+			return found
+		}
+	}
+}
+
+func (w *recording) group(step int64) string { return fmt.Sprintf("%s/%03d", w.name, step/groupSteps) }
+
+func (r *run) saveOnFailure(dir string, all []*recording) {
+	if !r.t.Failed() {
+		os.RemoveAll(dir)
+		return
+	}
+	files := map[string]*bytes.Buffer{"faults.txt": &r.faults}
+	for _, w := range all {
+		lines := new(bytes.Buffer)
+		for _, op := range w.history {
+			if err := json.NewEncoder(lines).Encode(op); err != nil {
+				r.t.Error(err)
+			}
+		}
+		files[w.name+".jsonl"] = lines
+	}
+	for name, content := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), content.Bytes(), 0o600); err != nil {
+			r.t.Error(err)
+		}
+	}
+	r.t.Logf("the histories, the faults and the logs of the nodes are in %s", dir)
+}

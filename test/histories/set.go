@@ -1,0 +1,51 @@
+package histories
+
+import "slices"
+
+// SetKey is the only key of a set history.
+const SetKey = "set"
+
+// CheckSet checks a history in which each operation adds the unique number Writes[SetKey] to a set. The final reads, Lists[SetKey], must all have the same
+// elements: each acknowledged one, none twice, and none that was refused or never sent.
+func CheckSet(history []Op) []Anomaly {
+	return checkGroups(history, func(ops []Op, found findings) {
+		var first *Op
+		for _, final := range ops {
+			if !final.Final {
+				continue
+			}
+			checkElements(ops, final, found)
+			if first == nil {
+				first = &final
+			} else if a, b := elements(*first), elements(final); !slices.Equal(a, b) {
+				found.add("divergence", "the %d elements on node %s differ from the %d on node %s", len(a), first.Node, len(b), final.Node)
+			}
+		}
+	})
+}
+
+func elements(read Op) []int { return slices.Sorted(slices.Values(read.Lists[SetKey])) }
+
+func checkElements(ops []Op, final Op, found findings) {
+	times := map[int]int{}
+	for _, element := range final.Lists[SetKey] {
+		times[element]++
+	}
+	for _, op := range ops {
+		element, adds := op.Writes[SetKey]
+		switch {
+		case !adds || op.Outcome == Conflict:
+			continue
+		case times[element] == 0 && op.Outcome == OK:
+			found.add("lost write", "node %s lacks %v", final.Node, op)
+		case times[element] > 1:
+			found.add("duplicate write", "node %s has %d times %v", final.Node, times[element], op)
+		}
+		delete(times, element)
+	}
+	for _, element := range final.Lists[SetKey] {
+		if times[element] > 0 {
+			found.add("unexpected element", "node %s has %d, which was refused or never sent", final.Node, element)
+		}
+	}
+}

@@ -1,0 +1,154 @@
+//go:build unix
+
+package histories_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"time"
+
+	"github.com/rookerydb/rookery/test/histories"
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+// user is one client of a workload. It does one thing at a time.
+type user struct {
+	*run
+	rec    *recording
+	name   string
+	random *rand.Rand
+	node   int    // that gets its next request
+	group  string // of the keys of its current step
+	final  bool
+}
+
+func (u *user) work(ctx context.Context) {
+	for ctx.Err() == nil {
+		u.group = u.rec.group(u.rec.steps.Add(1))
+		if err := u.rec.step(ctx, u); err != nil {
+			if status := nodes.Status(err); status == http.StatusBadRequest || status == http.StatusInternalServerError {
+				u.t.Errorf("%s, %s: no fault explains %v", u.group, u.name, err)
+			}
+			u.move()
+		}
+		u.maybeMove()
+		<-time.After(time.Duration(u.random.IntN(10_000)) * time.Microsecond)
+	}
+}
+
+func (u *user) move() { u.node = (u.node + 1 + u.random.IntN(nodes.Count-1)) % nodes.Count }
+
+// maybeMove mostly stays: clients that changed nodes all the time would all be waiting for the one that is cut off.
+func (u *user) maybeMove() {
+	if u.random.IntN(10) == 0 {
+		u.move()
+	}
+}
+
+// impatient bounds one request. Some wait long enough to get the response of a node that was paused or cut off.
+func (u *user) impatient(ctx context.Context) (context.Context, context.CancelFunc) {
+	if u.final || u.random.IntN(5) == 0 {
+		return context.WithTimeout(ctx, 4*time.Second)
+	}
+	return context.WithTimeout(ctx, 300*time.Millisecond)
+}
+
+// number returns one that nobody else gets.
+func (u *user) number() int { return int(u.numbers.Add(1)) }
+
+func (u *user) id(key string) string { return u.group + "/" + key }
+
+// pick returns n of the keys.
+func (u *user) pick(n int) (picked []string) {
+	for _, i := range u.random.Perm(len(keys))[:n] {
+		picked = append(picked, keys[i])
+	}
+	return picked
+}
+
+func (u *user) begin() histories.Op {
+	return histories.Op{
+		Client: u.name, Group: u.group, Final: u.final, Begin: u.now(), Reads: map[string]int{}, Lists: map[string][]int{}, Writes: map[string]int{},
+	}
+}
+
+func (u *user) record(op histories.Op, outcome histories.Outcome) {
+	if op.End, op.Outcome = u.now(), outcome; op.Node == "" {
+		op.Node = nodes.Tag(u.node)
+	}
+	if outcome == histories.OK && len(op.Writes) > 0 {
+		u.rec.written.Add(1)
+	}
+	u.rec.mu.Lock()
+	defer u.rec.mu.Unlock()
+	u.rec.history = append(u.rec.history, op)
+}
+
+// decide sends a request that the cluster decides on, and records op. send returns the index at which it was written, or 0 for a conflict.
+//
+// Without a response, the request mostly goes to other nodes under the same ID. If it were run twice, it would conflict with itself, and the checkers would
+// find a write that was refused. Some requests are repeated although they got a response, and must get the same one.
+func (u *user) decide(ctx context.Context, op histories.Op, send func(ctx context.Context, requestID string) (int64, error)) error {
+	requestID := fmt.Sprint("request-", u.number())
+	try := func() (int64, error) {
+		ctx, cancel := u.impatient(ctx)
+		defer cancel()
+		return send(ctx, requestID)
+	}
+	u.maybeMove()
+	index, err := try()
+	if errors.Is(err, nodes.ErrDown) {
+		return err
+	}
+	for err != nil && ctx.Err() == nil && u.random.IntN(5) > 0 {
+		u.retried.Add(1)
+		u.move()
+		index, err = try()
+	}
+	switch {
+	case err != nil:
+		u.record(op, histories.Unknown)
+		return err
+	case index == 0:
+		u.record(op, histories.Conflict)
+	default:
+		u.record(op, histories.OK)
+	}
+	if u.random.IntN(20) > 0 {
+		return nil
+	}
+	u.move()
+	again, err := try()
+	if err != nil {
+		return err
+	}
+	if u.repeats.Add(1); again != index {
+		u.t.Errorf("anomaly: different responses in %s\n  %s was written at index %d, and at %d on node %s (0: a conflict)", u.group, requestID, index, again, nodes.Tag(u.node))
+	}
+	return nil
+}
+
+// load reads documents with one request of a cluster-wide session.
+func (u *user) load(ctx context.Context, keys []string) ([]nodes.Document, error) {
+	ctx, cancel := u.impatient(ctx)
+	defer cancel()
+	var ids []string
+	for _, key := range keys {
+		ids = append(ids, u.id(key))
+	}
+	return u.LoadClusterWide(ctx, u.node, ids...)
+}
+
+// save sends a cluster-wide transaction, and records op.
+func (u *user) save(ctx context.Context, op histories.Op, commands []nodes.Object) error {
+	return u.decide(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
+		index, err := u.Transact(ctx, u.node, requestID, commands...)
+		if nodes.Status(err) == http.StatusConflict {
+			return 0, nil
+		}
+		return index, err
+	})
+}

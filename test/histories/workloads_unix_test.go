@@ -1,0 +1,235 @@
+//go:build unix
+
+package histories_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/test/histories"
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+// workload is what some clients do, and how their history is checked.
+type workload struct {
+	name         string
+	step, read   action // read reads a whole group
+	check        func([]histories.Op) []histories.Anomaly
+	survivesLoss bool          // of one node for good
+	converges    time.Duration // how long final reads may be behind
+}
+
+type action func(context.Context, *user) error
+
+const replicatesWithin = 30 * time.Second
+
+var workloads = []workload{
+	{name: "list-append", step: mix(readLists, appendToLists), read: readLists, check: histories.CheckLists, survivesLoss: true},
+	{name: "register-documents", step: mix(readDocuments, swapDocuments), read: readDocuments, check: histories.CheckRegisters, survivesLoss: true},
+	{name: "register-compare-exchange", step: mix(readValues, swapValue, swapValues), read: readValues, check: histories.CheckRegisters, survivesLoss: true},
+	{name: "bank", step: mix(readDocuments, transfer), read: readDocuments, check: histories.CheckBank, survivesLoss: true},
+	{name: "set", step: addToSet(""), read: readSet, check: histories.CheckSet, converges: replicatesWithin},
+	{name: "set-go-client", step: addWithClient, read: readSet, check: histories.CheckSet, converges: replicatesWithin},
+	{name: "set-majority", step: addToSet("?numberOfReplicasToWaitFor=majority"), read: readSet, check: histories.CheckSet, converges: replicatesWithin, survivesLoss: true},
+}
+
+// keys are those of each group: few, so that clients get in each other's way.
+var keys = []string{"a", "b", "c", "d"}
+
+func mix(actions ...action) action {
+	return func(ctx context.Context, u *user) error { return actions[u.random.IntN(len(actions))](ctx, u) }
+}
+
+func readLists(ctx context.Context, u *user) error {
+	op := u.begin()
+	docs, err := u.load(ctx, keys)
+	if err != nil {
+		return err
+	}
+	for i, key := range keys {
+		op.Lists[key] = docs[i].Values
+	}
+	u.record(op, histories.OK)
+	return nil
+}
+
+// appendToLists writes all that it reads, which makes a cluster-wide session serializable.
+func appendToLists(ctx context.Context, u *user) error {
+	op, picked := u.begin(), u.pick(1+u.random.IntN(2))
+	docs, err := u.load(ctx, picked)
+	if err != nil {
+		return err
+	}
+	var commands []nodes.Object
+	for i, key := range picked {
+		op.Lists[key], op.Writes[key] = docs[i].Values, u.number()
+		commands = append(commands, docs[i].Replace(u.id(key), nodes.Object{"Values": append(slices.Clone(docs[i].Values), op.Writes[key])}))
+	}
+	return u.save(ctx, op, commands)
+}
+
+func readDocuments(ctx context.Context, u *user) error {
+	_, err := u.loadNumbers(ctx, keys)
+	return err
+}
+
+// loadNumbers is load, recorded as a read.
+func (u *user) loadNumbers(ctx context.Context, keys []string) ([]nodes.Document, error) {
+	op := u.begin()
+	docs, err := u.load(ctx, keys)
+	if err != nil {
+		return nil, err
+	}
+	for i, key := range keys {
+		op.Reads[key] = docs[i].Value
+	}
+	u.record(op, histories.OK)
+	return docs, nil
+}
+
+// successor returns what to write over a register: a new number, or sometimes 0, which deletes it.
+func (u *user) successor(old int) int {
+	if old != 0 && u.random.IntN(5) == 0 {
+		return 0
+	}
+	return u.number()
+}
+
+func swapDocuments(ctx context.Context, u *user) error {
+	picked := u.pick(1 + u.random.IntN(2))
+	docs, err := u.loadNumbers(ctx, picked)
+	if err != nil {
+		return err
+	}
+	op := u.begin()
+	var commands []nodes.Object
+	for i, key := range picked {
+		op.Reads[key], op.Writes[key] = docs[i].Value, u.successor(docs[i].Value)
+		var body nodes.Object
+		if op.Writes[key] != 0 {
+			body = nodes.Object{"Value": op.Writes[key]}
+		}
+		commands = append(commands, docs[i].Replace(u.id(key), body))
+	}
+	return u.save(ctx, op, commands)
+}
+
+func transfer(ctx context.Context, u *user) error {
+	op, accounts, amount := u.begin(), u.pick(2), 1+u.random.IntN(100)
+	docs, err := u.load(ctx, accounts)
+	if err != nil {
+		return err
+	}
+	var commands []nodes.Object
+	for i, change := range []int{-amount, amount} {
+		key := accounts[i]
+		op.Reads[key], op.Writes[key] = docs[i].Value, docs[i].Value+change
+		commands = append(commands, docs[i].Replace(u.id(key), nodes.Object{"Value": op.Writes[key]}))
+	}
+	return u.save(ctx, op, commands)
+}
+
+// exchange is a compare-exchange value, or the response to a change of one.
+type exchange struct {
+	Key        string
+	Index      int64
+	Value      struct{ Object int }
+	Successful bool
+}
+
+func readValues(ctx context.Context, u *user) error {
+	_, err := u.getValues(ctx)
+	return err
+}
+
+// getValues reads and records the compare-exchange values of the group.
+func (u *user) getValues(ctx context.Context) (map[string]exchange, error) {
+	ctx, cancel := u.impatient(ctx)
+	defer cancel()
+	op := u.begin()
+	var found struct{ Results []exchange }
+	if err := u.Do(ctx, u.node, "GET cmpxchg?startsWith="+u.id(""), nil, &found); err != nil {
+		return nil, err
+	}
+	values := map[string]exchange{}
+	for _, x := range found.Results {
+		values[x.Key[len(u.id("")):]] = x
+	}
+	for _, key := range keys {
+		op.Reads[key] = values[key].Value.Object
+	}
+	u.record(op, histories.OK)
+	return values, nil
+}
+
+func swapValue(ctx context.Context, u *user) error {
+	values, err := u.getValues(ctx)
+	if err != nil {
+		return err
+	}
+	op, key := u.begin(), u.pick(1)[0]
+	old := values[key]
+	op.Reads[key], op.Writes[key] = old.Value.Object, u.successor(old.Value.Object)
+	method, body := "PUT", any(nodes.Object{"Object": op.Writes[key]})
+	if op.Writes[key] == 0 {
+		method, body = "DELETE", nil
+	}
+	return u.decide(ctx, op, func(ctx context.Context, requestID string) (int64, error) {
+		var result exchange
+		err := u.Do(ctx, u.node, fmt.Sprintf("%s cmpxchg?key=%s&index=%d&raft-request-id=%s", method, u.id(key), old.Index, requestID), body, &result)
+		if !result.Successful {
+			return 0, err
+		}
+		return result.Index, err
+	})
+}
+
+// swapValues changes two compare-exchange values in one transaction.
+func swapValues(ctx context.Context, u *user) error {
+	values, err := u.getValues(ctx)
+	if err != nil {
+		return err
+	}
+	op := u.begin()
+	var commands []nodes.Object
+	for _, key := range u.pick(2) {
+		op.Reads[key], op.Writes[key] = values[key].Value.Object, u.number()
+		commands = append(commands, nodes.Object{"Type": "CompareExchangePUT", "Id": u.id(key), "Index": values[key].Index, "Document": nodes.Object{"Object": op.Writes[key]}})
+	}
+	return u.save(ctx, op, commands)
+}
+
+// addToSet stores each element as a document of its own, by an ordinary save with these parameters.
+func addToSet(parameters string) action {
+	return func(ctx context.Context, u *user) error {
+		ctx, cancel := u.impatient(ctx)
+		defer cancel()
+		op, element := u.begin(), u.number()
+		op.Writes[histories.SetKey] = element
+		err := u.Do(ctx, u.node, "POST bulk_docs"+parameters, nodes.Batch(nodes.Put(u.id(fmt.Sprint(element)), nodes.Object{"Value": element})), nil)
+		if err == nil {
+			u.record(op, histories.OK)
+		} else if !errors.Is(err, nodes.ErrDown) {
+			u.record(op, histories.Unknown)
+		}
+		return err
+	}
+}
+
+func readSet(ctx context.Context, u *user) error {
+	ctx, cancel := u.impatient(ctx)
+	defer cancel()
+	op := u.begin()
+	var found struct{ Results []nodes.Document }
+	if err := u.Do(ctx, u.node, "GET docs?pageSize=1000000&startsWith="+u.id(""), nil, &found); err != nil {
+		return err
+	}
+	for _, doc := range found.Results {
+		op.Lists[histories.SetKey] = append(op.Lists[histories.SetKey], doc.Value)
+	}
+	u.record(op, histories.OK)
+	return nil
+}

@@ -1,0 +1,143 @@
+package isolation_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+// transact writes a new document by a cluster-wide transaction.
+func transact(t *testing.T, c *nodes.Cluster, node int, id string) {
+	t.Helper()
+	c.Until(id+" is saved", func() error {
+		_, err := c.Transact(t.Context(), node, "create "+id, nodes.Put(id, nodes.Object{"Value": 1}))
+		return err
+	})
+}
+
+func wantRefusal(t *testing.T, what string, err error, reason string) {
+	t.Helper()
+	if nodes.Status(err) != http.StatusServiceUnavailable || !strings.Contains(err.Error(), reason) {
+		t.Errorf("%s: got %v, want status 503 with %q", what, err, reason)
+	}
+}
+
+// A node that is cut off refuses each kind of linearizable read, and says why. With the log alone, it serves them again.
+func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
+	t.Parallel()
+	c := nodes.Start(t, nodes.Options{Settings: []string{"--Cluster.OperationTimeoutInSec=1"}})
+	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Everything)...)
+	transact(t, c, nodeA, "x")
+	ids := nodes.Object{"Ids": []string{"x"}}
+	lazy := func(request nodes.Object) any { return nodes.Object{"Requests": []nodes.Object{request}} }
+	reads := []struct {
+		request string
+		body    any
+	}{
+		{"GET docs?txMode=ClusterWide&id=x", nil},
+		{"POST docs?txMode=ClusterWide", ids},
+		{"POST multi_get", lazy(nodes.Object{"Url": "/docs", "Query": "?txMode=ClusterWide&id=x"})},
+		{"POST multi_get", lazy(nodes.Object{"Url": "/docs", "Query": "?txMode=ClusterWide", "Method": "POST", "Content": ids})},
+		{"GET cmpxchg?key=rvn-atomic/x", nil},
+	}
+	var waiting sync.WaitGroup
+	for _, r := range reads {
+		waiting.Go(func() { wantRefusal(t, fmt.Sprint(r), c.Do(t.Context(), nodeC, r.request, r.body, nil), "majority") })
+	}
+	waiting.Wait()
+	if _, err := c.Load(t.Context(), nodeC, "x"); err != nil {
+		t.Errorf("an ordinary load: %v", err)
+	}
+	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Replication)...)
+	for _, r := range reads {
+		var got json.RawMessage
+		c.Until("the read is served", func() error { return c.Do(t.Context(), nodeC, r.request, r.body, &got) })
+		if !strings.Contains(string(got), "RAFT:") {
+			t.Errorf("%v misses the transaction: %s", r, got)
+		}
+	}
+}
+
+// A replica that is being filled knows the guards of documents that it does not have. A session would take them for deleted, and overwrite them.
+func TestClusterWide_NeedsACompleteReplica(t *testing.T) {
+	t.Parallel()
+	c := nodes.Start(t, nodes.Options{Replicas: 2})
+	transact(t, c, nodeA, "x")
+	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Replication)...)
+	mustDo(t, c, nodeC, "PUT /admin/databases/node?node=C&name="+nodes.Database, nil)
+	c.Until("C has loaded the database", func() error { return c.Do(t.Context(), nodeC, "GET stats", nil, nil) })
+	_, err := c.LoadClusterWide(t.Context(), nodeC, "x")
+	wantRefusal(t, "load", err, "still being filled")
+	_, err = c.Transact(t.Context(), nodeC, "", nodes.Put("x", nodes.Object{"Value": 2}))
+	wantRefusal(t, "save", err, "still being filled")
+	c.Heal()
+	var docs []nodes.Document
+	c.Until("C is a member", func() error {
+		docs, err = c.LoadClusterWide(t.Context(), nodeC, "x")
+		return err
+	})
+	if docs[0].Value != 1 {
+		t.Errorf("x is %d, want 1", docs[0].Value)
+	}
+}
+
+func TestClusterWide_RetryOnAnotherNode(t *testing.T) {
+	t.Parallel()
+	c := nodes.Start(t, nodes.Options{})
+	do := func(node int, request string, body any) string {
+		t.Helper()
+		var got json.RawMessage
+		if err := c.Do(t.Context(), node, request, body, &got); err != nil {
+			t.Fatalf("%s on %s: %v", request, nodes.Tag(node), err)
+		}
+		return string(got)
+	}
+	wantSame := func(request string, body any) {
+		t.Helper()
+		first := do(nodeA, request, body)
+		for _, node := range []int{nodeB, nodeC} {
+			if again := do(node, request, body); again != first {
+				t.Errorf("%s:\nfirst %s\nagain %s", request, first, again)
+			}
+		}
+	}
+	wantSame("PUT cmpxchg?key=k&index=0&raft-request-id=1", nodes.Object{"Object": 1})
+	wantSame("PUT cmpxchg?key=k&index=0&raft-request-id=2", nodes.Object{"Object": 2})
+	wantSame("POST bulk_docs?raft-request-id=3", nodes.Object{"TransactionMode": "ClusterWide", "Commands": []nodes.Object{
+		nodes.Put("x", nodes.Object{}), nodes.Put("y", nodes.Object{}), {"Type": "CompareExchangePUT", "Id": "l", "Index": 0, "Document": nodes.Object{"Object": 3}},
+	}})
+
+	// C hears of a later ordinary write before it hears of the transaction. It must not tell the client that the transaction has failed.
+	docs, err := c.LoadClusterWide(t.Context(), nodeA, "x")
+	if err != nil {
+		t.Fatal(err)
+	}
+	save := func(ctx context.Context, node int) (int64, error) {
+		return c.Transact(ctx, node, "4", docs[0].Replace("x", nodes.Object{"Value": 1}))
+	}
+	c.Cut(nodes.Between(nodeC, nodes.Any, nodes.Log)...)
+	first, err := save(t.Context(), nodeA)
+	if err != nil {
+		t.Fatal(err)
+	}
+	do(nodeA, "POST bulk_docs?numberOfReplicasToWaitFor=2", nodes.Batch(nodes.Put("x", nodes.Object{"Value": 2})))
+	brief, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	defer cancel()
+	if _, err := save(brief, nodeC); nodes.Status(err) == http.StatusConflict {
+		t.Errorf("a transaction that was applied is reported as refused: %v", err)
+	}
+	c.Heal()
+	if again, err := save(t.Context(), nodeC); again != first || err != nil {
+		t.Errorf("got index %d, %v; want %d", again, err, first)
+	}
+	if now, err := c.LoadClusterWide(t.Context(), nodeC, "x"); err != nil || now[0].Value != 2 {
+		t.Errorf("x is %v, %v; want the later write", now, err)
+	}
+}

@@ -1,0 +1,162 @@
+package isolation_test
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/test/isolation"
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+// Every cell of the table for several nodes in docs/isolation.md: the attempt must succeed if and only if the page calls the anomaly possible.
+func TestMatrix_SeveralNodes(t *testing.T) {
+	table := promises(t, "Several nodes")
+	if testing.Short() {
+		t.Skip("takes ten seconds: see make histories")
+	}
+	t.Parallel()
+	cluster := nodes.Start(t, nodes.Options{})
+	var stores []*client.Store
+	for _, url := range cluster.PublicURLs() {
+		stores = append(stores, storeAt(t, url))
+	}
+	for i, m := range slices.Sorted(maps.Keys(table)) {
+		for j, kind := range slices.Sorted(maps.Keys(table[m])) {
+			t.Run(fmt.Sprintf("%s/%s", m, kind), func(t *testing.T) {
+				c := &cell{Cluster: cluster.In(t), t: t, stores: stores, mode: m, collection: fmt.Sprintf("Cell%d%d", i, j)}
+				c.reset()
+				if happened, possible := attempts[kind](c), table[m][kind]; happened != possible {
+					t.Errorf("happened: %t, but possible according to the page: %t", happened, possible)
+				}
+			})
+		}
+	}
+}
+
+// attempts try to cause each anomaly with clients on different nodes, and report whether it happened.
+var attempts = map[isolation.Kind]func(c *cell) bool{
+	isolation.DirtyWrite: func(c *cell) bool {
+		c.resolveToHighest()
+		return c.race(c.on(nodeA).set("x", 2).set("y", 1), c.on(nodeB).set("x", 1).set("y", 2)) == [2]int{2, 2}
+	},
+	isolation.DirtyRead: func(c *cell) bool {
+		tx := c.on(nodeA).set("x", 1)
+		c.converge()
+		return c.look(nodeB)[0] == 1 || c.showsOne(tx.set("x", 2), true)
+	},
+	isolation.AbortedRead: func(c *cell) bool { return c.showsOne(c.on(nodeA).set("x", 1).doom(), false) },
+	isolation.LostUpdate: func(c *cell) bool {
+		c.split()
+		a, b := c.on(nodeA).setAbove("x", "x"), c.on(nodeB).setAbove("x", "x")
+		a.mustCommit()
+		return b.commit() && c.outcome()[0] == 1
+	},
+	isolation.FracturedRead: func(c *cell) bool {
+		return c.showsYWithoutX(func() { c.on(nodeA).set("x", 1).set("y", 1).mustCommit() })
+	},
+	isolation.ReadSkew: func(c *cell) bool {
+		return c.showsYWithoutX(func() {
+			c.on(nodeA).set("x", 1).mustCommit()
+			c.on(nodeA).setAbove("y", "x").mustCommit()
+		})
+	},
+	isolation.WriteSkew: func(c *cell) bool {
+		return c.race(c.on(nodeA).setAbove("x", "y"), c.on(nodeB).setAbove("y", "x")) == [2]int{1, 1}
+	},
+	isolation.Phantom: func(c *cell) bool {
+		c.race(c.on(nodeA).claim(), c.on(nodeB).claim())
+		return c.claims(c.stores[nodeC].Session()) == 2
+	},
+	isolation.RealTime: func(c *cell) bool {
+		writer := c.Leader()
+		reader := (writer + 1) % nodes.Count
+		c.Cut(nodes.Between(reader, nodes.Any, nodes.Everything)...)
+		c.on(writer).set("x", 1).mustCommit()
+		if c.mode != clusterSession {
+			return c.look(reader)[0] == 0
+		}
+		ctx, cancel := context.WithTimeout(c.t.Context(), 100*time.Millisecond) // the load waits for a majority
+		defer cancel()
+		xy, err := c.tryLook(ctx, reader)
+		c.split()
+		return err == nil && xy[0] == 0 || c.look(reader)[0] == 0
+	},
+}
+
+func (c *cell) reset() {
+	c.Heal()
+	c.on(nodeA).set("x", 0).set("y", 0).mustCommit()
+	c.converge()
+}
+
+// race commits two transactions on nodes that do not replicate, and returns the outcome.
+func (c *cell) race(first, second *transaction) [2]int {
+	c.split()
+	first.mustCommit()
+	second.commit()
+	return c.outcome()
+}
+
+// resolveToHighest makes the winner of a conflict depend on the document instead of on the clocks.
+func (c *cell) resolveToHighest() {
+	script := nodes.Object{"Script": "return docs.reduce((a, b) => a.Value > b.Value ? a : b);"}
+	for node := range nodes.Count { // each responds when it has the script
+		solver := nodes.Object{"ResolveToLatest": true, "ResolveByCollection": nodes.Object{c.collection: script}}
+		c.must(c.Do(c.t.Context(), node, "POST /admin/replication/conflicts/solver?name="+nodes.Database, solver, nil))
+	}
+}
+
+// showsOne reports whether a reader on B sees x at 1, while tx is saved or afterwards.
+func (c *cell) showsOne(tx *transaction, wantSaved bool) (seen bool) {
+	saved := make(chan bool, 1)
+	go func() { saved <- tx.commit() }()
+	for len(saved) == 0 {
+		seen = c.look(nodeB)[0] == 1 || seen
+	}
+	if got := <-saved; got != wantSaved {
+		c.t.Errorf("saved: %t, want %t", got, wantSaved)
+	}
+	return seen || c.outcome()[0] == 1
+}
+
+// showsYWithoutX reports whether a reader on B can see what write does to y on A, but not what it does to x.
+func (c *cell) showsYWithoutX(write func()) bool {
+	if c.mode != singleRequest { // between two loads, as on one node
+		c.split()
+		reader := c.on(nodeB)
+		defer reader.s.End()
+		x := reader.get("x").Value
+		write()
+		c.converge()
+		if x == 0 && reader.get("y").Value != 0 {
+			return true
+		}
+		c.reset()
+	}
+	// Replication sends only the newest version of a document. While B is away, x changes again, after more than one batch of other writes.
+	const batchBytes, pieces = 2 << 20, 8
+	c.split()
+	c.Break(nodes.Replication)
+	write()
+	for i := range 2 * pieces {
+		noise := make([]byte, batchBytes/pieces*3/4) // JSON makes 4 bytes of 3
+		_, _ = rand.Read(noise)                      // never fails
+		c.must(c.Do(c.t.Context(), nodeA, fmt.Sprint("PUT docs?id=filler/", i), nodes.Object{"Noise": noise}, nil))
+	}
+	c.on(nodeA).set("x", 5).mustCommit()
+	c.Cut(append(nodes.Between(nodeC, nodes.Any, nodes.Replication), nodes.Cut{From: nodeA, To: nodeB, Traffic: nodes.Replication, AfterBytes: batchBytes * 11 / 8})...)
+	c.Until("B has the first batch", func() error {
+		if c.look(nodeB)[1] == 0 {
+			return errors.New("y has not arrived")
+		}
+		return nil
+	})
+	return c.look(nodeB)[0] == 0
+}

@@ -1,0 +1,47 @@
+package isolation_test
+
+import (
+	"testing"
+
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+func mustDo(t *testing.T, c *nodes.Cluster, node int, request string, body any) {
+	t.Helper()
+	if err := c.Do(t.Context(), node, request, body, nil); err != nil {
+		t.Fatalf("%s on %s: %v", request, nodes.Tag(node), err)
+	}
+}
+
+func wantStored(t *testing.T, c *nodes.Cluster, node int, id string) {
+	t.Helper()
+	if docs, err := c.Load(t.Context(), node, id); err != nil || docs[0].Value != 1 {
+		t.Errorf("%s on %s: got %v, %v; want 1", id, nodes.Tag(node), docs, err)
+	}
+}
+
+// A replica that confirms the writes of a node has those of its cluster-wide transactions too. Otherwise a later write would end the wait for one of them.
+func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
+	t.Parallel()
+	c := nodes.Start(t, nodes.Options{})
+	transact(t, c, nodeA, "x")
+	mustDo(t, c, nodeA, "POST bulk_docs?numberOfReplicasToWaitFor=2", nodes.Batch(nodes.Put("y", nodes.Object{})))
+	wantStored(t, c, nodeB, "x")
+	wantStored(t, c, nodeC, "x")
+}
+
+// A member sends its own writes first. They alone must not make a new replica a member.
+func TestReplicas_BecomeMembersWithTheWritesOfAllNodes(t *testing.T) {
+	t.Parallel()
+	c := nodes.Start(t, nodes.Options{Replicas: 2})
+	for _, node := range []int{nodeA, nodeB} {
+		mustDo(t, c, node, "POST bulk_docs?numberOfReplicasToWaitFor=1", nodes.Batch(nodes.Put(nodes.Tag(node), nodes.Object{"Value": 1})))
+	}
+	c.Cut(nodes.Between(nodeB, nodeC, nodes.Replication)...)
+	mustDo(t, c, nodeC, "PUT /admin/databases/node?node=C&name="+nodes.Database, nil)
+	c.Until("C is a member", func() error {
+		_, err := c.LoadClusterWide(t.Context(), nodeC, "A")
+		return err
+	})
+	wantStored(t, c, nodeC, "B")
+}

@@ -1,0 +1,216 @@
+package isolation_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+const nodeA, nodeB, nodeC = 0, 1, 2
+
+// cell is one cell of the table for several nodes. It has documents of its own, x and y, which begin at 0.
+type cell struct {
+	*nodes.Cluster
+	t          *testing.T
+	stores     []*client.Store // one for each node
+	mode       mode
+	collection string
+}
+
+// storeAt returns a client whose connections all lead to one node.
+func storeAt(t *testing.T, url string) *client.Store {
+	t.Helper()
+	transport := &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(url, "http://"))
+	}}
+	store, err := client.Open(t.Context(), client.Config{URLs: []string{url}, Database: nodes.Database, HTTPClient: &http.Client{Transport: transport}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = store.Close(context.Background()) // the test's own context has ended
+		transport.CloseIdleConnections()
+	})
+	return store
+}
+
+func (c *cell) id(key string) string { return c.collection + "/" + key }
+
+func (c *cell) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// split stops replication. The log goes on, so that cluster-wide sessions get their chance too.
+func (c *cell) split() { c.Cut(nodes.Cut{From: nodes.Any, To: nodes.Any, Traffic: nodes.Replication}) }
+
+// converge heals the network, and waits until all nodes have what A and B have written.
+func (c *cell) converge() {
+	c.Heal()
+	for _, node := range []int{nodeA, nodeB} {
+		marker := nodes.Batch(nodes.Put("markers/"+nodes.Tag(node), nodes.Object{}))
+		c.must(c.Do(c.t.Context(), node, "POST bulk_docs?numberOfReplicasToWaitFor=2&waitForReplicasTimeout=00:01:00", marker, nil))
+	}
+}
+
+// outcome returns x and y once A and B agree on them.
+func (c *cell) outcome() (xy [2]int) {
+	c.converge()
+	c.Until("the nodes agree", func() error {
+		var err error
+		if xy, err = c.tryLook(c.t.Context(), nodeA); err != nil {
+			return err
+		}
+		other, err := c.tryLook(c.t.Context(), nodeB)
+		if err == nil && other != xy {
+			err = fmt.Errorf("A has %v, B has %v", xy, other)
+		}
+		return err
+	})
+	return xy
+}
+
+// look reads x and y in one transaction.
+func (c *cell) look(node int) [2]int {
+	xy, err := c.tryLook(c.t.Context(), node)
+	c.must(err)
+	return xy
+}
+
+func (c *cell) tryLook(ctx context.Context, node int) (xy [2]int, err error) {
+	if c.mode == singleRequest {
+		docs, err := c.Load(ctx, node, c.id("x"), c.id("y"))
+		for i, doc := range docs {
+			xy[i] = doc.Value
+		}
+		return xy, err
+	}
+	s := c.on(node).s
+	defer s.End()
+	for i, key := range []string{"x", "y"} {
+		doc, ok, err := client.Load[item](ctx, s, c.id(key))
+		if err != nil {
+			return xy, err
+		}
+		if ok {
+			xy[i] = doc.Value
+		}
+	}
+	return xy, nil
+}
+
+// transaction is a session on one node, or the commands of a single request.
+type transaction struct {
+	*cell
+	node     int
+	s        *client.Session // nil for a single request
+	commands []nodes.Object
+}
+
+func (c *cell) on(node int) *transaction {
+	tx := &transaction{cell: c, node: node}
+	switch c.mode {
+	case singleRequest:
+	case snapshotSession:
+		var err error
+		tx.s, err = c.stores[node].SnapshotSession(c.t.Context())
+		c.must(err)
+	default:
+		tx.s = c.stores[node].SessionWith(client.SessionOptions{LastWriteWins: c.mode == ordinarySession, ClusterWide: c.mode == clusterSession})
+	}
+	return tx
+}
+
+// get loads a document in a session, and creates it if it is missing.
+func (tx *transaction) get(key string) *item {
+	doc, ok, err := client.Load[item](tx.t.Context(), tx.s, tx.id(key))
+	if tx.must(err); !ok {
+		doc = &item{}
+		tx.must(tx.s.Store(tx.t.Context(), doc, tx.id(key), client.InCollection(tx.collection)))
+	}
+	return doc
+}
+
+func (tx *transaction) set(key string, value int) *transaction {
+	if tx.s == nil {
+		tx.commands = append(tx.commands, nodes.Put(tx.id(key), nodes.Object{"Value": value, "@metadata": nodes.Object{"@collection": tx.collection}}))
+	} else {
+		tx.get(key).Value = value
+	}
+	return tx
+}
+
+// setAbove sets a document to one more than it reads in another.
+func (tx *transaction) setAbove(key, other string) *transaction {
+	if tx.s != nil {
+		return tx.set(key, tx.get(other).Value+1)
+	}
+	script := fmt.Sprintf("this.Value = load(%q).Value + 1", tx.id(other))
+	tx.commands = append(tx.commands, nodes.Object{"Type": "PATCH", "Id": tx.id(key), "Patch": nodes.Object{"Script": script}})
+	return tx
+}
+
+// claim stores a claim so that there is only one: a session if its query finds none, a single request after deleting all others.
+func (tx *transaction) claim() *transaction {
+	if tx.s == nil {
+		tx.commands = append(tx.commands, nodes.Object{"Type": "DELETE", "Id": tx.id("claims/"), "IdPrefixed": true})
+	} else if tx.claims(tx.s) > 0 {
+		return tx
+	}
+	return tx.set("claims/"+nodes.Tag(tx.node), claimed)
+}
+
+const claimed = 7
+
+func (c *cell) claims(s *client.Session) (n int) {
+	docs, err := client.All(client.Query[item](c.t.Context(), s, "from "+c.collection))
+	c.must(err)
+	for _, doc := range docs {
+		if doc.Value == claimed {
+			n++
+		}
+	}
+	return n
+}
+
+// doom adds a write of y whose condition does not hold.
+func (tx *transaction) doom() *transaction {
+	switch tx.mode {
+	case singleRequest:
+		tx.commands = append(tx.commands, nodes.Object{"Type": "DELETE", "Id": tx.id("y"), "ChangeVector": "A:1-none"})
+	case clusterSession:
+		tx.must(tx.s.Store(tx.t.Context(), &item{}, tx.id("y"), client.InCollection(tx.collection)))
+	default:
+		tx.must(tx.s.DeleteID(tx.id("y"), client.ExpectChangeVector("A:1-none")))
+	}
+	return tx
+}
+
+// commit saves, and reports whether that succeeded.
+func (tx *transaction) commit() bool {
+	var err error
+	if tx.s == nil {
+		err = tx.Do(tx.t.Context(), tx.node, "POST bulk_docs", nodes.Batch(tx.commands...), nil)
+	} else {
+		err = tx.s.SaveChanges(tx.t.Context())
+		tx.s.End()
+	}
+	if err != nil && !typed[*client.ConcurrencyError](err) && nodes.Status(err) != http.StatusConflict {
+		tx.t.Error(err)
+	}
+	return err == nil
+}
+
+func (tx *transaction) mustCommit() {
+	if !tx.commit() {
+		tx.t.Fatal("a transaction without a rival was refused")
+	}
+}

@@ -1,0 +1,189 @@
+package nodes
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"io"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Traffic is what a cut stops: the prefix of the names of services between nodes.
+type Traffic string
+
+// The kinds of traffic.
+const (
+	Everything  Traffic = ""
+	Log         Traffic = "messages"  // Raft
+	Replication Traffic = "replicate" // documents
+)
+
+// Any stands for every node in a Cut.
+const Any = -1
+
+// outside is the end of a connection that is no node. Cuts do not affect it.
+const outside = -2
+
+// Cut stops the bytes that one node sends to another, whichever of them has opened the connection. As with lost packets, neither is told, and
+// the bytes arrive after the cut if the connection has lasted.
+type Cut struct {
+	From, To   int
+	Traffic    Traffic
+	AfterBytes int // that each connection may still carry, counted from its beginning
+}
+
+// Between returns the cuts of both directions between two nodes.
+func Between(a, b int, traffic Traffic) []Cut {
+	return []Cut{{From: a, To: b, Traffic: traffic}, {From: b, To: a, Traffic: traffic}}
+}
+
+// flow is one direction of a connection.
+type flow struct {
+	from, to int
+	service  string
+	bytes    int
+}
+
+func (f *flow) isStoppedBy(c Cut) bool {
+	return f.from != outside && f.to != outside && (c.From == Any || c.From == f.from) && (c.To == Any || c.To == f.to) &&
+		strings.HasPrefix(f.service, string(c.Traffic)) && f.bytes > c.AfterBytes
+}
+
+// network relays connections to the nodes.
+type network struct {
+	work sync.WaitGroup
+
+	mu      sync.Mutex // guards what follows
+	changed sync.Cond
+	cuts    []Cut
+	open    map[net.Conn]string // the service of each connection that was accepted and not broken
+	nodes   map[string]int      // by the address of their proxy
+	closed  bool
+}
+
+func newNetwork() *network {
+	n := &network{open: map[net.Conn]string{}, nodes: map[string]int{}}
+	n.changed.L = &n.mu
+	return n
+}
+
+func (n *network) change(do func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	do()
+	n.changed.Broadcast()
+}
+
+// Cut replaces the cuts of the network.
+func (n *network) Cut(cuts ...Cut) { n.change(func() { n.cuts = cuts }) }
+
+// Heal ends all cuts.
+func (n *network) Heal() { n.Cut() }
+
+// Break closes the connections of that traffic; Everything includes clients of PublicURLs. What a cut has held back of them is lost.
+func (n *network) Break(traffic Traffic) {
+	n.change(func() {
+		for conn, service := range n.open {
+			if strings.HasPrefix(service, string(traffic)) {
+				conn.Close()
+				delete(n.open, conn)
+			}
+		}
+	})
+}
+
+// close waits for all goroutines. The listeners must be closed, and the nodes ended.
+func (n *network) close() {
+	n.change(func() { n.closed = true })
+	n.Break(Everything)
+	n.work.Wait()
+}
+
+// serve relays the connections of l to where target says, until l is closed. node is outside for HTTP.
+func (n *network) serve(l net.Listener, node int, target func() string) {
+	n.change(func() { n.nodes[l.Addr().String()] = node })
+	n.work.Go(func() {
+		for {
+			conn, err := l.Accept()
+			if err != nil {
+				return
+			}
+			n.work.Go(func() { n.relay(conn, node, target) })
+		}
+	})
+}
+
+func (n *network) relay(caller net.Conn, node int, target func() string) {
+	defer caller.Close()
+	var hello greeting
+	var begun bytes.Buffer
+	if node != outside && hello.read(io.TeeReader(caller, &begun)) != nil {
+		return
+	}
+	address := target()
+	if address == "" {
+		return
+	}
+	callee, err := net.Dial("tcp", address)
+	if err != nil {
+		return
+	}
+	from := outside
+	n.change(func() {
+		if n.closed {
+			caller.Close()
+			return
+		}
+		n.open[caller] = hello.Service
+		if i, ok := n.nodes[hello.From.Address]; ok {
+			from = i
+		}
+	})
+	pump := func(dst io.Writer, src io.Reader, f flow) {
+		for buf := make([]byte, 32<<10); ; {
+			size, err := src.Read(buf)
+			f.bytes += size
+			if !n.pass(caller, &f) || err != nil {
+				break
+			}
+			if _, err := dst.Write(buf[:size]); err != nil {
+				break
+			}
+		}
+		caller.Close()
+		callee.Close()
+		n.change(func() { delete(n.open, caller) })
+	}
+	n.work.Go(func() { pump(caller, callee, flow{from: node, to: from, service: hello.Service}) })
+	pump(callee, io.MultiReader(&begun, caller), flow{from: from, to: node, service: hello.Service})
+}
+
+// pass waits until no cut stops f, and reports whether its connection is still open.
+func (n *network) pass(conn net.Conn, f *flow) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for {
+		if _, open := n.open[conn]; !open || !slices.ContainsFunc(n.cuts, f.isStoppedBy) {
+			return open
+		}
+		n.changed.Wait()
+	}
+}
+
+// greeting opens a connection between nodes (docs/format/cluster-connections.md). All nodes share one IP address, so only this tells who is calling.
+type greeting struct {
+	Service string
+	From    struct{ Address string }
+}
+
+func (g *greeting) read(r io.Reader) error {
+	const preambleBytes, frameHeadBytes = 8, 12
+	var head [preambleBytes + frameHeadBytes]byte
+	if _, err := io.ReadFull(r, head[:]); err != nil {
+		return err
+	}
+	return json.NewDecoder(io.LimitReader(r, int64(binary.BigEndian.Uint32(head[preambleBytes:])))).Decode(g)
+}

@@ -1,0 +1,91 @@
+package nodes
+
+import (
+	"bufio"
+	"fmt"
+	"log/slog"
+	"net"
+	"os/exec"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/node"
+)
+
+// startInside starts a node in this process.
+func (c *Cluster) startInside(m *machine) *instance {
+	cfg, _, err := config.Parse(m.settings, nil, nil)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	clients, peers := c.listen(), c.listen()
+	n, err := node.Start(node.Options{
+		Config: cfg, Logger: slog.New(slog.NewTextHandler(m.log, nil)), Version: "test", URL: m.publicURL, Listeners: []net.Listener{clients},
+		ListenNodes: func(string) (net.Listener, string, error) { return peers, m.publicTCP, nil },
+	})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return &instance{http: clients.Addr().String(), tcp: peers.Addr().String(), kill: func() {
+		if err := n.Kill(); err != nil {
+			c.t.Error(err)
+		}
+	}}
+}
+
+// startProcess starts the binary. The ports that were free may be taken before it binds them, so it gets three tries.
+func (c *Cluster) startProcess(m *machine) *instance {
+	for range 3 {
+		if started := c.tryProcess(m); started != nil {
+			return started
+		}
+	}
+	c.t.Fatalf("a node does not start: see %s", m.log.Name())
+	return nil
+}
+
+func (c *Cluster) tryProcess(m *machine) *instance {
+	clients, peers := c.listen(), c.listen()
+	in := &instance{http: clients.Addr().String(), tcp: peers.Addr().String()}
+	clients.Close()
+	peers.Close()
+	cmd := exec.Command(c.options.Binary, append([]string{"serve", "--ServerUrl=http://" + in.http, "--ServerUrl.Tcp=tcp://" + in.tcp}, m.settings...)...)
+	cmd.Stderr = m.log
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	ready, ended := make(chan struct{}), make(chan struct{})
+	var wanted atomic.Bool // the process is expected to run
+	go func() {
+		defer close(ended)
+		for lines := bufio.NewScanner(out); lines.Scan(); {
+			fmt.Fprintln(m.log, lines.Text())
+			if strings.HasPrefix(lines.Text(), "Server available on: ") {
+				wanted.Store(true)
+				close(ready)
+			}
+		}
+		if err := cmd.Wait(); wanted.Load() {
+			c.t.Errorf("a node has ended by itself (%v): see %s", err, m.log.Name())
+		}
+	}()
+	in.process, in.kill = cmd.Process, func() {
+		wanted.Store(false)
+		_ = cmd.Process.Kill() // fails if it has ended already
+		<-ended
+	}
+	select {
+	case <-ready:
+		return in
+	case <-ended:
+	case <-time.After(patience):
+		in.kill()
+	}
+	return nil
+}

@@ -1,0 +1,193 @@
+package simulation_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/test/histories"
+)
+
+// Registers are compare-exchange values, and documents that only cluster-wide transactions write. Their history must be linearizable.
+const (
+	valueRegisters    = "compare-exchange values"
+	documentRegisters = "documents of cluster-wide transactions"
+)
+
+var registerKeys = []string{"register/0", "register/1", "register/2"}
+
+// stamp returns a time after all that it has returned before. Virtual time stands still while nodes compute, and would make operations look concurrent.
+func (w *world) stamp() time.Duration {
+	w.model.mu.Lock()
+	defer w.model.mu.Unlock()
+	w.model.stamped = max(w.model.stamped+1, time.Since(w.began))
+	return w.model.stamped
+}
+
+func (c *client) beginOp(group string) histories.Op {
+	return histories.Op{Client: fmt.Sprint("client ", c.number), Group: group, Begin: c.w.stamp(), Reads: map[string]int{}, Writes: map[string]int{}, Final: c.final}
+}
+
+func (c *client) record(op histories.Op, outcome histories.Outcome) {
+	op.Node, op.End, op.Outcome = c.l.node.address, c.w.stamp(), outcome
+	c.w.model.mu.Lock()
+	defer c.w.model.mu.Unlock()
+	c.w.model.history = append(c.w.model.history, op)
+}
+
+// moveOn takes the client to a random node, if that runs.
+func (c *client) moveOn() {
+	if l := c.w.nodes[c.rand.IntN(len(c.w.nodes))].now(); l != nil && l.Server != nil && !l.over.Load() {
+		c.l, c.db = l, nil
+	}
+}
+
+// decide sends a write, records it, and reads on another node. Most writes have a request ID, and go to a second node if they fail or their response is lost.
+func (c *client) decide(op histories.Op, send func(ctx context.Context, requestID string) (written bool, err error), read func(*client) error) error {
+	requestID := ""
+	if c.rand.IntN(4) > 0 {
+		requestID = fmt.Sprint("register ", c.number)
+	}
+	first, cancel := context.WithTimeout(c.ctx, 5*time.Second)
+	defer cancel()
+	written, err := send(first, requestID)
+	if err = c.live(err); requestID != "" && (err != nil || c.rand.IntN(4) == 0) {
+		c.moveOn()
+		written, err = send(c.ctx, requestID)
+		err = c.live(err)
+	}
+	switch {
+	case err != nil:
+		c.record(op, histories.Unknown)
+	case !written:
+		c.record(op, histories.Conflict)
+	default:
+		c.record(op, histories.OK)
+		c.moveOn()
+		_ = read(c) // the write went well
+	}
+	return err
+}
+
+func numberIn(value []byte) int {
+	var v struct{ Object int }
+	_ = json.Unmarshal(value, &v) // 0 is nobody's number
+	return v.Object
+}
+
+func readValues(c *client) error {
+	op := c.beginOp(valueRegisters)
+	err := c.live(c.l.ReadValues(c.ctx, dbName, func(v *values.View) error {
+		for _, key := range registerKeys {
+			found, _, err := v.Get(key)
+			if err != nil {
+				return err
+			}
+			op.Reads[key] = numberIn(found.Value)
+		}
+		return nil
+	}))
+	if err == nil {
+		c.record(op, histories.OK)
+	}
+	return err
+}
+
+// writeValue replaces the value that the client's node knows, unless somebody else was first.
+func writeValue(c *client) error {
+	op, key := c.beginOp(valueRegisters), registerKeys[c.rand.IntN(len(registerKeys))]
+	var index uint64
+	err := c.live(c.l.Cluster().ViewValues(dbName, func(v *values.View) error {
+		found, _, err := v.Get(key)
+		index, op.Reads[key], op.Writes[key] = found.Index, numberIn(found.Value), c.number+1
+		return err
+	}))
+	if err != nil {
+		return err
+	}
+	cmd, err := values.NewPutCompareExchange(dbName, key, index, fmt.Append(nil, op.Writes[key]), nil)
+	if err != nil {
+		return err
+	}
+	return c.decide(op, func(ctx context.Context, requestID string) (bool, error) {
+		result, err := c.l.ProposeValues(ctx, requestID, cmd)
+		return err == nil && result.Exchange.Successful, err
+	}, readValues)
+}
+
+func readRegisters(c *client) error {
+	_, _, err := c.loadRegisters()
+	return err
+}
+
+// loadRegisters loads the documents as a cluster-wide session does.
+func (c *client) loadRegisters() (numbers map[string]int, vectors map[string]string, err error) {
+	op, vectors := c.beginOp(documentRegisters), map[string]string{}
+	err = c.live(c.l.ViewDecided(c.ctx, dbName, registerKeys, new(database.Holding), func(v server.DecidedView) error {
+		for _, id := range registerKeys {
+			doc, ok, err := v.DB.Store().Get(v.Tx, id)
+			if err != nil {
+				return err
+			}
+			if op.Reads[id] = 0; ok {
+				op.Reads[id], vectors[id] = numberIn(doc.Data.Text()), v.Guards.Vector(id, doc.ChangeVector)
+			}
+		}
+		return nil
+	}))
+	if err == nil {
+		c.record(op, histories.OK)
+	}
+	return op.Reads, vectors, err
+}
+
+// swapRegisters loads the documents on one node, and replaces or deletes some of them on another.
+func swapRegisters(c *client) error {
+	numbers, vectors, err := c.loadRegisters()
+	if err != nil {
+		return err
+	}
+	pause(time.Duration(c.rand.IntN(2)*c.rand.IntN(3000)) * time.Millisecond) // lets others get in between
+	c.moveOn()
+	op := c.beginOp(documentRegisters)
+	for _, i := range c.rand.Perm(len(registerKeys))[:1+c.rand.IntN(2)] {
+		id := registerKeys[i]
+		op.Reads[id], op.Writes[id] = numbers[id], 1+c.number*len(registerKeys)+i
+		if numbers[id] != 0 && c.rand.IntN(4) == 0 {
+			op.Writes[id] = 0
+		}
+	}
+	return c.decide(op, func(ctx context.Context, requestID string) (bool, error) {
+		cmd := values.Transaction{Name: dbName}
+		var seen []string
+		for _, id := range sortedKeys(op.Writes) {
+			write := values.DocumentWrite{ID: id}
+			if op.Writes[id] != 0 {
+				write.Document = fmt.Appendf(nil, `{"Object":%d,"@metadata":{"@collection":"Decided"}}`, op.Writes[id])
+			}
+			cmd.Documents, seen = append(cmd.Documents, write), append(seen, vectors[id])
+		}
+		_, _, err := c.l.Transact(ctx, requestID, cmd, seen)
+		if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*server.StaleDocumentError)) {
+			return false, nil
+		}
+		return true, err
+	}, readRegisters)
+}
+
+// checkRegisters reads all registers a last time, and checks their history.
+func (w *world) checkRegisters(ctx context.Context, l *life) {
+	last := &client{w: w, l: l, ctx: ctx, number: -1, final: true}
+	if err := errors.Join(readValues(last), readRegisters(last)); err != nil {
+		w.t.Errorf("the final read of the registers: %v", err)
+	}
+	for _, a := range histories.CheckRegisters(w.model.history) {
+		w.t.Error(a)
+		w.note("%v", a) // only the end of the trace is shown
+	}
+}
