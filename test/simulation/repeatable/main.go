@@ -90,6 +90,8 @@ func (b *synctestBubble) draw() uint64 {
 	{"runtime/proc.go", "func retake(now int64) uint32 {\n", "func retake(now int64) uint32 {\n\tif now != 0 {\n\t\treturn 0\n\t}\n"},
 	{"runtime/proc.go", "if pp.schedtick%61 == 0 && !sched.runq.empty() {", "if false {"},
 	{"internal/sync/mutex.go", "starvationThresholdNs = 1e6", "starvationThresholdNs = 1 << 60"},
+	// Only for speed: a seed runs without garbage collection, so all its memory is new, and faults of small pages would take a third of its time.
+	{"runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG for it is set.\n", "\tsysHugePageOS(v, n)\n"},
 }
 
 func main() {
