@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,30 +34,28 @@ const (
 )
 
 // envelope is a proposal as it stands in the log; docs/format/raft.md says the same.
-type envelope struct {
+type envelope[C any] struct {
+	heading
+	Command C
+}
+
+// heading is what all commands have.
+type heading struct {
 	Type      string
 	Version   int
 	RequestID string `json:",omitempty"`
 	At        time.Time
 	Ticket    uint64 `json:",omitempty"`
 	SealedFor string `json:",omitempty"`
-	Command   json.RawMessage
 }
 
 // AppendProposal appends p as the log keeps it: a JSON object.
 func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
-	body, err := state.Marshal(p.Command)
-	if err != nil {
-		return dst, &state.InvalidCommandError{Field: p.Command.Type(), Why: err.Error()}
-	}
-	version := plainVersion
+	h := heading{Type: p.Command.Type(), Version: plainVersion, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor}
 	if p.SealedFor != "" {
-		version = sealedVersion
+		h.Version = sealedVersion
 	}
-	text, err := state.Marshal(envelope{
-		Type: p.Command.Type(), Version: version, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor,
-		Command: body,
-	})
+	text, err := state.Marshal(envelope[state.Command]{h, p.Command})
 	if err != nil {
 		return dst, &state.InvalidCommandError{Field: p.Command.Type(), Why: err.Error()}
 	}
@@ -65,32 +64,39 @@ func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 
 // DecodeProposal reads what AppendProposal wrote. Errors: *DecodeError, *NewerVersionError.
 func DecodeProposal(data []byte) (Proposal, error) {
-	var e envelope
-	if err := json.Unmarshal(data, &e); err != nil {
-		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: err}
+	// The type stands first, so one pass is enough. Every node does this for every entry.
+	name, _, _ := bytes.Cut(bytes.TrimPrefix(data, []byte(`{"Type":"`)), []byte(`"`))
+	h, cmd, err := decodeAs(string(name), data)
+	if err != nil || h.Type != string(name) {
+		h = heading{}
+		if err := json.Unmarshal(data, &h); err != nil {
+			return Proposal{}, &state.DecodeError{What: "cluster command", Cause: err}
+		}
+		_, cmd, err = decodeAs(h.Type, data)
 	}
-	if e.Version > commandVersion {
-		return Proposal{}, &state.NewerVersionError{What: "cluster command " + e.Type, Version: e.Version, Known: commandVersion}
-	}
-	if e.Type == "" {
+	switch {
+	case h.Version > commandVersion:
+		return Proposal{}, &state.NewerVersionError{What: "cluster command " + h.Type, Version: h.Version, Known: commandVersion}
+	case h.Type == "":
 		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: errors.New("it has no type")}
+	case err != nil:
+		return Proposal{}, err
+	case !state.Writable(h.At):
+		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: fmt.Errorf("its time %v has no text in UTC", h.At)}
 	}
-	decode, ok := decoders[e.Type]
+	return Proposal{Command: cmd, RequestID: h.RequestID, At: h.At.UTC(), Ticket: h.Ticket, SealedFor: h.SealedFor}, nil
+}
+
+func decodeAs(name string, data []byte) (heading, state.Command, error) {
+	decode, ok := decoders[name]
 	if !ok {
-		return Proposal{}, &state.NewerVersionError{What: "cluster command " + e.Type}
+		return heading{}, nil, &state.NewerVersionError{What: "cluster command " + name}
 	}
-	cmd, err := decode(e.Command)
-	if err != nil {
-		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: err}
-	}
-	if !state.Writable(e.At) {
-		return Proposal{}, &state.DecodeError{What: "cluster command", Cause: fmt.Errorf("its time %v has no text in UTC", e.At)}
-	}
-	return Proposal{Command: cmd, RequestID: e.RequestID, At: e.At.UTC(), Ticket: e.Ticket, SealedFor: e.SealedFor}, nil
+	return decode(data)
 }
 
 // decoders has each command that can stand in the log, by its name there.
-var decoders = map[string]func(json.RawMessage) (state.Command, error){
+var decoders = map[string]func([]byte) (heading, state.Command, error){
 	state.CreateDatabase{}.Type():         decodeBody[state.CreateDatabase],
 	state.UpdateDatabase{}.Type():         decodeBody[state.UpdateDatabase],
 	state.DeleteDatabases{}.Type():        decodeBody[state.DeleteDatabases],
@@ -121,10 +127,14 @@ var decoders = map[string]func(json.RawMessage) (state.Command, error){
 // CommandTypes returns the types of all commands that can stand in the log, sorted.
 func CommandTypes() []string { return slices.Sorted(maps.Keys(decoders)) }
 
-func decodeBody[C state.Command](body json.RawMessage) (state.Command, error) {
-	var cmd C
-	if err := json.Unmarshal(body, &cmd); err != nil {
-		return nil, err
+func decodeBody[C state.Command](data []byte) (heading, state.Command, error) {
+	var e envelope[*C]
+	err := json.Unmarshal(data, &e)
+	if err == nil && e.Command == nil {
+		err = errors.New("it has no command")
 	}
-	return cmd, nil
+	if err != nil {
+		return heading{}, nil, &state.DecodeError{What: "cluster command", Cause: err}
+	}
+	return e.heading, *e.Command, nil
 }

@@ -274,7 +274,8 @@ func (l *Log) Run(ctx context.Context, proposals <-chan *Proposal, calls <-chan 
 		case <-l.ticks:
 			l.Tick()
 		case m := <-l.transport.Received():
-			l.Receive(m)
+			l.receiveQueued(m)
+			l.proposeQueued(proposals)
 		case p := <-wanted:
 			l.Propose(p)
 			l.proposeQueued(proposals)
@@ -291,6 +292,20 @@ func (l *Log) refuseHeld() {
 	if p := l.held; p != nil {
 		l.held = nil
 		p.Taken(0, &NoLeaderError{})
+	}
+}
+
+// receiveQueued takes a message and those behind it, so that they share one durable write.
+func (l *Log) receiveQueued(first []byte) {
+	l.Receive(first)
+	for n, bytes := 1, len(first); n < ProposalsWaiting && bytes < messageBytesMax && l.broken == nil; n++ {
+		select {
+		case m := <-l.transport.Received():
+			bytes += len(m)
+			l.Receive(m)
+		default:
+			return
+		}
 	}
 }
 

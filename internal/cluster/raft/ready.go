@@ -23,7 +23,7 @@ import (
 //
 // After an error the library is ahead of the store, and must be started anew.
 func (l *Log) handle(ready *raft.Ready) error {
-	l.send(ready.Messages, true)
+	l.send(coalesce(ready.Messages), true)
 	if planted.Is(planted.PromiseEarly) {
 		l.send(ready.Messages, false)
 		ready.Messages = nil

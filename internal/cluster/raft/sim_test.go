@@ -530,9 +530,6 @@ func run(t *testing.T, seed uint64, steps int, seen *rare) string {
 // has shown. What was refused is nowhere. The same seed gives the same run.
 func TestLog_KeepsItsPromises(t *testing.T) {
 	seeds, steps := 30, 4000
-	if testing.Short() {
-		seeds = 12
-	}
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_RAFT_SEEDS")); err == nil {
 		seeds = n
 	}
