@@ -144,6 +144,7 @@ type session struct {
 type ack struct {
 	To    bundle.Position
 	Known string
+	Hold  bool `json:",omitempty"` // another source is sending its backlog: relay nothing for a while
 }
 
 // send connects, and sends batches until something fails.
@@ -299,6 +300,9 @@ func (s *session) take(a ack) error {
 		return err
 	}
 	s.theirs = known
+	if a.Hold {
+		s.reader.heldUntil = s.set.o.Now().Add(relayDelay)
+	}
 	s.confirm(known)
 	s.durable = min(a.To.Own, a.To.Relayed)
 	s.note(func(st *LinkState) { st.Confirmed = a.To.Own })

@@ -24,6 +24,7 @@ type reader struct {
 	// ripe is the last etag that others' changes may have to be passed on; mark is the one that will be next, at markedAt.
 	ripe, mark int64
 	markedAt   time.Time
+	heldUntil  time.Time // nothing is passed on before
 	lookedAt   time.Time // when it was looked last whether all was passed on
 
 	whole          int64  // up to this etag the other side has all changes, also those of other copies, with what was read last
@@ -48,7 +49,7 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 			return err
 		}
 		relayed := false
-		if own {
+		if own && !r.now().Before(r.heldUntil) {
 			relayed, err = r.collect(tx, &b, &r.at.Relayed, r.ripe, func(v changevector.Vector) bool { return !r.isOwn(v, theirs) && !docstore.Contains(theirs, v) })
 			if err != nil {
 				return err

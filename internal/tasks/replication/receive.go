@@ -149,7 +149,8 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	if h.Complete {
 		r.set.o.Filled(Member{Tag: r.source.Tag, Replica: r.source.Replica})
 	}
-	return ack{To: h.To, Known: cmd.Out.String()}, nil
+	moreToCome := known == nil && len(items) > 0 && h.To.Own > h.From.Own
+	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.catchUp.note(r.source.Replica, moreToCome, r.set.o.Now())}, nil
 }
 
 // store stores a batch, with the contents that are not here yet.

@@ -40,9 +40,10 @@ type Member struct {
 
 // Set replicates one database with the other members of its group. Its methods may be called by any number of goroutines.
 type Set struct {
-	o   Options
-	ctx context.Context //nolint:containedctx // of the links, which Close ends
-	end context.CancelFunc
+	catchUp catchUp
+	o       Options
+	ctx     context.Context //nolint:containedctx // of the links, which Close ends
+	end     context.CancelFunc
 
 	census *turns // held by who compares documents; and shared by who stores what another copy has sent
 	counts int    // how often that was done; guarded by census

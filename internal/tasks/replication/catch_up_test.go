@@ -1,0 +1,25 @@
+package replication
+
+import (
+	"testing"
+	"time"
+)
+
+func TestCatchUp_HoldsOthersOnlyWhileABacklogArrives(t *testing.T) {
+	var c catchUp
+	now := time.Now()
+	f := func(source string, moreToCome, want bool) {
+		t.Helper()
+		if got := c.note(source, moreToCome, now); got != want {
+			t.Errorf("%s is held: %t, want %t", source, got, want)
+		}
+	}
+	f("b", false, false)
+	f("a", true, false)
+	f("b", false, true)
+	f("a", false, false) // the end of the backlog
+	f("b", false, false)
+	f("a", true, false)
+	now = now.Add(relayDelay) // a has died halfway
+	f("b", false, false)
+}
