@@ -279,6 +279,7 @@ bench-smoke: build ## that the benchmarks run; their figures say little
 	bin/rookery-bench engine -short -dir bin
 	bin/rookery-bench http -short -dir bin -bin bin/rookery
 	bin/rookery-bench text -short -dir bin -bin bin/rookery
+	bin/rookery-bench cluster -short -dir bin -bin bin/rookery
 	bin/rookery-bench growth -short -from 1000 -to 10000 -dir bin -bin bin/rookery
 
 .PHONY: bench-peers
@@ -288,6 +289,10 @@ bench-peers: build peers ## rookery and its peers in turn, ROUNDS times; about s
 .PHONY: bench-http
 bench-http: build peers ## rookery over HTTP beside PostgreSQL and bare servers, ROUNDS times; four minutes a round, one with SHORT=-short
 	bin/peers compare -kind http -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
+
+.PHONY: bench-cluster
+bench-cluster: build peers ## three nodes beside etcd and MongoDB, if these are on PATH, ROUNDS times; two minutes a round
+	bin/peers compare -kind cluster -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-regress
 bench-regress: build peers ## Rookery and its peers, compared with the last run in bench/history.tsv

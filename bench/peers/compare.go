@@ -45,7 +45,7 @@ func compare(args []string) error {
 	config := workload.Flags(flags)
 	bench := flags.String("bench", "bin/rookery-bench", "the rookery-bench program")
 	server := flags.String("rookery", "bin/rookery", "the rookery program")
-	kind := flags.String("kind", "", "engine, http or text; all when empty")
+	kind := flags.String("kind", "", "engine, http, text or cluster; all when empty")
 	history := flags.String("history", "", "file with the medians of earlier runs; a ratio that is worse than its last one is an error")
 	tolerance := flags.Float64("tolerance", 0.3, "share by which a ratio may be worse than its last one")
 	record := flags.String("record", "", "add this run to the history, as one of this commit")
@@ -60,6 +60,7 @@ func compare(args []string) error {
 		return err
 	}
 	workload.PrintMachine(os.Stderr, config.Dir)
+	raft, puts := []string{workload.Raft32, workload.Raft256}, []string{workload.PutLocal, workload.PutMajority}
 	subjects := slices.DeleteFunc([]subject{
 		{"engine", "rookery", []string{*bench, "engine"}, nil},
 		{"engine", "bbolt", []string{self, "engine", "-subject", "bbolt"}, nil},
@@ -71,6 +72,10 @@ func compare(args []string) error {
 		{"http", "nethttp", []string{*bench, "http", "-subject", "nethttp", "-bin", self}, bareWorkloads()},
 		{"text", "rookery", []string{*bench, "text", "-bin", *server}, nil},
 		{"text", "bleve", []string{self, "bleve"}, nil},
+		{"cluster", "rookery", []string{*bench, "cluster", "-bin", *server}, nil},
+		{"cluster", "go-client", []string{*bench, "cluster", "-subject", "go-client", "-bin", *server}, slices.Concat(raft, puts)},
+		{"cluster", "etcd", []string{self, "etcd"}, raft},
+		{"cluster", "mongodb", []string{self, "mongodb"}, puts},
 	}, func(s subject) bool {
 		return *kind != "" && s.kind != *kind || len(config.Only) > 0 && s.only(config.Only) == ""
 	})

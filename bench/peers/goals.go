@@ -22,7 +22,7 @@ type goal struct {
 	zero       bool    // must be zero
 }
 
-// goals are the lines that the table shows, in its order. E1 to E8 are those of the storage engine, H1 to H13 those of a server.
+// goals are the lines that the table shows, in its order. E1 to E8 are those of the storage engine, H1 to H13 those of a server, C1 to C7 those of a cluster.
 var goals = []goal{
 	{label: "E1", kind: "engine", name: workload.Put1, peer: "limit", atLeast: 0.85},
 	{label: "E1", kind: "engine", name: workload.Put1, peer: "bbolt", atLeast: 2.2},
@@ -83,6 +83,18 @@ var goals = []goal{
 	{label: "H11", kind: "http", name: workload.Restart, atMost: 2000},
 	{label: "H13", kind: "http", name: workload.HTTPPutAll, other: workload.HTTPPut32, atLeast: 0.6},
 	{label: "H13", kind: "http", name: workload.HTTPFresh, atMost: 100},
+	{label: "C1", kind: "cluster", name: workload.KillGap, atMost: 100},
+	{label: "C1", kind: "cluster", name: workload.KillErrors, zero: true},
+	{label: "C2", kind: "cluster", name: workload.StopGap, atMost: 1000},
+	{label: "C2", kind: "cluster", name: workload.StopErrors, zero: true},
+	{label: "C3", kind: "cluster", name: workload.Raft32, peer: "etcd", atLeast: 1.5},
+	{label: "C3", kind: "cluster", name: workload.Raft256, peer: "etcd", atLeast: 1.5},
+	{label: "C4", kind: "cluster", name: workload.PutLocal, peer: "mongodb", atLeast: 1.5},
+	{label: "C4", kind: "cluster", name: workload.PutMajority, peer: "mongodb", atLeast: 1.5},
+	{label: "C5", kind: "cluster", name: workload.LagMedian, other: workload.FloorMedian, atMost: 1},
+	{label: "C5", kind: "cluster", name: workload.LagP99, other: workload.FloorP99, atMost: 1},
+	{label: "C6", kind: "cluster", name: workload.CatchUp, other: workload.BulkAlone, atLeast: 0.8},
+	{label: "C7", kind: "cluster", name: workload.PutSlowMember, other: workload.PutMajority, atLeast: 0.95},
 }
 
 // absent are peers that this program cannot run: libraries that would have to be linked from C, and a server that only one goal names.

@@ -2,7 +2,7 @@
 //
 //	peers engine  -subject bbolt|pebble|limit [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
-//	peers bleve   [the same]
+//	peers bleve|etcd|mongodb [the same]
 //	peers serve   [--durable]     a bare net/http server, started by "rookery-bench http -subject nethttp -bin peers"
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
 //	              [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]     beside the ratios of earlier runs
@@ -51,7 +51,7 @@ func (e *missingError) Error() string { return strings.TrimSpace(e.notes) }
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("say what to do: engine, postgres, bleve, serve or compare")
+		return fmt.Errorf("say what to do: engine, postgres, bleve, etcd, mongodb, serve or compare")
 	}
 	switch args[0] {
 	case "engine":
@@ -60,12 +60,16 @@ func run(args []string) error {
 		return runPostgres(args[1:])
 	case "bleve":
 		return runBleve(args[1:])
+	case "etcd":
+		return runCluster("etcd", "etcd", openEtcd, args[1:])
+	case "mongodb":
+		return runCluster("mongodb", "mongod", openMongoDB, args[1:])
 	case "serve":
 		return serve(args[1:])
 	case "compare":
 		return compare(args[1:])
 	}
-	return fmt.Errorf("there is no %q; there are engine, postgres, bleve, serve and compare", args[0])
+	return fmt.Errorf("there is no %q; there are engine, postgres, bleve, etcd, mongodb, serve and compare", args[0])
 }
 
 func runEngine(args []string) error {

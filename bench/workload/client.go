@@ -26,6 +26,9 @@ type client struct {
 	out   []byte
 	match string // sent as If-None-Match, if there is one
 	tag   []byte // entity tag of the last answer that had one
+
+	header   []byte // one more line for the head of requests, without its end
+	position []byte // of the last retryable write
 }
 
 // hostOf returns host:port of an http URL.
@@ -81,6 +84,9 @@ func (c *client) finish(body []byte) (int, error) {
 	c.out = append(append(c.out, " HTTP/1.1\r\nHost: "...), c.host...)
 	if c.match != "" {
 		c.out = append(append(c.out, "\r\nIf-None-Match: "...), c.match...)
+	}
+	if len(c.header) > 0 {
+		c.out = append(append(c.out, "\r\n"...), c.header...)
 	}
 	if body != nil {
 		c.out = append(c.out, "\r\nContent-Type: application/json\r\nContent-Length: "...)
@@ -166,6 +172,8 @@ func (c *client) headers() (length int, chunked bool, err error) {
 			}
 		case bytes.EqualFold(name, []byte("ETag")):
 			c.tag = append(c.tag[:0], bytes.TrimSpace(value)...)
+		case bytes.EqualFold(name, []byte("Rookery-Position")):
+			c.position = append(c.position[:0], bytes.TrimSpace(value)...)
 		case bytes.EqualFold(name, []byte("Transfer-Encoding")):
 			chunked = true
 		}

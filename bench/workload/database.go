@@ -135,6 +135,8 @@ func IsWorkload(kind, name string) bool {
 		return slices.Contains(engineWorkloads(), name)
 	case "http":
 		return slices.Contains(databaseWorkloads(), name)
+	case "cluster":
+		return slices.Contains(clusterWorkloads(), name)
 	case "text":
 		return slices.Contains(textWorkloads(), name)
 	}

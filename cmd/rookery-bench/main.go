@@ -23,6 +23,7 @@ import (
 const usage = `usage: rookery-bench engine [flags]   measure the storage engine in this process
        rookery-bench http [flags]     measure a server over HTTP
        rookery-bench text [flags]     measure the full-text search of a server
+       rookery-bench cluster [flags]  measure three nodes: writes, replication and failover
        rookery-bench growth [flags]   measure a server whose database grows, to ten million documents
 
 Add -h after the word for its flags.
@@ -47,10 +48,12 @@ func run(args []string) error {
 		return runServer("http", workload.RunHTTP, args[1:])
 	case "text":
 		return runServer("text", workload.RunHTTPText, args[1:])
+	case "cluster":
+		return runServer("cluster", workload.RunHTTPCluster, args[1:])
 	case "growth":
 		return runGrowth(args[1:])
 	}
-	return fmt.Errorf("no measurement is called %q; there are engine, http, text and growth", args[0])
+	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster and growth", args[0])
 }
 
 func runEngine(args []string) error {

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	etcd "go.etcd.io/etcd/client/v3"
+
+	"github.com/rookerydb/rookery/bench/workload"
+)
+
+// etcdCluster is three members with default settings. All clients share one gRPC connection to the leader.
+type etcdCluster struct {
+	members
+	client *etcd.Client
+}
+
+func openEtcd(dir string, _ workload.Orders) (workload.Cluster, error) {
+	c := &etcdCluster{}
+	if err := c.open(dir); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return c, nil
+}
+
+func (c *etcdCluster) open(dir string) error {
+	at, err := freeAddresses(6)
+	if err != nil {
+		return err
+	}
+	for i := range 3 {
+		clients, peers := "http://"+at[i], "http://"+at[3+i]
+		if err := c.start(fmt.Sprint(dir, "/", i), "etcd", "--name", fmt.Sprint("m", i),
+			"--listen-client-urls", clients, "--advertise-client-urls", clients, "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers,
+			"--initial-cluster", fmt.Sprintf("m0=http://%s,m1=http://%s,m2=http://%s", at[3], at[4], at[5]),
+		); err != nil {
+			return err
+		}
+	}
+	if c.client, err = etcd.New(etcd.Config{Endpoints: at[:3]}); err != nil {
+		return err
+	}
+	return workload.Until("etcd has a leader", func() bool {
+		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		defer cancel()
+		for _, address := range at[:3] {
+			if s, err := c.client.Status(ctx, address); err == nil && s.Leader == s.Header.MemberId {
+				c.client.SetEndpoints(address)
+				return true
+			}
+		}
+		return false
+	})
+}
+
+func (c *etcdCluster) Writer(name string) (func(uint64) error, error) {
+	if name != workload.Raft32 && name != workload.Raft256 {
+		return nil, nil
+	}
+	return func(number uint64) error {
+		key := "keys/" + strconv.FormatUint(number, 10)
+		done, err := c.client.Txn(context.Background()).If(etcd.Compare(etcd.CreateRevision(key), "=", 0)).Then(etcd.OpPut(key, workload.RaftValue)).Commit()
+		if err == nil && !done.Succeeded {
+			err = errors.New("a new key exists")
+		}
+		return err
+	}, nil
+}
+
+// Settle has nothing to wait for: followers get each entry along with the majority.
+func (c *etcdCluster) Settle() error { return nil }
+
+func (c *etcdCluster) Close() error {
+	defer c.kill()
+	if c.client == nil {
+		return nil
+	}
+	return c.client.Close()
+}

@@ -1,0 +1,65 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+
+	"github.com/rookerydb/rookery/bench/workload"
+)
+
+// runCluster measures three processes of a peer, whose program has to be on PATH.
+func runCluster(subject, program string, open func(string, workload.Orders) (workload.Cluster, error), args []string) error {
+	flags := flag.NewFlagSet("peers "+subject, flag.ExitOnError)
+	config := workload.Flags(flags)
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	if _, err := exec.LookPath(program); err != nil {
+		return &missingError{notes: fmt.Sprintf("%s is not on PATH: install it, for example the package %s of conda-forge", program, subject)}
+	}
+	list, err := workload.RunCluster(config, subject, open)
+	if err != nil {
+		return err
+	}
+	return workload.Print(os.Stdout, list, config.JSON)
+}
+
+// members are the processes of a peer's cluster.
+type members []*exec.Cmd
+
+// start starts one more, in a new folder.
+func (m *members) start(dir, program string, args ...string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	cmd := exec.Command(program, args...)
+	cmd.Dir = dir
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	*m = append(*m, cmd)
+	return nil
+}
+
+func (m members) kill() {
+	for _, cmd := range m {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait() // it was killed
+	}
+}
+
+// freeAddresses returns addresses on loopback that nobody listens on.
+func freeAddresses(n int) (list []string, err error) {
+	for range n {
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			return nil, err
+		}
+		defer l.Close()
+		list = append(list, l.Addr().String())
+	}
+	return list, nil
+}

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+	"go.mongodb.org/mongo-driver/v2/mongo/writeconcern"
+	"go.mongodb.org/mongo-driver/v2/x/bsonx/bsoncore"
+
+	"github.com/rookerydb/rookery/bench/workload"
+)
+
+// replicaSet is three mongod processes. Every write waits for the journal, as Rookery's do.
+type replicaSet struct {
+	members
+	client *mongo.Client
+	orders []bson.Raw // converted ahead, so that the client does not pay for parsing JSON
+}
+
+func openMongoDB(dir string, orders workload.Orders) (workload.Cluster, error) {
+	s := &replicaSet{orders: make([]bson.Raw, 4096)}
+	for i := range s.orders {
+		if err := bson.UnmarshalExtJSON(orders(nil, uint64(i)), false, &s.orders[i]); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.open(dir); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+func (s *replicaSet) open(dir string) error {
+	at, err := freeAddresses(3)
+	if err != nil {
+		return err
+	}
+	var list bson.A
+	for i, address := range at {
+		host, port, _ := strings.Cut(address, ":")
+		if err := s.start(fmt.Sprint(dir, "/", i), "mongod", "--dbpath", ".", "--bind_ip", host, "--port", port, "--replSet", "bench", "--wiredTigerCacheSizeGB", "2", "--nounixsocket"); err != nil {
+			return err
+		}
+		list = append(list, bson.M{"_id": i, "host": address})
+	}
+	ctx := context.Background()
+	first, err := mongo.Connect(options.Client().SetHosts(at[:1]).SetDirect(true))
+	if err != nil {
+		return err
+	}
+	defer first.Disconnect(ctx)
+	if err := workload.Until("the replica set is initiated", func() bool {
+		return first.Database("admin").RunCommand(ctx, bson.M{"replSetInitiate": bson.M{"_id": "bench", "members": list}}).Err() == nil
+	}); err != nil {
+		return err
+	}
+	if s.client, err = mongo.Connect(options.Client().SetHosts(at).SetReplicaSet("bench").SetMinPoolSize(32)); err != nil {
+		return err
+	}
+	return s.Settle()
+}
+
+func (s *replicaSet) collection(w any) *mongo.Collection {
+	return s.client.Database("bench").Collection("orders", options.Collection().SetWriteConcern(&writeconcern.WriteConcern{W: w, Journal: new(true)}))
+}
+
+func (s *replicaSet) Writer(name string) (func(uint64) error, error) {
+	w, ok := map[string]any{workload.PutLocal: 1, workload.PutMajority: "majority"}[name]
+	if !ok {
+		return nil, nil
+	}
+	orders := s.collection(w)
+	return func(number uint64) error {
+		order := s.orders[number%uint64(len(s.orders))]
+		id := bsoncore.AppendStringElement(nil, "_id", "orders/"+strconv.FormatUint(number, 10))
+		_, err := orders.InsertOne(context.Background(), bson.Raw(bsoncore.BuildDocument(nil, id, order[4:len(order)-1]))) // its elements, without length and end
+		return err
+	}, nil
+}
+
+func (s *replicaSet) Settle() error {
+	_, err := s.collection(3).InsertOne(context.Background(), bson.M{})
+	return err
+}
+
+func (s *replicaSet) Close() error {
+	defer s.kill()
+	if s.client == nil {
+		return nil
+	}
+	return s.client.Disconnect(context.Background())
+}

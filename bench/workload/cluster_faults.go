@@ -1,0 +1,194 @@
+package workload
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	goclient "github.com/rookerydb/rookery/client"
+)
+
+const aloneName = "alone" // a database without replicas
+
+// faults measures replication, and what clients notice of nodes that are slow, killed or frozen.
+func (r *clusterRound) faults(n *nodes) error {
+	if err := n.on(0, aloneName).createOn(`"A"`); err != nil {
+		return err
+	}
+	for _, w := range []struct {
+		names []string
+		run   func(*nodes) error
+	}{
+		{[]string{PutSlowMember}, r.slowMember},
+		{[]string{LagMedian, LagP99, FloorMedian, FloorP99}, r.lag},
+		{[]string{KillGap, KillErrors}, r.kills},
+		{[]string{StopGap, StopErrors}, r.freezes},
+		{[]string{CatchUp, BulkAlone}, r.catchUp},
+	} {
+		if !r.config.wants(w.names...) {
+			continue
+		}
+		if err := w.run(n); err != nil {
+			return fmt.Errorf("%s: %w", w.names[0], err)
+		}
+		if err := n.Settle(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *clusterRound) slowMember(n *nodes) error {
+	var done atomic.Bool
+	slowed := make(chan error, 1)
+	go func() {
+		var err error
+		for ; err == nil && !done.Load(); <-time.After(10 * time.Millisecond) {
+			err = n.processes[2].freeze(90 * time.Millisecond)
+		}
+		slowed <- err
+	}()
+	err := r.writes(PutSlowMember, PutMajority, 32)
+	done.Store(true)
+	return errors.Join(err, <-slowed)
+}
+
+// lag takes samples of the lag and of its floor in turn, so that both meet the same disk.
+func (r *clusterRound) lag(n *nodes) error {
+	const idle = 2 * time.Millisecond
+	source, err1 := n.connect(0, replicatedName)
+	replica, err2 := n.connect(1, replicatedName)
+	alone, err3 := n.connect(0, aloneName)
+	if err := errors.Join(err1, err2, err3); err != nil {
+		return err
+	}
+	<-time.After(r.config.span()) // until nothing is left to relay
+	var lags, floors []time.Duration
+	for begun := time.Now(); time.Since(begun) < 2*r.config.span(); <-time.After(idle) {
+		order := r.next.Add(1)
+		err := source.save(order, "")
+		from := time.Now()
+		replica.header = append([]byte("Rookery-After: "), source.position...)
+		err = errors.Join(err, replica.Get(order))
+		lags = append(lags, time.Since(from))
+		<-time.After(idle)
+		from = time.Now()
+		if err := errors.Join(err, alone.Put(order), alone.Get(order)); err != nil {
+			return err
+		}
+		floors = append(floors, time.Since(from))
+	}
+	r.percentiles(LagMedian, LagP99, lags)
+	r.percentiles(FloorMedian, FloorP99, floors)
+	return nil
+}
+
+func (r *clusterRound) percentiles(median, p99 string, times []time.Duration) {
+	slices.Sort(times)
+	r.all.add(median, "µs", float64(times[len(times)/2].Microseconds()))
+	r.all.add(p99, "µs", float64(times[len(times)*99/100].Microseconds()))
+}
+
+func (r *clusterRound) catchUp(n *nodes) error {
+	count := r.config.bulkCount() / 5
+	first := r.next.Add(count) - count + 1
+	load := func(name string) error {
+		c, err := n.connect(0, name)
+		if err != nil {
+			return err
+		}
+		return c.Load(first, count)
+	}
+	n.processes[2].stop()
+	<-time.After(r.config.span()) // both measurements begin on a quiet disk
+	begun := time.Now()
+	if err := load(aloneName); err != nil {
+		return err
+	}
+	r.all.add(BulkAlone, "1/s", float64(count)/time.Since(begun).Seconds())
+	if err := errors.Join(load(replicatedName), n.equal(0, 1)); err != nil {
+		return err
+	}
+	<-time.After(r.config.span())
+	if err := n.restart(2); err != nil {
+		return err
+	}
+	begun = time.Now()
+	err := n.equal(0, 2)
+	r.all.add(CatchUp, "1/s", float64(count)/time.Since(begun).Seconds())
+	return err
+}
+
+// outage is long enough for an election, and for clients to give a silent node up.
+const outage = 1500 * time.Millisecond
+
+func (r *clusterRound) kills(n *nodes) error {
+	return r.gaps(n, KillGap, KillErrors, func(p *process) error {
+		p.kill()
+		<-time.After(outage)
+		return nil
+	}, n.restart)
+}
+
+func (r *clusterRound) freezes(n *nodes) error {
+	return r.gaps(n, StopGap, StopErrors, func(p *process) error { return p.freeze(outage) }, func(int) error { return nil })
+}
+
+// gaps fails each node in turn under the load of clients on all nodes, and records the longest request and the errors.
+func (r *clusterRound) gaps(n *nodes, gapName, errorsName string, fail func(*process) error, heal func(node int) error) error {
+	const clients = 12
+	var seen observations
+	for node, p := range n.processes {
+		var done atomic.Bool
+		var running sync.WaitGroup
+		for i := range clients {
+			running.Go(func() {
+				for o := (goclient.SessionOptions{RoutingKey: fmt.Sprint(i)}); !done.Load(); {
+					order := r.next.Add(1)
+					seen.time(func() error { return n.saveOrder(o, order) })
+					seen.time(func() error {
+						_, _, err := goclient.Load[json.RawMessage](context.Background(), n.store.SessionWith(o), fmt.Sprint("orders/", order))
+						return err
+					})
+				}
+			})
+		}
+		<-time.After(r.config.warmUp())
+		err := fail(p)
+		done.Store(true)
+		running.Wait()
+		if err := errors.Join(err, heal(node), n.Settle()); err != nil {
+			return err
+		}
+		<-time.After(outage) // the client's next health check finds the node
+	}
+	r.all.add(gapName, "ms", milliseconds(seen.longest))
+	r.all.add(errorsName, "", float64(seen.failed))
+	return nil
+}
+
+// observations is what clients have noticed.
+type observations struct {
+	mu      sync.Mutex // guards what follows
+	longest time.Duration
+	failed  int
+}
+
+func (o *observations) time(request func() error) {
+	begun := time.Now()
+	err := request()
+	took := time.Since(begun)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.longest = max(o.longest, took); err != nil {
+		if o.failed++; o.failed == 1 {
+			fmt.Fprintln(os.Stderr, "a request failed:", err)
+		}
+	}
+}

@@ -1,0 +1,191 @@
+package workload
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	goclient "github.com/rookerydb/rookery/client"
+)
+
+const replicatedName = "replicated"
+
+// RunHTTPCluster measures three nodes of s.Bin. The subject "go-client" writes through sessions of the Go client, any other one with the client of this package.
+func RunHTTPCluster(c *Config, subject string, s Server) ([]Result, error) {
+	if s.Bin == "" {
+		return nil, errors.New("give -bin of the program to start")
+	}
+	return RunCluster(c, subject, func(dir string, orders Orders) (Cluster, error) {
+		n := &nodes{server: s, dir: dir, orders: orders}
+		if err := n.start(); err != nil {
+			return nil, errors.Join(err, n.Close())
+		}
+		if subject == "go-client" {
+			return sessions{n}, nil
+		}
+		return n, nil
+	})
+}
+
+// nodes is a cluster with a database on all of its nodes. The first one leads.
+type nodes struct {
+	server    Server
+	dir       string
+	orders    Orders
+	processes []*process
+	conns     []*httpConn
+	store     *goclient.Store
+}
+
+func (n *nodes) start() (err error) {
+	var join []string
+	for i := range 3 {
+		p, err := n.startNode(i, join...)
+		if err != nil {
+			return err
+		}
+		n.processes = append(n.processes, p)
+		join = []string{"--join", n.processes[0].url}
+	}
+	first := n.on(0, replicatedName)
+	if err := Until("all nodes vote", func() bool {
+		var answer struct {
+			Topology struct{ Members map[string]string }
+		}
+		return (&httpDatabase{host: first.host}).json("GET", "/cluster/topology", "", &answer) == nil && len(answer.Topology.Members) == 3
+	}); err != nil {
+		return err
+	}
+	if err := first.createOn(`"A","B","C"`); err != nil {
+		return err
+	}
+	n.store, err = goclient.Open(context.Background(), goclient.Config{URLs: []string{n.processes[0].url}, Database: replicatedName})
+	return errors.Join(err, n.Settle())
+}
+
+func (n *nodes) startNode(i int, args ...string) (*process, error) {
+	return startServer(Server{Bin: n.server.Bin, Args: slices.Concat(n.server.Args, args)}, fmt.Sprint(n.dir, "/", i))
+}
+
+// restart starts a node that has ended, at its old address.
+func (n *nodes) restart(i int) error {
+	p, err := n.startNode(i, "--ServerUrl="+n.processes[i].url)
+	if err == nil {
+		n.processes[i] = p
+	}
+	return err
+}
+
+// on returns a database as one node has it.
+func (n *nodes) on(i int, name string) *httpDatabase {
+	return &httpDatabase{host: strings.TrimPrefix(n.processes[i].url, "http://"), name: name, base: "/databases/" + name, orders: n.orders}
+}
+
+func (d *httpDatabase) createOn(tags string) error {
+	return d.admin("PUT", "/admin/databases?name="+d.name, fmt.Appendf(nil, `{"DatabaseName":%q,"Topology":{"Members":[%s]}}`, d.name, tags))
+}
+
+// connect returns a connection that ends with the cluster.
+func (n *nodes) connect(i int, name string) (*httpConn, error) {
+	db := n.on(i, name)
+	c, err := dial(db.host)
+	if err != nil {
+		return nil, err
+	}
+	n.conns = append(n.conns, &httpConn{client: c, db: db})
+	return n.conns[len(n.conns)-1], nil
+}
+
+// Writer sends writes that could be retried, as the drivers of the peers do.
+func (n *nodes) Writer(workload string) (func(uint64) error, error) {
+	c, err := n.connect(0, replicatedName)
+	switch {
+	case err != nil:
+		return nil, err
+	case workload == PutLocal:
+		return func(order uint64) error { return c.save(order, "") }, nil
+	case workload == PutMajority:
+		return func(order uint64) error { return c.save(order, "?numberOfReplicasToWaitFor=majority") }, nil
+	}
+	value := []byte(`{"Object":"` + RaftValue + `"}`)
+	return func(key uint64) error {
+		return c.expect("PUT", fmt.Sprintf("%s/cmpxchg?index=0&key=keys%%2F%d&raft-request-id=%016x", c.db.base, key, mix(key)), value)
+	}, nil
+}
+
+// save stores an order with a retryable write. The orders of a connection must ascend.
+func (c *httpConn) save(order uint64, query string) error {
+	c.header = fmt.Appendf(c.header[:0], "Rookery-Write-Id: %p/%d", c, order)
+	c.body = append(c.appendPut(append(c.body[:0], `{"Commands":[`...), order, false), `]}`...)
+	defer func() { c.header = c.header[:0] }()
+	return c.expect("POST", c.db.base+"/bulk_docs"+query, c.body)
+}
+
+func (n *nodes) Settle() error { return n.equal(0, 1, 2) }
+
+// equal waits until some nodes have the same number of orders.
+func (n *nodes) equal(some ...int) error {
+	return Until("the nodes have the same orders", func() bool {
+		counts := make([]struct{ CountOfDocuments int }, len(some))
+		for i, node := range some {
+			if n.on(node, replicatedName).json("GET", "/collections/stats", "", &counts[i]) != nil {
+				return false
+			}
+		}
+		return len(slices.Compact(counts)) == 1
+	})
+}
+
+func (n *nodes) Close() (err error) {
+	if n.store != nil {
+		err = n.store.Close(context.Background())
+	}
+	for _, c := range n.conns {
+		c.Close()
+	}
+	for _, p := range n.processes {
+		p.kill()
+	}
+	return err
+}
+
+// Until polls until something is so, for two minutes at most.
+func Until(what string, is func() bool) error {
+	for begun := time.Now(); !is(); <-time.After(pollTime) {
+		if time.Since(begun) > answerTime {
+			return fmt.Errorf("waited in vain until %s", what)
+		}
+	}
+	return nil
+}
+
+// sessions is the cluster as a Go program uses it.
+type sessions struct{ *nodes }
+
+func (s sessions) Writer(workload string) (func(uint64) error, error) {
+	switch workload {
+	case PutLocal:
+		return func(order uint64) error { return s.saveOrder(goclient.SessionOptions{}, order) }, nil
+	case PutMajority:
+		return func(order uint64) error {
+			return s.saveOrder(goclient.SessionOptions{Replicas: goclient.Majority}, order)
+		}, nil
+	}
+	return func(key uint64) error {
+		_, ok, err := goclient.PutValue(context.Background(), s.store, goclient.Value[string]{Key: "keys/" + strconv.FormatUint(key, 10), Value: RaftValue})
+		if err == nil && !ok {
+			err = errors.New("a new key exists")
+		}
+		return err
+	}, nil
+}
+
+func (n *nodes) saveOrder(o goclient.SessionOptions, order uint64) error {
+	ctx, s, doc := context.Background(), n.store.SessionWith(o), json.RawMessage(n.orders(nil, order))
+	return errors.Join(s.Store(ctx, &doc, "orders/"+strconv.FormatUint(order, 10), goclient.InCollection("Orders")), s.SaveChanges(ctx))
+}
