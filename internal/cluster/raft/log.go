@@ -82,7 +82,7 @@ type proposed struct {
 // leads it, unless the disk is full. Errors: *LibraryError, the store's and the Machine's.
 func Open(o Options) (l *Log, err error) {
 	defer recoverLibrary(&err)
-	if err := o.Store.RaiseCommit(o.Decided); err != nil {
+	if err := o.Store.RaiseCommit(o.Decided); err != nil && !storage.IsDiskFull(err) {
 		return nil, err
 	}
 	snap, err := o.Store.Snapshot()
@@ -108,7 +108,7 @@ func Open(o Options) (l *Log, err error) {
 		members: snap.GetMetadata().GetConfState(), applied: index, appliedTerm: snap.GetMetadata().GetTerm(), checkpoint: index, every: uint64(o.CheckpointEvery),
 		sending: map[uint64]uint64{}, passing: passing{start: o.Start}, inflightBytesMax: o.InflightBytesMax, uncommittedBytesMax: o.UncommittedBytesMax,
 	}
-	if err := l.start(index); err != nil {
+	if err := l.start(max(index, o.Decided)); err != nil {
 		return nil, err
 	}
 	if l.isAlone() {
@@ -119,8 +119,10 @@ func Open(o Options) (l *Log, err error) {
 	if err := l.Settle(); err != nil {
 		return nil, err
 	}
-	if l.room.pause > 0 { // not even what was decided before could be applied
-		return nil, l.room.full
+	if l.room.pause > 0 { // there is no room to apply all that was decided
+		if err := l.applyWhatFits(o.Decided); err != nil {
+			return nil, err
+		}
 	}
 	return l, nil
 }

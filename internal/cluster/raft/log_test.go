@@ -160,3 +160,54 @@ func TestLog_EndsWhenItsLogWasLost(t *testing.T) {
 		t.Errorf("got %v, want a *LibraryError", err)
 	}
 }
+
+// shortList is a list whose disk has no room for the entry "large".
+type shortList struct {
+	list
+	full    bool
+	applied string
+}
+
+func (m *shortList) Apply(entries []raft.Entry) (bool, error) {
+	if m.full && slices.ContainsFunc(entries, func(e raft.Entry) bool { return string(e.Data) == "large" }) {
+		return false, &storage.DiskFullError{}
+	}
+	for _, e := range entries {
+		m.applied += string(e.Data)
+	}
+	return m.list.Apply(entries)
+}
+
+// A node starts although a decided entry finds no room: with all before that entry, and with the rest once there is room.
+func TestOpen_AppliesWhatFitsOnAFullDisk(t *testing.T) {
+	store, _ := openStore(t, memfs.New())
+	found(t, store, 1, 1)
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	o := raft.Options{Store: store, Machine: &shortList{full: true}, Logger: slog.New(slog.DiscardHandler)}
+	log, err := raft.Open(o)
+	must(err)
+	for _, text := range []string{"small ", "large"} {
+		log.Propose(&raft.Proposal{Data: []byte(text), Taken: func(_ uint64, err error) { must(err) }})
+		must(log.Settle())
+	}
+	machine := &shortList{full: true}
+	o.Machine = machine
+	log, err = raft.Open(o)
+	must(err)
+	if machine.applied != "small " {
+		t.Errorf("applied %q on the full disk", machine.applied)
+	}
+	machine.full = false
+	for range 100 {
+		log.Tick()
+		must(log.Settle())
+	}
+	if machine.applied != "small large" || !log.Leads() {
+		t.Errorf("applied %q with room again; leads: %v", machine.applied, log.Leads())
+	}
+}

@@ -51,6 +51,28 @@ func (l *Log) fallBack(full *storage.DiskFullError) error {
 	return l.start(committed)
 }
 
+// applyWhatFits applies decided entries one by one, up to the first for which the disk has no room. Entries that were applied before the restart need none,
+// so the node never shows an older state than it did then. decided is Options.Decided.
+func (l *Log) applyWhatFits(decided uint64) error {
+	committed := max(decided, l.node.BasicStatus().GetCommit())
+	for l.applied < committed {
+		entries, err := l.store.Entries(l.applied+1, l.applied+2, messageBytesMax)
+		if err == nil {
+			err = l.apply(entries)
+		}
+		if err == nil && l.applied == committed && l.isAlone() {
+			committed, err = l.decidedAlone() // it stops at each change of members
+		}
+		if storage.IsDiskFull(err) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return l.start(committed)
+}
+
 // decidedAlone returns up to where the stored log is decided by this node alone: all of it, unless other members come in.
 func (l *Log) decidedAlone() (uint64, error) {
 	last, _ := l.store.LastIndex() // never fails
