@@ -10,9 +10,10 @@ import (
 
 // Switch connects nodes of one process by TCP, and can cut their links: for demonstrations of what happens then. Its zero value has no cuts.
 type Switch struct {
-	mu    sync.Mutex // guards what follows
-	names map[string]string
-	cuts  map[[2]string]bool
+	mu     sync.Mutex // guards what follows
+	names  map[string]string
+	cuts   map[[2]string]bool
+	atHeal []func()
 }
 
 // From returns the network of the node called name.
@@ -41,8 +42,25 @@ func (s *Switch) Cut(a, b string) {
 // Heal ends all cuts. Connections that lost something meanwhile break.
 func (s *Switch) Heal() {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.cuts = nil
+	waiting := s.atHeal
+	s.cuts, s.atHeal = nil, nil
+	s.mu.Unlock()
+	for _, f := range waiting {
+		f()
+	}
+}
+
+// whenHealed calls f when there are no cuts, which may be now.
+func (s *Switch) whenHealed(f func()) {
+	s.mu.Lock()
+	cut := s.cuts != nil
+	if cut {
+		s.atHeal = append(s.atHeal, f)
+	}
+	s.mu.Unlock()
+	if !cut {
+		f()
+	}
 }
 
 func pair(a, b string) [2]string { return [2]string{min(a, b), max(a, b)} }
@@ -72,22 +90,30 @@ func (n *switched) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &cuttable{Conn: conn, isCut: func() bool { return n.s.isCut(n.name, to) }}, nil
+	return &cuttable{Conn: conn, of: n.s, isCut: func() bool { return n.s.isCut(n.name, to) }}, nil
 }
 
 // cuttable is a connection over a link that may be cut.
 type cuttable struct {
 	net.Conn
+	of    *Switch
 	isCut func() bool
 	lost  atomic.Bool
 }
 
 var errLost = errors.New("the connection has lost something while its link was cut")
 
+// lose notes that data was dropped. Nothing retransmits it, so a sender that waits for its answer would only go on after a timeout.
+func (c *cuttable) lose() {
+	if !c.lost.Swap(true) {
+		c.of.whenHealed(func() { _ = c.Close() })
+	}
+}
+
 // Write implements net.Conn.
 func (c *cuttable) Write(b []byte) (int, error) {
 	if c.isCut() {
-		c.lost.Store(true)
+		c.lose()
 		return len(b), nil
 	}
 	if c.lost.Load() {
@@ -109,6 +135,6 @@ func (c *cuttable) Read(b []byte) (int, error) {
 			}
 			return n, nil
 		}
-		c.lost.Store(true)
+		c.lose()
 	}
 }
