@@ -38,7 +38,7 @@ func newClusterCommand() *cobra.Command {
 	add.Flags().BoolVar(&watcher, "watcher", false, "the node follows the cluster, and does not vote")
 	cmd.AddCommand(
 		withOutput(&cobra.Command{Use: "status URL", Short: "Show the nodes with their load and problems, replication lag and recent events", Args: cobra.ExactArgs(1), RunE: clusterStatus}), add,
-		newNodeCommand("remove", "Remove a node from the cluster and from its databases", http.MethodDelete, "/admin/cluster/node", "removed"),
+		newNodeCommand("remove", "Remove a node, after it has handed over its writes if it is reachable", http.MethodDelete, "/admin/cluster/node", "removed"),
 		newNodeCommand("promote", "Let a watcher vote", http.MethodPost, "/admin/cluster/promote", "promoted"),
 		newNodeCommand("demote", "Make a node a watcher", http.MethodPost, "/admin/cluster/demote", "demoted"),
 		&cobra.Command{
@@ -72,12 +72,14 @@ func changeNodes(cmd *cobra.Command, method, address, done string) error {
 	var result struct {
 		NodeTag          string
 		RemovedDatabases []string
+		Warnings         []string
 	}
 	if err := json.Unmarshal(text, &result); err != nil {
 		return fmt.Errorf("read the answer of %s: %w", address, err)
 	}
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "node %s %s\n", result.NodeTag, done)
+	printWarnings(cmd.ErrOrStderr(), result.Warnings)
 	if len(result.RemovedDatabases) > 0 {
 		fmt.Fprintf(out, "databases without another replica, which are gone: %s\n", strings.Join(result.RemovedDatabases, ", "))
 	}

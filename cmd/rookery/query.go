@@ -147,6 +147,7 @@ type answer struct {
 	IndexName    string
 	IsStale      bool
 	Timings      *timing
+	Warnings     []string
 }
 
 // timing is how long a step took, and the steps that it is made of.
@@ -190,7 +191,14 @@ func withTimings(text string) string {
 	return q.String()
 }
 
+func printWarnings(to io.Writer, warnings []string) {
+	for _, text := range warnings {
+		fmt.Fprintln(to, "warning:", text)
+	}
+}
+
 func (a *asker) conclude(got *answer) {
+	printWarnings(a.notes, got.Warnings)
 	stale := ""
 	if got.IsStale {
 		stale = " (stale: recent writes are not indexed yet)"
@@ -228,7 +236,10 @@ func (a *asker) stream(ctx context.Context, text string) error {
 		out := bufio.NewWriter(a.out)
 		lines := json.NewDecoder(body)
 		for {
-			var line struct{ Item json.RawMessage }
+			var line struct {
+				Item  json.RawMessage
+				Stats struct{ Warnings []string }
+			}
 			err := lines.Decode(&line)
 			if errors.Is(err, io.EOF) {
 				return out.Flush()
@@ -236,6 +247,7 @@ func (a *asker) stream(ctx context.Context, text string) error {
 			if err != nil {
 				return errors.Join(out.Flush(), fmt.Errorf("the response ended early: %w", err))
 			}
+			printWarnings(a.notes, line.Stats.Warnings)
 			if line.Item != nil {
 				_, _ = out.Write(line.Item)
 				if err := out.WriteByte('\n'); err != nil {

@@ -281,7 +281,16 @@ func (c *Cluster) waitIndexIn(ctx context.Context, life int, index uint64) error
 //
 // An *UncertainError means that the command may still take effect: repeated with the same RequestID, it does so once. After any other error it did nothing and
 // never will: that of ctx, *storage.DiskFullError, *CommandTooLargeError, *ClosedError, *FailedError, *raft.NoLeaderError when there was no leader until ctx ended.
+// A node that is cut off does not wait for the deadline of ctx, and wraps the error in a *NoMajorityError.
 func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
+	ctx, stop := c.untilCutOff(ctx)
+	defer stop()
+	result, err := c.proposeUntilDone(ctx, p)
+	return result, explainCutOff(ctx, err)
+}
+
+// proposeUntilDone tries again for as long as that is safe and ctx lasts.
+func (c *Cluster) proposeUntilDone(ctx context.Context, p Proposal) (Result, error) {
 	var before error // why the last try did nothing, or may have done something
 	for {
 		result, err := c.proposeOnce(ctx, p)

@@ -95,11 +95,11 @@ func (e *JoinError) Error() string {
 	return text
 }
 
-// NoMajorityError reports that members could not be changed, as too few of the nodes that vote answer.
+// NoMajorityError reports a request that failed because too few of the nodes that vote answer.
 type NoMajorityError struct {
 	Silent []string // their tags
 	Voters int
-	Cause  error // what is known of the change
+	Cause  error // what is known of the request
 }
 
 // Kind implements the fault package's contract.
@@ -109,6 +109,10 @@ func (e *NoMajorityError) Kind() fault.Kind { return fault.Unavailable }
 func (e *NoMajorityError) Unwrap() error { return e.Cause }
 
 func (e *NoMajorityError) Error() string {
-	return fmt.Sprintf("%d of %d voting nodes must answer, and node %s does not: start it again. If it is lost for good, stop this server and run 'rookery cluster recover' on its data directory (%v)",
-		e.Voters/2+1, e.Voters, strings.Join(e.Silent, ", "), e.Cause)
+	who := "node " + strings.Join(e.Silent, ", ") + " is"
+	if len(e.Silent) > 1 {
+		who = "nodes " + strings.Join(e.Silent, ", ") + " are"
+	}
+	return fmt.Sprintf("this needs a majority, %d of %d voting nodes, and %s unreachable (%v). If the majority is lost for good, see 'rookery cluster recover --help'",
+		e.Voters/2+1, e.Voters, who, e.Cause)
 }

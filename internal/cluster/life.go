@@ -179,11 +179,18 @@ func (c *Cluster) isAlone() bool {
 }
 
 // Barrier returns when this node has applied all that was decided anywhere before the call. Errors: that of ctx, with a *raft.NoLeaderError if no majority answered until its deadline, *ClosedError, *FailedError,
-// *MovedError.
+// *MovedError, *NoMajorityError.
 func (c *Cluster) Barrier(ctx context.Context) error {
 	if c.endpoint == nil || c.isAlone() {
 		return nil // what was decided was published before anybody was told
 	}
+	ctx, stop := c.untilCutOff(ctx)
+	defer stop()
+	return explainCutOff(ctx, c.awaitReadIndex(ctx))
+}
+
+// awaitReadIndex asks the leader how far the log is decided, and waits until that is applied.
+func (c *Cluster) awaitReadIndex(ctx context.Context) error {
 	before := c.published.Load()
 	upto := make(chan uint64, 1)
 	if err := c.call(ctx, func() { c.log.Read(func(index uint64) { upto <- index }) }); err != nil {

@@ -22,6 +22,10 @@ const (
 	tellMost = 5
 	// changeTimeout bounds a change of members that another node has asked for.
 	changeTimeout = 15 * time.Second
+	// majorityWait is how long a request waits on a node that is cut off: enough to reconnect when the others have just come back.
+	majorityWait = 3 * time.Second
+	// pingTimeout is how long Ping waits for a node.
+	pingTimeout = 2 * time.Second
 	// votersMax is how many nodes vote at most: more make decisions slower, and hardly safer. Others stay as they are until one goes.
 	votersMax = 7
 )

@@ -20,6 +20,7 @@ type MemberChange struct {
 	Add     *NewNode `json:",omitempty"`
 	Role    *state.ChangeRole
 	Remove  string `json:",omitempty"` // tag
+	Reelect bool   `json:",omitempty"` // the leader hands over to another voter
 	Request string `json:",omitempty"` // id of the request
 }
 
@@ -44,6 +45,8 @@ func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (resul
 	if c.endpoint == nil {
 		return result, &JoinError{Reason: "this node does not connect to others"}
 	}
+	ctx, stop := c.untilCutOff(ctx)
+	defer stop()
 	for {
 		lead := c.lead.Load()
 		switch {
@@ -74,22 +77,11 @@ func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (resul
 
 // blameSilence says which nodes do not answer, if that is why nothing was decided.
 func (c *Cluster) blameSilence(err error) error {
-	connected := map[uint64]bool{c.identity.Load().RaftID: true}
-	for _, p := range c.endpoint.Peers() {
-		connected[p.RaftID] = p.Connected
-	}
-	e := &NoMajorityError{Cause: err}
-	for _, n := range c.State().Nodes {
-		if n.Role != state.Member {
-			continue
-		}
-		if e.Voters++; !connected[n.ID()] {
-			e.Silent = append(e.Silent, n.Tag)
-		}
-	}
-	if e.Voters-len(e.Silent) > e.Voters/2 {
+	e := c.missingMajority()
+	if e == nil {
 		return err
 	}
+	e.Cause = err
 	return e
 }
 
@@ -115,6 +107,8 @@ func (c *Cluster) answerMembers(ctx context.Context, question []byte) (any, erro
 func (c *Cluster) changeMembers(ctx context.Context, change MemberChange) (MemberResult, error) {
 	p := Proposal{RequestID: change.Request}
 	switch {
+	case change.Reelect:
+		return MemberResult{}, c.HandOver(ctx)
 	case change.Add != nil:
 		return c.addNode(ctx, p, *change.Add)
 	case change.Role != nil:

@@ -13,6 +13,7 @@ import (
 // sourceState says how far a source has come. Etags only grow, and a write gives its document a new one. So as long as the
 // newest etag is the same nothing was written, and as long as the count is the same too, nothing was deleted.
 type sourceState struct {
+	replica   string // etags are counted by each replica: equal numbers on two of them say nothing
 	documents int64
 	lastEtag  int64
 	values    uint64 // of compare-exchange, where the answer depends on them
@@ -27,6 +28,7 @@ func (p *Plan) readsOthers() bool {
 // the whole store, which deletes raise as well.
 func (p *Plan) sourceState(tx storage.Tx, db *Database) (state sourceState, err error) {
 	store := db.Store.Documents()
+	_, state.replica = db.Store.Owner()
 	if p.volatile { // the clock makes another answer of the same data
 		state.values = uint64(db.Now.UnixNano())
 	}
@@ -68,7 +70,7 @@ func identity(q *rql.Query, params jsondoc.Doc, exchanged []byte) uint64 {
 
 // etag hashes what was asked together with how far source and index have come (FNV-1a, 64 bits).
 func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
-	b := make([]byte, 0, 64)
+	b := append(make([]byte, 0, 160), s.replica...)
 	for _, n := range [...]uint64{p.identity, uint64(s.documents), uint64(s.lastEtag), s.values, uint64(page.Start), uint64(page.Size)} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
@@ -76,6 +78,7 @@ func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 		b = binary.BigEndian.AppendUint64(b, uint64(index.Etag))
 		b = append(b, index.Name...)
 		b = strconv.AppendBool(b, index.Stale)
+		b = strconv.AppendBool(b, index.Temporary)
 		b = strconv.AppendBool(b, page.Repeated)
 		b = strconv.AppendBool(b, page.Entries)
 	}

@@ -17,6 +17,7 @@ type Index struct {
 	Rows      *inverted.Reader
 	IndexedAt time.Time // of its last change
 	Etag      int64     // another one whenever rows may have changed
+	Temporary bool      // only this node has it, and responses say so
 	Stale     bool      // documents have changes that are not in the rows
 	Fields    []string  // that rows can have; nil when there can be others
 

@@ -125,13 +125,8 @@ func (s *Server) awaitOthers(ctx context.Context, deleted []state.Outcome) (pend
 		}
 		slices.Sort(pending)
 		pending = slices.Compact(pending)
-		away := 0
-		for _, p := range s.cluster.Peers(ctx) {
-			if !p.Connected && p.Err != nil && slices.Contains(pending, p.Tag) {
-				away++
-			}
-		}
-		if len(pending) == away {
+		away := s.unreachable(ctx)
+		if !slices.ContainsFunc(pending, func(tag string) bool { return !away[tag] }) {
 			return pending
 		}
 		select {

@@ -56,7 +56,7 @@ func (u *unit) handOver(ctx context.Context, s *Server) error {
 		return err
 	}
 	links := replication.New(replication.Options{
-		DB: db, Tag: s.NodeTag(), Now: s.now, Logger: s.log, Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, Filled: func(replication.Member) {},
+		DB: db, Tag: s.NodeTag(), Now: s.now, Logger: s.log, Keys: u.keysOutside(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, Filled: func(replication.Member) {},
 	})
 	defer func() {
 		links.Close()

@@ -28,6 +28,8 @@ func (s *Server) TellAddress(url, address string) {
 // NodeInfo is what a node says of itself to those who want to connect to it.
 type NodeInfo struct {
 	NodeAddress string // for other nodes, as host and port
+	NodeTag     string
+	ServerID    string `json:"ServerId"`
 }
 
 // AddNode lets the node at a URL of its HTTP API join the cluster. Errors: *cluster.JoinError, *state.NodeExistsError, and those of cluster.ChangeMembers.
@@ -35,39 +37,43 @@ func (s *Server) AddNode(ctx context.Context, requestID, nodeURL, tag string, wa
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	nodeURL = strings.TrimRight(nodeURL, "/")
-	address, err := nodeAddressOf(ctx, nodeURL)
+	info, err := nodeInfoOf(ctx, nodeURL)
 	if err != nil {
 		return cluster.MemberResult{}, err
 	}
-	if err := s.reachableFrom(address); err != nil {
+	if err := s.reachableFrom(info.NodeAddress); err != nil {
 		return cluster.MemberResult{}, err
 	}
 	return s.cluster.ChangeMembers(ctx, cluster.MemberChange{
-		Request: requestID, Add: &cluster.NewNode{Address: address, URL: nodeURL, Tag: tag, Watcher: watcher},
+		Request: requestID, Add: &cluster.NewNode{Address: info.NodeAddress, URL: nodeURL, Tag: tag, Watcher: watcher},
 	})
 }
 
-// MoveNode says that the node called tag is reached at a URL of its HTTP API now. Errors: *AddressError, *cluster.JoinError when no node is there, and those of cluster.SetAddress.
+// MoveNode says that the node called tag is reached at a URL of its HTTP API now. Errors: *AddressError, *cluster.JoinError when no node is there,
+// *state.InvalidCommandError when another one is, and those of cluster.SetAddress.
 func (s *Server) MoveNode(ctx context.Context, requestID, tag, nodeURL string) (cluster.MemberResult, error) {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	nodeURL = strings.TrimRight(nodeURL, "/")
-	address, err := nodeAddressOf(ctx, nodeURL)
+	info, err := nodeInfoOf(ctx, nodeURL)
 	if err != nil {
 		return cluster.MemberResult{}, err
 	}
-	result, err := s.cluster.SetAddress(ctx, requestID, tag, nodeURL, address)
+	if node, ok := s.cluster.State().Node(tag); ok && (info.NodeTag != tag || node.Instance != "" && info.ServerID != node.Instance) {
+		return cluster.MemberResult{}, &state.InvalidCommandError{Field: "URL", Why: fmt.Sprintf("%s belongs to a node other than %s", nodeURL, tag)}
+	}
+	result, err := s.cluster.SetAddress(ctx, requestID, tag, nodeURL, info.NodeAddress)
 	return cluster.MemberResult{Index: result.Index, Tag: tag}, err
 }
 
 // Meet looks for the other nodes of this one's cluster by way of the one at a URL of its HTTP API: they may have new addresses. isBehind says that the cluster has recovered
 // without this node, which has to join again.
 func (s *Server) Meet(ctx context.Context, nodeURL string) (isBehind bool, err error) {
-	address, err := nodeAddressOf(ctx, strings.TrimRight(nodeURL, "/"))
+	info, err := nodeInfoOf(ctx, strings.TrimRight(nodeURL, "/"))
 	if err != nil {
 		return false, err
 	}
-	err = s.cluster.Meet(ctx, address)
+	err = s.cluster.Meet(ctx, info.NodeAddress)
 	refused, ok := errors.AsType[*transport.RefusedError](err)
 	return ok && refused.Behind, err
 }
@@ -77,6 +83,15 @@ func (s *Server) ChangeMembers(ctx context.Context, change cluster.MemberChange)
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	return s.cluster.ChangeMembers(ctx, change)
+}
+
+// Reelect makes the leader hand over to another voter, if there is one. Errors are those of ChangeMembers.
+func (s *Server) Reelect(ctx context.Context) error {
+	if s.cluster.State().Voters() == 1 {
+		return nil
+	}
+	_, err := s.ChangeMembers(ctx, cluster.MemberChange{Reelect: true})
+	return err
 }
 
 // reachableFrom refuses a node on another machine as long as this one tells addresses that mean something on its own machine only.
@@ -100,18 +115,18 @@ func isLoopback(host string) bool {
 	return strings.EqualFold(host, "localhost") || err == nil && addr.Unmap().IsLoopback()
 }
 
-// nodeAddressOf asks the node at a URL where it listens for others.
-func nodeAddressOf(ctx context.Context, nodeURL string) (string, error) {
-	fail := func(reason, remedy string) (string, error) {
-		return "", &cluster.JoinError{Node: nodeURL, Reason: reason, Remedy: remedy}
+// nodeInfoOf asks the node at a URL who it is, and where it listens for others.
+func nodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
+	fail := func(reason, remedy string) (NodeInfo, error) {
+		return NodeInfo{}, &cluster.JoinError{Node: nodeURL, Reason: reason, Remedy: remedy}
 	}
 	u, err := url.Parse(nodeURL)
 	if err != nil || u.Host == "" || u.Scheme != "http" {
-		return "", &AddressError{URL: nodeURL}
+		return NodeInfo{}, &AddressError{URL: nodeURL}
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, nodeURL+"/info/tcp", nil)
 	if err != nil {
-		return "", &AddressError{URL: nodeURL}
+		return NodeInfo{}, &AddressError{URL: nodeURL}
 	}
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
@@ -133,7 +148,8 @@ func nodeAddressOf(ctx context.Context, nodeURL string) (string, error) {
 	if addr, err := netip.ParseAddr(host); isLoopback(host) && !isLoopback(u.Hostname()) || err == nil && addr.IsUnspecified() {
 		host = u.Hostname() // it is reached by that name
 	}
-	return net.JoinHostPort(host, port), nil
+	info.NodeAddress = net.JoinHostPort(host, port)
+	return info, nil
 }
 
 // AddressError reports what is no URL of a node.

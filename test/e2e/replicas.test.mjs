@@ -1,10 +1,14 @@
 // The official clients administer a cluster and the replicas of a database.
 
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import path from "node:path";
 import { test } from "node:test";
 
 import { forEachClient, openStore, raw, save, User } from "./clients.mjs";
-import { Server } from "./server.mjs";
+import { startCluster, until } from "./nodes.mjs";
+import { Server, tempDir } from "./server.mjs";
 
 forEachClient((client) => {
   test("nodes and replicas come, move and go", async (t) => {
@@ -21,9 +25,9 @@ forEachClient((client) => {
     const topology = async () => (await server.send(new client.GetDatabaseRecordOperation("Shop"))).topology;
     // members waits until the database has these, in this order, and clients are told so by each node.
     const members = async (...tags) => {
-      while (JSON.stringify((await topology()).members) !== JSON.stringify(tags));
+      await until(`the members are ${tags}`, async () => JSON.stringify((await topology()).members) === JSON.stringify(tags));
       for (const url of [a, b, c]) {
-        while (JSON.stringify((await raw(url, "/topology?name=Shop")).json.Nodes.map((n) => n.ClusterTag)) !== JSON.stringify(tags));
+        await until(`${url} says so`, async () => JSON.stringify((await raw(url, "/topology?name=Shop")).json.Nodes.map((n) => n.ClusterTag)) === JSON.stringify(tags));
       }
     };
     const made = await server.send(new client.CreateDatabaseOperation({ databaseName: "Shop" }));
@@ -52,4 +56,22 @@ forEachClient((client) => {
     const load = () => store.openSession().load("users/1");
     assert.equal((await load().catch(load)).name, "Ada");
   });
+});
+
+test("a node that is removed hands over an encrypted database", async (t) => {
+  const masterKey = path.join(tempDir(t), "master.key");
+  writeFileSync(masterKey, randomBytes(32), { mode: 0o600 });
+  const [a, b] = await startCluster(t, [`--Security.MasterKey.Path=${masterKey}`, "--Security.UnsecuredEncryption.Allowed=true"]);
+  const key = randomBytes(32).toString("base64");
+  for (const { url } of [a, b]) await raw(url, "/admin/secrets?name=Shop", { method: "POST", body: key });
+  await raw(b.url, "/admin/databases?name=Shop", { method: "PUT", body: { DatabaseName: "Shop", Encrypted: true, Topology: { Members: ["A", "B"] } } });
+  await raw(b.url, "/databases/Shop/docs?id=last", { method: "PUT", body: {} });
+  const removed = await raw(a.url, "/admin/cluster/node?nodeTag=B", { method: "DELETE" });
+  assert.equal(removed.status, 200, removed.text);
+  assert.equal((await raw(a.url, "/databases/Shop/docs?id=last")).status, 200);
+});
+
+test("a node with another election timeout cannot join", async (t) => {
+  const [a, b] = await Promise.all([Server.start(t), Server.start(t, ["--RunInMemory=true", "--Cluster.ElectionTimeoutInMs=500"])]);
+  assert.match((await raw(a.url, `/admin/cluster/node?url=${b.url}`, { method: "PUT" })).text, /ElectionTimeoutInMs is 300 on one node and 500/);
 });

@@ -235,7 +235,7 @@ func (s *State) deleteDatabases(e Entry, cmd DeleteDatabases) (*State, []Outcome
 		return nil, nil, err
 	}
 	for _, d := range list {
-		if d.LockMode == PreventDeletesError {
+		if d.LockMode == PreventDeletesError && !cmd.IgnoreLock {
 			return nil, nil, &LockModeError{Name: d.Name}
 		}
 		for _, tag := range cmd.FromNodes {
@@ -246,7 +246,7 @@ func (s *State) deleteDatabases(e Entry, cmd DeleteDatabases) (*State, []Outcome
 	}
 	next, outcomes := s, make([]Outcome, 0, len(list))
 	for _, d := range list {
-		if d.LockMode == PreventDeletesIgnore {
+		if d.LockMode == PreventDeletesIgnore && !cmd.IgnoreLock {
 			outcomes = append(outcomes, Outcome{Name: d.Name, Reason: "cannot be deleted because of the set lock mode (PreventDeletesIgnore)"})
 			continue
 		}

@@ -44,6 +44,7 @@ type DeleteDatabases struct {
 	Names      []string
 	HardDelete bool
 	FromNodes  []string // tags; empty means from all
+	IgnoreLock bool     `json:",omitempty"` // the nodes leave the cluster, which no lock mode prevents
 }
 
 // ConfirmDeletion says that the node called Tag holds nothing of a deleted database any more. It does nothing when the

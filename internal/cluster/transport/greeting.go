@@ -115,8 +115,7 @@ func (g *greeting) judge(self Identity, settings map[string]string, open bool) *
 			Reason: fmt.Sprintf("the nodes have no version of the protocol in common: one speaks %d to %d, the other %d to %d", g.VersionMin, g.VersionMax, versionMin, versionMax),
 			Remedy: "upgrade the older node",
 		}
-	case open:
-		return nil
+	case open: // only its settings count: with other ones, it could join but never connect
 	case g.From.ClusterID != self.ClusterID:
 		return &RefusedError{
 			Reason: fmt.Sprintf("the node belongs to cluster %s, this one to %s", g.From.ClusterID, self.ClusterID),

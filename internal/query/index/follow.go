@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/documents/changes"
@@ -26,20 +25,6 @@ func (s *Set) Follow(static, automatic []byte) error {
 	}
 	s.wanted = wanted
 	return errors.Join(err, s.reconcile())
-}
-
-// Provide builds an automatic index on which the cluster has not decided, as it cannot. The next Follow says whether it stays.
-func (s *Set) Provide(a *Automatic) error {
-	s.changing.Lock()
-	defer s.changing.Unlock()
-	if s.closed {
-		return nil
-	}
-	s.o.Logger.Warn("building an auto-index on this node alone, as the cluster decides nothing: a majority of the nodes is missing", "index", a.Name)
-	wanted := map[string]spec{key(a.Name): s.analyzers.given(spec{automatic: a})}
-	maps.Copy(wanted, s.wanted)
-	s.wanted = wanted
-	return s.reconcile()
 }
 
 // TakeAnalyzers says which analyzers the database has beside those of every server: a JSON object from names to {"Code": …}. The next Follow builds the indexes anew whose

@@ -35,7 +35,7 @@ func (x *Index) supersededSince(all []*Index) (since time.Time, ok bool) {
 	a := x.spec.Load().automatic
 	for _, other := range all {
 		wider := other.spec.Load().automatic
-		if wider == nil || other == x || other.replaces.Load() || !a.supersededBy(wider) {
+		if wider == nil || other == x || other.IsTemporary() || other.replaces.Load() || !a.supersededBy(wider) {
 			continue
 		}
 		if now, _ := other.standingNow(); now.built && now.err == nil && (!ok || now.builtAt.Before(since)) {

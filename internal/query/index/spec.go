@@ -13,6 +13,7 @@ import (
 type spec struct {
 	static    *Definition
 	automatic *Automatic
+	temporary bool   // automatic is not in the record: see Set.Provide
 	analyzers string // recipes of those that static names and that are the database's own: a JSON object by lower-case names; empty for none
 }
 

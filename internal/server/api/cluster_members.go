@@ -136,37 +136,40 @@ func (h *handler) moveNode(r *request) error {
 }
 
 func (h *handler) deleteNode(r *request) error {
-	return h.changeMember(r, func(tag string) cluster.MemberChange { return cluster.MemberChange{Remove: tag} })
+	tag, err := r.nodeTagParam()
+	if err != nil {
+		return err
+	}
+	result, warnings, err := h.server.RemoveNode(r.http.Context(), r.raftRequestID(), tag)
+	return h.memberResult(r, result, err, warnings...)
 }
 
-func (h *handler) promoteNode(r *request) error {
-	return h.changeMember(r, func(tag string) cluster.MemberChange {
-		return cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: state.Member}}
-	})
+func (h *handler) promoteNode(r *request) error { return h.changeRole(r, state.Member) }
+
+func (h *handler) demoteNode(r *request) error { return h.changeRole(r, state.Watcher) }
+
+func (h *handler) changeRole(r *request, role state.Role) error {
+	tag, err := r.nodeTagParam()
+	if err != nil {
+		return err
+	}
+	result, err := h.server.ChangeMembers(r.http.Context(), cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: role}, Request: r.raftRequestID()})
+	return h.memberResult(r, result, err)
 }
 
-func (h *handler) demoteNode(r *request) error {
-	return h.changeMember(r, func(tag string) cluster.MemberChange {
-		return cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: state.Watcher}}
-	})
-}
-
-func (h *handler) changeMember(r *request, change func(tag string) cluster.MemberChange) error {
+func (r *request) nodeTagParam() (string, error) {
 	tag := r.params.get("nodeTag")
 	if tag == "" {
-		return &invalidError{what: "parameter nodeTag", want: "the tag of a node, such as B"}
+		return "", &invalidError{what: "parameter nodeTag", want: "the tag of a node, such as B"}
 	}
-	c := change(tag)
-	c.Request = r.raftRequestID()
-	result, err := h.server.ChangeMembers(r.http.Context(), c)
-	return h.memberResult(r, result, err)
+	return tag, nil
 }
 
 // wantsNoAnswer tells whether an official client asks: where these expect an empty answer, they fail at any other.
 func (r *request) wantsNoAnswer() bool { return r.header["Raven-Client-Version"] != nil }
 
 // memberResult tells what became of a change of members, and which databases have left the cluster with a node.
-func (h *handler) memberResult(r *request, result cluster.MemberResult, err error) error {
+func (h *handler) memberResult(r *request, result cluster.MemberResult, err error, warnings ...string) error {
 	if err != nil {
 		return err
 	}
@@ -184,7 +187,9 @@ func (h *handler) memberResult(r *request, result cluster.MemberResult, err erro
 		}
 		r.quote(o.Name)
 	}
-	r.str(`]}`)
+	r.str(`]`)
+	r.warnings(warnings)
+	r.str(`}`)
 	return nil
 }
 
@@ -211,7 +216,7 @@ func (h *handler) awaitIndex(r *request) error {
 }
 
 func (h *handler) reelectLeader(r *request) error {
-	if err := h.server.Cluster().StepDown(r.http.Context()); err != nil {
+	if err := h.server.Reelect(r.http.Context()); err != nil {
 		return err
 	}
 	r.noContent()

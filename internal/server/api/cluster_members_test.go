@@ -77,6 +77,7 @@ func TestCluster_Members(t *testing.T) {
 	a.until("B follows", role(state.Watcher))
 	a.want(http.StatusOK, "POST", "/admin/cluster/promote?nodeTag=B", "")
 	a.until("B votes again", role(state.Member))
+	a.want(http.StatusBadRequest, "POST", "/admin/cluster/node?nodeTag=B&url="+a.url, "")
 	a.want(http.StatusOK, "POST", "/admin/cluster/node?nodeTag=B&url="+b.url, "").wantMember(t, "B", "NodeTag")
 
 	a.want(http.StatusCreated, "PUT", "/admin/databases/node?name=db1&node=B", "")
@@ -91,6 +92,9 @@ func TestCluster_Members(t *testing.T) {
 	a.want(http.StatusInternalServerError, "POST", bulk+"?numberOfReplicasToWaitFor=2", `{"Commands":[]}`).wantError(t, "RavenTimeoutException", "only 1 other")
 	a.want(http.StatusOK, "GET", "/databases/db1/debug/replication", "")
 	a.want(http.StatusOK, "GET", "/admin/cluster/status", "").wantMember(t, "A", "NodeTag")
+	a.want(http.StatusOK, "GET", "/admin/cluster/log", "")
+	a.want(http.StatusOK, "GET", "/admin/debug/node/ping?node=B", "")
+	a.want(http.StatusBadRequest, "GET", "/admin/debug/node/ping?url=nowhere", "")
 
 	a.want(http.StatusNoContent, "POST", "/admin/cluster/bootstrap", "")
 	a.want(http.StatusNoContent, "POST", "/admin/cluster/reelect", "")

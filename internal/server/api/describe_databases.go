@@ -226,6 +226,15 @@ func describeNode() []openapi.Route {
 				Events: {At: time, Severity: 'Info' | 'Good' | 'Warning', Node?: string, Database?: string, Text: string}[]}`},
 		},
 		{
+			At: "GET /admin/cluster/log", Does: "Returns how far this node's Raft log reaches, and how much of it is applied.",
+			Gives: []string{"200 {Role: string, Term: int, FirstEntryIndex: int, LastLogEntryIndex: int, AppliedIndex: int}"},
+		},
+		{
+			At: "GET /admin/debug/node/ping", Does: "Connects to each other node, and returns how long that took or why it failed.",
+			Query: []openapi.Param{{"node", "string", "only the node with this tag"}, {"url", "string", "only the node with this URL"}},
+			Gives: []string{"200 {Result: {NodeTag: string, Url: string, DurationInMs: int, Error?: string}[]}"},
+		},
+		{
 			At: "PUT /admin/cluster/node", Does: "Adds a node to the cluster. Any node takes the request.",
 			Query: []openapi.Param{{"url", "string", "URL of the node's HTTP API"}, {"tag", "string", "its tag, 1 to 4 upper-case letters; by default the next free one"}, {"watcher", "bool", "it follows, and does not vote"}, requestID},
 			Gives: []string{"200 MembersChanged", "204"},
@@ -246,7 +255,7 @@ func describeNode() []openapi.Route {
 			Gives: []string{"200 MembersChanged", "204"},
 		},
 		{At: "POST /admin/cluster/bootstrap", Does: "Accepted and ignored: each node is a cluster of one from its first start.", Gives: []string{"204"}},
-		{At: "POST /admin/cluster/reelect", Does: "Hands the leadership over, if this node leads.", Gives: []string{"204"}},
+		{At: "POST /admin/cluster/reelect", Does: "Makes the leader hand over to another node. Any node takes the request.", Gives: []string{"204"}},
 		{At: "POST /admin/cluster/timeout", Does: "Starts an election.", Gives: []string{"204"}},
 		{
 			At: "POST /admin/console", Does: "Accepts the few scripts that test drivers of RavenDB clients send to form a cluster. Others are refused; no code is run.",

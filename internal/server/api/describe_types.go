@@ -39,7 +39,7 @@ func types() []openapi.Type {
 		{Name: "Rows", Is: `{Results: Document[], TotalResults: int, LongTotalResults: int, SkippedResults: int, DurationInMs: int, IncludedPaths: string[] | null, IndexName: string,
 			IndexTimestamp: string, LastQueryTime: string, IsStale: bool, ResultEtag: int, NodeTag: string, Includes: {[id]: Document},
 			Highlightings?: {[field]: {[key]: string[]}}, Explanations?: {[key]: string[]}, Timings?: object,
-			ScannedResults?: int, TimeSeriesFields: string[], RevisionIncludes?: RevisionInclude[],
+			ScannedResults?: int, Warnings?: string[], TimeSeriesFields: string[], RevisionIncludes?: RevisionInclude[],
 			CounterIncludes?: {[id]: (Counter | null)[]}, IncludedCounterNames?: {[id]: string[]}, TimeSeriesIncludes?: {[id]: {[name]: Range[]}},
 			CompareExchangeValueIncludes?: {[key]: {Key: string, Index: int, ChangeVector: string | null, Value: any}}}`},
 
@@ -84,7 +84,7 @@ func types() []openapi.Type {
 		{Name: "Toggled", Is: `{Status: {Name: string, Success: bool, Disabled: bool, Reason: string | null}[]}`},
 		{Name: "Tcp", Is: `{Url: string | null, Urls: string[], Certificate: string | null, NodeAddress: string, NodeTag: string, ServerId: string}`},
 
-		{Name: "MembersChanged", Is: `{RaftCommandIndex: int, NodeTag: string, RemovedDatabases: string[]}`},
+		{Name: "MembersChanged", Is: `{RaftCommandIndex: int, NodeTag: string, RemovedDatabases: string[], Warnings?: string[]}`},
 		{Name: "DatabaseChanged", Is: `{RaftCommandIndex: int, Name: string, Topology: DatabaseTopology, NodesAddedTo: string[]}`},
 
 		{Name: "Operation", Means: "The state of an operation.", Is: `{Status: 'InProgress' | 'Completed' | 'Canceled' | 'Cancelled' | 'Faulted', Result: object | null, Progress: object | null}`},

@@ -75,7 +75,7 @@ func (h *handler) getInfoTCP(r *request) error {
 	r.str(`,"NodeTag":`)
 	r.quote(h.server.NodeTag())
 	r.str(`,"ServerId":`)
-	r.quote(h.server.Cluster().State().ClusterID)
+	r.quote(h.server.Cluster().NodeID())
 	r.str(`}`)
 	return nil
 }

@@ -57,7 +57,6 @@ var missingFeatures = map[string]string{
 	"/admin/certificates":                        "client certificates",
 	"/certificates":                              "client certificates",
 	"/admin/cluster":                             "the cluster observer",
-	"/admin/cluster/log":                         "the diagnostics of RavenDB's consensus",
 	"/admin/debug/node":                          "the diagnostics of connections between nodes",
 	"/admin/rachis":                              "the diagnostics of RavenDB's consensus",
 	"/rachis":                                    "the diagnostics of RavenDB's consensus",

@@ -149,6 +149,7 @@ func (h *handler) runQuery(r *request, in executor.Question) error {
 			return err
 		}
 		r.body = result.AppendTold(r.body)
+		r.warnings(v.Warnings())
 		if q.Plan.Timed() {
 			times.ended = h.now()
 			r.timings(&times)
@@ -156,6 +157,20 @@ func (h *handler) runQuery(r *request, in executor.Question) error {
 		r.str(`}`)
 		return nil
 	})
+}
+
+// warnings appends the property Warnings to an open object, if there are any.
+func (r *reply) warnings(list []string) {
+	if len(list) == 0 {
+		return
+	}
+	before := `,"Warnings":[`
+	for _, text := range list {
+		r.str(before)
+		r.quote(text)
+		before = `,`
+	}
+	r.str(`]`)
 }
 
 // queryTimes are when the steps of a query ended.

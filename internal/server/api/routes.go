@@ -53,6 +53,8 @@ func routes() []route {
 		{"GET", "/cluster/node-info", anyUser, (*handler).getNodeInfo},
 		{"GET", "/rachis/waitfor", anyUser, (*handler).awaitIndex},
 		{"GET", "/admin/cluster/status", isOperator, (*handler).getClusterStatus},
+		{"GET", "/admin/cluster/log", isOperator, (*handler).getClusterLog},
+		{"GET", "/admin/debug/node/ping", isOperator, (*handler).pingNodes},
 		{"PUT", "/admin/cluster/node", isOperator, (*handler).putNode},
 		{"POST", "/admin/cluster/node", isOperator, (*handler).moveNode},
 		{"DELETE", "/admin/cluster/node", isOperator, (*handler).deleteNode},

@@ -179,6 +179,7 @@ func (h *handler) describedRows(r *request, v executor.View, result *query.Resul
 func (h *handler) describedLines(r *request, v executor.View, result *query.Result, took time.Duration) error {
 	r.streamStats(`{"Stats":{`, result)
 	r.member(`,"DurationInMs":`, took.Milliseconds())
+	r.warnings(v.Warnings())
 	r.str("}}\n")
 	if err := r.rowLines(result, `{"Item":`, "}\n"); err != nil || !result.HasIncludes() {
 		return err

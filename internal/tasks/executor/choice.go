@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query/index"
@@ -63,21 +63,24 @@ func (q *Query) chooseIndex(ctx context.Context) (*index.Index, error) {
 			return nil, &index.RemovedError{Name: missing.Name}
 		}
 	}
-	if x.Built() {
+	if x.Built() && !x.IsTemporary() { // a temporary index stands in for a scan, which misses no write
 		return x, nil
 	}
 	_, err := Freshness{Wanted: true, Most: WaitDefault}.await(ctx, x)
 	return x, err
 }
 
-// makeIndex has the cluster decide that there is to be an automatic index. When it returns, this node builds it. It does so alone when nobody decides: a node that is cut off still answers queries.
+// makeIndex has the cluster decide that there is to be an automatic index. When it returns, this node builds it. If the cluster cannot decide, the node
+// scans the collection into a temporary index: a node that is cut off still answers queries.
 func (e *Executor) makeIndex(ctx context.Context, db *database.DB, x *index.Automatic) error {
-	definitions := append(jsondoc.AppendString([]byte{'{'}, x.Name), ':')
-	definitions = append(append(definitions, x.JSON()...), '}')
+	if c := e.node.Cluster(); len(c.State().Nodes) > 1 && c.Leadership().Leader == "" {
+		return db.Indexes().Provide(x)
+	}
 	within, cancel := context.WithTimeout(ctx, decisionMax)
 	defer cancel()
-	_, err := e.propose(within, state.PutIndexes{Name: db.Name(), Automatic: definitions})
-	if err != nil && within.Err() != nil && ctx.Err() == nil {
+	_, err := e.propose(within, state.PutIndexes{Name: db.Name(), Automatic: index.AutomaticByName(x)})
+	_, cutOff := errors.AsType[*cluster.NoMajorityError](err)
+	if cutOff || err != nil && within.Err() != nil && ctx.Err() == nil {
 		return db.Indexes().Provide(x)
 	}
 	return err

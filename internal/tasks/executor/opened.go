@@ -49,7 +49,7 @@ func (o *Opened) view(view func(func(*storage.ReadTx) error) error, db query.Dat
 		db.Index = &query.Index{
 			Name: o.reading.Name, Rows: o.reading.Rows, IndexedAt: o.reading.IndexedAt, Etag: o.reading.Etag,
 			Stale:  stale && !o.fresh, // who waited asked for what was written before
-			Fields: o.reading.Fields(), Parts: o.reading.HasParts(),
+			Fields: o.reading.Fields(), Parts: o.reading.HasParts(), Temporary: o.reading.IsTemporary(),
 		}
 		if o.reading.HasGroups() {
 			db.Index.Group = o.reading.Results()

@@ -104,6 +104,15 @@ func (v View) Run() (*query.Result, error) {
 	return result, nil
 }
 
+// Warnings returns what the user should know about how the query is answered; usually nothing.
+func (v View) Warnings() []string {
+	if v.db.Index == nil || !v.db.Index.Temporary {
+		return nil
+	}
+	return []string{"node " + v.of.of.node.Cluster().Tag() + " could not reach a majority of the cluster to create " + v.db.Index.Name +
+		": it answered by a scan of its own documents, which it keeps as a temporary index"}
+}
+
 // Run calls fn with the answer: its rows are there until fn returns. Errors are those of View, and of View.Run.
 func (q *Query) Run(ctx context.Context, fn func(*query.Result) error) error {
 	return q.View(ctx, func(v View) error {

@@ -1,0 +1,34 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// LogRange returns the first and the last index of this node's log. Earlier entries were replaced by a snapshot; later ones than State().Index are not applied.
+func (c *Cluster) LogRange(ctx context.Context) (first, last uint64, err error) {
+	known := make(chan [2]uint64, 1)
+	err = c.call(ctx, func() {
+		index, _ := c.store.FirstIndex() // never fails
+		known <- [2]uint64{index, c.log.LastIndex()}
+	})
+	if err != nil {
+		return 0, 0, err
+	}
+	indexes := <-known
+	return indexes[0], indexes[1], nil
+}
+
+// Ping opens a new connection to another node, and returns how long that took, including the handshake.
+func (c *Cluster) Ping(ctx context.Context, n state.Node) (time.Duration, error) {
+	if c.endpoint == nil {
+		return 0, &JoinError{Reason: "this node does not connect to others"}
+	}
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	begun := c.now()
+	err := c.endpoint.Greet(ctx, n.ID())
+	return c.now().Sub(begun), err
+}

@@ -1,0 +1,69 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// missingMajority names the unreachable voters if the others are too few for a decision. Otherwise it returns nil.
+func (c *Cluster) missingMajority() *NoMajorityError {
+	connected := map[uint64]bool{c.identity.Load().RaftID: true}
+	for _, p := range c.endpoint.Peers() {
+		connected[p.RaftID] = p.Connected
+	}
+	e := &NoMajorityError{}
+	for _, n := range c.State().Nodes {
+		if n.Role != state.Member {
+			continue
+		}
+		if e.Voters++; !connected[n.ID()] {
+			e.Silent = append(e.Silent, n.Tag)
+		}
+	}
+	if len(e.Silent) == 0 || e.Voters-len(e.Silent) > e.Voters/2 {
+		return nil
+	}
+	return e
+}
+
+// untilCutOff returns a context that ends early, with a *NoMajorityError as its cause, once majorityWait has passed and this node has neither a leader
+// nor a connection to a majority. Background work has no deadline, and goes on waiting.
+func (c *Cluster) untilCutOff(ctx context.Context) (_ context.Context, stop func()) {
+	if _, bounded := ctx.Deadline(); !bounded || c.endpoint == nil || c.isAlone() {
+		return ctx, func() {}
+	}
+	within, cancel := context.WithCancelCause(ctx)
+	watch := time.AfterFunc(majorityWait, func() {
+		for c.awaitLeader(within) == nil {
+			if missing := c.missingMajority(); missing != nil && c.lead.Load().Leader == 0 {
+				cancel(missing)
+			}
+		}
+	})
+	return within, func() { watch.Stop(); cancel(nil) }
+}
+
+// explainCutOff adds the reason to the error of a proposal or read that untilCutOff has ended. An uncertain outcome stays uncertain.
+func explainCutOff(ctx context.Context, err error) error {
+	if err == nil {
+		return nil
+	}
+	missing, ok := errors.AsType[*NoMajorityError](context.Cause(ctx))
+	if _, explained := errors.AsType[*NoMajorityError](err); !ok || explained {
+		return err
+	}
+	e := *missing
+	switch open, uncertain := errors.AsType[*UncertainError](err); {
+	case uncertain:
+		e.Cause = &UncertainError{Command: open.Command, Cause: errLostContact}
+	case nothingDone(err), errors.Is(err, context.Canceled):
+		e.Cause = &raft.NoLeaderError{}
+	default:
+		return err // the command's own answer came just in time
+	}
+	return &e
+}

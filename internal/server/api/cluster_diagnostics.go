@@ -1,0 +1,59 @@
+package api
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// getClusterLog shows how far this node's Raft log reaches. It shows no entries, which hold users' data.
+func (h *handler) getClusterLog(r *request) error {
+	c := h.server.Cluster()
+	lead, applied := c.Leadership(), c.State().Index
+	first, last, err := c.LogRange(r.http.Context())
+	if err != nil {
+		return err
+	}
+	r.str(`{"Role":`)
+	r.quote(string(lead.Role))
+	r.member(`,"Term":`, int64(lead.Term))
+	r.member(`,"FirstEntryIndex":`, int64(first))
+	r.member(`,"LastLogEntryIndex":`, int64(last))
+	r.member(`,"AppliedIndex":`, int64(applied))
+	r.str(`}`)
+	return nil
+}
+
+// pingResult is the outcome of connecting to one node.
+type pingResult struct {
+	NodeTag      string
+	URL          string `json:"Url"`
+	DurationInMs int64
+	Error        string `json:",omitempty"`
+}
+
+// pingNodes connects to the other nodes. The parameters only choose among them: a request cannot make the server connect anywhere else.
+func (h *handler) pingNodes(r *request) error {
+	c, tag, nodeURL := h.server.Cluster(), r.params.get("node"), strings.TrimRight(r.params.get("url"), "/")
+	nodes := slices.DeleteFunc(slices.Clone(c.State().Nodes), func(n state.Node) bool {
+		return n.Tag == c.Tag() || tag != "" && n.Tag != tag || nodeURL != "" && n.URL != nodeURL
+	})
+	if len(nodes) == 0 && tag+nodeURL != "" {
+		return &invalidError{what: "parameters node and url", want: "the tag or URL of another node of this cluster"}
+	}
+	results := make([]pingResult, len(nodes))
+	var pings sync.WaitGroup
+	for i, n := range nodes {
+		pings.Go(func() {
+			took, err := c.Ping(r.http.Context(), n)
+			results[i] = pingResult{NodeTag: n.Tag, URL: n.URL, DurationInMs: took.Milliseconds()}
+			if err != nil {
+				results[i].Error = err.Error()
+			}
+		})
+	}
+	pings.Wait()
+	return r.json(struct{ Result []pingResult }{results})
+}

@@ -1,0 +1,94 @@
+package failover_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+)
+
+// isolate cuts a node off from the others, and gives all of them the time to notice.
+func (c *nodes) isolate(host string) {
+	c.links.Cut(host)
+	<-time.After(30 * time.Second)
+}
+
+// wantResponse checks the status of a response, and that its body contains text.
+func (c *nodes) wantResponse(host, request, body string, status int, text string) {
+	c.t.Helper()
+	method, path, _ := strings.Cut(request, " ")
+	w := httptest.NewRecorder()
+	c.handlers[host].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body)))
+	if w.Code != status || !strings.Contains(w.Body.String(), text) {
+		c.t.Errorf("%s on %s: %d %s, want %d with %q", request, host, w.Code, w.Body, status, text)
+	}
+}
+
+func TestCutOff_QueriesScanAndSaySo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		f := func(want, wantWarnings int) {
+			t.Helper()
+			var warnings []string
+			begun := time.Now()
+			all, err := client.All(client.Query[account](t.Context(), c.store.Session(), "from Accounts where Balance >= 0", client.Warnings(&warnings)))
+			if took := time.Since(begun); err != nil || len(all) != want || len(warnings) != wantWarnings || took >= time.Second {
+				t.Errorf("%d results after %v with warnings %q, %v; want %d at once with %d", len(all), took, warnings, err, want, wantWarnings)
+			}
+		}
+		c.isolate("a")
+		f(1, 1)
+		saveAccount(t, c)
+		f(2, 1)
+		c.wantEverywhere("/indexes", "Auto/Accounts/ByBalance")
+		f(2, 0)
+	})
+}
+
+func TestCutOff_RefusesWhatNeedsTheCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.isolate("a")
+		f := func(request, body string) {
+			t.Helper()
+			begun := time.Now()
+			c.wantResponse("a", request, body, http.StatusServiceUnavailable, "nodes B, C are unreachable")
+			if took := time.Since(begun); took > 4*time.Second {
+				t.Errorf("%s was refused after %v", request, took)
+			}
+		}
+		f("PUT /admin/databases?name=other", `{"DatabaseName":"other"}`)
+		f("PUT /databases/shop/cmpxchg?key=k&index=0", `{"Object":1}`)
+		f("GET /databases/shop/cmpxchg?key=k", "")
+		f("POST /databases/shop/identity/next?name=accounts", "")
+		f("POST /databases/shop/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}],"TransactionMode":"ClusterWide"}`)
+		f("POST /admin/cluster/demote?nodeTag=B", "")
+		f("DELETE /admin/cluster/node?nodeTag=B", "")
+		c.wantResponse("a", "GET /admin/debug/node/ping?node=B", "", http.StatusOK, `"Error"`)
+		c.links.HealAll()
+		c.wantResponse("a", "POST /databases/shop/identity/next?name=accounts", "", http.StatusOK, `"NewIdentityValue":1`)
+	})
+}
+
+// Two replicas with different documents can have the same counts and etags.
+func TestCutOff_CachedQueriesDoNotMatchOnAnotherNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.isolate("a")
+		c.ask("a", "PUT", "/databases/shop/docs?id=accounts/1", `{"Balance":1,"@metadata":{"@collection":"Accounts"}}`)
+		c.ask("b", "PUT", "/databases/shop/docs?id=accounts/1", `{"Balance":2,"@metadata":{"@collection":"Accounts"}}`)
+		etag := func(host string) int64 {
+			var result struct{ ResultEtag int64 }
+			must(t, json.Unmarshal([]byte(c.ask(host, "POST", "/databases/shop/queries", `{"Query":"from Accounts"}`)), &result))
+			return result.ResultEtag
+		}
+		if first, again, other := etag("a"), etag("a"), etag("b"); first != again || first == other {
+			t.Errorf("ETags %d and %d on A, %d on B; want one for each result", first, again, other)
+		}
+	})
+}

@@ -1,0 +1,44 @@
+package failover_test
+
+import (
+	"net/http"
+	"testing"
+	"testing/synctest"
+)
+
+func TestRemoveNode_WaitsForItsWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.ask("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["B","C"]}}`)
+		c.ask("a", "POST", "/admin/databases/set-lock", `{"DatabaseNames":["two"],"Mode":"PreventDeletesError"}`)
+		c.settle()
+		c.links.CutLink("b", "c")
+		c.links.CutLink("c", "b")
+		c.ask("c", "PUT", "/databases/two/docs?id=last", `{}`)
+		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusConflict, "still handing over two")
+		c.links.HealAll()
+		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusOK, `"RemovedDatabases":[]}`)
+		c.ask("b", "GET", "/databases/two/docs?id=last", "")
+	})
+}
+
+func TestRemoveNode_SaysWhatMayBeLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.ask("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["B","C"]}}`)
+		c.isolate("c")
+		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=B", "", http.StatusConflict, "no other member")
+		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "") // the refusal has cost it no replica
+		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusOK, "any writes to shop, two that it had not replicated are lost")
+	})
+}
+
+func TestReelect_ReachesTheLeaderFromAFollower(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Leader"`)
+		c.ask("b", "POST", "/admin/cluster/reelect", "")
+		c.settle()
+		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
+	})
+}
