@@ -46,7 +46,7 @@ var parts = []part{
 	},
 	{
 		name: "whole", proves: "unit tests at their whole size",
-		packages: []string{"./internal/...", "./client/...", "./cmd/...", "."},
+		packages: []string{"./internal/...", "./client/...", "./cmd/...", ".", "./test/failover"},
 		run:      []string{"make", "unit"},
 	},
 	{

@@ -68,7 +68,7 @@ func newCluster(t *testing.T) *nodes {
 }
 
 func (c *nodes) start(host string) *server.Server {
-	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
+	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}, nil, nil)
 	must(c.t, err)
 	port, log := c.links.Join(host), slog.New(slog.DiscardHandler)
 	s, err := server.Open(server.Options{

@@ -127,7 +127,8 @@ func administer(c *client) error {
 }
 
 func newDatabase(name string, replicas int) state.CreateDatabase {
-	record := `{"DatabaseName":%q,"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot"]}}`
+	record := `{"DatabaseName":%q,"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot"]},` +
+		`"ConflictSolverConfig":{"ResolveByCollection":{"Merged":{"Script":"return {v: Math.max(...docs.map(d => d.v))};"}}}}`
 	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name))}
 }
 

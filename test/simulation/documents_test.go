@@ -25,6 +25,7 @@ var shared = []string{"counts/", "series/", "files/", "torn/"}
 var documentActs = []act{
 	{"put", 30, putOnce},
 	{"overwrite", 15, overwrite},
+	{"merge by script", 8, overwriteMerged},
 	{"delete", 12, deleteOnce},
 	{"increment", 15, increment},
 	{"retry", 4, retryIncrement},
@@ -90,6 +91,11 @@ func overwrite(c *client) error {
 	return c.do(&database.Put{In: docstore.Put{
 		ID: fmt.Sprint("hot/", c.rand.IntN(few)), Data: c.text(`{"v":%d,"@metadata":{"@collection":"Hot"}}`, c.number),
 	}})
+}
+
+// overwriteMerged does the same in a collection whose conflicts a script resolves.
+func overwriteMerged(c *client) error {
+	return c.do(&database.Put{In: docstore.Put{ID: "merged/1", Data: c.text(`{"v":%d,"@metadata":{"@collection":"Merged"}}`, c.number)}})
 }
 
 func increment(c *client) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // attachedTo is what one version of a document has, and what its change vector says that it knows.
@@ -28,6 +29,24 @@ func joinAttachments(a, b attachedTo) []Attachment {
 		}
 	}
 	return nameJoined(joined)
+}
+
+// knownToLiving merges the change vectors of a document, or of its versions that are no deletions. A deletion in conflict takes no attachments away: it may still be overruled.
+func (s *Store) knownToLiving(tx storage.Tx, id string) (changevector.Vector, error) {
+	doc, _, err := s.documentThere(tx, id)
+	if err != nil {
+		return nil, err
+	}
+	known := doc.ChangeVector
+	for v, err := range s.Versions(tx, id) {
+		if err != nil {
+			return nil, err
+		}
+		if !v.Deleted {
+			known = mergeTexts(known, v.ChangeVector)
+		}
+	}
+	return changevector.Parse(known)
 }
 
 // without returns the attachments that the other version has not deleted.

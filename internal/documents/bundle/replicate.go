@@ -215,18 +215,7 @@ func (s *Store) ReleaseContents(tx *storage.WriteTx, held []Attachment) error {
 // Apply stores an item of another copy, unless this one has it. The contents of its attachments are stored (HoldContents); those that are nowhere are left out, as their document has changed since.
 func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	switch item.Kind {
-	case Conflicts:
-		added, err := s.AddConflict(tx, docstore.Version{Deleted: item.Data == nil, Document: docstore.Document{
-			ID: item.ID, ChangeVector: item.ChangeVector, LastModified: docrow.TimeOf(item.Ticks), Flags: item.Flags, Collection: item.Collection, Data: item.Data,
-		}})
-		if added || err != nil {
-			return err
-		}
-		first := *item // of the versions that come here: what is here is older, or nothing. The next one meets it
-		first.Flags &^= docstore.Conflicted
-		item = &first
-		fallthrough
-	case Documents, Tombstones:
+	case Documents, Tombstones, Conflicts:
 		if err := s.applyDocument(tx, item, settled); err != nil || item.Data == nil {
 			return err
 		}
@@ -251,6 +240,9 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 	in := docstore.Incoming{
 		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: item.Flags, Collection: item.Collection, Data: item.Data,
 	}
+	if in.InConflict = item.Kind == Conflicts; in.InConflict {
+		in.Flags &^= docstore.Conflicted // if nothing concurrent is here, it is the document until the next version comes
+	}
 	here := attachedTo{}
 	for a, err := range s.attachments.Of(tx, foldID(item.ID)) {
 		if err != nil {
@@ -266,7 +258,11 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 	if err != nil || j.Verdict == docstore.Passed {
 		return err
 	}
-	here.knows = j.Here
+	if here.knows = j.Here; j.Kept {
+		if here.knows, err = s.knownToLiving(tx, item.ID); err != nil {
+			return err
+		}
+	}
 	return s.applyAttached(tx, item, in, settled, here, j)
 }
 
@@ -285,12 +281,17 @@ func (s *Store) applyAttached(tx *storage.WriteTx, item *Item, in docstore.Incom
 		if there.knows, err = changevector.Parse(item.ChangeVector); err != nil {
 			return err
 		}
+		if j.Kept && item.Data == nil {
+			there.knows = nil // see knownToLiving
+		}
 		joined = joinAttachments(here, there)
 	}
 	if err := s.referAgain(tx, joined); err != nil {
 		return err
 	}
-	if !j.Deleted {
+	if j.Kept { // a tombstone that becomes a version drops what is attached, so that is put afterwards
+		in.Joined = attachment.AppendList(nil, joined)
+	} else if !j.Deleted {
 		if in.Joined, err = s.putAttachments(tx, foldID(item.ID), joined, true); err != nil {
 			return err
 		}
@@ -298,7 +299,7 @@ func (s *Store) applyAttached(tx *storage.WriteTx, item *Item, in docstore.Incom
 	if _, err := s.Store.Apply(tx, in, settled); err != nil {
 		return err
 	}
-	if j.Deleted { // what the delete did not know is hidden: a version that did not know of the delete may still win, and has it
+	if j.Deleted || j.Kept { // what the delete did not know is hidden: a version that did not know of the delete may still win, and has it
 		if _, err := s.putAttachments(tx, foldID(item.ID), joined, true); err != nil {
 			return err
 		}

@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 )
 
-// IsLate tells whether others may have all writes in the change vector of a change, and yet not this: it keeps an old state, or is what two versions became here.
+// IsLate tells whether others may have all writes in the change vector of a change, and yet not this: it keeps an old state, or is what two versions became here. Any version in conflict may be that.
 func (c *Change) IsLate() bool {
-	return (c.Kind == Documents || c.Kind == Tombstones || c.Kind == Revisions) && docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.Late)
+	return c.Kind == Conflicts || (c.Kind == Documents || c.Kind == Tombstones || c.Kind == Revisions) && docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.Late)
 }
 
 // BeginsCommand tells whether all that was written before a change belongs to other commands. It may be false for one of which that is true.

@@ -29,6 +29,7 @@ type Incoming struct {
 	Data         jsondoc.Doc // nil: the document was deleted. It must not lie in a page of the transaction
 	Attachments  []byte      // the list of what is attached to this version; nil: nothing is
 	Joined       []byte      // the list of what was attached to the document just now, if one is there afterwards
+	InConflict   bool        // it is one of several versions there, so it is kept beside a concurrent one here
 }
 
 // Verdict says what became of an Incoming.
@@ -79,13 +80,14 @@ type Judgment struct {
 	Verdict Verdict
 	Deleted bool                // the document would be, afterwards
 	Here    changevector.Vector // of the document that is here, or its tombstone
+	Kept    bool                // it would become one of several versions
 }
 
 // Judge tells what Apply would do. It writes nothing.
 func (s *Store) Judge(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (Judgment, error) {
 	w, vector := s.startApply(tx, in)
 	p := w.judge(in, vector, settled)
-	return Judgment{p.verdict, p.deleted, p.previous}, w.done()
+	return Judgment{p.verdict, p.deleted, p.previous, p.adds}, w.done()
 }
 
 // startApply reads in, and what is here.
@@ -135,6 +137,9 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 	order := changevector.Compare(vector, p.previous)
 	switch {
 	case w.conflicted && order != changevector.After && order != changevector.Equal:
+		if !w.compareVersions(vector).conflicts {
+			return plan{}
+		}
 		return plan{verdict: Joined, adds: true, previous: p.previous}
 	case w.conflicted:
 		return taken
@@ -149,7 +154,7 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 	case order == changevector.After:
 		return taken
 	}
-	if p = w.compare(in, vector, p); w.keepsConflict(in, &p) {
+	if p = w.compare(in, vector, p); in.InConflict || w.keepsConflict(in, &p) {
 		return plan{verdict: Joined, adds: true, previous: p.previous}
 	}
 	return p
@@ -204,7 +209,7 @@ func (s *Store) listInConflict(tx *storage.WriteTx, id string, attachments []byt
 			return err
 		}
 		_, lists, _ := docrow.DecodeFlags(row.Field(fieldFlags))
-		if tells := lists.Flags() != 0; tells || main == nil && len(row.Field(fieldData)) > 0 {
+		if tells := lists.Flags() != 0; tells || main == nil || len(main.Field(fieldData)) == 0 {
 			if main = &row; tells {
 				break
 			}

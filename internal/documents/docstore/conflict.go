@@ -255,7 +255,7 @@ func (w *write) settleConflict() {
 		}
 		w.dropVersion(etagKey(nil, found.Etag))
 	}
-	if w.policy == nil && !policy.Disabled {
+	if w.policy == nil && !policy.Disabled && w.collectionPolicy() == nil {
 		w.purge(policy)
 	}
 }

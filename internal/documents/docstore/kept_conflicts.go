@@ -20,10 +20,10 @@ func (s *Store) SetKeptConflicts(k *KeptConflicts) {
 	s.kept.Store(k)
 }
 
-// keepsConflict tells whether two versions both stay. What the cluster has decided, and numbers that were given out, have an order of their own. Attachments of two versions are joined at once, which settles the rest.
+// keepsConflict tells whether two versions both stay. What the cluster has decided, and numbers that were given out, have an order of their own.
 func (w *write) keepsConflict(in Incoming, p *plan) bool {
 	k := w.store.kept.Load()
-	if k == nil || in.Flags&HasAttachments != 0 || w.extensions.Attachments != nil || p.same || p.mine.deleted && p.others.deleted || p.mine.decision != p.others.decision || p.mine.hiLo+p.others.hiLo > 0 {
+	if k == nil || p.same || p.mine.deleted && p.others.deleted || p.mine.decision != p.others.decision || p.mine.hiLo+p.others.hiLo > 0 {
 		return false
 	}
 	return k.All || slices.Contains(k.Collections, string(p.mine.collection)) || slices.Contains(k.Collections, string(p.others.collection))

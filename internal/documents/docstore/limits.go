@@ -1,8 +1,6 @@
 package docstore
 
 import (
-	"time"
-
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 )
 
@@ -22,9 +20,8 @@ const (
 	// longBytesMin is the shortest body that is compressed although nobody asked for it. Below it the gain is small, and most documents are.
 	longBytesMin = 2 << 10
 
-	// conflictRevisionsKept and conflictRevisionsAge are for how long there are revisions of what was in conflict, when nothing is configured.
+	// conflictRevisionsKept is how many revisions a document keeps of its conflicts when nothing is configured. Age plays no part: a storm of conflicts would fill the disk within it.
 	conflictRevisionsKept = 1024
-	conflictRevisionsAge  = 45 * 24 * time.Hour
 
 	// namesMax bounds the names of collections kept in memory. Further ones are made anew for each document read.
 	namesMax = 1024

@@ -45,11 +45,19 @@ func (w *write) dropRevision(replaced []byte) {
 
 // purgeJoined removes the revisions beyond what is kept of the document, now that one has come from another copy, or lost against one from there.
 func (w *write) purgeJoined() {
-	policy := w.store.revisionPolicy(w.collectionKey)
+	policy := w.collectionPolicy()
 	if policy == nil {
 		policy = w.store.conflictPolicy.Load()
 	}
 	w.purge(policy)
+}
+
+// collectionPolicy returns the policy of the collection that the document is in, or was deleted from.
+func (w *write) collectionPolicy() *RevisionPolicy {
+	if len(w.collectionKey) == 0 {
+		return w.store.revisionPolicy(w.oldCollectionKey)
+	}
+	return w.store.revisionPolicy(w.collectionKey)
 }
 
 // SayHasRevisions has a document that is there say that it has revisions, after one has come from another copy. Like SetLists it is no write of its own.

@@ -31,12 +31,11 @@ type RevisionPolicies struct {
 // SetRevisionPolicies puts other policies into force, for all writes that begin after it. Nil keeps no revisions. p must not be changed any more.
 func (s *Store) SetRevisionPolicies(p *RevisionPolicies) { s.policies.Store(p) }
 
-// SetConflictPolicy says for which versions of documents that were in conflict there are revisions, from the next decision on. Nil: for all, up to 1024 of a document, and
-// those of the last 45 days.
+// SetConflictPolicy says for which versions of documents that were in conflict there are revisions, from the next decision on. Nil: for all, up to 1024 of a document.
 func (s *Store) SetConflictPolicy(p *RevisionPolicy) {
 	if p == nil {
 		keep := int64(conflictRevisionsKept)
-		p = &RevisionPolicy{Keep: &keep, KeepAge: conflictRevisionsAge}
+		p = &RevisionPolicy{Keep: &keep}
 	}
 	s.conflictPolicy.Store(p)
 }

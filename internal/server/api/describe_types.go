@@ -109,7 +109,7 @@ func types() []openapi.Type {
 			DataFile: {AllocatedSpaceInBytes: int, UsedSpaceInBytes: int, FreeSpaceInBytes: int, PreallocatedSpaceInBytes: int, BeyondFileInBytes: int, BitmapBytes: int, ReservedBytes: int},
 			Journals: {Name: string, AllocatedSpaceInBytes: int}[], TempFiles: {Name: string, AllocatedSpaceInBytes: int}[], Structures: object[],
 			TotalBytes: int, HeaderBytes: int, UnflushedBytes: int}}[],
-			HeldTombstones?: {For: string, Count: int}[]}`},
+			ConflictRevisions?: {Count: int, SizeInBytes: int}, HeldTombstones?: {For: string, Count: int}[]}`},
 	}...)
 }
 

@@ -64,9 +64,16 @@ func (h *handler) getStorageReport(r *request) error {
 	}
 	name := r.params.get("name")
 	told := struct {
-		Results        []environmentReport
-		HeldTombstones []heldTombstones `json:",omitempty"`
+		Results           []environmentReport
+		ConflictRevisions struct{ Count, SizeInBytes int64 } `json:",omitzero"` // a part of the table of revisions
+		HeldTombstones    []heldTombstones                   `json:",omitempty"`
 	}{Results: []environmentReport{}}
+	if err := r.view(func(tx *storage.ReadTx) (err error) {
+		told.ConflictRevisions.Count, told.ConflictRevisions.SizeInBytes, err = r.db.Store().ConflictRevisions(tx, r.http.Context().Err)
+		return err
+	}); err != nil {
+		return err
+	}
 	consumers, err := r.db.Consumers()
 	if err != nil {
 		return err

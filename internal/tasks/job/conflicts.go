@@ -1,7 +1,6 @@
 package job
 
 import (
-	"context"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
@@ -17,6 +16,6 @@ var conflictResolution = Job{
 		if err != nil || c == nil {
 			return Plan{}, err
 		}
-		return Plan{Every: time.Second, Pass: func(ctx context.Context) (int64, error) { return resolution.Apply(ctx, o.DB, c, o.Logger) }}, nil
+		return Plan{Every: 250 * time.Millisecond, Pass: (&resolution.Resolver{DB: o.DB, Config: c}).Pass}, nil
 	},
 }

@@ -3,7 +3,6 @@ package replication_test
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"os"
 	"strconv"
@@ -190,11 +189,11 @@ func playHistory(t *testing.T, seed uint64) {
 			return
 		}
 		resolver := g.copies[rng.IntN(len(g.copies))]
-		if _, err := resolution.Apply(t.Context(), resolver.db, &resolution.Configuration{}, slog.New(slog.DiscardHandler)); err != nil {
-			t.Fatal(err)
+		if _, err := (&resolution.Resolver{DB: resolver.db, Config: &resolution.Configuration{}}).Pass(g.t.Context()); err != nil {
+			g.t.Fatal(err)
 		}
 		if strings.Contains(g.wantSame(), " version ") {
-			t.Error("there are still conflicts")
+			g.t.Error("there are still conflicts")
 		}
 	})
 }

@@ -2,10 +2,11 @@ package resolution
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -17,9 +18,6 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// batchMax is how many conflicts are read at a time.
-const batchMax = 64
-
 // conflict is a document with its versions, which lie in memory of their own.
 type conflict struct {
 	id       string
@@ -27,82 +25,125 @@ type conflict struct {
 	vector   string // over which a write decides
 }
 
-// Apply resolves the conflicts that c decides, and returns how many they were. A document whose script fails, or returns nothing, gets its latest version, if that may win at all; the log says why.
-func Apply(ctx context.Context, db *database.DB, c *Configuration, log *slog.Logger) (done int64, err error) {
-	for after, more := "", true; more && ctx.Err() == nil; {
-		var list []conflict
-		if list, after, more, err = next(db, after); err != nil {
-			return done, err
-		}
-		for i := range list {
-			resolved, err := resolve(ctx, db, c, &list[i], log)
-			if kind := fault.Of(err); err != nil && (ctx.Err() != nil || kind != fault.Invalid && kind != fault.Conflict) {
-				return done, err
-			}
-			if err != nil { // others must not wait for this one
-				log.Warn("conflict not resolved", "db", db.Name(), "id", list[i].id, "err", err)
-			}
-			if resolved {
-				done++
-			}
-		}
-	}
-	return done, ctx.Err()
+// Resolver resolves the conflicts of a database that a configuration decides. For one goroutine.
+type Resolver struct {
+	DB     *database.DB
+	Config *Configuration
+
+	after int64 // etag of the last version that it has looked at: a conflict that stays costs nothing until its next version comes
 }
 
-// next reads the conflicts behind an id.
-func next(db *database.DB, after string) (list []conflict, last string, more bool, err error) {
-	err = db.View(func(tx *storage.ReadTx) error {
-		for versions, err := range db.Store().InConflict(tx, after) {
+// Pass looks at the conflicts with new versions, and returns how many it has resolved. A script that fails does not end the pass; the error tells of the first one.
+func (r *Resolver) Pass(ctx context.Context) (done int64, failed error) {
+	for {
+		found, etag, err := r.next()
+		if err != nil || found == nil {
+			return done, errors.Join(failed, err)
+		}
+		resolved, err := r.byScript(ctx, found)
+		if err != nil && (ctx.Err() != nil || fault.Of(err) == fault.Unavailable) {
+			return done, err // not the script's fault: the next pass tries again
+		}
+		if err != nil && failed == nil {
+			failed = fmt.Errorf("the script did not resolve document %q: %w", found.id, err)
+		}
+		if !resolved && r.Config.latest() {
+			if err := r.write(ctx, found, latest(found.versions).Data); fault.Of(err) == fault.Invalid {
+				failed = cmp.Or(failed, fmt.Errorf("resolve document %q: %w", found.id, err))
+			} else if resolved = true; err != nil {
+				return done, err
+			}
+		}
+		if r.after = etag; resolved {
+			done++
+		}
+	}
+}
+
+// next reads the conflict of the next version; nil if there is none.
+func (r *Resolver) next() (found *conflict, etag int64, err error) {
+	err = r.DB.View(func(tx *storage.ReadTx) error {
+		for v, err := range r.DB.Store().VersionsSince(tx, r.after) {
 			if err != nil {
 				return err
 			}
-			if more = len(list) == batchMax; more {
-				return nil
-			}
-			found := conflict{id: versions[0].ID}
-			var merged changevector.Vector
-			for _, v := range versions {
-				vector, err := changevector.Parse(v.ChangeVector)
-				if err != nil {
-					return err
-				}
-				merged = changevector.Merge(merged, vector)
-				v.Data, v.Extensions = bytes.Clone(v.Data), docstore.Extensions{}
-				found.versions = append(found.versions, v)
-			}
-			found.vector = merged.String()
-			list, last = append(list, found), found.id
+			found, etag = &conflict{id: v.ID}, v.Etag
+			return found.read(tx, r.DB.Store().Documents())
 		}
 		return nil
 	})
-	return list, last, more, err
+	return found, etag, err
 }
 
-func resolve(ctx context.Context, db *database.DB, c *Configuration, found *conflict, log *slog.Logger) (bool, error) {
+func (c *conflict) read(tx storage.Tx, store *docstore.Store) error {
+	var merged changevector.Vector
+	for v, err := range store.Versions(tx, c.id) {
+		if err != nil {
+			return err
+		}
+		vector, err := changevector.Parse(v.ChangeVector)
+		if err != nil {
+			return err
+		}
+		merged = changevector.Merge(merged, vector)
+		v.Data, v.Extensions = bytes.Clone(v.Data), docstore.Extensions{}
+		c.versions = append(c.versions, v)
+	}
+	c.vector = merged.String()
+	return nil
+}
+
+// byScript lets the script of the collection decide, if there is one. A document that all have deleted stays deleted.
+func (r *Resolver) byScript(ctx context.Context, found *conflict) (resolved bool, err error) {
 	var data jsondoc.Doc
-	decided := false
-	if text := c.scriptFor(found); text != "" {
-		var err error
-		if data, decided, err = run(ctx, db, text, found.versions); err != nil && ctx.Err() == nil {
-			log.Warn("the script that resolves conflicts has failed", "db", db.Name(), "id", found.id, "err", err)
+	if living := slices.IndexFunc(found.versions, func(v docstore.Version) bool { return !v.Deleted }); living >= 0 {
+		text := r.Config.scriptFor(found)
+		if text == "" {
+			return false, nil
+		}
+		if data, resolved, err = run(ctx, r.DB, text, found.versions); !resolved {
+			return false, err
+		}
+		if data, err = inCollection(data, found.versions[living].Collection); err != nil {
+			return false, err
 		}
 	}
-	if !decided {
-		if !c.latest() || ctx.Err() != nil {
-			return false, ctx.Err()
-		}
-		data = latest(found.versions).Data
+	err = r.write(ctx, found, data)
+	return err == nil, err
+}
+
+// inCollection puts the result of a script into a collection, unless it names one.
+func inCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
+	if data == nil || data.Root().Kind() != jsondoc.Object || collection == docstore.EmptyCollection {
+		return data, nil
 	}
+	text, metadata := []byte{'{'}, jsondoc.AppendString([]byte(`"@metadata":{"@collection":`), collection)
+	for name, value := range data.Root().Fields() {
+		if name != "@metadata" {
+			text = fmt.Appendf(jsondoc.AppendString(text, name), ":%s,", value.Raw())
+			continue
+		}
+		for name, value := range value.Fields() {
+			if name == "@collection" {
+				return data, nil
+			}
+			metadata = fmt.Appendf(jsondoc.AppendString(append(metadata, ','), name), ":%s", value.Raw())
+		}
+	}
+	return jsondoc.Parse(append(append(text, metadata...), "}}"...))
+}
+
+// write puts data in the place of all versions; without data it deletes the document.
+func (r *Resolver) write(ctx context.Context, found *conflict, data jsondoc.Doc) error {
 	var cmd database.Command = &database.Put{In: docstore.Put{ID: found.id, Expected: docstore.At(found.vector), Data: data}}
 	if len(data) == 0 {
 		cmd = &database.Delete{ID: found.id, Expected: docstore.At(found.vector)}
 	}
-	err := db.Do(ctx, cmd)
+	err := r.DB.Do(ctx, cmd)
 	if _, moved := errors.AsType[*docstore.ConflictError](err); moved {
-		return false, nil // another version has come, or somebody was quicker: the next pass looks again
+		return nil // somebody was quicker, or another version has come, which has its own turn
 	}
-	return err == nil, err
+	return err
 }
 
 // scriptFor returns the script of a collection in which one of the versions is.

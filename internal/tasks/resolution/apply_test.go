@@ -1,9 +1,7 @@
 package resolution_test
 
 import (
-	"bytes"
 	"fmt"
-	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -46,9 +44,10 @@ func TestApply(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var log bytes.Buffer
-		if _, err := resolution.Apply(t.Context(), db.DB, c, slog.New(slog.NewTextHandler(&log, nil))); err != nil {
-			t.Errorf("%s: %v", configuration, err)
+		r := resolution.Resolver{DB: db.DB, Config: c}
+		_, failed := r.Pass(t.Context())
+		if n, err := r.Pass(t.Context()); n != 0 || err != nil {
+			t.Errorf("%s: a second pass resolves %d: %v", configuration, n, err)
 		}
 		got := "deleted"
 		db.MustView(func(tx *storage.ReadTx) error {
@@ -67,7 +66,10 @@ func TestApply(t *testing.T) {
 			}
 			return err
 		})
-		if got += " " + log.String(); !strings.HasPrefix(got, want) {
+		if failed != nil {
+			got += ", failed"
+		}
+		if got != want {
 			t.Errorf("%s with %q: got %s, want %s", configuration, other, got, want)
 		}
 	}
@@ -80,6 +82,8 @@ func TestApply(t *testing.T) {
 	f(byScript("if (hasTombstone) return resolveToTombstone; return docs[0];"), "", "deleted")
 	f(byScript("return docs[1];"), b, `["b"`)
 	f(byScript("return null;"), b, `["a"`)
-	f(byScript("throw new Error('no');"), b, `["a"`)
-	f(`{"ResolveToLatest":false,"ResolveByCollection":{"CARTS":{"Script":"return docs.missing.items;"}}}`, b, "in conflict")
+	f(byScript("throw new Error('no');"), b, `["a", failed`)
+	f(byScript("return 7;"), b, `["a", failed`)
+	f(byScript("return {items: [1], '@metadata': null};"), b, `[1`)
+	f(`{"ResolveToLatest":false,"ResolveByCollection":{"CARTS":{"Script":"return docs.missing.items;"}}}`, b, "in conflict, failed")
 }

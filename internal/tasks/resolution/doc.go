@@ -1,5 +1,5 @@
 // Package resolution decides about documents in conflict as a database is configured: by a script for each collection, or for the latest version.
 //
-// Start at Apply (apply.go). A replica that receives a concurrent version decides at once where the latest version wins (package docstore, Apply), as all replicas come to the same result without a word. A script
+// Start at Resolver.Pass (apply.go). A replica that receives a concurrent version decides at once where the latest version wins (package docstore, Apply), as all replicas come to the same result without a word. A script
 // does not: so conflicts of its collections are kept, and one node resolves them by an ordinary write over all versions.
 package resolution

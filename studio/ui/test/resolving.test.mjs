@@ -96,6 +96,7 @@ test("what documents leave behind, and what the cluster holds", async (t) => {
         ? route.continue()
         : route.fulfill({ contentType: "application/json", body: `{"TotalResults":2,"Results":[${versions}],"LargestEtag":9}` }),
     );
+    await page.route(/\/docs\?/, (route) => route.continue({ headers: {} })); // the server does not have the versions that If-Match names
     await page.reload();
     await page.getByText("The versions differ in Text, City, Price").waitFor();
     await accessible(page);

@@ -53,7 +53,7 @@
         ],
       },
       revertControls: readonly ? undefined : "a-to-b",
-      collapseUnchanged: { margin: 3, minSize: 6 },
+      collapseUnchanged: before === value ? undefined : { margin: 3, minSize: 6 },
     });
     return { destroy: () => view.destroy() };
   }

@@ -65,8 +65,9 @@
 
   async function remove() {
     const { Tag: tag } = removing!;
-    await del("admin/cluster/node", { query: { nodeTag: tag } });
+    const { Warnings = [] } = await del("admin/cluster/node", { query: { nodeTag: tag } });
     done(`Node ${tag} removed.`);
+    for (const warning of Warnings) problem(warning);
     await refreshDatabases();
   }
 </script>

@@ -2,9 +2,10 @@
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { get, isAborted, of } from "../../lib/api";
-  import { many } from "../../lib/format";
+  import { many, time } from "../../lib/format";
   import { link, place } from "../../lib/router.svelte";
   import { current } from "../../lib/state.svelte";
+  import Policy from "./Policy.svelte";
   import Resolve from "./Resolve.svelte";
 
   const PAGE = 100; // versions
@@ -13,6 +14,8 @@
   let read = $state(0); // versions
   let total = $state(0);
   let wanted = $state(PAGE);
+  let configuring = $state(false);
+  let scriptFailure = $state.raw<{ Start: string; Error: string } | null>(null);
   let failure = $state<unknown>(null);
 
   const conflicts = $derived(current.stats?.CountOfDocumentsConflicts);
@@ -30,33 +33,47 @@
       const found = await get(of(place.database, "replication/conflicts"), { query: { pageSize }, signal });
       ids = [...new Set<string>(found.Results.map((v: { Id: string }) => v.Id))];
       [read, total, failure] = [found.Results.length, found.TotalResults, null];
+      const { Jobs } = await get(of(place.database, "debug/jobs"), { signal });
+      scriptFailure = Jobs.find((j: { Name: string }) => j.Name === "ConflictResolution").LastFailure;
     } catch (e) {
       if (!isAborted(e)) failure = e;
     }
   }
 </script>
 
-<div class="both">
-  {#if failure}<Problem error={failure} retry={look} />{/if}
-  {#if ids?.length === 0 && !place.query.id}
-    <p class="soft">No conflicts.</p>
-  {:else if ids}
-    <nav aria-label="Documents in conflict">
-      {#each ids as id (id)}
-        <a href={link("conflicts", { id })} aria-current={id === chosen ? "page" : undefined}>{id}</a>
-      {/each}
-      {#if total > read}<button class="button" onclick={() => (wanted += PAGE)}>Show more ({many(total, "version")} total)</button>{/if}
-    </nav>
-    <div class="one">
-      {#key chosen}<Resolve id={chosen} resolved={() => look()} />{/key}
-    </div>
-  {/if}
+<div class="view">
+  <div class="bar">
+    {#if scriptFailure}<span class="small">
+        <b class="tag warn">Last failure</b>
+        {time(scriptFailure.Start)}: {scriptFailure.Error}
+      </span>{/if}
+    <button class="button push" onclick={() => (configuring = true)}>Conflict resolution</button>
+  </div>
+  <div class="both">
+    {#if failure}<Problem error={failure} retry={look} />{/if}
+    {#if ids?.length === 0 && !place.query.id}
+      <p class="soft">No conflicts.</p>
+    {:else if ids}
+      <nav aria-label="Documents in conflict">
+        {#each ids as id (id)}
+          <a href={link("conflicts", { id })} aria-current={id === chosen ? "page" : undefined}>{id}</a>
+        {/each}
+        {#if total > read}<button class="button" onclick={() => (wanted += PAGE)}>Show more ({many(total, "version")} total)</button>{/if}
+      </nav>
+      <div class="one">
+        {#key chosen}<Resolve id={chosen} resolved={() => look()} />{/key}
+      </div>
+    {/if}
+  </div>
 </div>
+
+{#if configuring}<Policy close={() => (configuring = false)} />{/if}
 
 <style>
   .both {
     display: flex;
-    height: 100%;
+    flex: 1;
+    min-height: 0;
   }
   p {
     padding: 24px 16px;

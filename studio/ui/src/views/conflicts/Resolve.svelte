@@ -1,16 +1,17 @@
-<!-- One document in conflict: each version beside what it shall be, which begins as a proposal made of all of them. -->
+<!-- One document in conflict: its versions side by side, and below them the resolved version, which begins as a proposal made of all of them. -->
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Difference from "../../components/Difference.svelte";
+  import Editor from "../../components/Editor.svelte";
   import Problem from "../../components/Problem.svelte";
-  import { isAborted, of, send } from "../../lib/api";
+  import { ApiError, isAborted, of, send } from "../../lib/api";
   import { time } from "../../lib/format";
   import { elements, members, plain } from "../../lib/json";
   import { done } from "../../lib/notices.svelte";
   import { guard, link, setQuery } from "../../lib/router.svelte";
   import { place } from "../../lib/router.svelte";
   import { stored } from "../document/stored";
-  import { merge, type Merged } from "./merge";
+  import { merge, mergeVectors, type Merged } from "./merge";
 
   let { id, resolved }: { id: string; resolved: () => void } = $props();
 
@@ -25,6 +26,7 @@
   let shown = $state(0);
   let proposal = $state.raw<Merged>({ text: "", differ: [] });
   let text = $state("");
+  let replaced = $state(0); // how often the text was set from outside the editor
   let busy = $state(false);
   let deleting = $state(false);
   let failure = $state<unknown>(null);
@@ -36,7 +38,7 @@
   });
   guard(() => text !== proposal.text);
 
-  async function read(signal: AbortSignal) {
+  async function read(signal?: AbortSignal) {
     try {
       const answer = await send("GET", of(db, "replication/conflicts"), { query: { docId: id }, signal });
       const found = elements(members(await answer.text()).get("Results")!).map((json): Version => {
@@ -53,6 +55,8 @@
       if (living.length > 0) proposal = merge(living);
       text = proposal.text;
       versions = found;
+      shown = Math.min(1, found.length - 1); // the proposal looks like the newest
+      replaced++;
     } catch (e) {
       if (!isAborted(e)) failure = e;
     }
@@ -65,22 +69,34 @@
     resolved();
   }
 
-  async function save() {
+  // decide only replaces the versions that are shown.
+  async function decide(method: string, body: string | undefined, outcome: string) {
     busy = true;
     failure = null;
     try {
-      await send("PUT", of(db, "docs"), { query: { id }, body: text });
-      over(`Conflict in ${id} resolved.`);
+      await send(method, of(db, "docs"), {
+        query: { id },
+        body,
+        headers: { "If-Match": `"${mergeVectors(versions!.map((v) => v.vector))}"` },
+      });
+      over(outcome);
     } catch (e) {
-      failure = e;
+      const moved = e instanceof ApiError && e.status === 409;
+      const edited = text === proposal.text ? null : text;
+      if (moved) await read();
+      if (edited !== null) use(edited);
+      failure = moved ? new Error("The conflict has changed since you opened it. Review the versions and try again.") : e;
     }
     busy = false;
   }
 
-  async function remove() {
-    await send("DELETE", of(db, "docs"), { query: { id } });
-    over(`${id} deleted.`);
+  function use(version: string) {
+    text = version;
+    replaced++;
   }
+
+  const save = () => decide("PUT", text, `Conflict in ${id} resolved.`);
+  const remove = () => decide("DELETE", undefined, `${id} deleted.`);
 </script>
 
 <div class="view">
@@ -91,12 +107,6 @@
     {@const version = versions[shown]!}
     <div class="bar">
       <b>{id}</b>
-      <select class="input" aria-label="Version" bind:value={shown}>
-        {#each versions as v, i (v.vector)}
-          <option value={i}>{time(v.modified)}, {v.vector.split(":")[0]}{v.text ? "" : ", deleted"}</option>
-        {/each}
-      </select>
-      <button class="button" disabled={!version.text} onclick={() => (text = version.text)}>Use this version</button>
       <span class="push"></span>
       <button class="button danger" onclick={() => (deleting = true)}>Delete document</button>
       <button class="button main" disabled={busy || !text} onclick={save}>Resolve and save</button>
@@ -104,8 +114,31 @@
     {#if proposal.differ.length > 0}
       <p class="differ">The versions differ in {proposal.differ.slice(0, 12).join(", ")}{proposal.differ.length > 12 ? " …" : ""}</p>
     {/if}
+    <div class="versions">
+      {#each versions as v, i (v.vector)}
+        <section aria-label="Version {i + 1}">
+          <header>
+            <label class="check" title="Compare with the resolved version">
+              <input type="radio" value={i} bind:group={shown} />
+              {time(v.modified)}
+            </label>
+            {#if v.text}<button class="button" aria-label="Use this version" onclick={() => use(v.text)}>Use</button>{/if}
+          </header>
+          {#if v.text}<div class="text"><Editor label="Text of version {i + 1}" language="json" value={v.text} readonly /></div>{:else}<p
+              class="soft"
+            >
+              The document was deleted.
+            </p>{/if}
+        </section>
+      {/each}
+    </div>
     <div class="body tight">
-      <Difference before={version.text} bind:value={text} labels={[`Version ${version.vector}`, "Resolved version"]} readonly={false} />
+      {#key replaced}<Difference
+          before={version.text}
+          bind:value={text}
+          labels={[`Version ${version.vector}`, "Resolved version"]}
+          readonly={false}
+        />{/key}
     </div>
   {/if}
 </div>
@@ -113,6 +146,33 @@
 {#if deleting}<Confirm title="Delete {id}?" act="Delete" yes={remove} close={() => (deleting = false)} />{/if}
 
 <style>
+  .versions {
+    display: flex;
+    flex: none;
+    height: 40%;
+    overflow-x: auto;
+    border-bottom: 1px solid var(--line);
+  }
+  section {
+    display: flex;
+    flex: 1 0 280px;
+    flex-direction: column;
+    min-width: 0;
+    border-right: 1px solid var(--line);
+  }
+  header {
+    display: flex;
+    align-items: center;
+    justify-content: space-between;
+    min-height: 40px;
+    padding: 0 6px;
+    white-space: nowrap;
+    background: var(--surface);
+  }
+  .text {
+    flex: 1;
+    min-height: 0;
+  }
   p {
     padding: 24px 16px;
   }

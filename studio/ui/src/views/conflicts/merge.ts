@@ -34,3 +34,17 @@ export function merge(versions: string[]): Merged {
 
   return { text: format(join(versions, "")), differ: [...new Set(differ)] };
 }
+
+// mergeVectors returns the change vector that has the highest etag of each replica.
+export function mergeVectors(vectors: string[]): string {
+  const etagOf = (entry: string) => BigInt(/:(\d+)-/.exec(entry)![1]!);
+  const highest = new Map<string, string>();
+  for (const entry of vectors.flatMap((v) => v.split(/,\s*/))) {
+    const replica = entry.replace(/:\d+-/, ":");
+    if (etagOf(entry) >= etagOf(highest.get(replica) ?? entry)) highest.set(replica, entry);
+  }
+  return [...highest.keys()]
+    .sort()
+    .map((replica) => highest.get(replica))
+    .join(", ");
+}

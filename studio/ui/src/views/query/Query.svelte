@@ -145,6 +145,7 @@
               {answer.IndexName}
             {/if}
             {#if answer.IsStale}<b class="tag warn">Stale: some changes are not indexed yet</b>{/if}
+            {#each answer.Warnings ?? [] as warning (warning)}<b class="tag warn" title={warning}>Answered by a scan</b>{/each}
           </span>
           <a class="button bare" href={download("csv")} download="{place.database}.csv"><Download size={13} /> CSV</a>
           <a class="button bare" href={download("array")} download="{place.database}.json"><Download size={13} /> JSON</a>

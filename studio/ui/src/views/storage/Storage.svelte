@@ -2,7 +2,7 @@
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
   import { get, isAborted, of } from "../../lib/api";
-  import { bytes, count, time } from "../../lib/format";
+  import { bytes, count, many, time } from "../../lib/format";
   import { link, place, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
   import { environment, KINDS, whole, type EnvironmentReport, type Part } from "./parts";
@@ -15,6 +15,12 @@
     HeldBytes: number;
   }
 
+  interface Usage {
+    Count: number;
+    SizeInBytes: number;
+  }
+
+  const conflicts = $state<Record<string, Usage | undefined>>({}); // by database
   let databases = $state.raw<Part[] | null>(null);
   let readers = $state.raw<Reader[]>([]); // that keep journals on the disk
   let failure = $state<unknown>(null);
@@ -24,7 +30,11 @@
   const measured = $derived(place.query.measured === "true");
 
   async function read(name: string, details: boolean, signal: AbortSignal): Promise<Part> {
-    const { Results } = await get<{ Results: EnvironmentReport[] }>(of(name, "debug/storage/report"), { query: { details }, signal });
+    const { Results, ConflictRevisions } = await get<{ Results: EnvironmentReport[]; ConflictRevisions?: Usage }>(
+      of(name, "debug/storage/report"),
+      { query: { details }, signal },
+    );
+    conflicts[name] = ConflictRevisions;
     return whole(name, name, "all", Results.map(environment));
   }
 
@@ -64,6 +74,7 @@
     }
     return list;
   });
+  const inConflicts = $derived(conflicts[place.database || path[0] || ""]);
   const part = $derived(way.at(-1));
 
   const to = (...names: string[]) => link("storage", { ...place.query, in: [...path.slice(0, way.length - 1), ...names].join("\n") });
@@ -79,6 +90,7 @@
         {:else}<b>{p.title}</b> <span class="soft">{bytes(p.size)}</span>{/if}
       {/each}
     </nav>
+    {#if inConflicts?.Count}<span class="tag">{many(inConflicts.Count, "conflict revision")}, {bytes(inConflicts.SizeInBytes)}</span>{/if}
     <label class="check push" title="Reads every page, which can take a while">
       <input type="checkbox" checked={measured} onchange={(e) => setQuery({ measured: e.currentTarget.checked })} /> Measure page usage
     </label>

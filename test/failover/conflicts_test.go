@@ -1,0 +1,70 @@
+package failover_test
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const (
+	shop   = "/databases/shop"
+	solver = "/admin/replication/conflicts/solver?name=shop"
+)
+
+func (c *nodes) setBalance(host string, n int) {
+	c.ask(host, "PUT", shop+firstAccount, fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, n))
+}
+
+func TestConflict_AScriptMergesThreeVersionsWithAttachments(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.ask("a", "POST", solver, `{"ResolveByCollection":{"Accounts":{"Script":"return {Balance: docs.reduce((all, d) => all | d.Balance, 0)};"}}}`)
+		c.settle()
+		for i, host := range hosts {
+			c.links.Cut(host)
+			c.setBalance(host, 1<<i)
+			c.ask(host, "PUT", shop+"/attachments?id=accounts/1&name="+host, "from "+host)
+		}
+		c.wantEverywhere(firstAccount, `"Balance":7,`)
+		c.wantEverywhere(firstAccount, `"@collection":"Accounts"`)
+		for _, host := range hosts {
+			c.wantEverywhere("/attachments?id=accounts/1&name="+host, "from "+host)
+		}
+	})
+}
+
+func TestConflict_ADeleteThatIsOverruledTakesNoAttachment(t *testing.T) {
+	for _, resolver := range hosts {
+		synctest.Test(t, func(t *testing.T) {
+			const photo = "/attachments?id=accounts/1&name=photo"
+			c := newCluster(t)
+			c.ask("a", "POST", solver, `{"ResolveToLatest":false}`)
+			c.ask("a", "PUT", shop+photo, "smile")
+			c.settle()
+			c.links.Cut("a")
+			c.setBalance("b", 1)
+			c.ask("a", "DELETE", shop+firstAccount, "")
+			c.wantEverywhere("/replication/conflicts", `"TotalResults":2`)
+			c.setBalance(resolver, 2)
+			c.wantEverywhere(photo, "smile")
+		})
+	}
+}
+
+func TestConflict_AStormLeavesABoundedNumberOfRevisions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes more than a thousand conflicts")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		for i := range 1100 {
+			c.links.Cut("a")
+			c.setBalance("a", i)
+			c.setBalance("b", -1)
+			c.links.HealAll()
+			<-time.After(6 * time.Second)
+		}
+		c.wantEverywhere("/debug/storage/report", `"ConflictRevisions":{"Count":1024,`)
+	})
+}

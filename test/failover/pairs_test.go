@@ -1,0 +1,78 @@
+package failover_test
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+)
+
+// feature is something that a database can be asked for, a write that uses it, and what every replica shows afterwards.
+type feature struct {
+	name, record       string
+	method, path, body string
+	read, want         string
+}
+
+var features = []feature{
+	{name: "revisions", record: `,"Revisions":{"Default":{}}`, read: "/revisions?id=a", want: `"first"`},
+	{name: "attachments", method: "PUT", path: "/attachments?id=a&name=n", body: "content", read: "/attachments?id=a&name=n", want: "content"},
+	{
+		name: "counters", method: "POST", path: "/counters", body: `{"Documents":[{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"n","Delta":3}]}]}`,
+		read: "/counters?docId=a", want: `"TotalValue":3`,
+	},
+	{
+		name: "time series", method: "POST", path: "/timeseries?docId=a", body: `{"Name":"n","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[72]}]}`,
+		read: "/timeseries?docId=a&name=n", want: "[72]",
+	},
+	{
+		name: "expiration", record: `,"Expiration":{"DeleteFrequencyInSec":1}`, method: "PUT", path: "/docs?id=old", body: `{"@metadata":{"@expires":"2000-01-01T00:00:00.0000000Z"}}`,
+		read: "/stats", want: `"CountOfDocuments":1,`,
+	},
+	{name: "encryption", record: `,"Encrypted":true`, read: "/docs?id=a", want: `"last"`},
+	{name: "compression", record: `,"DocumentsCompression":{"CompressAllCollections":true,"CompressRevisions":true}`, read: "/docs?id=a", want: `"last"`},
+	{name: "conflict script", record: `,"ConflictSolverConfig":{"ResolveByCollection":{"Docs":{"Script":"return {V: 'last', Merged: true};"}}}`, read: "/docs?id=a", want: `"Merged":true`},
+}
+
+// Each pair of features is used on both sides of a cut, on a document that both sides also change.
+func TestReplication_OfEachPairOfFeatures(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes a cluster for each pair")
+	}
+	for i, one := range features {
+		for _, other := range features[:i] {
+			t.Run(one.name+"+"+other.name, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) { newCluster(t).usePair(one, other) })
+			})
+		}
+	}
+}
+
+func (c *nodes) usePair(pair ...feature) {
+	const db = "/databases/pair"
+	record := `{"DatabaseName":"pair"` + pair[0].record + pair[1].record + "}"
+	for _, host := range hosts {
+		if strings.Contains(record, "Encrypted") {
+			c.ask(host, "POST", "/admin/secrets?name=pair", strings.Repeat("abc", 14)+"A=")
+		}
+	}
+	c.ask("a", "PUT", "/admin/databases?name=pair&replicationFactor=3", record)
+	put := func(host, value string) {
+		c.ask(host, "PUT", db+"/docs?id=a", `{"V":"`+value+`","Text":"`+strings.Repeat(host, 4000)+`","@metadata":{"@collection":"Docs"}}`)
+	}
+	put("a", "first")
+	c.settle()
+	c.links.Cut("a")
+	for i, f := range pair {
+		if put(hosts[i], "last"); f.method != "" {
+			c.ask(hosts[i], f.method, db+f.path, f.body)
+		}
+	}
+	c.settle()
+	for _, host := range hosts {
+		for _, f := range append(pair, feature{read: "/docs?id=a", want: c.ask("a", "GET", db+"/docs?id=a", "")}) {
+			if got := c.ask(host, "GET", db+f.read, ""); !strings.Contains(got, f.want) {
+				c.t.Errorf("%s on node %s: %.300s, want %.300s", f.read, host, got, f.want)
+			}
+		}
+	}
+}
