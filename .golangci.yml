@@ -116,9 +116,7 @@ linters:
       enable: [nilness, unusedwrite]
 
     misspell:
-      locale: UK
-      # the clients' wire format and Go itself spell these the American way
-      ignore-rules: [color, center, license, licenses, serialize, serialized, serialization, artifact, artifacts, behavior, canceled, gray, initialize, initialized, alse]
+      ignore-rules: [alse] # the rest of "false" in a parser
 
     nolintlint:
       require-explanation: true

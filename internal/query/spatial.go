@@ -51,7 +51,7 @@ func (t *translator) unit(args []rql.Value) inverted.Unit {
 	switch strings.ToLower(text) {
 	case "miles":
 		return inverted.Miles
-	case "kilometers", "kilometres": //nolint:misspell // clients write it so
+	case "kilometers", "kilometres":
 		return inverted.Kilometres
 	}
 	if given {

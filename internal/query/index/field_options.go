@@ -30,7 +30,7 @@ type SpatialOptions struct {
 }
 
 // unitsUsual is the default of Units.
-const unitsUsual = "Kilometers" //nolint:misspell // the word of clients
+const unitsUsual = "Kilometers"
 
 // The levels of cells that the strategies have unless a definition says others: cells of some metres.
 const (

@@ -236,8 +236,10 @@ func (c *compiler) positional(name string, args []node) []node {
 	if name != "CreateField" {
 		return args
 	}
-	order := map[string]int{"name": 0, "value": 1, "options": 2, "stored": 2, "storage": 2, "analyzed": 3, //nolint:misspell // as it is called
-		"indexing": 3, "termVector": 4}
+	order := map[string]int{
+		"name": 0, "value": 1, "options": 2, "stored": 2, "storage": 2, "analyzed": 3,
+		"indexing": 3, "termVector": 4,
+	}
 	sorted := make([]node, 0, len(args))
 	for _, a := range args {
 		f, ok := a.(*fieldNode)

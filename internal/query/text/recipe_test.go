@@ -57,10 +57,10 @@ func TestPorterStem(t *testing.T) {
 	f("conformably radically differently vilely analogously", "conform radic differ vile analog")
 	f("vietnamization predication operator feudalism decisiveness hopefulness callousness formality sensitivity sensibility",
 		"vietnam predic oper feudal decis hope callous formal sensit sensibl")
-	f("triplicate formative formalize electricity electrical hopeful goodness", "triplic form formal electr electr hope good") //nolint:misspell // stems, and words of the paper
+	f("triplicate formative formalize electricity electrical hopeful goodness", "triplic form formal electr electr hope good")
 	f("revival allowance inference airliner gyroscopic adjustable defensible irritant replacement adjustment dependent adoption",
 		"reviv allow infer airlin gyroscop adjust defens irrit replac adjust depend adopt")
-	f("communism activate angularity homologous effective bowdlerize probate rate cease controlling roll", "commun activ angular homolog effect bowdler probat rate ceas control roll") //nolint:misspell // stems, and words of the paper
+	f("communism activate angularity homologous effective bowdlerize probate rate cease controlling roll", "commun activ angular homolog effect bowdler probat rate ceas control roll")
 	f("Owls öls is", "Owls öls is")
 }
 
