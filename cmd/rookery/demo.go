@@ -198,7 +198,7 @@ func call(ctx context.Context, method, address, body string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := sendRequest(req)
 	if err != nil {
 		return nil, err
 	}

@@ -68,10 +68,18 @@ func newRootCommand() *cobra.Command {
 		SilenceErrors: true,
 	}
 	root.SetVersionTemplate("{{.Version}}\n")
-	root.AddCommand(
-		newServeCommand(), newDemoCommand(), newClusterCommand(), newQueryCommand(), newShellCommand(), newIndexCommand(), newExportCommand(), newImportCommand(),
-		newCheckCommand(), newInspectCommand(), newCompactCommand(), newSalvageCommand(), newKeyCommand(),
-		newVersionCommand(), newHealthcheckCommand(),
-	)
+	root.AddCommand(newServeCommand(), newDemoCommand(), newVersionCommand())
+	root.AddCommand(newCheckCommand(), newInspectCommand(), newCompactCommand(), newSalvageCommand(), newKeyCommand())
+	for _, cmd := range []*cobra.Command{
+		newClusterCommand(),
+		newQueryCommand(),
+		newShellCommand(),
+		newIndexCommand(),
+		newExportCommand(),
+		newImportCommand(),
+		newHealthcheckCommand(),
+	} {
+		root.AddCommand(withCredentials(cmd))
+	}
 	return root
 }

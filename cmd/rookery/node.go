@@ -44,7 +44,7 @@ func startNodeOn(cfg config.Config, logs *logbook.Book, stop func(), network tra
 	n, err := node.Start(node.Options{
 		Config: cfg, Logger: log, Logs: logs, Version: version, URL: url, Listeners: listeners, Machine: lookAtMachine(cfg, log),
 		Studio: studio.Handler(), Network: network, ListenNodes: func(last string) (net.Listener, string, error) { return listenNodes(cfg, last) },
-		Stop: stop,
+		Stop: stop, Hosts: certificateHosts(cfg),
 	})
 	if err != nil {
 		return nil, err
@@ -111,6 +111,9 @@ func reachableURL(cfg config.Config, bound net.Addr) string {
 	}
 	if addr, err := netip.ParseAddr(e.Host); err == nil && addr.IsUnspecified() {
 		e.Host = "127.0.0.1"
+		if own := machineAddresses(); e.IsTLS() && len(own) > 0 {
+			e.Host = own[0]
+		}
 	}
 	return e.String()
 }

@@ -3,10 +3,8 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -50,10 +48,7 @@ func (d remoteDatabase) send(ctx context.Context, method, path string, params ur
 	if contentType != "" {
 		req.Header.Set("Content-Type", contentType)
 	}
-	resp, err := http.DefaultClient.Do(req)
-	if refused, ok := errors.AsType[*net.OpError](err); ok && refused.Op == "dial" {
-		return nil, fmt.Errorf("cannot connect to %s://%s: %w", req.URL.Scheme, req.URL.Host, refused.Err)
-	}
+	resp, err := sendRequest(req)
 	if err != nil {
 		return nil, err
 	}

@@ -32,6 +32,7 @@ override earlier ones. See docs/settings.md for all settings. The most common:
   --ServerUrl=http://127.0.0.1:8080   address to listen on; port 0 picks a free port
   --DataDir=DIR                       data directory
   --RunInMemory=true                  keep all data in memory
+  --secure                            use TLS and authentication; creates the certificates on the first start
   --join URL                          join the cluster of the node at URL; later starts do not need it`,
 		Example:            "  rookery serve --DataDir=./data --ServerUrl=http://127.0.0.1:8080",
 		DisableFlagParsing: true, // settings are not flags: config reads them
@@ -48,7 +49,7 @@ override earlier ones. See docs/settings.md for all settings. The most common:
 
 // serve runs a node until one of the ways to stop it is used.
 func serve(cmd *cobra.Command, args []string) error {
-	cfg, warnings, err := config.Parse(spellJoin(args), os.Environ(), os.ReadFile)
+	cfg, warnings, err := config.Parse(spellOut(args), os.Environ(), os.ReadFile)
 	if err != nil {
 		return err
 	}
@@ -74,13 +75,15 @@ func serve(cmd *cobra.Command, args []string) error {
 	return n.Stop()
 }
 
-// spellJoin writes the short flag "--join URL" as the setting that it is.
-func spellJoin(args []string) []string {
+// spellOut writes the short flags "--secure" and "--join URL" as the settings that they are.
+func spellOut(args []string) []string {
 	const flag, setting = "--join", "--Cluster.Join="
 	var out []string
 	for i := 0; i < len(args); i++ {
 		url, same := strings.CutPrefix(args[i], flag+"=")
 		switch {
+		case args[i] == "--secure":
+			out = append(out, "--Setup.Mode=Secured")
 		case same:
 			out = append(out, setting+url)
 		case args[i] == flag && i+1 < len(args):

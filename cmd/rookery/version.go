@@ -58,7 +58,7 @@ func ask(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := sendRequest(req)
 	if err != nil {
 		return err
 	}

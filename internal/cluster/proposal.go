@@ -108,6 +108,7 @@ var decoders = map[string]func([]byte) (heading, state.Command, error){
 	state.PutRecordFields{}.Type():        decodeBody[state.PutRecordFields],
 	state.PutIndexes{}.Type():             decodeBody[state.PutIndexes],
 	state.PutCode{}.Type():                decodeBody[state.PutCode],
+	state.ChangeSecurity{}.Type():         decodeBody[state.ChangeSecurity],
 	state.SetNodeURL{}.Type():             decodeBody[state.SetNodeURL],
 	state.AddNode{}.Type():                decodeBody[state.AddNode],
 	state.ChangeRole{}.Type():             decodeBody[state.ChangeRole],

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/secret"
@@ -26,6 +27,7 @@ func keyringOptions(c config.Config, data, disk vfs.FS, random io.Reader, now fu
 	at := layout{root: c.DataDir}
 	o := keyring.Options{
 		FS: data, Databases: at.databases(), Random: random, Now: now, Memory: secret.Options{MustLock: c.Encryption.MustLock},
+		Others: []keyring.Database{security.ClusterKey(c.DataDir)},
 		Master: keyring.Master{
 			Path: at.masterKey(), MakeFile: true,
 			Program: c.Encryption.MasterKeyProgram, Arguments: c.Encryption.MasterKeyArguments, Timeout: c.Encryption.MasterKeyTimeout,

@@ -25,6 +25,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/keyring"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
@@ -45,6 +46,8 @@ type Options struct {
 	// URL is where clients reach this node, with the port that was really bound; the cluster learns it. Empty means that
 	// it is not reached from outside: the one known from before stays.
 	URL string
+	// Hosts are the names and addresses for the certificate of a secured node.
+	Hosts []string
 	// Network leads to other nodes; nil: this one stays alone.
 	Network transport.Network
 	// Decided, if there is one, gets each decision of the cluster as this node applies it. It must not wait.
@@ -81,7 +84,8 @@ type Server struct {
 	cluster    *cluster.Cluster
 	ticker     *time.Ticker
 	keys       *keyring.Keyring
-	decrypted  *secret.Arena // memory for pages
+	security   *security.Service // nil without TLS
+	decrypted  *secret.Arena     // memory for pages
 	secrets    io.Reader
 	scripts    *script.Engine // of all databases
 	executor   *executor.Executor
@@ -151,6 +155,9 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	})
 	if err != nil {
 		return fmt.Errorf("open the state of the cluster: %w%s", err, wayOut(err))
+	}
+	if err := s.secure(ctx, o); err != nil {
+		return err
 	}
 	s.announce(ctx, o.URL, "")
 	if !s.cluster.HasFormerDatabases() { // else reconcile begins with that

@@ -53,6 +53,9 @@ func transact(c *client) error {
 // proposals make a command of each type that an operator asks for, about a database that is there for that only.
 var proposals = []func(c *client, name string) state.Command{
 	func(_ *client, name string) state.Command { return newDatabase(name, 2) },
+	func(c *client, name string) state.Command {
+		return state.ChangeSecurity{Changes: []state.SecurityChange{{Kind: "secret", Name: name, Value: fmt.Append(nil, c.number)}}}
+	},
 	func(_ *client, name string) state.Command {
 		return state.UpdateDatabase{Name: name, Record: json.RawMessage(fmt.Sprintf(`{"DatabaseName":%q}`, name))}
 	},

@@ -89,6 +89,8 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.putIndexes(e, cmd)
 	case PutCode:
 		return s.putCode(e, cmd)
+	case ChangeSecurity:
+		return s.changeSecurity(e, cmd)
 	case SetNodeURL:
 		return s.setNodeURL(e, cmd)
 	case AddNode:

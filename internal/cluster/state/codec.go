@@ -10,9 +10,10 @@ import (
 
 // Versions of the form below. A reader refuses higher ones. The first is written as long as nothing is in a State that older readers would lose.
 const (
-	aloneVersion   = 1 // one node, which never had others
-	severalVersion = 2
-	stateVersion   = 3 // recovered from the loss of a majority
+	aloneVersion     = 1 // one node, which never had others
+	severalVersion   = 2
+	recoveredVersion = 3 // from the loss of a majority
+	stateVersion     = 4 // secured
 )
 
 // storedState is a State as snapshots hold it; docs/format/raft.md says the same.
@@ -22,13 +23,14 @@ type storedState struct {
 	ClusterID    string
 	Nodes        []Node
 	TopologyEtag uint64
-	LastTag      string               `json:",omitempty"`
-	Removed      []Node               `json:",omitempty"`
-	Recoveries   []string             `json:",omitempty"`
-	Client       *ClientConfiguration `json:",omitempty"`
-	CodeEtag     uint64               `json:",omitempty"`
-	Analyzers    json.RawMessage      `json:",omitempty"` // an object; missing when there never were any
-	Sorters      json.RawMessage      `json:",omitempty"`
+	LastTag      string                    `json:",omitempty"`
+	Removed      []Node                    `json:",omitempty"`
+	Recoveries   []string                  `json:",omitempty"`
+	Client       *ClientConfiguration      `json:",omitempty"`
+	CodeEtag     uint64                    `json:",omitempty"`
+	Analyzers    json.RawMessage           `json:",omitempty"` // an object; missing when there never were any
+	Sorters      json.RawMessage           `json:",omitempty"`
+	Security     map[string]*SecurityTable `json:",omitempty"`
 	Databases    []storedDatabase
 	Requests     []request
 }
@@ -58,7 +60,10 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Version = severalVersion
 	}
 	if len(s.Recoveries) > 0 {
-		stored.Version = stateVersion
+		stored.Version = recoveredVersion
+	}
+	if s.Secured() {
+		stored.Version, stored.Security = stateVersion, s.security
 	}
 	if s.CodeEtag > 0 {
 		stored.CodeEtag, stored.Analyzers, stored.Sorters = s.CodeEtag, s.Code(nil, Analyzers), s.Code(nil, Sorters)
@@ -105,6 +110,7 @@ func (stored *storedState) state() (*State, error) {
 	s := &State{
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
 		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client, databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
+		security: stored.Security,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
 		return nil, errors.New("it has no nodes or no cluster id")

@@ -29,9 +29,10 @@ type State struct {
 	// CodeEtag grows with each change of what Code returns for all databases.
 	CodeEtag uint64
 
-	code      map[CodeKind][]field // for all databases
-	databases map[string]*Database // by Key(Name); also those being deleted
-	requests  []request            // the newest requestsMax applied ones with an id, oldest first
+	code      map[CodeKind][]field      // for all databases
+	databases map[string]*Database      // by Key(Name); also those being deleted
+	security  map[string]*SecurityTable // by kind
+	requests  []request                 // the newest requestsMax applied ones with an id, oldest first
 }
 
 // Node is one server of the cluster.

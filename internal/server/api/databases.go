@@ -30,6 +30,9 @@ func (h *handler) getDatabases(r *request) error {
 	r.str(`{"Databases":[`)
 	i, written := 0, 0
 	for db := range h.server.Cluster().State().Databases() {
+		if !r.caller.May(mayRead, db.Name) {
+			continue
+		}
 		if i++; i <= start {
 			continue
 		}

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/logbook"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -93,6 +93,7 @@ type request struct {
 	content io.Reader // the body; nil when there is none
 	length  int64     // of content, -1 when unknown
 	http    *http.Request
+	caller  access.Caller
 
 	room      *bodyRoom // nil for requests inside multi_get, whose bodies are part of its own
 	roomTaken int64
@@ -173,6 +174,11 @@ func (h *handler) dispatch(r *request) error {
 	if rt == nil {
 		return noRoute(r.method, r.path, allowed)
 	}
+	done, err := h.authorize(r, rt, name)
+	if err != nil {
+		return err
+	}
+	defer done()
 	if h.silent.Load() && rt.path != consolePath {
 		return &silentError{}
 	}
@@ -305,5 +311,8 @@ func (h *handler) baseURL(r *request) string {
 	if public := h.server.PublicURL(); public != "" {
 		return public
 	}
-	return fmt.Sprintf("http://%s", r.http.Host)
+	if r.http.TLS != nil {
+		return "https://" + r.http.Host
+	}
+	return "http://" + r.http.Host
 }

@@ -37,7 +37,7 @@ func newHostGuard(c config.Config) *hostGuard {
 
 // check refuses a request for a host that is not this node.
 func (g *hostGuard) check(r *http.Request) error {
-	if g.all || r.Host == "" { // no browser leaves it out
+	if g.all || r.Host == "" || r.TLS != nil && !g.embedded { // no browser leaves it out, or takes the certificate for another name
 		return nil
 	}
 	host := hostOf(r.Host)

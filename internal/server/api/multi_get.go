@@ -131,7 +131,7 @@ func (h *handler) serveInner(r *request) error {
 func innerRequest(outer *request, v jsondoc.Value, rep *reply) (*request, error) {
 	r := &request{
 		reply: rep, method: http.MethodGet, http: outer.http, db: outer.db, dbName: outer.dbName, header: http.Header{},
-		lease: outer.lease, tx: outer.tx,
+		caller: outer.caller, lease: outer.lease, tx: outer.tx,
 	}
 	if v.Kind() != jsondoc.Object {
 		return r, &invalidError{what: "an entry of Requests", json: clip(string(v.Raw())), want: "a JSON object"}

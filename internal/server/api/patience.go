@@ -110,6 +110,9 @@ type connKey struct{}
 
 // WithConn tells the handler the connection of its requests, as http.Server.ConnContext does: it sees by it whether a client goes on.
 func WithConn(ctx context.Context, conn net.Conn) context.Context {
+	if outer, ok := conn.(interface{ NetConn() net.Conn }); ok { // such as TLS
+		return WithConn(ctx, outer.NetConn())
+	}
 	return context.WithValue(ctx, connKey{}, conn)
 }
 

@@ -18,6 +18,9 @@ func newRouter(list []route) *router {
 	r := &router{exact: map[string]*route{}, database: map[string]*route{}, methods: map[string]string{}}
 	for i := range list {
 		rt := &list[i]
+		if rt.needs == 0 {
+			panic("BUG: " + rt.method + " " + rt.path + " declares no permission")
+		}
 		if rest, ok := strings.CutPrefix(rt.path, databasePrefix+"{db}"); ok {
 			r.database[rt.method+rest] = rt
 			r.addMethod("{db}"+rest, rt.method)

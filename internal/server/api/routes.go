@@ -1,27 +1,23 @@
 package api
 
-// permission is what a route asks of its caller. On a server without certificates every caller has all of them.
-type permission uint8
+import "github.com/rookerydb/rookery/internal/server/access"
 
+// What routes ask of their callers. On a listener without TLS every caller has all of these.
 const (
-	anyone     permission = iota // also those who have not said who they are
-	mayRead                      // read documents of the database in the path
-	mayWrite                     // change documents of the database in the path
-	mayAdmin                     // change the settings of the database in the path
-	anyUser                      // a registered user of any database
-	isOperator                   // create, change and delete databases
+	anyone         = access.Anyone
+	anyUser        = access.AnyUser
+	mayRead        = access.ReadDatabase // of the database in the path
+	mayWrite       = access.WriteDatabase
+	mayAdmin       = access.AdminDatabase
+	isOperator     = access.Operate
+	isClusterAdmin = access.AdminCluster
 )
-
-// String returns the permission as the route listing shows it.
-func (p permission) String() string {
-	return [...]string{"anyone", "database read", "database write", "database admin", "valid user", "operator"}[p]
-}
 
 // route is one line of the surface. Paths match without regard to case; {db} stands for one path segment.
 type route struct {
 	method string
 	path   string
-	needs  permission
+	needs  access.Permission
 	handle func(*handler, *request) error
 }
 
@@ -55,15 +51,15 @@ func routes() []route {
 		{"GET", "/admin/cluster/status", isOperator, (*handler).getClusterStatus},
 		{"GET", "/admin/cluster/log", isOperator, (*handler).getClusterLog},
 		{"GET", "/admin/debug/node/ping", isOperator, (*handler).pingNodes},
-		{"PUT", "/admin/cluster/node", isOperator, (*handler).putNode},
-		{"POST", "/admin/cluster/node", isOperator, (*handler).moveNode},
-		{"DELETE", "/admin/cluster/node", isOperator, (*handler).deleteNode},
-		{"POST", "/admin/cluster/promote", isOperator, (*handler).promoteNode},
-		{"POST", "/admin/cluster/demote", isOperator, (*handler).demoteNode},
-		{"POST", "/admin/cluster/bootstrap", isOperator, (*handler).bootstrapCluster},
-		{"POST", "/admin/cluster/reelect", isOperator, (*handler).reelectLeader},
-		{"POST", "/admin/cluster/timeout", isOperator, (*handler).startElection},
-		{"POST", consolePath, isOperator, (*handler).postConsole},
+		{"PUT", "/admin/cluster/node", isClusterAdmin, (*handler).putNode},
+		{"POST", "/admin/cluster/node", isClusterAdmin, (*handler).moveNode},
+		{"DELETE", "/admin/cluster/node", isClusterAdmin, (*handler).deleteNode},
+		{"POST", "/admin/cluster/promote", isClusterAdmin, (*handler).promoteNode},
+		{"POST", "/admin/cluster/demote", isClusterAdmin, (*handler).demoteNode},
+		{"POST", "/admin/cluster/bootstrap", isClusterAdmin, (*handler).bootstrapCluster},
+		{"POST", "/admin/cluster/reelect", isClusterAdmin, (*handler).reelectLeader},
+		{"POST", "/admin/cluster/timeout", isClusterAdmin, (*handler).startElection},
+		{"POST", consolePath, isClusterAdmin, (*handler).postConsole},
 
 		{"GET", "/databases", anyUser, (*handler).getDatabases},
 		{"GET", "/admin/databases", isOperator, (*handler).getDatabaseRecord},

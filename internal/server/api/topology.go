@@ -12,6 +12,9 @@ func (h *handler) getDatabaseTopology(r *request) error {
 	if name == "" {
 		return &invalidError{what: "parameter name", want: "the database's name"}
 	}
+	if err := r.caller.Check(mayRead, name); err != nil {
+		return err
+	}
 	st := h.server.Cluster().State()
 	db, ok := st.Database(name)
 	if !ok {

@@ -24,6 +24,7 @@ type Config struct {
 	StalledClientAfter   time.Duration // above 0
 	Storage              Storage
 	Encryption           Encryption
+	Security             Security
 	Memory               Memory
 	Cluster              Cluster
 	Patching             Patching

@@ -9,7 +9,7 @@ import (
 
 // Endpoint is an address of ours: where to listen, or what to tell others.
 type Endpoint struct {
-	Scheme string // http or tcp
+	Scheme string // http, https or tcp
 	Host   string // a name or an address, without brackets; empty only before Parse has completed it
 	Port   int    // 0: a free one
 }
@@ -31,6 +31,9 @@ func parseEndpoint(text string, isTCP bool) (Endpoint, bool) {
 		}
 	}
 	u, err := url.Parse(text)
+	if err == nil && !isTCP && u.Scheme == "https" {
+		scheme, defaultPort = "https", 443
+	}
 	if err != nil || !strings.EqualFold(u.Scheme, scheme) || u.Hostname() == "" || u.User != nil ||
 		(u.Path != "" && u.Path != "/") || u.RawQuery != "" || u.Fragment != "" || u.ForceQuery {
 		return Endpoint{}, false

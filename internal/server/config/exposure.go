@@ -49,7 +49,7 @@ func neededFor(addr netip.Addr) Access {
 }
 
 // CheckExposure refuses to listen on addresses that strangers could reach, unless Security.UnsecuredAccessAllowed says
-// that it is meant: *ExposureError. Nothing authenticates callers in this version, so every address counts.
+// that it is meant: *ExposureError. Addresses with TLS do not count.
 //
 // lookup resolves host names. All addresses of a name must be permitted; a name that cannot be resolved is refused like
 // a public one, since nobody knows what it will be later. Check the address really bound with Access.Permits as well:
@@ -70,7 +70,7 @@ func CheckExposure(c Config, lookup func(host string) ([]netip.Addr, error)) err
 }
 
 func (c *Config) checkEndpoint(key string, e Endpoint, lookup func(host string) ([]netip.Addr, error)) error {
-	if c.UnsecuredAccess == AccessPublicNetwork {
+	if c.UnsecuredAccess == AccessPublicNetwork || e.IsTLS() || e.Scheme == "tcp" && c.Secured() {
 		return nil
 	}
 	needed, reason := exposureOf(e.Host, lookup)

@@ -99,7 +99,7 @@ func TestCheckExposure_SaysWhatToDo(t *testing.T) {
 	c, _ := mustParse(t, []string{"--ServerUrl=http://0.0.0.0:8080"}, nil, "")
 	err := config.CheckExposure(c, names)
 	want := "ServerUrl=http://0.0.0.0:8080 (command line) reaches every network of this machine, and this server has no authentication: " +
-		"anyone there could read, change and delete all data. Bind ServerUrl to http://127.0.0.1:8080 or another loopback address, or, " +
+		"anyone there could read, change and delete all data. Start it with --secure and an https address, bind ServerUrl to http://127.0.0.1:8080 or another loopback address, or, " +
 		"if that network is protected by other means, set Security.UnsecuredAccessAllowed=PublicNetwork (now Local)"
 	if err == nil || err.Error() != want {
 		t.Errorf("got  %v\nwant %v", err, want)

@@ -53,7 +53,9 @@ func ParseSettings(settings map[string]string) (Config, error) {
 		}
 	}
 	c, _, err := p.finish()
-	c.Embedded = true
+	if c.Embedded = true; err == nil && c.Secured() {
+		err = c.refusal("ServerUrl", "an embedded node does not listen, so it cannot be secured: serve its handler behind your own TLS and authentication")
+	}
 	return c, err
 }
 
@@ -112,6 +114,9 @@ func (p *parser) finish() (Config, []Warning, error) {
 		g := p.chosen[key]
 		p.keep(&c, Entry{Key: g.key, Value: g.text, Origin: g.origin, Effect: Inactive})
 		p.warnInactive(g.key, g.origin)
+	}
+	if err := c.completeSecurity(); err != nil {
+		return Config{}, nil, err
 	}
 	if err := c.completeTCP(); err != nil {
 		return Config{}, nil, err

@@ -179,12 +179,12 @@ func TestParse_Refuses(t *testing.T) {
 	f("is not a URL such as tcp://127.0.0.1:38888, or a port", "", "--ServerUrl.Tcp=http://h:1")
 	f("is not at least one URL", "", "--ServerUrl=;")
 	// TLS is never silently left out.
-	f("ServerUrl=https://127.0.0.1:1 (command line) is refused: this version does not support TLS", "", "--ServerUrl=https://127.0.0.1:1")
-	f("is refused: this version does not support TLS", "", "--ServerUrl=http://127.0.0.1:1; HTTPS://127.0.0.1:2")
-	f("is refused: this version does not support TLS", "", "--PublicServerUrl=https://x")
-	f("is refused: this version does not support TLS", "", "--Security.Certificate.Path=x.pfx")
-	f("is refused: this version does not support TLS", "", "--Security.Certificate.Load.Exec=x")
-	f("is refused: this version does not support TLS", "", "--Setup.Mode=letsencrypt")
+	f("a secured server needs an https address", "", "--Setup.Mode=secured", "--ServerUrl=http://127.0.0.1:1")
+	f("full access without authentication", "", "--ServerUrl=http://127.0.0.1:1; HTTPS://127.0.0.1:2")
+	f("it must be https if ServerUrl is", "", "--PublicServerUrl=https://x")
+	f("is refused", "", "--Security.Certificate.Path=x.pfx")
+	f("is refused", "", "--Security.Certificate.Load.Exec=x")
+	f("is refused", "", "--Setup.Mode=letsencrypt")
 	// Arguments.
 	f(`argument "serve": settings are written --Key=Value`, "", "serve")
 	f(`argument "-x": settings`, "", "-x")

@@ -17,27 +17,23 @@ func serverSettings() []Setting {
 	return []Setting{
 		{
 			Key: "ServerUrl", Type: Endpoints, Default: "http://127.0.0.1:8080",
-			Doc:    "Addresses to listen on for HTTP, separated by `;`. Port 0 takes a free port.",
-			store:  func(c *Config, v value) { c.ServerURLs = v.endpoints },
-			refuse: refuseTLS,
+			Doc:   "Addresses to listen on, separated by `;`. Those with `https` use TLS and authentication. Port 0 takes a free port.",
+			store: func(c *Config, v value) { c.ServerURLs = v.endpoints },
 		},
 		{
 			Key: "ServerUrl.Tcp", Type: Endpoints,
-			Doc:    "Address for connections of other nodes. Default: the host of `ServerUrl` with a free port, which is kept as long as nobody else takes it. A plain number sets only the port.",
-			store:  func(c *Config, v value) { c.TCPURLs = v.endpoints },
-			refuse: refuseTLS,
+			Doc:   "Address for connections of other nodes. Default: the host of `ServerUrl` with a free port, which is kept as long as nobody else takes it. A plain number sets only the port.",
+			store: func(c *Config, v value) { c.TCPURLs = v.endpoints },
 		},
 		{
 			Key: "PublicServerUrl", Type: Endpoints,
-			Doc:    "The public HTTP address for clients and other nodes, if it differs from `ServerUrl`.",
-			store:  func(c *Config, v value) { c.PublicURL = firstURL(v.endpoints) },
-			refuse: refuseTLS,
+			Doc:   "The public HTTP address for clients and other nodes, if it differs from `ServerUrl`.",
+			store: func(c *Config, v value) { c.PublicURL = firstURL(v.endpoints) },
 		},
 		{
 			Key: "PublicServerUrl.Tcp", Type: Endpoints,
-			Doc:    "The public TCP address for other nodes, if it differs from `ServerUrl.Tcp`.",
-			store:  func(c *Config, v value) { c.PublicTCPURL = firstURL(v.endpoints) },
-			refuse: refuseTLS,
+			Doc:   "The public TCP address for other nodes, if it differs from `ServerUrl.Tcp`.",
+			store: func(c *Config, v value) { c.PublicTCPURL = firstURL(v.endpoints) },
 		},
 		{
 			Key: "DataDir", Type: Text, Default: "rookery-data",
@@ -51,10 +47,11 @@ func serverSettings() []Setting {
 		},
 		{
 			Key: "Setup.Mode", Type: Choice, Default: "None", Choices: []string{"None", "Initial", "LetsEncrypt", "Secured", "Unsecured"},
-			Doc: "Setup mode. There is no setup wizard: `None`, `Initial` and `Unsecured` all start the server directly.",
+			Doc:   "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the default address. There is no setup wizard: `None`, `Initial` and `Unsecured` all start the server directly.",
+			store: func(c *Config, v value) { c.Security.Required = v.text == "Secured" },
 			refuse: func(_ *Config, text string) string {
-				if strings.EqualFold(text, "LetsEncrypt") || strings.EqualFold(text, "Secured") {
-					return "this version does not support TLS and would send all data unencrypted; use Setup.Mode=None on a loopback address"
+				if strings.EqualFold(text, "LetsEncrypt") {
+					return "this version does not order public certificates; use Setup.Mode=Secured"
 				}
 				return ""
 			},
@@ -140,9 +137,8 @@ func clusterSettings() []Setting {
 		},
 		{
 			Key: "Cluster.Join", Type: Endpoints,
-			Doc:    "URL of any node of a cluster that this node joins. It must have no databases yet. Ignored once it is in a cluster with other nodes. `rookery serve --join URL` sets it.",
-			store:  func(c *Config, v value) { c.Cluster.Join = firstURL(v.endpoints) },
-			refuse: refuseTLS,
+			Doc:   "URL of any node of a cluster that this node joins. It must have no databases yet. Ignored once it is in a cluster with other nodes. `rookery serve --join URL` sets it.",
+			store: func(c *Config, v value) { c.Cluster.Join = firstURL(v.endpoints) },
 		},
 		{
 			Key: "Cluster.OperationTimeoutInSec", Type: Int, Unit: Seconds, Default: "15", Min: 1, Max: 3600,
@@ -223,16 +219,6 @@ func logSettings() []Setting {
 		},
 		{Key: "Logs.Compress", Type: Bool, Default: "false", Doc: "Compress completed log files.", Effect: Inactive},
 	}
-}
-
-// refuseTLS refuses addresses that would have to be served with TLS.
-func refuseTLS(_ *Config, text string) string {
-	for part := range strings.SplitSeq(text, ";") {
-		if strings.HasPrefix(strings.ToLower(strings.TrimSpace(part)), "https:") {
-			return "this version does not support TLS, and never serves an https address unencrypted; use http:// on a loopback address"
-		}
-	}
-	return ""
 }
 
 func firstURL(list []Endpoint) string {

@@ -3,7 +3,7 @@ package config
 import "math"
 
 func securitySettings() []Setting {
-	const noTLS = "this version does not support TLS, so the certificate would not protect anything; remove the setting"
+	const noTLS = "this version only uses certificates of the cluster's own authority; remove the setting"
 	needsTLS := func(key, doc string) Setting {
 		return Setting{
 			Key: key, Type: Text, Doc: doc, Effect: Inactive,
@@ -55,7 +55,10 @@ func securitySettings() []Setting {
 			Doc: "Volume above which old audit logs are removed.", Effect: Inactive,
 		},
 		{Key: "Security.AuditLog.Compress", Type: Bool, Default: "false", Doc: "Compress audit logs.", Effect: Inactive},
-		{Key: "Security.DisableHttpsRedirection", Type: Bool, Default: "false", Doc: "No redirection from http to https.", Effect: Harmless},
+		{
+			Key: "Security.DisableHttpsRedirection", Type: Bool, Default: "false", Doc: "Do not redirect browsers that use http on an https port.",
+			store: func(c *Config, v value) { c.Security.NoRedirect = v.flag },
+		},
 		{Key: "Security.DisableHsts", Type: Bool, Default: "false", Doc: "No Strict-Transport-Security header.", Effect: Harmless},
 		text("Security.TlsCipherSuites", "Cipher suites offered."),
 	}

@@ -12,8 +12,9 @@ import (
 // Options say where keys are. FS, Databases, Random and Now are required.
 type Options struct {
 	FS        vfs.FS
-	Databases string    // the directory with one directory for each database
-	Random    io.Reader // fit for keys: crypto/rand.Reader
+	Databases string     // the directory with one directory for each database
+	Others    []Database // keys outside of it that the master key wraps, where they exist
+	Random    io.Reader  // fit for keys: crypto/rand.Reader
 	Now       func() time.Time
 	Master    Master
 	Memory    secret.Options // for keys

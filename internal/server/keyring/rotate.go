@@ -114,9 +114,11 @@ func (k *Keyring) databases() ([]Database, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list the databases: %w", err)
 	}
-	var list []Database
+	var all, list []Database
 	for _, name := range names {
-		db := Database{Name: name, Dir: path.Join(k.options.Databases, name)}
+		all = append(all, Database{Name: name, Dir: path.Join(k.options.Databases, name)})
+	}
+	for _, db := range append(all, k.options.Others...) {
 		has, err := k.Has(db)
 		if err != nil {
 			return nil, err

@@ -19,6 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/tlsport"
 )
 
 const (
@@ -35,7 +36,8 @@ type Options struct {
 	Logs      *logbook.Book // what Logger writes to; nil when a program keeps its log by itself
 	Version   string
 	URL       string         // by which clients reach the node; the cluster learns it
-	Listeners []net.Listener // owned by the node from here on, also when Start fails
+	Listeners []net.Listener // one for each of Config.ServerURLs; owned by the node from here on, also when Start fails
+	Hosts     []string       // for the certificate of a secured node
 	Machine   *memory.Machine
 	Studio    http.Handler // serves /studio and below it; nil: the node has no user interface
 	// ListenNodes binds where other nodes connect, and returns the address that they are told. last is where that was before, if anywhere: others may look there. Nil:
@@ -52,6 +54,7 @@ type Node struct {
 	http   *http.Server
 	served chan error // capacity: one for each listener, so that none of them waits when it ends
 	nodes  net.Listener
+	ports  []*tlsport.Port
 	// stopJoin ends the attempts to join a cluster.
 	stopJoin func()
 	log      *slog.Logger
@@ -59,14 +62,14 @@ type Node struct {
 
 // Start opens the data and serves. The caller must call Stop.
 func Start(o Options) (*Node, error) {
-	if o.ListenNodes == nil {
-		o.Network = nil
+	if o.ListenNodes == nil || o.Config.Secured() { // connections between nodes have no TLS
+		o.Network, o.ListenNodes = nil, nil
 	} else if o.Network == nil {
 		o.Network = &transport.TCP{}
 	}
 	s, err := server.Open(server.Options{
-		Network: o.Network,
-		Config:  o.Config, FS: vfs.OS(), Now: time.Now, Rand: NewRand(), Logger: o.Logger, Version: o.Version, URL: o.URL, Machine: o.Machine,
+		Network: o.Network, Hosts: o.Hosts,
+		Config: o.Config, FS: vfs.OS(), Now: time.Now, Rand: NewRand(), Logger: o.Logger, Version: o.Version, URL: o.URL, Machine: o.Machine,
 	})
 	if err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners))
@@ -81,7 +84,7 @@ func Start(o Options) (*Node, error) {
 		ConnContext:       api.WithConn,
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
 	}
-	for _, l := range o.Listeners {
+	for _, l := range n.openPorts(o) {
 		go func() { n.served <- n.http.Serve(l) }()
 	}
 	return n, nil
@@ -150,7 +153,7 @@ func (n *Node) Stop() error {
 	if n.nodes != nil {
 		err = errors.Join(err, n.nodes.Close())
 	}
-	return errors.Join(err, n.Server.Close())
+	return errors.Join(err, n.closePorts(), n.Server.Close())
 }
 
 // Kill ends the node as if its process had died, as far as others can see: connections break, and nobody takes over before. The data is closed.
@@ -165,7 +168,7 @@ func (n *Node) Kill() error {
 			n.log.Debug("a listener ended", "err", err)
 		}
 	}
-	return errors.Join(err, n.Server.Close())
+	return errors.Join(err, n.closePorts(), n.Server.Close())
 }
 
 // CloseAll closes listeners that no node has taken.

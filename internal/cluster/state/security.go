@@ -1,0 +1,104 @@
+package state
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+const (
+	// SecurityRecordsMax bounds the records of one kind, such as certificates. Each change copies their map, and each snapshot has them all.
+	SecurityRecordsMax = 10_000
+	// SecurityRecordBytesMax bounds a record with its name: room for a certificate with permissions for thousands of databases.
+	SecurityRecordBytesMax = 256 << 10
+)
+
+// SecurityTable is the records of one kind. The cluster keeps them; what they mean is the server's business. It is immutable.
+type SecurityTable struct {
+	Records map[string]SecurityRecord // by name
+}
+
+// SecurityRecord is a certificate, a key, a token or the like.
+type SecurityRecord struct {
+	Etag  uint64 // the log index of its last change
+	Value json.RawMessage
+}
+
+// ChangeSecurity makes all of its changes, or none. Errors: *SecurityConflictError, *InvalidCommandError.
+type ChangeSecurity struct{ Changes []SecurityChange }
+
+// Type implements Command.
+func (ChangeSecurity) Type() string { return "ChangeSecurity" }
+
+// SecurityChange puts or deletes one record.
+type SecurityChange struct {
+	Kind, Name string
+	Value      json.RawMessage `json:",omitempty"` // empty: delete it
+	Expected   *uint64         `json:",omitempty"` // its etag, or 0 if it must not exist; nil: whatever it is
+}
+
+// If returns c on the condition that the record has this etag; 0 means that it does not exist.
+func (c SecurityChange) If(etag uint64) SecurityChange {
+	c.Expected = &etag
+	return c
+}
+
+// Secured tells whether the cluster has ever been secured.
+func (s *State) Secured() bool { return len(s.security) > 0 }
+
+// Security returns the records of a kind; nil if there never were any. The pointer changes whenever they do.
+func (s *State) Security(kind string) *SecurityTable { return s.security[kind] }
+
+func (s *State) changeSecurity(e Entry, cmd ChangeSecurity) (*State, []Outcome, error) {
+	next := *s
+	next.security = map[string]*SecurityTable{}
+	maps.Copy(next.security, s.security)
+	for _, c := range cmd.Changes {
+		if before := s.security[c.Kind]; next.security[c.Kind] == before {
+			next.security[c.Kind] = before.clone()
+		}
+		if err := next.security[c.Kind].change(e.Index, c); err != nil {
+			return nil, nil, err
+		}
+	}
+	return &next, nil, nil
+}
+
+func (t *SecurityTable) clone() *SecurityTable {
+	if t == nil || t.Records == nil {
+		return &SecurityTable{Records: map[string]SecurityRecord{}}
+	}
+	return &SecurityTable{Records: maps.Clone(t.Records)}
+}
+
+// change changes a table that nobody else has yet.
+func (t *SecurityTable) change(index uint64, c SecurityChange) error {
+	old, exists := t.Records[c.Name]
+	switch {
+	case c.Kind == "" || c.Name == "":
+		return &InvalidCommandError{Field: "Changes", Why: "has a record without a kind or a name"}
+	case c.Expected != nil && *c.Expected != old.Etag:
+		return &SecurityConflictError{Of: c.Kind, Name: c.Name}
+	case len(c.Value) == 0:
+		delete(t.Records, c.Name)
+	case len(c.Name)+len(c.Value) > SecurityRecordBytesMax:
+		return &InvalidCommandError{Field: c.Kind, Why: fmt.Sprintf("is larger than %d bytes", SecurityRecordBytesMax)}
+	case !exists && len(t.Records) >= SecurityRecordsMax:
+		return &InvalidCommandError{Field: c.Kind, Why: fmt.Sprintf("would exceed the limit of %d: delete unused ones", SecurityRecordsMax)}
+	default:
+		t.Records[c.Name] = SecurityRecord{Etag: index, Value: c.Value}
+	}
+	return nil
+}
+
+// SecurityConflictError reports a record that was not as expected.
+type SecurityConflictError struct{ Of, Name string }
+
+// Kind implements the fault package's contract.
+func (e *SecurityConflictError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *SecurityConflictError) Error() string {
+	return fmt.Sprintf("%s %q was created or changed by somebody else in the meantime", e.Of, e.Name)
+}

@@ -1,0 +1,45 @@
+package state_test
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+func TestChangeSecurity_IsAtomicAndConditional(t *testing.T) {
+	s, err := state.New("c", state.Node{Tag: "A"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	apply := func(changes ...state.SecurityChange) error {
+		var result state.Result
+		s, result = state.Apply(s, state.Entry{Index: s.Index + 1, Command: state.ChangeSecurity{Changes: changes}})
+		return result.Err
+	}
+	token := func(name, value string) state.SecurityChange {
+		return state.SecurityChange{Kind: "token", Name: name, Value: []byte(value)}
+	}
+	if err := apply(token("a", "1").If(0)); err != nil || !s.Secured() {
+		t.Fatalf("secured: %t, %v", s.Secured(), err)
+	}
+	first := s
+	if err := apply(token("b", "2"), token("a", "2").If(0)); fault.Of(err) != fault.Conflict || len(s.Security("token").Records) != 1 {
+		t.Errorf("got %v and %v, want a conflict and no change", err, s.Security("token"))
+	}
+	if err := apply(token("b", "2"), token("a", "").If(first.Index)); err != nil {
+		t.Fatal(err)
+	}
+	if got := first.Security("token").Records; len(got) != 1 || string(got["a"].Value) != "1" {
+		t.Errorf("the earlier state has changed: %v", got)
+	}
+	stored := state.AppendState(nil, s)
+	again, err := state.DecodeState(stored)
+	if err != nil || !bytes.HasPrefix(stored, []byte(`{"Version":4`)) {
+		t.Fatalf("%s: %v", stored, err)
+	}
+	if got := again.Security("token").Records; len(got) != 1 || got["b"].Etag != s.Index {
+		t.Errorf("after a restart: %v", got)
+	}
+}

@@ -1,0 +1,126 @@
+package cert
+
+import (
+	"bytes"
+	"crypto"
+	"crypto/rsa"
+	"crypto/sha1"
+	"crypto/sha256"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// Pair is a certificate with its private key. It is not changed after it was made.
+type Pair struct {
+	Key     crypto.Signer
+	Leaf    *x509.Certificate
+	Issuers []*x509.Certificate // the rest of its chain
+}
+
+// TLS returns p as crypto/tls presents it.
+func (p *Pair) TLS() *tls.Certificate {
+	c := &tls.Certificate{Certificate: [][]byte{p.Leaf.Raw}, PrivateKey: p.Key, Leaf: p.Leaf}
+	for _, issuer := range p.Issuers {
+		c.Certificate = append(c.Certificate, issuer.Raw)
+	}
+	return c
+}
+
+// PEM returns the chain, then the key.
+func (p *Pair) PEM() ([]byte, error) {
+	key, err := KeyPEM(p.Key)
+	return slices.Concat(PEM(p.Leaf), PEM(p.Issuers...), key), err
+}
+
+// PFX returns p as PKCS #12, in the newest form that OpenSSL 3.0 reads.
+func (p *Pair) PFX(password string) ([]byte, error) {
+	return pkcs12.Modern2023.Encode(p.Key, p.Leaf, p.Issuers, password)
+}
+
+// PEM returns certificates as text.
+func PEM(list ...*x509.Certificate) (text []byte) {
+	for _, c := range list {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})...)
+	}
+	return text
+}
+
+// KeyPEM returns a private key as text. RSA keys are PKCS #1, for the official Node.js clients.
+func KeyPEM(key crypto.Signer) ([]byte, error) {
+	if key, ok := key.(*rsa.PrivateKey); ok {
+		return pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}), nil
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
+}
+
+// ParsePair reads a PEM or PFX file whose parts may be in any order. source names it in errors, which are *mistake.Error.
+func ParsePair(data []byte, password, source string) (*Pair, error) {
+	key, all, err := decode(data, password)
+	signer, hasKey := key.(crypto.Signer)
+	switch {
+	case errors.Is(err, pkcs12.ErrIncorrectPassword):
+		return nil, mistake.BadPassword.Errorf("the password does not open %s", source)
+	case err != nil:
+		return nil, mistake.BadFile.Errorf("cannot read %s (%v)", source, err)
+	case !hasKey:
+		return nil, mistake.BadFile.Errorf("%s has no private key", source)
+	}
+	i := slices.IndexFunc(all, func(c *x509.Certificate) bool {
+		public, ok := c.PublicKey.(interface{ Equal(crypto.PublicKey) bool })
+		return ok && public.Equal(signer.Public())
+	})
+	if i < 0 {
+		return nil, mistake.KeyMismatch.Errorf("%s has no certificate for its private key", source)
+	}
+	return &Pair{Key: signer, Leaf: all[i], Issuers: slices.Concat(all[:i], all[i+1:])}, nil
+}
+
+func decode(data []byte, password string) (key any, all []*x509.Certificate, err error) {
+	start := bytes.Index(data, []byte("-----BEGIN ")) // also behind a byte order mark
+	if start < 0 {
+		key, leaf, issuers, err := pkcs12.DecodeChain(data, password)
+		return key, append([]*x509.Certificate{leaf}, issuers...), err
+	}
+	for block, rest := pem.Decode(data[start:]); block != nil && err == nil; block, rest = pem.Decode(rest) {
+		switch {
+		case block.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED"):
+			err = errors.New("its key is encrypted")
+		case block.Type == "CERTIFICATE":
+			var c *x509.Certificate
+			c, err = x509.ParseCertificate(block.Bytes)
+			all = append(all, c)
+		case block.Type == "PRIVATE KEY":
+			key, err = x509.ParsePKCS8PrivateKey(block.Bytes)
+		case block.Type == "RSA PRIVATE KEY":
+			key, err = x509.ParsePKCS1PrivateKey(block.Bytes)
+		case block.Type == "EC PRIVATE KEY":
+			key, err = x509.ParseECPrivateKey(block.Bytes)
+		}
+	}
+	return key, all, err
+}
+
+// Fingerprint identifies a certificate: its SHA-256 hash in hexadecimal.
+func Fingerprint(c *x509.Certificate) string { return hash(c.Raw) }
+
+// KeyHash identifies the key of a certificate: the SHA-256 hash of its public part in hexadecimal.
+func KeyHash(c *x509.Certificate) string { return hash(c.RawSubjectPublicKeyInfo) }
+
+// Thumbprint is the name of a certificate in the protocol and in Windows: its SHA-1 hash.
+func Thumbprint(c *x509.Certificate) string { return fmt.Sprintf("%X", sha1.Sum(c.Raw)) }
+
+func hash(data []byte) string {
+	sum := sha256.Sum256(data)
+	return hex.EncodeToString(sum[:])
+}

@@ -1,0 +1,45 @@
+package cert_test
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func TestParsePair_FilesAsPeopleHaveThem(t *testing.T) {
+	now := time.Now()
+	ca := must(cert.NewAuthority(now))
+	ada := must(ca.IssueClient("Ada", must(cert.NewKey()), now, now.Add(time.Hour)))
+	f := func(data []byte, password string, want *mistake.Mistake) {
+		t.Helper()
+		p, err := cert.ParsePair(data, password, "the file")
+		if e, ok := errors.AsType[*mistake.Error](err); ok && e.Mistake == want {
+			return
+		}
+		if err != nil || want != nil || !p.Leaf.Equal(ada.Leaf) || len(p.Issuers) != 1 || !p.Issuers[0].Equal(ca.Leaf) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
+	text := must(ada.PEM())
+	f(text, "", nil)
+	f(append([]byte("\xef\xbb\xbf"), bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))...), "", nil) // saved by Notepad
+	f(slices.Concat(must(cert.KeyPEM(ada.Key)), cert.PEM(ca.Leaf, ada.Leaf)), "", nil)
+	f(must(ada.PFX("")), "", nil)
+	f(must(ada.PFX("sésame")), "sésame", nil)
+	f(must(ada.PFX("sésame")), "", mistake.BadPassword)
+	f(slices.Concat(cert.PEM(ada.Leaf), must(cert.KeyPEM(ca.Key))), "", mistake.KeyMismatch)
+	f(cert.PEM(ada.Leaf), "", mistake.BadFile)
+	f(nil, "", mistake.BadFile)
+}

@@ -1,0 +1,52 @@
+package config
+
+import (
+	"slices"
+	"strings"
+)
+
+// Security are the settings of TLS and authentication.
+type Security struct {
+	Required   bool // Setup.Mode asks for TLS
+	NoRedirect bool
+}
+
+// IsTLS tells whether an endpoint is served with TLS and authentication.
+func (e Endpoint) IsTLS() bool { return e.Scheme == "https" }
+
+// Secured tells whether the node has an address with TLS.
+func (c Config) Secured() bool { return slices.ContainsFunc(c.ServerURLs, Endpoint.IsTLS) }
+
+// completeSecurity gives a secured node its default address, puts TLS addresses first, and refuses settings that would leave TLS out silently.
+func (c *Config) completeSecurity() error {
+	if c.Security.Required && c.Origin("ServerUrl").Source == Default {
+		c.ServerURLs = []Endpoint{{Scheme: "https", Host: "0.0.0.0", Port: 8080}} // other machines are to connect
+	}
+	slices.SortStableFunc(c.ServerURLs, func(a, b Endpoint) int { return strings.Compare(b.Scheme, a.Scheme) })
+	switch {
+	case c.Security.Required && !c.Secured():
+		return c.refusal("ServerUrl", "a secured server needs an https address")
+	case c.PublicURL != "" && strings.HasPrefix(c.PublicURL, "https:") != c.Secured():
+		return c.refusal("PublicServerUrl", "it must be https if ServerUrl is, and http otherwise")
+	case c.Cluster.Join != "" && (c.Secured() || strings.HasPrefix(c.Cluster.Join, "https:")):
+		return c.refusal("Cluster.Join", "connections between nodes do not support TLS")
+	case c.Secured():
+		return c.CheckPlainIsMeant()
+	}
+	return nil
+}
+
+// CheckPlainIsMeant refuses an http address on a secured node, unless Security.UnsecuredAccessAllowed was set: it gives full access without authentication.
+// A program that embeds the node has its files anyway.
+func (c Config) CheckPlainIsMeant() error {
+	plain := slices.ContainsFunc(c.ServerURLs, func(e Endpoint) bool { return !e.IsTLS() })
+	if !plain || c.Embedded || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
+		return nil
+	}
+	return c.refusal("ServerUrl", "this node is secured, and an http address would give full access without authentication: "+
+		"start it with --secure and https addresses only, or set Security.UnsecuredAccessAllowed=Local if you mean it")
+}
+
+func (c Config) refusal(key, why string) error {
+	return &UnsupportedSettingError{Key: key, Value: c.byKey[strings.ToLower(key)].Value, Origin: c.Origin(key), Why: why}
+}

@@ -1,0 +1,140 @@
+package nodetest
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+// Node is a secured node.
+type Node struct {
+	*node.Node
+	URL   string
+	Admin *cert.Pair
+	Log   *Log
+	Close func() // also called when the test ends
+
+	tb testing.TB
+}
+
+// Start starts a node with its data in dir. Settings are written as on the command line.
+func Start(tb testing.TB, dir string, settings ...string) *Node {
+	tb.Helper()
+	cfg, _, err := config.Parse(append([]string{"--DataDir=" + dir, "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
+	must(tb, err)
+	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", cfg.ServerURLs[0].Address())
+	must(tb, err)
+	n := &Node{URL: "https://" + l.Addr().String(), Log: &Log{grown: make(chan struct{})}, tb: tb}
+	n.Node, err = node.Start(node.Options{
+		Config: cfg, Logger: slog.New(slog.NewTextHandler(n.Log, nil)), Version: "test", URL: n.URL, Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l},
+	})
+	must(tb, err)
+	n.Close = sync.OnceFunc(func() { must(tb, n.Kill()) })
+	tb.Cleanup(n.Close)
+	pfx, err := os.ReadFile(n.Server.Security().File(security.AdminPFXFile))
+	must(tb, err)
+	n.Admin, err = cert.ParsePair(pfx, "", security.AdminPFXFile)
+	must(tb, err)
+	return n
+}
+
+// Stranger returns a certificate of another authority that is valid for an hour from a time.
+func Stranger(tb testing.TB, from time.Time) *cert.Pair {
+	tb.Helper()
+	ca, err := cert.NewAuthority(from)
+	must(tb, err)
+	key, err := cert.NewKey()
+	must(tb, err)
+	pair, err := ca.IssueClient("stranger", key, from, from.Add(time.Hour))
+	must(tb, err)
+	return pair
+}
+
+// Register registers a certificate, and returns it.
+func (n *Node) Register(who *cert.Pair, g access.Grant) *cert.Pair {
+	n.tb.Helper()
+	must(n.tb, n.Server.Security().Register(n.tb.Context(), "", "user", who.Leaf, g))
+	return who
+}
+
+// TLS returns the settings of a client that trusts the node. who may be nil.
+func (n *Node) TLS(who *cert.Pair) *tls.Config {
+	c := &tls.Config{RootCAs: x509.NewCertPool()}
+	c.RootCAs.AddCert(n.Admin.Issuers[0])
+	if who != nil {
+		c.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return who.TLS(), nil }
+	}
+	return c
+}
+
+// Want sends a request on a new connection, checks the status, and returns the body. Headers are name, value, name, value …
+func (n *Node) Want(who *cert.Pair, status int, method, path, body string, headers ...string) string {
+	n.tb.Helper()
+	req, err := http.NewRequestWithContext(n.tb.Context(), method, n.URL+path, strings.NewReader(body))
+	must(n.tb, err)
+	for i := 0; i+1 < len(headers); i += 2 {
+		req.Header.Set(headers[i], headers[i+1])
+	}
+	resp, err := (&http.Transport{TLSClientConfig: n.TLS(who), DisableKeepAlives: true}).RoundTrip(req)
+	must(n.tb, err)
+	defer func() { _ = resp.Body.Close() }()
+	text, err := io.ReadAll(resp.Body)
+	if must(n.tb, err); resp.StatusCode != status {
+		n.tb.Fatalf("%s %s: status %d, want %d: %s", method, path, resp.StatusCode, status, text)
+	}
+	return string(text)
+}
+
+// Log is what a node has logged.
+type Log struct {
+	mu    sync.Mutex // guards what follows
+	text  strings.Builder
+	grown chan struct{}
+}
+
+func (l *Log) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	close(l.grown)
+	l.grown = make(chan struct{})
+	return l.text.Write(line)
+}
+
+// Await returns the log when it contains part.
+func (l *Log) Await(tb testing.TB, part string) string {
+	tb.Helper()
+	for limit := time.After(time.Minute); ; {
+		l.mu.Lock()
+		text, grown := l.text.String(), l.grown
+		l.mu.Unlock()
+		if strings.Contains(text, part) {
+			return text
+		}
+		select {
+		case <-grown:
+		case <-limit:
+			tb.Fatalf("the log lacks %q:\n%s", part, text)
+		}
+	}
+}
+
+func must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}

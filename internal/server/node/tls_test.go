@@ -1,0 +1,130 @@
+package node_test
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+func wantText(t *testing.T, got, want string) {
+	t.Helper()
+	if !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestSecured_OnlyRegisteredCertificatesGetIn(t *testing.T) {
+	t.Parallel()
+	n, now := nodetest.Start(t, t.TempDir()), time.Now()
+	for _, name := range []string{"Hidden", "Shop"} {
+		n.Want(n.Admin, 201, "PUT", "/admin/databases?name="+name, `{"DatabaseName":"`+name+`"}`)
+	}
+	reads := access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Read}}
+	const stats = "/databases/Shop/stats"
+	n.Want(nil, 200, "GET", "/build/version", "")
+	wantText(t, n.Want(nil, 403, "GET", stats, ""), mistake.NoCredentials.Code)
+	wantText(t, n.Want(nodetest.Stranger(t, now), 403, "GET", stats, ""), mistake.Unregistered.Code)
+	wantText(t, n.Want(n.Register(nodetest.Stranger(t, now.Add(-2*time.Hour)), reads), 403, "GET", stats, ""), mistake.Expired.Code)
+	wantText(t, n.Want(n.Register(nodetest.Stranger(t, now.Add(time.Hour)), reads), 403, "GET", stats, ""), mistake.NotYetValid.Code)
+
+	reader := n.Register(nodetest.Stranger(t, now), reads)
+	wantText(t, n.Want(reader, 200, "GET", "/topology?name=Shop", ""), n.URL)
+	wantText(t, n.Want(reader, 200, "GET", "/databases?namesOnly=true", ""), `["Shop"]`)
+	wantText(t, n.Want(reader, 403, "PUT", "/databases/Shop/docs?id=a", "{}"), mistake.NotPermitted.Code)
+	for _, path := range []string{"/databases/Hidden/stats", "/databases/Missing/stats", "/topology?name=Hidden", "/topology?name=Missing"} {
+		n.Want(reader, 403, "GET", path, "")
+	}
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	settings := n.TLS(nil)
+	settings.Certificates = []tls.Certificate{*reader.TLS()}                                     // only sent if the server names its issuer
+	feed, _, err := websocket.Dial(ctx, n.URL+"/databases/Shop/changes", &websocket.DialOptions{ //nolint:bodyclose // the socket has it
+		HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: settings}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := n.Server.Security().Unregister(ctx, "", reader.Leaf); err != nil {
+		t.Fatal(err)
+	}
+	n.Want(reader, 403, "GET", stats, "")
+	for err == nil {
+		_, _, err = feed.Read(ctx)
+	}
+	if ctx.Err() != nil {
+		t.Error("the feed outlives the permission")
+	}
+}
+
+func TestSecured_BothEndsNameAFailedConnection(t *testing.T) {
+	t.Parallel()
+	n := nodetest.Start(t, t.TempDir())
+	get := func(url, accept string, change func(*tls.Config)) string {
+		c := n.TLS(nil)
+		change(c)
+		req := httptest.NewRequestWithContext(t.Context(), "GET", url, nil)
+		req.Header.Set("Accept", accept)
+		resp, err := (&http.Transport{TLSClientConfig: c}).RoundTrip(req)
+		if err != nil {
+			return mistake.OfDial(url, err).Error()
+		}
+		defer func() { _ = resp.Body.Close() }()
+		return resp.Status + resp.Header.Get("Location")
+	}
+	same, plain := func(*tls.Config) {}, strings.Replace(n.URL, "https", "http", 1)
+	wantText(t, get(plain, "", same), "400")
+	wantText(t, get(plain+"/studio/", "text/html", same), n.URL+"/studio/")
+	wantText(t, get(n.URL, "", func(c *tls.Config) { c.RootCAs = nil }), mistake.UnknownCA.Code)
+	wantText(t, get(n.URL, "", func(c *tls.Config) { c.ServerName = "other.invalid" }), mistake.WrongName.Code)
+	wantText(t, get(n.URL, "", func(c *tls.Config) { c.Time = func() time.Time { return time.Now().AddDate(1, 0, 0) } }), mistake.ServerExpired.Code)
+	wantText(t, get(n.URL, "", func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS11, tls.VersionTLS11 }), "protocol version")
+	for _, m := range []*mistake.Mistake{mistake.PlainOnTLS, mistake.ServerRejected, mistake.OldTLS} {
+		n.Log.Await(t, m.Code)
+	}
+	other := httptest.NewServer(nil)
+	defer other.Close()
+	wantText(t, get(strings.Replace(other.URL, "http", "https", 1), "", same), mistake.TLSOnPlain.Code)
+	wantText(t, get("https://127.0.0.1:0", "", same), mistake.Unreachable.Code)
+}
+
+func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	first := nodetest.Start(t, dir)
+	first.Close()
+	again := nodetest.Start(t, dir)
+	again.Want(first.Admin, 200, "GET", "/databases", "")
+	again.Close()
+
+	refused := func(want string, settings ...string) {
+		t.Helper()
+		cfg, _, err := config.Parse(append(settings, "--DataDir="+dir), nil, nil)
+		if err == nil {
+			_, err = node.Start(node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler)})
+		}
+		if err == nil {
+			t.Fatal("the node has started")
+		}
+		wantText(t, err.Error(), want)
+	}
+	refused("start it with --secure")
+	if runtime.GOOS != "windows" && os.Chmod(dir+"/certificates/node.pem", 0o644) == nil {
+		refused(mistake.SharedFile.Code, "--Setup.Mode=Secured")
+	}
+}

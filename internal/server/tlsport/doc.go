@@ -1,0 +1,6 @@
+// Package tlsport serves several protocols on one TLS port. It does the handshakes, explains those that fail, and sorts connections by ALPN. Start at New.
+//
+// It asks every client for a certificate and verifies none: whoever accepts a connection decides about its peer, and can tell it why.
+//
+// Goroutines: one accepts, and one runs for each handshake. Port.Close ends them.
+package tlsport
