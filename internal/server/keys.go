@@ -80,9 +80,9 @@ func (s *Server) mayEncrypt(ctx context.Context, name string, record json.RawMes
 	return true, nil
 }
 
-// mayHandleKeys says whether keys may come and go here: *UnsecuredError unless the settings accept that.
+// mayHandleKeys says whether keys may come and go here: *UnsecuredError if there is an address without TLS, unless the settings accept that.
 func (s *Server) mayHandleKeys() error {
-	if !s.config.Encryption.Unsecured {
+	if !s.config.Encryption.Unsecured && s.config.HasPlainURL() {
 		return &UnsecuredError{}
 	}
 	return nil

@@ -26,7 +26,7 @@ export function tempDir(t) {
 
 export class Server {
   // start runs the binary with the arguments that drivers pass, args behind them, and waits for its address.
-  static async start(t, args = ["--RunInMemory=true"], { parent = process.pid } = {}) {
+  static async start(t, args = ["--RunInMemory=true"], { parent = process.pid, startMs = START_MS } = {}) {
     const settings = path.join(tempDir(t), "settings.json");
     writeFileSync(settings, "{}");
     const recorded = TRAFFIC && !args.some((arg) => /ServerUrl/i.test(arg));
@@ -44,7 +44,7 @@ export class Server {
     ], { stdio: ["pipe", "pipe", "pipe"] });
     const server = new Server(child);
     t.after(() => server.kill());
-    server.url = await server.#address();
+    server.url = await server.#address(startMs);
     return server;
   }
 
@@ -58,7 +58,7 @@ export class Server {
     }
   }
 
-  async #address() {
+  async #address(startMs) {
     const found = new Promise((resolve) => {
       this.child.stdout.on("data", () => {
         const match = /^Server available on: (\S+)$/m.exec(this.output);
@@ -66,7 +66,7 @@ export class Server {
       });
     });
     const gone = this.ended.then(({ code }) => { throw new Error(`the server ended with ${code}:\n${this.output}`); });
-    return within(START_MS, "the server's address", Promise.race([found, gone]));
+    return within(startMs, "the server's address", Promise.race([found, gone]));
   }
 
   // askToStop ends the server as the drivers do: the words, without a line end.

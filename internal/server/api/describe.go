@@ -32,6 +32,7 @@ func descriptions() []openapi.Group {
 		{Name: "Server-wide database management", Routes: describeDatabases()},
 		{Name: "Operations", Routes: describeOperations()},
 		{Name: "Node and cluster", Routes: describeNode()},
+		{Name: "Certificates", Routes: describeSecurity()},
 	}
 }
 

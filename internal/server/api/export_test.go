@@ -37,6 +37,15 @@ func Routes() [][3]string {
 	return out
 }
 
+// NewWithoutEffects is New whose routes all answer 204.
+func NewWithoutEffects(o Options) http.Handler {
+	list := routes()
+	for i := range list {
+		list[i].handle = func(_ *handler, r *request) error { r.noContent(); return nil }
+	}
+	return newHandler(o, list)
+}
+
 // NewWithDefect is New with two more routes, GET /defect and the same of a database, whose handler writes something and then calls fail.
 func NewWithDefect(o Options, fail func()) http.Handler {
 	defect := func(_ *handler, r *request) error {

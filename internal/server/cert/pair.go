@@ -86,6 +86,21 @@ func ParsePair(data []byte, password, source string) (*Pair, error) {
 	return &Pair{Key: signer, Leaf: all[i], Issuers: slices.Concat(all[:i], all[i+1:])}, nil
 }
 
+// Parse reads a certificate from DER, PEM or PFX, with or without its key. Of a chain it is the first that is no authority.
+func Parse(data []byte, password, source string) (*x509.Certificate, error) {
+	if c, err := x509.ParseCertificate(data); err == nil {
+		return c, nil
+	}
+	_, all, err := decode(data, password)
+	switch {
+	case errors.Is(err, pkcs12.ErrIncorrectPassword):
+		return nil, mistake.BadPassword.Errorf("the password does not open %s", source)
+	case err != nil || len(all) == 0:
+		return nil, mistake.BadFile.Errorf("cannot read a certificate from %s", source)
+	}
+	return all[max(0, slices.IndexFunc(all, func(c *x509.Certificate) bool { return !c.IsCA }))], nil
+}
+
 func decode(data []byte, password string) (key any, all []*x509.Certificate, err error) {
 	start := bytes.Index(data, []byte("-----BEGIN ")) // also behind a byte order mark
 	if start < 0 {

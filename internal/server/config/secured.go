@@ -17,6 +17,11 @@ func (e Endpoint) IsTLS() bool { return e.Scheme == "https" }
 // Secured tells whether the node has an address with TLS.
 func (c Config) Secured() bool { return slices.ContainsFunc(c.ServerURLs, Endpoint.IsTLS) }
 
+// HasPlainURL tells whether the node has an address without TLS.
+func (c Config) HasPlainURL() bool {
+	return slices.ContainsFunc(c.ServerURLs, func(e Endpoint) bool { return !e.IsTLS() })
+}
+
 // completeSecurity gives a secured node its default address, puts TLS addresses first, and refuses settings that would leave TLS out silently.
 func (c *Config) completeSecurity() error {
 	if c.Security.Required && c.Origin("ServerUrl").Source == Default {
@@ -39,8 +44,7 @@ func (c *Config) completeSecurity() error {
 // CheckPlainIsMeant refuses an http address on a secured node, unless Security.UnsecuredAccessAllowed was set: it gives full access without authentication.
 // A program that embeds the node has its files anyway.
 func (c Config) CheckPlainIsMeant() error {
-	plain := slices.ContainsFunc(c.ServerURLs, func(e Endpoint) bool { return !e.IsTLS() })
-	if !plain || c.Embedded || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
+	if !c.HasPlainURL() || c.Embedded || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
 		return nil
 	}
 	return c.refusal("ServerUrl", "this node is secured, and an http address would give full access without authentication: "+

@@ -8,7 +8,7 @@ var (
 		"no-credentials", fault.Forbidden, "The client has no certificate. The Node.js clients also send none if its PEM file has an EC key.",
 		"use a client certificate, such as certificates/admin.pfx from the data directory of the first node",
 	}
-	Unregistered = &Mistake{"unregistered-certificate", fault.Forbidden, "The certificate was never registered with this cluster, or was deleted.", "ask an operator to register it"}
+	Unregistered = &Mistake{"unregistered-certificate", fault.Forbidden, "The certificate was never registered with this cluster, or was deleted.", "ask an operator to register it with rookery cert add"}
 	Expired      = &Mistake{"certificate-expired", fault.Forbidden, "The client's certificate has expired.", "ask an operator for a new one"}
 	NotYetValid  = &Mistake{"certificate-not-yet-valid", fault.Forbidden, "The clock of the server is behind, or that of the issuer was ahead.", "check the clocks"}
 	NotPermitted = &Mistake{"not-permitted", fault.Forbidden, "The clearance or the database access of the caller is too low.", "ask an operator for more access"}

@@ -15,6 +15,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/node"
@@ -60,9 +61,7 @@ func TestSecured_OnlyRegisteredCertificatesGetIn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.Server.Security().Unregister(ctx, "", reader.Leaf); err != nil {
-		t.Fatal(err)
-	}
+	n.Want(n.Admin, 204, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(reader.Leaf), "")
 	n.Want(reader, 403, "GET", stats, "")
 	for err == nil {
 		_, _, err = feed.Read(ctx)
@@ -124,6 +123,7 @@ func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
 		wantText(t, err.Error(), want)
 	}
 	refused("start it with --secure")
+	refused("choose another DataDir", "--Setup.Mode=Secured", "--RunInMemory=true")
 	if runtime.GOOS != "windows" && os.Chmod(dir+"/certificates/node.pem", 0o644) == nil {
 		refused(mistake.SharedFile.Code, "--Setup.Mode=Secured")
 	}

@@ -22,8 +22,9 @@ func (s *Service) signer() (*cert.Pair, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer clear(text)
-		return cert.ParsePair(text, "", "the cluster's authority")
+		ca, err := cert.ParsePair(text, "", "the cluster's authority")
+		clear(text)
+		return ca, err
 	}
 	return nil, errors.New("the cluster has no certificate authority")
 }
@@ -35,6 +36,9 @@ func (s *Service) bootstrap(ctx context.Context) error {
 	}
 	if len(s.state().Nodes) > 1 {
 		return errors.New("it belongs to an unsecured cluster with other nodes: remove those first")
+	}
+	if _, err := s.o.Disk.Stat(s.File(nodeFile)); err == nil && s.o.Config.RunInMemory {
+		return errors.New("it runs in memory, and would overwrite the certificates of another node: choose another DataDir")
 	}
 	ca, err := cert.NewAuthority(s.o.Now())
 	if err != nil {

@@ -1,7 +1,6 @@
 package security
 
 import (
-	"context"
 	"crypto/x509"
 	"time"
 
@@ -22,19 +21,6 @@ type Client struct {
 
 func newClient(name string, c *x509.Certificate, g access.Grant) Client {
 	return Client{Grant: g, Name: name, Thumbprint: cert.Thumbprint(c), Certificate: c.Raw, Issuer: c.RawIssuer}
-}
-
-// Register lets the holder of a certificate in.
-func (s *Service) Register(ctx context.Context, requestID, name string, c *x509.Certificate, g access.Grant) error {
-	if err := g.Validate(); err != nil {
-		return err
-	}
-	return s.change(ctx, requestID, s.clients.put(cert.Fingerprint(c), newClient(name, c, g)))
-}
-
-// Unregister locks the holder of a certificate out.
-func (s *Service) Unregister(ctx context.Context, requestID string, c *x509.Certificate) error {
-	return s.change(ctx, requestID, s.clients.remove(cert.Fingerprint(c)))
 }
 
 // Identify returns who has presented a chain in a TLS handshake, which proves that they have the key of its first certificate. Errors are *mistake.Error.

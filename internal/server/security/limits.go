@@ -3,6 +3,8 @@ package security
 import "time"
 
 const (
+	// nameLengthMax is the longest common name that X.509 allows (RFC 5280, appendix A.1).
+	nameLengthMax = 64
 	// recheckEvery is how long a stream may outlive the permission of its caller.
 	recheckEvery = time.Second
 	// renewCheckEvery is how often a node looks at the age of its certificate.

@@ -67,7 +67,7 @@ func Stranger(tb testing.TB, from time.Time) *cert.Pair {
 // Register registers a certificate, and returns it.
 func (n *Node) Register(who *cert.Pair, g access.Grant) *cert.Pair {
 	n.tb.Helper()
-	must(n.tb, n.Server.Security().Register(n.tb.Context(), "", "user", who.Leaf, g))
+	must(n.tb, n.Server.Security().Registry(access.Unsecured(), "").Put(n.tb.Context(), "user", who.Leaf, g))
 	return who
 }
 

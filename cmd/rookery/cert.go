@@ -1,0 +1,189 @@
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/internal/server/cert"
+)
+
+func newCertCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "cert", Short: "Create, list, change and revoke the client certificates of a secured server",
+		Example: `  export ROOKERY_CERT=data/certificates/admin.pfx
+  rookery cert create https://localhost:8080 shop-app.pfx --access Shop=ReadWrite
+  rookery cert list https://localhost:8080`,
+	}
+	create := newGrantCommand("create URL FILE", "Create a certificate, and write it with its key to a .pfx or .pem file", createCertificate)
+	create.Flags().Int("days", int(cert.ClientLifetime/(24*time.Hour)), "how long it is valid")
+	cmd.AddCommand(
+		create,
+		newGrantCommand("add URL FILE", "Register an existing certificate (PEM, DER or PFX); its key is not sent", addCertificate),
+		newGrantCommand("edit URL THUMBPRINT", "Change the name, the clearance or the database access of a certificate", editCertificate),
+		&cobra.Command{Use: "list URL", Short: "List the certificates", Args: cobra.ExactArgs(1), RunE: listCertificates},
+		&cobra.Command{
+			Use: "revoke URL THUMBPRINT", Short: "Delete a certificate, and end its open streams", Args: cobra.ExactArgs(2),
+			RunE: func(cmd *cobra.Command, args []string) error {
+				_, err := call(cmd.Context(), http.MethodDelete, certificatesURL(args[0])+"?thumbprint="+url.QueryEscape(args[1]), "")
+				return err
+			},
+		},
+	)
+	return cmd
+}
+
+// certificate is what the API takes and tells.
+type certificate struct {
+	Name, SecurityClearance string
+	Permissions             map[string]string
+	Thumbprint              string    `json:",omitempty"`
+	Certificate             []byte    `json:",omitempty"`
+	NotAfter                time.Time `json:",omitzero"`
+}
+
+func certificatesURL(server string) string {
+	return strings.TrimRight(server, "/") + "/admin/certificates"
+}
+
+// newGrantCommand returns a command with the flags that say what a certificate may do.
+func newGrantCommand(use, short string, run func(cmd *cobra.Command, address, argument string, c certificate) error) *cobra.Command {
+	var c certificate
+	cmd := &cobra.Command{
+		Use: use, Short: short, Args: cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if c.Name == "" {
+				c.Name = strings.TrimSuffix(filepath.Base(args[1]), filepath.Ext(args[1]))
+			}
+			return run(cmd, certificatesURL(args[0]), args[1], c)
+		},
+	}
+	cmd.Flags().StringVar(&c.Name, "name", "", "name in lists and messages; a new certificate is named after its file")
+	cmd.Flags().StringVar(&c.SecurityClearance, "clearance", "ValidUser", "ValidUser, Operator or ClusterAdmin")
+	cmd.Flags().StringToStringVar(&c.Permissions, "access", nil, "`DATABASE=LEVEL` of a ValidUser, where LEVEL is Read, ReadWrite or Admin; can be repeated")
+	return cmd
+}
+
+func (c certificate) send(cmd *cobra.Command, method, address string) ([]byte, error) {
+	body, err := json.Marshal(c)
+	if err != nil {
+		return nil, err
+	}
+	return call(cmd.Context(), method, address, string(body))
+}
+
+// createCertificate creates the file first: the server hands the key out only once.
+func createCertificate(cmd *cobra.Command, address, name string, c certificate) error {
+	form := strings.ToLower(filepath.Ext(name))
+	if form != ".pfx" && form != ".pem" {
+		return fmt.Errorf("%s: the name must end with .pfx or .pem", name)
+	}
+	days, err := cmd.Flags().GetInt("days")
+	if err != nil {
+		return err
+	}
+	c.NotAfter = time.Now().UTC().AddDate(0, 0, days)
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	archive, err := c.send(cmd, http.MethodPost, address)
+	if err == nil {
+		err = extract(file, archive, "client"+form)
+	}
+	if err := errors.Join(err, file.Close()); err != nil {
+		return errors.Join(err, os.Remove(name))
+	}
+	fmt.Fprintf(cmd.ErrOrStderr(), "wrote %s, valid until %s\n", name, c.NotAfter.Format(time.DateOnly))
+	return nil
+}
+
+func extract(to io.Writer, archive []byte, name string) error {
+	files, err := zip.NewReader(bytes.NewReader(archive), int64(len(archive)))
+	if err != nil {
+		return err
+	}
+	data, err := fs.ReadFile(files, name)
+	if err == nil {
+		_, err = to.Write(data)
+	}
+	return err
+}
+
+func addCertificate(cmd *cobra.Command, address, name string, c certificate) error {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return err
+	}
+	leaf, err := cert.Parse(data, "", name)
+	if err != nil {
+		return err
+	}
+	c.Certificate = leaf.Raw
+	_, err = c.send(cmd, http.MethodPut, address)
+	return err
+}
+
+// editCertificate keeps what no flag names.
+func editCertificate(cmd *cobra.Command, address, thumbprint string, c certificate) error {
+	all, err := getCertificates(cmd, address)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(all, func(old certificate) bool { return strings.EqualFold(old.Thumbprint, thumbprint) })
+	if i < 0 {
+		return fmt.Errorf("no certificate has the thumbprint %q: see rookery cert list", thumbprint)
+	}
+	if c.Thumbprint = thumbprint; !cmd.Flags().Changed("name") {
+		c.Name = all[i].Name
+	}
+	if !cmd.Flags().Changed("clearance") {
+		c.SecurityClearance = all[i].SecurityClearance
+	}
+	if !cmd.Flags().Changed("access") {
+		c.Permissions = all[i].Permissions
+	}
+	_, err = c.send(cmd, http.MethodPost, address+"/edit")
+	return err
+}
+
+func listCertificates(cmd *cobra.Command, args []string) error {
+	all, err := getCertificates(cmd, certificatesURL(args[0]))
+	if err != nil {
+		return err
+	}
+	table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "Thumbprint\tName\tExpires\tClearance\tAccess")
+	for _, c := range all {
+		var levels []string
+		for _, database := range slices.Sorted(maps.Keys(c.Permissions)) {
+			levels = append(levels, database+"="+c.Permissions[database])
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", c.Thumbprint, c.Name, c.NotAfter.Format(time.DateOnly), c.SecurityClearance, strings.Join(levels, ","))
+	}
+	return table.Flush()
+}
+
+func getCertificates(cmd *cobra.Command, address string) ([]certificate, error) {
+	var answer struct{ Results []certificate }
+	text, err := call(cmd.Context(), http.MethodGet, address+"?metadataOnly=true", "")
+	if err == nil {
+		err = json.Unmarshal(text, &answer)
+	}
+	return answer.Results, err
+}

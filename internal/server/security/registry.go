@@ -1,0 +1,125 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// Registry is the client certificates, as one caller may manage them. Nobody creates, changes or deletes one above their own clearance.
+type Registry struct {
+	s         *Service
+	by        access.Caller
+	requestID string
+}
+
+// Registry returns the certificates for one request of a caller. requestID may be empty.
+func (s *Service) Registry(by access.Caller, requestID string) *Registry {
+	return &Registry{s, by, requestID}
+}
+
+// List returns all certificates, by name.
+func (r *Registry) List() (list []Client) {
+	for _, one := range r.s.clients.in(r.s.state()) {
+		list = append(list, one.value)
+	}
+	slices.SortFunc(list, func(a, b Client) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Thumbprint, b.Thumbprint))
+	})
+	return list
+}
+
+// Issue creates a certificate with a new key, which only the caller gets. It is not registered yet. A zero until means cert.ClientLifetime.
+func (r *Registry) Issue(name string, g access.Grant, until time.Time) (*cert.Pair, error) {
+	now := r.s.o.Now()
+	if until = cmp.Or(until, now.Add(cert.ClientLifetime)); until.Before(now) {
+		return nil, &RequestError{"the certificate would have expired at " + until.Format(time.RFC3339)}
+	}
+	if err := r.check(name, g); err != nil {
+		return nil, err
+	}
+	ca, err := r.s.signer()
+	if err != nil {
+		return nil, err
+	}
+	key, err := cert.NewClientKey()
+	if err != nil {
+		return nil, err
+	}
+	return ca.IssueClient(name, key, now, until)
+}
+
+// Put lets the holder of a certificate in, in place of what it was allowed before.
+func (r *Registry) Put(ctx context.Context, name string, c *x509.Certificate, g access.Grant) error {
+	key := cert.Fingerprint(c)
+	old := r.s.clients.in(r.s.state())[key]
+	if err := cmp.Or(r.check(name, g), r.mayManage(old.value.Grant)); err != nil {
+		return err
+	}
+	return r.s.change(ctx, r.requestID, r.s.clients.put(key, newClient(name, c, g)).If(old.etag))
+}
+
+// Edit replaces the name and the grant of a certificate.
+func (r *Registry) Edit(ctx context.Context, thumbprint, name string, g access.Grant) error {
+	key, old, err := r.find(thumbprint)
+	if err := cmp.Or(err, r.check(name, g)); err != nil {
+		return err
+	}
+	old.value.Name, old.value.Grant = name, g
+	return r.s.change(ctx, r.requestID, r.s.clients.put(key, old.value).If(old.etag))
+}
+
+// Delete locks the holder of a certificate out. An unknown thumbprint is an error: a typo must not look like a revocation.
+func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
+	key, old, err := r.find(thumbprint)
+	if err != nil {
+		return err
+	}
+	if old.value.Thumbprint == r.by.ID {
+		return &RequestError{"you cannot delete the certificate that you are using: create its replacement, and delete it with that one"}
+	}
+	return r.s.change(ctx, r.requestID, r.s.clients.remove(key).If(old.etag))
+}
+
+// find returns a certificate that the caller may manage.
+func (r *Registry) find(thumbprint string) (key string, found row[Client], err error) {
+	for key, one := range r.s.clients.in(r.s.state()) {
+		if strings.EqualFold(one.value.Thumbprint, thumbprint) {
+			return key, one, r.mayManage(one.value.Grant)
+		}
+	}
+	return "", found, &RequestError{fmt.Sprintf("no certificate has the thumbprint %.64q", thumbprint)}
+}
+
+func (r *Registry) check(name string, g access.Grant) error {
+	if n := utf8.RuneCountInString(name); n == 0 || n > nameLengthMax || strings.ContainsFunc(name, unicode.IsControl) {
+		return &RequestError{fmt.Sprintf("a certificate needs a name of 1 to %d printable characters", nameLengthMax)}
+	}
+	return cmp.Or(g.Validate(), r.mayManage(g))
+}
+
+func (r *Registry) mayManage(g access.Grant) error {
+	if r.by.MayManage(g) {
+		return nil
+	}
+	return mistake.NotPermitted.Errorf("the clearance %s cannot manage certificates with the clearance %s", r.by.Clearance, g.Clearance)
+}
+
+// RequestError reports a change of credentials that makes no sense.
+type RequestError struct{ Why string }
+
+// Kind implements the fault package's contract.
+func (e *RequestError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *RequestError) Error() string { return e.Why }
