@@ -45,6 +45,8 @@ ROUNDS ?= 3
 RACE ?= ./internal/database ./internal/query/index ./internal/cluster/... ./internal/documents/changes ./internal/server/operation ./internal/tasks/job ./internal/tasks/replication
 # Long tests there in which one thing happens after the other.
 ALONE := Model|Compact|Replay|OverParts|MakesRoom|MoreThanOneRun
+# Tests of replication that the race detector makes ten times as long; "make race" has them.
+LONG_REPLICATION := TestSet_Random|LongBehind|NothingCrossesTwice|ArriveWhole
 # Code without goroutines that computes a lot, so that the race detector would only slow it down.
 UNWATCHED := $(foreach code,modernc.org/... github.com/klauspost/... github.com/rookerydb/rookery/internal/storage/compression/zdict,-gcflags='$(code)=-race=false')
 # Tests that go on for as long as one likes, and the packages in which "make crash" and "make answers" run them.
@@ -145,7 +147,7 @@ race: ## the tests of all packages with the race detector and invariants; long o
 .PHONY: test-race
 test-race:
 	if command -v $$(go env CC) >/dev/null; then \
-		CGO_ENABLED=1 go test -race -short -vet=off $(TAGS) -timeout 15m $(UNWATCHED) -skip '$(DEEP)|$(ALONE)' $(RACE); \
+		CGO_ENABLED=1 go test -race -short -vet=off $(TAGS) -timeout 15m $(UNWATCHED) -skip '$(DEEP)|$(ALONE)|$(LONG_REPLICATION)' $(RACE); \
 	else \
 		echo "race detector left out: it needs a C compiler, and there is no $$(go env CC)"; \
 	fi

@@ -22,7 +22,7 @@ import (
 func TestCluster_WithoutALeader(t *testing.T) {
 	disk := memfs.New()
 	clustertest.Found(t, disk, "data/System", "A", state.Node{Tag: "A"}, state.Node{Tag: "B"}, state.Node{Tag: "C"})
-	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
+	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Cluster.OperationTimeoutInSec=1"}, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
