@@ -50,7 +50,7 @@ func TestReleased_CallsAnswerAsBefore(t *testing.T) {
 }
 
 // sampleOf has a value for each kind of flag.
-var sampleOf = map[string][]string{"": nil, "string": {"x"}, "stringArray": {"a=b"}, "duration": {"1s"}, "int": {"1"}, "uint": {"1"}}
+var sampleOf = map[string][]string{"": nil, "string": {"x"}, "file": {"x"}, "stringArray": {"a=b"}, "duration": {"1s"}, "int": {"1"}, "uint": {"1"}}
 
 // Each command gets each of its flags, and --help behind it: so flags are read, and nothing is done.
 func TestReleased_CommandsTakeTheirFlags(t *testing.T) {
