@@ -87,6 +87,9 @@ func (c *Count) add(bytes int) { c.Count++; c.Bytes += int64(bytes) }
 
 // count adds a row that is neither a document nor a tombstone.
 func (r *RowReport) count(kind uint8, bytes int) {
+	if kind == docrow.RemovedKind || kind == receiptKind {
+		return // bookkeeping of replicas and retries: no data is lost with it
+	}
 	list, name := &r.Belongings, ""
 	if what, ok := docrow.Belonging(kind); ok {
 		name = what
@@ -100,6 +103,9 @@ func (r *RowReport) count(kind uint8, bytes int) {
 	c.add(bytes)
 	(*list)[name] = c
 }
+
+// receiptKind is the row kind of docs/format/receipt.md, whose package needs the storage engine.
+const receiptKind = 12
 
 // OutputReport is what one file got.
 type OutputReport struct {
