@@ -31,11 +31,11 @@ func (s *Service) signer() (*cert.Pair, error) {
 
 // bootstrap creates the authority and the first administrator. The files come first: after a crash before the decision, the next start replaces them.
 func (s *Service) bootstrap(ctx context.Context) error {
+	if len(s.state().Nodes) > 1 {
+		return errors.New("it belongs to a cluster with other nodes, and connections between nodes do not support TLS")
+	}
 	if s.state().Secured() {
 		return nil
-	}
-	if len(s.state().Nodes) > 1 {
-		return errors.New("it belongs to an unsecured cluster with other nodes: remove those first")
 	}
 	if _, err := s.o.Disk.Stat(s.File(nodeFile)); err == nil && s.o.Config.RunInMemory {
 		return errors.New("it runs in memory, and would overwrite the certificates of another node: choose another DataDir")
