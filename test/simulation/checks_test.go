@@ -117,7 +117,7 @@ func lineDifference(a, b string) string {
 	one, other := strings.Split(a, "\n"), strings.Split(b, "\n")
 	for i := range min(len(one), len(other)) {
 		if one[i] != other[i] {
-			return "< " + one[i] + "\n> " + other[i]
+			return "< " + strings.Join(one[i:min(len(one), i+8)], "\n< ") + "\n> " + strings.Join(other[i:min(len(other), i+8)], "\n> ")
 		}
 	}
 	return fmt.Sprintf("%d and %d lines", len(one), len(other))
@@ -138,7 +138,8 @@ func (w *world) contents(l *life) string {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintln(&b, d.ID, d.ChangeVector, d.Flags, string(d.Data.Text()), string(d.Extensions.Attachments), string(d.Extensions.Counters), string(d.Extensions.TimeSeries))
+			current := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
+			fmt.Fprintln(&b, d.ID, string(d.Extensions.Attachments), string(d.Extensions.Counters), string(d.Extensions.TimeSeries))
 			var versions []string // and revisions: each node has them in the order in which they came
 			for r, err := range store.Revisions(tx, d.ID) {
 				if err != nil {
@@ -150,8 +151,10 @@ func (w *world) contents(l *life) string {
 				if err != nil {
 					return err
 				}
+				current = "in conflict" // d is whichever version reached this node first
 				versions = append(versions, fmt.Sprintln("  version", v.ChangeVector, v.Deleted, string(v.Data.Text())))
 			}
+			fmt.Fprintln(&b, d.ID, current)
 			slices.Sort(versions)
 			b.WriteString(strings.Join(versions, ""))
 			for c, err := range store.Counters(tx, d.ID) {

@@ -52,7 +52,7 @@ func transact(c *client) error {
 
 // proposals make a command of each type that an operator asks for, about a database that is there for that only.
 var proposals = []func(c *client, name string) state.Command{
-	func(_ *client, name string) state.Command { return newDatabase(name, 2) },
+	func(c *client, name string) state.Command { return c.w.newDatabase(name, 2) },
 	func(c *client, name string) state.Command {
 		return state.ChangeSecurity{Changes: []state.SecurityChange{{Kind: "secret", Name: name, Value: fmt.Append(nil, c.number)}}}
 	},
@@ -129,10 +129,11 @@ func administer(c *client) error {
 	return c.live(err)
 }
 
-func newDatabase(name string, replicas int) state.CreateDatabase {
+// newDatabase leaves conflicts without a script unresolved in every fourth seed, so that replicas must agree on their versions, too.
+func (w *world) newDatabase(name string, replicas int) state.CreateDatabase {
 	record := `{"DatabaseName":%q,"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot"]},` +
-		`"ConflictSolverConfig":{"ResolveByCollection":{"Merged":{"Script":"return {v: Math.max(...docs.map(d => d.v))};"}}}}`
-	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name))}
+		`"ConflictSolverConfig":{"ResolveToLatest":%t,"ResolveByCollection":{"Merged":{"Script":"return {v: Math.max(...docs.map(d => d.v))};"}}}}`
+	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name, w.seed%4 != 0))}
 }
 
 // changeMembers lets the spare node join, vote, watch or go.

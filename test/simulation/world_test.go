@@ -233,7 +233,7 @@ func (w *world) form(size int) {
 			w.t.Fatalf("%s does not join: %v", n.address, err)
 		}
 	}
-	if _, err := first.CreateDatabase(ctx, "", newDatabase(dbName, size)); err != nil {
+	if _, err := first.CreateDatabase(ctx, "", w.newDatabase(dbName, size)); err != nil {
 		w.t.Fatal(err)
 	}
 	w.until("all have the database", 20*time.Second, func() string {
