@@ -340,7 +340,8 @@ func (c *Cluster) HandOver(ctx context.Context) error {
 		err := c.call(ctx, func() {
 			var best raft.Member
 			for _, m := range c.log.Members() {
-				if m.Votes && m.Active && m.Matches >= best.Matches {
+				// Active followers are preferred, not required: each quorum check marks all of them inactive until the next heartbeat.
+				if m.Votes && (m.Active && !best.Active || m.Active == best.Active && m.Matches >= best.Matches) {
 					best = m
 				}
 			}

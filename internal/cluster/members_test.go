@@ -99,19 +99,22 @@ func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
 
 // A leader that stops as planned has another one lead first: nobody waits for an election.
 func TestHandOver_LeavesALeader(t *testing.T) {
-	inBubble(t, func(s *several) {
-		t := s.t
-		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
-		before := s.leader(s.nodes...)
-		start := time.Now()
-		if err := before.HandOver(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		after := s.leader(s.without(before)...)
-		if after == before || time.Since(start) > 5*tick {
-			t.Errorf("node %s leads after node %s, %v later", after.Tag(), before.Tag(), time.Since(start))
-		}
-	})
+	for phase := range time.Duration(20) { // some fall right after a quorum check, when no follower counts as active
+		inBubble(t, func(s *several) {
+			t := s.t
+			s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+			before := s.leader(s.nodes...)
+			<-time.After(phase * tick) // virtual time
+			start := time.Now()
+			if err := before.HandOver(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			after := s.leader(s.without(before)...)
+			if after == before || time.Since(start) > 5*tick {
+				t.Errorf("node %s leads after node %s, %v later", after.Tag(), before.Tag(), time.Since(start))
+			}
+		})
+	}
 }
 
 // Fresh nodes that are told to join each other, in a ring, end in one cluster.
