@@ -22,16 +22,19 @@ const (
 	stopTime  = 20 * time.Second
 )
 
+// builtIn is the folder of the binary that rookeryBinary has built; empty if no test has asked for one.
+var builtIn string
+
 // rookeryBinary returns the program under test, building it once when ROOKERY_BIN does not name one.
 var rookeryBinary = sync.OnceValues(func() (string, error) {
 	if named := os.Getenv("ROOKERY_BIN"); named != "" {
 		return filepath.Abs(named)
 	}
-	dir, err := os.MkdirTemp("", "rookery-e2e-bin-")
-	if err != nil {
+	var err error
+	if builtIn, err = os.MkdirTemp("", "rookery-e2e-bin-"); err != nil {
 		return "", err
 	}
-	built := filepath.Join(dir, "rookery")
+	built := filepath.Join(builtIn, "rookery")
 	out, err := exec.Command("go", "build", "-o", built, "github.com/rookerydb/rookery/cmd/rookery").CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("build the binary: %w\n%s", err, out)
@@ -41,11 +44,7 @@ var rookeryBinary = sync.OnceValues(func() (string, error) {
 
 func TestMain(m *testing.M) {
 	code := m.Run()
-	if os.Getenv("ROOKERY_BIN") == "" {
-		if built, err := rookeryBinary(); err == nil {
-			os.RemoveAll(filepath.Dir(built))
-		}
-	}
+	os.RemoveAll(builtIn)
 	os.Exit(code)
 }
 
