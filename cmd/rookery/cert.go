@@ -33,7 +33,7 @@ func newCertCommand() *cobra.Command {
 	create := newGrantCommand("create URL FILE", "Create a certificate, and write it with its key to a .pfx or .pem file", createCertificate)
 	create.Flags().Int("days", int(cert.ClientLifetime/(24*time.Hour)), "how long it is valid")
 	cmd.AddCommand(
-		create,
+		create, newAuthorityCommand(), newRotateAuthorityCommand(),
 		newGrantCommand("add URL FILE", "Register an existing certificate (PEM, DER or PFX); its key is not sent", addCertificate),
 		newGrantCommand("edit URL THUMBPRINT", "Change the name, the clearance or the database access of a certificate", editCertificate),
 		&cobra.Command{Use: "list URL", Short: "List the certificates", Args: cobra.ExactArgs(1), RunE: listCertificates},

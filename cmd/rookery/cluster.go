@@ -48,7 +48,7 @@ func newClusterCommand() *cobra.Command {
 				return changeNodes(cmd, http.MethodPost, args[0]+"/admin/cluster/node?"+params.Encode(), "moved")
 			},
 		},
-		newRecoverCommand(),
+		newRecoverCommand(), newTokenCommand(),
 	)
 	return cmd
 }

@@ -20,21 +20,25 @@ import (
 
 func newDemoCommand() *cobra.Command {
 	var address string
-	var once bool
+	var once, secure bool
 	var nodes int
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Start a temporary server with sample data and run example queries",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if nodes > 1 {
-				return demoCluster(cmd, address, nodes, once)
+			if secure {
+				address = strings.Replace(address, "http://", "https://", 1)
+			}
+			if nodes > 1 || strings.HasPrefix(address, "https:") {
+				return demoCluster(cmd, address, max(nodes, 1), once)
 			}
 			return demo(cmd, address, once)
 		},
 	}
 	cmd.Flags().StringVar(&address, "url", "http://127.0.0.1:8080", "address to listen on; falls back to a free port if it is in use")
 	cmd.Flags().BoolVar(&once, "once", false, "exit after the example queries")
+	cmd.Flags().BoolVar(&secure, "secure", false, "use TLS and authentication; the nodes join with a token")
 	cmd.Flags().IntVar(&nodes, "nodes", 1, "number of nodes; with 2 to 7 they form a cluster, and commands on standard input kill and cut them off")
 	return cmd
 }
@@ -215,4 +219,13 @@ func call(ctx context.Context, method, address, body string) ([]byte, error) {
 		return nil, fmt.Errorf("%s %s answered %s: %s", method, address, resp.Status, answer)
 	}
 	return answer, nil
+}
+
+// callJSON is call for an answer in JSON.
+func callJSON(ctx context.Context, method, address, body string, into any) error {
+	text, err := call(ctx, method, address, body)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
 }

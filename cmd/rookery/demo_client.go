@@ -45,7 +45,6 @@ func (d *clusterDemo) noteWrite(node string, waited time.Duration) {
 
 // write puts one document after another, at the first node that takes it.
 func (d *clusterDemo) write(ctx context.Context) {
-	client := &http.Client{Timeout: demoWriteTimeout}
 	clock := time.NewTicker(demoWriteEvery)
 	defer clock.Stop()
 	for n, at := 1, 0; ; n++ {
@@ -56,7 +55,7 @@ func (d *clusterDemo) write(ctx context.Context) {
 			return
 		}
 		began := time.Now()
-		for d.put(ctx, client, d.nodes[at], n) != nil && ctx.Err() == nil {
+		for d.put(ctx, d.nodes[at], n) != nil && ctx.Err() == nil {
 			at = (at + 1) % len(d.nodes)
 			select { // all may be down, and refuse at once
 			case <-clock.C:
@@ -69,13 +68,15 @@ func (d *clusterDemo) write(ctx context.Context) {
 	}
 }
 
-func (d *clusterDemo) put(ctx context.Context, client *http.Client, node *demoNode, n int) error {
+func (d *clusterDemo) put(ctx context.Context, node *demoNode, n int) error {
+	ctx, cancel := context.WithTimeout(ctx, demoWriteTimeout)
+	defer cancel()
 	body := fmt.Sprintf(`{"Number":%d,"@metadata":{"@collection":"Heartbeats"}}`, n)
 	request, err := http.NewRequestWithContext(ctx, http.MethodPut, fmt.Sprintf("%s/databases/%s/docs?id=heartbeats/%d", node.url, demoDatabase, n), strings.NewReader(body))
 	if err != nil {
 		return err
 	}
-	response, err := client.Do(request)
+	response, err := sendRequest(request)
 	if err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/security"
 )
 
 const (
@@ -73,23 +74,30 @@ func demoCluster(cmd *cobra.Command, address string, n int, once bool) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	d := &clusterDemo{out: cmd.OutOrStdout()}
-	err = d.start(ctx, cmd, address, dir, n)
+	began := time.Now()
+	err = d.start(ctx, address, dir, n)
+	if err == nil {
+		ctx, err = credentials{certFile: d.adminFile()}.attach(ctx)
+	}
+	if err == nil {
+		err = d.fill(ctx, began)
+	}
 	if err == nil && !once {
 		err = d.obey(ctx, cmd.InOrStdin())
 	}
 	return errors.Join(err, d.stop())
 }
 
-// start starts the nodes one after the other, lets them join, and puts the sample database on all of them.
-func (d *clusterDemo) start(ctx context.Context, cmd *cobra.Command, address, dir string, n int) error {
-	began := time.Now()
+// start starts the nodes one after the other, and lets them join.
+func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) error {
+	var joining []string // settings with which a node joins by itself
 	base, err := url.Parse(address)
 	if err != nil {
 		return &usageError{fmt.Sprintf("%q is no URL", address)}
 	}
 	for i := range n {
 		tag := string(rune('A' + i))
-		cfg, _, err := config.Parse([]string{"--ServerUrl=" + freeAddress(nextAddress(base, i)), "--DataDir=" + filepath.Join(dir, tag)}, nil, os.ReadFile)
+		cfg, _, err := config.Parse(append([]string{"--ServerUrl=" + freeAddress(nextAddress(base, i)), "--DataDir=" + filepath.Join(dir, tag)}, joining...), nil, os.ReadFile)
 		if err != nil {
 			return err
 		}
@@ -101,13 +109,53 @@ func (d *clusterDemo) start(ctx context.Context, cmd *cobra.Command, address, di
 			return err
 		}
 		d.nodes = append(d.nodes, node)
-		if i > 0 {
-			if _, err := d.nodes[0].running.Server.AddNode(ctx, "", node.url, tag, false); err != nil {
-				return err
-			}
+		switch first := d.nodes[0].running.Server; {
+		case i == 0 && cfg.Secured():
+			var token string
+			_, token, err = first.Security().NewJoinToken(ctx, security.JoinToken{Name: "demo"}, security.TokenLifetime)
+			joining = []string{"--Cluster.Join=" + node.url, tokenSetting + token}
+		case cfg.Secured():
+			err = awaitJoined(ctx, node.running)
+		case i > 0:
+			_, err = first.AddNode(ctx, "", node.url, tag, false)
+		}
+		if err != nil {
+			return err
 		}
 	}
-	first := d.nodes[0].url
+	return nil
+}
+
+// awaitJoined returns when a node has the state of the cluster that it joins.
+func awaitJoined(ctx context.Context, n *listening) error {
+	ctx, cancel := context.WithTimeout(ctx, n.Server.Config().Cluster.OperationTimeout)
+	defer cancel()
+	for {
+		now, changed := n.Server.Cluster().Changed()
+		if len(now.Nodes) > 1 {
+			return nil
+		}
+		select {
+		case <-changed:
+		case err := <-n.Failed():
+			return err
+		case <-ctx.Done():
+			return fmt.Errorf("%s has not joined: %w", n.url, ctx.Err())
+		}
+	}
+}
+
+// adminFile returns the administrator's certificate; empty if the demo is not secured.
+func (d *clusterDemo) adminFile() string {
+	if sec := d.nodes[0].running.Server.Security(); sec != nil {
+		return sec.File(security.AdminPFXFile)
+	}
+	return ""
+}
+
+// fill puts the sample database on all nodes.
+func (d *clusterDemo) fill(ctx context.Context, began time.Time) error {
+	first, n := d.nodes[0].url, len(d.nodes)
 	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
 	if _, err := call(ctx, http.MethodPut, fmt.Sprintf("%s/admin/databases?name=%s&replicationFactor=%d", first, demoDatabase, n), record); err != nil {
 		return err
@@ -120,6 +168,10 @@ func (d *clusterDemo) start(ctx context.Context, cmd *cobra.Command, address, di
 		fmt.Fprintf(d.out, "  %s  %s/studio/#/db/%s/documents\n", node.tag, node.url, demoDatabase)
 	}
 	fmt.Fprintf(d.out, "\nNodes and replication: %s/studio/#/cluster\n", first)
+	if pfx := d.adminFile(); pfx != "" {
+		ca := filepath.Join(filepath.Dir(pfx), security.AuthoritiesFile)
+		fmt.Fprintf(d.out, "\nFor the Studio, import %s into your browser, and trust %s. For commands:\n\n  export ROOKERY_CERT=%[1]s\n  %[3]s cluster status %s\n", pfx, ca, os.Args[0], first)
+	}
 	return nil
 }
 

@@ -11,10 +11,17 @@ import (
 
 // A newcomer breaks the cluster of the demo: the client goes on, and each command says what came of it.
 func TestDemoCluster_SaysWhatHappens(t *testing.T) {
+	t.Run("plain", func(t *testing.T) { breakDemoCluster(t) })
+	t.Run("secured", func(t *testing.T) { breakDemoCluster(t, "--secure") })
+}
+
+func breakDemoCluster(t *testing.T, flags ...string) {
+	t.Helper()
+	t.Parallel()
 	in, commands := io.Pipe()
 	out, written := io.Pipe()
 	cmd := newDemoCommand()
-	cmd.SetArgs([]string{"--nodes", "3", "--url", "http://127.0.0.1:0"})
+	cmd.SetArgs(append(flags, "--nodes", "3", "--url", "http://127.0.0.1:0"))
 	cmd.SetIn(in)
 	cmd.SetOut(written)
 	done := make(chan error, 1)

@@ -11,10 +11,12 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/studio"
 )
@@ -62,6 +64,9 @@ func listenAll(endpoints []config.Endpoint) ([]net.Listener, error) {
 	var listeners []net.Listener
 	for _, e := range endpoints {
 		l, err := net.Listen("tcp", e.Address())
+		if errors.Is(err, syscall.EADDRINUSE) {
+			err = mistake.PortTaken.Errorf("address already in use")
+		}
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("bind %s: %w", e, err), node.CloseAll(listeners))
 		}

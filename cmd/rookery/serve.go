@@ -1,12 +1,14 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -15,6 +17,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/security"
 )
 
 // parentPollEvery is how often a node started by a test driver looks whether the driver still lives.
@@ -33,7 +36,8 @@ override earlier ones. See docs/settings.md for all settings. The most common:
   --DataDir=DIR                       data directory
   --RunInMemory=true                  keep all data in memory
   --secure                            use TLS and authentication; creates the certificates on the first start
-  --join URL                          join the cluster of the node at URL; later starts do not need it`,
+  --join URL                          join the cluster of the node at URL; later starts do not need it
+  --token TOKEN                       the join token of a secured cluster; - reads it from standard input`,
 		Example:            "  rookery serve --DataDir=./data --ServerUrl=http://127.0.0.1:8080",
 		DisableFlagParsing: true, // settings are not flags: config reads them
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -49,7 +53,11 @@ override earlier ones. See docs/settings.md for all settings. The most common:
 
 // serve runs a node until one of the ways to stop it is used.
 func serve(cmd *cobra.Command, args []string) error {
-	cfg, warnings, err := config.Parse(spellOut(args), os.Environ(), os.ReadFile)
+	args = spellOut(args)
+	if err := readToken(args, cmd.InOrStdin()); err != nil {
+		return err
+	}
+	cfg, warnings, err := config.Parse(args, os.Environ(), os.ReadFile)
 	if err != nil {
 		return err
 	}
@@ -67,6 +75,9 @@ func serve(cmd *cobra.Command, args []string) error {
 	}
 	// One write for the whole line: test drivers read what has come so far.
 	fmt.Fprint(cmd.OutOrStdout(), "Server available on: "+n.url+"\n")
+	if err := invite(cmd.Context(), cmd.OutOrStdout(), n); err != nil {
+		log.Warn("no join token was created", "err", err)
+	}
 	reason, err := stopper.wait(n)
 	if err != nil {
 		return errors.Join(err, n.Server.Close())
@@ -75,18 +86,21 @@ func serve(cmd *cobra.Command, args []string) error {
 	return n.Stop()
 }
 
-// spellOut writes the short flags "--secure" and "--join URL" as the settings that they are.
+// tokenSetting is what "--token" stands for.
+const tokenSetting = "--Cluster.Token="
+
+// spellOut writes the short flags "--secure", "--join URL" and "--token TOKEN" as the settings that they are.
 func spellOut(args []string) []string {
-	const flag, setting = "--join", "--Cluster.Join="
+	settings := map[string]string{"--join": "--Cluster.Join=", "--token": tokenSetting}
 	var out []string
 	for i := 0; i < len(args); i++ {
-		url, same := strings.CutPrefix(args[i], flag+"=")
-		switch {
+		flag, value, hasValue := strings.Cut(args[i], "=")
+		switch setting := settings[flag]; {
 		case args[i] == "--secure":
 			out = append(out, "--Setup.Mode=Secured")
-		case same:
-			out = append(out, setting+url)
-		case args[i] == flag && i+1 < len(args):
+		case setting != "" && hasValue:
+			out = append(out, setting+value)
+		case setting != "" && i+1 < len(args):
 			i++
 			out = append(out, setting+args[i])
 		default:
@@ -94,6 +108,33 @@ func spellOut(args []string) []string {
 		}
 	}
 	return out
+}
+
+// readToken replaces the token "-" with the first word of standard input, which other users cannot see in the list of processes.
+func readToken(args []string, stdin io.Reader) error {
+	i := slices.Index(args, tokenSetting+"-")
+	if i < 0 {
+		return nil
+	}
+	var token string
+	if _, err := fmt.Fscan(stdin, &token); err != nil {
+		return fmt.Errorf("read the join token from standard input: %w", err)
+	}
+	args[i] = tokenSetting + token
+	return nil
+}
+
+// invite prints how other nodes join, on the first start of a secured cluster.
+func invite(ctx context.Context, out io.Writer, n *listening) error {
+	sec := n.Server.Security()
+	if sec == nil || !sec.Founded() {
+		return nil
+	}
+	_, token, err := sec.NewJoinToken(ctx, security.JoinToken{Name: "first start"}, security.TokenLifetime)
+	if err == nil {
+		fmt.Fprintf(out, "\nTo add a node, run this on its machine within an hour:\n\n  %s\n\n", security.JoinCommand(n.url, token))
+	}
+	return err
 }
 
 // stopper watches for the wishes to stop a node.
@@ -139,6 +180,8 @@ func (s *stopper) wait(n *listening) (reason string, err error) {
 			return "console script", nil
 		case err := <-n.Served():
 			return "", fmt.Errorf("serve %s: %w", n.url, err)
+		case err := <-n.Failed():
+			return "", err
 		case <-poll:
 			if !processExists(s.parent) {
 				return "parent process is gone", nil

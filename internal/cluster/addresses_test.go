@@ -43,7 +43,7 @@ func TestMeet_FindsAClusterThatHasMoved(t *testing.T) {
 			t.Fatalf("node %s leads, and nobody can have told the others where it is", lead.Leader)
 		}
 		for _, n := range s.nodes[1:] {
-			if err := n.Meet(t.Context(), "a2"); err != nil {
+			if _, err := n.Meet(t.Context(), "a2"); err != nil {
 				t.Error(err)
 			}
 		}

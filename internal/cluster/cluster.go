@@ -33,6 +33,8 @@ type Options struct {
 	Ticks <-chan time.Time
 	// Network leads to other nodes; nil for a node that never meets any.
 	Network transport.Network
+	// Guard checks the credentials of other nodes; nil: there are none.
+	Guard transport.Guard
 	// Settings are those that must be equal on all nodes.
 	Settings map[string]string
 	// Services are what other nodes can open a connection for with Dial, besides those of the cluster itself.
@@ -203,6 +205,9 @@ func (c *Cluster) Tag() string { return c.identity.Load().Tag }
 // NodeID returns a GUID that no other node has, whatever its tag.
 func (c *Cluster) NodeID() string { return c.identity.Load().Instance }
 
+// RaftID returns the number of this node's membership. It gets another one whenever it joins a cluster.
+func (c *Cluster) RaftID() uint64 { return c.identity.Load().RaftID }
+
 // State returns the newest State.
 func (c *Cluster) State() *state.State { return c.published.Load().state }
 
@@ -300,7 +305,7 @@ func (c *Cluster) proposeUntilDone(ctx context.Context, p Proposal) (Result, err
 		}
 		_, noLeader := errors.AsType[*raft.NoLeaderError](err)
 		_, uncertain := errors.AsType[*UncertainError](err)
-		if !noLeader && (!uncertain || p.RequestID == "" && !planted.Is(planted.RepeatUncertain) || c.isAlone()) || c.awaitLeader(ctx) != nil {
+		if !noLeader && (!uncertain || p.RequestID == "" && !planted.Is(planted.RepeatUncertain) || c.IsAlone()) || c.awaitLeader(ctx) != nil {
 			if open && noLeader {
 				err = before // "nothing was changed" is only true of this try
 			}

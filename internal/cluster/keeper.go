@@ -47,6 +47,7 @@ func (k *keeper) show(ctx context.Context) {
 	if now := k.c.now(); now.Sub(k.shown) >= adoptEvery {
 		k.shown = now
 		k.stopCopy(ctx)
+		k.c.endpoint.Recheck()
 		for _, n := range k.c.State().Nodes {
 			if n.ID() != k.c.identity.Load().RaftID {
 				k.c.endpoint.Post(n.ID(), transport.Pulse, nil)

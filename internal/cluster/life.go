@@ -172,8 +172,8 @@ func (c *Cluster) Leadership() Leadership {
 	return l
 }
 
-// isAlone reports whether this node decides by itself. One that was removed and has not been told yet does not, nor does one that waits for the log of its cluster.
-func (c *Cluster) isAlone() bool {
+// IsAlone reports whether this node decides by itself. One that was removed and has not been told yet does not, nor does one that waits for the log of its cluster.
+func (c *Cluster) IsAlone() bool {
 	now := c.State()
 	return len(now.Nodes) == 1 && now.Nodes[0].ID() == c.identity.Load().RaftID && now.Index > 0
 }
@@ -181,7 +181,7 @@ func (c *Cluster) isAlone() bool {
 // Barrier returns when this node has applied all that was decided anywhere before the call. Errors: that of ctx, with a *raft.NoLeaderError if no majority answered until its deadline, *ClosedError, *FailedError,
 // *MovedError, *NoMajorityError.
 func (c *Cluster) Barrier(ctx context.Context) error {
-	if c.endpoint == nil || c.isAlone() {
+	if c.endpoint == nil || c.IsAlone() {
 		return nil // what was decided was published before anybody was told
 	}
 	ctx, stop := c.untilCutOff(ctx)

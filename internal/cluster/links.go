@@ -34,7 +34,7 @@ func (c *Cluster) openEndpoint() {
 	}
 	maps.Copy(services, o.Services)
 	c.endpoint = transport.New(transport.Options{
-		Network: o.Network, Logger: o.Logger, Now: o.Now, Rand: c.newRand(), Self: c.self, Settings: o.Settings, PulseSilence: o.PulseSilence,
+		Network: o.Network, Guard: o.Guard, Logger: o.Logger, Now: o.Now, Rand: c.newRand(), Self: c.self, Settings: o.Settings, PulseSilence: o.PulseSilence,
 		Addresses: c.addressesOf, Admit: c.admit, Services: services,
 		Receive: func(_ uint64, message []byte) {
 			select {
@@ -63,10 +63,10 @@ func (c *Cluster) Serve(l net.Listener) error {
 	return c.endpoint.Serve(l)
 }
 
-// Meet exchanges addresses with whoever is at an address for nodes, if it belongs to this cluster. A *transport.RefusedError says why it does not.
-func (c *Cluster) Meet(ctx context.Context, address string) error {
+// Meet exchanges addresses with whoever is at an address for nodes, if it belongs to this cluster, and returns who that is. A *transport.RefusedError says why it does not.
+func (c *Cluster) Meet(ctx context.Context, address string) (transport.Identity, error) {
 	if c.endpoint == nil {
-		return errors.New("this node has no network")
+		return transport.Identity{}, errors.New("this node has no network")
 	}
 	return c.endpoint.GreetAddress(ctx, address)
 }

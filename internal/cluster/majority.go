@@ -33,7 +33,7 @@ func (c *Cluster) missingMajority() *NoMajorityError {
 // untilCutOff returns a context that ends early, with a *NoMajorityError as its cause, once majorityWait has passed and this node has neither a leader
 // nor a connection to a majority. Background work has no deadline, and goes on waiting.
 func (c *Cluster) untilCutOff(ctx context.Context) (_ context.Context, stop func()) {
-	if _, bounded := ctx.Deadline(); !bounded || c.endpoint == nil || c.isAlone() {
+	if _, bounded := ctx.Deadline(); !bounded || c.endpoint == nil || c.IsAlone() {
 		return ctx, func() {}
 	}
 	within, cancel := context.WithCancelCause(ctx)

@@ -181,8 +181,7 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 	}
 	result, err := c.proposeChange(ctx, p, raft.AddLearner, id)
 	if exists, ok := errors.AsType[*state.NodeExistsError](err); ok && exists.Same {
-		node, _ := c.State().Node(exists.Tag)
-		return MemberResult{Index: c.State().Index, Tag: exists.Tag}, c.adoptSoon(ctx, node)
+		return c.adoptAgain(ctx, exists.Tag, cmp.Or(n.URL, peer.URL), n.Address)
 	}
 	if err != nil {
 		return MemberResult{}, err
@@ -190,6 +189,17 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 	tag := result.Outcomes[0].Name
 	node, _ := c.State().Node(tag)
 	return MemberResult{Index: result.Index, Tag: tag}, c.adoptSoon(ctx, node)
+}
+
+// adoptAgain is addNode for a node that was taken in and has not heard of it. It may have restarted at another address, which it cannot announce before it knows its cluster.
+func (c *Cluster) adoptAgain(ctx context.Context, tag, url, address string) (MemberResult, error) {
+	if node, _ := c.State().Node(tag); node.URL != url || node.Address != address {
+		if _, err := c.SetAddress(ctx, "", tag, url, address); err != nil {
+			return MemberResult{}, err
+		}
+	}
+	node, _ := c.State().Node(tag)
+	return MemberResult{Index: c.State().Index, Tag: tag}, c.adoptSoon(ctx, node)
 }
 
 // joinQuestion is what a cluster says to a node.

@@ -116,13 +116,13 @@ func TestRecover_IsOneStep(t *testing.T) {
 			disk := last.disk.AfterCrash(memfs.SyncedOnly, 1, memfs.DieAtOp(op))
 			_, failed := cluster.Recover(options(disk), true)
 			left, err := cluster.Recover(options(disk.AfterCrash(memfs.SyncedOnly, 1)), false)
-			_, isAlone := errors.AsType[*cluster.RecoveryError](err)
+			_, IsAlone := errors.AsType[*cluster.RecoveryError](err)
 			switch {
-			case failed == nil && !isAlone:
+			case failed == nil && !IsAlone:
 				t.Fatalf("after operation %d it was done, and is not: %v", op, err)
-			case !isAlone && (err != nil || cmp.Diff(left, plan) != ""):
+			case !IsAlone && (err != nil || cmp.Diff(left, plan) != ""):
 				t.Fatalf("after operation %d there is something else: %+v, %v", op, left, err)
-			case !isAlone:
+			case !IsAlone:
 				before++
 			}
 			if failed == nil {

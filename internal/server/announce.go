@@ -35,7 +35,7 @@ func (s *Server) announce(ctx context.Context, url, address string) {
 			}
 		}
 	})
-	if len(nodes.Nodes) == 1 {
+	if s.cluster.IsAlone() {
 		<-tried
 	}
 }

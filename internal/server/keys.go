@@ -106,10 +106,11 @@ func (s *Server) encryption(ctx context.Context, record *state.Database) (*stora
 			return nil, fmt.Errorf("its directory holds data: %w", err)
 		case !errors.Is(statErr, fs.ErrNotExist):
 			return nil, statErr
-		case len(record.Topology.Nodes()) > 1: // all replicas have one key, and no node sends it to another
-			return nil, fmt.Errorf("replicas of an encrypted database need the same key, so store it on this node too (POST /admin/secrets?name=%s): %w", record.Name, err)
+		case len(record.Topology.Nodes()) == 1:
+			key, err = s.keys.Create(ctx, db)
+		default: // all replicas have one key
+			key, err = s.sharedKey(ctx, record, db)
 		}
-		key, err = s.keys.Create(ctx, db)
 	}
 	if err != nil {
 		return nil, err

@@ -44,6 +44,8 @@ const (
 	handOverLookEvery = 20 * time.Millisecond
 	// peersLookEvery is how often who waits for other nodes looks whether they can be reached.
 	peersLookEvery = 200 * time.Millisecond
+	// keyWait is how long a new replica of an encrypted database waits for its key, before it reports that it has none and tries again later.
+	keyWait = 5 * time.Second
 	// infoBytesMax bounds what another node says of itself.
 	infoBytesMax = 64 << 10
 )

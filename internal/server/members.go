@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 // TellAddress tells the cluster that this node listens for others at address, a host with a port, and that its HTTP API is at url.
@@ -34,19 +36,31 @@ type NodeInfo struct {
 
 // AddNode lets the node at a URL of its HTTP API join the cluster. Errors: *cluster.JoinError, *state.NodeExistsError, and those of cluster.ChangeMembers.
 func (s *Server) AddNode(ctx context.Context, requestID, nodeURL, tag string, watcher bool) (cluster.MemberResult, error) {
+	if s.cluster.State().Secured() || s.security != nil {
+		return cluster.MemberResult{}, mistake.TokenMissing.Errorf("a node cannot be added to a secured cluster by its URL")
+	}
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	nodeURL = strings.TrimRight(nodeURL, "/")
-	info, err := nodeInfoOf(ctx, nodeURL)
+	info, err := s.nodeInfoOf(ctx, nodeURL)
 	if err != nil {
 		return cluster.MemberResult{}, err
 	}
-	if err := s.reachableFrom(info.NodeAddress); err != nil {
+	return s.addNode(ctx, requestID, cluster.NewNode{Address: info.NodeAddress, URL: nodeURL, Tag: tag, Watcher: watcher})
+}
+
+// ServeJoins lets in the nodes that come with a token, until l is closed. The node must be secured.
+func (s *Server) ServeJoins(l net.Listener) {
+	s.security.ServeJoins(l, func(ctx context.Context, n cluster.NewNode) (cluster.MemberResult, error) {
+		return s.addNode(ctx, "", n)
+	})
+}
+
+func (s *Server) addNode(ctx context.Context, requestID string, n cluster.NewNode) (cluster.MemberResult, error) {
+	if err := s.reachableFrom(n.Address); err != nil {
 		return cluster.MemberResult{}, err
 	}
-	return s.cluster.ChangeMembers(ctx, cluster.MemberChange{
-		Request: requestID, Add: &cluster.NewNode{Address: info.NodeAddress, URL: nodeURL, Tag: tag, Watcher: watcher},
-	})
+	return s.ChangeMembers(ctx, cluster.MemberChange{Request: requestID, Add: &n})
 }
 
 // MoveNode says that the node called tag is reached at a URL of its HTTP API now. Errors: *AddressError, *cluster.JoinError when no node is there,
@@ -55,7 +69,7 @@ func (s *Server) MoveNode(ctx context.Context, requestID, tag, nodeURL string) (
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	nodeURL = strings.TrimRight(nodeURL, "/")
-	info, err := nodeInfoOf(ctx, nodeURL)
+	info, err := s.nodeInfoOf(ctx, nodeURL)
 	if err != nil {
 		return cluster.MemberResult{}, err
 	}
@@ -69,11 +83,10 @@ func (s *Server) MoveNode(ctx context.Context, requestID, tag, nodeURL string) (
 // Meet looks for the other nodes of this one's cluster by way of the one at a URL of its HTTP API: they may have new addresses. isBehind says that the cluster has recovered
 // without this node, which has to join again.
 func (s *Server) Meet(ctx context.Context, nodeURL string) (isBehind bool, err error) {
-	info, err := nodeInfoOf(ctx, strings.TrimRight(nodeURL, "/"))
-	if err != nil {
-		return false, err
+	info, err := s.nodeInfoOf(ctx, strings.TrimRight(nodeURL, "/"))
+	if err == nil && s.security == nil { // else they have met already
+		_, err = s.cluster.Meet(ctx, info.NodeAddress)
 	}
-	err = s.cluster.Meet(ctx, info.NodeAddress)
 	refused, ok := errors.AsType[*transport.RefusedError](err)
 	return ok && refused.Behind, err
 }
@@ -116,7 +129,28 @@ func isLoopback(host string) bool {
 }
 
 // nodeInfoOf asks the node at a URL who it is, and where it listens for others.
-func nodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
+func (s *Server) nodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
+	if s.security == nil {
+		return plainNodeInfoOf(ctx, nodeURL)
+	}
+	address, err := TLSAddressOf(nodeURL)
+	if err != nil {
+		return NodeInfo{}, err
+	}
+	peer, err := s.cluster.Meet(ctx, address)
+	return NodeInfo{NodeAddress: address, NodeTag: peer.Tag, ServerID: peer.Instance}, err
+}
+
+// TLSAddressOf returns host and port of a secured node, which serves other nodes on its https port. The error is an *AddressError.
+func TLSAddressOf(nodeURL string) (string, error) {
+	u, err := url.Parse(nodeURL)
+	if err != nil || u.Host == "" || u.Scheme != "https" {
+		return "", &AddressError{URL: nodeURL, TLS: true}
+	}
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443")), nil
+}
+
+func plainNodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	fail := func(reason, remedy string) (NodeInfo, error) {
 		return NodeInfo{}, &cluster.JoinError{Node: nodeURL, Reason: reason, Remedy: remedy}
 	}
@@ -153,13 +187,20 @@ func nodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
 }
 
 // AddressError reports what is no URL of a node.
-type AddressError struct{ URL string }
+type AddressError struct {
+	URL string
+	TLS bool // the cluster is secured
+}
 
 // Kind implements the fault package's contract.
 func (e *AddressError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *AddressError) Error() string {
-	return fmt.Sprintf("%q is not the URL of a node: expected one such as http://10.0.0.2:8080", e.URL)
+	scheme := "http"
+	if e.TLS {
+		scheme = "https"
+	}
+	return fmt.Sprintf("%q is not the URL of a node: expected one such as %s://10.0.0.2:8080", e.URL, scheme)
 }
 
 // PromoteReplica makes the copy of a database on a node a member of its group.

@@ -16,6 +16,7 @@ func (s *Server) services() map[string]transport.Service {
 	return map[string]transport.Service{
 		replication.ChangesService: {Run: s.receiveChanges},
 		replication.ContentService: {Run: s.sendContent},
+		keyService:                 {Run: s.sendKey},
 	}
 }
 

@@ -2,25 +2,38 @@ package server
 
 import (
 	"context"
+	"errors"
 
+	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
 // Security returns the credentials of the node and its cluster; nil if the node has no TLS address.
 func (s *Server) Security() *security.Service { return s.security }
 
+// networkOf returns how the cluster reaches other nodes: by mutual TLS, if this one is secured.
+func (s *Server) networkOf(plain transport.Network, peers *security.Peers) (transport.Network, transport.Guard) {
+	if plain == nil || !s.config.Secured() {
+		return plain, nil
+	}
+	return peers, peers
+}
+
 // secure starts what a node with TLS needs. It refuses to serve secured data without authentication by accident.
-func (s *Server) secure(ctx context.Context, o Options) (err error) {
+func (s *Server) secure(ctx context.Context, o Options, peers *security.Peers) (err error) {
 	if s.cluster.State().Secured() {
 		if err := s.config.CheckPlainIsMeant(); err != nil {
 			return err
+		}
+		if !s.config.Secured() && !s.cluster.IsAlone() {
+			return errors.New("this node belongs to a secured cluster, and needs an https address: start it with --secure")
 		}
 	}
 	if !s.config.Secured() {
 		return nil
 	}
 	s.security, err = security.Open(ctx, security.Options{
-		Config: s.config, FS: s.fs, Disk: o.FS, Cluster: s.cluster, Keys: s.keys, Hosts: o.Hosts, Now: s.now, Logger: s.log,
+		Config: s.config, FS: s.fs, Disk: o.FS, Cluster: s.cluster, Peers: peers, Keys: s.keys, Hosts: o.Hosts, Now: s.now, Logger: s.log,
 	})
 	if err == nil {
 		s.follows.Go(func() { s.security.Run(ctx) })

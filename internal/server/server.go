@@ -142,9 +142,11 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		return err
 	}
 	s.ticker = time.NewTicker(s.config.Cluster.ElectionTimeout / ticksPerElection)
+	peers := security.NewPeers(o.Network)
+	network, guard := s.networkOf(o.Network, peers)
 	var err error
 	s.cluster, err = cluster.Open(cluster.Options{
-		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C, NodeURL: o.URL, Network: o.Network, Services: s.services(),
+		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C, NodeURL: o.URL, Network: network, Guard: guard, Services: s.services(),
 		Settings:        map[string]string{"Cluster.ElectionTimeoutInMs": strconv.FormatInt(s.config.Cluster.ElectionTimeout.Milliseconds(), 10)},
 		PulseSilence:    pulseSilence * s.config.Cluster.ElectionTimeout,
 		CommandBytesMax: s.config.Cluster.CommandBytesMax, IgnoreInvalidJournal: s.config.Storage.IgnoreInvalidJournal,
@@ -156,7 +158,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	if err != nil {
 		return fmt.Errorf("open the state of the cluster: %w%s", err, wayOut(err))
 	}
-	if err := s.secure(ctx, o); err != nil {
+	if err := s.secure(ctx, o, peers); err != nil {
 		return err
 	}
 	s.announce(ctx, o.URL, "")

@@ -2,8 +2,10 @@ package transport
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -12,9 +14,10 @@ import (
 	"time"
 )
 
-// Options says who a node is and what it does for others. All but Settings, Admit, Hear, Services and Silence are required.
+// Options says who a node is and what it does for others. All but Guard, Settings, Admit, Hear, Services and Silence are required.
 type Options struct {
 	Network Network
+	Guard   Guard // nil: nodes are who they say
 	Logger  *slog.Logger
 	Now     func() time.Time
 	Rand    *rand.Rand // owned by the endpoint from here on
@@ -135,7 +138,11 @@ func (e *Endpoint) serve(conn net.Conn) {
 		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.foreign {
 			level = slog.LevelInfo // members look for a node that joins a moment before it knows them; if it is a mistake, the other side warns
 		}
-		e.o.Logger.Log(e.ctx, level, "refused a connection of another node", "from", conn.RemoteAddr().String(), "err", err)
+		from := conn.RemoteAddr().String()
+		if host, _, err := net.SplitHostPort(from); err == nil {
+			from = host // so that the log can count repeats
+		}
+		e.o.Logger.Log(e.ctx, level, "refused a connection of another node", "from", from, "err", err)
 		_ = conn.Close() // it has nothing more to say
 		return
 	}
@@ -164,9 +171,17 @@ func (e *Endpoint) answer(conn net.Conn) (*Conn, error) {
 	if err := readHello(r, &g); err != nil {
 		return nil, err
 	}
+	if g.Refused != "" {
+		return nil, &RefusedError{By: "the other side", Reason: fmt.Sprintf("%.*s", reasonRunesMax, g.Refused)}
+	}
 	self := e.o.Self()
 	w := welcome{Version: min(versionMax, g.VersionMax), From: self, Now: e.o.Now()}
-	refused := e.judge(&g, self)
+	refused := e.identify(conn, g.From)
+	if refused != nil {
+		w.From = Identity{} // nothing for strangers
+	} else if refused = e.judge(&g, self); refused == nil {
+		refused = e.checkRevoked(conn) // last: a node that was removed has to hear just that
+	}
 	if refused != nil {
 		w.Refused = &refusal{Reason: refused.Reason, Remedy: refused.Remedy, Removed: refused.Removed, Behind: refused.Behind, Copied: refused.Copied}
 	} else if g.From.ClusterID == self.ClusterID {
@@ -201,7 +216,10 @@ func (e *Endpoint) admit(from Identity, service string) *RefusedError {
 	if e.o.Services[service].Open || e.o.Admit == nil {
 		return nil
 	}
-	err := e.o.Admit(from)
+	return refusalOf(e.o.Admit(from))
+}
+
+func refusalOf(err error) *RefusedError {
 	if err == nil {
 		return nil
 	}
@@ -294,12 +312,12 @@ func (e *Endpoint) Greet(ctx context.Context, to uint64) error {
 }
 
 // GreetAddress is Greet for whoever is at an address.
-func (e *Endpoint) GreetAddress(ctx context.Context, address string) error {
+func (e *Endpoint) GreetAddress(ctx context.Context, address string) (Identity, error) {
 	c, err := e.DialAddress(ctx, address, greet)
 	if err != nil {
-		return err
+		return Identity{}, err
 	}
-	return c.Close()
+	return c.Peer, c.Close()
 }
 
 // IsConnected reports whether a start of a node is connected, as far as that shows quickly: by the Pulse lane. It asks for a sign of life over all connections with the node, so that those
@@ -367,6 +385,10 @@ func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string,
 // greet sends g, completed, and reads the answer.
 func (e *Endpoint) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, g greeting, address string) (w welcome, err error) {
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // ends what waits
+	if refused := e.verify(conn); refused != nil {
+		stop()
+		return w, refused
+	}
 	self := e.o.Self()
 	g.VersionMin, g.VersionMax, g.From, g.Now, g.Settings, g.Book = versionMin, versionMax, self, e.o.Now(), e.o.Settings, e.knownAddresses()
 	if err = writeHello(conn, g); err == nil {
@@ -381,7 +403,10 @@ func (e *Endpoint) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, g 
 	if refused := w.judge(self, g.To, address); refused != nil {
 		return w, refused
 	}
-	if refused := e.admit(w.From, g.Service); refused != nil {
+	if refused := cmp.Or(e.identify(conn, w.From), e.admit(w.From, g.Service)); refused != nil {
+		return w, refused
+	}
+	if refused := e.checkRevoked(conn); refused != nil && !e.o.Services[g.Service].Open { // a removed node may be told that it is
 		return w, refused
 	}
 	if w.From.ClusterID == self.ClusterID {

@@ -49,6 +49,7 @@ type greeting struct {
 	Now                    time.Time
 	Settings               map[string]string // that must be equal on all nodes
 	Book                   Book              `json:",omitempty"`
+	Refused                string            `json:",omitempty"` // instead of all else: why the credentials of the other side are not accepted
 }
 
 // welcome is the answer to a greeting, as JSON.

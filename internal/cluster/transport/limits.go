@@ -9,6 +9,8 @@ const (
 	MessageBytesMax = 257 << 20
 	// greetingBytesMax bounds what a stranger may send.
 	greetingBytesMax = 64 << 10
+	// reasonRunesMax bounds what a stranger gets into the log.
+	reasonRunesMax = 500
 	// greetingTimeout is how long the other side may take to greet.
 	greetingTimeout = 5 * time.Second
 	// pulseGreetingTimeout is the same for heartbeats: who takes longer than that takes no part in elections.

@@ -45,10 +45,19 @@ type certificateDefinition struct {
 
 // certificates returns the registry for the caller of r.
 func (h *handler) certificates(r *request, requestID string) (*security.Registry, error) {
-	if h.server.Security() == nil {
-		return nil, &unsupportedError{what: "the use of client certificates on an unsecured server", hint: "start the server with --secure"}
+	sec, err := h.securityFor("client certificates")
+	if err != nil {
+		return nil, err
 	}
-	return h.server.Security().Registry(r.caller, requestID), nil
+	return sec.Registry(r.caller, requestID), nil
+}
+
+// securityFor returns the node's security, or says that a feature needs it.
+func (h *handler) securityFor(feature string) (*security.Service, error) {
+	if h.server.Security() == nil {
+		return nil, &unsupportedError{what: "the use of " + feature + " on an unsecured server", hint: "start the server with --secure"}
+	}
+	return h.server.Security(), nil
 }
 
 func (r *request) readCertificateRequest() (c certificateRequest, err error) {

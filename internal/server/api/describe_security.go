@@ -4,6 +4,8 @@ import "github.com/rookerydb/rookery/internal/server/openapi"
 
 func describeSecurity() []openapi.Route {
 	const grant = "Name: string, SecurityClearance: string, Permissions?: object | null"
+	const token = "Id: string, Name: string, Role: string, CreatedBy: string, NotAfter: string, MaxUses: int, Uses: int"
+	const authority = "200 {Authorities: {Id: string, State: string, NotAfter: string, Certificate: string}[], Nodes: {NodeTag: string, Authority: string, NotAfter: string | null, Current: bool}[]}"
 	once := []openapi.Param{requestID}
 	return []openapi.Route{
 		{
@@ -30,6 +32,17 @@ func describeSecurity() []openapi.Route {
 			Takes: []string{"{" + grant + ", Thumbprint: string}"}, Gives: []string{"204"},
 		},
 		{At: "DELETE /admin/certificates", Does: "Revokes a certificate.", Query: []openapi.Param{{"thumbprint!", "string", "its SHA-1 hash in hexadecimal"}, requestID}, Gives: []string{"204"}},
+		{At: "GET /admin/certificates/authority", Does: "Lists the cluster's certificate authorities, and the certificate of each node.", Gives: []string{authority}},
+		{
+			At: "POST /admin/certificates/authority/rotate", Does: "Replaces the cluster's certificate authority.",
+			Query: []openapi.Param{{"now", "bool", "revoke all join tokens, and retire the old authority without waiting for nodes that are down"}}, Gives: []string{authority},
+		},
+		{At: "GET /admin/join-tokens", Does: "Lists the join tokens that have not expired.", Gives: []string{"200 {Results: {" + token + "}[]}"}},
+		{
+			At: "POST /admin/join-tokens", Does: "Creates a token with which nodes join the cluster.",
+			Takes: []string{"{Name?: string, Role?: string, ValidForSec?: int, MaxUses?: int}"}, Gives: []string{"201 {" + token + ", Token: string, Command: string}"},
+		},
+		{At: "DELETE /admin/join-tokens", Does: "Revokes a join token.", Query: []openapi.Param{{"id!", "string", "its ID"}}, Gives: []string{"204"}},
 		{At: "GET /certificates/whoami", Does: "Returns the name and the permissions of the caller.", Gives: []string{"200 {" + grant + ", Thumbprint: string}"}},
 	}
 }

@@ -66,6 +66,11 @@ func routes() []route {
 		{"PUT", "/admin/certificates", isOperator, (*handler).putCertificate},
 		{"DELETE", "/admin/certificates", isOperator, (*handler).deleteCertificate},
 		{"POST", "/admin/certificates/edit", isOperator, (*handler).editCertificate},
+		{"GET", "/admin/certificates/authority", isOperator, (*handler).getAuthority},
+		{"POST", "/admin/certificates/authority/rotate", isClusterAdmin, (*handler).rotateAuthority},
+		{"GET", "/admin/join-tokens", isClusterAdmin, (*handler).getJoinTokens},
+		{"POST", "/admin/join-tokens", isClusterAdmin, (*handler).postJoinToken},
+		{"DELETE", "/admin/join-tokens", isClusterAdmin, (*handler).deleteJoinToken},
 		{"GET", "/certificates/whoami", anyUser, (*handler).getWhoAmI},
 
 		{"GET", "/databases", anyUser, (*handler).getDatabases},

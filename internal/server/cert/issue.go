@@ -10,6 +10,7 @@ import (
 	"crypto/x509/pkix"
 	"net"
 	"net/url"
+	"strings"
 	"time"
 )
 
@@ -46,7 +47,7 @@ func NewAuthority(now time.Time) (*Pair, error) {
 		Subject:   pkix.Name{CommonName: "Rookery cluster CA " + hash(public)[:12]},
 		NotBefore: now.Add(-backdating), NotAfter: now.Add(AuthorityLifetime),
 		KeyUsage: x509.KeyUsageCertSign, IsCA: true, BasicConstraintsValid: true,
-		MaxPathLen: 1, // so that it can sign its successor
+		MaxPathLen: -1, // it signs its successor, and that the next
 	}
 	self, err := (&Pair{Key: key, Leaf: template}).Sign(template, key.Public())
 	if err != nil {
@@ -55,15 +56,49 @@ func NewAuthority(now time.Time) (*Pair, error) {
 	return &Pair{Key: key, Leaf: self}, nil
 }
 
+// SignSuccessor has the authority p vouch for the next one. With the result in a chain, who trusts only p accepts what next signs.
+func (p *Pair) SignSuccessor(next *x509.Certificate) (*x509.Certificate, error) {
+	template := *next
+	template.SerialNumber, template.AuthorityKeyId = nil, nil
+	return p.Sign(&template, next.PublicKey)
+}
+
+// NewStranger returns what a node shows before it has joined a cluster: a new key, in a certificate that it has signed itself.
+func NewStranger(now time.Time) (*Pair, error) {
+	key, err := NewKey()
+	if err != nil {
+		return nil, err
+	}
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: "Rookery node that is joining"}, NotBefore: now.Add(-backdating), NotAfter: now.Add(NodeLifetime)}
+	leaf, err := (&Pair{Key: key, Leaf: template}).Sign(template, key.Public())
+	return &Pair{Key: key, Leaf: leaf}, err
+}
+
 // Node says whose a node certificate is.
 type Node struct {
 	ClusterID, Instance string
+	Admission           string   // new each time that the node joins; empty for the first node
 	Hosts               []string // DNS names and IP addresses
 }
 
 // URI is the name of the node in its certificate. No other certificate of a cluster's authority has a URI.
 func (n Node) URI() *url.URL {
-	return &url.URL{Scheme: "rookery", Host: n.ClusterID, Path: "/node/" + n.Instance}
+	u := &url.URL{Scheme: "rookery", Host: n.ClusterID, Path: "/node/" + n.Instance}
+	if n.Admission != "" {
+		u.RawQuery = url.Values{"admission": {n.Admission}}.Encode()
+	}
+	return u
+}
+
+// NodeOf returns the node that a certificate names, without its hosts. It verifies nothing.
+func NodeOf(c *x509.Certificate) (n Node, ok bool) {
+	if len(c.URIs) != 1 || c.URIs[0].Scheme != "rookery" {
+		return n, false
+	}
+	u := c.URIs[0]
+	n.ClusterID, n.Admission = u.Host, u.Query().Get("admission")
+	n.Instance, ok = strings.CutPrefix(u.Path, "/node/")
+	return n, ok
 }
 
 // IssueNode has the authority p sign the key of a node.

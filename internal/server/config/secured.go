@@ -24,7 +24,8 @@ func (c Config) HasPlainURL() bool {
 
 // completeSecurity gives a secured node its default address, puts TLS addresses first, and refuses settings that would leave TLS out silently.
 func (c *Config) completeSecurity() error {
-	if c.Security.Required && c.Origin("ServerUrl").Source == Default {
+	joinsSecured := strings.HasPrefix(c.Cluster.Join, "https:")
+	if c.Security.Required = c.Security.Required || joinsSecured; c.Security.Required && c.Origin("ServerUrl").Source == Default {
 		c.ServerURLs = []Endpoint{{Scheme: "https", Host: "0.0.0.0", Port: 8080}} // other machines are to connect
 	}
 	slices.SortStableFunc(c.ServerURLs, func(a, b Endpoint) int { return strings.Compare(b.Scheme, a.Scheme) })
@@ -33,8 +34,10 @@ func (c *Config) completeSecurity() error {
 		return c.refusal("ServerUrl", "a secured server needs an https address")
 	case c.PublicURL != "" && strings.HasPrefix(c.PublicURL, "https:") != c.Secured():
 		return c.refusal("PublicServerUrl", "it must be https if ServerUrl is, and http otherwise")
-	case c.Cluster.Join != "" && (c.Secured() || strings.HasPrefix(c.Cluster.Join, "https:")):
-		return c.refusal("Cluster.Join", "connections between nodes do not support TLS")
+	case c.Cluster.Join != "" && !joinsSecured && (c.Secured() || c.Cluster.Token != ""):
+		return c.refusal("Cluster.Join", "a secured node can only join a secured cluster: use its https URL")
+	case c.Cluster.Join == "" && c.Cluster.Token != "":
+		return c.refusal("Cluster.Token", "it needs the URL of the cluster: add --join URL")
 	case c.Secured():
 		return c.CheckPlainIsMeant()
 	}

@@ -22,7 +22,7 @@ func serverSettings() []Setting {
 		},
 		{
 			Key: "ServerUrl.Tcp", Type: Endpoints,
-			Doc:   "Address for connections of other nodes. Default: the host of `ServerUrl` with a free port, which is kept as long as nobody else takes it. A plain number sets only the port.",
+			Doc:   "Address for connections of other nodes. Default: the host of `ServerUrl` with a free port, which is kept as long as nobody else takes it. A secured node uses its https port. A plain number sets only the port.",
 			store: func(c *Config, v value) { c.TCPURLs = v.endpoints },
 		},
 		{
@@ -141,6 +141,11 @@ func clusterSettings() []Setting {
 			store: func(c *Config, v value) { c.Cluster.Join = firstURL(v.endpoints) },
 		},
 		{
+			Key: "Cluster.Token", Type: Secret,
+			Doc:   "Join token of the secured cluster at `Cluster.Join`. Ignored once the node is a member. `rookery serve --token TOKEN` sets it, and `--token -` reads it from standard input.",
+			store: func(c *Config, v value) { c.Cluster.Token = v.text },
+		},
+		{
 			Key: "Cluster.OperationTimeoutInSec", Type: Int, Unit: Seconds, Default: "15", Min: 1, Max: 3600,
 			Doc:   "Timeout for cluster commands.",
 			store: func(c *Config, v value) { c.Cluster.OperationTimeout = v.duration() },
@@ -241,6 +246,7 @@ type Storage struct {
 // Cluster are the settings of the consensus between nodes.
 type Cluster struct {
 	Join             string // URL of a node of the cluster to join; empty: none
+	Token            string // that lets the node into a secured one
 	ElectionTimeout  time.Duration
 	OperationTimeout time.Duration // bound of one command
 	CommandBytesMax  int

@@ -1,6 +1,7 @@
 package mistake
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -15,7 +16,25 @@ type Mistake struct {
 }
 
 // All returns the table.
-func All() []*Mistake { return slices.Concat(ofConnections, ofCredentials) }
+func All() []*Mistake { return slices.Concat(ofConnections, ofCredentials, ofJoining, ofNodes) }
+
+// ByCode returns the mistake with a code; nil if there is none.
+func ByCode(code string) *Mistake {
+	for _, m := range All() {
+		if m.Code == code {
+			return m
+		}
+	}
+	return nil
+}
+
+// Of returns the mistake that err is an occurrence of; nil if it is none.
+func Of(err error) *Mistake {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Mistake
+	}
+	return nil
+}
 
 // Errorf returns an occurrence of m. The text says what happened; the fix and the code are added.
 func (m *Mistake) Errorf(format string, args ...any) error {

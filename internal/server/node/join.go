@@ -6,11 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 const (
@@ -31,6 +34,10 @@ func (n *Node) join(ctx context.Context, seed, own string) {
 		if isDone || ctx.Err() != nil {
 			return
 		}
+		if isFinal(err) {
+			n.giveUp(seed, err)
+			return
+		}
 		if err != nil && err.Error() != said {
 			said = err.Error()
 			n.log.Warn("cannot join the cluster yet", "seed", seed, "err", err)
@@ -49,6 +56,8 @@ func (n *Node) join(ctx context.Context, seed, own string) {
 func (n *Node) tryJoin(ctx context.Context, seed, own string) (isDone bool, err error) {
 	c := n.Server.Cluster()
 	switch {
+	case n.Server.Security() != nil:
+		return n.tryJoinSecured(ctx, seed, own)
 	case len(c.State().Nodes) == 1:
 		return false, requestJoin(ctx, seed, own) // done when the log has come: who took this node in may join another cluster before
 	case c.IsForming():
@@ -59,6 +68,39 @@ func (n *Node) tryJoin(ctx context.Context, seed, own string) (isDone bool, err 
 		return false, requestJoin(ctx, seed, own)
 	}
 	return err == nil || c.Leadership().Leader != "", err
+}
+
+// tryJoinSecured is tryJoin with a token. A member uses that only if the others refuse its certificate, or have gone on without it.
+func (n *Node) tryJoinSecured(ctx context.Context, seed, own string) (isDone bool, err error) {
+	c, sec := n.Server.Cluster(), n.Server.Security()
+	if !sec.NeedsToJoin() {
+		if c.IsAlone() || c.Leadership().Leader != "" {
+			return true, nil
+		}
+		isBehind, err := n.Server.Meet(ctx, seed)
+		if !isBehind && (err == nil || !strings.Contains(err.Error(), mistake.NodeRetired.Code)) { // the other node's refusal comes as text
+			return false, err // it may yet hear that it was removed
+		}
+	}
+	address, err := server.TLSAddressOf(seed)
+	if err == nil {
+		err = sec.Join(ctx, address, own)
+	}
+	return false, err
+}
+
+// isFinal tells whether asking again with the same token is of no use.
+func isFinal(err error) bool {
+	m := mistake.Of(err)
+	return m != nil && slices.Contains([]*mistake.Mistake{mistake.TokenMissing, mistake.TokenTypo, mistake.TokenUnknown, mistake.TokenExpired, mistake.TokenUsedUp, mistake.TokenForeign}, m)
+}
+
+// giveUp ends a node that has nothing to serve. One that has data goes on.
+func (n *Node) giveUp(seed string, why error) {
+	n.log.Error("cannot join the cluster", "seed", seed, "err", why)
+	if n.Server.Security().NeedsToJoin() {
+		n.failed <- fmt.Errorf("join %s: %w", seed, why)
+	}
 }
 
 func requestJoin(ctx context.Context, seed, own string) error {
@@ -85,7 +127,7 @@ func requestJoin(ctx context.Context, seed, own string) error {
 }
 
 // startJoin begins to join the cluster that the settings name, if they do.
-func (n *Node) startJoin(seed, own string, log *slog.Logger) {
+func (n *Node) startJoin(seed, own string) {
 	if seed == "" {
 		return
 	}
@@ -96,5 +138,5 @@ func (n *Node) startJoin(seed, own string, log *slog.Logger) {
 		n.join(ctx, seed, own)
 	}()
 	n.stopJoin = func() { cancel(); <-done }
-	log.Info("joining a cluster", "seed", seed)
+	n.log.Info("joining a cluster", "seed", seed)
 }

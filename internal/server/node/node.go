@@ -9,7 +9,9 @@ import (
 	mathrand "math/rand/v2"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
@@ -29,7 +31,7 @@ const (
 	stopTimeout = 10 * time.Second
 )
 
-// Options says what to start. All fields but Machine and Studio are required.
+// Options says what to start. All fields but Machine, Studio and Now are required.
 type Options struct {
 	Config    config.Config
 	Logger    *slog.Logger
@@ -46,6 +48,7 @@ type Options struct {
 	Network     transport.Network // by which it connects to others; nil: TCP
 	// Stop has the process call Node.Stop and end, when a client asks for that. Nil: it goes on.
 	Stop func()
+	Now  func() time.Time // nil: time.Now
 }
 
 // Node is a running server.
@@ -53,7 +56,9 @@ type Node struct {
 	Server *server.Server
 	http   *http.Server
 	served chan error // capacity: one for each listener, so that none of them waits when it ends
+	failed chan error // capacity 1
 	nodes  net.Listener
+	joins  sync.WaitGroup // that serve the nodes that come with a token
 	ports  []*tlsport.Port
 	// stopJoin ends the attempts to join a cluster.
 	stopJoin func()
@@ -62,24 +67,27 @@ type Node struct {
 
 // Start opens the data and serves. The caller must call Stop.
 func Start(o Options) (*Node, error) {
-	if o.ListenNodes == nil || o.Config.Secured() { // connections between nodes have no TLS
-		o.Network, o.ListenNodes = nil, nil
+	if o.ListenNodes == nil {
+		o.Network = nil
 	} else if o.Network == nil {
 		o.Network = &transport.TCP{}
 	}
+	if o.Now == nil {
+		o.Now = time.Now
+	}
 	s, err := server.Open(server.Options{
 		Network: o.Network, Hosts: o.Hosts,
-		Config: o.Config, FS: vfs.OS(), Now: time.Now, Rand: NewRand(), Logger: o.Logger, Version: o.Version, URL: o.URL, Machine: o.Machine,
+		Config: o.Config, FS: vfs.OS(), Now: o.Now, Rand: NewRand(), Logger: o.Logger, Version: o.Version, URL: o.URL, Machine: o.Machine,
 	})
 	if err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners))
 	}
-	n := &Node{Server: s, served: make(chan error, len(o.Listeners)), log: o.Logger, stopJoin: func() {}}
+	n := &Node{Server: s, served: make(chan error, len(o.Listeners)), failed: make(chan error, 1), log: o.Logger, stopJoin: func() {}}
 	if err := n.serveNodes(o); err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners), s.Close())
 	}
 	n.http = &http.Server{
-		Handler:           withStudio(api.New(api.Options{Server: s, Now: time.Now, Logger: o.Logger, Logs: o.Logs, Stop: o.Stop}), o.Studio),
+		Handler:           withStudio(api.New(api.Options{Server: s, Now: o.Now, Logger: o.Logger, Logs: o.Logs, Stop: o.Stop}), o.Studio),
 		ReadHeaderTimeout: headerTimeout,
 		ConnContext:       api.WithConn,
 		ErrorLog:          slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
@@ -87,28 +95,46 @@ func Start(o Options) (*Node, error) {
 	for _, l := range n.openPorts(o) {
 		go func() { n.served <- n.http.Serve(l) }()
 	}
+	if o.ListenNodes != nil {
+		n.startJoin(o.Config.Cluster.Join, o.URL)
+	}
 	return n, nil
 }
 
-// serveNodes lets other nodes in.
+// serveNodes lets other nodes in. A secured node serves them on its https port, and on a port of their own only if the settings name one.
 func (n *Node) serveNodes(o Options) error {
-	if o.ListenNodes == nil {
+	switch secured := o.Config.Secured(); {
+	case o.ListenNodes == nil || !secured && n.Server.Cluster().State().Secured(): // it is opened for repairs
 		return nil
+	case secured && o.Config.Origin("ServerUrl.Tcp").Source == config.Default:
+		address, err := server.TLSAddressOf(o.URL)
+		if u, bad := url.Parse(o.Config.PublicTCPURL); bad == nil && u.Host != "" {
+			address = u.Host
+		}
+		if err == nil {
+			n.Server.TellAddress(o.URL, address)
+		}
+		return err
 	}
 	own, _ := n.Server.Cluster().State().Node(n.Server.NodeTag())
 	l, address, err := o.ListenNodes(own.Address)
 	if err != nil {
 		return err
 	}
-	n.nodes = l
 	n.Server.TellAddress(o.URL, address)
-	go func() {
-		if err := n.Server.Cluster().Serve(l); !errors.Is(err, net.ErrClosed) {
-			n.log.Error("other nodes cannot connect any more", "err", err)
-		}
-	}()
-	n.startJoin(o.Config.Cluster.Join, o.URL, o.Logger)
+	if o.Config.Secured() {
+		return n.openPort(l, o).Close() // no HTTP here
+	}
+	n.nodes = l
+	go n.acceptNodes(l)
 	return nil
+}
+
+func (n *Node) acceptNodes(l net.Listener) {
+	err := n.Server.Cluster().Serve(l)
+	if _, closed := errors.AsType[*transport.ClosedError](err); !closed && !errors.Is(err, net.ErrClosed) {
+		n.log.Error("other nodes cannot connect any more", "err", err)
+	}
 }
 
 // withStudio leads people with a browser to the Studio, and everybody else to the API.
@@ -134,6 +160,9 @@ func (n *Node) Handler() http.Handler { return n.http.Handler }
 
 // Served gives an error for each listener that has ended; before Stop that is a failure.
 func (n *Node) Served() <-chan error { return n.served }
+
+// Failed gives the reason why the node will never get into the cluster that it is to join. The caller should stop it then.
+func (n *Node) Failed() <-chan error { return n.failed }
 
 // Stop lets running requests finish, then closes the data. It is called once.
 func (n *Node) Stop() error {

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net"
 
+	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/tlsport"
 )
 
@@ -11,19 +13,33 @@ import (
 func (n *Node) openPorts(o Options) []net.Listener {
 	listeners := make([]net.Listener, len(o.Listeners))
 	for i, l := range o.Listeners {
-		if listeners[i] = l; !o.Config.ServerURLs[i].IsTLS() {
-			continue
+		if listeners[i] = l; o.Config.ServerURLs[i].IsTLS() {
+			listeners[i] = n.openPort(l, o)
 		}
-		sec := n.Server.Security()
-		port := tlsport.New(l, tlsport.Options{Certificate: sec.ServerCertificate, Issuers: sec.Issuers, NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger})
-		n.ports, listeners[i] = append(n.ports, port), port.Listener(tlsport.HTTP)
 	}
 	return listeners
+}
+
+// openPort puts TLS on l, serves other nodes there, and returns the listener for HTTP.
+func (n *Node) openPort(l net.Listener, o Options) net.Listener {
+	sec := n.Server.Security()
+	options := tlsport.Options{Certificate: sec.ServerCertificate, Issuers: sec.Issuers, NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger}
+	if o.ListenNodes != nil {
+		options.Protocols = []string{security.NodeProtocol, join.Protocol}
+	}
+	port := tlsport.New(l, options)
+	n.ports = append(n.ports, port)
+	if o.ListenNodes != nil {
+		go n.acceptNodes(security.NodeListener(port.Listener(security.NodeProtocol)))
+		n.joins.Go(func() { n.Server.ServeJoins(port.Listener(join.Protocol)) })
+	}
+	return port.Listener(tlsport.HTTP)
 }
 
 func (n *Node) closePorts() (err error) {
 	for _, port := range n.ports {
 		err = errors.Join(err, port.Close())
 	}
+	n.joins.Wait()
 	return err
 }

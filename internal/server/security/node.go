@@ -2,17 +2,20 @@ package security
 
 import (
 	"context"
+	"crypto"
 	"crypto/x509"
 	"errors"
 	"io/fs"
 	"slices"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-func (s *Service) loadNode(context.Context) error {
+func (s *Service) loadNode() error {
 	pair, err := readPair(s.o.FS, s.File(nodeFile), "")
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -37,37 +40,137 @@ func readPair(disk vfs.FS, name, password string) (*cert.Pair, error) {
 	return cert.ParsePair(data, password, name)
 }
 
-// renewNode gives the node a new key and certificate, unless it has one that will do. New connections use it at once.
-func (s *Service) renewNode(context.Context) error {
-	ca, err := s.signer()
-	if err != nil {
-		return err
+// admission is what a node records of its certificate. The record outlives the node's membership, and then revokes the certificate.
+type admission struct {
+	RaftID    uint64
+	Authority string
+	NotAfter  time.Time
+}
+
+func admissionName(n cert.Node) string { return n.Instance + "/" + n.Admission }
+
+// tendNode renews the node's certificate when that is due, and does its part of a rotation, until ctx ends.
+func (s *Service) tendNode(ctx context.Context) {
+	clock := time.NewTicker(renewCheckEvery)
+	defer clock.Stop()
+	for said := ""; ; {
+		seen := s.state()
+		if err := s.renewNode(); err != nil {
+			s.o.Logger.Warn("node certificate not renewed", "expires", s.node.Load().Leaf.NotAfter, "err", err)
+		}
+		err := errors.Join(s.recordAdmission(ctx), s.finishRotation(ctx))
+		if err != nil && ctx.Err() == nil && err.Error() != said {
+			said = err.Error()
+			s.o.Logger.Info("the cluster does not know the node's certificate yet", "err", err)
+		}
+		wait := clock.C
+		if err != nil || s.isRotating() { // who leads may change without a change of the state
+			wait = time.After(recheckEvery)
+		}
+		if !s.awaitNews(ctx, seen, wait) {
+			return
+		}
 	}
-	if pair := s.node.Load(); pair != nil && s.isCurrent(pair.Leaf, ca.Leaf) {
+}
+
+// awaitNews waits until members, authorities or admissions are not as in seen, or for a time. It is false when ctx has ended.
+func (s *Service) awaitNews(ctx context.Context, seen *state.State, until <-chan time.Time) bool {
+	for {
+		now, changed := s.o.Cluster.Changed()
+		differs := func(kind string) bool { return now.Security(kind) != seen.Security(kind) }
+		if now.TopologyEtag != seen.TopologyEtag || differs(s.authorities.kind) || differs(s.admissions.kind) {
+			return ctx.Err() == nil
+		}
+		select {
+		case <-changed:
+		case <-until:
+			return true
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// renewNode gives the node a new key and certificate, unless it has one that will do. New connections use it at once.
+func (s *Service) renewNode() error {
+	s.filesMu.Lock()
+	defer s.filesMu.Unlock()
+	if !s.hasAuthority() {
 		return nil
 	}
-	pair := &cert.Pair{}
-	if pair.Key, err = cert.NewKey(); err != nil {
-		return err
-	}
 	self := cert.Node{ClusterID: s.state().ClusterID, Instance: s.o.Cluster.NodeID(), Hosts: s.o.Hosts}
-	if pair.Leaf, err = ca.IssueNode(self, pair.Key.Public(), s.o.Now()); err != nil {
+	if pair := s.node.Load(); pair != nil {
+		if was, _ := cert.NodeOf(pair.Leaf); was.ClusterID == self.ClusterID && was.Instance == self.Instance {
+			if self.Admission = was.Admission; !s.isDue(pair) {
+				return s.keepTold(s.trusted().authorities)
+			}
+		}
+	}
+	key, err := cert.NewKey()
+	if err != nil {
 		return err
 	}
+	chain, err := s.issueNode(self, key.Public())
+	if err != nil {
+		return err
+	}
+	if err := s.useNode(&cert.Pair{Key: key, Leaf: chain[0], Issuers: chain[1:]}); err != nil {
+		return err
+	}
+	s.o.Logger.Info("node certificate issued", "hosts", s.o.Hosts, "expires", chain[0].NotAfter)
+	return s.keepTold(s.trusted().authorities)
+}
+
+// isDue tells whether the node's certificate has to be replaced. One of an authority that the state does not know yet stays, while it is valid.
+func (s *Service) isDue(pair *cert.Pair) bool {
+	now, decided, leaf := s.o.Now(), s.state(), pair.Leaf
+	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
+		return true
+	}
+	signer, _, _ := s.signing(decided)
+	issuer, known := s.issuerOf(decided, leaf)
+	if !known {
+		return s.o.Cluster.IsAlone() // then no news can come
+	}
+	lacks := func(host string) bool { return leaf.VerifyHostname(host) != nil }
+	return issuer != signer || now.After(cert.RenewAt(leaf)) || slices.ContainsFunc(s.o.Hosts, lacks)
+}
+
+// issueNode returns a certificate for a node, followed by its chain.
+func (s *Service) issueNode(n cert.Node, key crypto.PublicKey) ([]*x509.Certificate, error) {
+	ca, err := s.signer()
+	if err != nil {
+		return nil, err
+	}
+	leaf, err := ca.IssueNode(n, key, s.o.Now())
+	return append([]*x509.Certificate{leaf}, ca.Issuers...), err
+}
+
+// useNode makes pair the node's own, durably.
+func (s *Service) useNode(pair *cert.Pair) error {
 	text, err := pair.PEM()
 	if err != nil {
+		return err
+	}
+	if err := s.o.FS.MkdirAll(s.File("")); err != nil {
 		return err
 	}
 	if err := vfs.WriteFileDurable(s.o.FS, s.File(nodeFile), text); err != nil {
 		return err
 	}
 	s.node.Store(pair)
-	s.o.Logger.Info("node certificate issued", "hosts", s.o.Hosts, "expires", pair.Leaf.NotAfter)
 	return nil
 }
 
-func (s *Service) isCurrent(leaf, ca *x509.Certificate) bool {
-	now := s.o.Now()
-	lacks := func(host string) bool { return leaf.VerifyHostname(host) != nil }
-	return now.After(leaf.NotBefore) && now.Before(cert.RenewAt(leaf)) && !slices.ContainsFunc(s.o.Hosts, lacks) && leaf.CheckSignatureFrom(ca) == nil
+// recordAdmission tells the cluster which certificate this member has.
+func (s *Service) recordAdmission(ctx context.Context) error {
+	now, leaf := s.state(), s.node.Load().Leaf
+	self, _ := cert.NodeOf(leaf)
+	issuer, known := s.issuerOf(now, leaf)
+	want := admission{RaftID: s.o.Cluster.RaftID(), Authority: issuer, NotAfter: leaf.NotAfter}
+	has := s.admissions.in(now)[admissionName(self)].value
+	if _, isMember := now.NodeByID(want.RaftID); !known || !isMember || has.RaftID == want.RaftID && has.Authority == issuer && has.NotAfter.Equal(want.NotAfter) {
+		return nil
+	}
+	return s.change(ctx, "", s.admissions.put(admissionName(self), want))
 }

@@ -1,10 +1,14 @@
 package security
 
 import (
+	"cmp"
 	"context"
+	"crypto/x509"
+	"errors"
 	"fmt"
 	"log/slog"
 	"path"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +37,7 @@ type Options struct {
 	FS      vfs.FS // of the data directory
 	Disk    vfs.FS // for files that people need, also when the data is in memory
 	Cluster *cluster.Cluster
+	Peers   *Peers // that Cluster was opened with
 	Keys    *keyring.Keyring
 	Hosts   []string // names and addresses by which the node is reached
 	Now     func() time.Time
@@ -44,40 +49,69 @@ type Service struct {
 	o Options
 
 	authorities table[authority] // by the hash of their keys
-	node        atomic.Pointer[cert.Pair]
-	clusterKey  atomic.Pointer[secret.Sealed]
+	admissions  table[admission] // by admissionName
+	tokens      table[JoinToken] // by hash
+	founded     bool             // Open has created the cluster's authority
+
+	filesMu    sync.Mutex // held while the node's credentials are replaced
+	node       atomic.Pointer[cert.Pair]
+	told       atomic.Pointer[[]*x509.Certificate] // what AuthoritiesFile has
+	trust      atomic.Pointer[trust]
+	clusterKey atomic.Pointer[secret.Sealed]
 
 	clients table[Client] // by fingerprint
 	issuers atomic.Pointer[issuerHints]
 	running running
 }
 
-// Open reads the node's credentials. In a cluster that is not secured yet, it creates the authority and the first administrator.
+// Open reads the node's credentials. A node that is alone and is not to join a cluster creates the authority and the first administrator, once.
 func Open(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{o: o}
-	s.authorities.kind = "authority"
+	s.authorities.kind, s.admissions.kind, s.tokens.kind = "authority", "admission", "join token"
 	s.clients.kind = "certificate"
-	for _, step := range []func(context.Context) error{s.loadClusterKey, s.bootstrap, s.loadNode, s.renewNode} {
+	for _, step := range []func(context.Context) error{s.openNode} {
 		if err := step(ctx); err != nil {
 			return nil, fmt.Errorf("secure the node: %w", err)
 		}
 	}
+	o.Peers.attach(s)
 	return s, nil
 }
 
-// Run renews the node's certificate and ends requests that have lost their permission, until ctx ends.
+// openNode gives the node a certificate, in the way that fits where it stands.
+func (s *Service) openNode(ctx context.Context) error {
+	err := cmp.Or(s.loadNode(), s.loadTold(), s.checkJoin())
+	switch {
+	case err != nil:
+	case s.hasAuthority() || s.isCatchingUp():
+		err = s.loadClusterKey(ctx)
+	case !s.o.Cluster.IsAlone():
+		err = errors.New("it belongs to an unsecured cluster: remove the other nodes, secure this one, and let them join with a token")
+	case s.o.Config.Cluster.Join != "":
+		err = s.becomeStranger()
+	default:
+		err = s.bootstrap(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return s.renewNode()
+}
+
+// Founded tells whether this start has created the cluster's authority.
+func (s *Service) Founded() bool { return s.founded }
+
+// Run keeps the node's credentials current and ends requests that have lost their permission, until ctx ends.
 func (s *Service) Run(ctx context.Context) {
-	recheck, renew := time.NewTicker(recheckEvery), time.NewTicker(renewCheckEvery)
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() { s.tendNode(ctx) })
+	recheck := time.NewTicker(recheckEvery)
 	defer recheck.Stop()
-	defer renew.Stop()
 	for {
 		select {
 		case <-recheck.C:
 			s.running.recheck()
-		case <-renew.C:
-			if err := s.renewNode(ctx); err != nil {
-				s.o.Logger.Warn("node certificate not renewed", "expires", s.node.Load().Leaf.NotAfter, "err", err)
-			}
 		case <-ctx.Done():
 			return
 		}
@@ -92,6 +126,13 @@ func (s *Service) state() *state.State { return s.o.Cluster.State() }
 
 // change has the cluster make all changes or none, and returns when this node has applied them.
 func (s *Service) change(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
+	if !s.hasAuthority() {
+		return errNoAuthority() // the state of a node that waits to join is thrown away
+	}
+	return s.propose(ctx, requestID, changes...)
+}
+
+func (s *Service) propose(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Config.Cluster.OperationTimeout)
 	defer cancel()
 	result, err := s.o.Cluster.Propose(ctx, cluster.Proposal{RequestID: requestID, Command: state.ChangeSecurity{Changes: changes}})

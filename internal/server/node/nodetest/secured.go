@@ -24,6 +24,7 @@ import (
 type Node struct {
 	*node.Node
 	URL   string
+	Dir   string
 	Admin *cert.Pair
 	Log   *Log
 	Close func() // also called when the test ends
@@ -34,22 +35,42 @@ type Node struct {
 // Start starts a node with its data in dir. Settings are written as on the command line.
 func Start(tb testing.TB, dir string, settings ...string) *Node {
 	tb.Helper()
-	cfg, _, err := config.Parse(append([]string{"--DataDir=" + dir, "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
-	must(tb, err)
-	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", cfg.ServerURLs[0].Address())
-	must(tb, err)
-	n := &Node{URL: "https://" + l.Addr().String(), Log: &Log{grown: make(chan struct{})}, tb: tb}
-	n.Node, err = node.Start(node.Options{
-		Config: cfg, Logger: slog.New(slog.NewTextHandler(n.Log, nil)), Version: "test", URL: n.URL, Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l},
-	})
-	must(tb, err)
-	n.Close = sync.OnceFunc(func() { must(tb, n.Kill()) })
-	tb.Cleanup(n.Close)
-	pfx, err := os.ReadFile(n.Server.Security().File(security.AdminPFXFile))
-	must(tb, err)
-	n.Admin, err = cert.ParsePair(pfx, "", security.AdminPFXFile)
+	n, err := TryStart(tb, dir, nil, settings...)
 	must(tb, err)
 	return n
+}
+
+// TryStart is Start for a node that may refuse to start. change, if there is one, has the last word on its options. Admin is nil on a node that has not founded its cluster.
+func TryStart(tb testing.TB, dir string, change func(*node.Options), settings ...string) (*Node, error) {
+	tb.Helper()
+	cfg, _, err := config.Parse(append([]string{"--DataDir=" + dir, "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", cfg.ServerURLs[0].Address())
+	must(tb, err)
+	n := &Node{URL: "https://" + l.Addr().String(), Dir: dir, Log: &Log{grown: make(chan struct{})}, tb: tb}
+	o := node.Options{
+		Config: cfg, Logger: slog.New(slog.NewTextHandler(n.Log, nil)), Version: "test", URL: n.URL, Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l},
+		ListenNodes: func(string) (net.Listener, string, error) {
+			l, err := new(net.ListenConfig).Listen(tb.Context(), "tcp", "127.0.0.1:0")
+			must(tb, err)
+			return l, l.Addr().String(), nil
+		},
+	}
+	if change != nil {
+		change(&o)
+	}
+	if n.Node, err = node.Start(o); err != nil {
+		return nil, err
+	}
+	n.Close = sync.OnceFunc(func() { must(tb, n.Kill()) })
+	tb.Cleanup(n.Close)
+	if pfx, err := os.ReadFile(n.Server.Security().File(security.AdminPFXFile)); err == nil {
+		n.Admin, err = cert.ParsePair(pfx, "", security.AdminPFXFile)
+		must(tb, err)
+	}
+	return n, nil
 }
 
 // Stranger returns a certificate of another authority that is valid for an hour from a time.

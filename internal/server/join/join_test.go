@@ -1,0 +1,68 @@
+package join_test
+
+import (
+	"bytes"
+	"crypto/x509"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+var authority = &x509.Certificate{RawSubjectPublicKeyInfo: []byte("key")}
+
+// known is a token of that authority.
+const known = "rkj1-fryock32azdpsitz6qt4pm4oom2nrzjy-aaaqeayeaudaocajbifqydiob4ibdqbd"
+
+func TestToken_SurvivesCopying(t *testing.T) {
+	token := join.NewToken(authority)
+	for _, text := range []string{token.Text(), " " + token.Text() + "\r\n", strings.ToUpper(token.Text())} {
+		if got, err := join.ParseToken(text); err != nil || got != token || !got.Names(authority) {
+			t.Errorf("%q: got %v, %v", text, got, err)
+		}
+	}
+	if token.Names(&x509.Certificate{}) || token.Hash() == join.NewToken(authority).Hash() {
+		t.Error("tokens cannot be told apart")
+	}
+	if got := fmt.Sprint(token); got != "rkj1-***" {
+		t.Errorf("a token prints as %s", got)
+	}
+}
+
+func TestToken_TyposAreFound(t *testing.T) {
+	if token, err := join.ParseToken(known); err != nil || !token.Names(authority) {
+		t.Fatalf("got %v", err)
+	}
+	for i := range known {
+		other := "a"
+		if known[i] == 'a' {
+			other = "b"
+		}
+		for _, text := range []string{known[:i], known[:i] + other + known[i+1:]} {
+			if _, err := join.ParseToken(text); mistake.Of(err) != mistake.TokenTypo {
+				t.Errorf("%q: got %v", text, err)
+			}
+		}
+	}
+}
+
+func FuzzReceive(f *testing.F) {
+	var request, refusal bytes.Buffer
+	_ = join.Send(&request, join.Request{Token: known})
+	join.Refuse(&refusal, mistake.TokenExpired.Errorf("too late"))
+	f.Add(request.Bytes())
+	f.Add(refusal.Bytes())
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var r join.Request
+		if join.Receive(bytes.NewReader(data), &r) != nil {
+			return
+		}
+		if token, err := join.ParseToken(r.Token); err == nil {
+			if again, err := join.ParseToken(token.Text()); err != nil || again != token {
+				t.Errorf("%q does not come back: %v", r.Token, err)
+			}
+		}
+	})
+}

@@ -1,0 +1,230 @@
+package node_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+// wantLogged waits until all nodes have logged a mistake.
+func wantLogged(t *testing.T, m *mistake.Mistake, nodes ...*nodetest.Node) {
+	t.Helper()
+	for _, n := range nodes {
+		n.Log.Await(t, "["+m.Code+"]")
+	}
+}
+
+func ahead(by time.Duration) func(*node.Options) {
+	return func(o *node.Options) { o.Now = func() time.Time { return time.Now().Add(by) } }
+}
+
+func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
+	t.Parallel()
+	a := nodetest.Start(t, t.TempDir())
+	b := a.Grow(1)[1]
+	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Vault&replicationFactor=2", `{"DatabaseName":"Vault","Encrypted":true}`)
+	a.Want(a.Admin, 201, "PUT", "/databases/Vault/docs?id=a", `{"Text":"only for replicas"}`)
+
+	c := b.Invite(t.TempDir(), b.Token(`{"Role":"Watcher"}`), nil, "--ServerUrl.Tcp=tcp://127.0.0.1:0")
+	c.Await("it has joined", func() bool { return len(c.Server.Cluster().State().Nodes) == 3 })
+	if self, _ := c.Server.Cluster().State().Node("C"); self.Role != "Watcher" {
+		t.Errorf("a token for a watcher made a %q", self.Role)
+	}
+	c.Want(a.Admin, 201, "PUT", "/admin/databases/node?name=Vault&node=C", "")
+	c.Await("its replica is complete", func() bool {
+		d, ok := c.Server.Cluster().State().Database("Vault")
+		return ok && len(d.Topology.Members) == 3
+	})
+	reader := b.Register(nodetest.Stranger(t, time.Now()), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Vault": access.Read}})
+	c.CatchUp(b)
+	wantText(t, c.Want(reader, 200, "GET", "/databases/Vault/docs?id=a", ""), "only for replicas")
+	wantText(t, c.Want(reader, 200, "GET", "/topology?name=Vault", ""), b.URL)
+
+	b.Want(a.Admin, 204, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(reader.Leaf), "")
+	for _, n := range []*nodetest.Node{a, b, c} {
+		n.CatchUp(b)
+		wantText(t, n.Want(reader, 403, "GET", "/databases/Vault/docs?id=a", ""), mistake.Unregistered.Code)
+	}
+	wantText(t, a.Want(a.Admin, 400, "PUT", "/admin/cluster/node?url=http://127.0.0.1:1", ""), mistake.TokenMissing.Code)
+}
+
+func TestJoin_BothEndsNameARefusal(t *testing.T) {
+	t.Parallel()
+	var late atomic.Int64
+	clock := func(o *node.Options) { o.Now = func() time.Time { return time.Now().Add(time.Duration(late.Load())) } }
+	a, err := nodetest.TryStart(t, t.TempDir(), clock)
+	if err != nil {
+		t.Fatal(err)
+	}
+	refused := func(m *mistake.Mistake, token string, change func(*node.Options)) *nodetest.Node {
+		t.Helper()
+		n := a.Invite(t.TempDir(), token, change)
+		wantLogged(t, m, n, a)
+		if log := n.Log.Await(t, "") + a.Log.Await(t, ""); strings.Contains(log, token[len(token)-32:]) {
+			t.Errorf("the token is in a log:\n%s", log)
+		}
+		return n
+	}
+	once, brief := a.Token(`{"MaxUses":1,"Role":"Watcher"}`), a.Token(`{"ValidForSec":30}`)
+	late.Store(int64(time.Minute))
+	if err := <-refused(mistake.TokenExpired, brief, nil).Failed(); mistake.Of(err) != mistake.TokenExpired {
+		t.Errorf("the node fails with %v", err)
+	}
+	late.Store(0)
+	refused(mistake.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
+	refused(mistake.TokenForeign, join.NewToken(nodetest.Stranger(t, time.Now()).Issuers[0]).Text(), nil)
+	refused(mistake.ClockOff, once, ahead(time.Hour)).Close()
+	hidden := refused(mistake.NoWayBack, once, func(o *node.Options) { o.URL = a.URL })
+	wantLogged(t, mistake.NotAMember, hidden.Invite(t.TempDir(), once, nil))
+	hidden.Close()
+
+	a.Invite(t.TempDir(), once, nil) // none of the above has cost its use
+	a.Log.Await(t, "a node has joined")
+	refused(mistake.TokenUsedUp, once, nil)
+
+	fails := func(m *mistake.Mistake, dir, token string) {
+		t.Helper()
+		if _, err := nodetest.TryStart(t, dir, nil, "--Cluster.Join="+a.URL, "--Cluster.Token="+token); mistake.Of(err) != m {
+			t.Errorf("got %v, want %s", err, m.Code)
+		}
+	}
+	fails(mistake.TokenMissing, t.TempDir(), "")
+	fails(mistake.TokenTypo, t.TempDir(), once[:40])
+	a.Close()
+	other := nodetest.Start(t, t.TempDir())
+	other.Close()
+	fails(mistake.OwnAuthority, other.Dir, once)
+	other = nodetest.Start(t, other.Dir)
+	other.Want(other.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
+	other.Close()
+	fails(mistake.HasDatabases, other.Dir, once)
+}
+
+// Six nodes ask at once with a token for six. Each is killed at some step, and started again on another port.
+func TestJoin_KilledNodesJoinWithTheSameCommand(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts twelve nodes")
+	}
+	t.Parallel()
+	seed := rand.Uint64()
+	t.Log("seed", seed)
+	random := rand.New(rand.NewPCG(seed, 0))
+	a := nodetest.Start(t, t.TempDir())
+	token := a.Token(`{"MaxUses":6}`)
+	var nodes []*nodetest.Node
+	for range 6 {
+		nodes = append(nodes, a.Invite(t.TempDir(), token, nil))
+		<-time.After(time.Duration(random.IntN(15_000)) * time.Microsecond) // any moment will do
+		nodes[len(nodes)-1].Close()
+	}
+	for i, n := range nodes {
+		nodes[i] = a.Invite(n.Dir, token, nil)
+	}
+	for _, n := range nodes {
+		n.AwaitVoters(7)
+	}
+	wantText(t, a.Want(a.Admin, 200, "GET", "/admin/join-tokens", ""), `"Uses":6`)
+}
+
+func TestNodes_BothEndsNameARefusedCertificate(t *testing.T) {
+	t.Parallel()
+	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	a, b, c := nodes[0], nodes[1], nodes[2]
+	file := filepath.Join(c.Dir, "certificates", "node.pem")
+	c.Close()
+
+	// Its clock is so far ahead that it renews, and others get a certificate from the future.
+	c = a.Invite(c.Dir, "", ahead(100*24*time.Hour), "--ServerUrl="+c.URL)
+	wantLogged(t, mistake.NodeExpired, c, a)
+	c.Close()
+
+	other := nodetest.Start(t, t.TempDir(), "--ServerUrl="+c.URL)
+	wantLogged(t, mistake.OtherCluster, a, other)
+	other.Close()
+
+	// A certificate that is not its own is replaced at the start.
+	borrowed, err := os.ReadFile(filepath.Join(b.Dir, "certificates", "node.pem"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, borrowed, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c = a.Invite(c.Dir, "", nil)
+	c.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
+}
+
+func TestRotation_WaitsForANodeThatIsAway(t *testing.T) {
+	t.Parallel()
+	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	a, b, c := nodes[0], nodes[1], nodes[2]
+	token := a.Token("{}")
+	c.Close()
+	const rotate = "/admin/certificates/authority/rotate"
+	wantText(t, b.Want(a.Admin, 200, "POST", rotate, ""), `"State":"Trusted"`)
+	wantText(t, b.Want(a.Admin, 400, "POST", rotate, ""), "still waits for node "+c.Server.NodeTag())
+
+	c = a.Invite(c.Dir, "", nil)
+	c.Await("the old authority is retired", func() bool {
+		all := c.Server.Security().Authorities()
+		return len(all) == 2 && all[1].State == "Retired"
+	})
+	if got := c.Want(a.Admin, 200, "POST", rotate, ""); strings.Contains(got, "Trusted") { // by a client that knows only the first authority
+		t.Errorf("all nodes are there, and the rotation has not ended: %s", got)
+	}
+	b.Invite(t.TempDir(), token, nil).AwaitVoters(4) // with a token of the first one
+}
+
+func TestRotation_NowLocksOutWhoIsAway(t *testing.T) {
+	t.Parallel()
+	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	a, c := nodes[0], nodes[2]
+	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop&replicationFactor=3", `{"DatabaseName":"Shop"}`)
+	c.CatchUp(a)
+	c.Want(a.Admin, 201, "PUT", "/databases/Shop/docs?id=kept", "{}")
+	old := a.Token("{}")
+	c.Close()
+	wantText(t, a.Want(a.Admin, 200, "POST", "/admin/certificates/authority/rotate?now=true", ""), `"State":"Retired"`)
+	nodes[1].CatchUp(a)
+
+	c = a.Invite(c.Dir, old, nil)
+	wantLogged(t, mistake.NodeRetired, a, c)
+	wantLogged(t, mistake.TokenUnknown, a, c)
+	c.Close()
+
+	c = a.Invite(c.Dir, a.Token("{}"), nil)
+	c.CatchUp(a)
+	c.AwaitVoters(3)
+	c.Want(a.Admin, 200, "GET", "/databases/Shop/docs?id=kept", "")
+}
+
+func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
+	t.Parallel()
+	a := nodetest.Start(t, t.TempDir())
+	once := a.Token(`{"MaxUses":1}`)
+	b := a.Invite(t.TempDir(), once, nil)
+	b.AwaitVoters(2)
+	a.Want(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
+	b.Await("it has left", b.Server.Security().NeedsToJoin)
+	b.Want(a.Admin, 403, "GET", "/databases", "")
+	b.Close()
+
+	b = a.Invite(b.Dir, once, nil)
+	wantLogged(t, mistake.TokenUsedUp, a, b)
+	b.Close()
+	b = a.Invite(b.Dir, a.Token("{}"), nil)
+	b.AwaitVoters(2)
+	wantText(t, b.Want(a.Admin, 200, "GET", "/cluster/topology", ""), fmt.Sprintf(`"C":%q`, b.URL))
+}

@@ -1,0 +1,75 @@
+package nodetest
+
+import (
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/node"
+)
+
+// Token creates a join token. body is that of the request.
+func (n *Node) Token(body string) string {
+	n.tb.Helper()
+	var made struct{ Token string }
+	must(n.tb, json.Unmarshal([]byte(n.Want(n.Admin, http.StatusCreated, "POST", "/admin/join-tokens", body)), &made))
+	return made.Token
+}
+
+// Invite starts a node in dir that asks n to let it in, and does not wait for that. change may be nil.
+func (n *Node) Invite(dir, token string, change func(*node.Options), settings ...string) *Node {
+	n.tb.Helper()
+	other, err := TryStart(n.tb, dir, change, append(settings, "--Cluster.Join="+n.URL, "--Cluster.Token="+token)...)
+	must(n.tb, err)
+	other.Admin = n.Admin
+	return other
+}
+
+// Grow adds nodes to the cluster of n, and returns all when each knows that they vote and have told of their certificates.
+func (n *Node) Grow(more int) []*Node {
+	n.tb.Helper()
+	nodes, token := []*Node{n}, n.Token("{}")
+	for range more {
+		nodes = append(nodes, n.Invite(n.tb.TempDir(), token, nil))
+	}
+	for _, one := range nodes {
+		one.AwaitVoters(len(nodes))
+	}
+	return nodes
+}
+
+// AwaitVoters returns when n knows of so many voters, and that all nodes have a current certificate.
+func (n *Node) AwaitVoters(count int) {
+	n.tb.Helper()
+	n.Await("all nodes vote", func() bool {
+		for _, one := range n.Server.Security().Nodes() {
+			if !one.Current {
+				return false
+			}
+		}
+		return n.Server.Cluster().State().Voters() == count
+	})
+}
+
+// Await returns when something is true that only a decision of the cluster changes.
+func (n *Node) Await(what string, isTrue func() bool) {
+	n.tb.Helper()
+	for limit := time.After(30 * time.Second); ; {
+		_, changed := n.Server.Cluster().Changed()
+		if isTrue() {
+			return
+		}
+		select {
+		case <-changed:
+		case <-limit:
+			n.tb.Fatalf("waited in vain until %s:\n%+v\n%+v\n%s", what, n.Server.Cluster().State().Nodes, n.Server.Security().Nodes(), n.Log.Await(n.tb, ""))
+		}
+	}
+}
+
+// CatchUp returns when n knows all that the cluster has decided.
+func (n *Node) CatchUp(with *Node) {
+	n.tb.Helper()
+	index := with.Server.Cluster().State().Index
+	n.Await("the node has caught up", func() bool { return n.Server.Cluster().State().Index >= index })
+}

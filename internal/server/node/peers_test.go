@@ -1,0 +1,94 @@
+package node_test
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+type dialFunc func(ctx context.Context, address string) (net.Conn, error)
+
+func (f dialFunc) Dial(ctx context.Context, address string) (net.Conn, error) { return f(ctx, address) }
+
+// callAs opens a connection to n as a node would, with any certificate and under any name.
+func callAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service string) (*transport.Conn, error) {
+	t.Helper()
+	settings := n.TLS(pair)
+	settings.NextProtos = []string{security.NodeProtocol}
+	e := transport.New(transport.Options{
+		Network: dialFunc(func(ctx context.Context, address string) (net.Conn, error) {
+			return (&tls.Dialer{Config: settings}).DialContext(ctx, "tcp", address)
+		}),
+		Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+		Self: func() transport.Identity {
+			return transport.Identity{ClusterID: n.Server.Cluster().State().ClusterID, RaftID: 77, Tag: "X", Instance: instance}
+		},
+	})
+	t.Cleanup(e.Close)
+	return e.DialAddress(t.Context(), strings.TrimPrefix(n.URL, "https://"), service)
+}
+
+func TestPeers_OnlyMembersGetIn(t *testing.T) {
+	t.Parallel()
+	nodes := nodetest.Start(t, t.TempDir()).Grow(1)
+	a, b := nodes[0], nodes[1]
+	text, err := os.ReadFile(filepath.Join(b.Dir, "certificates", "node.pem"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	copied, err := cert.ParsePair(text, "", "node.pem")
+	if err != nil {
+		t.Fatal(err)
+	}
+	self, _ := cert.NodeOf(copied.Leaf)
+	foreign := func(n cert.Node) *cert.Pair {
+		ca, err := cert.NewAuthority(time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		leaf, err := ca.IssueNode(n, copied.Key.Public(), time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return &cert.Pair{Key: copied.Key, Leaf: leaf}
+	}
+	refused := func(m *mistake.Mistake, pair *cert.Pair, instance string) {
+		t.Helper()
+		for _, service := range []string{"members", "join"} {
+			if _, err := callAs(t, a, pair, instance, service); err == nil || !strings.Contains(err.Error(), m.Code) {
+				t.Errorf("%s: got %v, want %s", service, err, m.Code)
+			}
+		}
+		wantLogged(t, m, a)
+	}
+	refused(mistake.NotANode, nil, self.Instance)
+	refused(mistake.NotANode, a.Admin, self.Instance)
+	refused(mistake.NotANode, foreign(self), self.Instance)
+	refused(mistake.NotANode, copied, "somebody else")
+	refused(mistake.OtherCluster, foreign(cert.Node{ClusterID: "other", Instance: self.Instance}), self.Instance)
+	a.Want(copied, 403, "GET", "/databases", "") // a node is no user
+
+	conn, err := callAs(t, a, copied, self.Instance, "members")
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.Want(a.Admin, 200, "DELETE", "/admin/cluster/node?nodeTag=B", "")
+	defer time.AfterFunc(time.Minute, func() { t.Error("the connection outlives the membership"); _ = conn.Close() }).Stop()
+	if _, _, err := conn.Receive(); err == nil {
+		t.Error("got a message")
+	}
+	refused(mistake.NodeRemoved, copied, self.Instance)
+}

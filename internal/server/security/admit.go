@@ -1,0 +1,162 @@
+package security
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// AddNode has the cluster take in a node that has its credentials.
+type AddNode func(context.Context, cluster.NewNode) (cluster.MemberResult, error)
+
+// ServeJoins lets in the nodes that come with a token, until l, which yields *tls.Conn, is closed.
+func (s *Service) ServeJoins(l net.Listener, add AddNode) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
+	turns := make(chan struct{}, joinsMax)
+	for l = NodeListener(l); ; {
+		conn, err := l.Accept()
+		if err != nil {
+			return
+		}
+		select {
+		case turns <- struct{}{}:
+			work.Go(func() {
+				s.serveJoin(ctx, conn, add)
+				<-turns
+			})
+		default:
+			_ = conn.Close() // it tries again
+		}
+	}
+}
+
+func (s *Service) serveJoin(ctx context.Context, conn net.Conn, add AddNode) {
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	if !s.hasAuthority() {
+		join.Refuse(conn, errNoAuthority()) // also the answer to a member that calls back
+		return
+	}
+	from := hostOf(conn.RemoteAddr().String())
+	switch node, err := s.admit(ctx, conn, add); {
+	case err == nil:
+		s.o.Logger.Info("a node has joined with a token", "node", node.Tag, "url", node.URL)
+	case !errors.Is(err, io.EOF):
+		join.Refuse(conn, err)
+		s.o.Logger.Warn("a node cannot join", "from", from, "err", err)
+	}
+}
+
+// admit is the member's side of the exchange.
+func (s *Service) admit(ctx context.Context, conn net.Conn, add AddNode) (node cluster.NewNode, err error) {
+	request, j, err := s.hearRequest(conn)
+	if err != nil {
+		return node, err
+	}
+	if err := s.barrier(ctx); err != nil { // the token may be new, or just revoked
+		return node, err
+	}
+	if _, _, err := s.checkToken(j); err != nil {
+		return node, err
+	}
+	if err := s.callBack(ctx, conn, request.Address, j.keyHash); err != nil {
+		return node, err
+	}
+	token, err := s.useToken(ctx, j)
+	if err != nil {
+		return node, err
+	}
+	if err := s.sendCredentials(conn, request); err != nil {
+		return node, err
+	}
+	if err := join.Receive(conn, &join.Ready{}); err != nil {
+		return node, err
+	}
+	node = cluster.NewNode{Address: request.Address, URL: request.URL, Watcher: token.Watcher}
+	result, err := add(ctx, node)
+	if node.Tag = result.Tag; err != nil {
+		return node, err
+	}
+	return node, join.Send(conn, join.Joined{Tag: node.Tag})
+}
+
+func (s *Service) hearRequest(conn net.Conn) (request join.Request, j joiner, err error) {
+	hello := join.Hello{Now: s.o.Now()}
+	for _, r := range s.authorities.in(s.state()) {
+		hello.Authorities = append(hello.Authorities, r.value.Certificate)
+	}
+	if err := errors.Join(conn.SetReadDeadline(time.Now().Add(strangerTimeout)), join.Send(conn, hello)); err != nil {
+		return request, j, err
+	}
+	if err := join.Receive(conn, &request); err != nil {
+		return request, j, err
+	}
+	chain := chainOf(conn)
+	if len(chain) == 0 {
+		return request, j, mistake.NotANode.Errorf("the new node has no certificate")
+	}
+	j = joiner{instance: request.Instance, keyHash: cert.KeyHash(chain[0])}
+	if j.token, err = join.ParseToken(request.Token); err != nil {
+		return request, j, err
+	}
+	return request, j, conn.SetReadDeadline(time.Time{})
+}
+
+// callBack checks that the new node is reached where it says, before that costs a use of the token.
+func (s *Service) callBack(ctx context.Context, from net.Conn, address, keyHash string) error {
+	if isLoopback(hostOf(address)) && !isLoopback(hostOf(from.RemoteAddr().String())) {
+		return mistake.NoWayBack.Errorf("the new node is on another machine, and announces %.100s", address)
+	}
+	ctx, cancel := context.WithTimeout(ctx, callBackTimeout)
+	defer cancel()
+	conn, err := s.dial(ctx, address, join.Protocol)
+	if e, ok := errors.AsType[*mistake.Error](err); ok {
+		return mistake.NoWayBack.Errorf("the cluster cannot connect back to the new node (%s)", e.What)
+	} else if err != nil {
+		return mistake.NoWayBack.Errorf("the cluster cannot connect back to the new node at %.100s (%v)", address, err)
+	}
+	defer func() { _ = conn.Close() }()
+	if cert.KeyHash(chainOf(conn)[0]) != keyHash {
+		return mistake.NoWayBack.Errorf("the new node announces %.100s, and another server is there", address)
+	}
+	return nil
+}
+
+func (s *Service) sendCredentials(conn net.Conn, request join.Request) error {
+	node := cert.Node{ClusterID: s.state().ClusterID, Instance: request.Instance, Admission: rand.Text(), Hosts: request.Hosts}
+	chain, err := s.issueNode(node, chainOf(conn)[0].PublicKey)
+	if err != nil {
+		return err
+	}
+	sealed := s.clusterKey.Load()
+	key := slices.Clone(sealed.Open()[:])
+	sealed.Close()
+	defer clear(key)
+	return join.Send(conn, join.Admitted{Chain: rawAll(chain), Authorities: rawAll(s.trusted().authorities), ClusterKey: key})
+}
+
+func hostOf(address string) string {
+	host, _, _ := net.SplitHostPort(address) // none if it is no address
+	return host
+}
+
+func isLoopback(host string) bool {
+	addr, err := netip.ParseAddr(host)
+	return strings.EqualFold(host, "localhost") || err == nil && addr.Unmap().IsLoopback()
+}

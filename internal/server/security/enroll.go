@@ -1,0 +1,154 @@
+package security
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+)
+
+// checkJoin refuses to start a node that is told to join a cluster and never can. A member ignores Cluster.Token, also when it is the last one left.
+func (s *Service) checkJoin() error {
+	c := s.o.Config.Cluster
+	if c.Join == "" || !s.o.Cluster.IsAlone() || c.Token == "" && s.hasAuthority() {
+		return nil
+	}
+	token, err := s.token()
+	if err != nil {
+		return err
+	}
+	for _, r := range s.authorities.in(s.state()) {
+		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil && token.Names(ca) {
+			return nil
+		}
+	}
+	switch n := s.state().DatabaseCount(); {
+	case n > 0:
+		return mistake.HasDatabases.Errorf("it is to join %s, and has databases (%d)", c.Join, n)
+	case s.hasAuthority():
+		return mistake.OwnAuthority.Errorf("it is to join %s, and has a certificate authority of its own", c.Join)
+	}
+	return nil
+}
+
+func (s *Service) token() (join.Token, error) {
+	if c := s.o.Config.Cluster; c.Token == "" {
+		return join.Token{}, mistake.TokenMissing.Errorf("joining %s needs a token", c.Join)
+	}
+	return join.ParseToken(s.o.Config.Cluster.Token)
+}
+
+// isCatchingUp tells whether the node was taken into the cluster that issued its certificate, which may not have sent its state yet.
+func (s *Service) isCatchingUp() bool {
+	pair := s.node.Load()
+	if pair == nil || s.o.Cluster.IsAlone() {
+		return false
+	}
+	self, _ := cert.NodeOf(pair.Leaf)
+	return self.ClusterID == s.state().ClusterID
+}
+
+// becomeStranger gives a node that is to join a key. It is durable before the node asks, so that a second attempt is recognized.
+func (s *Service) becomeStranger() error {
+	if s.node.Load() != nil {
+		return nil
+	}
+	pair, err := cert.NewStranger(s.o.Now())
+	if err != nil {
+		return err
+	}
+	return s.useNode(pair)
+}
+
+// NeedsToJoin tells whether the node is in no secured cluster.
+func (s *Service) NeedsToJoin() bool { return s.o.Cluster.IsAlone() && !s.hasAuthority() }
+
+// Join asks the member at an address to let this node in with the token of the settings. url is that of this node. A member that asks gets a new certificate.
+func (s *Service) Join(ctx context.Context, address, url string) error {
+	token, err := s.token()
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
+	defer cancel()
+	conn, err := s.dial(ctx, address, join.Protocol)
+	if err != nil {
+		return err
+	}
+	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	if err := s.verifyMember(conn, address, token); err != nil {
+		join.Refuse(conn, err) // for its log
+		return err
+	}
+	request := join.Request{Token: token.Text(), Instance: s.o.Cluster.NodeID(), URL: url, Address: s.o.Cluster.NodeAddress(), Hosts: s.o.Hosts}
+	var admitted join.Admitted
+	if err := exchange(conn, request, &admitted); err != nil {
+		return err
+	}
+	if err := s.useCredentials(ctx, admitted); err != nil {
+		return err
+	}
+	return exchange(conn, join.Ready{}, &join.Joined{})
+}
+
+func exchange(conn net.Conn, send, receive any) error {
+	if err := join.Send(conn, send); err != nil {
+		return err
+	}
+	return join.Receive(conn, receive)
+}
+
+// verifyMember checks that the other side is a node of the cluster that the token names. Until then it learns nothing of the token.
+func (s *Service) verifyMember(conn net.Conn, address string, token join.Token) error {
+	var hello join.Hello
+	if err := join.Receive(conn, &hello); err != nil {
+		return err
+	}
+	roots, err := parseAll(hello.Authorities)
+	if err != nil {
+		return err
+	}
+	roots = slices.DeleteFunc(roots, func(ca *x509.Certificate) bool { return !token.Names(ca) })
+	if skew := s.o.Now().Sub(hello.Now); len(roots) > 0 && skew.Abs() > clockSkewMax {
+		return mistake.ClockOff.Errorf("the clock of the new node differs from that of %s by %s", address, skew.Round(time.Minute))
+	}
+	chain := chainOf(conn)
+	member, isNode := cert.NodeOf(chain[0])
+	if !isNode || verifyChain(chain, roots, s.o.Now()) != nil {
+		return mistake.TokenForeign.Errorf("the join token is not for the cluster at %s", address)
+	}
+	if own := s.state().ClusterID; !s.NeedsToJoin() && member.ClusterID != own {
+		return mistake.OtherCluster.Errorf("the node that is to join belongs to cluster %s, and %s to cluster %s", own, address, member.ClusterID)
+	}
+	return nil
+}
+
+// useCredentials stores the certificate last: a node that has it has the rest.
+func (s *Service) useCredentials(ctx context.Context, a join.Admitted) error {
+	defer clear(a.ClusterKey)
+	chain, err1 := parseAll(a.Chain)
+	authorities, err2 := parseAll(a.Authorities)
+	if err := errors.Join(err1, err2); err != nil || len(chain) == 0 || len(a.ClusterKey) != secret.KeyBytes {
+		return errors.Join(errors.New("the cluster sent incomplete credentials"), err)
+	}
+	s.filesMu.Lock()
+	defer s.filesMu.Unlock()
+	own := s.node.Load()
+	if cert.KeyHash(own.Leaf) != cert.KeyHash(chain[0]) {
+		return errors.New("the node's key was renewed in the meantime")
+	}
+	if err := s.useClusterKey(ctx, (*[secret.KeyBytes]byte)(a.ClusterKey)); err != nil {
+		return err
+	}
+	if err := s.keepTold(authorities); err != nil {
+		return err
+	}
+	return s.useNode(&cert.Pair{Key: own.Key, Leaf: chain[0], Issuers: chain[1:]})
+}

@@ -1,0 +1,217 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/cert"
+)
+
+// AuthorityState says what an authority is used for.
+type AuthorityState string
+
+// The states, in the order in which an authority passes them.
+const (
+	Signing AuthorityState = "Signing"
+	Trusted AuthorityState = "Trusted" // some nodes still have its certificates
+	Retired AuthorityState = "Retired"
+)
+
+// AuthorityStatus describes a certificate authority of the cluster.
+type AuthorityStatus struct {
+	ID          string
+	State       AuthorityState
+	Certificate *x509.Certificate
+}
+
+// NodeStatus describes the certificate of a node, as it last told the cluster.
+type NodeStatus struct {
+	Tag       string
+	Authority string // its ID; empty if the node has not told yet
+	NotAfter  time.Time
+	Current   bool // of the authority that signs
+	votes     bool
+}
+
+// authorityIDLength is how much of its key's hash names an authority, here and in its certificate.
+const authorityIDLength = 12
+
+// Authorities returns the cluster's authorities, newest first.
+func (s *Service) Authorities() (list []AuthorityStatus) {
+	for name, r := range s.authorities.in(s.state()) {
+		a := AuthorityStatus{ID: name[:authorityIDLength], State: Trusted}
+		if r.value.Retired {
+			a.State = Retired
+		} else if r.value.Sealed != nil {
+			a.State = Signing
+		}
+		var err error
+		if a.Certificate, err = x509.ParseCertificate(r.value.Certificate); err == nil {
+			list = append(list, a)
+		}
+	}
+	order := []AuthorityState{Signing, Trusted, Retired}
+	slices.SortFunc(list, func(a, b AuthorityStatus) int {
+		return cmp.Or(slices.Index(order, a.State)-slices.Index(order, b.State), b.Certificate.NotBefore.Compare(a.Certificate.NotBefore), cmp.Compare(a.ID, b.ID))
+	})
+	return list
+}
+
+// Nodes returns the certificates of the members, by tag.
+func (s *Service) Nodes() []NodeStatus { return s.nodesIn(s.state()) }
+
+func (s *Service) nodesIn(now *state.State) (list []NodeStatus) {
+	signer, _, _ := s.signing(now)
+	newest := map[uint64]row[admission]{}
+	for _, r := range s.admissions.in(now) {
+		if r.etag > newest[r.value.RaftID].etag {
+			newest[r.value.RaftID] = r
+		}
+	}
+	for _, n := range now.Nodes {
+		a := newest[n.ID()].value
+		list = append(list, NodeStatus{
+			Tag: n.Tag, Authority: a.Authority[:min(len(a.Authority), authorityIDLength)], NotAfter: a.NotAfter, Current: signer != "" && a.Authority == signer, votes: n.Role == state.Member,
+		})
+	}
+	return list
+}
+
+// waitingFor returns the nodes that have no certificate of the authority that signs, and how many of them vote.
+func (s *Service) waitingFor(now *state.State) (tags []string, voters int) {
+	for _, n := range s.nodesIn(now) {
+		if !n.Current {
+			if tags = append(tags, n.Tag); n.votes {
+				voters++
+			}
+		}
+	}
+	return tags, voters
+}
+
+// Rotate replaces the authority, and waits a moment for the nodes to renew their certificates. The old one is retired when all have, however long a node stays away.
+func (s *Service) Rotate(ctx context.Context) error {
+	if err := s.barrier(ctx); err != nil {
+		return err
+	}
+	if tags, _ := s.waitingFor(s.state()); s.isRotating() && len(tags) > 0 {
+		return &RequestError{fmt.Sprintf("the last rotation still waits for node %s: start or remove it, or rotate with --now", strings.Join(tags, ", "))}
+	}
+	if err := s.replaceSigner(ctx); err != nil {
+		return err
+	}
+	if now := s.awaitRenewals(ctx); s.isRotating() {
+		if tags, _ := s.waitingFor(now); len(tags) == 0 {
+			return s.retire(ctx, now)
+		}
+	}
+	return nil
+}
+
+// RotateNow is Rotate after a theft: it revokes all join tokens, and retires the old authority without the nodes that are away. These have to join again.
+func (s *Service) RotateNow(ctx context.Context) error {
+	if err := s.barrier(ctx); err != nil {
+		return err
+	}
+	if err := s.replaceSigner(ctx, s.removeTokens(func(JoinToken) bool { return true })...); err != nil {
+		return err
+	}
+	now := s.awaitRenewals(ctx)
+	if tags, voters := s.waitingFor(now); 2*voters >= now.Voters() {
+		return &RequestError{fmt.Sprintf("the old authority is still trusted, because the cluster would lose its majority without node %s: check its log, and rotate again", strings.Join(tags, ", "))}
+	}
+	return s.retire(ctx, now)
+}
+
+// replaceSigner creates the next authority, and deletes the key of the last.
+func (s *Service) replaceSigner(ctx context.Context, also ...state.SecurityChange) error {
+	name, old, _ := s.signing(s.state())
+	ca, err := s.signer() // if that is another one by now, the etag refuses the change
+	if err != nil {
+		return err
+	}
+	next, err := cert.NewAuthority(s.o.Now())
+	if err != nil {
+		return err
+	}
+	link, err := ca.SignSuccessor(next.Leaf)
+	if err != nil {
+		return err
+	}
+	chain := slices.Concat([][]byte{link.Raw}, old.value.Chain)
+	signs, err := s.putSigner(next, chain[:min(len(chain), chainMax)])
+	if err != nil {
+		return err
+	}
+	return s.change(ctx, "", append(also, signs, s.authorities.put(name, authority{Certificate: old.value.Certificate}).If(old.etag))...)
+}
+
+// awaitRenewals returns the state in which all nodes that this one reaches have renewed, or the newest one after renewAllTimeout.
+func (s *Service) awaitRenewals(ctx context.Context) *state.State {
+	ctx, cancel := context.WithTimeout(ctx, renewAllTimeout)
+	defer cancel()
+	for {
+		now := s.state()
+		tags, _ := s.waitingFor(now)
+		for _, peer := range s.o.Cluster.Peers(ctx) {
+			tags = slices.DeleteFunc(tags, func(tag string) bool { return tag == peer.Tag && !peer.Connected && peer.Err != nil })
+		}
+		if len(tags) == 0 || !s.awaitNews(ctx, now, time.After(recheckEvery)) {
+			return now
+		}
+	}
+}
+
+func (s *Service) isRotating() bool {
+	for _, r := range s.authorities.in(s.state()) {
+		if r.value.Sealed == nil && !r.value.Retired {
+			return true
+		}
+	}
+	return false
+}
+
+// finishRotation has the leader retire the old authority when no node needs it any more.
+func (s *Service) finishRotation(ctx context.Context) error {
+	now := s.state()
+	if tags, _ := s.waitingFor(now); len(tags) > 0 || s.o.Cluster.Leadership().Role != raft.Leader {
+		return nil
+	}
+	return s.retire(ctx, now)
+}
+
+// retire ends the trust in the authorities that do not sign in a state, and forgets the oldest retired ones.
+func (s *Service) retire(ctx context.Context, now *state.State) error {
+	var changes []state.SecurityChange
+	var retired []uint64
+	rows := s.authorities.in(now)
+	for name, r := range rows {
+		if r.value.Retired {
+			retired = append(retired, r.etag)
+		} else if r.value.Sealed == nil {
+			changes = append(changes, s.authorities.put(name, authority{Certificate: r.value.Certificate, Retired: true}).If(r.etag))
+		}
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	slices.Sort(retired)
+	for name, r := range rows {
+		if r.value.Retired && len(retired) > retiredMax && r.etag < retired[len(retired)-retiredMax] {
+			changes = append(changes, s.authorities.remove(name))
+		}
+	}
+	err := s.change(ctx, "", changes...)
+	if _, lost := errors.AsType[*state.SecurityConflictError](err); lost {
+		return s.barrier(ctx) // another node has retired them
+	}
+	return err
+}

@@ -1,0 +1,142 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/join"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// tokenIDLength is how much of its hash names a token.
+const tokenIDLength = 12
+
+// JoinToken is what the cluster keeps of a token.
+type JoinToken struct {
+	ID, Name, CreatedBy string
+	Watcher             bool `json:",omitempty"`
+	NotAfter            time.Time
+	MaxUses             int      `json:",omitempty"` // 0: any number
+	UsedBy              []string `json:",omitempty"` // hashes of the nodes' keys
+}
+
+// NewJoinToken creates a token with the name, role and limit of t. Only the caller gets its text.
+func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.Duration) (JoinToken, string, error) {
+	switch {
+	case utf8.RuneCountInString(t.Name) > nameLengthMax || strings.ContainsFunc(t.Name, unicode.IsControl):
+		return t, "", &RequestError{fmt.Sprintf("the name of a join token can have up to %d printable characters", nameLengthMax)}
+	case validFor < time.Second || validFor > tokenLifetimeMax:
+		return t, "", &RequestError{"a join token can be valid for a second to a year"}
+	case t.MaxUses < 0 || t.MaxUses > tokenUsesMax:
+		return t, "", &RequestError{fmt.Sprintf("a join token can be limited to 1 to %d uses", tokenUsesMax)}
+	}
+	_, signer, ok := s.signing(s.state())
+	if !ok {
+		return t, "", errNoAuthority()
+	}
+	ca, err := x509.ParseCertificate(signer.value.Certificate)
+	if err != nil {
+		return t, "", err
+	}
+	token, now := join.NewToken(ca), s.o.Now()
+	t.ID, t.NotAfter = token.Hash()[:tokenIDLength], now.Add(validFor).UTC()
+	changes := s.removeTokens(func(old JoinToken) bool { return now.Sub(old.NotAfter) > tokenKeptFor })
+	return t, token.Text(), s.change(ctx, "", append(changes, s.tokens.put(token.Hash(), t))...)
+}
+
+// JoinCommand returns the command that starts a node and lets it join the one at url.
+func JoinCommand(url, token string) string {
+	if strings.Contains(url, "[") { // shells would take an IPv6 address for a pattern
+		url = "'" + url + "'"
+	}
+	return "rookery serve --join " + url + " --token " + token
+}
+
+// JoinTokens returns the tokens that have not expired, the one that lasts longest first.
+func (s *Service) JoinTokens() (list []JoinToken) {
+	for _, r := range s.tokens.in(s.state()) {
+		if s.o.Now().Before(r.value.NotAfter) {
+			list = append(list, r.value)
+		}
+	}
+	slices.SortFunc(list, func(a, b JoinToken) int { return cmp.Or(b.NotAfter.Compare(a.NotAfter), cmp.Compare(a.ID, b.ID)) })
+	return list
+}
+
+// RevokeJoinToken deletes a token. Nodes that have joined with it stay.
+func (s *Service) RevokeJoinToken(ctx context.Context, id string) error {
+	if err := s.barrier(ctx); err != nil {
+		return err
+	}
+	changes := s.removeTokens(func(t JoinToken) bool { return t.ID == id })
+	if len(changes) == 0 {
+		return &RequestError{fmt.Sprintf("no join token has the ID %.16q", id)}
+	}
+	return s.change(ctx, "", changes...)
+}
+
+func (s *Service) removeTokens(match func(JoinToken) bool) (changes []state.SecurityChange) {
+	for hash, r := range s.tokens.in(s.state()) {
+		if match(r.value) {
+			changes = append(changes, s.tokens.remove(hash))
+		}
+	}
+	return changes
+}
+
+// joiner is who wants to use a token.
+type joiner struct {
+	token             join.Token
+	instance, keyHash string
+}
+
+// checkToken returns the record of a token that lets a node in. isRepeat says that its use is counted already: the node has asked before, and was not removed since.
+func (s *Service) checkToken(j joiner) (r row[JoinToken], isRepeat bool, err error) {
+	now := s.state()
+	r, ok := s.tokens.in(now)[j.token.Hash()]
+	t := &r.value
+	isRepeat = slices.Contains(t.UsedBy, j.keyHash) && !slices.ContainsFunc(now.Removed, func(n state.Node) bool { return n.Instance == j.instance })
+	switch {
+	case !ok:
+		err = mistake.TokenUnknown.Errorf("the cluster does not know this join token")
+	case !s.o.Now().Before(t.NotAfter):
+		err = mistake.TokenExpired.Errorf("join token %s expired at %s", t.ID, t.NotAfter.Format(time.RFC3339))
+	case !isRepeat && len(t.UsedBy) >= cmp.Or(t.MaxUses, tokenUsesMax):
+		err = mistake.TokenUsedUp.Errorf("join token %s was used %d of %[2]d times", t.ID, len(t.UsedBy))
+	}
+	return r, isRepeat, err
+}
+
+// useToken counts a use. The cluster decides between nodes that want the last one.
+func (s *Service) useToken(ctx context.Context, j joiner) (JoinToken, error) {
+	for {
+		r, isRepeat, err := s.checkToken(j)
+		if err != nil || isRepeat {
+			return r.value, err
+		}
+		r.value.UsedBy = append(slices.Clip(r.value.UsedBy), j.keyHash)
+		err = s.change(ctx, "", s.tokens.put(j.token.Hash(), r.value).If(r.etag))
+		if _, lost := errors.AsType[*state.SecurityConflictError](err); !lost {
+			return r.value, err
+		}
+		if err := s.barrier(ctx); err != nil {
+			return r.value, err
+		}
+	}
+}
+
+// barrier returns when this node knows all that was decided before.
+func (s *Service) barrier(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, s.o.Config.Cluster.OperationTimeout)
+	defer cancel()
+	return s.o.Cluster.Barrier(ctx)
+}

@@ -1,0 +1,131 @@
+package security
+
+import (
+	"bytes"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// trust is whose certificates identify a node, for one state of the authorities and one certificate of this node.
+type trust struct {
+	from        *state.SecurityTable
+	own         *cert.Pair
+	authorities []*x509.Certificate
+	verified    sync.Map // fingerprints of certificates that have passed; connections are checked every second
+}
+
+// trusted returns the authorities that are not retired. A node whose certificate is newer than its state, as it has just joined, goes by what it was told then.
+func (s *Service) trusted() *trust {
+	now := s.state()
+	t := &trust{from: now.Security(s.authorities.kind), own: s.node.Load()}
+	if last := s.trust.Load(); last != nil && last.from == t.from && last.own == t.own {
+		return last
+	}
+	if _, known := s.issuerOf(now, t.own.Leaf); known {
+		rows := s.authorities.in(now)
+		for _, name := range slices.Sorted(maps.Keys(rows)) {
+			if c, err := x509.ParseCertificate(rows[name].value.Certificate); err == nil && !rows[name].value.Retired {
+				t.authorities = append(t.authorities, c)
+			}
+		}
+	} else if told := s.told.Load(); told != nil {
+		t.authorities = *told
+	}
+	s.trust.Store(t)
+	return t
+}
+
+// issuerOf returns the name of the authority that has signed a certificate, retired or not.
+func (s *Service) issuerOf(now *state.State, leaf *x509.Certificate) (name string, known bool) {
+	for name, r := range s.authorities.in(now) {
+		if ca, err := x509.ParseCertificate(r.value.Certificate); err == nil && bytes.Equal(ca.RawSubject, leaf.RawIssuer) && leaf.CheckSignatureFrom(ca) == nil {
+			return name, true
+		}
+	}
+	return "", false
+}
+
+// verifyNode returns which node of this cluster has presented a chain. Errors are *mistake.Error.
+func (s *Service) verifyNode(chain []*x509.Certificate) (cert.Node, error) {
+	if len(chain) == 0 {
+		return cert.Node{}, mistake.NotANode.Errorf("the other node has no certificate")
+	}
+	t, leaf, now := s.trusted(), chain[0], s.o.Now()
+	own, isMember := cert.NodeOf(t.own.Leaf)
+	n, isNode := cert.NodeOf(leaf)
+	switch {
+	case !isMember:
+		return n, errNoAuthority()
+	case !isNode:
+		return n, mistake.NotANode.Errorf("certificate %.64q is not that of a node", leaf.Subject.CommonName)
+	case n.ClusterID != own.ClusterID:
+		return n, mistake.OtherCluster.Errorf("one node belongs to cluster %.36s, and the other to cluster %s", n.ClusterID, own.ClusterID)
+	case now.Before(leaf.NotBefore) || now.After(leaf.NotAfter):
+		return n, mistake.NodeExpired.Errorf("the certificate of node %.36s is only valid from %s to %s", n.Instance,
+			leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
+	}
+	if _, ok := t.verified.Load(cert.Fingerprint(leaf)); ok {
+		return n, nil
+	}
+	if err := verifyChain(chain, t.authorities, now); err != nil {
+		if _, known := s.issuerOf(s.state(), leaf); known {
+			return n, mistake.NodeRetired.Errorf("the certificate of node %.36s is signed by an authority that was retired", n.Instance)
+		}
+		return n, mistake.NotANode.Errorf("the certificate of node %.36s is not signed by this cluster (%v)", n.Instance, err)
+	}
+	t.verified.Store(cert.Fingerprint(leaf), true)
+	return n, nil
+}
+
+// verifyChain checks that one of roots has signed a certificate for servers. Host names do not matter: nodes change their addresses.
+func verifyChain(chain, roots []*x509.Certificate, now time.Time) error {
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: poolOf(roots), Intermediates: poolOf(chain[1:]), CurrentTime: now})
+	return err
+}
+
+func poolOf(list []*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, c := range list {
+		pool.AddCert(c)
+	}
+	return pool
+}
+
+// loadTold reads the authorities that this node knew last.
+func (s *Service) loadTold() error {
+	text, err := vfs.ReadFile(s.o.FS, s.File(AuthoritiesFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	var all []*x509.Certificate
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if c, err := x509.ParseCertificate(block.Bytes); err == nil {
+			all = append(all, c)
+		}
+	}
+	s.told.Store(&all)
+	return nil
+}
+
+// keepTold brings the file of the authorities up to date.
+func (s *Service) keepTold(authorities []*x509.Certificate) error {
+	if slices.EqualFunc(*s.told.Load(), authorities, (*x509.Certificate).Equal) {
+		return nil
+	}
+	if err := vfs.WriteFileDurable(s.o.FS, s.File(AuthoritiesFile), cert.PEM(authorities...)); err != nil {
+		return err
+	}
+	s.told.Store(&authorities)
+	return nil
+}

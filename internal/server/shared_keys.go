@@ -1,0 +1,141 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+)
+
+// keyService gives the key of an encrypted database to a node that has a replica of it. It needs mutual TLS. See ADR 0067.
+const keyService = "database key"
+
+// Kinds of its messages.
+const (
+	keyWanted  = iota + 1 // the ID and the name of the database, with a space between
+	keyFound              // the key
+	keyNone               // this node has neither a key nor data
+	keyUnknown            // it cannot tell yet
+)
+
+// sharedKey gets the key of a database from another node. The member with the first tag creates it, when all other replicas have none.
+func (s *Server) sharedKey(ctx context.Context, record *state.Database, db keyring.Database) (*secret.Sealed, error) {
+	byHand := fmt.Errorf("store it on this node too (POST /admin/secrets?name=%s): %w", record.Name, &keyring.KeyMissingError{Name: record.Name})
+	if s.security == nil {
+		return nil, fmt.Errorf("replicas of an encrypted database need the same key, so %w", byHand)
+	}
+	asking, cancel := context.WithTimeout(ctx, keyWait)
+	defer cancel()
+	again := time.NewTicker(unlockRetryEvery)
+	defer again.Stop()
+	for {
+		key, unsure := s.askForKey(asking, record)
+		members := record.Topology.Members
+		switch {
+		case key != nil:
+			defer clear(key[:])
+			if err := s.keys.Store(ctx, db, key); err != nil {
+				return nil, err
+			}
+			return s.keys.Load(ctx, db)
+		case len(unsure) == 0 && len(members) > 0 && slices.Min(members) == s.NodeTag():
+			return s.keys.Create(ctx, db)
+		}
+		select {
+		case <-again.C:
+		case <-asking.Done():
+			others := slices.DeleteFunc(slices.Clone(record.Topology.Nodes()), func(tag string) bool { return tag == s.NodeTag() })
+			return nil, fmt.Errorf("no other replica has sent its key yet, so start node %s, or %w", strings.Join(others, ", "), byHand)
+		}
+	}
+}
+
+// askForKey asks all other replicas at once. unsure are those that may have a key and have not sent it.
+func (s *Server) askForKey(ctx context.Context, record *state.Database) (key *[secret.KeyBytes]byte, unsure []string) {
+	ctx, found := context.WithCancel(ctx)
+	defer found()
+	var mu sync.Mutex
+	var asking sync.WaitGroup
+	for _, node := range s.cluster.State().Nodes {
+		if _, leaves := record.Topology.Leaves(node.Tag); node.Tag == s.NodeTag() || !leaves && !record.Topology.Has(node.Tag) {
+			continue
+		}
+		asking.Go(func() {
+			kind, body := s.askNodeForKey(ctx, node.Tag, record)
+			defer clear(body)
+			mu.Lock()
+			defer mu.Unlock()
+			if kind == keyFound && len(body) == secret.KeyBytes && key == nil {
+				key = new([secret.KeyBytes]byte(body))
+				found()
+			} else if kind != keyNone {
+				unsure = append(unsure, node.Tag)
+			}
+		})
+	}
+	asking.Wait()
+	return key, unsure
+}
+
+func (s *Server) askNodeForKey(ctx context.Context, tag string, record *state.Database) (kind byte, body []byte) {
+	conn, err := s.cluster.Dial(ctx, tag, keyService)
+	if err != nil {
+		return keyUnknown, nil
+	}
+	defer func() { _ = conn.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	if err = conn.Send(keyWanted, []byte(record.ID+" "+record.Name)); err == nil {
+		kind, body, err = conn.Receive()
+	}
+	if err != nil {
+		return keyUnknown, nil
+	}
+	return kind, body
+}
+
+// sendKey answers another node.
+func (s *Server) sendKey(ctx context.Context, conn *transport.Conn) {
+	kind, body, err := conn.Receive()
+	if err != nil || kind != keyWanted || !s.config.Secured() {
+		return
+	}
+	id, name, _ := strings.Cut(string(body), " ")
+	kind, body = s.keyFor(ctx, conn.Peer.RaftID, id, name)
+	defer clear(body)
+	if conn.Send(kind, body) == nil {
+		_, _, _ = conn.Receive() // the other side closes when it has read all
+	}
+}
+
+func (s *Server) keyFor(ctx context.Context, raftID uint64, id, name string) (kind byte, key []byte) {
+	now := s.cluster.State()
+	node, isMember := now.NodeByID(raftID)
+	for d := range now.AllDatabases() {
+		if !isMember || d.ID != id || d.Name != name || !d.Encrypted || !d.Topology.Has(node.Tag) {
+			continue
+		}
+		db := keyring.Database{Name: d.Name, ID: d.ID, Dir: s.layout.database(d.Name)}
+		sealed, err := s.keys.Load(ctx, db)
+		if err == nil {
+			defer sealed.Destroy()
+			defer sealed.Close()
+			return keyFound, slices.Clone(sealed.Open()[:])
+		}
+		_, missing := errors.AsType[*keyring.KeyMissingError](err)
+		if _, err := s.fs.Stat(path.Join(db.Dir, storage.DataFileName)); missing && errors.Is(err, fs.ErrNotExist) {
+			return keyNone, nil
+		}
+	}
+	return keyUnknown, nil
+}

@@ -1,0 +1,47 @@
+// Three secured nodes from the lines that the first one prints, and the official clients on them.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+
+import { forEachClient, User } from "./clients.mjs";
+import { until } from "./nodes.mjs";
+import { BINARY, Server, tempDir } from "./server.mjs";
+
+forEachClient((client) => {
+  test("three nodes join with one line, and serve through a rotation and a kill", async (t) => {
+    const dir = tempDir(t);
+    const start = (name, args) => Server.start(t, ["--ServerUrl=https://127.0.0.1:0", `--DataDir=${path.join(dir, name)}`, ...args], { startMs: 60_000 });
+    const pfx = path.join(dir, "a", "certificates", "admin.pfx");
+    const run = (...args) => execFileSync(BINARY, [...args, `--cert=${pfx}`], { encoding: "utf8", stdio: "pipe" });
+    const joining = (text) => /rookery serve (--join \S+ --token \S+)\n/.exec(text)?.[1].split(" ");
+
+    const a = await start("a", ["--secure"]);
+    await until("the line to join with", () => joining(a.output));
+    const others = await Promise.all(["b", "c"].map((name) => start(name, joining(a.output))));
+    await until("all vote", () => run("cluster", "status", a.url).match(/\b(Leader|Follower)\b/g)?.length === 3);
+    assert.match(run("cluster", "token", "list", a.url), /first start +Member .* 2\b/);
+
+    const revoked = joining(run("cluster", "token", "create", a.url, "--name=late", "--uses=1"));
+    run("cluster", "token", "revoke", a.url, /(\S+) +late/.exec(run("cluster", "token", "list", a.url))[1]);
+    const late = await start("d", revoked);
+    assert.equal((await late.exit()).code, 1);
+    await until("its message", () => /join token.*\[token-unknown\]/.test(late.output));
+    assert.throws(() => execFileSync(BINARY, ["serve", `--ServerUrl=${a.url}`, "--RunInMemory=true"], { stdio: "pipe" }), /port-in-use/);
+
+    const store = new client.DocumentStore([a.url, ...others.map((n) => n.url)], "Shop", { type: "pfx", certificate: readFileSync(pfx), password: "" });
+    t.after(() => store.dispose());
+    store.initialize();
+    await store.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: "Shop", encrypted: true }, 3));
+    const session = store.openSession();
+    session.advanced.waitForReplicationAfterSaveChanges({ replicas: 2 });
+    await session.store(new User({ name: "Ada" }), "users/1");
+    await session.saveChanges();
+
+    assert.match(run("cert", "rotate-authority", others[0].url), /Signing[^]*Retired/);
+    await a.kill();
+    assert.equal((await store.openSession().load("users/1")).name, "Ada"); // its PFX file has only the retired authority
+  });
+});
