@@ -282,6 +282,7 @@ bench-smoke: build ## that the benchmarks run; their figures say little
 	bin/rookery-bench http -short -dir bin -bin bin/rookery
 	bin/rookery-bench text -short -dir bin -bin bin/rookery
 	bin/rookery-bench cluster -short -dir bin -bin bin/rookery
+	bin/rookery-bench tls -short -dir bin -bin bin/rookery
 	bin/rookery-bench growth -short -from 1000 -to 10000 -dir bin -bin bin/rookery
 
 .PHONY: bench-peers

@@ -3,6 +3,7 @@
 //	rookery-bench engine [-encrypted] [-nomapping] [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	rookery-bench http   [the same] (-url http://host:port | -bin path/to/rookery)
 //	rookery-bench text   [the same]
+//	rookery-bench tls    [the same]
 //	rookery-bench growth [the same] [-from 100000] [-to 10000000]
 //
 // growth asks the same of a database that grows, and says how much of each rate is left at the end.
@@ -24,6 +25,7 @@ const usage = `usage: rookery-bench engine [flags]   measure the storage engine 
        rookery-bench http [flags]     measure a server over HTTP
        rookery-bench text [flags]     measure the full-text search of a server
        rookery-bench cluster [flags]  measure three nodes: writes, replication and failover
+       rookery-bench tls [flags]      measure a secured server with TLS and without
        rookery-bench growth [flags]   measure a server whose database grows, to ten million documents
 
 Add -h after the word for its flags.
@@ -50,10 +52,12 @@ func run(args []string) error {
 		return runServer("text", workload.RunHTTPText, args[1:])
 	case "cluster":
 		return runServer("cluster", workload.RunHTTPCluster, args[1:])
+	case "tls":
+		return runServer("tls", workload.RunTLS, args[1:])
 	case "growth":
 		return runGrowth(args[1:])
 	}
-	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster and growth", args[0])
+	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, tls and growth", args[0])
 }
 
 func runEngine(args []string) error {

@@ -1,0 +1,156 @@
+package workload
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+)
+
+// Names of the workloads on a secured server. Those of requests come with "/plain", "/tls" and "/ratio" behind them.
+const (
+	HandshakeFull    = "handshake/full"    // new connections per second, each with a request, by 32 clients with the RSA certificates that the server issues
+	HandshakeResumed = "handshake/resumed" // the same for clients that resume their TLS session
+)
+
+const (
+	tlsClients = 32
+	tlsOrders  = 100_000
+)
+
+// RunTLS measures one server through its https and its http port in turn.
+func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
+	if s.Bin == "" {
+		return nil, errors.New("give -bin of the program to start")
+	}
+	dir, err := c.begin([]string{HTTPGet32, HTTPPut32, HandshakeFull, HandshakeResumed})
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	plain := "http://" + l.Addr().String()
+	l.Close()
+	s.Args = append(s.Args, "--ServerUrl=https://127.0.0.1:0;"+plain, "--Security.UnsecuredAccessAllowed=Local")
+	p, err := startServer(s, dir)
+	if err != nil {
+		return nil, err
+	}
+	defer p.stop()
+	r := &tlsRound{config: c, all: results{subject: subject}, host: p.url[len("https://"):]}
+	if r.db, err = newHTTPDatabase(plain, newDocuments(orderBytes).appendTo); err != nil {
+		return nil, err
+	}
+	err = cmp.Or(r.readCredentials(filepath.Join(dir, "certificates", "admin.pem")), r.load())
+	for n := 0; n < c.Rounds && err == nil; n++ {
+		err = cmp.Or(r.compare(HTTPGet32, n, r.get), r.handshakes(HandshakeFull, nil), r.handshakes(HandshakeResumed, tls.NewLRUClientSessionCache(1)))
+	}
+	for n := 0; n < c.Rounds && err == nil; n++ { // last, so that no read pays for them
+		err = r.compare(HTTPPut32, n, r.put)
+	}
+	return r.all.list, err
+}
+
+type tlsRound struct {
+	config *Config
+	all    results
+	db     *httpDatabase // by the http port
+	host   string        // of the https port
+	tls    *tls.Config
+	next   atomic.Uint64
+}
+
+func (r *tlsRound) readCredentials(file string) error {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	pair, err := tls.X509KeyPair(text, text)
+	r.tls = &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{pair}, ServerName: "127.0.0.1"}
+	r.tls.RootCAs.AppendCertsFromPEM(text)
+	return err
+}
+
+func (r *tlsRound) load() error {
+	c, err := r.db.Connect()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return c.Load(0, tlsOrders)
+}
+
+func (r *tlsRound) get(c Conn) error { return c.Get(mix(r.next.Add(1)) % tlsOrders) }
+
+func (r *tlsRound) put(c Conn) error { return c.Put(tlsOrders + r.next.Add(1)) }
+
+// connect leaves the handshake to the first request.
+func (r *tlsRound) connect(settings *tls.Config) (Conn, error) {
+	c, err := dial(r.host)
+	if err != nil {
+		return nil, err
+	}
+	c.conn = tls.Client(c.conn, settings)
+	c.in.Reset(c.conn)
+	return &httpConn{client: c, db: r.db}, nil
+}
+
+// compare measures both ports. Which one comes first changes with the round.
+func (r *tlsRound) compare(name string, round int, step func(Conn) error) (err error) {
+	if !r.config.wants(name) {
+		return nil
+	}
+	ways := [2]func() (Conn, error){r.db.Connect, func() (Conn, error) { return r.connect(r.tls) }}
+	var rates [2]float64
+	for _, way := range []int{round % 2, 1 - round%2} {
+		if rates[way], err = r.rate(ways[way], step); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+	}
+	r.all.add(name+"/plain", "1/s", rates[0])
+	r.all.add(name+"/tls", "1/s", rates[1])
+	r.all.add(name+"/ratio", "x", rates[1]/rates[0])
+	return nil
+}
+
+func (r *tlsRound) rate(connect func() (Conn, error), step func(Conn) error) (float64, error) {
+	conns := make([]Conn, tlsClients)
+	for i := range conns {
+		c, err := connect()
+		if err != nil {
+			return 0, err
+		}
+		defer c.Close()
+		if conns[i], err = c, r.get(c); err != nil {
+			return 0, err
+		}
+	}
+	return measure(r.config, tlsClients, func(g int) (func() error, int) { return func() error { return step(conns[g]) }, 1 }, nil)
+}
+
+func (r *tlsRound) handshakes(name string, sessions tls.ClientSessionCache) error {
+	if !r.config.wants(name) {
+		return nil
+	}
+	settings := r.tls.Clone()
+	settings.ClientSessionCache = sessions
+	once := func() error {
+		c, err := r.connect(settings)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		return r.get(c)
+	}
+	rate, err := measure(r.config, tlsClients, func(int) (func() error, int) { return once, 1 }, nil)
+	r.all.add(name, "1/s", rate)
+	return err
+}
