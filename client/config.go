@@ -31,6 +31,8 @@ type Config struct {
 	// TLS holds the client's certificate and the authorities to trust, for the store's own HTTP client. Nil: the system's
 	// authorities and no certificate.
 	TLS *tls.Config
+	// Key is an API key, which begins with rk1-. The store logs in with it, and renews its tokens. It takes precedence over a client certificate.
+	Key string
 	// Conventions say how Go types become documents.
 	Conventions Conventions
 	// ReadBalance chooses the node for reads. Default FirstNode.

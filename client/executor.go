@@ -91,7 +91,7 @@ func (s *Store) judge(ctx context.Context, n node, c *call, err error) error {
 	case status == http.StatusTooEarly:
 		return nil
 	case status != 0 && !nodeIsDown(status), is[*DatabaseMissingError](err), is[*AnswerError](err), isCallers(err):
-		if c.write != nil {
+		if c.write != nil && !is[*loginError](err) {
 			c.write.noteFinal(n, err)
 		}
 		return err
@@ -123,6 +123,9 @@ func nodeIsDown(status int) bool {
 // that says 408 has not got all of it (RFC 9110, 15.5.9); of a proxy's 502 and 504, and of a connection that broke, nothing
 // is known.
 func mayHaveArrived(status int, err error) bool {
+	if is[*loginError](err) {
+		return false
+	}
 	switch status {
 	case http.StatusServiceUnavailable, http.StatusRequestTimeout:
 		return false
@@ -151,7 +154,7 @@ func (s *Store) attempt(ctx context.Context, n node, c *call) (*answer, error) {
 			req.Header.Set("If-None-Match", kept.ETag)
 		}
 	}
-	resp, err := s.withBody(req, c.upload) //nolint:bodyclose // read closes it, or whoever reads the stream
+	resp, err := s.send(req, c) //nolint:bodyclose // read closes it, or whoever reads the stream
 	if err != nil {
 		return nil, err
 	}

@@ -71,6 +71,17 @@ const (
 	// insertBufferBytes is how much a bulk insert gathers before it sends: enough that a write costs little for each document.
 	insertBufferBytes = 64 << 10
 
+	// A login may take loginTimeout, which outlasts the delay of a refusal. A renewal holds up its request for renewTimeout at most, and is tried again
+	// after renewPause: the old token has ten minutes left.
+	loginTimeout = 15 * time.Second
+	renewTimeout = 2 * time.Second
+	renewPause   = 10 * time.Second
+
+	// loginAttemptsMax is the requests of one login: for the node's key, on a closed connection, with an outdated key, and the one that succeeds.
+	loginAttemptsMax = 4
+	// tokenAttemptsMax is how often a request is sent: with an expired token, with one whose key has just been replaced, and with a valid one.
+	tokenAttemptsMax = 3
+
 	// idleConnsPerNode is how many connections to one node are kept open for later requests.
 	idleConnsPerNode = 64
 )

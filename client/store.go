@@ -17,6 +17,7 @@ type Store struct {
 	nodes  *nodes
 	cache  *httpcache.Cache
 	tasks  *tasks
+	keys   *KeyTransport // nil without Config.Key
 
 	writers writers
 	probes  probes
@@ -37,7 +38,13 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Store{config: c, nodes: newNodes(given(c)), cache: httpcache.New(c.CacheBytes), tasks: newTasks(), hilo: map[string]*hilo{}}
+	var keys *KeyTransport
+	if c.Key != "" {
+		if keys, err = newKeyTransport(c.Key, c.HTTPClient.Do); err != nil {
+			return nil, err
+		}
+	}
+	s := &Store{config: c, keys: keys, nodes: newNodes(given(c)), cache: httpcache.New(c.CacheBytes), tasks: newTasks(), hilo: map[string]*hilo{}}
 	s.probes.heard, s.probes.last = map[string]time.Time{}, map[string]*verdict{}
 	if c.Database == "" {
 		return s, nil

@@ -73,6 +73,7 @@ func newRootCommand() *cobra.Command {
 	for _, cmd := range []*cobra.Command{
 		newClusterCommand(),
 		newCertCommand(),
+		newAPIKeyCommand(),
 		newQueryCommand(),
 		newShellCommand(),
 		newIndexCommand(),

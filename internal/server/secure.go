@@ -37,6 +37,7 @@ func (s *Server) secure(ctx context.Context, o Options, peers *security.Peers) (
 	})
 	if err == nil {
 		s.follows.Go(func() { s.security.Run(ctx) })
+		s.follows.Go(func() { s.security.RunKeyUse(ctx) })
 	}
 	return err
 }

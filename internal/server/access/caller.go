@@ -13,6 +13,8 @@ type Via string
 const (
 	ViaUnsecured   Via = "unsecured" // plain HTTP where the settings allow it, or the program that embeds the node
 	ViaCertificate Via = "certificate"
+	ViaKey         Via = "key"     // a bearer token from a login with an API key
+	ViaSession     Via = "session" // the cookie of a person who has signed in to the Studio with an API key
 )
 
 // Caller is who sends a request. The zero value is a stranger.

@@ -82,7 +82,7 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 
 // These rules do not come from the table, so they catch a route that asks for too little.
 func TestAccess_NoRouteAsksForTooLittle(t *testing.T) {
-	public := strings.Fields("/ /build/version /debug/routes /openapi.json")
+	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session")
 	postedReads := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /attachments /attachments/bulk /smuggler/export")
 	for _, rt := range api.Routes() {
 		path, ofDatabase := strings.CutPrefix(rt[1], "/databases/{db}")
@@ -97,10 +97,10 @@ func TestAccess_NoRouteAsksForTooLittle(t *testing.T) {
 			least = "database write"
 		case !reads && strings.HasPrefix(path, "/admin/cluster/"):
 			least = "cluster admin"
-		case admin || !reads:
-			least = "operator"
 		case slices.Contains(public, path):
 			least = "anyone"
+		case admin || !reads:
+			least = "operator"
 		}
 		if slices.Index(permissionOrder, rt[2]) < slices.Index(permissionOrder, least) {
 			t.Errorf("%s %s is open to %q, want at least %q", rt[0], rt[1], rt[2], least)

@@ -194,12 +194,6 @@ func (h *handler) getCertificates(r *request) error {
 	return r.json(map[string]any{"Results": results})
 }
 
-// getWhoAmI tells callers what they may do.
-func (*handler) getWhoAmI(r *request) error {
-	c := &r.caller
-	return r.json(map[string]any{"Name": c.Name, "Thumbprint": c.ID, "SecurityClearance": c.Clearance, "Permissions": permissionsOf(c.Grant)})
-}
-
 func permissionsOf(g access.Grant) map[string]access.Level {
 	if g.Databases == nil {
 		return map[string]access.Level{}

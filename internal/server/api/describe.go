@@ -33,6 +33,7 @@ func descriptions() []openapi.Group {
 		{Name: "Operations", Routes: describeOperations()},
 		{Name: "Node and cluster", Routes: describeNode()},
 		{Name: "Certificates", Routes: describeSecurity()},
+		{Name: "API keys", Routes: describeAPIKeys()},
 	}
 }
 

@@ -27,6 +27,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/throttle"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
@@ -115,6 +116,8 @@ func answerTo(err error) answer {
 		a.typ = exceptions + "RavenException" // not a time-out, after which clients may ask again
 	case is[*database.LeasesError](err), is[*bodiesError](err), is[*operation.BusyError](err), is[*executor.OthersFoundError](err): // not 503, after which a client takes the node for down
 		a = answer{http.StatusTooManyRequests, exceptions + "RavenException"}
+	case is[*throttle.BusyError](err):
+		a.status = http.StatusTooManyRequests
 	case is[*values.TransactionConflictError](err), is[*server.StaleDocumentError](err):
 		a.typ = exceptions + "ClusterTransactionConcurrencyException"
 	case is[*incompleteIDError](err), is[*values.GuardWriteError](err), is[*docstore.UnsavedError](err):

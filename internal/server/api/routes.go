@@ -73,6 +73,15 @@ func routes() []route {
 		{"DELETE", "/admin/join-tokens", isClusterAdmin, (*handler).deleteJoinToken},
 		{"GET", "/certificates/whoami", anyUser, (*handler).getWhoAmI},
 
+		{"GET", "/admin/api-keys", isOperator, (*handler).getAPIKeys},
+		{"POST", "/admin/api-keys", isOperator, (*handler).postAPIKey},
+		{"DELETE", "/admin/api-keys", isOperator, (*handler).deleteAPIKey},
+		{"POST", "/admin/api-keys/edit", isOperator, (*handler).editAPIKey},
+		{"GET", "/.well-known/rookery-login", anyone, (*handler).getLoginKey},
+		{"POST", "/login", anyone, (*handler).postLogin},
+		{"POST", "/studio-session", anyone, (*handler).postStudioSession},
+		{"DELETE", "/studio-session", anyone, (*handler).deleteStudioSession},
+
 		{"GET", "/databases", anyUser, (*handler).getDatabases},
 		{"GET", "/admin/databases", isOperator, (*handler).getDatabaseRecord},
 		{"PUT", "/admin/databases", isOperator, (*handler).putDatabase},

@@ -6,7 +6,7 @@ import (
 )
 
 // ofCommands are variables of the commands that talk to a server. They are no settings.
-var ofCommands = []string{"ROOKERY_CERT", "ROOKERY_CERT_PASSWORD", "ROOKERY_CA"}
+var ofCommands = []string{"ROOKERY_CERT", "ROOKERY_CERT_PASSWORD", "ROOKERY_CA", "ROOKERY_API_KEY"}
 
 // readEnvironment picks the settings out of env (lines NAME=value). Our own prefix ROOKERY_ wins over RAVEN_, which is
 // read so that existing deployments work. Dots may be written as underscores: no key has an underscore of its own.

@@ -70,7 +70,7 @@ func CheckExposure(c Config, lookup func(host string) ([]netip.Addr, error)) err
 }
 
 func (c *Config) checkEndpoint(key string, e Endpoint, lookup func(host string) ([]netip.Addr, error)) error {
-	if c.UnsecuredAccess == AccessPublicNetwork || e.IsTLS() || e.Scheme == "tcp" && c.Secured() {
+	if c.UnsecuredAccess == AccessPublicNetwork || e.IsTLS() || c.plainNeedsKey() || e.Scheme == "tcp" && c.Secured() {
 		return nil
 	}
 	needed, reason := exposureOf(e.Host, lookup)

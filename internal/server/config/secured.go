@@ -9,6 +9,8 @@ import (
 type Security struct {
 	Required   bool // Setup.Mode asks for TLS
 	NoRedirect bool
+
+	KeysOverHTTP bool // API keys are accepted without TLS
 }
 
 // IsTLS tells whether an endpoint is served with TLS and authentication.
@@ -41,13 +43,13 @@ func (c *Config) completeSecurity() error {
 	case c.Secured():
 		return c.CheckPlainIsMeant()
 	}
-	return nil
+	return c.checkKeysOverHTTP()
 }
 
 // CheckPlainIsMeant refuses an http address on a secured node, unless Security.UnsecuredAccessAllowed was set: it gives full access without authentication.
 // A program that embeds the node has its files anyway.
 func (c Config) CheckPlainIsMeant() error {
-	if !c.HasPlainURL() || c.Embedded || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
+	if !c.HasPlainURL() || c.Embedded || c.plainNeedsKey() || c.Origin("Security.UnsecuredAccessAllowed").Source != Default {
 		return nil
 	}
 	return c.refusal("ServerUrl", "this node is secured, and an http address would give full access without authentication: "+

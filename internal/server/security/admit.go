@@ -54,7 +54,7 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, add AddNode) {
 		return
 	}
 	from := hostOf(conn.RemoteAddr().String())
-	switch node, err := s.admit(ctx, conn, add); {
+	switch node, err := s.admitNode(ctx, conn, add); {
 	case err == nil:
 		s.o.Logger.Info("a node has joined with a token", "node", node.Tag, "url", node.URL)
 	case !errors.Is(err, io.EOF):
@@ -63,8 +63,8 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, add AddNode) {
 	}
 }
 
-// admit is the member's side of the exchange.
-func (s *Service) admit(ctx context.Context, conn net.Conn, add AddNode) (node cluster.NewNode, err error) {
+// admitNode is the member's side of the exchange.
+func (s *Service) admitNode(ctx context.Context, conn net.Conn, add AddNode) (node cluster.NewNode, err error) {
 	request, j, err := s.hearRequest(conn)
 	if err != nil {
 		return node, err
@@ -73,7 +73,7 @@ func (s *Service) admit(ctx context.Context, conn net.Conn, add AddNode) (node c
 		return node, err
 	}
 	if _, _, err := s.checkToken(j); err != nil {
-		return node, err
+		return node, s.refuse(ctx, conn.RemoteAddr().String(), "", err)
 	}
 	if err := s.callBack(ctx, conn, request.Address, j.keyHash); err != nil {
 		return node, err

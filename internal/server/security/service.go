@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/server/throttle"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
@@ -62,6 +63,9 @@ type Service struct {
 	clients table[Client] // by fingerprint
 	issuers atomic.Pointer[issuerHints]
 	running running
+
+	keys   apiKeys
+	logins throttle.Throttle
 }
 
 // Open reads the node's credentials. A node that is alone and is not to join a cluster creates the authority and the first administrator, once.
@@ -69,6 +73,7 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{o: o}
 	s.authorities.kind, s.admissions.kind, s.tokens.kind = "authority", "admission", "join token"
 	s.clients.kind = "certificate"
+	s.keys.init()
 	for _, step := range []func(context.Context) error{s.openNode} {
 		if err := step(ctx); err != nil {
 			return nil, fmt.Errorf("secure the node: %w", err)

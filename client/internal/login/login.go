@@ -1,0 +1,102 @@
+package login
+
+import (
+	"crypto/ecdh"
+	"crypto/ed25519"
+	"crypto/hmac"
+	"crypto/hpke"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	requestLabel  = "rookery login 1 request"
+	responseLabel = "rookery login 1 response"
+
+	tokenBytes = 72
+	// grantBytes is what the server's proof covers of a response: the token, and its lifetime in seconds.
+	grantBytes = tokenBytes + 8
+	// lifetimeMax keeps the arithmetic with a lifetime from overflowing.
+	lifetimeMax = 24 * time.Hour
+)
+
+// ErrImpostor reports a response that no server of the key's cluster has made for this request.
+var ErrImpostor = errors.New("the server has not proved that it knows the API key: check the URL")
+
+// Key is an API key, ready for use.
+type Key struct {
+	id     []byte
+	signer ed25519.PrivateKey
+	proof  []byte
+}
+
+// ParseKey reads a key. ok is false for anything else, such as a key with a typo.
+func ParseKey(text string) (k *Key, ok bool) {
+	parts := strings.SplitN(text, "-", 4)
+	if len(parts) != 4 || parts[0] != "rk1" {
+		return nil, false
+	}
+	id, err1 := hex.DecodeString(parts[1])
+	seed, err2 := hex.DecodeString(parts[2])
+	sum := sha256.Sum256([]byte(strings.Join(parts[:3], "-")))
+	if err1 != nil || err2 != nil || len(id) != 16 || len(seed) != 32 || parts[3] != hex.EncodeToString(sum[:4]) {
+		return nil, false
+	}
+	return &Key{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof"))}, true
+}
+
+// Attempt is one login.
+type Attempt struct {
+	Request []byte // for POST /login
+
+	key *Key
+	own hpke.PrivateKey // used for nothing else
+}
+
+// Begin makes a request for the server that has shown this public key at origin, which is its scheme, host and port.
+func (k *Key) Begin(server []byte, origin string) (*Attempt, error) {
+	kem := hpke.DHKEM(ecdh.X25519())
+	to, err := kem.NewPublicKey(server)
+	if err != nil {
+		return nil, err
+	}
+	own, err := kem.GenerateKey()
+	if err != nil {
+		return nil, err
+	}
+	sealed, err := hpke.Seal(to, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), k.content(own, server, origin))
+	if err != nil {
+		return nil, err
+	}
+	hint := sha256.Sum256(server)
+	return &Attempt{Request: slices.Concat(hint[:8], sealed), key: k, own: own}, nil
+}
+
+func (k *Key) content(own hpke.PrivateKey, server []byte, origin string) []byte {
+	fields := slices.Concat(k.id, own.PublicKey().Bytes())
+	return append(fields, ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), server, fields, []byte(origin)))...)
+}
+
+// Finish returns the token in the server's response. The error is ErrImpostor.
+func (a *Attempt) Finish(response []byte) (token string, lifetime time.Duration, err error) {
+	plain, err := hpke.Open(a.own, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response)
+	if err != nil || len(plain) < grantBytes || !hmac.Equal(plain[grantBytes:], mac(a.key.proof, a.Request, plain[:grantBytes])) {
+		return "", 0, ErrImpostor
+	}
+	seconds := min(binary.BigEndian.Uint64(plain[tokenBytes:]), uint64(lifetimeMax/time.Second))
+	return "rkt1." + base64.RawURLEncoding.EncodeToString(plain[:tokenBytes]), time.Duration(seconds) * time.Second, nil
+}
+
+func mac(key []byte, parts ...[]byte) []byte {
+	h := hmac.New(sha256.New, key)
+	for _, part := range parts {
+		h.Write(part)
+	}
+	return h.Sum(nil)
+}

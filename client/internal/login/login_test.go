@@ -1,0 +1,84 @@
+package login
+
+import (
+	"bytes"
+	"crypto/ecdh"
+	"crypto/hpke"
+	"encoding/json"
+	"os"
+	"testing"
+	"time"
+)
+
+type vectors struct {
+	Key, Origin, Token                                 string
+	ServerPrivate, ServerPublic, ClientPrivate         []byte
+	RequestContent, Request, ResponseContent, Response []byte
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func private(raw []byte) hpke.PrivateKey { return must(hpke.DHKEM(ecdh.X25519()).NewPrivateKey(raw)) }
+
+// known returns the login in the server's test vectors, at the point where its request has been sent.
+func known() (v vectors, a *Attempt) {
+	err := json.Unmarshal(must(os.ReadFile("../../../internal/server/login/testdata/vectors.json")), &v)
+	key, _ := ParseKey(v.Key)
+	return must(v, err), &Attempt{Request: v.Request, key: key, own: private(v.ClientPrivate)}
+}
+
+func respond(a *Attempt, content []byte) []byte {
+	return must(hpke.Seal(a.own.PublicKey(), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), content))
+}
+
+func TestLogin_MatchesKnownAnswers(t *testing.T) {
+	v, a := known()
+	if got := a.key.content(a.own, v.ServerPublic, v.Origin); !bytes.Equal(got, v.RequestContent) {
+		t.Errorf("the request has %x, want %x", got, v.RequestContent)
+	}
+	if token, lifetime, err := a.Finish(v.Response); token != v.Token || lifetime != 30*time.Minute {
+		t.Errorf("got %s for %v (%v)", token, lifetime, err)
+	}
+	fresh := must(a.key.Begin(v.ServerPublic, v.Origin))
+	content := must(hpke.Open(private(v.ServerPrivate), hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), fresh.Request[8:]))
+	if !bytes.Equal(fresh.Request[:8], v.Request[:8]) || !bytes.Equal(content, a.key.content(fresh.own, v.ServerPublic, v.Origin)) {
+		t.Errorf("a new request has %x", content)
+	}
+}
+
+// A false server learns the client's one-time key from the request, so it can encrypt whatever it likes to it.
+func TestFinish_RefusesImpostors(t *testing.T) {
+	v, a := known()
+	for i := range v.ResponseContent {
+		content := bytes.Clone(v.ResponseContent)
+		content[i] ^= 1
+		if _, _, err := a.Finish(respond(a, content)); err == nil {
+			t.Errorf("accepted with byte %d changed", i)
+		}
+	}
+	fresh := must(a.key.Begin(v.ServerPublic, v.Origin))
+	if _, _, err := fresh.Finish(respond(fresh, v.ResponseContent)); err == nil {
+		t.Error("accepted the response to an earlier request")
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	v, a := known()
+	for _, seed := range [][]byte{[]byte(v.Key), v.ServerPublic, make([]byte, 32), v.Response, v.ResponseContent, v.ResponseContent[:grantBytes]} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, input []byte) {
+		ParseKey(string(input))
+		_, _ = a.key.Begin(input, v.Origin)
+		for _, response := range [][]byte{input, respond(a, input)} {
+			if token, _, err := a.Finish(response); err == nil && token != v.Token {
+				t.Errorf("accepted %s", token)
+			}
+		}
+	})
+}

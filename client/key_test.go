@@ -1,0 +1,302 @@
+package client_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httputil"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+// fronts is an http.RoundTripper that shows one secured node as the nodes a and b, and lets a test step in between.
+type fronts struct {
+	node *nodetest.Node
+	real *http.Transport
+
+	mu     sync.Mutex // guards what follows
+	log    []string
+	wire   bytes.Buffer // all requests, as a listener sees them without TLS
+	meddle func(*http.Request) (*http.Response, error)
+}
+
+func (f *fronts) RoundTrip(req *http.Request) (*http.Response, error) {
+	req = req.Clone(req.Context())
+	dump, _ := httputil.DumpRequest(req, req.GetBody != nil)
+	f.mu.Lock()
+	f.log = append(f.log, req.URL.Host+" "+strings.TrimPrefix(req.URL.Path, "/databases/shop"))
+	f.wire.Write(dump)
+	meddle := f.meddle
+	f.mu.Unlock()
+	if meddle != nil {
+		if resp, err := meddle(req); resp != nil || err != nil {
+			return resp, err
+		}
+	}
+	if req.URL.Path == "/topology" {
+		return reply(200, strings.ReplaceAll(newFleet("a", "b").topologyLocked(), "http:", "https:")), nil
+	}
+	req.Header.Del("Topology-Etag") // the node would ask for a refresh
+	req.URL.Scheme, req.URL.Host = "https", strings.TrimPrefix(f.node.URL, "https://")
+	return f.real.RoundTrip(req)
+}
+
+func (f *fronts) set(meddle func(*http.Request) (*http.Response, error)) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.meddle = meddle
+}
+
+// want checks the requests since the last time, without the health checks that run in the background.
+func (f *fronts) want(t *testing.T, requests string) {
+	t.Helper()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	got := slices.DeleteFunc(f.log, func(line string) bool { return strings.HasSuffix(line, "/healthcheck") })
+	if f.log = nil; requests != "*" && strings.Join(got, ", ") != requests {
+		t.Errorf("requests: %s\nwant:     %s", strings.Join(got, ", "), requests)
+	}
+}
+
+func (f *fronts) open(t *testing.T, url, key string) (*client.Store, error) {
+	t.Helper()
+	store, err := client.Open(t.Context(), client.Config{URLs: []string{url}, Database: "shop", Key: key, HTTPClient: &http.Client{Transport: f}, FailoverTimeout: -1})
+	if err == nil {
+		t.Cleanup(func() { _ = store.Close(context.WithoutCancel(t.Context())) })
+	}
+	return store, err
+}
+
+func (f *fronts) newKey(t *testing.T) (key string, revoke func()) {
+	t.Helper()
+	var created struct{ ID, Key string }
+	body := f.node.Want(f.node.Admin, 201, "POST", "/admin/api-keys", `{"Account":"shop","SecurityClearance":"ValidUser","Permissions":{"shop":"ReadWrite"}}`)
+	must(t, json.Unmarshal([]byte(body), &created))
+	return created.Key, func() { f.node.Want(f.node.Admin, 204, "DELETE", "/admin/api-keys?id="+created.ID, "") }
+}
+
+// openWithClock returns a store with a new key, and a function that moves its clock forward.
+func (f *fronts) openWithClock(t *testing.T) (*client.Store, func(time.Duration)) {
+	t.Helper()
+	key, _ := f.newKey(t)
+	store, err := f.open(t, "https://a", key)
+	must(t, err)
+	var ahead atomic.Int64
+	client.SetKeyClock(store, func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) })
+	return store, func(d time.Duration) { ahead.Add(int64(d)) }
+}
+
+// underLoad runs step between reads and writes, none of which may fail.
+func underLoad(t *testing.T, store *client.Store, step func()) {
+	t.Helper()
+	ctx, stop := context.WithCancel(t.Context())
+	var workers sync.WaitGroup
+	defer workers.Wait()
+	defer stop()
+	progress := make(chan struct{})
+	for i := range 8 {
+		workers.Go(func() {
+			for ctx.Err() == nil {
+				if err := []func(context.Context, *client.Store) error{read, overwrite}[i%2](t.Context(), store); err != nil {
+					t.Errorf("a request failed: %v", err)
+				}
+				select {
+				case progress <- struct{}{}:
+				default:
+				}
+			}
+		})
+	}
+	for range 5 {
+		step()
+		for range 20 {
+			<-progress
+		}
+	}
+}
+
+func overwrite(ctx context.Context, store *client.Store) error {
+	s := store.SessionWith(client.SessionOptions{LastWriteWins: true})
+	if err := s.Store(ctx, &user{Name: "Ada"}, "users/1"); err != nil {
+		return err
+	}
+	return s.SaveChanges(ctx)
+}
+
+// The cases share a node, as its first start takes long.
+func TestKey(t *testing.T) {
+	t.Parallel()
+	n := nodetest.Start(t, t.TempDir(), "--Security.AllowedHosts=a;b", "--RunInMemory=true")
+	n.Want(n.Admin, 201, "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop"}`)
+	n.Want(n.Admin, 201, "PUT", "/databases/shop/docs?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)
+	transport := &http.Transport{TLSClientConfig: n.TLS(nil), MaxIdleConnsPerHost: 16}
+	defer transport.CloseIdleConnections()
+	run := func(name string, test func(*testing.T, *fronts)) {
+		t.Run(name, func(t *testing.T) { test(t, &fronts{node: n, real: transport}) })
+	}
+	run("one round trip after the first login", keyRoundTrips)
+	run("a refused token is replaced", keyRefusedToken)
+	run("renewal under load", keyRenewal)
+	run("rotation under load", keyRotation)
+	run("failover", keyFailover)
+	run("relays and impostors", keyImpostors)
+	run("streams", keyStreams)
+}
+
+func keyRoundTrips(t *testing.T, f *fronts) { //nolint:thelper // a test
+	store, pass := f.openWithClock(t)
+	f.want(t, "a /.well-known/rookery-login, a /login, a /topology")
+	pass(10 * time.Minute)
+	must(t, read(t.Context(), store))
+	f.want(t, "a /docs")
+	pass(11 * time.Minute)
+	must(t, read(t.Context(), store))
+	f.want(t, "a /login, a /docs")
+
+	// As after a restart, the node does not have the key that the client knows.
+	pass(time.Hour)
+	f.set(func(req *http.Request) (*http.Response, error) {
+		f.set(nil)
+		req.Body = io.NopCloser(bytes.NewReader(make([]byte, req.ContentLength)))
+		return nil, nil
+	})
+	must(t, read(t.Context(), store))
+	f.want(t, "a /login, a /login, a /docs")
+
+	pass(21 * time.Minute)
+	f.set(func(req *http.Request) (*http.Response, error) {
+		if req.URL.Path == "/login" {
+			return reply(500, ""), nil
+		}
+		return nil, nil
+	})
+	must(t, read(t.Context(), store))
+	f.want(t, "a /login, a /docs") // the old token is still good
+}
+
+func keyRefusedToken(t *testing.T, f *fronts) { //nolint:thelper // a test
+	store, _ := f.openWithClock(t)
+	f.want(t, "*")
+	f.set(func(req *http.Request) (*http.Response, error) {
+		f.set(nil)
+		req.Header.Set("Authorization", "Bearer damaged")
+		return nil, nil
+	})
+	must(t, overwrite(t.Context(), store))
+	f.want(t, "a /bulk_docs, a /login, a /bulk_docs")
+	f.set(func(*http.Request) (*http.Response, error) {
+		return reply(403, `{"Type":"Security.AuthorizationException"}`), nil
+	})
+	wantAs[*client.AuthorizationError](t, read(t.Context(), store))
+	f.want(t, "a /docs") // a new token would not help
+}
+
+func keyRenewal(t *testing.T, f *fronts) { //nolint:thelper // a test
+	store, pass := f.openWithClock(t)
+	underLoad(t, store, func() { pass(21 * time.Minute) })
+	if logins := strings.Count(f.wire.String(), "POST /login"); logins < 2 || logins > 6 {
+		t.Errorf("%d logins for five renewals", logins)
+	}
+}
+
+func keyRotation(t *testing.T, f *fronts) { //nolint:thelper // a test
+	key, revoke := f.newKey(t)
+	store, err := f.open(t, "https://a", key)
+	must(t, err)
+	wantAs[*client.UsageError](t, store.UseKey(key[1:]))
+	rotate := func() (revokeOld func()) {
+		revokeOld = revoke
+		key, revoke = f.newKey(t)
+		must(t, store.UseKey(key))
+		return revokeOld
+	}
+	revokeOld := func() {}
+	underLoad(t, store, func() {
+		revokeOld()
+		revokeOld = rotate()
+	})
+	for _, path := range []string{"/bulk_docs", "/login"} { // the key is revoked while a request is on its way
+		f.set(func(req *http.Request) (*http.Response, error) {
+			if strings.HasSuffix(req.URL.Path, path) {
+				f.set(nil)
+				rotate()()
+			}
+			return nil, nil
+		})
+		rotate()
+		must(t, overwrite(t.Context(), store))
+	}
+	seed := strings.Split(key, "-")[2]
+	if raw, _ := hex.DecodeString(seed); strings.Contains(f.wire.String(), seed) || bytes.Contains(f.wire.Bytes(), raw) {
+		t.Error("the secret was sent")
+	}
+}
+
+func keyFailover(t *testing.T, f *fronts) { //nolint:thelper // a test
+	store, pass := f.openWithClock(t)
+	f.want(t, "*")
+	pass(time.Hour)
+	f.set(func(req *http.Request) (*http.Response, error) {
+		if req.URL.Host == "a" {
+			return nil, broken(req).err
+		}
+		return nil, nil
+	})
+	must(t, overwrite(t.Context(), store)) // it has no write ID, and moves only because it was never sent
+	if log := func() string { f.mu.Lock(); defer f.mu.Unlock(); return fmt.Sprint(f.log) }(); !strings.Contains(log, "b /bulk_docs") {
+		t.Errorf("requests: %s", log)
+	}
+}
+
+func keyImpostors(t *testing.T, f *fronts) { //nolint:thelper // a test
+	key, _ := f.newKey(t)
+	for url, code := range map[string]string{"https://relay": "api-key-wrong-host", "http://a": "api-key-over-http"} {
+		if _, err := f.open(t, url, key); !strings.Contains(typed[*client.AuthorizationError](t, err).Message, code) {
+			t.Errorf("%s: %v", url, err)
+		}
+	}
+	f.set(func(req *http.Request) (*http.Response, error) {
+		if req.URL.Path == "/login" {
+			return reply(200, strings.Repeat("x", 160)), nil
+		}
+		return nil, nil
+	})
+	if _, err := f.open(t, "https://a", key); err == nil || !strings.Contains(err.Error(), "has not proved") {
+		t.Errorf("a false server: %v", err)
+	}
+	if strings.Contains(f.wire.String(), "Bearer") || strings.Contains(f.wire.String(), "/topology") {
+		t.Error("a relay or a false server got a request")
+	}
+}
+
+func keyStreams(t *testing.T, f *fronts) { //nolint:thelper // a test
+	key, revoke := f.newKey(t)
+	store, err := client.Open(t.Context(), client.Config{URLs: []string{f.node.URL}, Database: "shop", Key: key, TLS: f.node.TLS(nil)})
+	must(t, err)
+	defer store.Close(t.Context())
+	insert := store.BulkInsert(t.Context())
+	must(t, insert.Store(t.Context(), &user{}, "users/2"))
+	must(t, insert.Close())
+	if testing.Short() {
+		return // the rest waits for the server's next check
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for _, err = range store.Changes(ctx, client.Documents("other/")) {
+		if err == nil {
+			revoke()
+		}
+	}
+	wantAs[*client.AuthorizationError](t, err)
+}

@@ -1,0 +1,171 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/client/internal/login"
+)
+
+// tokens is the logins of one key. Each node has its own: it has to prove itself before it gets a request, and a silent one holds up nobody else.
+type tokens struct {
+	key *login.Key
+	do  sender
+	now func() time.Time
+
+	mu       sync.Mutex // guards byOrigin, and what is in it
+	byOrigin map[string]*nodeToken
+}
+
+type nodeToken struct {
+	text             string
+	renewAt, expires time.Time
+	serverKey        []byte  // saves a round trip from the second login on
+	login            *flight // in progress; nil: none
+}
+
+// flight is a login that other requests wait for.
+type flight struct {
+	done chan struct{}
+	err  error // nil also when its caller has given up: the next one tries
+}
+
+// get returns a token for origin other than refused. One caller at a time logs in; while the old token is valid, the others use that.
+func (t *tokens) get(ctx context.Context, origin, refused string) (string, error) {
+	t.drop(origin, refused)
+	for {
+		t.mu.Lock()
+		n := t.byOrigin[origin]
+		if n == nil {
+			n = &nodeToken{}
+			t.byOrigin[origin] = n
+		}
+		old, now := *n, t.now()
+		valid := now.Before(old.expires)
+		usable := valid && (now.Before(old.renewAt) || old.login != nil)
+		if !usable && old.login == nil {
+			n.login = &flight{done: make(chan struct{})}
+		}
+		t.mu.Unlock()
+
+		switch {
+		case usable:
+			return old.text, nil
+		case old.login == nil:
+			return t.renew(ctx, origin, n, old.serverKey, valid)
+		}
+		select {
+		case <-old.login.done:
+			if old.login.err != nil {
+				return "", old.login.err
+			}
+		case <-ctx.Done():
+			return "", ctx.Err()
+		}
+	}
+}
+
+// drop forgets a token that a node has refused.
+func (t *tokens) drop(origin, refused string) {
+	if refused == "" {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if n := t.byOrigin[origin]; n != nil && n.text == refused {
+		n.expires = time.Time{}
+	}
+}
+
+// renew logs in, and ends the flight of n. While the old token is valid, a failure is no error.
+func (t *tokens) renew(ctx context.Context, origin string, n *nodeToken, serverKey []byte, hasOld bool) (string, error) {
+	patience := loginTimeout
+	if hasOld {
+		patience = renewTimeout
+	}
+	limited, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	next, err := t.logIn(limited, origin, serverKey)
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	f := n.login
+	defer close(f.done)
+	switch n.login = nil; {
+	case err == nil:
+		*n = next
+	case t.now().Before(n.expires):
+		n.renewAt = t.now().Add(renewPause)
+	case ctx.Err() != nil:
+		return "", err
+	default:
+		f.err = err
+		return "", err
+	}
+	return n.text, nil
+}
+
+// logIn takes one round trip if serverKey is still the node's key, and two otherwise.
+func (t *tokens) logIn(ctx context.Context, origin string, serverKey []byte) (nodeToken, error) {
+	const keyPath, loginPath = "/.well-known/rookery-login", "/login?origin="
+	broke := false
+	for range loginAttemptsMax {
+		method, address, begun := http.MethodGet, origin+keyPath, t.now()
+		attempt := &login.Attempt{}
+		if serverKey != nil {
+			var err error
+			if attempt, err = t.key.Begin(serverKey, origin); err != nil {
+				return nodeToken{}, &AnswerError{address, err}
+			}
+			method, address = http.MethodPost, origin+loginPath+url.QueryEscape(origin)
+		}
+		status, body, err := t.ask(ctx, method, address, attempt.Request)
+		if err != nil && status == 0 && !broke && ctx.Err() == nil {
+			broke = true // a kept connection may have been closed; net/http does not repeat a POST, and the server would refuse the same one
+			continue
+		}
+		if err != nil {
+			return nodeToken{}, err
+		}
+		if method == http.MethodPost && status == http.StatusOK {
+			text, lifetime, err := attempt.Finish(body)
+			if err != nil {
+				return nodeToken{}, &AnswerError{origin, err}
+			}
+			return nodeToken{text: text, renewAt: begun.Add(lifetime * 2 / 3), expires: begun.Add(lifetime - lifetime/30), serverKey: serverKey}, nil
+		}
+		var shown struct{ PublicKey []byte }
+		if json.Unmarshal(body, &shown) != nil || len(shown.PublicKey) == 0 {
+			return nodeToken{}, &AnswerError{address, errors.New("it has no public key for logins")}
+		}
+		serverKey = shown.PublicKey
+	}
+	return nodeToken{}, &AnswerError{origin, errors.New("the server's public key keeps changing: give each node its own address, without a load balancer")}
+}
+
+// ask returns a response with the status 200, or with 421 and the node's new key.
+func (t *tokens) ask(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
+	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
+	if err != nil {
+		return 0, nil, err
+	}
+	if message != nil {
+		req.Header.Set("Content-Type", "application/octet-stream")
+	}
+	resp, err := t.do(req)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	body, err = readAll(resp, errorBytesMax)
+	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusMisdirectedRequest {
+		err = serverError(resp.StatusCode, resp.Header, body, address, "")
+	}
+	return resp.StatusCode, body, err
+}

@@ -1,0 +1,26 @@
+package config
+
+func apiKeySettings() []Setting {
+	return []Setting{{
+		Key: "Security.ApiKeys.AllowHttp", Type: Bool, Default: "false",
+		Doc: "Accept API keys on the http addresses of a secured server. The key stays secret, but anyone on the network can read the data and use the token " +
+			"for 30 minutes. Callers without a token are refused, unless `Security.UnsecuredAccessAllowed` is set.",
+		store: func(c *Config, v value) { c.Security.KeysOverHTTP = v.flag },
+	}}
+}
+
+// PlainIsOpen tells whether the node's http addresses give full access without authentication. On a secured node that takes an explicit setting.
+func (c Config) PlainIsOpen() bool {
+	return !c.Secured() || c.UnsecuredAccess != AccessNone && c.Origin("Security.UnsecuredAccessAllowed").Source != Default
+}
+
+// plainNeedsKey tells whether the node's http addresses only serve callers with an API key. Then they may listen anywhere.
+func (c Config) plainNeedsKey() bool { return c.Security.KeysOverHTTP && !c.PlainIsOpen() }
+
+// checkKeysOverHTTP refuses the setting where it would suggest a protection that is not there.
+func (c Config) checkKeysOverHTTP() error {
+	if !c.Security.KeysOverHTTP || c.Secured() {
+		return nil
+	}
+	return c.refusal("Security.ApiKeys.AllowHttp", "only a secured server has API keys, and this one would be open to every caller: add an https address to ServerUrl")
+}

@@ -1,0 +1,80 @@
+package login
+
+import (
+	"crypto/ed25519"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"strings"
+)
+
+// KeyPrefix begins every key, so that secret scanners can find one.
+const KeyPrefix = "rk1-"
+
+// ID names a key. It is not secret.
+type ID [16]byte
+
+func (id ID) String() string { return hex.EncodeToString(id[:]) }
+
+// ParseID reads what String returns, in either case.
+func ParseID(text string) (id ID, ok bool) {
+	ok = decodeHex(id[:], text)
+	return id, ok
+}
+
+// Key is an API key. The server has it only while it creates it, or while a person signs in with it.
+type Key struct {
+	ID   ID
+	seed [32]byte
+}
+
+// NewKey returns a key from the system's random generator. There is no other way to choose one.
+func NewKey() (k Key) {
+	_, _ = rand.Read(k.ID[:]) // never fails
+	_, _ = rand.Read(k.seed[:])
+	return k
+}
+
+// ParseKey reads what Text returns. ok is false for anything else, such as a key with a typo.
+func ParseKey(text string) (k Key, ok bool) {
+	parts := strings.SplitN(text, "-", 4)
+	if len(parts) != 4 || !decodeHex(k.ID[:], parts[1]) || !decodeHex(k.seed[:], parts[2]) || !hmac.Equal([]byte(k.Text()), []byte(text)) {
+		return Key{}, false
+	}
+	return k, true
+}
+
+// Text returns the key with its secret: prefix, ID, seed and checksum.
+func (k Key) Text() string {
+	text := KeyPrefix + k.ID.String() + "-" + hex.EncodeToString(k.seed[:])
+	sum := sha256.Sum256([]byte(text))
+	return text + "-" + hex.EncodeToString(sum[:4])
+}
+
+// String hides the secret, in case a key is ever printed.
+func (k Key) String() string { return KeyPrefix + k.ID.String() + "-***" }
+
+// Public returns what verifies the holder's signatures. It cannot be used to log in.
+func (k Key) Public() ed25519.PublicKey {
+	return ed25519.NewKeyFromSeed(mac(k.seed[:], []byte("rookery key 1 sign"))).Public().(ed25519.PublicKey)
+}
+
+// Proof returns the secret with which a server proves itself to the holder.
+func (k Key) Proof() []byte { return mac(k.seed[:], []byte("rookery key 1 proof")) }
+
+func mac(key []byte, parts ...[]byte) []byte {
+	h := hmac.New(sha256.New, key)
+	for _, part := range parts {
+		h.Write(part)
+	}
+	return h.Sum(nil)
+}
+
+func decodeHex(into []byte, text string) bool {
+	if len(text) != hex.EncodedLen(len(into)) {
+		return false
+	}
+	_, err := hex.Decode(into, []byte(text))
+	return err == nil
+}

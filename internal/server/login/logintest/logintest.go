@@ -1,0 +1,56 @@
+// Package logintest is the client's side of a login, step by step, for tests of the server.
+package logintest
+
+import (
+	"crypto/ecdh"
+	"crypto/ed25519"
+	"crypto/hmac"
+	"crypto/hpke"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Request returns a login request of key for a server, and a function that takes the token out of the response.
+func Request(tb testing.TB, key string, server []byte, origin string) (message []byte, token func(response []byte) string) {
+	tb.Helper()
+	const label = "rookery login 1 request"
+	parts := strings.Split(key, "-")
+	id, err := hex.DecodeString(parts[1])
+	must(tb, err)
+	seed, err := hex.DecodeString(parts[2])
+	must(tb, err)
+	own, err := hpke.DHKEM(ecdh.X25519()).GenerateKey()
+	must(tb, err)
+	derive := hmac.New(sha256.New, seed)
+	derive.Write([]byte("rookery key 1 sign"))
+	fields := slices.Concat(id, own.PublicKey().Bytes())
+	signature := ed25519.Sign(ed25519.NewKeyFromSeed(derive.Sum(nil)), slices.Concat([]byte(label), server, fields, []byte(origin)))
+	return Seal(tb, server, slices.Concat(fields, signature)), func(response []byte) string {
+		tb.Helper()
+		plain, err := hpke.Open(own, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte("rookery login 1 response"), response)
+		must(tb, err)
+		return "rkt1." + base64.RawURLEncoding.EncodeToString(plain[:72])
+	}
+}
+
+// Seal encrypts the content of a request to a server, as anybody can.
+func Seal(tb testing.TB, server, content []byte) []byte {
+	tb.Helper()
+	to, err := hpke.DHKEM(ecdh.X25519()).NewPublicKey(server)
+	must(tb, err)
+	sealed, err := hpke.Seal(to, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte("rookery login 1 request"), content)
+	must(tb, err)
+	hint := sha256.Sum256(server)
+	return slices.Concat(hint[:8], sealed)
+}
+
+func must(tb testing.TB, err error) {
+	tb.Helper()
+	if err != nil {
+		tb.Fatal(err)
+	}
+}

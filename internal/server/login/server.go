@@ -1,0 +1,143 @@
+package login
+
+import (
+	"bytes"
+	"crypto/ecdh"
+	"crypto/ed25519"
+	"crypto/hpke"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+)
+
+// Sizes of the two messages, whatever the key and the account.
+const (
+	RequestBytes  = hintBytes + shareBytes + len(ID{}) + shareBytes + ed25519.SignatureSize + tagBytes
+	ResponseBytes = shareBytes + tokenBytes + 8 + sha256.Size + tagBytes
+)
+
+const (
+	hintBytes  = 8  // of the SHA-256 of the server's public key
+	shareBytes = 32 // an X25519 public key
+	tagBytes   = 16 // of AES-GCM
+
+	requestLabel  = "rookery login 1 request"
+	responseLabel = "rookery login 1 response"
+
+	// A server replaces its key pair after a day, or when it remembers this many logins (about 2 MiB). Requests for the old pair cannot be opened
+	// any more, so it can forget them: that is why the protocol needs no clock on the client.
+	pairLifetime = 24 * time.Hour
+	loginsMax    = 1 << 16
+)
+
+// Errors of Server.Open.
+var (
+	ErrStale     = errors.New("the login request is encrypted to another key than this node has now")
+	ErrMalformed = errors.New("the login request cannot be decrypted")
+)
+
+var kem = hpke.DHKEM(ecdh.X25519())
+
+// Server is the key pair of one node, which exists only in memory. The zero value is ready, and safe for concurrent use.
+type Server struct {
+	mu   sync.Mutex // guards pair, and the logins of every pair
+	pair *pair
+}
+
+type pair struct {
+	private hpke.PrivateKey
+	public  []byte
+	made    time.Time
+	logins  map[[16]byte]struct{} // the start of each client's one-time key
+}
+
+func newPair(private hpke.PrivateKey, now time.Time) *pair {
+	return &pair{private: private, public: private.PublicKey().Bytes(), made: now, logins: map[[16]byte]struct{}{}}
+}
+
+func (s *Server) current(now time.Time) (*pair, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p := s.pair; p == nil || now.Sub(p.made) >= pairLifetime || len(p.logins) >= loginsMax {
+		private, err := kem.GenerateKey()
+		if err != nil {
+			return nil, err
+		}
+		s.pair = newPair(private, now)
+	}
+	return s.pair, nil
+}
+
+// PublicKey returns what clients encrypt their requests to.
+func (s *Server) PublicKey(now time.Time) ([]byte, error) {
+	p, err := s.current(now)
+	if err != nil {
+		return nil, err
+	}
+	return bytes.Clone(p.public), nil
+}
+
+// Request is a decrypted login request. Anybody can make one for any key: see Accept.
+type Request struct {
+	Key ID
+
+	server            *Server
+	pair              *pair
+	message           []byte
+	client            hpke.PublicKey
+	signed, signature []byte
+}
+
+// Open decrypts a request. origin is the scheme and host that the client says it has connected to; the signature covers it.
+func (s *Server) Open(now time.Time, message []byte, origin string) (*Request, error) {
+	if len(message) != RequestBytes {
+		return nil, ErrMalformed
+	}
+	p, err := s.current(now)
+	if err != nil {
+		return nil, err
+	}
+	if hint := sha256.Sum256(p.public); !bytes.Equal(message[:hintBytes], hint[:hintBytes]) {
+		return nil, ErrStale
+	}
+	plain, err := hpke.Open(p.private, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), message[hintBytes:])
+	if err != nil {
+		return nil, ErrMalformed
+	}
+	fields, signature := plain[:len(ID{})+shareBytes], plain[len(ID{})+shareBytes:]
+	client, err := kem.NewPublicKey(fields[len(ID{}):])
+	if err != nil {
+		return nil, ErrMalformed
+	}
+	return &Request{
+		Key: ID(fields), server: s, pair: p, message: message, client: client,
+		signed: slices.Concat([]byte(requestLabel), p.public, fields, []byte(origin)), signature: signature,
+	}, nil
+}
+
+// Accept tells whether the holder of a key has signed the request for this server, and this is the first time that it is accepted.
+func (r *Request) Accept(public ed25519.PublicKey) bool {
+	if len(public) != ed25519.PublicKeySize || !ed25519.Verify(public, r.signed, r.signature) {
+		return false
+	}
+	nonce := [16]byte(r.client.Bytes())
+	r.server.mu.Lock()
+	defer r.server.mu.Unlock()
+	_, replayed := r.pair.logins[nonce]
+	r.pair.logins[nonce] = struct{}{}
+	return !replayed
+}
+
+// Respond returns the response to an accepted request, which only its sender can decrypt. proof is Key.Proof.
+func (r *Request) Respond(t Token, lifetime time.Duration, proof []byte) ([]byte, error) {
+	plain := binary.BigEndian.AppendUint64(t[:], uint64(lifetime/time.Second))
+	plain = append(plain, mac(proof, r.message, plain)...)
+	response, err := hpke.Seal(r.client, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), plain)
+	if err != nil {
+		return nil, ErrMalformed // the client's key is a point of low order
+	}
+	return response, nil
+}

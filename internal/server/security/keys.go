@@ -1,0 +1,170 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"crypto/ed25519"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/login"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// apiKeys is what a node knows of API keys. All tables are by the ID of a key. See ADR 0068.
+type apiKeys struct {
+	records  table[keyRecord]
+	uses     table[time.Time] // apart from the records, so that noting a use never conflicts with an edit
+	signOuts table[signOuts]
+
+	server login.Server
+	opened sync.Map // ID to *openKey, for the keys that were presented to this node
+}
+
+func (k *apiKeys) init() {
+	k.records.kind, k.uses.kind, k.signOuts.kind = "api-key", "api-key-use", "api-key-sign-outs"
+}
+
+// APIKey describes an API key. It has no secret.
+type APIKey struct {
+	access.Grant
+	ID            string
+	Account, Name string
+	CreatedAt     time.Time
+	NotAfter      time.Time `json:",omitzero"` // zero: never
+	LastUsed      time.Time `json:"-"`         // zero: never
+}
+
+type keyRecord struct {
+	APIKey
+	Public ed25519.PublicKey
+	Sealed []byte // the secret of its tokens, then the server's proof
+}
+
+const tokenSecretBytes = 32
+
+// Keys is the API keys, as one caller may manage them. Nobody creates, changes or revokes one above their own clearance.
+type Keys struct {
+	s         *Service
+	by        access.Caller
+	requestID string
+}
+
+// Keys returns the API keys for one request of a caller. requestID may be empty.
+func (s *Service) Keys(by access.Caller, requestID string) *Keys { return &Keys{s, by, requestID} }
+
+// List returns all keys, by account and age.
+func (k *Keys) List() (list []APIKey) {
+	for id, r := range k.s.keys.records.in(k.s.state()) {
+		r.value.LastUsed = k.s.lastUse(id)
+		list = append(list, r.value.APIKey)
+	}
+	slices.SortFunc(list, func(a, b APIKey) int {
+		return cmp.Or(cmp.Compare(a.Account, b.Account), a.CreatedAt.Compare(b.CreatedAt), cmp.Compare(a.ID, b.ID))
+	})
+	return list
+}
+
+// Create adds a key with the account, name, grant and expiry of want. Its text is returned here and stored nowhere. An empty name means that of the account.
+func (k *Keys) Create(ctx context.Context, want APIKey) (created APIKey, text string, err error) {
+	key := login.NewKey()
+	want.ID, want.Name, want.CreatedAt = key.ID.String(), cmp.Or(want.Name, want.Account), k.s.o.Now().UTC()
+	if err := k.check(want); err != nil {
+		return created, "", err
+	}
+	if want.expired(want.CreatedAt) {
+		return created, "", &RequestError{"the API key would have expired at " + want.NotAfter.Format(time.RFC3339)}
+	}
+	secrets := append(make([]byte, tokenSecretBytes), key.Proof()...)
+	defer clear(secrets)
+	_, _ = rand.Read(secrets[:tokenSecretBytes]) // never fails
+	sealed, err := k.s.seal("API key "+want.ID, secrets)
+	if err != nil {
+		return created, "", err
+	}
+	// Without the request's ID: a repeated request gets another key, which has to be stored as well.
+	if err := k.s.change(ctx, "", k.s.keys.records.put(want.ID, keyRecord{APIKey: want, Public: key.Public(), Sealed: sealed}).If(0)); err != nil {
+		return created, "", err
+	}
+	return want, key.Text(), nil
+}
+
+// Edit replaces the name and the grant of a key. The change also applies to the tokens that it already has.
+func (k *Keys) Edit(ctx context.Context, id, name string, g access.Grant) error {
+	old, err := k.find(ctx, id)
+	if err != nil {
+		return err
+	}
+	old.value.Name, old.value.Grant = cmp.Or(name, old.value.Name), g
+	if err := k.check(old.value.APIKey); err != nil {
+		return err
+	}
+	return k.s.change(ctx, k.requestID, k.s.keys.records.put(old.value.ID, old.value).If(old.etag))
+}
+
+// Revoke deletes a key, and so ends its tokens, sessions and streams.
+func (k *Keys) Revoke(ctx context.Context, id string) error {
+	old, err := k.find(ctx, id)
+	if err != nil {
+		return err
+	}
+	if id = old.value.ID; id == k.by.ID {
+		return &RequestError{"you cannot revoke the API key that you are using: create its replacement, and revoke it with that one"}
+	}
+	all := &k.s.keys
+	return k.s.change(ctx, k.requestID, all.records.remove(id).If(old.etag), all.uses.remove(id), all.signOuts.remove(id))
+}
+
+// find returns a key that the caller may manage.
+func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
+	id, ok := login.ParseID(text)
+	if !ok { // the message does not repeat it: it may be a whole key
+		return row[keyRecord]{}, &RequestError{"the ID of an API key has 32 hexadecimal digits: see rookery api-key list"}
+	}
+	if _, ok := k.s.keys.records.in(k.s.state())[id.String()]; !ok {
+		if err := k.s.catchUp(ctx); err != nil {
+			return row[keyRecord]{}, err
+		}
+	}
+	r, ok := k.s.keys.records.in(k.s.state())[id.String()]
+	if !ok {
+		return r, &RequestError{fmt.Sprintf("no API key has the ID %s: see rookery api-key list", id)}
+	}
+	return r, k.mayManage(r.value.Grant)
+}
+
+func (k *Keys) check(key APIKey) error {
+	for _, name := range []string{key.Account, key.Name} {
+		if n := utf8.RuneCountInString(name); n == 0 || n > nameLengthMax || strings.ContainsFunc(name, unicode.IsControl) {
+			return &RequestError{fmt.Sprintf("the account and the name of an API key need 1 to %d printable characters", nameLengthMax)}
+		}
+	}
+	if key.Clearance == access.ClusterNode {
+		return &RequestError{"an API key cannot have the clearance ClusterNode: use ValidUser, Operator or ClusterAdmin"}
+	}
+	return cmp.Or(key.Validate(), k.mayManage(key.Grant))
+}
+
+func (k *Keys) mayManage(g access.Grant) error {
+	if k.by.MayManage(g) {
+		return nil
+	}
+	return mistake.NotPermitted.Errorf("the clearance %s cannot manage API keys with the clearance %s", k.by.Clearance, g.Clearance)
+}
+
+func (k *APIKey) expired(now time.Time) bool { return !k.NotAfter.IsZero() && now.After(k.NotAfter) }
+
+// fullName is the name in messages and logs.
+func (k *APIKey) fullName() string {
+	if k.Name == k.Account {
+		return k.Account
+	}
+	return k.Account + "/" + k.Name
+}

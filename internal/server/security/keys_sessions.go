@@ -1,0 +1,115 @@
+package security
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/login"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+const (
+	// sessionLifetime is a long working day.
+	sessionLifetime = 12 * time.Hour
+	// signOutsMax bounds the ended sessions that are listed for one key. One more also ends the key's sessions that are older than those.
+	signOutsMax = 64
+	// signOutAttempts is for sign-outs with the same key that meet.
+	signOutAttempts = 5
+)
+
+var errSessionOver = mistake.SessionOver.Errorf("the Studio session has ended")
+
+// signOuts is the sessions of one key that have ended before their time.
+type signOuts struct {
+	Until    time.Time      // all that expire up to here
+	Sessions []endedSession // and these, by expiry
+}
+
+type endedSession struct {
+	Nonce   []byte
+	Expires time.Time
+}
+
+func (o signOuts) has(t login.Token) bool {
+	return !t.Expires().After(o.Until) || slices.ContainsFunc(o.Sessions, func(e endedSession) bool { return bytes.Equal(e.Nonce, t.Nonce()) })
+}
+
+func (o signOuts) with(t login.Token, now time.Time) signOuts {
+	o.Sessions = append(slices.Clone(o.Sessions), endedSession{t.Nonce(), t.Expires()})
+	slices.SortFunc(o.Sessions, func(a, b endedSession) int { return a.Expires.Compare(b.Expires) })
+	for len(o.Sessions) > signOutsMax || len(o.Sessions) > 0 && o.Sessions[0].Expires.Before(now) {
+		o.Until, o.Sessions = o.Sessions[0].Expires, o.Sessions[1:]
+	}
+	return o
+}
+
+// SessionCookie returns the name of the Studio's cookie. Cookies ignore ports, so the name keeps the clusters of one host apart.
+func (s *Service) SessionCookie() string {
+	sum := sha256.Sum256([]byte(s.state().ClusterID))
+	return "__Host-rookery-" + hex.EncodeToString(sum[:4])
+}
+
+// SignIn returns the cookie value of a new session for a person who has sent their key from the peer address source.
+func (s *Service) SignIn(ctx context.Context, source, text string) (cookie string, caller access.Caller, err error) {
+	key, ok := login.ParseKey(strings.TrimSpace(text))
+	if !ok {
+		return "", caller, s.refuse(ctx, source, "", mistake.KeyFormat.Errorf("this is not an API key"))
+	}
+	public := key.Public()
+	secrets, caller, err := s.logIn(ctx, source, key.ID, access.ViaSession, func(r *keyRecord) bool { return subtle.ConstantTimeCompare(public, r.Public) == 1 })
+	if err != nil {
+		return "", caller, err
+	}
+	return login.NewToken(login.Session, key.ID, s.o.Now().Add(sessionLifetime), secrets.tokenSecret).Text(), caller, nil
+}
+
+// IdentifySession returns who has sent a cookie from the peer address source. A refusal may be delayed.
+func (s *Service) IdentifySession(ctx context.Context, source, cookie string) (access.Caller, error) {
+	token, r, err := s.proveToken(ctx, source, cookie, login.Session, errSessionOver)
+	if err != nil {
+		return access.Caller{}, err
+	}
+	return s.admitSession(token, r)
+}
+
+// RecheckSession is IdentifySession that never waits and counts no failure.
+func (s *Service) RecheckSession(cookie string) (access.Caller, error) {
+	token, ok := login.ParseToken(cookie)
+	r, exists := s.keys.records.in(s.state())[token.Key().String()]
+	if !ok || !exists || !s.verifies(&r.value, token, login.Session) {
+		return access.Caller{}, errSessionOver
+	}
+	return s.admitSession(token, &r.value)
+}
+
+func (s *Service) admitSession(token login.Token, r *keyRecord) (access.Caller, error) {
+	if !s.o.Now().Before(token.Expires()) || s.keys.signOuts.in(s.state())[r.ID].value.has(token) {
+		return access.Caller{}, errSessionOver
+	}
+	_, caller, err := s.admit(r, access.ViaSession)
+	return caller, err
+}
+
+// SignOut ends a session on all nodes, so that a copy of its cookie is useless. One that is not valid is no error.
+func (s *Service) SignOut(ctx context.Context, cookie string) (err error) {
+	token, _ := login.ParseToken(cookie)
+	for range signOutAttempts {
+		caller, invalid := s.RecheckSession(cookie)
+		if invalid != nil {
+			return nil
+		}
+		old := s.keys.signOuts.in(s.state())[caller.ID]
+		if err = s.change(ctx, "", s.keys.signOuts.put(caller.ID, old.value.with(token, s.o.Now())).If(old.etag)); fault.Of(err) != fault.Conflict {
+			break
+		}
+	}
+	return err
+}

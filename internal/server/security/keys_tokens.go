@@ -1,0 +1,63 @@
+package security
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/login"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+var errBearerRefused = mistake.BearerRefused.Errorf("the bearer token is not valid")
+
+// IdentifyBearer returns who has sent a bearer token from the peer address source. A refusal may be delayed.
+func (s *Service) IdentifyBearer(ctx context.Context, source, text string) (access.Caller, error) {
+	if strings.HasPrefix(text, login.KeyPrefix) {
+		return access.Caller{}, mistake.KeyAsToken.Errorf("an API key is not a bearer token")
+	}
+	token, r, err := s.proveToken(ctx, source, text, login.Bearer, errBearerRefused)
+	if err != nil {
+		return access.Caller{}, err
+	}
+	if !s.o.Now().Before(token.Expires()) {
+		return access.Caller{}, mistake.BearerExpired.Errorf("the bearer token expired at %s", token.Expires().Format(time.RFC3339))
+	}
+	_, caller, err := s.admit(r, access.ViaKey)
+	return caller, err
+}
+
+// RecheckKey returns the holder of a key as they are now. It is for requests that began with a valid bearer token, and may outlive it.
+func (s *Service) RecheckKey(id string) (access.Caller, error) {
+	r, ok := s.keys.records.in(s.state())[id]
+	if !ok {
+		return access.Caller{}, errKeyRefused
+	}
+	_, caller, err := s.admit(&r.value, access.ViaKey)
+	return caller, err
+}
+
+// proveToken returns an authentic token, which may have expired, and its key. Tokens that are not get the error refusal.
+func (s *Service) proveToken(ctx context.Context, source, text string, use login.Use, refusal error) (login.Token, *keyRecord, error) {
+	token, ok := login.ParseToken(text)
+	if !ok {
+		_ = s.refuse(ctx, source, "", nil)
+		return token, nil, refusal
+	}
+	r, err := s.prove(ctx, source, token.Key(), func(r *keyRecord) bool { return s.verifies(r, token, use) })
+	if err != nil && fault.Of(err) != fault.Unavailable {
+		err = refusal // also instead of "busy": by it, clients know that they have to log in again
+	}
+	return token, r, err
+}
+
+func (s *Service) verifies(r *keyRecord, token login.Token, use login.Use) bool {
+	if r == decoy() {
+		token.Verify(use, r.Public)
+		return false
+	}
+	key, err := s.open(r)
+	return err == nil && token.Verify(use, key.tokenSecret)
+}

@@ -1,0 +1,102 @@
+package throttle
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func (t *Throttle) fail(n int, source, name string) {
+	for range n {
+		t.Failed(source, name)
+	}
+}
+
+// wantDelay measures the virtual time of synctest.
+func wantDelay(t *testing.T, th *Throttle, source, name string, want time.Duration) {
+	t.Helper()
+	begun := time.Now()
+	if err := th.Wait(t.Context(), source, name); err != nil || time.Since(begun) != want {
+		t.Errorf("%s as %q: waited %v (%v), want %v", source, name, time.Since(begun), err, want)
+	}
+}
+
+func TestThrottle_DoublesTheDelayAndForgets(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var th Throttle
+		for _, ms := range []time.Duration{0, 0, 0, 0, 0, 100, 200, 400, 800, 1600, 3200, 5000, 5000} {
+			wantDelay(t, &th, "192.0.2.1:1", "", ms*time.Millisecond)
+			th.Failed("192.0.2.1:2", "")
+		}
+		th.fail(100, "192.0.2.1", "")
+		wantDelay(t, &th, "192.0.2.1", "", delayMax)
+		wantDelay(t, &th, "192.0.2.2", "", 0)
+		<-time.After(forgetAfter)
+		th.Failed("192.0.2.1", "")
+		wantDelay(t, &th, "192.0.2.1", "", 0)
+	})
+}
+
+func TestThrottle_CountsSourcesAndNames(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var th Throttle
+		th.Succeeded("192.0.2.9:1", "ann")
+		th.fail(5, "192.0.2.1:1", "ann")
+		th.fail(5, "[2001:db8::1%eth0]:1", "bob")
+		th.Succeeded("192.0.2.1:1", "eve")
+		wantDelay(t, &th, "[::ffff:192.0.2.1]:7", "eve", delayFirst) // a success does not clear the source
+		wantDelay(t, &th, "192.0.2.2:1", "ann", delayFirst)
+		wantDelay(t, &th, "192.0.2.9:2", "ann", 0)
+		wantDelay(t, &th, "192.0.2.9:2", "bob", delayFirst)
+		wantDelay(t, &th, "2001:db8::ffff", "", delayFirst)
+		wantDelay(t, &th, "2001:db8:0:1::1", "", 0)
+	})
+}
+
+func TestThrottle_BoundsThoseThatWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var th Throttle
+		th.fail(5, "first", "ann")
+		ctx, cancel := context.WithCancel(t.Context())
+		fill := func(n int, source func(int) string, next string) {
+			for i := range n {
+				go func() {
+					if err := th.Wait(ctx, source(i), "ann"); !errors.Is(err, context.Canceled) {
+						t.Errorf("a waiting attempt got %v", err)
+					}
+				}()
+			}
+			synctest.Wait()
+			if _, busy := errors.AsType[*BusyError](th.Wait(ctx, next, "ann")); !busy {
+				t.Errorf("%s has found a place", next)
+			}
+		}
+		fill(waitingOfSourceMax, func(int) string { return "first" }, "first")
+		fill(waitingMax-waitingOfSourceMax, func(i int) string { return fmt.Sprint(i) }, "last")
+		wantDelay(t, &th, "last", "bob", 0)
+		cancel()
+		synctest.Wait()
+		wantDelay(t, &th, "first", "ann", delayFirst)
+		if len(th.waiting) > 0 {
+			t.Errorf("%d sources still have places", len(th.waiting))
+		}
+	})
+}
+
+func TestThrottle_BoundsItsMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var th Throttle
+		for i := range entriesMax + 100 {
+			th.Failed(fmt.Sprint(i), fmt.Sprint(i))
+			th.Succeeded(fmt.Sprint(i), "")
+		}
+		th.fail(5, "new", "")
+		wantDelay(t, &th, "new", "", delayFirst)
+		if got := max(len(th.sources), len(th.names), len(th.trusted)); got != entriesMax {
+			t.Errorf("%d entries", got)
+		}
+	})
+}
