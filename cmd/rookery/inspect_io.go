@@ -33,7 +33,7 @@ URL is the URL of a database on a running server.`,
 	}
 	cmd.Flags().IntVar(&picture.Width, "width", 100, "width of the timeline in columns, 10 to 1000")
 	cmd.Flags().DurationVar(&picture.Last, "last", time.Duration(0), "draw only this much time before the last event; 0 draws everything")
-	return cmd
+	return withCredentials(cmd)
 }
 
 func inspectIO(cmd *cobra.Command, source string, picture iometrics.Picture) error {

@@ -74,6 +74,8 @@ func newRootCommand() *cobra.Command {
 		newClusterCommand(),
 		newCertCommand(),
 		newAPIKeyCommand(),
+		newSecretCommand(),
+		newAuditCommand(),
 		newQueryCommand(),
 		newShellCommand(),
 		newIndexCommand(),
@@ -83,5 +85,5 @@ func newRootCommand() *cobra.Command {
 	} {
 		root.AddCommand(withCredentials(cmd))
 	}
-	return root
+	return withAccess(root)
 }

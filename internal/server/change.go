@@ -60,14 +60,19 @@ func (s *Server) checkRoom(name string) error {
 	if _, exists := now.DatabaseID(name); exists || len(now.Nodes) > 1 {
 		return nil // the request is repeated, or wrong; or the database may come to another node
 	}
-	f, err := s.fs.Open(s.layout.roomCheck(), vfs.Write|vfs.Create)
-	if err == nil {
-		err = errors.Join(f.Allocate(0, newDatabaseBytes), f.Close(), s.fs.Remove(s.layout.roomCheck()))
-	}
-	if errors.Is(err, vfs.ErrNoSpace) {
+	if err := s.probeRoom(s.layout.roomCheck()); errors.Is(err, vfs.ErrNoSpace) {
 		return &storage.DiskFullError{Err: fmt.Errorf("create database %q: %w", name, err)}
 	}
 	return nil // whatever else is wrong, opening the database will say it
+}
+
+// probeRoom makes a file of the size of a new database, and removes it.
+func (s *Server) probeRoom(name string) error {
+	f, err := s.fs.Open(name, vfs.Write|vfs.Create)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Allocate(0, newDatabaseBytes), f.Close(), s.fs.Remove(name))
 }
 
 func holds(decided *state.State, name, tag string) bool {

@@ -65,12 +65,17 @@ func (e *EncryptionRefusedError) Error() string {
 }
 
 // UnsecuredError reports something that is not done in the clear.
-type UnsecuredError struct{}
+type UnsecuredError struct {
+	HasTLS bool // the server has an https address too
+}
 
 // Kind is Invalid.
 func (*UnsecuredError) Kind() fault.Kind { return fault.Invalid }
 
-func (*UnsecuredError) Error() string {
+func (e *UnsecuredError) Error() string {
+	if e.HasTLS {
+		return "this request came without TLS, so a key would cross the network unencrypted: use the server's https address"
+	}
 	return "this server has no TLS, so keys and data that are encrypted on disk would cross the network unencrypted; " +
 		"set Security.UnsecuredEncryption.Allowed=true to allow this for development or on an isolated machine"
 }

@@ -71,7 +71,7 @@ func (s *Server) mayEncrypt(ctx context.Context, name string, record json.RawMes
 	if err != nil || !wanted {
 		return false, err
 	}
-	if err := s.mayHandleKeys(); err != nil {
+	if err := s.mayHandleKeys(ctx); err != nil {
 		return false, &EncryptionRefusedError{Name: name, Cause: err}
 	}
 	if err := s.keys.Ready(ctx); err != nil {
@@ -80,10 +80,15 @@ func (s *Server) mayEncrypt(ctx context.Context, name string, record json.RawMes
 	return true, nil
 }
 
-// mayHandleKeys says whether keys may come and go here: *UnsecuredError if there is an address without TLS, unless the settings accept that.
-func (s *Server) mayHandleKeys() error {
-	if !s.config.Encryption.Unsecured && s.config.HasPlainURL() {
-		return &UnsecuredError{}
+type overTLSKey struct{}
+
+// OverTLS returns the context of a request that came over TLS, and so may carry encryption keys.
+func OverTLS(ctx context.Context) context.Context { return context.WithValue(ctx, overTLSKey{}, true) }
+
+// mayHandleKeys says whether keys may come and go with a request: *UnsecuredError if it may have come without TLS, unless the settings accept that.
+func (s *Server) mayHandleKeys(ctx context.Context) error {
+	if ctx.Value(overTLSKey{}) == nil && s.config.HasPlainURL() && !s.config.Encryption.Unsecured {
+		return &UnsecuredError{HasTLS: s.config.Secured()}
 	}
 	return nil
 }
@@ -162,7 +167,7 @@ func (s *Server) keyOf(d *state.Database) (*secret.Sealed, error) {
 // StoreKey keeps a key for the database called name, which is to be made encrypted, or has replicas elsewhere and waits for its key here. Errors: *EncryptionRefusedError,
 // *state.InvalidNameError, *state.DatabaseExistsError, *keyring.KeyExistsError, and those of the disk.
 func (s *Server) StoreKey(ctx context.Context, name string, key *[secret.KeyBytes]byte) error {
-	if err := s.mayHandleKeys(); err != nil {
+	if err := s.mayHandleKeys(ctx); err != nil {
 		return &EncryptionRefusedError{Name: name, Cause: err}
 	}
 	if err := state.ValidateName(name); err != nil {
@@ -185,8 +190,8 @@ func (s *Server) lacksKey(d *state.Database) bool {
 }
 
 // NewKey puts a key for a database, as random as the server has them, into key.
-func (s *Server) NewKey(key *[secret.KeyBytes]byte) error {
-	if err := s.mayHandleKeys(); err != nil {
+func (s *Server) NewKey(ctx context.Context, key *[secret.KeyBytes]byte) error {
+	if err := s.mayHandleKeys(ctx); err != nil {
 		return err
 	}
 	_, err := io.ReadFull(s.secrets, key[:])

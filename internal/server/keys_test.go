@@ -134,7 +134,7 @@ func TestEncrypted_NeedsTLSOrThatSomebodyAcceptsTheRisk(t *testing.T) {
 		t.Errorf("left %q", got)
 	}
 	wantError[*server.EncryptionRefusedError](t, s.StoreKey(t.Context(), "Secret", new([32]byte)), fault.Invalid)
-	wantError[*server.UnsecuredError](t, s.NewKey(new([32]byte)), fault.Invalid)
+	wantError[*server.UnsecuredError](t, s.NewKey(t.Context(), new([32]byte)), fault.Invalid)
 	create(t, s, "plain")
 }
 
@@ -244,7 +244,7 @@ func TestStoreKey_IsTheKeyOfTheDatabaseMadeNext(t *testing.T) {
 	disk := memfs.New()
 	s := open(t, options(disk, allowed...))
 	var key [32]byte
-	if err := s.NewKey(&key); err != nil {
+	if err := s.NewKey(t.Context(), &key); err != nil {
 		t.Fatal(err)
 	}
 	given := key

@@ -19,6 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/security"
 )
 
 // TellAddress tells the cluster that this node listens for others at address, a host with a port, and that its HTTP API is at url.
@@ -51,8 +52,11 @@ func (s *Server) AddNode(ctx context.Context, requestID, nodeURL, tag string, wa
 
 // ServeJoins lets in the nodes that come with a token, until l is closed. The node must be secured.
 func (s *Server) ServeJoins(l net.Listener) {
-	s.security.ServeJoins(l, func(ctx context.Context, n cluster.NewNode) (cluster.MemberResult, error) {
-		return s.addNode(ctx, "", n)
+	s.security.ServeJoins(l, security.Joins{
+		Add: func(ctx context.Context, n cluster.NewNode) (cluster.MemberResult, error) {
+			return s.addNode(ctx, "", n)
+		},
+		Audit: s.Audit,
 	})
 }
 

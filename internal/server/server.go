@@ -22,6 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/keyring"
 	"github.com/rookerydb/rookery/internal/server/operation"
@@ -85,6 +86,7 @@ type Server struct {
 	ticker     *time.Ticker
 	keys       *keyring.Keyring
 	security   *security.Service // nil without TLS
+	audit      *audit.Log        // may be nil
 	decrypted  *secret.Arena     // memory for pages
 	secrets    io.Reader
 	scripts    *script.Engine // of all databases
@@ -161,6 +163,9 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	if err := s.secure(ctx, o, peers); err != nil {
 		return err
 	}
+	if err := s.openAudit(ctx, o); err != nil {
+		return err
+	}
 	s.announce(ctx, o.URL, "")
 	if !s.cluster.HasFormerDatabases() { // else reconcile begins with that
 		s.follow(ctx, s.cluster.State(), nil)
@@ -202,7 +207,7 @@ func (s *Server) shutDown() error {
 	s.operations.Close()
 	s.follows.Wait()
 	s.units.Wait()
-	var err error
+	err := s.closeAudit()
 	last := s.directory.Swap(&directory{next: make(chan struct{})})
 	close(last.next)
 	for name, u := range last.units {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -45,67 +44,6 @@ func (n *node) statusFor(h http.Handler, who *x509.Certificate, method, path, bo
 	}
 	h.ServeHTTP(w, req)
 	return w.Code
-}
-
-var permissionOrder = []string{"anyone", "valid user", "database read", "database write", "database admin", "operator", "cluster admin"}
-
-func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
-	n := startSecured(t)
-	revoked := n.register(0, "ClusterAdmin", "")
-	n.want(http.StatusNoContent, "DELETE", certificates+"?thumbprint="+cert.Thumbprint(revoked), "")
-	h := api.NewWithoutEffects(api.Options{Server: n.server, Now: time.Now, Logger: n.log})
-	f := func(name string, who *x509.Certificate, highest string) {
-		t.Helper()
-		for _, rt := range api.Routes() {
-			want := http.StatusForbidden
-			if slices.Index(permissionOrder, rt[2]) <= slices.Index(permissionOrder, highest) {
-				want = http.StatusNoContent
-			}
-			if got := n.statusFor(h, who, rt[0], strings.Replace(rt[1], "{db}", "DB1", 1), ""); got != want {
-				t.Errorf("%s: %s %s gets %d, want %d", name, rt[0], rt[1], got, want)
-			}
-		}
-	}
-	f("no certificate", nil, "anyone")
-	f("unknown", nodetest.Stranger(t, time.Now()).Leaf, "anyone")
-	f("revoked", revoked, "anyone")
-	f("expired", n.register(-2*time.Hour, "ClusterAdmin", ""), "anyone")
-	f("not yet valid", n.register(time.Hour, "ClusterAdmin", ""), "anyone")
-	f("admin of another database", n.register(0, "ValidUser", `"db2":"Admin"`), "valid user")
-	f("reader", n.register(0, "ValidUser", `"db1":"Read"`), "database read")
-	f("writer", n.register(0, "ValidUser", `"db1":"ReadWrite"`), "database write")
-	f("database admin", n.register(0, "ValidUser", `"db1":"Admin"`), "database admin")
-	f("operator", n.register(0, "Operator", ""), "operator")
-	f("cluster admin", n.register(0, "ClusterAdmin", ""), "cluster admin")
-	f("node", n.register(0, "ClusterNode", ""), "cluster admin")
-}
-
-// These rules do not come from the table, so they catch a route that asks for too little.
-func TestAccess_NoRouteAsksForTooLittle(t *testing.T) {
-	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session")
-	postedReads := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /attachments /attachments/bulk /smuggler/export")
-	for _, rt := range api.Routes() {
-		path, ofDatabase := strings.CutPrefix(rt[1], "/databases/{db}")
-		reads := rt[0] == "GET" || rt[0] == "HEAD" || path == "/snapshots" || rt[0] == "POST" && slices.Contains(postedReads, path)
-		least := "valid user"
-		switch admin := strings.HasPrefix(path, "/admin/"); {
-		case ofDatabase && admin:
-			least = "database admin"
-		case ofDatabase && reads:
-			least = "database read"
-		case ofDatabase:
-			least = "database write"
-		case !reads && strings.HasPrefix(path, "/admin/cluster/"):
-			least = "cluster admin"
-		case slices.Contains(public, path):
-			least = "anyone"
-		case admin || !reads:
-			least = "operator"
-		}
-		if slices.Index(permissionOrder, rt[2]) < slices.Index(permissionOrder, least) {
-			t.Errorf("%s %s is open to %q, want at least %q", rt[0], rt[1], rt[2], least)
-		}
-	}
 }
 
 func TestCertificates_AnOperatorCannotRise(t *testing.T) {

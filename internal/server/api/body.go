@@ -36,6 +36,14 @@ func (r *request) parseBodyIn(buf *[]byte, parse func(text []byte) error) error 
 
 // readBodyInto is readBody with memory that is used if it is large enough.
 func (r *request) readBodyInto(room []byte) ([]byte, error) {
+	text, err := r.receiveBody(room)
+	if err == nil {
+		r.auditBody(text)
+	}
+	return text, err
+}
+
+func (r *request) receiveBody(room []byte) ([]byte, error) {
 	if r.content == nil || r.length == 0 {
 		return nil, nil
 	}

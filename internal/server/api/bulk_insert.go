@@ -48,7 +48,7 @@ func (h *handler) bulkInsert(r *request) (*bulkInsert, error) {
 	} else if id, err = r.operationID(); err != nil {
 		return b, err
 	}
-	spec := operation.Spec{Database: r.operationScope(), Kind: "BulkInsert", Description: "Bulk insert into " + r.operationScope()}
+	spec := r.operationSpec("BulkInsert", "Bulk insert into "+r.operationScope())
 	// The context of the request ends as soon as its connection does, but what came until then is to be stored: the reader sees that end, too.
 	_, err = operations.Run(context.WithoutCancel(r.http.Context()), id, spec, b.run)
 	return b, err

@@ -14,7 +14,7 @@ import (
 func (h *handler) getChanges(r *request) error {
 	f := changesFeed{
 		db: r.db, operations: h.server.Operations(), pace: h.pace, subscription: changes.NewSubscription(),
-		message: request{reply: &reply{}, header: r.header},
+		message: request{reply: &reply{}, header: r.header, caller: r.caller},
 	}
 	return h.webSocket(r, f.listen, f.run)
 }

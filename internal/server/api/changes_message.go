@@ -102,6 +102,9 @@ func (f *changesFeed) appendBound(t time.Time) {
 
 // appendOperation appends how an operation stands.
 func (f *changesFeed) appendOperation(s operation.Status) error {
+	if !f.message.maySee(s) {
+		return nil
+	}
 	f.begin(`{"Type":"OperationStatusChange","Value":{"OperationId":`)
 	f.message.int(int64(s.ID))
 	f.message.str(`,"State":`)

@@ -34,6 +34,8 @@ func descriptions() []openapi.Group {
 		{Name: "Node and cluster", Routes: describeNode()},
 		{Name: "Certificates", Routes: describeSecurity()},
 		{Name: "API keys", Routes: describeAPIKeys()},
+		{Name: "Audit log", Routes: describeAudit()},
+		{Name: "Secret store", Routes: describeSecretStore()},
 	}
 }
 

@@ -209,7 +209,7 @@ func describeNode() []openapi.Route {
 		},
 		{
 			At: "GET /cluster/node-info", Does: "Describes this node.",
-			Gives: []string{"200 {NodeTag: string, TopologyId: string, CurrentState: string, ServerRole: string, NumberOfCores: int, BuildInfo: object, OsInfo: object, ...}"},
+			Gives: []string{"200 {NodeTag: string, TopologyId: string, CurrentState: string, ServerRole: string, Production: bool, NumberOfCores: int, BuildInfo: object, OsInfo: object, ...}"},
 		},
 		{
 			At: "GET /rachis/waitfor", Does: "Answers when this node has applied the cluster's log up to an index.",
@@ -266,7 +266,7 @@ func describeNode() []openapi.Route {
 			Gives: []string{`200 {Time: time, Interval: number, Processor: {Cores: int, Process: number | null, Machine: number | null},
 				Memory: {Resident: int, Limit: int, Available: int, Severity: string, Parts: {Name: string, Bytes: int}[]},
 				Runtime: {Goroutines: int, Heap: int, Collections: int, Paused: number},
-				Requests: {Running: int, Total: int, PerSecond: number, FailedPerSecond: number, ReceivedPerSecond: number, SentPerSecond: number, AverageDuration: number,
+				Requests: {Running: int, Total: int, Unsecured: int, PerSecond: number, FailedPerSecond: number, ReceivedPerSecond: number, SentPerSecond: number, AverageDuration: number,
 				P50: number, P95: number, P99: number},
 				IO: {Type: string, PerSecond: number, BytesPerSecond: number, AverageDuration: number}[],
 				Databases: {Name: string, Documents: int, Size: int, Indexes: int, StaleIndexes: int, IndexErrors: int, Queries: int}[]}`},
@@ -317,6 +317,6 @@ func describeNode() []openapi.Route {
 		},
 		{At: "GET /openapi.json", Does: "Returns this API description as OpenAPI 3.1.", Headers: []string{"If-None-Match"}, Gives: []string{"200 object", "304"}},
 		{At: "GET /debug/routes", Does: "Lists all routes and the access level they require.", Gives: []string{"200 {Routes: {Method: string, Path: string, Needs: string}[]}"}},
-		{At: "GET /", Does: "Returns the product name, the version and links.", Gives: []string{"200 {Product: string, Version: string, NodeTag: string, Links: string[]}"}},
+		{At: "GET /", Does: "Returns the product name, the version and links.", Gives: []string{"200 {Product: string, Version?: string, NodeTag?: string, Links: string[]}"}},
 	}
 }

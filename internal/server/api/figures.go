@@ -55,6 +55,7 @@ type partFigures struct {
 type requestFigures struct {
 	Running                          int64
 	Total                            uint64
+	Unsecured                        uint64 // of Total, on a secured node: without TLS
 	PerSecond, FailedPerSecond       float64
 	ReceivedPerSecond, SentPerSecond float64
 	AverageDuration                  float64
@@ -191,7 +192,7 @@ func memoryNow(s *server.Server) memoryFigures {
 func (f *figures) requests(told *requestFigures, t *traffic, seconds float64) {
 	now, was := t.now(), f.before
 	f.before = now
-	told.Running, told.Total = t.running.Load(), now.count
+	told.Running, told.Total, told.Unsecured = t.running.Load(), now.count, t.unsecured.Load()
 	told.PerSecond, told.FailedPerSecond = float64(now.count-was.count)/seconds, float64(now.failed-was.failed)/seconds
 	told.ReceivedPerSecond, told.SentPerSecond = float64(now.received-was.received)/seconds, float64(now.sent-was.sent)/seconds
 	var n uint64

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/logbook"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -44,7 +45,7 @@ func newHandler(o Options, list []route) *handler {
 		stop: o.Stop,
 		logs: o.Logs, traffic: newTraffic(), begun: time.Now(), figures: figures{times: times},
 		server: o.Server, executor: o.Server.Executor(), now: o.Now, log: o.Logger, list: list, router: newRouter(list), bulkKinds: bulkKinds(),
-		pace: livePace, sockets: make(chan struct{}, socketsMax), contract: newContract(list, o.Server.Version()),
+		pace: livePace, sockets: make(chan struct{}, socketsMax), contract: newContract(list, publicVersion(o.Server)),
 		room: newBodyRoom(o.Server.MemoryLimit().Bytes), hosts: newHostGuard(o.Server.Config()),
 		texts: newTextRoom(o.Server.MemoryLimit().Bytes), answers: newAnswerRoom(o.Server.MemoryLimit().Bytes), stall: o.Server.Config().StalledClientAfter,
 	}
@@ -94,6 +95,8 @@ type request struct {
 	length  int64     // of content, -1 when unknown
 	http    *http.Request
 	caller  access.Caller
+	route   *route       // nil until it is found
+	audit   *audit.Entry // of a request whose start is in the audit log
 
 	room      *bodyRoom // nil for requests inside multi_get, whose bodies are part of its own
 	roomTaken int64
@@ -125,6 +128,9 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	rep.begun = begun
 	defer func() {
 		h.traffic.end(&r, begun, whole)
+		if hr.TLS == nil && h.server.Security() != nil {
+			h.traffic.unsecured.Add(1)
+		}
 		h.server.CountRequest()
 		h.room.give(r.roomTaken)
 		h.texts.give(r.textTaken)
@@ -138,7 +144,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 // serve runs the route of r and leaves the answer, good or bad, in its reply.
 func (h *handler) serve(r *request) {
 	err := guarded(r, h.dispatch)
-	if err == nil {
+	if h.endAudit(r, err); err == nil {
 		return
 	}
 	if r.started || r.taken {
@@ -146,6 +152,7 @@ func (h *handler) serve(r *request) {
 		h.log.Error("response interrupted", "url", r.path, "err", err)
 		panic(http.ErrAbortHandler)
 	}
+	r.maskSecrets(err)
 	h.fail(r, err)
 }
 
@@ -163,14 +170,27 @@ func guarded(r *request, answer func(*request) error) (err error) {
 // none.
 var crossOrigin http.CrossOriginProtection
 
+// checkOrigin applies crossOrigin. A GET that writes, as that of a HiLo range does, is judged like a POST.
+func (r *request) checkOrigin() error {
+	asked := r.http
+	if r.route != nil && r.route.needs == mayWrite && r.route.method == http.MethodGet {
+		asked = &http.Request{Method: http.MethodPost, URL: asked.URL, Host: asked.Host, Header: asked.Header}
+	}
+	if crossOrigin.Check(asked) != nil {
+		return &originError{what: "send " + r.method + " to", origin: first(r.header["Origin"]), host: r.http.Host}
+	}
+	return nil
+}
+
 func (h *handler) dispatch(r *request) error {
 	if err := h.hosts.check(r.http); err != nil {
 		return err
 	}
-	if crossOrigin.Check(r.http) != nil {
-		return &originError{what: "send " + r.method + " to", origin: first(r.header["Origin"]), host: r.http.Host}
-	}
 	rt, name, allowed := h.router.find(r.method, r.path)
+	r.route = rt
+	if err := r.checkOrigin(); err != nil {
+		return err
+	}
 	if rt == nil {
 		return noRoute(r.method, r.path, allowed)
 	}
@@ -179,6 +199,12 @@ func (h *handler) dispatch(r *request) error {
 		return err
 	}
 	defer done()
+	if err := h.beginAudit(r); err != nil {
+		return err
+	}
+	if rt.needs >= isOperator && r.http.TLS != nil { // others handle no keys
+		r.http = r.http.WithContext(server.OverTLS(r.http.Context()))
+	}
 	if h.silent.Load() && rt.path != consolePath {
 		return &silentError{}
 	}
@@ -210,7 +236,7 @@ func (h *handler) dispatch(r *request) error {
 // awaitRaftIndex makes the node catch up to what the client has seen, when it says so, and returns that index.
 func (h *handler) awaitRaftIndex(r *request) (index uint64, err error) {
 	text := first(r.header["Known-Raft-Index"])
-	if text == "" || text == "0" {
+	if text == "" || text == "0" || r.isStranger() { // a stranger could keep requests waiting, and learn how far the log is
 		return 0, nil
 	}
 	if index, err = strconv.ParseUint(unquote(text), 10, 64); err != nil {

@@ -105,7 +105,7 @@ func (h *handler) postEnforceRevisions(r *request) error {
 
 // startOnDatabase begins an operation of the request's database, and answers with its id.
 func (h *handler) startOnDatabase(r *request, kind, description string, work operation.Work) error {
-	id, err := h.server.Operations().Start(operation.Spec{Database: r.operationScope(), Kind: kind, Description: description}, work)
+	id, err := h.server.Operations().Start(r.operationSpec(kind, description), work)
 	if err != nil {
 		return err
 	}

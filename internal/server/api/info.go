@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"runtime"
 	"strconv"
+
+	"github.com/rookerydb/rookery/internal/server"
 )
 
 // What clients are told about the version. They switch features on by it, so it names the protocol that is spoken, while
@@ -14,12 +16,26 @@ const (
 	buildNumber       = 54117
 )
 
+// publicVersion is the version for strangers. A secured server only names the protocol: the release would tell which known flaws it has.
+func publicVersion(s *server.Server) string {
+	if s.Security() != nil {
+		return productVersion
+	}
+	return s.Version()
+}
+
+// isStranger tells whether the caller has no valid credentials. Only routes for anyone get such requests.
+func (r *request) isStranger() bool { return !r.caller.May(anyUser, "") }
+
 // getRoot tells a person with a browser where he is.
 func (h *handler) getRoot(r *request) error {
-	r.str(`{"Product":"Rookery","Version":`)
-	r.quote(h.server.Version())
-	r.str(`,"NodeTag":`)
-	r.quote(h.server.NodeTag())
+	r.str(`{"Product":"Rookery"`)
+	if !r.isStranger() {
+		r.str(`,"Version":`)
+		r.quote(h.server.Version())
+		r.str(`,"NodeTag":`)
+		r.quote(h.server.NodeTag())
+	}
 	r.str(`,"Links":["/openapi.json","/debug/routes","/databases","/build/version","/cluster/topology"]}`)
 	return nil
 }
@@ -29,7 +45,11 @@ func (h *handler) getBuildVersion(r *request) error {
 	r.buildInfo()
 	r.body = r.body[:len(r.body)-1]
 	r.str(`,"AssemblyVersion":"` + productVersion + `.0.0","Product":"Rookery","RookeryVersion":`)
-	r.quote(h.server.Version())
+	if r.isStranger() {
+		r.quote(publicVersion(h.server))
+	} else {
+		r.quote(h.server.Version())
+	}
 	r.str(`}`)
 	return nil
 }
@@ -111,6 +131,8 @@ func (h *handler) getNodeInfo(r *request) error {
 	r.quote(string(lead.Role))
 	r.str(`,"ServerRole":`)
 	r.quote(roleName(st, h.server.NodeTag()))
+	r.str(`,"Production":`)
+	r.bool(h.server.Config().Production)
 	r.str(`,"HasFixedPort":true`)
 	r.member(`,"ServerSchemaVersion":`, 1)
 	r.str(`}`)

@@ -124,6 +124,7 @@ func (h *handler) serveInner(r *request) error {
 	case r.lease != "" && !readsSnapshot(rt):
 		return &snapshotRouteError{method: r.method, path: r.path}
 	}
+	r.route = rt
 	return rt.handle(h, r)
 }
 

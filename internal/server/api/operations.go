@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,6 +18,30 @@ func (r *request) operationScope() string {
 		return ""
 	}
 	return r.db.Name()
+}
+
+// operationSpec describes an operation that r begins.
+func (r *request) operationSpec(kind, description string) operation.Spec {
+	return operation.Spec{Database: r.operationScope(), Kind: kind, Description: description, Needs: r.route.needs}
+}
+
+// maySee tells whether the caller could have begun an operation, and so may see and kill it. It does not ask who has begun it: a program may change its
+// credentials while it waits. An ID that is only reserved has nothing to hide.
+func (r *request) maySee(s operation.Status) bool {
+	return s.Kind == "" || r.caller.May(cmp.Or(s.Needs, isOperator), s.Database)
+}
+
+// namedOperation returns the operation of the parameter id. One that the caller may not see is missing.
+func (h *handler) namedOperation(r *request) (operation.Status, error) {
+	id, err := r.operationID()
+	if err != nil {
+		return operation.Status{}, err
+	}
+	s, err := h.server.Operations().Status(r.operationScope(), id)
+	if err == nil && !r.maySee(s) {
+		return operation.Status{}, &operation.MissingError{ID: id}
+	}
+	return s, err
 }
 
 // operationID reads the parameter id.
@@ -48,11 +74,7 @@ func (h *handler) operationStarted(r *request, id operation.ID) {
 
 // getOperationState tells how far an operation is, or how it ended.
 func (h *handler) getOperationState(r *request) error {
-	id, err := r.operationID()
-	if err != nil {
-		return err
-	}
-	s, err := h.server.Operations().Status(r.operationScope(), id)
+	s, err := h.namedOperation(r)
 	if err != nil {
 		return err
 	}
@@ -112,7 +134,8 @@ func (r *request) json(value any) error {
 // getOperations lists the operations that run or ended lately, the oldest first.
 func (h *handler) getOperations(r *request) error {
 	r.str(`{"Results":[`)
-	for i, s := range h.server.Operations().List(r.operationScope()) {
+	list := h.server.Operations().List(r.operationScope())
+	for i, s := range slices.DeleteFunc(list, func(s operation.Status) bool { return !r.maySee(s) }) {
 		if i > 0 {
 			r.str(`,`)
 		}
@@ -150,11 +173,11 @@ func (r *request) operationEntry(s operation.Status) error {
 
 // killOperation asks an operation to end. Whether it did is told by its state.
 func (h *handler) killOperation(r *request) error {
-	id, err := r.operationID()
+	s, err := h.namedOperation(r)
 	if err != nil {
 		return err
 	}
-	if err := h.server.Operations().Kill(r.operationScope(), id); err != nil {
+	if err := h.server.Operations().Kill(r.operationScope(), s.ID); err != nil {
 		return err
 	}
 	r.noContent()

@@ -2,8 +2,11 @@ package api
 
 import (
 	"encoding/base64"
+	"errors"
 	"net/http"
 
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
@@ -40,11 +43,22 @@ func (h *handler) postSecret(r *request) error {
 func (h *handler) getNewSecret(r *request) error {
 	key := new([keyBytes]byte)
 	defer clear(key[:])
-	if err := h.server.NewKey(key); err != nil {
+	if err := h.server.NewKey(r.http.Context(), key); err != nil {
 		return err
 	}
 	r.text = "text/plain; charset=utf-8"
 	r.set("Cache-Control", "no-store")
 	r.body = base64.StdEncoding.AppendEncode(r.body, key[:])
 	return nil
+}
+
+// maskSecrets keeps an error from quoting a body that may have a secret: that of a login, or that of administration if it mentions one. Clients log their errors.
+func (r *request) maskSecrets(err error) {
+	invalid, ok := errors.AsType[*invalidError](err)
+	if !ok || invalid.json == "" || r.route == nil {
+		return
+	}
+	if r.route.needs == anyone || r.route.needs >= mayAdmin && config.Shown(invalid.json, invalid.json) != invalid.json {
+		invalid.json = hidden.Mask
+	}
 }

@@ -2,22 +2,24 @@ package api
 
 import (
 	"encoding/json"
-	"net"
 	"net/http"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/hidden"
 	"github.com/rookerydb/rookery/internal/base/tail"
+	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
 // traffic is what the node is asked. Figures are kept of all requests; the requests themselves only while somebody watches.
 type traffic struct {
-	running  atomic.Int64
-	watchers atomic.Int64
-	watched  *tail.Log[exchange]
+	running   atomic.Int64
+	watchers  atomic.Int64
+	unsecured atomic.Uint64 // requests that came to a secured node without TLS
+	watched   *tail.Log[exchange]
 
 	mu     sync.Mutex // guards totals
 	totals requestTotals
@@ -65,18 +67,26 @@ func (t *traffic) end(r *request, begun time.Time, whole bool) {
 	}
 	uri := r.path
 	if r.query != "" {
-		uri += "?" + r.query
-	}
-	ip, _, err := net.SplitHostPort(r.http.RemoteAddr)
-	if err != nil {
-		ip = r.http.RemoteAddr
+		uri += "?" + withoutSecrets(r.query)
 	}
 	t.watched.Add(exchange{
 		TimeStamp: begun.UTC(), RequestID: id, HTTPMethod: r.method, ElapsedMilliseconds: float64(took) / float64(time.Millisecond), ResponseStatusCode: r.told(),
-		RequestURI: clipTo(uri, watchedTextBytes), DatabaseName: r.dbName, CustomInfo: clipTo(r.asks, watchedTextBytes), ClientIP: ip,
+		RequestURI: clipTo(uri, watchedTextBytes), DatabaseName: r.dbName, CustomInfo: clipTo(r.asks, watchedTextBytes), ClientIP: r.clientIP(),
 		IsCut:              max(len(uri), len(r.asks)) > watchedTextBytes,
 		RequestSizeInBytes: max(0, r.length), ResponseSizeInBytes: r.sent,
 	})
+}
+
+// withoutSecrets masks the parameters that are secrets by their names, and options of an export that have a key. No route takes these, but clients send them.
+func withoutSecrets(query string) string {
+	parts := strings.Split(query, "&")
+	for i, part := range parts {
+		name, value, _ := strings.Cut(part, "=")
+		if config.Shown(unescape(name), value) != value || name == "options" && strings.Contains(value, "EncryptionKey") {
+			parts[i] = name + "=" + hidden.Mask
+		}
+	}
+	return strings.Join(parts, "&")
 }
 
 func (t *traffic) count(r *request, took time.Duration, whole bool) (id uint64) {

@@ -8,6 +8,7 @@ import (
 	"mime"
 	"mime/multipart"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,6 +32,9 @@ func (h *handler) postExport(r *request) error {
 // getExport exports by the options in the URL: a browser writes the answer to a file as it comes.
 func (h *handler) getExport(r *request) error { return h.export(r, []byte(r.params.get("options"))) }
 
+// readableRecordParts are the parts of a database's record that routes show to every reader. Only administrators export any other, such as connection strings.
+var readableRecordParts = []string{"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", "Analyzers", "Sorters"}
+
 // export answers with the database as a file.
 func (h *handler) export(r *request, options []byte) (err error) {
 	if r.w == nil {
@@ -39,6 +43,9 @@ func (h *handler) export(r *request, options []byte) (err error) {
 	o := transfer.ExportOptions{Now: h.now()}
 	if o.Options, err = r.transferOptions(options); err != nil {
 		return err
+	}
+	if !r.caller.May(mayAdmin, r.dbName) {
+		o.OperateOnDatabaseRecordType = slices.DeleteFunc(o.OperateOnDatabaseRecordType, func(part string) bool { return !slices.Contains(readableRecordParts, part) })
 	}
 	if o.Form, o.Delimiter, err = r.fileForm(); err != nil {
 		return err
@@ -269,7 +276,7 @@ func (r *request) compression(otherwise dump.Compression) (dump.Compression, err
 
 // transfer runs work as the operation whose id the client has reserved, or as one that nobody asked for. It ends early when the client goes.
 func (h *handler) transfer(r *request, kind string, work func(context.Context, func(transfer.Report)) (transfer.Report, error)) (result any, err error) {
-	operations, spec := h.server.Operations(), operation.Spec{Database: r.db.Name(), Kind: kind, Description: r.db.Name()}
+	operations, spec := h.server.Operations(), r.operationSpec(kind, r.db.Name())
 	id, err := r.int64Param("operationId")
 	if err != nil {
 		return nil, err

@@ -22,7 +22,7 @@ func readArguments(args []string, t *table) (list []given, path string, err erro
 			}
 		case isFlag:
 		case !strings.HasPrefix(name, "--") || len(name) == 2:
-			return nil, "", &ArgumentError{Arg: arg, Want: "settings are written --Key=Value"}
+			return nil, "", &ArgumentError{Arg: shownArgument(arg), Want: "settings are written --Key=Value"}
 		default:
 			key := name[2:]
 			if !hasText {

@@ -25,6 +25,8 @@ type Config struct {
 	Storage              Storage
 	Encryption           Encryption
 	Security             Security
+	Production           bool
+	Audit                Audit
 	Memory               Memory
 	Cluster              Cluster
 	Patching             Patching

@@ -52,7 +52,7 @@ func neededFor(addr netip.Addr) Access {
 // that it is meant: *ExposureError. Addresses with TLS do not count.
 //
 // lookup resolves host names. All addresses of a name must be permitted; a name that cannot be resolved is refused like
-// a public one, since nobody knows what it will be later. Check the address really bound with Access.Permits as well:
+// a public one, since nobody knows what it will be later. Check the address really bound with CheckBound as well:
 // a name may have moved in between.
 func CheckExposure(c Config, lookup func(host string) ([]netip.Addr, error)) error {
 	check := func(key string, list []Endpoint) error {

@@ -38,6 +38,7 @@ func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, [
 		p.takeAll(list)
 	}
 	p.takeAll(fromArgs)
+	p.warnSecretArguments(fromArgs)
 	if p.err != nil {
 		return Config{}, nil, p.err
 	}
@@ -118,6 +119,9 @@ func (p *parser) finish() (Config, []Warning, error) {
 	if err := c.completeSecurity(); err != nil {
 		return Config{}, nil, err
 	}
+	if err := c.checkProduction(); err != nil {
+		return Config{}, nil, err
+	}
 	if err := c.completeTCP(); err != nil {
 		return Config{}, nil, err
 	}
@@ -180,8 +184,10 @@ func (s *Setting) shown(text string) string {
 
 // Shown is the value of any key, of which this package may know nothing, as listings may show it: what is a secret by its name is masked.
 func Shown(key, value string) string {
-	key = strings.ToLower(key)
-	for _, secret := range [...]string{"password", "secret", "token", "apikey", "accesskey", "connectionstring", "master.key"} {
+	if key = strings.ToLower(key); key == "security.apikeys.allowhttp" { // a switch, in spite of its name
+		return value
+	}
+	for _, secret := range [...]string{"password", "passphrase", "credential", "privatekey", "accountkey", "encryptionkey", "secret", "token", "apikey", "accesskey", "connectionstring", "master.key"} {
 		if value != "" && strings.Contains(strings.ReplaceAll(key, "_", ""), secret) {
 			return "***"
 		}

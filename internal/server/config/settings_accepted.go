@@ -45,15 +45,6 @@ func securitySettings() []Setting {
 		text("Security.Certificate.LetsEncrypt.Email", "Address given to the certificate authority."),
 		text("Security.WellKnownCertificates.Admin", "Thumbprints of certificates that are cluster admins."),
 		text("Security.WellKnownIssuers.Admin", "Issuers whose certificates are cluster admins."),
-		text("Security.AuditLog.FolderPath", "Directory of the audit log."),
-		{
-			Key: "Security.AuditLog.RetentionTimeInHrs", Type: Int, Unit: Hours, Default: "8760", Min: 1, Max: math.MaxInt32,
-			Doc: "Age at which audit logs are removed.", Effect: Inactive,
-		},
-		{
-			Key: "Security.AuditLog.RetentionSizeInMb", Type: Int, Unit: Mebibytes, Min: 1, Max: math.MaxInt32,
-			Doc: "Volume above which old audit logs are removed.", Effect: Inactive,
-		},
 		{Key: "Security.AuditLog.Compress", Type: Bool, Default: "false", Doc: "Compress audit logs.", Effect: Inactive},
 		{
 			Key: "Security.DisableHttpsRedirection", Type: Bool, Default: "false", Doc: "Do not redirect browsers that use http on an https port.",

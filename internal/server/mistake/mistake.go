@@ -16,7 +16,9 @@ type Mistake struct {
 }
 
 // All returns the table.
-func All() []*Mistake { return slices.Concat(ofConnections, ofCredentials, ofKeys, ofJoining, ofNodes) }
+func All() []*Mistake {
+	return slices.Concat(ofConnections, ofCredentials, ofKeys, ofSecrets, ofJoining, ofNodes)
+}
 
 // ByCode returns the mistake with a code; nil if there is none.
 func ByCode(code string) *Mistake {

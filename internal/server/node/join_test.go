@@ -93,6 +93,9 @@ func TestJoin_BothEndsNameARefusal(t *testing.T) {
 	a.Invite(t.TempDir(), once, nil) // none of the above has cost its use
 	a.Log.Await(t, "a node has joined")
 	refused(mistake.TokenUsedUp, once, nil)
+	for _, part := range []string{"receive node credentials", "node B at https://", mistake.TokenExpired.Code} {
+		wantText(t, a.Want(a.Admin, 200, "GET", "/admin/audit", ""), part)
+	}
 
 	fails := func(m *mistake.Mistake, dir, token string) {
 		t.Helper()

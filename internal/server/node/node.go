@@ -86,6 +86,12 @@ func Start(o Options) (*Node, error) {
 	if err := n.serveNodes(o); err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners), s.Close())
 	}
+	if err := n.guardExposure(o); err != nil {
+		if n.nodes != nil {
+			err = errors.Join(err, n.nodes.Close())
+		}
+		return nil, errors.Join(err, n.closePorts(), CloseAll(o.Listeners), s.Close())
+	}
 	n.http = &http.Server{
 		Handler:           withStudio(api.New(api.Options{Server: s, Now: o.Now, Logger: o.Logger, Logs: o.Logs, Stop: o.Stop}), o.Studio),
 		ReadHeaderTimeout: headerTimeout,

@@ -1,6 +1,10 @@
 package operation
 
-import "time"
+import (
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+)
 
 // ID names an operation of one node.
 type ID int64
@@ -26,6 +30,8 @@ type Spec struct {
 	Database    string // whose operation it is, in the spelling of its record; empty: the server's
 	Kind        string // one word for the sort of work, such as Compact
 	Description string // for a reader
+	// Needs is the permission that it takes to begin such an operation, and so to see or kill this one. Zero: only operators may.
+	Needs access.Permission
 }
 
 // Status is an operation at one moment.

@@ -13,16 +13,20 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/join"
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// AddNode has the cluster take in a node that has its credentials.
-type AddNode func(context.Context, cluster.NewNode) (cluster.MemberResult, error)
+// Joins is what the server does for nodes that join.
+type Joins struct {
+	Add   func(context.Context, cluster.NewNode) (cluster.MemberResult, error) // has the cluster take in a node that has its credentials
+	Audit func(audit.Entry)
+}
 
 // ServeJoins lets in the nodes that come with a token, until l, which yields *tls.Conn, is closed.
-func (s *Service) ServeJoins(l net.Listener, add AddNode) {
+func (s *Service) ServeJoins(l net.Listener, server Joins) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	ctx, stop := context.WithCancel(context.Background())
@@ -36,7 +40,7 @@ func (s *Service) ServeJoins(l net.Listener, add AddNode) {
 		select {
 		case turns <- struct{}{}:
 			work.Go(func() {
-				s.serveJoin(ctx, conn, add)
+				s.serveJoin(ctx, conn, server)
 				<-turns
 			})
 		default:
@@ -45,7 +49,7 @@ func (s *Service) ServeJoins(l net.Listener, add AddNode) {
 	}
 }
 
-func (s *Service) serveJoin(ctx context.Context, conn net.Conn, add AddNode) {
+func (s *Service) serveJoin(ctx context.Context, conn net.Conn, server Joins) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
@@ -53,18 +57,22 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, add AddNode) {
 		join.Refuse(conn, errNoAuthority()) // also the answer to a member that calls back
 		return
 	}
-	from := hostOf(conn.RemoteAddr().String())
-	switch node, err := s.admitNode(ctx, conn, add); {
+	entry := audit.Entry{Action: "join the cluster", Via: "join token", From: hostOf(conn.RemoteAddr().String()), Outcome: audit.Succeeded}
+	switch node, err := s.admitNode(ctx, conn, server, &entry); {
 	case err == nil:
+		entry.Target = "node " + node.Tag + " at " + node.URL
+		server.Audit(entry)
 		s.o.Logger.Info("a node has joined with a token", "node", node.Tag, "url", node.URL)
 	case !errors.Is(err, io.EOF):
+		entry.Outcome, entry.Reason = audit.Refused, err.Error()
+		server.Audit(entry)
 		join.Refuse(conn, err)
-		s.o.Logger.Warn("a node cannot join", "from", from, "err", err)
+		s.o.Logger.Warn("a node cannot join", "from", entry.From, "err", err)
 	}
 }
 
-// admitNode is the member's side of the exchange.
-func (s *Service) admitNode(ctx context.Context, conn net.Conn, add AddNode) (node cluster.NewNode, err error) {
+// admitNode is the member's side of the exchange. It notes the token in entry.
+func (s *Service) admitNode(ctx context.Context, conn net.Conn, server Joins, entry *audit.Entry) (node cluster.NewNode, err error) {
 	request, j, err := s.hearRequest(conn)
 	if err != nil {
 		return node, err
@@ -82,6 +90,10 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, add AddNode) (no
 	if err != nil {
 		return node, err
 	}
+	entry.Caller, entry.Credential = token.Name, token.ID
+	handedOver := *entry // a node that hangs up now has the keys without being a member
+	handedOver.Action, handedOver.Target = "receive node credentials", request.URL
+	server.Audit(handedOver)
 	if err := s.sendCredentials(conn, request); err != nil {
 		return node, err
 	}
@@ -89,7 +101,7 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, add AddNode) (no
 		return node, err
 	}
 	node = cluster.NewNode{Address: request.Address, URL: request.URL, Watcher: token.Watcher}
-	result, err := add(ctx, node)
+	result, err := server.Add(ctx, node)
 	if node.Tag = result.Tag; err != nil {
 		return node, err
 	}

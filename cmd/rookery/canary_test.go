@@ -1,0 +1,226 @@
+package main
+
+import (
+	"archive/zip"
+	"bytes"
+	"compress/gzip"
+	"context"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+// Each secret of the test contains this, so one search finds any.
+const canary = "CaNaRy-7f3a"
+
+// canaryIn returns in which form data has the canary; empty if in none.
+func canaryIn(data []byte) string {
+	forms := []string{canary, hex.EncodeToString([]byte(canary))}
+	for shift := range 3 { // base64 depends on where it begins
+		forms = append(forms, base64.StdEncoding.EncodeToString([]byte(canary[shift:]))[:12])
+	}
+	for _, form := range forms {
+		if i := bytes.Index(data, []byte(form)); i >= 0 {
+			return fmt.Sprintf("%q", data[max(0, i-100):min(len(data), i+50)])
+		}
+	}
+	var packed []io.Reader
+	if archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data))); err == nil {
+		for _, f := range archive.File {
+			if r, err := f.Open(); err == nil {
+				packed = append(packed, r)
+			}
+		}
+	} else if r, err := gzip.NewReader(bytes.NewReader(data)); err == nil {
+		packed = append(packed, r)
+	}
+	for _, r := range packed {
+		inside, _ := io.ReadAll(r)
+		if found := canaryIn(inside); found != "" {
+			return found
+		}
+	}
+	return ""
+}
+
+// securedRun is a secured node, and commands with its administrator's certificate. All that they put out is searched for the canary.
+type securedRun struct {
+	*listening
+	t        *testing.T
+	dir, pem string
+	settings []string
+}
+
+func (s *securedRun) search(where string, data []byte) {
+	s.t.Helper()
+	if found := canaryIn(data); found != "" {
+		s.t.Errorf("%s has a secret: %s", where, found)
+	}
+}
+
+// start starts the node with its log, at debug level, in the data directory.
+func (s *securedRun) start() {
+	s.t.Helper()
+	cfg, warnings, err := config.Parse(s.settings, []string{"ROOKERY_License=" + canary}, nil)
+	must(s.t, err)
+	s.search("the warnings", fmt.Append(nil, warnings))
+	out, err := os.OpenFile(filepath.Join(s.dir, "server.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	must(s.t, err)
+	s.t.Cleanup(func() { _ = out.Close() })
+	s.listening, err = startNode(cfg, logbook.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug}), slog.LevelDebug), nil)
+	must(s.t, err)
+}
+
+// run runs a command, and fails unless its output or error contains want.
+func (s *securedRun) run(stdin, want string, args ...string) {
+	s.t.Helper()
+	var out bytes.Buffer
+	root := newRootCommand()
+	root.SetIn(strings.NewReader(stdin))
+	root.SetOut(&out)
+	root.SetErr(&out)
+	root.SetArgs(args)
+	err := root.ExecuteContext(s.t.Context())
+	if fmt.Fprint(&out, "error: ", err); !strings.Contains(out.String(), want) {
+		s.t.Errorf("%v: got %q, want %q", args[:2], out.String(), want)
+	}
+	s.search(fmt.Sprint("the output of ", args[:2]), out.Bytes())
+}
+
+const noError = "error: <nil>"
+
+// ask sends a request, and searches the answer, or the message of its error.
+func (s *securedRun) ask(ctx context.Context, succeeds bool, method, path, body string) {
+	s.t.Helper()
+	answer, err := call(ctx, method, s.url+path, body)
+	if (err == nil) != succeeds {
+		s.t.Errorf("%s %s: %v", method, path, err)
+	}
+	s.search("the answer to "+method+" "+path, answer)
+	s.search("the error of "+method+" "+path, fmt.Append(nil, err))
+}
+
+func TestSecrets_AppearNowhere(t *testing.T) {
+	s := &securedRun{t: t, dir: t.TempDir()}
+	s.pem = filepath.Join(s.dir, "certificates", "admin.pem")
+	t.Setenv("ROOKERY_CERT", s.pem)
+	s.settings = []string{
+		"--DataDir=" + s.dir, "--ServerUrl=https://127.0.0.1:0", "--Security.Production", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError",
+		"--Security.Certificate.Password=" + canary, "--Backup.Azure.AccountKey=" + canary, "--Etl.ConnectionString=" + canary,
+	}
+	s.start()
+	defer func() { must(t, s.Kill()) }()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	ctx, err := credentials{certFile: s.pem}.attach(ctx)
+	must(t, err)
+	client, _ := ctx.Value(httpClientKey{}).(*http.Client)
+	watch, _, err := websocket.Dial(ctx, s.url+"/admin/traffic-watch", &websocket.DialOptions{HTTPClient: client}) //nolint:bodyclose // the connection owns it
+	must(t, err)
+	defer func() { _ = watch.CloseNow() }()
+	watch.SetReadLimit(-1)
+
+	// Secrets are planted, properly and by mistake.
+	file := filepath.Join(t.TempDir(), "credentials.json")
+	must(t, os.WriteFile(file, []byte(`{"Name":"`+canary+`"}`+"\n"), 0o600))
+	s.run(canary+"\n", noError, "secret", "set", s.url, "etl/orders")
+	s.run("", noError, "secret", "set", s.url, "backup/s3", "--file", file)
+	s.run(canary, noError, "secret", "set", s.url, "old")
+	s.run("", noError, "secret", "delete", s.url, "old")
+	s.run("", "use --file", "secret", "set", s.url, "a", canary)
+	s.run(canary, "[secret-without-tls]", "secret", "set", strings.Replace(s.url, "https", "http", 1), "a")
+	s.run(strings.Repeat(canary, 9000), "expected 1 to 65536", "secret", "set", s.url, "large")
+	s.run("", "backup/s3", "secret", "list", s.url)
+
+	key := base64.StdEncoding.EncodeToString([]byte(strings.Repeat(canary, 3)[:32]))
+	s.ask(ctx, false, "POST", "/admin/secrets?name=Safe", key+"!")
+	s.ask(ctx, true, "POST", "/admin/secrets?name=Safe", key)
+	s.ask(ctx, true, "PUT", "/admin/databases?name=Safe", `{"Encrypted":true}`)
+	s.ask(ctx, true, "PUT", "/databases/Safe/docs?id=a", `{}`)
+	s.ask(ctx, false, "GET", `/databases/Safe/smuggler/export?options={"EncryptionKey":"`+canary+`"}`, "")
+	s.ask(ctx, false, "PUT", "/admin/certificates?password="+canary, `{"Password":"`+canary)
+
+	pfx, err := nodetest.Stranger(t, time.Now()).PFX(canary)
+	must(t, err)
+	upload := `{"Name":"app","SecurityClearance":"Operator","Certificate":"` + base64.StdEncoding.EncodeToString(pfx) + `","Password":"` + canary
+	s.ask(ctx, true, "PUT", "/admin/certificates", upload+`"}`)
+	s.ask(ctx, false, "PUT", "/admin/certificates", upload+`-wrong"}`)
+	s.ask(ctx, false, "PUT", "/admin/certificates", `[{"Password":"`+canary+`"}]`)
+	if !testing.Short() {
+		s.ask(ctx, true, "POST", "/admin/certificates", `{"Name":"new","SecurityClearance":"Operator","Password":"`+canary+`"}`)
+	}
+
+	// Every route that reads without further parameters is searched: settings, logs, exports and info packages are among them.
+	var served struct {
+		Routes []struct{ Method, Path string }
+	}
+	must(t, getJSON(ctx, s.url+"/debug/routes", &served))
+	for _, r := range served.Routes {
+		if r.Method == "GET" {
+			answer, err := call(ctx, "GET", s.url+strings.Replace(r.Path, "{db}", "Safe", 1)+"?name=Safe&compression=none", "")
+			s.search(r.Path, answer)
+			s.search(r.Path, fmt.Append(nil, err))
+		}
+	}
+	s.ask(ctx, true, "GET", "/?last", "")
+	for text := []byte(nil); !bytes.Contains(text, []byte("/?last")); s.search("the traffic watch", text) {
+		_, text, err = watch.Read(ctx)
+		must(t, err)
+	}
+
+	// The audit log has it all, and is verified in each way.
+	must(t, s.Server.AuditLog().Maintain(ctx))
+	s.run("", "name=etl/orders", "audit", "list", s.url, "--limit=2000")
+	s.run("", "name=etl/orders", "audit", "list", s.dir)
+	s.run("", "anchored up to", "audit", "verify", s.url)
+	s.run("", "anchored up to", "audit", "verify", s.dir, "--cluster", s.url, "--node", "A")
+	s.run("", "without an anchor", "audit", "verify", filepath.Join(s.dir, "audit"))
+	s.run("", "no audit entries", "audit", "verify", t.TempDir())
+	must(t, s.Kill())
+	must(t, filepath.WalkDir(s.dir, func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		data, err := os.ReadFile(name)
+		s.search(name, data)
+		return err
+	}))
+
+	// The store opens under a new master key. The node finds that its audit log was deleted meanwhile.
+	s.run("", noError, "key", "rotate", "--DataDir="+s.dir, "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
+	must(t, os.RemoveAll(filepath.Join(s.dir, "audit")))
+	s.start()
+	for name, want := range map[string]string{"etl/orders": canary, "backup/s3": `{"Name":"` + canary + `"}` + "\n"} {
+		if got, err := s.Server.Secret(name); err != nil || got.Reveal() != want {
+			t.Errorf("%s is %q: %v", name, got.Reveal(), err)
+		}
+	}
+	must(t, s.Server.AuditLog().Maintain(ctx))
+	s.run("", "does not match its anchor\nerror: 1 problems found", "audit", "verify", s.url)
+}
+
+func TestCanary_IsFoundInAnyForm(t *testing.T) {
+	var packed bytes.Buffer
+	archive := zip.NewWriter(&packed)
+	w, err := archive.Create("a")
+	must(t, err)
+	fmt.Fprint(w, strings.Repeat("x", 100), base64.StdEncoding.EncodeToString([]byte("a"+canary+"bc")), strings.Repeat("x", 100))
+	if must(t, archive.Close()); canaryIn(packed.Bytes()) == "" {
+		t.Error("not found")
+	}
+}

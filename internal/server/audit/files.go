@@ -1,0 +1,94 @@
+package audit
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+)
+
+// file is a file of the log. All of its entries are of one day.
+type file struct {
+	name  string
+	first uint64    // the number of its first entry
+	day   time.Time // midnight, UTC
+}
+
+const fileSuffix = ".ndjson"
+
+// fileFor returns the file that begins with e. The number comes first in its name, as clocks go back.
+func fileFor(e Entry) file {
+	return file{name: fmt.Sprintf("%012d-%s%s", e.Number, e.Time.Format(time.DateOnly), fileSuffix), first: e.Number, day: dayOf(e.Time)}
+}
+
+func dayOf(t time.Time) time.Time { return t.Truncate(24 * time.Hour) }
+
+// listFiles returns the files of a log, oldest first. It ignores other names.
+func listFiles(disk vfs.FS, dir string) (files []file, err error) {
+	names, err := disk.List(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("list the audit log: %w", err)
+	}
+	for _, name := range names {
+		stem, ok := strings.CutSuffix(name, fileSuffix)
+		number, date, _ := strings.Cut(stem, "-")
+		first, err1 := strconv.ParseUint(number, 10, 64)
+		day, err2 := time.Parse(time.DateOnly, date)
+		if ok && err1 == nil && err2 == nil && first > 0 && first <= numberMax/2 {
+			files = append(files, file{name, first, day})
+		}
+	}
+	slices.SortStableFunc(files, func(a, b file) int { return cmp.Compare(a.first, b.first) })
+	return files, nil
+}
+
+// read returns the content of f. Of a file that is larger than the log makes them, it returns enough to find that out.
+func (f file) read(disk vfs.FS, dir string) ([]byte, error) {
+	in, err := disk.Open(path.Join(dir, f.name), 0)
+	if err != nil {
+		return nil, fmt.Errorf("read the audit log: %w", err)
+	}
+	size, err := in.Size()
+	data := make([]byte, min(max(size, 0), fileBytesMax+1))
+	if err == nil && len(data) > 0 {
+		_, err = in.ReadAt(data, 0)
+	}
+	if err := errors.Join(err, in.Close()); err != nil {
+		return nil, fmt.Errorf("read the audit log: %w", err)
+	}
+	return data, nil
+}
+
+// writeAt makes line the end of f, durably. It may be called again after it has failed, as it writes all that it syncs.
+func (f file) writeAt(disk vfs.FS, dir string, line []byte, off int64) error {
+	if off == 0 {
+		if err := disk.MkdirAll(dir); err != nil {
+			return err
+		}
+	}
+	out, err := disk.Open(path.Join(dir, f.name), vfs.Write|vfs.Create)
+	if err != nil {
+		return err
+	}
+	size, err := out.Size()
+	if err == nil && size != off {
+		err = out.Truncate(off)
+	}
+	if err == nil && len(line) > 0 {
+		_, err = out.WriteAt(line, off)
+	}
+	if err == nil {
+		err = out.Sync()
+	}
+	if err = errors.Join(err, out.Close()); err == nil && off == 0 {
+		err = disk.SyncDir(dir)
+	}
+	return err
+}

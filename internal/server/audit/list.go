@@ -1,0 +1,54 @@
+package audit
+
+import (
+	"bytes"
+	"context"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+)
+
+// List is the function List for this log.
+func (l *Log) List(ctx context.Context, before uint64, most int) ([]Entry, error) {
+	l.deleting.RLock()
+	defer l.deleting.RUnlock()
+	return List(ctx, l.o.FS, l.o.Dir, before, most)
+}
+
+// List returns the newest entries with a number below before (0: any), newest first, and PageSizeMax at most. It leaves out lines that are no entries, and
+// the start of an action whose outcome is in the same file or the next. It verifies nothing.
+func List(ctx context.Context, disk vfs.FS, dir string, before uint64, most int) (list []Entry, err error) {
+	files, err := listFiles(disk, dir)
+	if err != nil {
+		return nil, err
+	}
+	if before == 0 {
+		before = numberMax + 1
+	}
+	if i := slices.IndexFunc(files, func(f file) bool { return f.first >= before }); i >= 0 {
+		files = files[:i+1]
+	}
+	ended := map[uint64]bool{}
+	for _, f := range slices.Backward(files) {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		data, err := f.read(disk, dir)
+		if err != nil {
+			return nil, err
+		}
+		for _, line := range slices.Backward(slices.Collect(bytes.Lines(data))) {
+			if len(list) >= min(most, PageSizeMax) {
+				return list, nil
+			}
+			e, ok := decode(line)
+			if !ok {
+				continue
+			}
+			if ended[e.Start] = true; e.Number < before && (e.Outcome != Started || !ended[e.Number]) {
+				list = append(list, e.cleaned())
+			}
+		}
+	}
+	return list, nil
+}

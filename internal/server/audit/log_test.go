@@ -1,0 +1,309 @@
+package audit_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/audit"
+)
+
+const day = 24 * time.Hour
+
+// world is a log with its disk, its clock and a cluster that keeps its anchor.
+type world struct {
+	*audit.Log
+	t         testing.TB
+	disk      vfs.FS
+	now       time.Time
+	keepBytes int64
+
+	anchor  audit.Anchor
+	version uint64
+	away    error // of the cluster
+}
+
+func newWorld(t testing.TB, disk vfs.FS) *world {
+	t.Helper()
+	w := &world{t: t, disk: disk, now: time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC), keepBytes: 1 << 30}
+	w.reopen()
+	return w
+}
+
+func (w *world) options() audit.Options {
+	return audit.Options{FS: w.disk, Dir: "audit", KeepFor: 30 * day, KeepBytes: w.keepBytes, Anchors: w, Now: func() time.Time { return w.now }, Logger: slog.New(slog.DiscardHandler)}
+}
+
+func (w *world) reopen() {
+	w.t.Helper()
+	if w.Log != nil {
+		_ = w.Close() // its disk may be dead
+	}
+	var err error
+	w.Log, err = audit.Open(w.options())
+	w.must(err)
+}
+
+func (w *world) Load() (audit.Anchor, uint64)  { return w.anchor, w.version }
+func (w *world) CatchUp(context.Context) error { return w.away }
+
+func (w *world) Store(_ context.Context, a audit.Anchor, version uint64) error {
+	if version != w.version {
+		return errors.New("another version")
+	}
+	w.anchor, w.version = a, version+1
+	return nil
+}
+
+func (w *world) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+func (w *world) record(n int) {
+	for i := range n {
+		w.Record(audit.Entry{Caller: "ann", Action: "act", Target: fmt.Sprint("thing ", i), Outcome: audit.Succeeded})
+	}
+}
+
+func (w *world) maintain() {
+	w.t.Helper()
+	w.must(w.Maintain(w.t.Context()))
+}
+
+// want fails unless a problem contains part, or there is none if part is empty.
+func (w *world) want(part string) audit.Report {
+	w.t.Helper()
+	r, err := w.Verify(w.t.Context())
+	w.must(err)
+	if got := strings.Join(r.Problems, "\n"); (part == "") != (got == "") || !strings.Contains(got, part) {
+		w.t.Errorf("problems: %q, want %q", got, part)
+	}
+	return r
+}
+
+func (w *world) list(before uint64, most int) []audit.Entry {
+	w.t.Helper()
+	list, err := w.List(w.t.Context(), before, most)
+	w.must(err)
+	return list
+}
+
+func (w *world) files() (names []string) {
+	all, err := w.disk.List("audit")
+	w.must(err)
+	for _, name := range all {
+		if name != "lock" {
+			names = append(names, "audit/"+name)
+		}
+	}
+	return names
+}
+
+func TestLog_ListsActionsOnceAndInPages(t *testing.T) {
+	w := newWorld(t, memfs.New())
+	for i := range 4 {
+		e := audit.Entry{Action: fmt.Sprint("act ", i)}
+		var err error
+		e.Start, err = w.Begin(e, false)
+		w.must(err)
+		w.now = w.now.Add(day) // the outcome is in the next file
+		if e.Outcome = audit.Succeeded; i != 2 {
+			w.Record(e)
+		}
+		w.reopen()
+	}
+	var got []string
+	for page := w.list(0, 1); len(page) > 0; page = w.list(page[0].Number, 1) {
+		got = append(got, fmt.Sprint(page[0].Number, " ", page[0].Action, " ", page[0].Outcome))
+	}
+	if want := []string{"7 act 3 Succeeded", "5 act 2 Started", "4 act 1 Succeeded", "2 act 0 Succeeded"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	w.want("")
+}
+
+func TestLog_TakesAnyText(t *testing.T) {
+	w := newWorld(t, memfs.New())
+	key := "rk1-" + strings.Repeat("k", 80)
+	for _, text := range []string{"a\n{\"Number\":9}\n\x1b[2J\xff\u2028", strings.Repeat(`"`, 1<<20), strings.Repeat("\xff", 9000), "id=" + key} {
+		w.Record(audit.Entry{Caller: text, Credential: text, Via: text, From: text, Action: text, Target: text, Reason: text, Outcome: audit.Failed})
+	}
+	data, err := vfs.ReadFile(w.disk, w.files()[0])
+	if w.must(err); w.want("").Entries != 4 || strings.Contains(string(data), `\u001b`) || strings.Contains(string(data), key[:20]) {
+		t.Errorf("the file is %.2000s", data)
+	}
+}
+
+func TestLog_IsOneChainForManyWriters(t *testing.T) {
+	w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+	var writers sync.WaitGroup
+	for range 4 {
+		writers.Go(func() { w.record(50) })
+	}
+	w.maintain()
+	w.want("")
+	if writers.Wait(); w.want("").Entries != 200 {
+		t.Error("entries are missing")
+	}
+	if _, err := audit.Open(w.options()); err == nil {
+		t.Error("a second node opened the log")
+	}
+}
+
+func TestLog_SurvivesPowerCuts(t *testing.T) {
+	// run returns how many entries were confirmed.
+	run := func(w *world) (confirmed uint64) {
+		w.keepBytes = 8 << 10
+		var err error
+		if w.Log, err = audit.Open(w.options()); err != nil {
+			return 0
+		}
+		for i := range 12 {
+			w.Record(audit.Entry{Action: "act", Target: strings.Repeat("x", 700), Outcome: audit.Succeeded})
+			if r, err := w.Verify(t.Context()); err != nil || len(r.Problems) > 0 {
+				break
+			}
+			if confirmed = w.list(0, 1)[0].Number; i%4 == 3 && w.Maintain(t.Context()) != nil {
+				break
+			}
+		}
+		return confirmed
+	}
+	whole := memfs.New(memfs.Record())
+	run(&world{t: t, disk: whole, now: time.Unix(1e9, 0)})
+	for i := range whole.OpCount() {
+		disk := memfs.New(memfs.DieAtOp(i))
+		before := world{t: t, disk: disk, now: time.Unix(1e9, 0)}
+		confirmed := run(&before)
+		for _, mode := range memfs.CrashModes() {
+			w := before
+			w.Log, w.disk = nil, disk.AfterCrash(mode, uint64(i))
+			w.reopen()
+			w.record(1)
+			if got := w.list(0, 1)[0].Number; got <= confirmed {
+				t.Errorf("the next entry is %d, and %d were confirmed", got, confirmed)
+			}
+			w.maintain()
+			if w.want(""); t.Failed() {
+				t.Fatalf("after a cut at operation %d, %v", i, mode)
+			}
+		}
+	}
+}
+
+func TestLog_LosesNothingToOneFailedOperation(t *testing.T) {
+	for i := range 30 {
+		disk := errorfs.New(memfs.New())
+		w := newWorld(t, disk)
+		disk.Fail(errorfs.Nth(i, &errorfs.PartialError{Bytes: 10, Err: vfs.ErrNoSpace}))
+		w.record(4)
+		disk.Fail(nil)
+		if w.maintain(); w.want("").Entries != 4 {
+			t.Errorf("operation %d failed, and entries are missing", i)
+		}
+	}
+}
+
+func TestLog_OnAFullDisk(t *testing.T) {
+	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
+	w := newWorld(t, disk)
+	w.record(1)
+	disk.Fail(errorfs.From(0, vfs.ErrNoSpace, errorfs.WriteAt))
+	for i := range 2 * audit.BacklogMax {
+		w.now = w.now.Add(time.Minute)
+		w.Record(audit.Entry{From: fmt.Sprint("source ", i), Outcome: audit.Refused})
+		_ = w.Maintain(t.Context())
+	}
+	if _, err := w.Begin(audit.Entry{}, false); err != nil {
+		t.Fatalf("strangers have stalled the log: %v", err)
+	}
+	w.record(audit.BacklogMax / 2)
+	if _, err := w.Begin(audit.Entry{}, false); fault.Of(err) != fault.Unavailable {
+		t.Errorf("with a full backlog: %v", err)
+	}
+	start, err := w.Begin(audit.Entry{Action: "delete"}, true)
+	w.must(err)
+	w.want("waiting in memory")
+
+	disk.Fail(nil)
+	w.maintain()
+	w.want("entries were lost")
+	if got := w.list(start+1, 1)[0]; got.Action != "delete" {
+		t.Errorf("entry %d is %+v", start, got)
+	}
+}
+
+func TestRetention_KeepsTheChainValid(t *testing.T) {
+	w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+	for range 3 {
+		w.record(2)
+		w.maintain()
+		w.now = w.now.Add(15 * day)
+	}
+	w.away = errors.New("no majority")
+	if err := w.Maintain(t.Context()); err == nil || !strings.Contains(w.files()[0], "001-") {
+		t.Errorf("without a new anchor: %v, %v", err, w.files())
+	}
+	w.away = nil
+	w.maintain()
+	if w.want(""); w.anchor.First != 3 || w.list(0, 1)[0].Target != "entries 1 to 2" || !strings.Contains(w.files()[0], "003-") {
+		t.Errorf("by age: %+v, %v", w.anchor, w.files())
+	}
+	version := w.version
+	if w.maintain(); w.version != version {
+		t.Error("an idle log got another anchor")
+	}
+
+	w.keepBytes = 8 << 10
+	w.reopen()
+	w.record(500)
+	w.maintain()
+	if r := w.want(""); r.Entries < 20 || r.Entries > 50 {
+		t.Errorf("by size: %d entries are left", r.Entries)
+	}
+}
+
+func TestRefusals_AreCountedExactlyAndTakeLittleRoom(t *testing.T) {
+	// f sends refusals for a day, and tries once as a known user in the middle of them.
+	f := func(name string, from func(i int) string, most int) {
+		t.Helper()
+		w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+		const sent = 24 * 60 * 20
+		for i := range sent {
+			w.Record(audit.Entry{From: from(i), Action: fmt.Sprint("GET /", i), Outcome: audit.Refused})
+			if i == sent/2 {
+				w.Record(audit.Entry{From: from(i), Credential: "ann", Outcome: audit.Refused})
+			}
+			if w.now = w.now.Add(3 * time.Second); i%20 == 0 {
+				w.anchor = audit.Anchor{} // which saves reading the file
+				w.maintain()
+			}
+		}
+		w.reopen()
+		var entries, counted, known int
+		for page := w.list(0, 1000); len(page) > 0; page = w.list(page[len(page)-1].Number, 1000) {
+			for _, e := range page {
+				entries, counted, known = entries+1, counted+int(max(e.Count, 1)), known+len(e.Credential)
+			}
+		}
+		if t.Logf("%s: %d entries", name, entries); entries > most || counted != sent+1 || known == 0 {
+			t.Errorf("%s: %d entries count %d of %d refusals; known caller: %t", name, entries, counted, sent+1, known > 0)
+		}
+	}
+	f("one address", func(int) string { return "192.0.2.1" }, 30)
+	f("one IPv6 network", func(i int) string { return fmt.Sprintf("2001:db8::%x", i) }, 30)
+	f("ever new addresses", func(i int) string { return fmt.Sprintf("10.0.%d.%d", i>>8, i&255) }, 3100)
+}

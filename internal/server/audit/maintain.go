@@ -1,0 +1,156 @@
+package audit
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"time"
+)
+
+// Anchors keeps the anchor of one log outside of its node.
+type Anchors interface {
+	// Load returns the anchor as far as this node knows it, and its version; zero values if there is none.
+	Load() (a Anchor, version uint64)
+	// CatchUp returns when Load knows all that was stored before.
+	CatchUp(ctx context.Context) error
+	// Store replaces the anchor if it still has that version.
+	Store(ctx context.Context, a Anchor, version uint64) error
+}
+
+// Run calls Maintain until ctx ends.
+func (l *Log) Run(ctx context.Context) {
+	tick := time.NewTicker(maintainEvery)
+	defer tick.Stop()
+	for failing := false; ; {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+		err := l.Maintain(ctx)
+		if err != nil && !failing && ctx.Err() == nil {
+			l.o.Logger.Warn("audit log not anchored or not cleaned up; retrying", "err", err)
+		}
+		failing = err != nil
+	}
+}
+
+// Maintain writes what waits, moves the anchor to the newest entry, and deletes the files that retention does not keep. The anchor comes first: it says
+// where the log begins, so that files which anybody else deletes are missed.
+func (l *Log) Maintain(ctx context.Context) error {
+	l.maintaining.Lock()
+	defer l.maintaining.Unlock()
+	l.flush(false)
+	files, err := listFiles(l.o.FS, l.o.Dir)
+	if err != nil {
+		return err
+	}
+	expired, err := l.expired(files)
+	if err != nil {
+		return err
+	}
+	var first uint64
+	if len(files) > 0 {
+		first = files[expired].first
+	}
+	if expired > 0 && first != l.announced {
+		l.announced = first
+		l.Record(Entry{Action: "apply audit log retention", Target: fmt.Sprintf("entries %d to %d", files[0].first, first-1), Outcome: Succeeded})
+	}
+	if err := l.anchor(ctx, first); err != nil || expired == 0 {
+		return err
+	}
+	l.deleting.Lock()
+	defer l.deleting.Unlock()
+	for _, f := range files[:expired] {
+		if err := l.o.FS.Remove(path.Join(l.o.Dir, f.name)); err != nil {
+			return fmt.Errorf("delete an old audit file: %w", err)
+		}
+		if err := l.o.FS.SyncDir(l.o.Dir); err != nil { // one by one: a crash must not leave a gap
+			return fmt.Errorf("delete an old audit file: %w", err)
+		}
+	}
+	return nil
+}
+
+// expired returns how many of the oldest files are to go. The file with the newest entry stays, as the chain continues from it.
+func (l *Log) expired(files []file) (count int, err error) {
+	head, _, _ := l.state()
+	sizes, total := make([]int64, len(files)), int64(0)
+	for i, f := range files {
+		info, err := l.o.FS.Stat(path.Join(l.o.Dir, f.name))
+		if err != nil {
+			return 0, fmt.Errorf("measure the audit log: %w", err)
+		}
+		sizes[i], total = info.SizeBytes, total+info.SizeBytes
+	}
+	for ; count+1 < len(files) && files[count+1].first <= head.Number; count++ {
+		if total <= l.o.KeepBytes && l.o.Now().Sub(files[count].day.AddDate(0, 0, 1)) < l.o.KeepFor {
+			break
+		}
+		total -= sizes[count]
+	}
+	return count, nil
+}
+
+// anchor stores a new anchor. If the files do not match the old one, the log gets an entry that says so first: otherwise a restart would hide a forgery.
+func (l *Log) anchor(ctx context.Context, first uint64) error {
+	if l.o.Anchors == nil {
+		return nil
+	}
+	next, _, _ := l.state()
+	next.First = first
+	if old, _ := l.o.Anchors.Load(); old == next {
+		return nil
+	}
+	if err := l.o.Anchors.CatchUp(ctx); err != nil {
+		return err
+	}
+	old, version := l.o.Anchors.Load()
+	problem, err := l.compare(old)
+	if err != nil {
+		return err
+	}
+	if problem != "" && old != l.reported {
+		l.reported = old
+		l.o.Logger.Error("the audit log was changed", "dir", l.o.Dir, "problem", problem)
+		l.add(l.damage(problem), 2*vitalRoom) // also into a full backlog
+	}
+	next, waiting, failure := l.state()
+	if problem != "" && waiting > 0 {
+		return failure
+	}
+	if next.First = first; first == 0 { // there were no files
+		next.First = next.Number
+	}
+	return l.o.Anchors.Store(ctx, next, version)
+}
+
+// compare says how the files differ from an anchor; empty if they do not. It only looks at both ends: what is between them is in the chain for good.
+func (l *Log) compare(a Anchor) (problem string, err error) {
+	files, err := listFiles(l.o.FS, l.o.Dir)
+	if err != nil || a.Number == 0 {
+		return "", err
+	}
+	if len(files) > 0 && files[0].first > a.First {
+		return missing(a.First, files[0].first-1), nil
+	}
+	for _, f := range slices.Backward(files) {
+		if f.first > a.Number {
+			continue
+		}
+		data, err := f.read(l.o.FS, l.o.Dir)
+		if err != nil {
+			return "", err
+		}
+		for line := range bytes.Lines(data) {
+			if hashOf(line) == a.Hash {
+				return "", nil
+			}
+		}
+		break
+	}
+	return fmt.Sprintf("entry %d is missing or does not match its anchor", a.Number), nil
+}

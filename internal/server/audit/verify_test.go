@@ -1,0 +1,158 @@
+package audit_test
+
+import (
+	"bytes"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/audit"
+)
+
+// threeDays returns an anchored log with three files of three entries. The first entry names who.
+func threeDays(t testing.TB, who string) *world {
+	t.Helper()
+	w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+	for i := range 3 {
+		if i > 0 {
+			w.now = w.now.Add(day)
+		}
+		w.Record(audit.Entry{Caller: who, Action: "act", Outcome: audit.Succeeded})
+		w.record(2)
+		who = "ann"
+	}
+	w.maintain()
+	return w
+}
+
+func (w *world) edit(file int, change func(lines []string) []string) {
+	data, err := vfs.ReadFile(w.disk, w.files()[file])
+	w.must(err)
+	w.must(vfs.WriteFileDurable(w.disk, w.files()[file], []byte(strings.Join(change(slices.Collect(strings.Lines(string(data)))), ""))))
+}
+
+// Damage is found at once, and still after the log has gone on with new anchors, whether it was done to a running node or to a stopped one.
+func TestVerify_FindsDamageForGood(t *testing.T) {
+	f := func(name, want string, byChain bool, damage func(w *world)) {
+		t.Helper()
+		t.Run(name, func(t *testing.T) {
+			for _, restart := range []bool{false, true} {
+				w := threeDays(t, "ann")
+				w.want("")
+				damage(w)
+				w.want(want)
+				if r, err := audit.Verify(t.Context(), w.disk, "audit", audit.Anchor{}); err != nil || len(r.Problems) > 0 != byChain {
+					t.Errorf("without an anchor: %v, %v", r.Problems, err)
+				}
+				for range 2 {
+					if restart {
+						w.reopen()
+					}
+					w.now = w.now.Add(time.Second)
+					w.record(12)
+					w.maintain()
+				}
+				if w.want("entr"); w.anchor.Number < 24 {
+					t.Errorf("the log has not gone on: %+v", w.anchor)
+				}
+			}
+		})
+	}
+	lines := func(file int, change func([]string) []string) func(*world) {
+		return func(w *world) { w.edit(file, change) }
+	}
+	rename := func(i int) func([]string) []string {
+		return func(l []string) []string { l[i] = strings.Replace(l[i], "ann", "bob", 1); return l }
+	}
+	remove := func(files ...int) func(*world) {
+		return func(w *world) {
+			names := w.files()
+			for _, i := range files {
+				w.must(w.disk.Remove(names[i]))
+			}
+		}
+	}
+	f("changed entry", "entry 6 in", true, lines(1, rename(1)))
+	f("changed end of a file", "entry 4 in", true, lines(0, rename(2)))
+	f("changed last entry", "entry 9 does not match its anchor", false, lines(2, rename(2)))
+	f("removed entry", "entry 5 is missing", true, lines(1, func(l []string) []string { return slices.Delete(l, 1, 2) }))
+	f("removed first entry", "entry 1 is missing", true, lines(0, func(l []string) []string { return l[1:] }))
+	f("repeated entry", "comes after", true, lines(1, func(l []string) []string { return append(l, l[2]) }))
+	f("swapped entries", "comes after", true, lines(1, func(l []string) []string { return []string{l[0], l[2], l[1]} }))
+	f("garbage", "is not an entry", true, lines(1, func(l []string) []string { return []string{l[0], "x\n", l[2]} }))
+	f("garbage at the end", "is not an entry", true, lines(2, func(l []string) []string { return append(l, strings.Repeat("x", 10_000)) }))
+	f("cut end", "cut off: entries 8 to 9", false, lines(2, func(l []string) []string { return l[:1] }))
+	f("cut in a line", "cut off: entry 9", false, lines(2, func(l []string) []string { l[2] = l[2][:20]; return l }))
+	f("emptied first file", "entries 1 to 3 are missing", true, lines(0, func([]string) []string { return nil }))
+	f("removed first file", "entries 1 to 3 are missing", false, remove(0))
+	f("removed middle file", "entries 4 to 6 are missing", true, remove(1))
+	f("removed last file", "cut off: entries 7 to 9", false, remove(2))
+	f("removed all files", "cut off: entries 1 to 9", false, remove(0, 1, 2))
+	f("chain computed again", "entry 9 does not match its anchor", false, func(w *world) {
+		for forged := threeDays(w.t, "bob"); len(forged.files()) > 0; {
+			name := forged.files()[0]
+			data, err := vfs.ReadFile(forged.disk, name)
+			w.must(err)
+			w.must(vfs.WriteFileDurable(w.disk, name, data))
+			w.must(forged.disk.Remove(name))
+		}
+	})
+}
+
+func TestVerify_FindsEveryChangedByte(t *testing.T) {
+	w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+	w.record(3)
+	w.maintain()
+	name := w.files()[0]
+	data, err := vfs.ReadFile(w.disk, name)
+	w.must(err)
+	for i := range data {
+		changed := bytes.Clone(data)
+		changed[i] ^= 1 << (i % 8)
+		w.must(vfs.WriteFileDurable(w.disk, name, changed))
+		if r, err := audit.Verify(t.Context(), w.disk, "audit", w.anchor); err != nil || len(r.Problems) == 0 {
+			t.Fatalf("byte %d: %v", i, err)
+		}
+	}
+}
+
+func TestFormat_IsAsThePageSays(t *testing.T) {
+	w := newWorld(t, memfs.New())
+	e := audit.Entry{Caller: "admin", Credential: "4C1F", Via: "certificate", From: "192.0.2.7", Action: "PUT /admin/databases", Target: "name=Shop"}
+	var err error
+	e.Start, err = w.Begin(e, false)
+	w.must(err)
+	e.Outcome, e.Status = audit.Succeeded, 201
+	w.Record(e)
+	data, err := vfs.ReadFile(w.disk, w.files()[0])
+	w.must(err)
+	page, err := os.ReadFile("../../../docs/format/audit.md")
+	if w.must(err); !bytes.Contains(page, data) || !bytes.Contains(page, []byte(w.files()[0])) {
+		t.Errorf("the page lacks the example %s:\n%s", w.files()[0], data)
+	}
+}
+
+// Whatever is in a file, the log opens, takes an entry, and lists it.
+func FuzzOpen(f *testing.F) {
+	w := threeDays(f, "ann")
+	data, err := vfs.ReadFile(w.disk, w.files()[1])
+	w.must(err)
+	for _, seed := range []string{string(data), string(data[:200]), "", "\n", `{"Number":1}` + "\n", `{"Number":18446744073709551615}` + "\n", `{"Number":999999999999999999}` + "\n"} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		w := newWorld(t, memfs.New(memfs.WithoutCrashes()))
+		w.must(vfs.WriteFileDurable(w.disk, "audit/000000000004-2030-01-02.ndjson", data))
+		w.reopen()
+		w.Record(audit.Entry{Action: "after the damage", Outcome: audit.Succeeded})
+		if list := w.list(0, 1); len(list) != 1 || list[0].Action != "after the damage" {
+			t.Errorf("listed %+v", list)
+		}
+		_, err := w.Verify(t.Context())
+		w.must(err)
+	})
+}

@@ -1,0 +1,40 @@
+package config
+
+import "strings"
+
+// developmentOnly are the settings that Security.Production refuses unless they are false, with the reason. A key that ends with a dot stands for all below it.
+var developmentOnly = []struct{ key, why string }{
+	{"RunInMemory", "all data would be lost when the process exits"},
+	{"Security.ApiKeys.AllowHttp", "tokens would cross the network unencrypted"},
+	{"Storage.Dangerous.", "it can lose data without an error"},
+}
+
+func productionSettings() []Setting {
+	return []Setting{{
+		Key: "Security.Production", Type: Bool, Default: "false",
+		Doc:   "Refuse to start with settings that are only for development: addresses without TLS and authentication, `RunInMemory` and `Storage.Dangerous.*`.",
+		store: func(c *Config, v value) { c.Production = v.flag },
+	}}
+}
+
+// checkProduction refuses what only development should have. An embedded node does not listen, whatever ServerUrl says.
+func (c Config) checkProduction() error {
+	if !c.Production {
+		return nil
+	}
+	origin := c.Origin("Security.Production")
+	mode := "Security.Production is set (" + origin.String() + "), and "
+	if c.HasPlainURL() && origin.Source != Program {
+		return c.refusal("ServerUrl", mode+"an http address gives full access without authentication: start the server with --secure and https addresses only")
+	}
+	for e := range c.Entries() {
+		for _, d := range developmentOnly {
+			key, want := strings.ToLower(e.Key), strings.ToLower(d.key)
+			matches := key == want || strings.HasSuffix(want, ".") && strings.HasPrefix(key, want)
+			if matches && e.Value != "" && !strings.EqualFold(strings.TrimSpace(e.Value), "false") {
+				return c.refusal(e.Key, mode+d.why+": remove one of the two settings")
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,89 @@
+package config_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/config"
+)
+
+// refusal returns why a server with these arguments would not start; empty if it would.
+func refusal(args string) string {
+	c, _, err := config.Parse(strings.Fields(args), nil, nil)
+	if err == nil {
+		err = config.CheckExposure(c, names)
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+func TestStart_WithTLSAndProductionMode(t *testing.T) {
+	f := func(args, want string) {
+		t.Helper()
+		if got := refusal(strings.ReplaceAll(args, "--allow=", "--Security.UnsecuredAccessAllowed=")); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", args, got, want)
+		}
+	}
+	// TLS needs no allowance, nor does the port for other nodes beside it.
+	for _, host := range []string{"0.0.0.0", "[::]", "[::ffff:203.0.113.9]", "[2001:db8::1]", "example.test", "unknown.test"} {
+		f("--ServerUrl=https://"+host+" --allow=None", "")
+		f("--ServerUrl=https://localhost --ServerUrl.Tcp=tcp://"+host+":2", "")
+		f("--ServerUrl=http://localhost --ServerUrl.Tcp=tcp://"+host+":2", "UnsecuredAccessAllowed=PublicNetwork")
+	}
+	// A plain address beside TLS is judged as if it were alone, and needs the setting even on loopback.
+	const both = "--ServerUrl=https://0.0.0.0;http://"
+	f(both+"127.0.0.1", "UnsecuredAccessAllowed=Local if you mean it")
+	f(both+"127.0.0.2 --allow=Local", "")
+	f(both+"[::1] --allow=None", "set it to Local")
+	f(both+"[::ffff:10.0.0.1] --allow=Local", "UnsecuredAccessAllowed=PrivateNetwork")
+	f(both+"[fe80::1%25eth0] --allow=Local", "UnsecuredAccessAllowed=PrivateNetwork")
+	f(both+"intranet --allow=PrivateNetwork", "")
+	f(both+"two-faced --allow=PrivateNetwork", "UnsecuredAccessAllowed=PublicNetwork")
+	f(both+"[::] --allow=PrivateNetwork", "UnsecuredAccessAllowed=PublicNetwork")
+	f(both+"[::] --allow=PublicNetwork", "")
+	f("--ServerUrl=http://127.0.0.1;http://10.0.0.1", "UnsecuredAccessAllowed=PrivateNetwork")
+
+	const production = "--Security.Production "
+	f(production, "start the server with --secure")
+	f(production+both+"127.0.0.1 --allow=Local", "start the server with --secure")
+	f(production+"--ServerUrl=http://0.0.0.0 --allow=PublicNetwork", "start the server with --secure")
+	const secured = production + "--Setup.Mode=Secured "
+	f(secured, "")
+	f(secured+"--RunInMemory=False --Storage.Dangerous.IgnoreInvalidJournalErrors=false", "")
+	f(secured+"--RunInMemory", "RunInMemory=true (command line) is refused: Security.Production is set")
+	f(secured+"--Storage.Dangerous.IgnoreInvalidJournalErrors", "can lose data")
+	f(secured+"--storage.dangerous.SkipChecksums=1", "can lose data")
+}
+
+func TestProduction_OfAnEmbeddedNode(t *testing.T) {
+	if _, err := config.ParseSettings(map[string]string{"Security.Production": "true"}); err != nil {
+		t.Errorf("it has no listener, and is refused: %v", err)
+	}
+	if _, err := config.ParseSettings(map[string]string{"Security.Production": "true", "RunInMemory": "true"}); err == nil {
+		t.Error("it runs in memory")
+	}
+}
+
+func TestParse_WarnsOfSecretsInArguments(t *testing.T) {
+	f := func(args, env, want string) {
+		t.Helper()
+		_, warnings, err := config.Parse(strings.Fields(args), []string{env}, nil)
+		var got string
+		for _, w := range warnings {
+			got += w.String()
+		}
+		if err != nil {
+			got += err.Error()
+		}
+		if strings.Contains(got, "canary") || !strings.Contains(got, want) || strings.Contains(got, "is a secret") != strings.HasPrefix(want, "ROOKERY") {
+			t.Errorf("%s: got %q, want %q", args, got, want)
+		}
+	}
+	f("--Security.Certificate.Password=canary", "", "ROOKERY_Security_Certificate_Password), or in a settings file")
+	f("--Backup.Azure.AccountKey canary", "", "ROOKERY_Backup_Azure_AccountKey")
+	f("--DataDir=data", "ROOKERY_Security_Certificate_Password=canary", "")
+	f("--Master.Key=canary", "", "set it in the environment only")
+	f("Security.Certificate.Password=canary", "", "settings are written --Key=Value")
+}

@@ -1,0 +1,70 @@
+package node_test
+
+import (
+	"log/slog"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/node"
+)
+
+// boundTo is a listener in memory that claims an address.
+type boundTo struct {
+	*node.Pipe
+	addr string
+}
+
+func (b boundTo) Addr() net.Addr { return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(b.addr)) }
+
+// warnings counts those of open addresses.
+type warnings chan struct{}
+
+func (w warnings) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), "full access without authentication") {
+		w <- struct{}{}
+	}
+	return len(line), nil
+}
+
+func TestStart_JudgesTheAddressesThatAreBound(t *testing.T) {
+	f := func(settings string, bound []string, perHour int, refusal string) {
+		t.Helper()
+		synctest.Test(t, func(t *testing.T) {
+			cfg, _, err := config.Parse(strings.Fields("--RunInMemory --Cluster.ElectionTimeoutInMs=600000 --DataDir="+t.TempDir()+" "+settings), nil, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			warned := make(warnings, 100)
+			o := node.Options{Config: cfg, Logger: slog.New(slog.NewTextHandler(warned, nil))}
+			for _, addr := range bound {
+				o.Listeners = append(o.Listeners, boundTo{node.NewPipe(), addr})
+			}
+			n, err := node.Start(o)
+			if err != nil || refusal != "" {
+				if err == nil || refusal == "" || !strings.Contains(err.Error(), refusal) {
+					t.Fatalf("%v: got %v, want %q", bound, err, refusal)
+				}
+				return
+			}
+			atStart := len(warned)
+			if perHour > 0 {
+				<-time.After(61 * time.Minute)
+			}
+			if err := n.Kill(); err != nil || atStart != perHour || len(warned) != 2*perHour {
+				t.Errorf("%v: %d warnings at the start and %d after an hour, want %d and %d: %v", bound, atStart, len(warned), perHour, 2*perHour, err)
+			}
+		})
+	}
+	const allow = " --Security.UnsecuredAccessAllowed="
+	f("--ServerUrl=http://localhost"+allow+"PublicNetwork", []string{"[::ffff:127.0.0.1]:80"}, 0, "")
+	f("--ServerUrl=http://intranet"+allow+"PrivateNetwork", []string{"10.0.0.1:80"}, 1, "")
+	f("--ServerUrl=http://localhost", []string{"203.0.113.9:80"}, 0, "UnsecuredAccessAllowed=PublicNetwork") // the name has moved
+	if !testing.Short() {
+		f("--ServerUrl=https://0.0.0.0;http://localhost"+allow+"Local", []string{"[::]:443", "127.0.0.1:80"}, 1, "")
+	}
+}

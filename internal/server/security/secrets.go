@@ -1,0 +1,109 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+const (
+	// SecretBytesMax is room for a key file with a chain of certificates. Every snapshot of the cluster's state has all secrets.
+	SecretBytesMax = 64 << 10
+	// secretNameBytesMax is room for a name with some levels, such as backup/shop/s3.
+	secretNameBytesMax = 128
+)
+
+// Secrets is the cluster's store for cloud credentials, connection strings and passphrases. It implements hidden.Source.
+type Secrets struct {
+	s     *Service
+	table table[storedSecret] // by name
+}
+
+type storedSecret struct {
+	Sealed    []byte
+	UpdatedAt time.Time
+	UpdatedBy string
+}
+
+// SecretInfo is all that a person can learn of a secret.
+type SecretInfo struct {
+	Name      string
+	UpdatedAt time.Time
+	UpdatedBy string
+}
+
+// Secrets returns the secret store.
+func (s *Service) Secrets() *Secrets {
+	return &Secrets{s: s, table: table[storedSecret]{kind: "secret"}}
+}
+
+// secretLabel keeps a sealed value from opening under another name, and other sealed records from opening as a secret.
+func secretLabel(name string) string { return "secret " + name }
+
+// Put creates or replaces a secret. by is the name of who does it; requestID may be empty.
+func (x *Secrets) Put(ctx context.Context, requestID, by, name string, value hidden.Value) error {
+	if err := checkSecretName(name); err != nil {
+		return err
+	}
+	plain := []byte(value.Reveal())
+	defer clear(plain)
+	if len(plain) == 0 || len(plain) > SecretBytesMax {
+		return &RequestError{fmt.Sprintf("the value of secret %q has %d bytes: expected 1 to %d", name, len(plain), SecretBytesMax)}
+	}
+	sealed, err := x.s.seal(secretLabel(name), plain)
+	if err != nil {
+		return err
+	}
+	return x.s.change(ctx, requestID, x.table.put(name, storedSecret{Sealed: sealed, UpdatedAt: x.s.o.Now().UTC(), UpdatedBy: by}))
+}
+
+// Secret implements hidden.Source.
+func (x *Secrets) Secret(name string) (hidden.Value, error) {
+	r, err := x.find(name)
+	if err != nil {
+		return hidden.Value{}, err
+	}
+	plain, err := x.s.unseal(secretLabel(name), r.value.Sealed)
+	defer clear(plain)
+	return hidden.New(string(plain)), err
+}
+
+// Delete deletes a secret. An unknown name is an error: a typo must not look like a deletion.
+func (x *Secrets) Delete(ctx context.Context, requestID, name string) error {
+	if _, err := x.find(name); err != nil {
+		return err
+	}
+	return x.s.change(ctx, requestID, x.table.remove(name))
+}
+
+// List returns all secrets without their values, by name.
+func (x *Secrets) List() (list []SecretInfo) {
+	for name, r := range x.table.in(x.s.state()) {
+		list = append(list, SecretInfo{Name: name, UpdatedAt: r.value.UpdatedAt, UpdatedBy: r.value.UpdatedBy})
+	}
+	slices.SortFunc(list, func(a, b SecretInfo) int { return cmp.Compare(a.Name, b.Name) })
+	return list
+}
+
+func (x *Secrets) find(name string) (row[storedSecret], error) {
+	r, ok := x.table.in(x.s.state())[name]
+	if !ok {
+		return r, cmp.Or(checkSecretName(name), mistake.UnknownSecret.Errorf("secret %q does not exist", name))
+	}
+	return r, nil
+}
+
+// checkSecretName does not quote a bad name, which may be the value in the wrong place.
+func checkSecretName(name string) error {
+	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
+	if name == "" || len(name) > secretNameBytesMax || strings.Trim(name, allowed) != "" {
+		return &RequestError{fmt.Sprintf("a secret needs a name of 1 to %d characters: ASCII letters, digits and . _ - /", secretNameBytesMax)}
+	}
+	return nil
+}
