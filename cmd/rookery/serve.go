@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
@@ -78,6 +79,9 @@ func serve(cmd *cobra.Command, args []string) error {
 	if err := invite(cmd.Context(), cmd.OutOrStdout(), n); err != nil {
 		log.Warn("no join token was created", "err", err)
 	}
+	if cfg.Cluster.Join != "" {
+		go tellJoined(cmd.OutOrStdout(), n.Server.Cluster())
+	}
 	reason, err := stopper.wait(n)
 	if err != nil {
 		return errors.Join(err, n.Server.Close())
@@ -135,6 +139,22 @@ func invite(ctx context.Context, out io.Writer, n *listening) error {
 		fmt.Fprintf(out, "\nTo add a node, run this on its machine within an hour:\n\n  %s\n\n", security.JoinCommand(n.url, token))
 	}
 	return err
+}
+
+// tellJoined says when the node is in a cluster with others. It ends with the node.
+func tellJoined(out io.Writer, c *cluster.Cluster) {
+	for {
+		now, changed := c.Changed()
+		if _, isMember := now.NodeByID(c.RaftID()); isMember && len(now.Nodes) > 1 {
+			fmt.Fprintf(out, "This is node %s of the cluster.\n", c.Tag())
+			return
+		}
+		select {
+		case <-changed:
+		case <-c.Ended():
+			return
+		}
+	}
 }
 
 // stopper watches for the wishes to stop a node.

@@ -21,7 +21,8 @@ forEachClient((client) => {
     const a = await start("a", ["--secure"]);
     await until("the line to join with", () => joining(a.output));
     const others = await Promise.all(["b", "c"].map((name) => start(name, joining(a.output))));
-    await until("all vote", () => run("cluster", "status", a.url).match(/\b(Leader|Follower)\b/g)?.length === 3);
+    await until("they say so", () => others.every((n) => /This is node [BC] of the cluster/.test(n.output)));
+    await until("all vote", () => run("cluster", "status", a.url).match(/"Role":"Member"/g)?.length === 3);
     assert.match(run("cluster", "token", "list", a.url), /first start +Member .* 2\b/);
 
     const revoked = joining(run("cluster", "token", "create", a.url, "--name=late", "--uses=1"));
