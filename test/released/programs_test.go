@@ -97,6 +97,9 @@ var apiError = regexp.MustCompile(`(?m)^.*api\.go:(\d+):\d+: (.*)$`)
 
 // All names that the public packages exported are there, with their types.
 func TestReleased_GoPackagesExportTheSame(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles the whole program")
+	}
 	for _, folder := range releases(t) {
 		t.Run(filepath.Base(folder), func(t *testing.T) {
 			file := filepath.Join(folder, "api", "api.go")
