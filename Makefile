@@ -211,6 +211,11 @@ clients: $(BUILT) test/e2e/node_modules/.package-lock.json ## the newest officia
 	cd test/e2e && ROOKERY_CLIENTS=newest ROOKERY_BIN=$(BIN) npm test
 	ROOKERY_BIN=$(BIN) ROOKERY_KILL_LOOPS=$(KILL_LOOPS) go test -count=1 -vet=off -timeout 10m -run '$(MAIN_E2E)' ./test/e2e
 
+.PHONY: acme
+acme: $(BUILT) ## public certificates from Pebble, a test authority on loopback: all challenges, a stop at each step, renewals
+	go build -C tools/pebble -o $(CURDIR)/bin/acme/ tool
+	ROOKERY_PEBBLE=$(CURDIR)/bin/acme ROOKERY_BIN=$(BIN) go test -count=1 -vet=off $(TAGS) -timeout 10m -run Pebble ./internal/server/acme ./internal/server/security ./internal/server/node ./test/e2e
+
 .PHONY: histories
 histories: ## check what clients of three real nodes see in HISTORY_ROUNDS of kills, pauses and cuts; SEED repeats the faults, PLANTED names a bug to find
 	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/storage/planted.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery

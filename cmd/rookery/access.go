@@ -61,6 +61,9 @@ var commandsAccess = map[string]commandAccess{
 	"cert list":   callsAPI("GET /admin/certificates", access.Operate),
 	"cert revoke": callsAPI("DELETE /admin/certificates", access.Operate),
 
+	"cert server":           callsAPI("GET /admin/certificates/server", access.Operate),
+	"cert replace":          callsAPI("POST /admin/certificates/replace-cluster-cert", access.AdminCluster),
+	"cert acme":             usesFiles,
 	"cert authority":        callsAPI("GET /admin/certificates/authority", access.Operate),
 	"cert rotate-authority": callsAPI("POST /admin/certificates/authority/rotate", access.AdminCluster),
 

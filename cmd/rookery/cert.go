@@ -25,7 +25,7 @@ import (
 
 func newCertCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "cert", Short: "Create, list, change and revoke the client certificates of a secured server",
+		Use: "cert", Short: "Manage client and server certificates",
 		Example: `  export ROOKERY_CERT=data/certificates/admin.pfx
   rookery cert create https://localhost:8080 shop-app.pfx --access Shop=ReadWrite
   rookery cert list https://localhost:8080`,
@@ -45,6 +45,7 @@ func newCertCommand() *cobra.Command {
 			},
 		},
 	)
+	cmd.AddCommand(serverCertCommands()...)
 	return cmd
 }
 
@@ -130,11 +131,11 @@ func addCertificate(cmd *cobra.Command, address, name string, c certificate) err
 	if err != nil {
 		return err
 	}
-	leaf, err := cert.Parse(data, "", name)
+	leaf, issuers, err := cert.ParseChain(data, "", name)
 	if err != nil {
 		return err
 	}
-	c.Certificate = leaf.Raw
+	c.Certificate = append(cert.PEM(leaf), cert.PEM(issuers...)...)
 	_, err = c.send(cmd, http.MethodPut, address)
 	return err
 }

@@ -45,6 +45,11 @@ var parts = []part{
 		run:      []string{"make", "released"},
 	},
 	{
+		name: "acme", proves: "public certificates are ordered, resumed after a stop at each step, and renewed, against a test authority",
+		packages: []string{binary, "./internal/server/acme/...", "./internal/server/security", "./test/e2e"}, folders: []string{"tools/pebble"},
+		run: []string{"make", "acme"},
+	},
+	{
 		name: "whole", proves: "unit tests at their whole size",
 		packages: []string{"./internal/...", "./client/...", "./cmd/...", ".", "./test/failover"},
 		run:      []string{"make", "unit"},

@@ -132,12 +132,12 @@ func (h *handler) putCertificate(r *request) error {
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
 	}
-	c, err := cert.Parse(in.Certificate, in.Password, "the property Certificate")
+	c, issuers, err := cert.ParseChain(in.Certificate, in.Password, "the property Certificate")
 	if err != nil {
 		return err
 	}
 	r.noContent()
-	return registry.Put(r.http.Context(), in.Name, c, in.grant())
+	return registry.Put(r.http.Context(), in.Name, c, in.grant(), issuers...)
 }
 
 func (h *handler) editCertificate(r *request) error {

@@ -33,6 +33,7 @@ func descriptions() []openapi.Group {
 		{Name: "Operations", Routes: describeOperations()},
 		{Name: "Node and cluster", Routes: describeNode()},
 		{Name: "Certificates", Routes: describeSecurity()},
+		{Name: "Server certificates", Routes: describeServerCertificates()},
 		{Name: "API keys", Routes: describeAPIKeys()},
 		{Name: "Audit log", Routes: describeAudit()},
 		{Name: "Secret store", Routes: describeSecretStore()},

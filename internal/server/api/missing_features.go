@@ -54,7 +54,6 @@ var missingFeatures = map[string]string{
 	"/admin/configuration/client":                "a client configuration for all databases",
 	"/configuration/client":                      "a client configuration for all databases",
 	"/admin/configuration/server-wide":           "tasks for all databases",
-	"/admin/certificates/replace-cluster-cert":   "replacing the server certificate",
 	"/admin/cluster":                             "the cluster observer",
 	"/admin/debug/node":                          "the diagnostics of connections between nodes",
 	"/admin/rachis":                              "the diagnostics of RavenDB's consensus",

@@ -71,6 +71,9 @@ func routes() []route {
 		{"GET", "/admin/join-tokens", isClusterAdmin, (*handler).getJoinTokens},
 		{"POST", "/admin/join-tokens", isClusterAdmin, (*handler).postJoinToken},
 		{"DELETE", "/admin/join-tokens", isClusterAdmin, (*handler).deleteJoinToken},
+		{"GET", "/admin/certificates/server", isOperator, (*handler).getServerCertificates},
+		{"POST", "/admin/certificates/replace-cluster-cert", isClusterAdmin, (*handler).replaceServerCertificate},
+		{"POST", "/admin/certificates/refresh", isClusterAdmin, (*handler).refreshServerCertificate},
 		{"GET", "/certificates/whoami", anyUser, (*handler).getWhoAmI},
 
 		{"GET", "/admin/api-keys", isOperator, (*handler).getAPIKeys},

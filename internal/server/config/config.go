@@ -4,6 +4,8 @@ import (
 	"iter"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
 )
 
 // Config is the outcome of Parse. It is a plain value: nobody changes it, and its slices are shared.
@@ -27,6 +29,8 @@ type Config struct {
 	Security             Security
 	Production           bool
 	Audit                Audit
+	Certificates         Certificates
+	Outgoing             outgoing.Policy
 	Memory               Memory
 	Cluster              Cluster
 	Patching             Patching

@@ -116,6 +116,9 @@ func (p *parser) finish() (Config, []Warning, error) {
 		p.keep(&c, Entry{Key: g.key, Value: g.text, Origin: g.origin, Effect: Inactive})
 		p.warnInactive(g.key, g.origin)
 	}
+	if err := c.completeCertificates(); err != nil {
+		return Config{}, nil, err
+	}
 	if err := c.completeSecurity(); err != nil {
 		return Config{}, nil, err
 	}

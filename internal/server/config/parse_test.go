@@ -182,8 +182,8 @@ func TestParse_Refuses(t *testing.T) {
 	f("a secured server needs an https address", "", "--Setup.Mode=secured", "--ServerUrl=http://127.0.0.1:1")
 	f("full access without authentication", "", "--ServerUrl=http://127.0.0.1:1; HTTPS://127.0.0.1:2")
 	f("it must be https if ServerUrl is", "", "--PublicServerUrl=https://x")
-	f("is refused", "", "--Security.Certificate.Path=x.pfx")
-	f("is refused", "", "--Security.Certificate.Load.Exec=x")
+	f("needs an https address", "", "--Security.Certificate.Path=x.pfx", "--ServerUrl=http://127.0.0.1:1")
+	f("needs an https address", "", "--Security.Certificate.Load.Exec=x", "--ServerUrl=http://127.0.0.1:1")
 	f("is refused", "", "--Setup.Mode=letsencrypt")
 	// Arguments.
 	f(`argument "serve": settings are written --Key=Value`, "", "serve")

@@ -3,14 +3,13 @@ package config
 import (
 	"math"
 	"slices"
-	"strings"
 	"time"
 )
 
 // settings is the table: every setting this server knows. Start reading here. Those that act come first.
 func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(), logSettings(),
-		encryptionSettings(), securitySettings(), apiKeySettings(), productionSettings(), auditSettings(), licenceSettings(), acceptedSettings())
+		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(), auditSettings(), licenceSettings(), acceptedSettings())
 }
 
 func serverSettings() []Setting {
@@ -47,14 +46,8 @@ func serverSettings() []Setting {
 		},
 		{
 			Key: "Setup.Mode", Type: Choice, Default: "None", Choices: []string{"None", "Initial", "LetsEncrypt", "Secured", "Unsecured"},
-			Doc:   "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the default address. There is no setup wizard: `None`, `Initial` and `Unsecured` all start the server directly.",
+			Doc:   "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the default address. `LetsEncrypt` also orders a [public certificate](certificates.md), and agrees to the authority's terms of service. There is no setup wizard: `None`, `Initial` and `Unsecured` all start the server directly.",
 			store: func(c *Config, v value) { c.Security.Required = v.text == "Secured" },
-			refuse: func(_ *Config, text string) string {
-				if strings.EqualFold(text, "LetsEncrypt") {
-					return "this version does not order public certificates; use Setup.Mode=Secured"
-				}
-				return ""
-			},
 		},
 		{
 			Key: "Databases.MaxConcurrentLoads", Type: Int, Default: "8", Min: 1, Max: 1024,

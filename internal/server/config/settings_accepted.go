@@ -3,22 +3,6 @@ package config
 import "math"
 
 func securitySettings() []Setting {
-	const noTLS = "this version only uses certificates of the cluster's own authority; remove the setting"
-	needsTLS := func(key, doc string) Setting {
-		return Setting{
-			Key: key, Type: Text, Doc: doc, Effect: Inactive,
-			refuse: func(_ *Config, text string) string {
-				if text != "" {
-					return noTLS
-				}
-				return ""
-			},
-		}
-	}
-	text := func(key, doc string) Setting { return Setting{Key: key, Type: Text, Doc: doc, Effect: Inactive} }
-	seconds := func(key, fallback, doc string) Setting {
-		return Setting{Key: key, Type: Int, Unit: Seconds, Default: fallback, Min: 1, Max: 86_400, Doc: doc, Effect: Inactive}
-	}
 	return []Setting{
 		{
 			Key: "Security.UnsecuredAccessAllowed", Type: Choice, Default: "Local",
@@ -33,25 +17,11 @@ func securitySettings() []Setting {
 				"so that a malicious web page could reach the server through its visitor's browser (DNS rebinding).",
 			store: func(c *Config, v value) { c.AllowedHosts = v.hosts },
 		},
-		needsTLS("Security.Certificate.Path", "PKCS#12 file with the server's certificate and key."),
-		{Key: "Security.Certificate.Password", Type: Secret, Doc: "Password of that file.", Effect: Inactive},
-		needsTLS("Security.Certificate.Load.Exec", "Program that prints the certificate."),
-		text("Security.Certificate.Load.Exec.Arguments", "Its arguments."),
-		text("Security.Certificate.Renew.Exec", "Program that renews the certificate."),
-		text("Security.Certificate.Renew.Exec.Arguments", "Its arguments."),
-		text("Security.Certificate.Change.Exec", "Program told of a new certificate."),
-		text("Security.Certificate.Change.Exec.Arguments", "Its arguments."),
-		seconds("Security.Certificate.Exec.TimeoutInSec", "30", "Longest run of these programs."),
-		text("Security.Certificate.LetsEncrypt.Email", "Address given to the certificate authority."),
-		text("Security.WellKnownCertificates.Admin", "Thumbprints of certificates that are cluster admins."),
-		text("Security.WellKnownIssuers.Admin", "Issuers whose certificates are cluster admins."),
 		{Key: "Security.AuditLog.Compress", Type: Bool, Default: "false", Doc: "Compress audit logs.", Effect: Inactive},
 		{
 			Key: "Security.DisableHttpsRedirection", Type: Bool, Default: "false", Doc: "Do not redirect browsers that use http on an https port.",
 			store: func(c *Config, v value) { c.Security.NoRedirect = v.flag },
 		},
-		{Key: "Security.DisableHsts", Type: Bool, Default: "false", Doc: "No Strict-Transport-Security header.", Effect: Harmless},
-		text("Security.TlsCipherSuites", "Cipher suites offered."),
 	}
 }
 
@@ -79,7 +49,6 @@ func acceptedSettings() []Setting {
 	text := func(key, doc string) Setting { return Setting{Key: key, Type: Text, Doc: doc, Effect: Inactive} }
 	return []Setting{
 		text("ExternalIp", "Address of this machine as seen from outside."),
-		text("AcmeUrl", "Certificate authority."),
 		{
 			Key: "ThrowIfAnyIndexCannotBeOpened", Type: Bool, Default: "false",
 			Doc: "Refuse to open a database with a broken index.", Effect: Inactive,

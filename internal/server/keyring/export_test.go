@@ -1,8 +1,5 @@
 package keyring
 
-// SplitArguments cuts the text of a setting into arguments.
-var SplitArguments = splitArguments
-
 // DecodeKeyFile says whether b is a key file, and what is left of it when written anew.
 func DecodeKeyFile(b []byte) ([]byte, error) {
 	f, err := decodeKeyFile(b, "db")

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
@@ -156,20 +155,4 @@ func TestProgram_RunsOnce(t *testing.T) {
 	if got := runs(file); got != 2 {
 		t.Errorf("ran %d times, ten seconds later", got)
 	}
-}
-
-func TestSplitArguments(t *testing.T) {
-	f := func(text string, want ...string) {
-		t.Helper()
-		if diff := cmp.Diff(want, keyring.SplitArguments(text)); diff != "" {
-			t.Errorf("%q (-want +got):\n%s", text, diff)
-		}
-	}
-	f("")
-	f("  \t ")
-	f("get  key ", "get", "key")
-	f(`--file="C:\Program Files\key" 'it is' ""`, `--file=C:\Program Files\key`, "it is", "")
-	f(`a"b c"d`, "ab cd")
-	f(`"it's"`, "it's")
-	f(`"not ended`, "not ended")
 }

@@ -17,7 +17,7 @@ type Mistake struct {
 
 // All returns the table.
 func All() []*Mistake {
-	return slices.Concat(ofConnections, ofCredentials, ofKeys, ofSecrets, ofJoining, ofNodes)
+	return slices.Concat(ofConnections, ofCredentials, ofPublic, ofKeys, ofSecrets, ofJoining, ofNodes)
 }
 
 // ByCode returns the mistake with a code; nil if there is none.

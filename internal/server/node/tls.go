@@ -23,7 +23,9 @@ func (n *Node) openPorts(o Options) []net.Listener {
 // openPort puts TLS on l, serves other nodes there, and returns the listener for HTTP.
 func (n *Node) openPort(l net.Listener, o Options) net.Listener {
 	sec := n.Server.Security()
-	options := tlsport.Options{Certificate: sec.ServerCertificate, Issuers: sec.Issuers, NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger}
+	options := tlsport.Options{
+		Certificate: sec.ServerCertificate, Issuers: sec.Issuers, CipherSuites: o.Config.Certificates.CipherSuites, NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger,
+	}
 	if o.ListenNodes != nil {
 		options.Protocols = []string{security.NodeProtocol, join.Protocol}
 	}

@@ -85,6 +85,9 @@ func (s *Service) bootstrap(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if s.needsNoAdmin() {
+		return s.propose(ctx, "", signs)
+	}
 	admin, err := s.writeAdmin(ca)
 	if err != nil {
 		return err

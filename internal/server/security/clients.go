@@ -17,23 +17,28 @@ type Client struct {
 	Thumbprint  string
 	Certificate []byte // DER
 	Issuer      []byte // its name, as DER
+
+	// What a renewal is compared with. Without the issuer's certificate, there is none.
+	KeyHash           string
+	NotAfter          time.Time
+	IssuerCertificate []byte `json:",omitempty"` // DER
 }
 
 func newClient(name string, c *x509.Certificate, g access.Grant) Client {
-	return Client{Grant: g, Name: name, Thumbprint: cert.Thumbprint(c), Certificate: c.Raw, Issuer: c.RawIssuer}
+	return Client{Grant: g, Name: name, Thumbprint: cert.Thumbprint(c), Certificate: c.Raw, Issuer: c.RawIssuer, KeyHash: cert.KeyHash(c), NotAfter: c.NotAfter}
 }
 
 // Identify returns who has presented a chain in a TLS handshake, which proves that they have the key of its first certificate. Errors are *mistake.Error.
+// It is for the HTTP API only: the clearance ClusterNode does not make its holder a node.
 func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	if len(chain) == 0 {
 		return access.Caller{}, mistake.NoCredentials.Errorf("this server requires authentication")
 	}
 	leaf := chain[0]
-	r, ok := s.clients.in(s.state())[cert.Fingerprint(leaf)]
-	c := &r.value
+	c, err := s.findClient(chain)
 	switch now := s.o.Now(); {
-	case !ok:
-		return access.Caller{}, mistake.Unregistered.Errorf("certificate %.64q (%s) is not registered", leaf.Subject.CommonName, cert.Thumbprint(leaf))
+	case err != nil:
+		return access.Caller{}, err
 	case now.After(leaf.NotAfter):
 		return access.Caller{}, mistake.Expired.Errorf("certificate %q (%s) expired at %s", c.Name, c.Thumbprint, leaf.NotAfter.Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
@@ -42,27 +47,52 @@ func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	return access.Caller{Grant: c.Grant, Via: access.ViaCertificate, ID: c.Thumbprint, Name: c.Name}, nil
 }
 
+func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
+	leaf := chain[0]
+	if clearance := s.clearanceBySettings(chain); clearance != "" {
+		return Client{Grant: access.Grant{Clearance: clearance}, Name: leaf.Subject.CommonName, Thumbprint: cert.Thumbprint(leaf)}, nil
+	}
+	if r, ok := s.clients.in(s.state())[cert.Fingerprint(leaf)]; ok {
+		return r.value, nil
+	}
+	return s.findRenewed(leaf)
+}
+
 // issuerHints is the result of Issuers for one state of the certificates.
 type issuerHints struct {
 	from *state.SecurityTable
+	own  *x509.Certificate
 	pool *x509.CertPool
 }
 
-// Issuers names the issuers of all registered certificates; nil if they are too many. Browsers and Go clients only offer certificates of these. The pool
+// Issuers names the issuers of all certificates that get in; nil if they are too many or unknown. Browsers and Go clients only offer certificates of these. The pool
 // has names and no keys: nothing can be verified with it.
 func (s *Service) Issuers() *x509.CertPool {
+	if len(s.o.Config.Certificates.AdminThumbprints) > 0 {
+		return nil
+	}
 	now := s.state()
-	hints := &issuerHints{from: now.Security(s.clients.kind), pool: x509.NewCertPool()}
-	if last := s.issuers.Load(); last != nil && last.from == hints.from {
+	from, own := now.Security(s.clients.kind), s.shown().admin
+	if last := s.issuers.Load(); last != nil && last.from == from && last.own == own {
 		return last.pool
 	}
+	hints := &issuerHints{from: from, own: own, pool: x509.NewCertPool()}
 	seen, size := map[string]bool{}, 0
-	for _, r := range s.clients.in(now) {
-		if name := r.value.Issuer; !seen[string(name)] {
+	add := func(name []byte) {
+		if !seen[string(name)] {
 			seen[string(name)] = true
 			size += len(name)
 			hints.pool.AddCert(&x509.Certificate{Raw: name, RawSubject: name})
 		}
+	}
+	for _, r := range s.clients.in(now) {
+		add(r.value.Issuer)
+	}
+	for _, issuer := range s.serving.wellKnown.issuers {
+		add(issuer.RawSubject)
+	}
+	if own != nil {
+		add(own.RawIssuer)
 	}
 	if size > issuerHintBytesMax {
 		hints.pool = nil

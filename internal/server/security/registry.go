@@ -60,14 +60,14 @@ func (r *Registry) Issue(name string, g access.Grant, until time.Time) (*cert.Pa
 	return ca.IssueClient(name, key, now, until)
 }
 
-// Put lets the holder of a certificate in, in place of what it was allowed before.
-func (r *Registry) Put(ctx context.Context, name string, c *x509.Certificate, g access.Grant) error {
+// Put lets the holder of a certificate in, in place of what it was allowed before. If its issuer is among issuers, renewals get in as well.
+func (r *Registry) Put(ctx context.Context, name string, c *x509.Certificate, g access.Grant, issuers ...*x509.Certificate) error {
 	key := cert.Fingerprint(c)
 	old := r.s.clients.in(r.s.state())[key]
 	if err := cmp.Or(r.check(name, g), r.mayManage(old.value.Grant)); err != nil {
 		return err
 	}
-	return r.s.change(ctx, r.requestID, r.s.clients.put(key, newClient(name, c, g)).If(old.etag))
+	return r.s.change(ctx, r.requestID, r.s.clients.put(key, newClient(name, c, g).withIssuer(c, issuers)).If(old.etag))
 }
 
 // Edit replaces the name and the grant of a certificate.
@@ -89,7 +89,7 @@ func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
 	if old.value.Thumbprint == r.by.ID {
 		return &RequestError{"you cannot delete the certificate that you are using: create its replacement, and delete it with that one"}
 	}
-	return r.s.change(ctx, r.requestID, r.s.clients.remove(key).If(old.etag))
+	return r.s.change(ctx, r.requestID, r.s.removeClient(key, old)...)
 }
 
 // find returns a certificate that the caller may manage.

@@ -63,6 +63,7 @@ type Service struct {
 	clients table[Client] // by fingerprint
 	issuers atomic.Pointer[issuerHints]
 	running running
+	serving serving
 
 	keys   apiKeys
 	logins throttle.Throttle
@@ -74,7 +75,7 @@ func Open(ctx context.Context, o Options) (*Service, error) {
 	s.authorities.kind, s.admissions.kind, s.tokens.kind = "authority", "admission", "join token"
 	s.clients.kind = "certificate"
 	s.keys.init()
-	for _, step := range []func(context.Context) error{s.openNode} {
+	for _, step := range []func(context.Context) error{s.openServing, s.openNode, s.startServing} {
 		if err := step(ctx); err != nil {
 			return nil, fmt.Errorf("secure the node: %w", err)
 		}
@@ -110,6 +111,7 @@ func (s *Service) Founded() bool { return s.founded }
 func (s *Service) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
+	work.Go(func() { s.runServing(ctx) })
 	work.Go(func() { s.tendNode(ctx) })
 	recheck := time.NewTicker(recheckEvery)
 	defer recheck.Stop()

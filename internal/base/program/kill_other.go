@@ -1,6 +1,6 @@
 //go:build !unix
 
-package keyring
+package program
 
 import "os/exec"
 

@@ -1,0 +1,155 @@
+package acme
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	protocol "github.com/mholt/acmez/v3/acme"
+
+	"github.com/rookerydb/rookery/internal/base/program"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+const (
+	byPersistentRecord = "dns-persist-01" // draft-ietf-acme-dns-persist
+	byHook             = "dns-01"
+	byHTTP             = "http-01"
+)
+
+// prove has the authority validate all names of an order. All records are set before any is checked: a wildcard and its domain share the record's name.
+func (a *attempt) prove(ctx context.Context, o protocol.Order) error {
+	var ready []protocol.Challenge
+	var records []record
+	var unproved []string
+	for _, url := range o.Authorizations {
+		authz, err := a.ca.GetAuthorization(ctx, a.account, url)
+		if err != nil {
+			return err
+		}
+		if authz.Status != protocol.StatusPending || slices.ContainsFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Status == protocol.StatusProcessing }) {
+			continue
+		}
+		c, lacks := a.choose(ctx, authz)
+		switch {
+		case lacks != "":
+			unproved = append(unproved, lacks)
+		case c.Type == byHook:
+			records = append(records, record{c.DNS01TXTRecordName(), c.DNS01KeyAuthorization()})
+		}
+		ready = append(ready, c)
+	}
+	if unproved != nil {
+		return mistake.ACMENoChallenge.Errorf("cannot prove control of %s", strings.Join(unproved, ", "))
+	}
+	if err := a.setRecords(ctx, records); err != nil {
+		return err
+	}
+	for _, c := range ready {
+		if _, err := a.ca.InitiateChallenge(ctx, a.account, c); err != nil {
+			return err
+		}
+	}
+	for _, url := range o.Authorizations {
+		if err := a.awaitAuthorization(ctx, url); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// choose returns the first challenge that can be met. If there is none, lacks has the name, with the record that would do.
+func (a *attempt) choose(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, lacks string) {
+	offered := func(kind string) bool {
+		i := slices.IndexFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Type == kind })
+		if i >= 0 {
+			c = authz.Challenges[i]
+		}
+		return i >= 0
+	}
+	lacks = authz.IdentifierValue()
+	if offered(byPersistentRecord) && len(c.IssuerDomainNames) > 0 {
+		p := persistent{issuers: c.IssuerDomainNames, account: a.account.Location, wildcard: authz.Wildcard, now: a.o.Now()}
+		name := "_validation-persist." + authz.Identifier.Value
+		if a.lacking(ctx, name, p.accepts) == "" {
+			return c, ""
+		}
+		lacks += fmt.Sprintf(" (its persistent record is: %s. IN TXT %q)", name, p.text())
+	}
+	if a.o.Hook.Path != "" && offered(byHook) || a.o.HTTPAddress != "" && offered(byHTTP) {
+		return c, ""
+	}
+	return c, lacks
+}
+
+// setRecords returns when all resolvers have the records. They are saved first, so that they are removed whatever happens.
+func (a *attempt) setRecords(ctx context.Context, records []record) error {
+	if records == nil {
+		return nil
+	}
+	o := a.state.Order
+	for _, r := range records {
+		if !slices.Contains(o.Records, r) {
+			o.Records = append(o.Records, r)
+		}
+	}
+	if err := a.save(ctx); err != nil {
+		return err
+	}
+	for _, r := range records {
+		if err := a.hook(ctx, "SetTxt", r); err != nil {
+			return err
+		}
+	}
+	limited, cancel := context.WithTimeout(ctx, a.o.DNSTimeout)
+	defer cancel()
+	for _, r := range records {
+		var where string
+		err := poll(limited, func() (bool, error) {
+			where = a.lacking(limited, r.Name, func(text string) bool { return text == r.Value })
+			return where == "", nil
+		})
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			return mistake.ACMERecordMissing.Errorf("%s does not have the record %s. IN TXT %q", where, r.Name, r.Value)
+		}
+	}
+	return nil
+}
+
+// removeRecords only logs a failure: a record that is left over does no harm.
+func (a *attempt) removeRecords(ctx context.Context) {
+	for _, r := range a.state.Order.Records {
+		if err := a.hook(ctx, "RemoveTxt", r); err != nil {
+			a.o.Logger.Warn("a DNS record was not removed", "name", r.Name, "err", err)
+		}
+	}
+}
+
+func (a *attempt) hook(ctx context.Context, operation string, r record) error {
+	if _, err := a.o.Hook.Ask(ctx, program.Request{Operation: operation, Name: r.Name, Value: r.Value}, 0); err != nil {
+		return mistake.ProgramFailed.Errorf("%s for %s: %v", operation, r.Name, err)
+	}
+	return nil
+}
+
+func (a *attempt) awaitAuthorization(ctx context.Context, url string) error {
+	var authz protocol.Authorization
+	err := poll(ctx, func() (_ bool, err error) {
+		authz, err = a.ca.GetAuthorization(ctx, a.account, url)
+		return authz.Status != protocol.StatusPending && authz.Status != protocol.StatusProcessing, err
+	})
+	if err != nil || authz.Status == protocol.StatusValid {
+		return err
+	}
+	var why *protocol.Problem
+	for _, c := range authz.Challenges {
+		if c.Error != nil {
+			why = c.Error
+		}
+	}
+	return a.abandon(ctx, mistake.ACMERejected.Errorf("the authority could not validate %s (%s)", authz.IdentifierValue(), describe(why)))
+}

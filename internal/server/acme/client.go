@@ -1,0 +1,208 @@
+package acme
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	protocol "github.com/mholt/acmez/v3/acme"
+
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// Options says what to order, and how. All fields are required.
+type Options struct {
+	config.ACME
+	Transport http.RoundTripper // see NewTransport
+	Now       func() time.Time
+	Logger    *slog.Logger
+}
+
+// Client orders the certificate for one set of names. It is immutable.
+type Client struct {
+	o         Options
+	resolvers []resolver
+}
+
+var dnsName = regexp.MustCompile(`^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
+
+// New checks the options. It makes no request.
+func New(o Options) (*Client, error) {
+	if u, err := url.Parse(o.Directory); err != nil || u.Scheme != "https" || u.Host == "" {
+		return nil, mistake.ACMEUnreachable.Errorf("the ACME URL %q is not an https URL", o.Directory)
+	}
+	if len(o.Names) == 0 || len(o.Names) > namesMax {
+		return nil, mistake.ACMEName.Errorf("a certificate needs 1 to %d names", namesMax)
+	}
+	o.Names = slices.Clone(o.Names)
+	for i, name := range o.Names {
+		if o.Names[i] = strings.ToLower(strings.TrimSuffix(name, ".")); len(name) > 253 || !dnsName.MatchString(o.Names[i]) {
+			return nil, mistake.ACMEName.Errorf("cannot order a certificate for %q", name)
+		}
+	}
+	slices.Sort(o.Names)
+	o.Names = slices.Compact(o.Names)
+	c := &Client{o: o}
+	for _, address := range o.Resolvers {
+		if _, err := netip.ParseAddr(address); err == nil {
+			address = net.JoinHostPort(address, "53")
+		}
+		if _, err := netip.ParseAddrPort(address); err != nil {
+			return nil, fmt.Errorf("the resolver %q is not an IP address with an optional port", address)
+		}
+		c.resolvers = append(c.resolvers, resolverAt(address))
+	}
+	if c.resolvers == nil {
+		c.resolvers = []resolver{{"the system's resolver", net.DefaultResolver}}
+	}
+	return c, nil
+}
+
+// StatePrefix is how the names of states begin.
+const StatePrefix = "order-"
+
+// StateName is the name of c's State in a Store. Other names, another profile or another authority have another.
+func (c *Client) StateName() string {
+	return StatePrefix + digest(c.o.Directory+" "+c.o.Profile+" "+strings.Join(c.o.Names, " "))
+}
+
+func (c *Client) accountName() string { return "account-" + digest(c.o.Directory) }
+
+func digest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
+
+// Obtain returns a state with a certificate that is not due for renewal. It makes no request unless the saved state is Due.
+// Only one call at a time may use a store. After an error, the next call goes on from there.
+func (c *Client) Obtain(ctx context.Context, store Store) (State, error) {
+	state, err := LoadState(store, c.StateName())
+	if err != nil {
+		return state, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, AttemptTimeout)
+	defer cancel()
+	a := &attempt{Client: c, store: store, state: state, tap: &tap{next: c.o.Transport}}
+	a.ca = &protocol.Client{Directory: c.o.Directory, UserAgent: "rookery", HTTPClient: &http.Client{Transport: a.tap, Timeout: requestTimeout}}
+	if err := a.run(ctx); err != nil {
+		err = a.explain(ctx, err)
+		return a.state, err
+	}
+	return a.state, nil
+}
+
+// attempt is one call of Obtain.
+type attempt struct {
+	*Client
+	store   Store
+	state   State
+	tap     *tap
+	ca      *protocol.Client
+	account protocol.Account
+}
+
+func (a *attempt) run(ctx context.Context) error {
+	s, now := &a.state, a.o.Now()
+	if s.Order == nil && now.Before(s.RenewAt) && !now.Before(s.AskAt) {
+		if err := a.schedule(ctx); err != nil {
+			return err
+		}
+	}
+	if s.Order == nil && now.Before(s.RenewAt) {
+		return nil
+	}
+	if now.Before(s.NotBefore) {
+		return mistake.ACMERateLimit.Errorf("the authority accepts no orders before %s", s.NotBefore.Format(time.RFC3339))
+	}
+	if err := a.signIn(ctx); err != nil {
+		return err
+	}
+	if err := a.order(ctx); err != nil {
+		return err
+	}
+	return a.schedule(ctx)
+}
+
+func (a *attempt) save(ctx context.Context) error { return save(ctx, a.store, a.StateName(), a.state) }
+
+// signIn finds or creates the account. Its key is saved first: the same key always gives the same account (RFC 8555, 7.3.1), and so also repairs one that the authority has lost.
+func (a *attempt) signIn(ctx context.Context) error {
+	var saved account
+	err := load(a.store, a.accountName(), &saved)
+	if err == nil && saved.Key == nil {
+		if saved.Key, err = newKey(); err == nil {
+			err = save(ctx, a.store, a.accountName(), saved)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	wanted := protocol.Account{TermsOfServiceAgreed: true}
+	if wanted.PrivateKey, err = parseKey(saved.Key); err != nil {
+		return err
+	}
+	if a.o.Email != "" {
+		wanted.Contact = []string{"mailto:" + a.o.Email}
+	}
+	a.account, err = a.ca.NewAccount(ctx, wanted)
+	return err
+}
+
+// explain names the mistake behind err, and remembers a rate limit.
+func (a *attempt) explain(ctx context.Context, err error) error {
+	if _, named := errors.AsType[*mistake.Error](err); named || ctx.Err() != nil {
+		return err
+	}
+	problem, answered := errors.AsType[protocol.Problem](err)
+	if answered && problem.Type == protocol.ProblemTypeRateLimited {
+		wait := a.tap.retryAfter(a.o.Now())
+		if wait <= 0 {
+			wait = limitedDefault
+		}
+		a.state.NotBefore = a.o.Now().Add(min(wait, limitedMax))
+		return errors.Join(mistake.ACMERateLimit.Errorf("the authority accepts no orders before %s (%s)", a.state.NotBefore.Format(time.RFC3339), describe(&problem)), a.save(ctx))
+	}
+	if answered {
+		return mistake.ACMERejected.Errorf("the authority rejected the request (%s)", describe(&problem))
+	}
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return mistake.ACMEUnreachable.Errorf("cannot reach %s (%v)", failed.URL, failed.Err)
+	}
+	if !a.tap.understood() {
+		return mistake.ACMEUnreachable.Errorf("%s does not respond like an ACME server (%.200s)", a.o.Directory, err)
+	}
+	return err
+}
+
+func describe(p *protocol.Problem) string {
+	if p == nil {
+		return "no reason given"
+	}
+	texts := []string{p.Detail}
+	for _, part := range p.Subproblems {
+		texts = append(texts, part.Detail)
+	}
+	return fmt.Sprintf("%.500s", strings.Join(texts, "; "))
+}
+
+// poll calls done until it says so or fails.
+func poll(ctx context.Context, done func() (bool, error)) error {
+	for pause := pollFirst; ; pause = min(2*pause, pollMax) {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package acme_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/server/acme"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+func wantMistake(t *testing.T, err error, want *mistake.Mistake) {
+	t.Helper()
+	if got, ok := errors.AsType[*mistake.Error](err); !ok || got.Mistake != want {
+		t.Fatalf("got %v, want %s", err, want.Code)
+	}
+}
+
+func TestNew_RefusesWhatNoAuthorityTakes(t *testing.T) {
+	for _, name := range []string{"", "localhost", "192.0.2.1", "::1", "*", "a.*.test", "*a.test", "a..test", "-a.test", "bücher.test", "a.test:443", strings.Repeat("a.", 130) + "test"} {
+		_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "https://ca.test", Names: []string{name}}})
+		wantMistake(t, err, mistake.ACMEName)
+	}
+	_, err := acme.New(acme.Options{ACME: config.ACME{Directory: "http://ca.test", Names: []string{"a.test"}}})
+	wantMistake(t, err, mistake.ACMEUnreachable)
+}
+
+func TestObtain_NamesAWrongServer(t *testing.T) {
+	web := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }))
+	defer web.Close()
+	store := acme.Dir{FS: vfs.OS(), Path: t.TempDir()}
+	obtain := func(transport http.RoundTripper) error {
+		c, err := acme.New(acme.Options{
+			ACME:      config.ACME{Directory: web.URL, Names: []string{"a.test"}, Resolvers: []string{web.Listener.Addr().String()}},
+			Transport: transport, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+		})
+		if err == nil {
+			_, err = c.Obtain(t.Context(), store)
+		}
+		return err
+	}
+	wantMistake(t, obtain(web.Client().Transport), mistake.ACMEUnreachable)
+
+	guarded, err := acme.NewTransport(outgoing.Policy{Connect: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("dialed") }}, vfs.OS(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = obtain(guarded)
+	if wantMistake(t, err, mistake.ACMEUnreachable); !strings.Contains(err.Error(), "Outgoing.AllowLoopback") {
+		t.Error(err)
+	}
+
+	files, _ := filepath.Glob(filepath.Join(store.Path, "account-*"))
+	if runtime.GOOS != "windows" && os.Chmod(files[0], 0o644) == nil {
+		wantMistake(t, obtain(guarded), mistake.SharedFile)
+	}
+}

@@ -1,0 +1,63 @@
+package acme
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"regexp"
+
+	protocol "github.com/mholt/acmez/v3/acme"
+)
+
+var challengePath = regexp.MustCompile(`^/\.well-known/acme-challenge/([\w-]{1,256})$`)
+
+// Listen answers HTTP-01 challenges at Options.HTTPAddress until stop is called; without an address it does nothing.
+//
+// The answer is the token and the hash of the account's public key (RFC 8555, 8.3), which is of use to that account only. So it is given for any token, and every
+// node can answer for an order of another.
+func (c *Client) Listen(ctx context.Context, store Store) (stop func(), err error) {
+	if c.o.HTTPAddress == "" {
+		return func() {}, nil
+	}
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", c.o.HTTPAddress)
+	if err != nil {
+		return nil, fmt.Errorf("cannot answer HTTP-01 challenges: choose a free port that this user may open, and forward port 80 to it: %w", err)
+	}
+	server := &http.Server{
+		ReadTimeout: requestTimeout, WriteTimeout: requestTimeout, MaxHeaderBytes: 8 << 10, ErrorLog: slog.NewLogLogger(c.o.Logger.Handler(), slog.LevelDebug),
+		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if token := challengePath.FindStringSubmatch(r.URL.Path); token != nil {
+				if thumbprint, err := c.thumbprint(store); err == nil {
+					w.Header().Set("Content-Type", "application/octet-stream")
+					fmt.Fprint(w, token[1]+"."+thumbprint)
+					return
+				}
+			}
+			http.NotFound(w, r)
+		}),
+	}
+	server.SetKeepAlivesEnabled(false)
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = server.Serve(l) // it ends by stop
+	}()
+	return func() {
+		_ = server.Close() // nothing is lost with a listener
+		<-ended
+	}, nil
+}
+
+func (c *Client) thumbprint(store Store) (string, error) {
+	var saved account
+	if err := load(store, c.accountName(), &saved); err != nil {
+		return "", err
+	}
+	key, err := parseKey(saved.Key)
+	if err != nil {
+		return "", err
+	}
+	return (&protocol.Account{PrivateKey: key}).Thumbprint()
+}

@@ -1,0 +1,46 @@
+package acme
+
+import (
+	"crypto/x509"
+	"strings"
+	"testing"
+	"time"
+)
+
+var noon = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
+
+func TestRenewAt_StaysWithinTheLifetime(t *testing.T) {
+	hour := func(n int) time.Time { return noon.Add(time.Duration(n) * time.Hour) }
+	f := func(days int, start, end time.Time, wantFrom, wantTo int) {
+		t.Helper()
+		got := (&State{IssuedAt: noon}).renewAt(&x509.Certificate{NotBefore: noon, NotAfter: hour(24 * days)}, start, end)
+		if got.Before(hour(wantFrom)) || got.After(hour(wantTo)) {
+			t.Errorf("%d days: after %v, want %d to %d hours", days, got.Sub(noon), wantFrom, wantTo)
+		}
+	}
+	var none time.Time
+	f(6, none, none, 4*24, 4*24)
+	f(45, none, none, 30*24, 30*24)
+	f(90, none, none, 60*24, 60*24)
+	f(90, hour(100), hour(110), 100, 110)
+	f(90, hour(110), hour(100), 60*24, 60*24)   // no window
+	f(90, hour(-20), hour(-10), 1, 1)           // not one order after the other
+	f(90, hour(9000), hour(9001), 81*24, 81*24) // not after the end
+}
+
+func FuzzPersistentRecord(f *testing.F) {
+	p := persistent{issuers: []string{"ca.test"}, account: "https://ca.test/a?n=1", wildcard: true, now: noon}
+	for text, want := range map[string]bool{
+		p.text(): true, "CA.test. ;policy=Wildcard;accounturi=" + p.account: true, p.text() + "; persistUntil=4000000000": true,
+		p.text() + "; persistUntil=1": false, "ca.test; accounturi=" + p.account: false, "other." + p.text(): false, strings.Replace(p.text(), "n=1", "n=2", 1): false,
+	} {
+		if f.Add(text); p.accepts(text) != want {
+			f.Errorf("%q: want %v", text, want)
+		}
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if p.accepts(text) && !strings.Contains(text, p.account) {
+			t.Errorf("%q is accepted", text)
+		}
+	})
+}

@@ -1,0 +1,204 @@
+package acme
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	protocol "github.com/mholt/acmez/v3/acme"
+
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// order takes an order from wherever it is to a saved certificate.
+func (a *attempt) order(ctx context.Context) error {
+	o, err := a.resume(ctx)
+	if err == nil && o.Location == "" {
+		o, err = a.place(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if o.Status == protocol.StatusPending {
+		if err := a.prove(ctx, o); err != nil {
+			return err
+		}
+		if o, err = a.awaitOrder(ctx, o); err != nil {
+			return err
+		}
+	}
+	if o.Status == protocol.StatusReady {
+		if o, err = a.finalize(ctx, o); err != nil {
+			return err
+		}
+	}
+	if o.Status == protocol.StatusProcessing {
+		if o, err = a.awaitOrder(ctx, o); err != nil {
+			return err
+		}
+	}
+	if o.Status != protocol.StatusValid {
+		return a.abandon(ctx, mistake.ACMERejected.Errorf("the order is %s (%s)", o.Status, describe(o.Error)))
+	}
+	return a.download(ctx, o)
+}
+
+// resume returns the order in progress; the zero value if there is none that can still succeed.
+func (a *attempt) resume(ctx context.Context) (none protocol.Order, err error) {
+	saved := a.state.Order
+	if saved == nil {
+		return none, nil
+	}
+	if saved.URL == "" {
+		if saved.URL, err = a.findLost(ctx); saved.URL == "" {
+			return none, err
+		}
+		if err := a.save(ctx); err != nil {
+			return none, err
+		}
+	}
+	o, err := a.getOrder(ctx, saved.URL)
+	if isGone(err) || err == nil && o.Status == protocol.StatusInvalid {
+		return none, a.abandon(ctx, nil)
+	}
+	a.o.Logger.Info("resuming the certificate order", "order", saved.URL, "status", o.Status)
+	return o, err
+}
+
+// isGone tells whether the authority will never show this account what it has asked for.
+func isGone(err error) bool {
+	p, ok := errors.AsType[protocol.Problem](err)
+	return ok && (p.Status == http.StatusNotFound || p.Type == protocol.ProblemTypeUnauthorized)
+}
+
+func (a *attempt) getOrder(ctx context.Context, url string) (protocol.Order, error) {
+	o, err := a.ca.GetOrder(ctx, a.account, protocol.Order{Location: url})
+	o.Location = url
+	return o, err
+}
+
+// findLost looks for an order that was placed, but whose URL was not saved (RFC 8555, 7.1.2.1). Let's Encrypt has no list, and returns the pending order when it is placed again.
+func (a *attempt) findLost(ctx context.Context) (url string, err error) {
+	var all []string
+	for page, n := a.account.Orders, 0; page != "" && n < searchedMax; page, n = a.tap.nextPage(), n+1 {
+		var list struct{ Orders []string }
+		_, err := a.getOrder(ctx, page) // the request is the same, and the tap has the response
+		if _, refused := errors.AsType[protocol.Problem](err); err != nil && !refused {
+			return "", err
+		}
+		_ = json.Unmarshal(a.tap.body, &list) // no list is an empty one
+		all = append(all, list.Orders...)
+	}
+	for _, url := range all[max(0, len(all)-searchedMax):] {
+		o, err := a.getOrder(ctx, url)
+		if err != nil && !isGone(err) {
+			return "", err
+		}
+		var names []string
+		for _, id := range o.Identifiers {
+			names = append(names, id.Value)
+		}
+		slices.Sort(names)
+		if (o.Status == protocol.StatusPending || o.Status == protocol.StatusReady) && slices.Equal(names, a.o.Names) && (a.o.Profile == "" || o.Profile == a.o.Profile) {
+			return url, nil
+		}
+	}
+	return "", nil
+}
+
+// place saves the intent, places the order, and saves its URL.
+func (a *attempt) place(ctx context.Context) (o protocol.Order, err error) {
+	key, err := newKey()
+	if err != nil {
+		return o, err
+	}
+	a.state.Order = &order{Key: key}
+	if err := a.save(ctx); err != nil {
+		return o, err
+	}
+	wanted := protocol.Order{Profile: a.o.Profile, Replaces: a.replaces(ctx)}
+	for _, name := range a.o.Names {
+		wanted.Identifiers = append(wanted.Identifiers, protocol.Identifier{Type: "dns", Value: name})
+	}
+	a.tap.once = true
+	defer func() { a.tap.once = false }()
+	o, err = a.ca.NewOrder(ctx, a.account, wanted)
+	if p, ok := errors.AsType[protocol.Problem](err); ok && wanted.Replaces != "" && p.Type != protocol.ProblemTypeRateLimited {
+		wanted.Replaces = "" // an abandoned order may have claimed the certificate
+		o, err = a.ca.NewOrder(ctx, a.account, wanted)
+	}
+	if err != nil {
+		return o, err
+	}
+	a.state.Order.URL = o.Location
+	a.o.Logger.Info("certificate ordered", "names", a.o.Names, "order", o.Location)
+	return o, a.save(ctx)
+}
+
+// awaitOrder returns the order when its status is another.
+func (a *attempt) awaitOrder(ctx context.Context, o protocol.Order) (next protocol.Order, err error) {
+	err = poll(ctx, func() (bool, error) {
+		next, err = a.getOrder(ctx, o.Location)
+		return next.Status != o.Status, err
+	})
+	return next, err
+}
+
+func (a *attempt) finalize(ctx context.Context, o protocol.Order) (protocol.Order, error) {
+	key, err := parseKey(a.state.Order.Key)
+	if err != nil {
+		return o, err
+	}
+	csr, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{DNSNames: a.o.Names}, key)
+	if err != nil {
+		return o, err
+	}
+	if o, err = a.ca.FinalizeOrder(ctx, a.account, o, csr); o.Status == protocol.StatusInvalid {
+		return o, nil // it says why
+	}
+	return o, err
+}
+
+func (a *attempt) download(ctx context.Context, o protocol.Order) error {
+	chains, err := a.ca.GetCertificateChain(ctx, a.account, o.Certificate)
+	if err != nil {
+		return err
+	}
+	key, err := parseKey(a.state.Order.Key)
+	if err != nil {
+		return err
+	}
+	keyText, err := cert.KeyPEM(key)
+	if err != nil {
+		return err
+	}
+	if len(chains) == 0 {
+		return mistake.ACMERejected.Errorf("the authority has sent no certificate")
+	}
+	text := slices.Concat(chains[0].ChainPEM, []byte("\n"), keyText)
+	pair, err := cert.ParsePair(text, "", "the authority's response")
+	if err != nil {
+		return a.abandon(ctx, err)
+	}
+	a.removeRecords(ctx)
+	a.state = State{Certificate: text, IssuedAt: a.o.Now()}
+	a.state.RenewAt = a.state.renewAt(pair.Leaf, time.Time{}, time.Time{})
+	if err := a.save(ctx); err != nil {
+		return err
+	}
+	a.o.Logger.Info("public certificate issued", "names", a.o.Names, "expires", pair.Leaf.NotAfter)
+	return nil
+}
+
+// abandon forgets an order that cannot succeed, and returns why.
+func (a *attempt) abandon(ctx context.Context, why error) error {
+	a.removeRecords(ctx)
+	a.state.Order = nil
+	return errors.Join(why, a.save(ctx))
+}

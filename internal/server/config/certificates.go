@@ -1,0 +1,192 @@
+package config
+
+import (
+	"crypto/tls"
+	"encoding/hex"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/program"
+)
+
+// LetsEncryptURL is the default ACME directory.
+const LetsEncryptURL = "https://acme-v02.api.letsencrypt.org/directory"
+
+// Certificates are the settings of certificates that are not from the cluster's own authority.
+type Certificates struct {
+	Path, Password string
+	// Programs; the path of one that is not set is empty.
+	AskPassword, Load, Renew, Change program.Program
+
+	AdminThumbprints []string // SHA-1 or SHA-256, in upper case
+	AdminIssuers     []string // file names, or DER in base64
+	CipherSuites     []uint16 // of TLS 1.2; nil: the default
+	NoHSTS           bool
+	ACME             ACME
+}
+
+// Configured tells whether the node has a certificate from a file or a program.
+func (c Certificates) Configured() bool { return c.Path != "" || c.Load.Path != "" }
+
+// ACME are the settings for ordering a public certificate.
+type ACME struct {
+	Enabled                           bool
+	Directory, CAPath, Email, Profile string
+	Names                             []string
+	Hook                              program.Program
+	Resolvers                         []string // empty: that of the system
+	DNSTimeout                        time.Duration
+	HTTPAddress                       string // empty: no HTTP-01
+}
+
+func certificateSettings() []Setting {
+	const prefix = "Security.Certificate."
+	text := func(key, doc string, at func(*Certificates) *string) Setting {
+		return Setting{Key: key, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = v.text }}
+	}
+	list := func(key, doc string, at func(*Certificates) *[]string) Setting {
+		return Setting{Key: key, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = splitList(v.text) }}
+	}
+	exec := func(name, doc string, at func(*Certificates) *program.Program) []Setting {
+		return []Setting{
+			text(prefix+name+".Exec", doc, func(c *Certificates) *string { return &at(c).Path }),
+			text(prefix+name+".Exec.Arguments", "Arguments for that program.", func(c *Certificates) *string { return &at(c).Arguments }),
+		}
+	}
+	return slices.Concat(
+		[]Setting{
+			text(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its key. Reloaded when it changes.", func(c *Certificates) *string { return &c.Path }),
+			{Key: prefix + "Password", Type: Secret, Doc: "Password of the PFX file.", store: func(c *Config, v value) { c.Certificates.Password = v.text }},
+		},
+		exec("Password", "Program that prints that password.", func(c *Certificates) *program.Program { return &c.AskPassword }),
+		exec("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.", func(c *Certificates) *program.Program { return &c.Load }),
+		exec("Renew", "Program that prints a server certificate for all nodes. Runs every hour on the leader.", func(c *Certificates) *program.Program { return &c.Renew }),
+		exec("Change", "Program that receives a replaced server certificate on standard input, as a PFX file in base64.", func(c *Certificates) *program.Program { return &c.Change }),
+		exec("Dns", "Program that sets and removes TXT records for ACME (DNS-01).", func(c *Certificates) *program.Program { return &c.ACME.Hook }),
+		[]Setting{
+			{
+				Key: prefix + "Exec.TimeoutInSec", Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 86_400, Doc: "Timeout for each of these programs.",
+				store: func(c *Config, v value) {
+					all := &c.Certificates
+					for _, p := range []*program.Program{&all.AskPassword, &all.Load, &all.Renew, &all.Change, &all.ACME.Hook} {
+						p.Timeout = v.duration()
+					}
+				},
+			},
+			list(prefix+"Dns.Resolvers", "IP addresses of DNS servers that must all have a TXT record before the authority checks it, separated by `;`. Default: the system's resolver.",
+				func(c *Certificates) *[]string { return &c.ACME.Resolvers }),
+			{
+				Key: prefix + "Dns.TimeoutInSec", Type: Int, Unit: Seconds, Default: "120", Min: 1, Max: 600, Doc: "How long one attempt waits for these records.",
+				store: func(c *Config, v value) { c.Certificates.ACME.DNSTimeout = v.duration() },
+			},
+			{
+				Key: "AcmeUrl", Type: Text, Default: LetsEncryptURL, Doc: "ACME directory for `Setup.Mode=LetsEncrypt`.",
+				store: func(c *Config, v value) { c.Certificates.ACME.Directory = v.text },
+			},
+			list(prefix+"LetsEncrypt.Names", "DNS names of the public certificate, separated by `;`. Wildcards are allowed. Default: the host of `PublicServerUrl`.",
+				func(c *Certificates) *[]string { return &c.ACME.Names }),
+			text(prefix+"LetsEncrypt.Email", "Contact address for a new ACME account.", func(c *Certificates) *string { return &c.ACME.Email }),
+			text(prefix+"LetsEncrypt.Profile", "Certificate profile of the authority, such as `shortlived`.", func(c *Certificates) *string { return &c.ACME.Profile }),
+			text(prefix+"LetsEncrypt.HttpAddress", "Address that answers HTTP-01 challenges and nothing else, such as `:80`.", func(c *Certificates) *string { return &c.ACME.HTTPAddress }),
+			text(prefix+"LetsEncrypt.CaPath", "PEM file with the root certificate of a private ACME server.", func(c *Certificates) *string { return &c.ACME.CAPath }),
+			list("Security.WellKnownCertificates.Admin", "SHA-1 or SHA-256 thumbprints of client certificates that are cluster administrators on this node, separated by `;`.",
+				func(c *Certificates) *[]string { return &c.AdminThumbprints }),
+			list("Security.WellKnownIssuers.Admin", "Authorities whose client certificates are all cluster administrators on this node: files or base64, separated by `;`.",
+				func(c *Certificates) *[]string { return &c.AdminIssuers }),
+			{
+				Key: "Security.TlsCipherSuites", Type: Text,
+				Doc: "IANA names of the cipher suites for TLS 1.2, separated by `;`. Default: all with ECDHE and AEAD. Those of TLS 1.3 are always enabled; list only them to disable TLS 1.2.",
+			},
+			{
+				Key: "Security.DisableHsts", Type: Bool, Default: "false", Doc: "Do not send the Strict-Transport-Security header.",
+				store: func(c *Config, v value) { c.Certificates.NoHSTS = v.flag },
+			},
+			{
+				Key: "Outgoing.AllowLoopback", Type: Bool, Default: "false", Doc: "Allow outgoing connections, such as those to an ACME server, to loopback addresses.",
+				store: func(c *Config, v value) { c.Outgoing.AllowLoopback = v.flag },
+			},
+			{
+				Key: "Outgoing.AllowedHosts", Type: Text,
+				Doc: "Limit outgoing connections to these names (`*.example.com`), addresses and networks (`10.0.0.0/8`), separated by `;`. Link-local and cloud metadata addresses are always refused.",
+			},
+		},
+	)
+}
+
+// completeCertificates runs before completeSecurity. Most values are only checked on a secured node: earlier releases accepted any.
+func (c *Config) completeCertificates() error {
+	for _, text := range splitList(c.text("Outgoing.AllowedHosts")) {
+		rule, ok := outgoing.ParseRule(text)
+		if !ok {
+			return c.invalid("Outgoing.AllowedHosts", "host names, IP addresses or networks without a port, separated by ;")
+		}
+		c.Outgoing.Allowed = append(c.Outgoing.Allowed, rule)
+	}
+	all := &c.Certificates
+	all.ACME.Enabled = strings.EqualFold(strings.TrimSpace(c.text("Setup.Mode")), "LetsEncrypt")
+	c.Security.Required = c.Security.Required || all.Configured() || all.ACME.Enabled
+	switch {
+	case !c.Security.Required && !c.Secured():
+		return nil
+	case all.Path != "" && all.Load.Path != "":
+		return c.refusal("Security.Certificate.Load.Exec", "Security.Certificate.Path is set too: remove one of the two")
+	case all.Password != "" && all.AskPassword.Path != "":
+		return c.refusal("Security.Certificate.Password.Exec", "Security.Certificate.Password is set too: remove one of the two")
+	}
+	for i, text := range all.AdminThumbprints {
+		sum, err := hex.DecodeString(strings.ReplaceAll(text, ":", ""))
+		if err != nil || len(sum) != 20 && len(sum) != 32 {
+			return c.invalid("Security.WellKnownCertificates.Admin", "thumbprints of 40 or 64 hexadecimal digits, separated by ;")
+		}
+		all.AdminThumbprints[i] = strings.ToUpper(hex.EncodeToString(sum))
+	}
+	if err := c.completeCipherSuites(); err != nil || !all.ACME.Enabled {
+		return err
+	}
+	if u, err := url.Parse(c.PublicURL); len(all.ACME.Names) == 0 && err == nil && u.Hostname() != "" {
+		all.ACME.Names = []string{u.Hostname()}
+	}
+	if len(all.ACME.Names) == 0 {
+		return c.refusal("Setup.Mode", "a public certificate needs a DNS name: set PublicServerUrl or Security.Certificate.LetsEncrypt.Names")
+	}
+	if _, _, err := net.SplitHostPort(all.ACME.HTTPAddress); err != nil && all.ACME.HTTPAddress != "" {
+		return c.invalid("Security.Certificate.LetsEncrypt.HttpAddress", "an address with a port, such as :80")
+	}
+	return nil
+}
+
+func (c *Config) completeCipherSuites() error {
+	const key = "Security.TlsCipherSuites"
+	known := slices.DeleteFunc(tls.CipherSuites(), func(s *tls.CipherSuite) bool { return strings.Contains(s.Name, "_CBC_") })
+	for _, name := range splitList(strings.ReplaceAll(c.text(key), ",", ";")) {
+		i := slices.IndexFunc(known, func(s *tls.CipherSuite) bool { return strings.EqualFold(s.Name, name) })
+		if i < 0 {
+			var names []string
+			for _, s := range known {
+				names = append(names, s.Name)
+			}
+			return c.invalid(key, "some of "+strings.Join(names, ";"))
+		}
+		c.Certificates.CipherSuites = append(c.Certificates.CipherSuites, known[i].ID) // crypto/tls skips those of TLS 1.3
+	}
+	return nil
+}
+
+func (c *Config) text(key string) string { return c.byKey[strings.ToLower(key)].Value }
+
+func (c *Config) invalid(key, want string) error {
+	return &InvalidSettingError{Key: key, Value: c.text(key), Origin: c.Origin(key), Want: want}
+}
+
+func splitList(text string) (list []string) {
+	for part := range strings.SplitSeq(text, ";") {
+		if part = strings.TrimSpace(part); part != "" {
+			list = append(list, part)
+		}
+	}
+	return list
+}

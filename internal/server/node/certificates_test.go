@@ -1,0 +1,399 @@
+package node_test
+
+import (
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/node"
+)
+
+// site is a company with an authority of its own, and a node that uses its certificates.
+type site struct {
+	*node.Node
+	t            *testing.T
+	ca           *cert.Pair
+	dir, address string
+	kill         func()
+}
+
+func newSite(t *testing.T) *site {
+	t.Helper()
+	t.Parallel()
+	s := &site{t: t, dir: t.TempDir()}
+	s.ca = s.authority()
+	return s
+}
+
+func (s *site) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *site) authority() *cert.Pair {
+	ca, err := cert.NewAuthority(time.Now())
+	s.must(err)
+	return ca
+}
+
+// issue returns a certificate for db.test, for servers and clients, that lasts some days. key and change may be nil.
+func (s *site) issue(ca *cert.Pair, days int, key crypto.Signer, change func(*x509.Certificate)) *cert.Pair {
+	var err error
+	if key == nil {
+		key, err = cert.NewKey()
+		s.must(err)
+	}
+	template := &x509.Certificate{
+		Subject: pkix.Name{CommonName: "db.test"}, DNSNames: []string{"db.test"}, NotBefore: time.Now().AddDate(0, 0, -2), NotAfter: time.Now().AddDate(0, 0, days),
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+	if change != nil {
+		change(template)
+	}
+	leaf, err := ca.Sign(template, key.Public())
+	s.must(err)
+	return &cert.Pair{Key: key, Leaf: leaf, Issuers: []*x509.Certificate{ca.Leaf}}
+}
+
+func (s *site) fresh() *cert.Pair { return s.issue(s.ca, 30, nil, nil) }
+
+func only(usage x509.ExtKeyUsage) func(*x509.Certificate) {
+	return func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{usage} }
+}
+
+func (s *site) pfx(pair *cert.Pair, password string) []byte {
+	data, err := pair.PFX(password)
+	s.must(err)
+	return data
+}
+
+func (s *site) write(name string, data []byte) string {
+	file := filepath.Join(s.dir, name)
+	s.must(os.WriteFile(file+".tmp", data, 0o700))
+	s.must(os.Rename(file+".tmp", file))
+	return file
+}
+
+// path writes the server's file, and returns the setting for it.
+func (s *site) path(pair *cert.Pair) string {
+	return "--Security.Certificate.Path=" + s.write("server.pfx", s.pfx(pair, ""))
+}
+
+// script returns the settings for a program that runs in the site's directory.
+func (s *site) script(name, text string) []string {
+	if runtime.GOOS == "windows" {
+		s.t.Skip("needs a shell")
+	}
+	key := "--Security.Certificate." + name + ".Exec"
+	return []string{key + "=sh", fmt.Sprintf("%s.Arguments=%q", key, s.write(name+".sh", []byte("cd \"$(dirname \"$0\")\"\n"+text)))}
+}
+
+// try starts the node, in memory unless the settings say otherwise.
+func (s *site) try(settings ...string) error {
+	cfg, _, err := config.Parse(append([]string{"--DataDir=" + filepath.Join(s.dir, "data"), "--RunInMemory=true", "--ServerUrl=https://127.0.0.1:0"}, settings...), nil, nil)
+	if err != nil {
+		return err
+	}
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	s.must(err)
+	n, err := node.Start(node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), URL: "https://" + l.Addr().String(), Hosts: []string{"127.0.0.1"}, Listeners: []net.Listener{l}})
+	if err == nil {
+		s.Node, s.address, s.kill = n, l.Addr().String(), sync.OnceFunc(func() { s.must(n.Kill()) })
+		s.t.Cleanup(s.kill)
+	}
+	return err
+}
+
+// transport verifies the server as db.test. Like a browser, it only sends a certificate whose issuer the server names.
+func (s *site) transport(who *cert.Pair) *http.Transport {
+	c := &tls.Config{ServerName: "db.test", RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{*who.TLS()}}
+	c.RootCAs.AddCert(s.ca.Leaf)
+	return &http.Transport{TLSClientConfig: c, DisableKeepAlives: true}
+}
+
+// send returns the status, the headers and the body, or the error.
+func (s *site) send(via *http.Transport, method, path string, body any) string {
+	text, _ := json.Marshal(body)
+	req, _ := http.NewRequestWithContext(s.t.Context(), method, "https://"+s.address+path, strings.NewReader(string(text)))
+	if body == nil {
+		req.Body, req.ContentLength, req.GetBody = io.NopCloser(strings.NewReader("")), -1, nil // so that net/http hides no broken connection by a retry
+	}
+	resp, err := via.RoundTrip(req)
+	if err == nil {
+		defer resp.Body.Close()
+		text, err = io.ReadAll(resp.Body)
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprintf("status %d %v %s", resp.StatusCode, resp.Header, text)
+}
+
+func (s *site) want(who *cert.Pair, method, path string, body any, want string) {
+	s.t.Helper()
+	wantText(s.t, s.send(s.transport(who), method, path, body), want)
+}
+
+func (s *site) wantCaller(who *cert.Pair, want string) {
+	s.t.Helper()
+	via := s.transport(who)
+	if !strings.HasPrefix(want, "Cluster") { // a refusal should be about the certificate
+		via.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return who.TLS(), nil }
+	}
+	wantText(s.t, s.send(via, "GET", "/certificates/whoami", nil), want)
+}
+
+func (s *site) shows(pair *cert.Pair, name string, protocols ...string) bool {
+	conn, err := tls.Dial("tcp", s.address, &tls.Config{ServerName: name, NextProtos: append(protocols, "http/1.1"), InsecureSkipVerify: true})
+	s.must(err)
+	defer conn.Close()
+	return conn.ConnectionState().PeerCertificates[0].Equal(pair.Leaf)
+}
+
+func (s *site) awaitShown(pair *cert.Pair) {
+	s.t.Helper()
+	acmetest.Await(s.t, "the certificate", func() bool { return s.shows(pair, "db.test") })
+}
+
+const refreshPath, replacePath = "/admin/certificates/refresh", "/admin/certificates/replace-cluster-cert?replaceImmediately=true"
+
+func TestCertificateFile_IsShownForItsNamesAndReloaded(t *testing.T) {
+	s := newSite(t)
+	first := s.fresh()
+	s.must(s.try(s.path(first)))
+	if !s.shows(first, "db.test") || s.shows(first, "other.test") || s.shows(first, "") || s.shows(first, "db.test", "rookery-any/1") {
+		t.Error("the certificate is not shown for exactly its name, or is shown to a node")
+	}
+	s.wantCaller(first, "ClusterNode")
+	s.wantCaller(s.fresh(), mistake.Unregistered.Code)
+	s.want(first, "GET", "/admin/certificates/server", nil, `"Source":"Settings"`)
+	s.want(first, "GET", "/databases", nil, "Strict-Transport-Security")
+	if _, err := os.Stat(filepath.Join(s.dir, "data")); err == nil {
+		t.Error("a server in memory has written files")
+	}
+
+	s.write("server.pfx", []byte("half a file"))
+	s.want(first, "POST", refreshPath, nil, mistake.BadFile.Code)
+	s.path(s.issue(s.ca, -1, nil, nil))
+	s.want(first, "POST", refreshPath, nil, mistake.NotCurrent.Code)
+
+	second := s.issue(s.ca, 30, nil, func(c *x509.Certificate) { c.DNSNames = nil })
+	s.path(second)
+	s.awaitShown(second)
+	if !s.shows(second, "") || s.shows(second, "other.test") || s.shows(second, "", "rookery-any/1") {
+		t.Error("a certificate without names is not shown for its common name and for none")
+	}
+	public := s.issue(s.ca, 30, nil, func(c *x509.Certificate) {
+		c.ExtKeyUsage, c.IPAddresses = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, []net.IP{net.IPv4(127, 0, 0, 1)}
+	})
+	s.path(public)
+	s.must(s.Server.Security().Refresh(t.Context()))
+	s.wantCaller(first, mistake.Unregistered.Code)
+	s.wantCaller(public, mistake.Unregistered.Code)
+	if !s.shows(public, "") {
+		t.Error("the certificate is not shown for its address")
+	}
+}
+
+func TestCertificateSettings_MistakesEndTheStart(t *testing.T) {
+	s := newSite(t)
+	f := func(want string, settings ...string) {
+		t.Helper()
+		wantText(t, fmt.Sprint(s.try(settings...)), want)
+	}
+	const prefix = "--Security.Certificate."
+	f(mistake.NoCertificateFile.Code, prefix+"Path="+filepath.Join(s.dir, "missing"))
+	f(mistake.BadPassword.Code, prefix+"Path="+s.write("locked.pfx", s.pfx(s.fresh(), "secret")))
+	f(mistake.NotForServers.Code, s.path(s.issue(s.ca, 1, nil, only(x509.ExtKeyUsageClientAuth))))
+	f(mistake.NotAnIssuer.Code, "--Security.WellKnownIssuers.Admin="+s.write("leaf.pem", cert.PEM(s.fresh().Leaf)))
+	f("40 or 64 hexadecimal digits", "--Security.WellKnownCertificates.Admin=ABCD")
+	f("some of TLS_", "--Security.TlsCipherSuites=TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA")
+	f("without a port", "--Outgoing.AllowedHosts=a.test:1")
+	f("remove one of the two", prefix+"Path=a", prefix+"Load.Exec=b")
+	f("the vault is sealed\": run it by hand", s.script("Load", "echo the vault is sealed >&2; exit 1")...)
+	f("timed out", append(s.script("Load", "sleep 60"), prefix+"Exec.TimeoutInSec=1")...)
+	f("printed too much", s.script("Load", "yes")...)
+	f(mistake.BadFile.Code, s.script("Load", "true")...)
+}
+
+func TestCertificatePrograms_LoadRenewAndStore(t *testing.T) {
+	s := newSite(t)
+	first, renewed := s.fresh(), s.issue(s.ca, 60, nil, nil)
+	s.write("vault", base64.StdEncoding.AppendEncode(nil, s.pfx(first, "open sesame")))
+	s.write("renewed", s.pfx(renewed, "open sesame"))
+	settings := append(s.script("Load", "grep -q LoadCertificate && cat vault"), s.script("Password", "echo >>asked; echo open sesame")...)
+	s.must(s.try(settings...))
+	s.want(first, "POST", refreshPath, nil, "status 204")
+	if asked, _ := os.ReadFile(filepath.Join(s.dir, "asked")); len(asked) != 1 {
+		t.Errorf("the password was asked for %d times", len(asked))
+	}
+	s.kill()
+
+	s.must(s.try(append(append(s.script("Renew", "cat renewed"), s.script("Change", "cat >next && mv next vault && touch stored")...), settings...)...))
+	s.awaitShown(renewed)
+	acmetest.Await(t, "Change.Exec", func() bool { _, err := os.Stat(filepath.Join(s.dir, "stored")); return err == nil })
+	s.kill()
+	s.must(s.try(settings...))
+	s.wantCaller(renewed, "ClusterNode")
+}
+
+func TestReplace_TheLastChangeWins(t *testing.T) {
+	s := newSite(t)
+	first, uploaded, last := s.fresh(), s.fresh(), s.fresh()
+	settings := []string{s.path(first), fmt.Sprint("--RunInMemory=", testing.Short())}
+	s.must(s.try(settings...))
+	for _, bad := range [][]byte{nil, []byte("text"), cert.PEM(uploaded.Leaf), s.pfx(s.issue(s.ca, -1, nil, nil), "")} {
+		s.want(first, "POST", replacePath, map[string]any{"Certificate": bad}, "Unable to load the provided certificate")
+	}
+	s.want(first, "POST", replacePath, map[string]any{"Name": "new", "Certificate": s.pfx(uploaded, "secret"), "Password": "secret"}, "status 204")
+	check := func(want, gone *cert.Pair) {
+		t.Helper()
+		if !testing.Short() {
+			s.kill()
+			s.must(s.try(settings...))
+		}
+		if !s.shows(want, "db.test") {
+			t.Error("another certificate is shown")
+		}
+		s.wantCaller(want, "ClusterNode")
+		s.wantCaller(gone, mistake.Unregistered.Code)
+	}
+	check(uploaded, first)
+	s.path(last)
+	s.want(uploaded, "POST", refreshPath, nil, "status ")
+	check(last, uploaded)
+}
+
+func TestWellKnown_AreAdministrators(t *testing.T) {
+	s := newSite(t)
+	admins, named := s.authority(), s.issue(s.authority(), 1, nil, nil)
+	server := s.path(s.fresh())
+	s.must(s.try(server, "--Security.WellKnownIssuers.Admin="+base64.StdEncoding.EncodeToString(admins.Leaf.Raw), "--Security.DisableHsts=true"))
+	admin := s.issue(admins, 1, nil, nil)
+	s.wantCaller(admin, "ClusterAdmin")
+	if got := s.send(s.transport(admin), "GET", "/databases", nil); strings.Contains(got, "Strict-Transport") {
+		t.Error(got)
+	}
+	between := s.issue(admins, 1, nil, func(c *x509.Certificate) { c.IsCA, c.BasicConstraintsValid, c.Subject.CommonName = true, true, "team" })
+	s.wantCaller(s.issue(between, 1, nil, nil), "ClusterAdmin")
+	s.wantCaller(s.issue(admins, -1, nil, nil), "status 403")
+	s.wantCaller(s.issue(admins, 1, nil, only(x509.ExtKeyUsageServerAuth)), "status 403")
+	s.wantCaller(s.issue(s.namesake(admins), 1, nil, nil), "status 403")
+	s.wantCaller(named, "status 403")
+	s.kill()
+
+	const suite = tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
+	s.must(s.try(server, "--Security.WellKnownCertificates.Admin="+strings.ToLower(cert.Thumbprint(named.Leaf)), "--Security.TlsCipherSuites="+tls.CipherSuiteName(suite)))
+	s.wantCaller(named, "ClusterAdmin")
+	s.wantCaller(admin, "status 403")
+	for offered, want := range map[uint16]string{suite: "status 200", tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: "handshake failure"} {
+		via := s.transport(named)
+		via.TLSClientConfig.MaxVersion, via.TLSClientConfig.CipherSuites = tls.VersionTLS12, []uint16{offered}
+		wantText(t, s.send(via, "GET", "/databases", nil), want)
+	}
+}
+
+// namesake returns an authority with the name of ca and another key.
+func (s *site) namesake(ca *cert.Pair) *cert.Pair {
+	return s.issue(s.authority(), 1, nil, func(c *x509.Certificate) {
+		c.IsCA, c.BasicConstraintsValid, c.RawSubject = true, true, ca.Leaf.RawSubject
+	})
+}
+
+func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
+	s := newSite(t)
+	admin, users := s.fresh(), s.authority()
+	s.must(s.try(s.path(admin)))
+	register := func(chain ...*x509.Certificate) {
+		t.Helper()
+		s.want(admin, "PUT", "/admin/certificates", map[string]any{"Name": "app", "SecurityClearance": "Operator", "Certificate": cert.PEM(chain...)}, "status 204")
+	}
+	old := s.issue(users, -1, nil, nil)
+	renewed := s.issue(users, 30, old.Key, nil)
+	register(old.Leaf)
+	s.wantCaller(renewed, mistake.UnknownIssuer.Code)
+	register(old.Leaf, users.Leaf)
+	s.wantCaller(renewed, "Operator")
+	s.wantCaller(old, mistake.Expired.Code)
+	s.wantCaller(s.issue(users, 30, nil, nil), mistake.Unregistered.Code)
+	s.wantCaller(s.issue(s.namesake(users), 30, old.Key, nil), mistake.UnknownIssuer.Code)
+	s.wantCaller(s.issue(users, 30, old.Key, func(c *x509.Certificate) { c.Subject.CommonName = "other" }), mistake.UnknownIssuer.Code)
+
+	register(renewed.Leaf, users.Leaf)
+	s.want(admin, "DELETE", "/admin/certificates?thumbprint="+cert.Thumbprint(renewed.Leaf), nil, "status 204")
+	s.wantCaller(renewed, "status 403")
+
+	own := s.authority() // its holder signs
+	self := s.issue(own, 1, own.Key, nil)
+	register(self.Leaf, own.Leaf)
+	s.wantCaller(s.issue(own, 30, own.Key, nil), mistake.UnknownIssuer.Code)
+}
+
+// Half of the clients keep their connection, the others make one for each request.
+func TestReload_FailsNoRequest(t *testing.T) {
+	s := newSite(t)
+	reloads, between := 50, 200
+	if testing.Short() {
+		reloads, between = 10, 16
+	}
+	user := s.fresh()
+	s.must(s.try(s.path(s.fresh()), "--Security.WellKnownCertificates.Admin="+cert.Thumbprint(user.Leaf)))
+	turns := make(chan struct{})
+	var clients sync.WaitGroup
+	var served, connections atomic.Int64
+	for i := range 8 {
+		via := s.transport(user)
+		if via.DisableKeepAlives = i%2 == 0; !via.DisableKeepAlives {
+			via.TLSClientConfig.VerifyConnection = func(tls.ConnectionState) error { connections.Add(1); return nil }
+		}
+		clients.Go(func() {
+			defer via.CloseIdleConnections()
+			for range turns {
+				if got := s.send(via, "GET", "/databases", nil); strings.HasPrefix(got, "status 200") {
+					served.Add(1)
+				} else {
+					t.Error(got)
+				}
+			}
+		})
+	}
+	var reloading sync.WaitGroup
+	for range reloads {
+		next := s.fresh()
+		s.path(next)
+		reloading.Go(func() { s.want(user, "POST", refreshPath, nil, "status 204") })
+		for range between {
+			turns <- struct{}{}
+		}
+		if reloading.Wait(); !s.shows(next, "db.test") {
+			t.Error("not reloaded")
+		}
+	}
+	close(turns)
+	if clients.Wait(); connections.Load() > 4 {
+		t.Errorf("4 clients have needed %d connections", connections.Load())
+	}
+	t.Logf("%d of %d requests succeeded over %d reloads", served.Load(), reloads*between, reloads)
+}

@@ -1,0 +1,148 @@
+package security
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/program"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// passwordBytesMax bounds the output of Password.Exec.
+const passwordBytesMax = 4096
+
+// configured is the certificate of Security.Certificate.Path or Load.Exec.
+type configured struct {
+	pair     atomic.Pointer[cert.Pair] // nil without these settings
+	password atomic.Pointer[string]    // the last answer of Password.Exec
+
+	loading sync.Mutex        // held while one is loaded, so that an older one cannot win; guards what follows
+	seen    [sha256.Size]byte // of the file when it was last read
+	retryAt time.Time         // zero unless that has failed
+}
+
+// Refresh loads the certificate of the settings now. After an error, the one before stays in use.
+func (s *Service) Refresh(ctx context.Context) error {
+	if err := s.reload(ctx, true); err != nil {
+		return err
+	}
+	return s.updateShown(ctx)
+}
+
+// reloadIfChanged leaves it to the next updateShown to use the certificate.
+func (s *Service) reloadIfChanged(ctx context.Context) error { return s.reload(ctx, false) }
+
+// reload compares the content of the file, not its time: that also works where a link is switched, as with Kubernetes secrets.
+func (s *Service) reload(ctx context.Context, always bool) error {
+	c, settings := &s.serving.configured, &s.o.Config.Certificates
+	if !settings.Configured() {
+		return nil
+	}
+	c.loading.Lock()
+	defer c.loading.Unlock()
+	data, source, shared, err := s.fetchConfigured(ctx)
+	if err != nil {
+		return err
+	}
+	defer clear(data)
+	sum, now := sha256.Sum256(data), s.o.Now()
+	if !always && sum == c.seen && (c.retryAt.IsZero() || now.Before(c.retryAt)) {
+		return nil
+	}
+	c.seen, c.retryAt = sum, now.Add(retryEvery)
+	pair, err := s.openWithPassword(ctx, data, source)
+	if err != nil {
+		return err
+	}
+	old := c.pair.Load()
+	if err := checkCurrent(pair.Leaf, now, source); err != nil && old != nil {
+		return err
+	} else if err != nil { // the node starts all the same: its own certificate works, and this one may have been replaced
+		s.o.Logger.Warn("server certificate not in use", "err", err)
+	}
+	c.pair.Store(pair)
+	if c.retryAt = (time.Time{}); old != nil && old.Leaf.Equal(pair.Leaf) {
+		return nil
+	}
+	if shared { // not refused: test drivers and container platforms provide such files
+		s.o.Logger.Warn("server certificate not protected", "err", mistake.SharedFile.Errorf("other users can read %s", source))
+	}
+	s.o.Logger.Info("server certificate loaded", "from", source, "thumbprint", cert.Thumbprint(pair.Leaf), "expires", pair.Leaf.NotAfter, "admin", isCredential(pair.Leaf))
+	return nil
+}
+
+func (s *Service) fetchConfigured(ctx context.Context) (data []byte, source string, shared bool, err error) {
+	settings := &s.o.Config.Certificates
+	if settings.Path == "" {
+		data, err = ask(ctx, settings.Load, "LoadCertificate", certificateBytesMax)
+		return data, outputOf(settings.Load), false, err
+	}
+	info, err := s.o.Disk.Stat(settings.Path)
+	if err == nil && info.SizeBytes > certificateBytesMax {
+		return nil, "", false, mistake.BadFile.Errorf("%s is larger than %d bytes", settings.Path, certificateBytesMax)
+	}
+	if err == nil {
+		data, err = vfs.ReadFile(s.o.Disk, settings.Path)
+	}
+	if err != nil {
+		err = mistake.NoCertificateFile.Errorf("cannot read Security.Certificate.Path (%v)", err)
+	}
+	return data, settings.Path, info.Shared, err
+}
+
+// openWithPassword runs Password.Exec only when the last password does not do: the program may ask a person.
+func (s *Service) openWithPassword(ctx context.Context, data []byte, source string) (*cert.Pair, error) {
+	pair, err := parseServerPair(data, s.password(), source)
+	keeper := s.o.Config.Certificates.AskPassword
+	if e, ok := errors.AsType[*mistake.Error](err); !ok || e.Mistake != mistake.BadPassword || keeper.Path == "" {
+		return pair, err
+	}
+	out, err := ask(ctx, keeper, "LoadCertificatePassword", passwordBytesMax)
+	if err != nil {
+		return nil, err
+	}
+	password := strings.TrimRight(string(out), "\r\n")
+	s.serving.configured.password.Store(&password)
+	return parseServerPair(data, password, source)
+}
+
+func (s *Service) password() string {
+	if asked := s.serving.configured.password.Load(); asked != nil {
+		return *asked
+	}
+	return s.o.Config.Certificates.Password
+}
+
+// parseServerPair reads PEM, PFX, or one of them in base64, as vaults print it.
+func parseServerPair(data []byte, password, source string) (*cert.Pair, error) {
+	if decoded, err := base64.StdEncoding.AppendDecode(nil, bytes.TrimSpace(data)); err == nil {
+		data = decoded
+		defer clear(decoded)
+	}
+	pair, err := cert.ParsePair(data, password, source)
+	if err == nil && !hasUsage(pair.Leaf, x509.ExtKeyUsageServerAuth) {
+		return nil, mistake.NotForServers.Errorf("the certificate %.64q in %s is not for servers", pair.Leaf.Subject.CommonName, source)
+	}
+	return pair, err
+}
+
+func ask(ctx context.Context, p program.Program, operation string, bytesMax int) ([]byte, error) {
+	out, err := p.Ask(ctx, program.Request{Operation: operation}, bytesMax)
+	if err != nil {
+		return nil, mistake.ProgramFailed.Errorf("%s: %v", operation, err)
+	}
+	return out, nil
+}
+
+func outputOf(p program.Program) string { return fmt.Sprintf("the output of %q", p.Path) }

@@ -1,0 +1,204 @@
+package security
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"log/slog"
+	mathrand "math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/acme"
+	"github.com/rookerydb/rookery/internal/server/acme/acmetest"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+)
+
+// trio is three nodes that share a cluster key and a clock, and of whose services only the part for server certificates is open.
+type trio struct {
+	t     *testing.T
+	nodes []*Service
+	stop  []func()
+	ahead atomic.Int64
+}
+
+func newTrio(t *testing.T, settings ...string) *trio {
+	t.Helper()
+	c, network := &trio{t: t}, &clustertest.Network{}
+	cfg, _, err := config.Parse(append([]string{"--DataDir=data", "--Setup.Mode=Secured"}, settings...), nil, nil)
+	c.must(err)
+	ca, err := cert.NewAuthority(time.Now())
+	c.must(err)
+	list := []state.Node{{Tag: "A", Address: "a"}, {Tag: "B", Address: "b"}, {Tag: "C", Address: "c"}}
+	for i, n := range list {
+		disk, ticks, port, log := memfs.New(), time.NewTicker(30*time.Millisecond), network.Join(n.Address), slog.New(slog.DiscardHandler)
+		clustertest.Found(t, disk, "System", n.Tag, list...)
+		c.must(disk.MkdirAll("data/" + DirName))
+		member, err := cluster.Open(cluster.Options{FS: disk, Dir: "System", Now: time.Now, Rand: mathrand.New(mathrand.NewPCG(uint64(i), 1)), Logger: log, Ticks: ticks.C, Network: port})
+		c.must(err)
+		member.TellAddress(n.Address)
+		go func() { _ = member.Serve(port) }()
+		s := &Service{o: Options{Config: cfg, FS: disk, Disk: vfs.OS(), Cluster: member, Logger: log, Now: func() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) }}}
+		key, err := secret.Seal(&[secret.KeyBytes]byte{1}, rand.Reader, secret.Options{})
+		c.must(err)
+		s.clusterKey.Store(key)
+		s.node.Store(ca)
+		s.authorities.kind = "authority"
+		c.must(s.openServing(t.Context()))
+		c.nodes, c.stop = append(c.nodes, s), append(c.stop, sync.OnceFunc(func() { _, _ = member.Close(), port.Close(); ticks.Stop() }))
+		t.Cleanup(c.stop[i])
+	}
+	signs, err := c.nodes[0].putSigner(ca, nil)
+	c.must(err)
+	c.must(c.nodes[0].propose(t.Context(), "", signs))
+	return c
+}
+
+func (c *trio) must(err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// run starts the loops of a node, and returns what ends the node.
+func (c *trio) run(i int) (kill func()) {
+	ctx, cancel := context.WithCancel(c.t.Context())
+	var work sync.WaitGroup
+	work.Go(func() { c.nodes[i].runServing(ctx) })
+	kill = func() { c.stop[i](); cancel(); work.Wait() }
+	c.t.Cleanup(kill)
+	return kill
+}
+
+// awaitShown returns what nodes show for a name, when that is a certificate with the name, and not old.
+func (c *trio) awaitShown(name string, old *x509.Certificate, nodes ...int) (leaf *x509.Certificate) {
+	c.t.Helper()
+	for _, i := range nodes {
+		acmetest.Await(c.t, "a certificate for "+name, func() bool {
+			shown, _ := c.nodes[i].ServerCertificate(&tls.ClientHelloInfo{ServerName: name})
+			leaf = shown.Leaf
+			return leaf.VerifyHostname(name) == nil && !leaf.Equal(old)
+		})
+	}
+	return leaf
+}
+
+func TestPebble_RenewalOutlivesTheNodeThatOrdered(t *testing.T) {
+	p := acmetest.Start(t)
+	c := newTrio(t, p.Arguments("*.db.test")...)
+	kill := c.run(0)
+	first := c.awaitShown("a.db.test", nil, 0)
+	c.run(1)
+	c.run(2)
+	if shared := c.awaitShown("b.db.test", nil, 1, 2); !shared.Equal(first) || p.Orders() != 1 {
+		t.Fatalf("the nodes have placed %d orders", p.Orders())
+	}
+	if caller, err := c.nodes[1].Identify([]*x509.Certificate{first}); err == nil || caller.May(access.AnyUser, "") {
+		t.Error("the public certificate is a credential")
+	}
+	kill()
+	c.ahead.Store(int64(82 * 24 * time.Hour))
+	if c.awaitShown("b.db.test", first, 1, 2); p.Orders() != 2 {
+		t.Errorf("%d orders, want 2", p.Orders())
+	}
+}
+
+func TestPebble_AnotherNodeResumesTheOrder(t *testing.T) {
+	p := acmetest.Start(t)
+	c := newTrio(t, p.Arguments("db.test")...)
+	stuck := p.Settings("db.test")
+	stuck.Hook.Path = "true" // the record never appears
+	a := c.nodes[0]
+	var err error
+	a.serving.public.client, err = acme.New(acme.Options{ACME: stuck, Transport: a.serving.public.transport, Now: a.o.Now, Logger: a.o.Logger})
+	c.must(err)
+	kill := c.run(0)
+	acmetest.Await(t, "the order", func() bool { return p.Orders() == 1 })
+	kill()
+	c.run(1)
+	c.run(2)
+	c.ahead.Store(int64(acme.AttemptTimeout + time.Minute))
+	if c.awaitShown("db.test", nil, 1, 2); p.Orders() != 1 {
+		t.Errorf("%d orders, want 1", p.Orders())
+	}
+}
+
+func TestSealedStore_RefusesANodeThatFellBehind(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	a, b := &sealedStore{c.nodes[0], c.nodes[0].state()}, &sealedStore{c.nodes[1], c.nodes[1].state()}
+	const planted = "a private key"
+	c.must(a.Save(t.Context(), "order", []byte("first")))
+	c.must(a.Save(t.Context(), "order", []byte(planted)))
+	if err := b.Save(t.Context(), "order", []byte("late")); !errors.As(err, new(*state.SecurityConflictError)) {
+		t.Errorf("got %v, want a conflict", err)
+	}
+	if got, err := a.Load("order"); string(got) != planted || bytes.Contains(a.s.serving.public.records.in(a.at)["order"].value.Sealed, got) {
+		t.Errorf("got %q, %v, or it is not sealed", got, err)
+	}
+}
+
+func TestReplace_ReachesAllNodes(t *testing.T) {
+	t.Parallel()
+	c := newTrio(t)
+	pair := &cert.Pair{}
+	var err error
+	pair.Key, err = cert.NewKey()
+	c.must(err)
+	pair.Leaf, err = c.nodes[0].node.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), time.Now())
+	c.must(err)
+	text, err := pair.PEM()
+	c.must(err)
+	c.run(1)
+	key := c.nodes[2].clusterKey.Swap(nil) // it is joining
+	c.must(c.nodes[0].Replace(t.Context(), "", text, ""))
+	c.must(c.nodes[2].o.Cluster.WaitIndex(t.Context(), c.nodes[0].state().Index))
+	c.must(c.nodes[2].startServing(t.Context()))
+	c.nodes[2].clusterKey.Store(key)
+	c.run(2)
+	c.awaitShown("db.test", nil, 0, 1, 2)
+	if _, err := c.nodes[1].Identify([]*x509.Certificate{pair.Leaf}); err == nil {
+		t.Error("an upload that replaces no configured certificate is a credential")
+	}
+
+	c.must(c.nodes[0].checkExpiry(t.Context()))
+	c.ahead.Store(int64(85 * 24 * time.Hour))
+	if c.nodes[0].checkExpiry(t.Context()) == nil {
+		t.Error("no warning five days before the end")
+	}
+	newer := &cert.Pair{Key: pair.Key}
+	newer.Leaf, err = c.nodes[0].node.Load().IssueNode(cert.Node{ClusterID: "other", Hosts: []string{"db.test"}}, pair.Key.Public(), c.nodes[0].o.Now())
+	c.must(err)
+	late := &Service{o: c.nodes[0].o} // it has never seen the upload
+	late.o.FS = memfs.New()
+	c.must(late.openServing(t.Context()))
+	if got, err := late.chooseOwn(late.state(), newer); got != newer {
+		t.Errorf("an old upload has replaced a newer file: %v", err)
+	}
+}
+
+func FuzzParseServerPair(f *testing.F) {
+	f.Add([]byte("-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n"))
+	f.Add([]byte("MAA=\n"))
+	f.Add([]byte{})
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if pair, err := parseServerPair(data, "", "input"); (pair == nil) == (err == nil) {
+			t.Errorf("got %v and %v", pair, err)
+		}
+		_, _, _ = cert.ParseChain(data, "", "input")
+	})
+}

@@ -1,0 +1,73 @@
+package security
+
+import (
+	"bytes"
+	"crypto/x509"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// withIssuer lets c be renewed by the one of the candidates that has signed it. An issuer with the holder's own key does not count: holders could extend their own certificates.
+func (c Client) withIssuer(leaf *x509.Certificate, candidates []*x509.Certificate) Client {
+	for _, issuer := range candidates {
+		if cert.KeyHash(issuer) != c.KeyHash && leaf.CheckSignatureFrom(issuer) == nil {
+			c.IssuerCertificate = issuer.Raw
+		}
+	}
+	return c
+}
+
+// keyIndex is the registered certificate that lasts longest for each key, in one state of the certificates.
+type keyIndex struct {
+	from   *state.SecurityTable
+	latest map[string]Client
+}
+
+func (s *Service) latestWithKey(keyHash string) (Client, bool) {
+	now := s.state()
+	index := s.serving.byKey.Load()
+	if from := now.Security(s.clients.kind); index == nil || index.from != from {
+		index = &keyIndex{from: from, latest: map[string]Client{}}
+		for _, r := range s.clients.in(now) {
+			c, other := r.value, index.latest[r.value.KeyHash]
+			if c.NotAfter.After(other.NotAfter) || c.NotAfter.Equal(other.NotAfter) && c.Thumbprint > other.Thumbprint {
+				index.latest[c.KeyHash] = c
+			}
+		}
+		s.serving.byKey.Store(index)
+	}
+	c, ok := index.latest[keyHash]
+	return c, ok
+}
+
+// findRenewed returns the registered certificate that leaf renews: one with the same key, subject and issuer that ends earlier. The issuer's certificate is the
+// one from the registration, never one that the client presents.
+func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
+	old, ok := s.latestWithKey(cert.KeyHash(leaf))
+	if !ok || !leaf.NotAfter.After(old.NotAfter) {
+		return old, mistake.Unregistered.Errorf("certificate %.64q (%s) is not registered", leaf.Subject.CommonName, cert.Thumbprint(leaf))
+	}
+	verified := len(old.IssuerCertificate) > 0 && s.serving.verdicts.of(cert.Fingerprint(leaf)+old.Thumbprint, s.o.Now(), func() bool {
+		issuer, err1 := x509.ParseCertificate(old.IssuerCertificate)
+		before, err2 := x509.ParseCertificate(old.Certificate)
+		return err1 == nil && err2 == nil && bytes.Equal(leaf.RawSubject, before.RawSubject) && leaf.CheckSignatureFrom(issuer) == nil
+	})
+	if !verified {
+		return old, mistake.UnknownIssuer.Errorf("certificate %.64q (%s) is not registered, and does not count as a renewal of %s", leaf.Subject.CommonName, cert.Thumbprint(leaf), old.Thumbprint)
+	}
+	return old, nil
+}
+
+// removeClient returns the changes that revoke a certificate. It must not come back as the renewal of an older one.
+func (s *Service) removeClient(key string, gone row[Client]) []state.SecurityChange {
+	changes := []state.SecurityChange{s.clients.remove(key).If(gone.etag)}
+	for name, r := range s.clients.in(s.state()) {
+		if c := r.value; c.IssuerCertificate != nil && c.KeyHash == gone.value.KeyHash && c.NotAfter.Before(gone.value.NotAfter) {
+			c.IssuerCertificate = nil
+			changes = append(changes, s.clients.put(name, c).If(r.etag))
+		}
+	}
+	return changes
+}
