@@ -78,6 +78,8 @@ func serve(w http.ResponseWriter, r *http.Request, assets map[string]func() asse
 	head.Set("Content-Security-Policy", policy)
 	head.Set("X-Content-Type-Options", "nosniff")
 	head.Set("Referrer-Policy", "no-referrer")
+	head.Set("Cross-Origin-Opener-Policy", "same-origin") // a page that opens the Studio gets no handle to its window
+	head.Set("Cross-Origin-Resource-Policy", "same-origin")
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
 		head.Set("Allow", "GET, HEAD")
 		http.Error(w, "the Studio is only read", http.StatusMethodNotAllowed)

@@ -52,6 +52,24 @@ func TestHandler_SendsFilesOfTheBinary(t *testing.T) {
 	}
 }
 
+func TestHandler_KeepsOtherOriginsOut(t *testing.T) {
+	for _, path := range []string{"/studio", "/studio/", "/studio/assets/a-1.js", "/studio/nothing"} {
+		head := get(t, "GET", path).Header()
+		for _, c := range [][2]string{
+			{"Content-Security-Policy", "script-src 'self';"},
+			{"Content-Security-Policy", "connect-src 'self';"},
+			{"Content-Security-Policy", "frame-ancestors 'none'"},
+			{"Cross-Origin-Opener-Policy", "same-origin"},
+			{"Cross-Origin-Resource-Policy", "same-origin"},
+			{"X-Content-Type-Options", "nosniff"},
+		} {
+			if got := head.Get(c[0]); !strings.Contains(got, c[1]) {
+				t.Errorf("%s: %s is %q, want %q in it", path, c[0], got, c[1])
+			}
+		}
+	}
+}
+
 func TestHandler_RefusesWhatIsNotThere(t *testing.T) {
 	for _, c := range []struct {
 		method, path string

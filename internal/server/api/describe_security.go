@@ -43,6 +43,6 @@ func describeSecurity() []openapi.Route {
 			Takes: []string{"{Name?: string, Role?: string, ValidForSec?: int, MaxUses?: int}"}, Gives: []string{"201 {" + token + ", Token: string, Command: string}"},
 		},
 		{At: "DELETE /admin/join-tokens", Does: "Revokes a join token.", Query: []openapi.Param{{"id!", "string", "its ID"}}, Gives: []string{"204"}},
-		{At: "GET /certificates/whoami", Does: "Returns the name and the permissions of the caller.", Gives: []string{"200 {" + grant + ", Thumbprint: string, Via: string, UnsecuredUrls: string[]}"}},
+		{At: "GET /certificates/whoami", Does: "Returns the name and the permissions of the caller.", Gives: []string{"200 {" + grant + ", Thumbprint: string, Via: string, UnsecuredUrls: string[], Secured: bool}"}},
 	}
 }

@@ -91,5 +91,6 @@ func (h *handler) getWhoAmI(r *request) error {
 	}
 	return r.json(map[string]any{
 		"Name": c.Name, "Thumbprint": c.ID, "SecurityClearance": c.Clearance, "Permissions": permissionsOf(c.Grant), "Via": c.Via, "UnsecuredUrls": open,
+		"Secured": h.server.Security() != nil,
 	})
 }

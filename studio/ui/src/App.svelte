@@ -3,43 +3,48 @@
   import { tick, untrack, type Component } from "svelte";
   import Bell from "@lucide/svelte/icons/bell";
   import ChevronDown from "@lucide/svelte/icons/chevron-down";
+  import LockOpen from "@lucide/svelte/icons/lock-open";
   import Moon from "@lucide/svelte/icons/moon";
   import Search from "@lucide/svelte/icons/search";
   import Sun from "@lucide/svelte/icons/sun";
+  import User from "@lucide/svelte/icons/user";
 
+  import Account from "./components/Account.svelte";
   import Confirm from "./components/Confirm.svelte";
   import Keys from "./components/Keys.svelte";
   import Notices from "./components/Notices.svelte";
   import Palette from "./components/Palette.svelte";
   import Problem from "./components/Problem.svelte";
+  import { exposure } from "./lib/exposure";
   import { bytes, many } from "./lib/format";
+  import { needed } from "./lib/grants";
   import { readable, shortcuts } from "./lib/keys";
   import { follow, isRunning, notices, operations } from "./lib/notices.svelte";
   import { departure, go, guard, link, place } from "./lib/router.svelte";
+  import { isAuthenticated, may, session } from "./lib/session.svelte";
   import { switchTheme, theme } from "./lib/settings.svelte";
   import { current, enter, refresh, server } from "./lib/state.svelte";
-  import { find, groups, views, type View } from "./views";
+  import { find, groups, isOffered, views, type View } from "./views";
 
   let searching = $state<"" | "everything" | "databases">("");
   let keys = $state(false); // shows them
+  let account = $state(false); // shows it
   let shown = $state.raw<{ view: View; Component: Component }>(); // as soon as it is loaded
   let failure = $state<unknown>(null);
   let nav: HTMLElement;
   let main: HTMLElement;
 
+  const me = $derived(session.me!);
+  const exposed = $derived(exposure(me));
   const view = $derived(find(place.view, place.database));
   const menu = $derived(
     groups
-      .map((name) => ({ name, list: views.filter((v) => v.group === name && (v.of !== "database" || place.database)) }))
+      .map((name) => ({ name, list: views.filter((v) => v.group === name && isOffered(v, place.database)) }))
       .filter((group) => group.list.length > 0),
   );
   const stale = $derived(current.stats?.Indexes.filter((i) => i.IsStale).length ?? 0);
   const running = $derived(operations.list.filter(isRunning).length);
 
-  // What the address asks for comes while the frame is drawn.
-  void find(place.view, place.database)
-    ?.load()
-    .catch(() => {}); // told below
   if (place.database) enter(place.database);
   else void refresh();
 
@@ -67,7 +72,6 @@
   });
 
   $effect(() => {
-    document.documentElement.dataset.theme = theme.now;
     document.title = [view?.title, place.database, "Rookery"].filter(Boolean).join(" · ");
   });
 
@@ -143,14 +147,36 @@
     <button class="button bare icon" aria-label={theme.now === "dark" ? "Light theme" : "Dark theme"} onclick={switchTheme}>
       {#if theme.now === "dark"}<Sun size={16} />{:else}<Moon size={16} />{/if}
     </button>
+    {#if isAuthenticated()}
+      <button class="button bare me" aria-label="Signed in as {me.Name}" onclick={() => (account = true)}>
+        <User size={16} /><span>{me.Name}</span>
+      </button>
+    {/if}
   </header>
 
   <main id="view" tabindex="-1" bind:this={main}>
+    {#if exposed}
+      <p class="exposed" role="alert">
+        <LockOpen size={15} />
+        <span>
+          {exposed}
+          {#if view?.path !== "access"}<a href={link("access", {}, "")}>Secure this node</a>{/if}
+        </span>
+      </p>
+    {/if}
     {#if !server.reachable}<p class="away" role="alert">Can't reach the server. Reconnecting…</p>{/if}
     {#if failure}
       <Problem error={failure} retry={() => location.reload()} />
     {:else if !view}
       <p class="nothing">This view doesn't exist. <a href={link("databases", {}, "")}>Go to databases</a></p>
+    {:else if !may(view.needs)}
+      <section class="nothing">
+        <h2>You don't have access to this view</h2>
+        <p>
+          It requires {needed(view.needs, place.database)}, and you are signed in as {me.Name}. Ask an operator for access, or
+          <a href={link("databases", {}, "")}>go to your databases</a>.
+        </p>
+      </section>
     {:else if shown?.view === view}
       <!-- Until then nothing: the view before would take this address for its own. -->
       {#key `${place.database}/${place.view}`}<div class="shown"><shown.Component /></div>{/key}
@@ -167,6 +193,11 @@
       {#if current.stats.CountOfDocumentsConflicts}<b class="bad">{many(current.stats.CountOfDocumentsConflicts, "conflict")}</b>{/if}
     {/if}
     <button class="link push" onclick={() => (keys = true)}>Shortcuts</button>
+    {#if !isAuthenticated()}
+      <a class="open warn" href={link("access", {}, "")} title="This node accepts requests without authentication">
+        <LockOpen size={12} /> Not secured
+      </a>
+    {/if}
     <span>Node {server.node}</span>
     <span>Rookery {server.version}</span>
   </footer>
@@ -174,6 +205,7 @@
 
 {#if searching}<Palette databases={searching === "databases"} close={() => (searching = "")} />{/if}
 {#if keys}<Keys close={() => (keys = false)} />{/if}
+{#if account}<Account {me} close={() => (account = false)} />{/if}
 <Notices />
 {#if departure.to}
   <Confirm title="Leave without saving?" act="Leave" yes={leave} close={() => (departure.to = "")}>
@@ -316,6 +348,11 @@
     margin-left: 28px;
     font: var(--small) var(--font);
   }
+  .me span {
+    max-width: min(200px, 20vw);
+    overflow: hidden;
+    text-overflow: ellipsis;
+  }
   .bell {
     position: relative;
   }
@@ -348,6 +385,18 @@
     background: var(--bad-back);
     color: var(--bad);
   }
+  .exposed {
+    display: flex;
+    align-items: center;
+    gap: 8px;
+    padding: 7px 16px;
+    background: #b3261e; /* in both themes */
+    color: #fff;
+  }
+  .exposed a {
+    color: inherit;
+    outline-color: #fff;
+  }
   .nothing {
     padding: 24px 16px;
   }
@@ -364,6 +413,12 @@
     font-size: var(--small);
     white-space: nowrap;
   }
+  .open {
+    display: flex;
+    align-items: center;
+    gap: 4px;
+    height: 24px;
+  }
   .push {
     margin-left: auto;
   }
@@ -375,6 +430,9 @@
     }
     nav {
       max-height: 40vh;
+    }
+    kbd {
+      display: none;
     }
   }
 </style>

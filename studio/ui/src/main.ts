@@ -1,6 +1,6 @@
 import { mount } from "svelte";
 
-import App from "./App.svelte";
+import Gate from "./Gate.svelte";
 import "./app.css";
 
-mount(App, { target: document.getElementById("app")! });
+mount(Gate, { target: document.getElementById("app")! });

@@ -28,6 +28,9 @@ import Package from "@lucide/svelte/icons/package";
 import Radio from "@lucide/svelte/icons/radio";
 import ScrollText from "@lucide/svelte/icons/scroll-text";
 import Timer from "@lucide/svelte/icons/timer";
+import KeyRound from "@lucide/svelte/icons/key-round";
+
+import { may, type Permission } from "./lib/session.svelte";
 
 type Icon = typeof Database;
 
@@ -38,6 +41,7 @@ export interface View {
   path: string; // in the address, behind the database for views of one
   title: string;
   of: "server" | "database" | "both"; // both: of the database the user is in, or of the server when there is none
+  needs: Permission; // to open it; where there is no database, only operators have the permissions of databases
   group?: (typeof groups)[number]; // its heading in the menu; a view without one is reached from others
   under?: string; // the path of the one that is marked in the menu, for a view without a heading
   icon?: Icon;
@@ -56,6 +60,7 @@ export const views: View[] = [
     path: "overview",
     title: "Overview",
     of: "database",
+    needs: "read",
     group: "",
     icon: Gauge,
     words: "dashboard live charts requests writes indexing size",
@@ -65,6 +70,7 @@ export const views: View[] = [
     path: "documents",
     title: "Documents",
     of: "database",
+    needs: "read",
     group: "Documents",
     icon: FileText,
     words: "collections table list export csv json delete",
@@ -74,6 +80,7 @@ export const views: View[] = [
     path: "document",
     title: "Document",
     of: "database",
+    needs: "read",
     under: "documents",
     load: () => besideEditor(import("./views/document/Document.svelte")),
   },
@@ -81,6 +88,7 @@ export const views: View[] = [
     path: "query",
     title: "Query",
     of: "database",
+    needs: "read",
     group: "Documents",
     icon: Search,
     words: "rql search select facets map timings explain",
@@ -90,6 +98,7 @@ export const views: View[] = [
     path: "conflicts",
     title: "Conflicts",
     of: "database",
+    needs: "read",
     group: "Documents",
     icon: GitMerge,
     words: "versions resolve merge",
@@ -99,6 +108,7 @@ export const views: View[] = [
     path: "revisions-bin",
     title: "Revisions bin",
     of: "database",
+    needs: "read",
     group: "Documents",
     icon: History,
     words: "deleted documents restore",
@@ -108,6 +118,7 @@ export const views: View[] = [
     path: "compare-exchange",
     title: "Compare-exchange",
     of: "database",
+    needs: "read",
     group: "Documents",
     icon: ArrowLeftRight,
     words: "cmpxchg cluster values atomic guards",
@@ -117,6 +128,7 @@ export const views: View[] = [
     path: "identities",
     title: "Identities",
     of: "database",
+    needs: "read",
     group: "Documents",
     icon: Hash,
     words: "ids numbers",
@@ -126,6 +138,7 @@ export const views: View[] = [
     path: "indexes",
     title: "Indexes",
     of: "database",
+    needs: "read",
     group: "Indexes",
     icon: Layers,
     words: "stale progress reset pause lock priority",
@@ -135,15 +148,24 @@ export const views: View[] = [
     path: "index",
     title: "Index",
     of: "database",
+    needs: "read",
     under: "indexes",
     words: "new definition map reduce fields",
     load: () => besideEditor(import("./views/indexes/Index.svelte")),
   },
-  { path: "terms", title: "Index terms", of: "database", under: "indexes", load: () => import("./views/indexes/Terms.svelte") },
+  {
+    path: "terms",
+    title: "Index terms",
+    of: "database",
+    needs: "read",
+    under: "indexes",
+    load: () => import("./views/indexes/Terms.svelte"),
+  },
   {
     path: "index-errors",
     title: "Indexing errors",
     of: "database",
+    needs: "read",
     under: "indexes",
     words: "failed",
     load: () => import("./views/indexes/Errors.svelte"),
@@ -152,6 +174,7 @@ export const views: View[] = [
     path: "index-performance",
     title: "Indexing performance",
     of: "database",
+    needs: "read",
     group: "Indexes",
     icon: ChartGantt,
     words: "batches slow speed timeline steps",
@@ -161,6 +184,7 @@ export const views: View[] = [
     path: "map-reduce",
     title: "Map-reduce",
     of: "database",
+    needs: "read",
     group: "Indexes",
     icon: Network,
     words: "results groups tree rows partial",
@@ -170,6 +194,7 @@ export const views: View[] = [
     path: "patch",
     title: "Patch",
     of: "database",
+    needs: "write",
     group: "Data",
     icon: Wand,
     words: "update script javascript change many",
@@ -179,6 +204,7 @@ export const views: View[] = [
     path: "import",
     title: "Import",
     of: "database",
+    needs: "admin",
     group: "Data",
     icon: Upload,
     words: "dump csv json lines file restore load",
@@ -188,6 +214,7 @@ export const views: View[] = [
     path: "export",
     title: "Export",
     of: "database",
+    needs: "read",
     group: "Data",
     icon: Download,
     words: "dump csv json lines file download",
@@ -197,6 +224,7 @@ export const views: View[] = [
     path: "operations",
     title: "Operations",
     of: "both",
+    needs: "read",
     group: "Data",
     icon: ListChecks,
     words: "running progress cancel long work",
@@ -206,6 +234,7 @@ export const views: View[] = [
     path: "statistics",
     title: "Statistics",
     of: "database",
+    needs: "read",
     group: "Database",
     icon: ChartColumn,
     words: "counts sizes change vector transactions stats",
@@ -215,6 +244,7 @@ export const views: View[] = [
     path: "keeping",
     title: "Revisions & expiration",
     of: "database",
+    needs: "read",
     group: "Database",
     icon: CalendarClock,
     words: "configuration expiry refresh retention history delete",
@@ -224,6 +254,7 @@ export const views: View[] = [
     path: "settings",
     title: "Settings",
     of: "database",
+    needs: "admin",
     group: "Database",
     icon: Settings,
     words: "configuration options",
@@ -233,6 +264,7 @@ export const views: View[] = [
     path: "io",
     title: "Disk I/O",
     of: "both",
+    needs: "read",
     group: "Diagnostics",
     icon: Activity,
     words: "journal flush sync writes timeline slow",
@@ -242,6 +274,7 @@ export const views: View[] = [
     path: "running-queries",
     title: "Running queries",
     of: "both",
+    needs: "read",
     group: "Diagnostics",
     icon: Timer,
     words: "slow kill now",
@@ -251,6 +284,7 @@ export const views: View[] = [
     path: "storage",
     title: "Storage",
     of: "both",
+    needs: "read",
     group: "Diagnostics",
     icon: HardDrive,
     words: "disk space size report pages free tables trees journals",
@@ -260,6 +294,7 @@ export const views: View[] = [
     path: "memory",
     title: "Memory",
     of: "both",
+    needs: "operator",
     group: "Diagnostics",
     icon: MemoryStick,
     words: "processor cpu goroutines garbage collection heap",
@@ -269,6 +304,7 @@ export const views: View[] = [
     path: "traffic",
     title: "Traffic watch",
     of: "both",
+    needs: "operator",
     group: "Diagnostics",
     icon: Radio,
     words: "requests http watch slow failed rates",
@@ -278,6 +314,7 @@ export const views: View[] = [
     path: "logs",
     title: "Logs",
     of: "both",
+    needs: "operator",
     group: "Diagnostics",
     icon: ScrollText,
     words: "logs errors warnings messages download level",
@@ -287,6 +324,7 @@ export const views: View[] = [
     path: "debug-package",
     title: "Debug package",
     of: "both",
+    needs: "admin",
     group: "Diagnostics",
     icon: Package,
     words: "support help trouble archive zip download",
@@ -296,6 +334,7 @@ export const views: View[] = [
     path: "cluster",
     title: "Cluster",
     of: "server",
+    needs: "operator",
     group: "Server",
     icon: Server,
     words: "nodes members leader replication lag join add remove topology",
@@ -305,15 +344,45 @@ export const views: View[] = [
     path: "databases",
     title: "Databases",
     of: "server",
+    needs: "user",
     group: "Server",
     icon: Database,
     words: "create delete new",
     load: () => import("./views/databases/Databases.svelte"),
   },
   {
+    path: "access",
+    title: "Access",
+    of: "server",
+    needs: "operator",
+    group: "Server",
+    icon: KeyRound,
+    words: "security users permissions certificates api keys join tokens revoke tls",
+    load: () => import("./views/access/Access.svelte"),
+  },
+  {
+    path: "audit",
+    title: "Audit log",
+    of: "server",
+    needs: "operator",
+    under: "access",
+    words: "security refused sign-in login verify",
+    load: () => import("./views/access/Access.svelte"),
+  },
+  {
+    path: "authority",
+    title: "Certificate authority",
+    of: "server",
+    needs: "operator",
+    under: "access",
+    words: "security ca node certificates rotate renew tls",
+    load: () => import("./views/access/Access.svelte"),
+  },
+  {
     path: "settings",
     title: "Server settings",
     of: "server",
+    needs: "operator",
     group: "Server",
     icon: Settings,
     words: "configuration options environment",
@@ -323,5 +392,8 @@ export const views: View[] = [
 
 // isAt tells whether a view is there for a database, or for the server when its name is empty.
 export const isAt = (v: View, database: string) => v.of === "both" || v.of === (database ? "database" : "server");
+
+// isOffered tells whether the menu and the search lead to a view while the user is in a database, or in none.
+export const isOffered = (v: View, database: string) => (v.of !== "database" || database !== "") && may(v.needs, database);
 
 export const find = (path: string, database: string) => views.find((v) => v.path === path && isAt(v, database));

@@ -2,8 +2,10 @@
 
 import assert from "node:assert/strict";
 import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
+import https from "node:https";
 import { createRequire } from "node:module";
 import path from "node:path";
+import { buffer } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 
 import { chromium } from "playwright-core";
@@ -13,6 +15,8 @@ import { Server, tempDir } from "../../../test/e2e/server.mjs";
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const PICTURES = fileURLToPath(new URL("../../../docs/studio", import.meta.url));
 const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
+// The last one gives this machine a name that pages don't take for loopback.
+const FLAGS = ["--disable-background-networking", "--disable-sync", "--host-resolver-rules=MAP db.rookery.test 127.0.0.1"];
 
 // browserPath is the browser of ROOKERY_BROWSER, or the first one on PATH.
 export function browserPath() {
@@ -34,12 +38,17 @@ export { tempDir };
 
 export class Studio {
   // open starts a server and a browser, both gone when the suite t ends. sample: with the sample data in database Northwind; args: settings of the server.
-  static async open(t, { sample = false, args = ["--RunInMemory=true"] } = {}) {
+  // secured: with TLS, and call is its first administrator.
+  static async open(t, { sample = false, secured = false, args = ["--RunInMemory=true"] } = {}) {
     const studio = new Studio();
     t.after(() => studio.browser?.close()); // before the end of the server, which pages would complain about
-    studio.server = await Server.start(t, args);
+    if (secured) {
+      studio.dir = tempDir(t);
+      args = ["--secure", "--ServerUrl=https://127.0.0.1:0", `--DataDir=${studio.dir}`, ...args];
+    }
+    studio.server = await Server.start(t, args, secured ? { startMs: 60_000 } : {}); // finding an RSA key takes a random time
     studio.url = studio.server.url;
-    studio.browser = await chromium.launch({ executablePath: browserPath(), args: ["--disable-background-networking", "--disable-sync"] });
+    studio.browser = await chromium.launch({ executablePath: browserPath(), args: FLAGS });
     t.after(() => assert.deepEqual(studio.errors, [], "errors on the console")); // last: what follows a hook that fails is left out
     if (sample) {
       await studio.call("PUT", "/admin/databases?name=Northwind", { DatabaseName: "Northwind" });
@@ -52,15 +61,55 @@ export class Studio {
 
   // call speaks with the server past the browser.
   async call(method, to, body) {
-    const answer = await fetch(this.url + to, { method, body: body === undefined ? undefined : JSON.stringify(body) });
+    const content = body === undefined ? undefined : JSON.stringify(body);
+    const answer = await (this.dir ? this.#asAdmin(method, to, content) : fetch(this.url + to, { method, body: content }));
     assert.ok(answer.ok, `${method} ${to}: ${answer.status} ${answer.ok ? "" : await answer.text()}`);
     const text = await answer.text();
     return text === "" ? undefined : JSON.parse(text);
   }
 
+  // file returns one of the certificates of a secured server.
+  file(name) {
+    return readFileSync(path.join(this.dir, "certificates", name));
+  }
+
+  // fetch takes no client certificate.
+  async #asAdmin(method, to, body = "") {
+    const pem = this.file("admin.pem");
+    const options = { method, ca: this.file("ca.pem"), cert: pem, key: pem, headers: { "Content-Length": Buffer.byteLength(body) } };
+    const answer = await new Promise((resolve, reject) =>
+      https
+        .request(this.url + to, options, resolve)
+        .on("error", reject)
+        .end(body),
+    );
+    const content = await buffer(answer);
+    return new Response(content.length ? content : null, { status: answer.statusCode });
+  }
+
+  // key creates an API key: key("ada", { Northwind: "Read" }), key("ops", "Operator").
+  key(Account, rights, more = {}) {
+    const grant = typeof rights === "string" ? { SecurityClearance: rights } : { SecurityClearance: "ValidUser", Permissions: rights };
+    return this.call("POST", "/admin/api-keys", { Account, Name: "first", ...grant, ...more });
+  }
+
   // page opens the Studio at a place such as "#/databases", after prepare(page). Errors on its console fail the test, unless expected(text) says that they belong to it.
-  async page(place = "", { theme = "light", expected = () => false, width = 1280, height = 800, prepare = () => {} } = {}) {
-    const context = await this.browser.newContext({ viewport: { width, height }, colorScheme: theme, acceptDownloads: true });
+  // The browser has a certificate ({ pfx }, or { cert, key } as PEM), or a session from an API key, or neither.
+  async page(
+    place = "",
+    { theme = "light", expected = () => false, width = 1280, height = 800, prepare = () => {}, certificate, key } = {},
+  ) {
+    const context = await this.browser.newContext({
+      viewport: { width, height },
+      colorScheme: theme,
+      acceptDownloads: true,
+      ignoreHTTPSErrors: true, // the browser doesn't know the cluster's authority
+      clientCertificates: certificate && [{ origin: this.url, ...certificate }],
+    });
+    if (key) {
+      const answer = await context.request.post(`${this.url}/studio-session`, { data: { Key: key }, headers: { Origin: this.url } });
+      assert.equal(answer.status(), 204, await answer.text());
+    }
     const page = await context.newPage();
     page.on("console", (message) => message.type() === "error" && !expected(message.text()) && this.errors.push(message.text()));
     page.on("pageerror", (error) => this.errors.push(String(error)));
@@ -69,6 +118,15 @@ export class Studio {
     await page.goto(`${this.url}/studio/${place}`);
     return page;
   }
+}
+
+// refused is for the option expected: the server has turned a request down.
+export const refused = (text) => text.includes("status of 403");
+
+// signIn fills in the sign-in page.
+export async function signIn(page, key) {
+  await page.getByLabel("API key", { exact: true }).fill(key);
+  await page.getByRole("button", { name: "Sign in", exact: true }).click();
 }
 
 // accessible holds what page shows now against the rules of WCAG 2.2 AA.

@@ -56,3 +56,123 @@ test("markup in documents is shown, and never run", async (t) => {
     await page.context().close();
   }
 });
+
+// Ways to run a script, each of which calls ran(), in each of the ways to break out of what surrounds a text.
+const SCRIPTS = [
+  "<script>ran()</script>",
+  "<img src=x onerror=ran()>",
+  "<svg onload=ran()>",
+  "<svg><script>ran()</script></svg>",
+  "<svg><animate onbegin=ran() attributeName=x dur=1s>",
+  "<iframe srcdoc='<script>ran()</script>'>",
+  "<iframe src=javascript:ran()>",
+  "<object data=javascript:ran()>",
+  "<details open ontoggle=ran()>",
+  "<input autofocus onfocus=ran()>",
+  "<video><source onerror=ran()>",
+  "<audio src=x onerror=ran()>",
+  "<style onload=ran()></style>",
+  "<link rel=stylesheet href=x onerror=ran()>",
+  "<a href=javascript:ran()>x</a>",
+  "<math><mtext><img src=x onerror=ran()>",
+  "&lt;img src=x onerror=ran()&gt;",
+  " onfocus=ran() autofocus ",
+  "javascript:ran()",
+  "{ran()}${ran()}{{ran()}}",
+];
+const ESCAPES = ["", '"', "'", '">', "'>", "-->", "</script>", "</title>", "</textarea>", "]]></pre>"];
+const CORPUS = ESCAPES.flatMap((escape) => SCRIPTS.map((script) => escape + script));
+
+// watch counts what has run, and what only the content policy has stopped: the Studio must not need it.
+const watch = (page) =>
+  page.addInitScript(() => {
+    globalThis.incidents = [];
+    globalThis.ran = () => incidents.push("ran");
+    addEventListener("securitypolicyviolation", (event) =>
+      incidents.push(`${event.violatedDirective}: ${event.sample || event.blockedURI}`),
+    );
+  });
+
+async function assertHarmless(page, where) {
+  const live = await page
+    .locator("body *")
+    .evaluateAll((all) =>
+      all
+        .filter(
+          (e) =>
+            [...e.attributes].some(
+              (a) => a.name.startsWith("on") || (/^(href|src|data)$/.test(a.name) && a.value.startsWith("javascript:")),
+            ) || e.matches("script, iframe, object"),
+        )
+        .map((e) => e.outerHTML),
+    );
+  assert.deepEqual([...live, ...(await page.evaluate(() => incidents))], [], where);
+}
+
+test("200 documents with scripts in their IDs, names and values run nothing", async (t) => {
+  assert.equal(new Set(CORPUS).size, 200);
+  const studio = await Studio.open(t);
+  await studio.call("PUT", "/admin/databases?name=Notes", { DatabaseName: "Notes" });
+  const idOf = (i) => `${CORPUS[i]}#${i}`;
+  const Commands = CORPUS.map((text, i) => ({
+    Type: "PUT",
+    Id: idOf(i),
+    Document: { Text: text, [text]: [{ [text]: text }], "@metadata": { "@collection": `${text}#` } },
+  }));
+  await studio.call("POST", "/databases/Notes/bulk_docs", { Commands });
+
+  // Tables draw the rows that are in sight: in this window, all.
+  const tall = await studio.page("#/db/Notes/documents", { height: 8000, prepare: watch });
+  for (const place of ["documents", `query?q=${encodeURIComponent("from @all_docs")}`, "statistics"]) {
+    await tall.goto(`${studio.url}/studio/#/db/Notes/${place}`);
+    await tall.getByRole("heading", { level: 1, name: new RegExp(place.slice(0, 5), "i") }).waitFor();
+    await tall.getByRole("row").filter({ hasText: "ran()" }).nth(199).waitFor();
+    await assertHarmless(tall, place);
+  }
+  await tall.context().close();
+
+  const page = await studio.page("#/db/Notes/documents", { prepare: watch });
+  for (const i of CORPUS.keys()) {
+    await page.evaluate((id) => (location.hash = `#/db/Notes/document?${new URLSearchParams({ id })}`), idOf(i));
+    await page.getByRole("textbox", { name: `Document ${idOf(i)}`, exact: true }).waitFor();
+    await assertHarmless(page, idOf(i));
+  }
+
+  // Should markup get into the page after all, the policy stops it; and this test would have noticed.
+  const before = studio.errors.length;
+  await page.evaluate(() => document.body.insertAdjacentHTML("beforeend", "<details open ontoggle=ran()>"));
+  await page.waitForFunction(() => incidents.length > 0);
+  assert.match((await page.evaluate(() => incidents)).join(), /^script-src/);
+  await assert.rejects(assertHarmless(page));
+  await page.context().close();
+  studio.errors.length = before;
+});
+
+test("scripts in the names of credentials run nothing", async (t) => {
+  const studio = await Studio.open(t, { secured: true, args: [] });
+  const names = CORPUS.filter((_, i) => i % 21 === 0 || i < SCRIPTS.length).map((name) => name.trim());
+  const keys = [];
+  for (const Name of names) {
+    keys.push(await studio.key(Name, "ClusterAdmin", { Name }));
+    await studio.call("POST", "/admin/join-tokens", { Name, Role: "Member" });
+  }
+  const [{ Thumbprint }] = (await studio.call("GET", "/admin/certificates")).Results;
+  await studio.call("POST", "/admin/certificates/edit", { Thumbprint, Name: names[1], SecurityClearance: "ClusterAdmin" });
+  await studio.key("after the new name", {});
+
+  const page = await studio.page("#/access", { key: keys[1].Key, prepare: watch });
+  await page
+    .getByRole("row")
+    .filter({ hasText: "ran()" })
+    .nth(2 * names.length)
+    .waitFor();
+  for (const button of [/^Signed in as/, /^Edit <img.*\//, /^Revoke <img.*\//, /^Replace <img[^/]*$/]) {
+    await page.getByRole("button", { name: button }).first().click();
+    await page.getByRole("dialog").getByRole("heading", { name: "ran()" }).waitFor();
+    await assertHarmless(page, String(button));
+    await page.keyboard.press("Escape");
+  }
+  await page.getByRole("link", { name: "Audit log" }).click();
+  await page.getByRole("region", { name: "Audit log" }).getByText("ran()").first().waitFor();
+  await assertHarmless(page, "audit log");
+});

@@ -5,6 +5,7 @@
   import { time } from "../lib/format";
   import { dismiss, dismissAll, hide, notices, operations } from "../lib/notices.svelte";
   import { link } from "../lib/router.svelte";
+  import { may } from "../lib/session.svelte";
   import Operation from "./Operation.svelte";
 
   const SHOWN = 10; // operations
@@ -48,7 +49,7 @@
       {#each operations.list.slice(0, SHOWN) as o (`${o.database}/${o.Id}`)}
         <Operation operation={o} />
       {/each}
-      {#if operations.list.length > 0}
+      {#if operations.list.length > 0 && may("read")}
         <a href={link("operations")} onclick={() => center.hidePopover()}>All operations</a>
       {/if}
       {#if notices.past.length > 0}<button class="button" onclick={dismissAll}>Dismiss all</button>{/if}

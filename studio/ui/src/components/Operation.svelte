@@ -3,6 +3,7 @@
   import { ago } from "../lib/format";
   import { cancel, isRunning, type Operation } from "../lib/notices.svelte";
   import { shareOf, tells, titleOf, took } from "../lib/operations";
+  import { may } from "../lib/session.svelte";
 
   let { operation: o }: { operation: Operation } = $props();
 </script>
@@ -19,7 +20,9 @@
   {#if isRunning(o)}
     <p class="soft small">
       Running for {took(o)}
-      <button class="button" disabled={o.Killed} onclick={() => cancel(o)}>{o.Killed ? "Canceling…" : "Cancel"}</button>
+      {#if may("write", o.database)}<button class="button" disabled={o.Killed} onclick={() => cancel(o)}>
+          {o.Killed ? "Canceling…" : "Cancel"}
+        </button>{/if}
     </p>
   {:else}
     <p class="soft small">Took {took(o)}, started {ago(o.StartTime)}</p>

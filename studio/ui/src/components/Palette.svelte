@@ -3,8 +3,9 @@
   import { get, isAborted, of } from "../lib/api";
   import { modal } from "../lib/modal";
   import { go, link, place } from "../lib/router.svelte";
+  import { may } from "../lib/session.svelte";
   import { current, server } from "../lib/state.svelte";
-  import { views } from "../views";
+  import { isOffered, views } from "../views";
 
   let { databases, close }: { databases: boolean; close: () => void } = $props(); // databases: only those
 
@@ -23,7 +24,7 @@
 
   const all = $derived<Found[]>([
     ...views
-      .filter((v) => v.group !== undefined && (v.of !== "database" || place.database))
+      .filter((v) => (v.group !== undefined || v.of === "server") && isOffered(v, place.database))
       .map((v) => ({ kind: "View", text: v.title, to: link(v.path, {}, v.of === "server" ? "" : place.database), words: v.words })),
     ...(server.databases ?? []).map((d) => ({ kind: "Database", text: d.Name, to: link("documents", {}, d.Name) })),
     ...Object.keys(current.collections).map((name) => ({ kind: "Collection", text: name, to: link("documents", { collection: name }) })),
@@ -54,7 +55,7 @@
   $effect(() => {
     const start = typed.trim();
     chosen = 0;
-    if (!start || !place.database || databases) {
+    if (!start || !place.database || databases || !may("read")) {
       documents = [];
       return;
     }

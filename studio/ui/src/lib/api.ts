@@ -1,5 +1,9 @@
 // The one road to the server: the public HTTP API, with the errors it sends as errors here.
 
+import { untrack } from "svelte";
+
+import { identify, session, signedIn } from "./session.svelte";
+
 // The server's root: the Studio lies one folder below it, whatever a proxy puts before.
 export const root = new URL("..", document.baseURI);
 
@@ -44,7 +48,23 @@ export function address(path: string, query: Query = {}): URL {
 }
 
 // send makes a request and returns its answer, of which only the head has come. It throws ApiError for answers from 400 on.
-export async function send(method: string, path: string, { query, body, headers, signal }: CallOptions = {}): Promise<Response> {
+// When the session has ended, a GET waits for the next sign-in. Anything else fails: it may no longer be wanted by then.
+export async function send(method: string, path: string, options?: CallOptions): Promise<Response> {
+  for (;;) {
+    if (untrack(() => session.refusal !== null)) await signedIn();
+    try {
+      return await sendOnce(method, path, options);
+    } catch (e) {
+      if (!(e instanceof ApiError) || e.status !== 403) throw e;
+      await identify(); // the session has ended, or the user's rights have changed
+      if (session.refusal === null) throw e;
+      if (method !== "GET") throw new Error("You were signed out, so nothing was changed. Try again.");
+    }
+  }
+}
+
+// sendOnce is send whether or not anybody is signed in.
+export async function sendOnce(method: string, path: string, { query, body, headers, signal }: CallOptions = {}): Promise<Response> {
   const asIs = body === undefined || typeof body === "string" || body instanceof Blob || body instanceof FormData;
   const response = await fetch(address(path, query), {
     method,

@@ -1,6 +1,7 @@
 // Feeds of the server over WebSockets: JSON messages for as long as someone listens, through broken connections.
 
 import { address, type Query } from "./api";
+import { identify, isAuthenticated, signedIn } from "./session.svelte";
 
 const PAUSE_MS = [250, 500, 1000, 2000, 5000]; // before each new try; the last one repeats
 
@@ -49,9 +50,16 @@ export function listen<T = any>(path: string, listener: Listener<T>, query?: Que
     socket.onclose = () => {
       if (over) return;
       listener.closed?.();
-      timer = setTimeout(connect, PAUSE_MS[Math.min(tries++, PAUSE_MS.length - 1)]);
+      timer = setTimeout(reconnect, PAUSE_MS[Math.min(tries++, PAUSE_MS.length - 1)]);
     };
   }
+
+  // A socket doesn't say why it was refused, and trying again doesn't help when the session has ended.
+  async function reconnect() {
+    if (isAuthenticated()) await identify().then(signedIn);
+    if (!over) connect();
+  }
+
   connect();
   return feed;
 }

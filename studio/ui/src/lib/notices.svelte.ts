@@ -1,6 +1,7 @@
 // What the user is told outside the view they are in: short messages, and long operations with their progress.
 
 import { get, messageOf, of, post } from "./api";
+import { may } from "./session.svelte";
 
 const SHOWN_MS = 6000;
 const BUSY_MS = 1000; // between two looks at operations while one runs
@@ -89,7 +90,7 @@ async function look() {
     }
   };
   const names = new Set(["", database, ...[...waiting.keys()].map((key) => key.slice(0, key.lastIndexOf("/")))]);
-  const lists = await Promise.all([...names].map(from));
+  const lists = await Promise.all([...names].filter((db) => may("read", db)).map(from));
   operations.list = lists.flat().sort((a, b) => b.StartTime.localeCompare(a.StartTime));
   for (const o of operations.list) {
     if (isRunning(o)) continue;

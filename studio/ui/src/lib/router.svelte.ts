@@ -44,6 +44,8 @@ export function guard(dirty: (() => boolean) | undefined) {
   unsaved = dirty;
 }
 
+export const hasUnsaved = () => unsaved?.() ?? false;
+
 addEventListener("beforeunload", (event) => {
   if (unsaved?.()) event.preventDefault();
 });

@@ -1,6 +1,9 @@
 // What the frame shows of the server whatever the view: its databases, and the figures of the one the user is in.
 
+import { untrack } from "svelte";
+
 import { get, isAborted, of } from "./api";
+import { identify, isAuthenticated, session } from "./session.svelte";
 
 const PAUSE_MS = 3000;
 
@@ -49,6 +52,8 @@ export async function refresh() {
   looking?.abort();
   const { signal } = (looking = new AbortController());
   try {
+    // Rights change while the page is open. An effect that calls this must not depend on what it changes.
+    if (untrack(() => server.databases && isAuthenticated() && session.refusal === null)) await identify();
     await Promise.all([refreshDatabases(), server.version ? null : refreshServer()]);
     const { name } = current;
     if (name && server.databases!.some((d) => d.Name.toLowerCase() === name.toLowerCase() && !d.Disabled)) {
@@ -70,7 +75,7 @@ export async function refresh() {
 
 document.addEventListener("visibilitychange", () => {
   if (document.hidden) clearTimeout(timer);
-  else void refresh();
+  else if (session.me) void refresh();
 });
 
 // enter makes name the database whose figures are shown; empty for none.

@@ -8,6 +8,7 @@
   import { elements, members, plain } from "../../lib/json";
   import { Pages } from "../../lib/pages.svelte";
   import { place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import Value from "./Value.svelte";
   import { isGuard, type Exchange } from "./exchange";
 
@@ -54,7 +55,7 @@
 
 <div class="view">
   <div class="bar">
-    <button class="button main" onclick={() => (creating = true)}><Plus size={15} /> New value</button>
+    {#if may("write")}<button class="button main" onclick={() => (creating = true)}><Plus size={15} /> New value</button>{/if}
     <input
       class="input push"
       type="search"

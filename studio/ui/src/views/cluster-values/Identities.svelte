@@ -4,6 +4,7 @@
   import { isAborted, of, post, send } from "../../lib/api";
   import { members } from "../../lib/json";
   import { place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
 
   const db = place.database;
   let list = $state.raw<[string, string][] | null>(null);
@@ -40,12 +41,12 @@
 </script>
 
 <div class="view">
-  <form class="bar" onsubmit={(event) => (event.preventDefault(), submit())}>
-    <input class="input" aria-label="Prefix" placeholder="Prefix, e.g. users|" bind:value={name} autocomplete="off" spellcheck="false" />
-    <input class="input" aria-label="Latest value" placeholder="Latest value" inputmode="numeric" bind:value autocomplete="off" />
-    <button class="button" disabled={!isValid}>Set</button>
-    <span class="soft">The next document gets this value plus one. Lowering it can lead to duplicate IDs.</span>
-  </form>
+  {#if may("write")}<form class="bar" onsubmit={(event) => (event.preventDefault(), submit())}>
+      <input class="input" aria-label="Prefix" placeholder="Prefix, e.g. users|" bind:value={name} autocomplete="off" spellcheck="false" />
+      <input class="input" aria-label="Latest value" placeholder="Latest value" inputmode="numeric" bind:value autocomplete="off" />
+      <button class="button" disabled={!isValid}>Set</button>
+      <span class="soft">The next document gets this value plus one. Lowering it can lead to duplicate IDs.</span>
+    </form>{/if}
   {#if failure}<Problem error={failure} />{/if}
   <div class="body tight">
     {#if list?.length === 0}
@@ -58,7 +59,11 @@
             <tr>
               <td>{one}</td>
               <td class="number">{last}</td>
-              <td><button class="button bare" aria-label="Edit {one}" onclick={() => ([name, value] = [one, last])}>Edit</button></td>
+              <td>
+                {#if may("write")}<button class="button bare" aria-label="Edit {one}" onclick={() => ([name, value] = [one, last])}>
+                    Edit
+                  </button>{/if}
+              </td>
             </tr>
           {/each}
         </tbody>

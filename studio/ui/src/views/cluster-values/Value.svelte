@@ -5,6 +5,7 @@
   import { messageOf, of, send } from "../../lib/api";
   import { elements, format, members } from "../../lib/json";
   import { place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { isGuard } from "./exchange";
 
   let { key, close }: { key: string; close: () => void } = $props();
@@ -35,7 +36,7 @@
   void load();
 
   async function write(method: string) {
-    if (busy || !name.trim()) return;
+    if (busy || !name.trim() || !may("write")) return;
     busy = true;
     failure = "";
     try {
@@ -58,20 +59,22 @@
 <Dialog title={key || "New value"} width={680} {close} submit={() => write("PUT")}>
   {#if !key}
     <label class="field"><span>Key</span><input class="input" bind:value={name} autocomplete="off" spellcheck="false" /></label>
-  {:else if isGuard(key)}
+  {:else if isGuard(key) && may("write")}
     <p class="warn">
       This is a document's atomic guard. If you change or delete it, cluster-wide transactions on that document may fail or lose their
       protection.
     </p>
   {/if}
   <div class="text">
-    {#if known}<Editor bind:value={text} label="Value" language="json" submit={() => write("PUT")} />{/if}
+    {#if known}<Editor bind:value={text} label="Value" language="json" readonly={!may("write")} submit={() => write("PUT")} />{/if}
   </div>
   {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
   {#snippet actions()}
-    {#if key}<button type="button" class="button danger" disabled={busy} onclick={() => write("DELETE")}>Delete</button>{/if}
-    <button type="button" class="button" onclick={close}>Cancel</button>
-    <button type="submit" class="button main" disabled={busy || !known || !name.trim()}>Save</button>
+    {#if key && may("write")}<button type="button" class="button danger" disabled={busy} onclick={() => write("DELETE")}>
+        Delete
+      </button>{/if}
+    <button type="button" class="button" onclick={close}>{may("write") ? "Cancel" : "Close"}</button>
+    {#if may("write")}<button type="submit" class="button main" disabled={busy || !known || !name.trim()}>Save</button>{/if}
   {/snippet}
 </Dialog>
 

@@ -10,7 +10,9 @@
   import { ago, bytes, count, time } from "../../lib/format";
   import { done, problem } from "../../lib/notices.svelte";
   import { link } from "../../lib/router.svelte";
+  import { may, session } from "../../lib/session.svelte";
   import { refreshDatabases } from "../../lib/state.svelte";
+  import NewToken from "../access/NewToken.svelte";
   import { group, judge, lagging, lagText, listed, problemText, type Node, type Status } from "./cluster";
   import Drawing from "./Drawing.svelte";
   import NewNode from "./NewNode.svelte";
@@ -82,8 +84,8 @@
 {:else if status && verdict}
   <div class="view">
     <div class="bar">
-      <button class="button main" onclick={() => (adding = true)}><Plus size={15} /> Add node</button>
-      {#if status.Leader === status.NodeTag && nodes.length > 1}
+      {#if may("cluster admin")}<button class="button main" onclick={() => (adding = true)}><Plus size={15} /> Add node</button>{/if}
+      {#if may("cluster admin") && status.Leader === status.NodeTag && nodes.length > 1}
         <button class="button" onclick={handOver}>Hand over leadership</button>
       {/if}
       <span class="push soft">Seen from node {status.NodeTag}, term {count(status.Term)}</span>
@@ -93,8 +95,16 @@
         <section class="verdict">
           <div>
             <h2>This server runs alone</h2>
-            <p class="soft">Add two nodes, and the cluster survives the loss of any one. On each new machine, run:</p>
-            <pre>rookery serve --join {nodes[0]!.Url}</pre>
+            {#if session.me?.Secured}
+              <p class="soft">
+                Add two nodes, and the cluster survives the loss of any one. {may("cluster admin")
+                  ? "“Add node” gives you the command to run on each new machine."
+                  : "Ask a cluster administrator for a join token."}
+              </p>
+            {:else}
+              <p class="soft">Add two nodes, and the cluster survives the loss of any one. On each new machine, run:</p>
+              <pre>rookery serve --join {nodes[0]!.Url}</pre>
+            {/if}
           </div>
         </section>
       {:else}
@@ -159,14 +169,16 @@
                     <td class="number">{count(n.Load.PendingWrites)}</td>
                   {:else}<td class="number">–</td><td class="number">–</td><td class="number">–</td><td class="number">–</td>{/if}
                   <td class="actions">
-                    {#if n.Role === "Watcher"}
-                      <button class="button bare" aria-label="Promote node {n.Tag}" onclick={() => change("promote", n)}> Promote </button>
-                    {:else if n.Role === "Member"}
-                      <button class="button bare" aria-label="Demote node {n.Tag}" onclick={() => change("demote", n)}>Demote</button>
-                    {/if}
-                    {#if nodes.length > 1}
-                      <button class="button bare danger" aria-label="Remove node {n.Tag}" onclick={() => (removing = n)}>Remove</button>
-                    {/if}
+                    {#if may("cluster admin")}{#if n.Role === "Watcher"}
+                        <button class="button bare" aria-label="Promote node {n.Tag}" onclick={() => change("promote", n)}>
+                          Promote
+                        </button>
+                      {:else if n.Role === "Member"}
+                        <button class="button bare" aria-label="Demote node {n.Tag}" onclick={() => change("demote", n)}>Demote</button>
+                      {/if}
+                      {#if nodes.length > 1}
+                        <button class="button bare danger" aria-label="Remove node {n.Tag}" onclick={() => (removing = n)}>Remove</button>
+                      {/if}{/if}
                   </td>
                 </tr>
                 {#if !n.Responds || n.Problems.length > 0}
@@ -231,7 +243,11 @@
   </div>
 {/if}
 
-{#if adding}<NewNode close={() => (adding = false)} />{/if}
+{#if adding && session.me?.Secured}
+  <NewToken title="Add node" close={() => (adding = false)} />
+{:else if adding}
+  <NewNode close={() => (adding = false)} />
+{/if}
 {#if removing}
   <Confirm title="Remove node {removing.Tag}?" act="Remove node" word={removing.Tag} yes={remove} close={() => (removing = null)}>
     <p>

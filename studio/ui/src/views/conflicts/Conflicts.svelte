@@ -4,6 +4,7 @@
   import { get, isAborted, of } from "../../lib/api";
   import { many, time } from "../../lib/format";
   import { link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { current } from "../../lib/state.svelte";
   import Policy from "./Policy.svelte";
   import Resolve from "./Resolve.svelte";
@@ -42,13 +43,13 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    {#if scriptFailure}<span class="small">
-        <b class="tag warn">Last failure</b>
-        {time(scriptFailure.Start)}: {scriptFailure.Error}
-      </span>{/if}
-    <button class="button push" onclick={() => (configuring = true)}>Conflict resolution</button>
-  </div>
+  {#if scriptFailure || may("operator")}<div class="bar">
+      {#if scriptFailure}<span class="small">
+          <b class="tag warn">Last failure</b>
+          {time(scriptFailure.Start)}: {scriptFailure.Error}
+        </span>{/if}
+      {#if may("operator")}<button class="button push" onclick={() => (configuring = true)}>Conflict resolution</button>{/if}
+    </div>{/if}
   <div class="both">
     {#if failure}<Problem error={failure} retry={look} />{/if}
     {#if ids?.length === 0 && !place.query.id}

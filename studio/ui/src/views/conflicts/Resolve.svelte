@@ -10,6 +10,7 @@
   import { done } from "../../lib/notices.svelte";
   import { guard, link, setQuery } from "../../lib/router.svelte";
   import { place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { stored } from "../document/stored";
   import { merge, mergeVectors, type Merged } from "./merge";
 
@@ -108,8 +109,8 @@
     <div class="bar">
       <b>{id}</b>
       <span class="push"></span>
-      <button class="button danger" onclick={() => (deleting = true)}>Delete document</button>
-      <button class="button main" disabled={busy || !text} onclick={save}>Resolve and save</button>
+      {#if may("write")}<button class="button danger" onclick={() => (deleting = true)}>Delete document</button>
+        <button class="button main" disabled={busy || !text} onclick={save}>Resolve and save</button>{/if}
     </div>
     {#if proposal.differ.length > 0}
       <p class="differ">The versions differ in {proposal.differ.slice(0, 12).join(", ")}{proposal.differ.length > 12 ? " …" : ""}</p>
@@ -122,7 +123,7 @@
               <input type="radio" value={i} bind:group={shown} />
               {time(v.modified)}
             </label>
-            {#if v.text}<button class="button" aria-label="Use this version" onclick={() => use(v.text)}>Use</button>{/if}
+            {#if v.text && may("write")}<button class="button" aria-label="Use this version" onclick={() => use(v.text)}>Use</button>{/if}
           </header>
           {#if v.text}<div class="text"><Editor label="Text of version {i + 1}" language="json" value={v.text} readonly /></div>{:else}<p
               class="soft"
@@ -137,7 +138,7 @@
           before={version.text}
           bind:value={text}
           labels={[`Version ${version.vector}`, "Resolved version"]}
-          readonly={false}
+          readonly={!may("write")}
         />{/key}
     </div>
   {/if}

@@ -8,6 +8,7 @@
   import { bytes, count, many } from "../../lib/format";
   import { done, finished, problem } from "../../lib/notices.svelte";
   import { go, link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { refreshDatabases, server, type Database, type Stats } from "../../lib/state.svelte";
   import NewDatabase from "./NewDatabase.svelte";
 
@@ -92,7 +93,12 @@
   }
 </script>
 
-{#if server.databases?.length === 0}
+{#if server.databases?.length === 0 && !may("operator")}
+  <section class="first">
+    <h2>No databases for you yet</h2>
+    <p class="soft">Ask an operator for access to a database.</p>
+  </section>
+{:else if server.databases?.length === 0}
   <section class="first">
     <h2>No databases yet</h2>
     <p class="soft">Create a database, or explore Rookery with a sample store of about 1,000 documents.</p>
@@ -104,8 +110,8 @@
 {:else if server.databases}
   <div class="view">
     <div class="bar">
-      <button class="button main" onclick={() => (creating = true)}><Plus size={15} /> New database</button>
-      <button class="button" disabled={busy} onclick={sample}>New sample database</button>
+      {#if may("operator")}<button class="button main" onclick={() => (creating = true)}><Plus size={15} /> New database</button>
+        <button class="button" disabled={busy} onclick={sample}>New sample database</button>{/if}
       <input
         class="input push"
         type="search"
@@ -153,9 +159,11 @@
                 <td colspan="4" class="soft">…</td>
               {/if}
               <td class="actions">
-                <button class="button bare" disabled={d.Disabled} onclick={() => compact(d)}>Compact</button>
-                <button class="button bare" onclick={() => toggle(d)}>{d.Disabled ? "Enable" : "Disable"}</button>
-                <button class="button bare danger" disabled={d.LockMode !== "Unlock"} onclick={() => (deleting = d.Name)}>Delete</button>
+                {#if may("operator")}<button class="button bare" disabled={d.Disabled} onclick={() => compact(d)}>Compact</button>
+                  <button class="button bare" onclick={() => toggle(d)}>{d.Disabled ? "Enable" : "Disable"}</button>
+                  <button class="button bare danger" disabled={d.LockMode !== "Unlock"} onclick={() => (deleting = d.Name)}>
+                    Delete
+                  </button>{/if}
               </td>
             </tr>
           {:else}

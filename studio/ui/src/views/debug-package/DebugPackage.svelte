@@ -7,6 +7,7 @@
   import { address, get, isAborted, of } from "../../lib/api";
   import { many } from "../../lib/format";
   import { link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { server } from "../../lib/state.svelte";
 
   interface File {
@@ -42,7 +43,8 @@
       <p>
         Send this archive to whoever is helping you troubleshoot. It contains no documents or secrets, but may include index names and
         document IDs.
-        {#if place.database}<a href={link("debug-package", {}, "")}>The server's debug package</a> also includes logs and memory details.{/if}
+        {#if place.database && may("operator")}<a href={link("debug-package", {}, "")}>The server's debug package</a> also includes logs and memory
+          details.{/if}
       </p>
       {#if !place.database && names.length > 1}
         <Names title="Databases" all="All databases" {names} {chosen} choose={(chosen) => setQuery({ databases: list(chosen) })} />

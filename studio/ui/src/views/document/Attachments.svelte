@@ -6,12 +6,13 @@
   import Problem from "../../components/Problem.svelte";
   import { address, del, of, put } from "../../lib/api";
   import { bytes } from "../../lib/format";
+  import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
 
   let { draft }: { draft: Draft } = $props();
 
   const list = $derived(draft.stored?.metadata["@attachments"] ?? []);
-  let input: HTMLInputElement;
+  let input = $state<HTMLInputElement>();
   let sending = $state(""); // name of the file
   let deleting = $state("");
   let replacing = $state<File[]>([]); // files whose names are taken
@@ -36,6 +37,7 @@
   }
 
   function choose(files: File[]) {
+    if (!may("write")) return; // they were dropped
     replacing = files.filter(isTaken);
     const fresh = files.filter((file) => !isTaken(file));
     if (fresh.length > 0) void add(fresh);
@@ -54,18 +56,20 @@
   ondragover={(event) => event.preventDefault()}
   ondrop={(event) => (event.preventDefault(), choose([...event.dataTransfer!.files]))}
 >
-  <p class="add">
-    <button class="button" disabled={!draft.stored || sending !== ""} onclick={() => input.click()}><Upload size={14} /> Add files</button>
-    <span class="soft">{sending ? `Uploading ${sending}…` : ""}</span>
-    <input
-      type="file"
-      multiple
-      hidden
-      aria-label="Files to add"
-      bind:this={input}
-      onchange={() => (choose([...input.files!]), (input.value = ""))}
-    />
-  </p>
+  {#if may("write")}<p class="add">
+      <button class="button" disabled={!draft.stored || sending !== ""} onclick={() => input!.click()}>
+        <Upload size={14} /> Add files
+      </button>
+      <span class="soft">{sending ? `Uploading ${sending}…` : ""}</span>
+      <input
+        type="file"
+        multiple
+        hidden
+        aria-label="Files to add"
+        bind:this={input}
+        onchange={() => (choose([...input!.files!]), (input!.value = ""))}
+      />
+    </p>{/if}
   {#if failure}<Problem error={failure} />{/if}
   <table class="plain">
     <tbody>
@@ -77,7 +81,9 @@
           </td>
           <td class="number">{bytes(a.Size)}</td>
           <td class="act">
-            <button class="button bare danger" aria-label="Delete {a.Name}" onclick={() => (deleting = a.Name)}>Delete</button>
+            {#if may("write")}<button class="button bare danger" aria-label="Delete {a.Name}" onclick={() => (deleting = a.Name)}>
+                Delete
+              </button>{/if}
           </td>
         </tr>
       {:else}

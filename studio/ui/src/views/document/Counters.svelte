@@ -4,6 +4,7 @@
   import Problem from "../../components/Problem.svelte";
   import { isAborted, of, post, send } from "../../lib/api";
   import { elements, members, plain } from "../../lib/json";
+  import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
 
   let { draft }: { draft: Draft } = $props();
@@ -62,14 +63,14 @@
   const edit = (c: Counter) => ([name, value] = [c.name, c.value]);
 </script>
 
-<form onsubmit={(event) => (event.preventDefault(), submit("Put"))}>
-  <input class="input name" aria-label="Counter name" placeholder="Name" bind:value={name} autocomplete="off" />
-  <input class="input value" aria-label="Value" inputmode="numeric" bind:value autocomplete="off" />
-  <button class="button" disabled={!name.trim() || !isWhole || !draft.stored}>Set</button>
-  <button type="button" class="button" disabled={!name.trim() || !isWhole || !draft.stored} onclick={() => submit("Increment")}>
-    Increment
-  </button>
-</form>
+{#if may("write")}<form onsubmit={(event) => (event.preventDefault(), submit("Put"))}>
+    <input class="input name" aria-label="Counter name" placeholder="Name" bind:value={name} autocomplete="off" />
+    <input class="input value" aria-label="Value" inputmode="numeric" bind:value autocomplete="off" />
+    <button class="button" disabled={!name.trim() || !isWhole || !draft.stored}>Set</button>
+    <button type="button" class="button" disabled={!name.trim() || !isWhole || !draft.stored} onclick={() => submit("Increment")}>
+      Increment
+    </button>
+  </form>{/if}
 {#if failure}<Problem error={failure} />{/if}
 <table class="plain">
   <tbody>
@@ -78,8 +79,8 @@
         <td>{c.name}</td>
         <td class="number" title={c.copies.map(([copy, part]) => `${copy}: ${part}`).join("\n")}>{c.value}</td>
         <td class="act">
-          <button class="button bare" aria-label="Edit {c.name}" onclick={() => edit(c)}>Edit</button>
-          <button class="button bare danger" aria-label="Delete {c.name}" onclick={() => (deleting = c.name)}>Delete</button>
+          {#if may("write")}<button class="button bare" aria-label="Edit {c.name}" onclick={() => edit(c)}>Edit</button>
+            <button class="button bare danger" aria-label="Delete {c.name}" onclick={() => (deleting = c.name)}>Delete</button>{/if}
         </td>
       </tr>
     {:else}

@@ -1,6 +1,8 @@
 <!-- One document, or a new one. Each has an editor of its own. -->
 <script lang="ts">
+  import Problem from "../../components/Problem.svelte";
   import { place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import Editing from "./Editing.svelte";
   import New from "./New.svelte";
 
@@ -8,5 +10,11 @@
 </script>
 
 {#key `${id}\n${collection}\n${like}`}
-  {#if collection || !id}<New collection={collection || "@empty"} {like} {id} />{:else}<Editing {id} />{/if}
+  {#if id && (!collection || !may("write"))}
+    <Editing {id} />
+  {:else if may("write")}
+    <New collection={collection || "@empty"} {like} {id} />
+  {:else}
+    <Problem error="Creating a document requires read-write access to {place.database}. Ask an operator for access." />
+  {/if}
 {/key}

@@ -7,6 +7,7 @@
   import { shortcuts } from "../../lib/keys";
   import { done } from "../../lib/notices.svelte";
   import { go, guard, link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { Draft } from "./draft.svelte";
   import Newer from "./Newer.svelte";
   import Revision from "./Revision.svelte";
@@ -21,11 +22,11 @@
 
   $effect(draft.follow);
   $effect(draft.forget);
-  $effect(() => shortcuts({ keys: "mod+s", does: "Save", run: save }));
+  $effect(() => (may("write") ? shortcuts({ keys: "mod+s", does: "Save", run: save }) : undefined));
   guard(() => draft.dirty);
 
   async function save() {
-    if (place.query.revision || !draft.known) return;
+    if (place.query.revision || !draft.known || !may("write")) return;
     if (await draft.save()) done(`${id} saved.`);
   }
 
@@ -43,10 +44,12 @@
     <b class="id" title={id}>{id}</b>
     {#if draft.dirty}<span class="tag warn">Unsaved</span>{/if}
     <span class="push"></span>
-    <button class="button" disabled={!draft.stored} onclick={() => draft.layOut()}>Format</button>
-    {#if draft.stored}<a class="button" href={link("document", { new: collection || "@empty", like: id })}>Clone</a>{/if}
-    <button class="button danger" disabled={!draft.stored} onclick={() => (deleting = true)}>Delete</button>
-    <button class="button main" disabled={draft.busy || !draft.dirty} onclick={save}>Save</button>
+    {#if may("write")}<button class="button" disabled={!draft.stored} onclick={() => draft.layOut()}>Format</button>
+      {#if draft.stored}<a class="button" href={link("document", { new: collection || "@empty", like: id })}>Clone</a>{/if}
+      <button class="button danger" disabled={!draft.stored} onclick={() => (deleting = true)}>Delete</button>
+      <button class="button main" disabled={draft.busy || !draft.dirty} onclick={save}>Save</button>{:else}<span class="tag">
+        Read-only
+      </span>{/if}
   </div>
   {#if draft.failure}
     <Problem error={draft.failure} />
@@ -62,11 +65,20 @@
         <Newer {draft} />
       {:else if draft.stored || draft.dirty}
         {#key draft.beginning}
-          <Editor bind:value={draft.text} label="Document {id}" language="json" marks={draft.marks} submit={save} />
+          <Editor
+            bind:value={draft.text}
+            label="Document {id}"
+            language="json"
+            marks={draft.marks}
+            readonly={!may("write")}
+            submit={save}
+          />
         {/key}
       {:else if draft.known}
         <p class="hint">
-          This document doesn't exist. <button class="button" onclick={() => setQuery({ new: "@empty" })}>Create document</button>
+          This document doesn't exist. {#if may("write")}<button class="button" onclick={() => setQuery({ new: "@empty" })}>
+              Create document
+            </button>{/if}
         </p>
       {/if}
     </div>

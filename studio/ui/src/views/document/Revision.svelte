@@ -7,6 +7,7 @@
   import { time } from "../../lib/format";
   import { done } from "../../lib/notices.svelte";
   import { setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
   import { revision } from "./stored";
 
@@ -29,7 +30,7 @@
     <div class="strip">
       <p>{old ? `Revision from ${time(old.metadata["@last-modified"])}` : "This revision no longer exists."}</p>
       <button class="button" onclick={() => setQuery({ revision: null })}>Close</button>
-      {#if old}<button class="button" onclick={() => (reverting = true)}>Revert to this revision</button>{/if}
+      {#if old && may("write")}<button class="button" onclick={() => (reverting = true)}>Revert to this revision</button>{/if}
     </div>
     {#if old}
       {@const deleted = old.metadata["@flags"]?.includes("DeleteRevision")}

@@ -4,6 +4,7 @@
   import { get, isAborted, of } from "../../lib/api";
   import { ago, count, time } from "../../lib/format";
   import { link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
   import type { Metadata } from "./stored";
 
@@ -53,7 +54,9 @@
   {/each}
 </ul>
 {#if total === 0}
-  <p class="soft">No revisions. <a href={link("keeping")}>Configure revisions</a></p>
+  <p class="soft">
+    No revisions. {#if may("admin")}<a href={link("keeping")}>Configure revisions</a>{/if}
+  </p>
 {:else if total && total > list.length}
   <p><button class="button" onclick={() => (wanted += PAGE)}>Show more ({count(total)} total)</button></p>
 {/if}

@@ -7,6 +7,7 @@
   import { get, isAborted, of, post } from "../../lib/api";
   import { count, many, time } from "../../lib/format";
   import { Pages } from "../../lib/pages.svelte";
+  import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
   import NewEntry, { type Entry } from "./NewEntry.svelte";
 
@@ -125,9 +126,9 @@
     row={pages.row}
     need={pages.need}
     {cell}
-    {toggle}
-    open={isWritten ? (i) => (changing = pages.row(i) ?? null) : undefined}
-    selected={(i) => selected.some(has(i))}
+    toggle={may("write") ? toggle : undefined}
+    open={isWritten && may("write") ? (i) => (changing = pages.row(i) ?? null) : undefined}
+    selected={may("write") ? (i) => selected.some(has(i)) : undefined}
   />
 </div>
 

@@ -4,6 +4,7 @@
   import { get, isAborted, of } from "../../lib/api";
   import { count } from "../../lib/format";
   import { place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import type { Draft } from "./draft.svelte";
   import NewEntry from "./NewEntry.svelte";
   import Series from "./Series.svelte";
@@ -44,11 +45,13 @@
         {#each list as s (s.Name)}<option value={s.Name}>{s.Name} ({count(s.NumberOfEntries)})</option>{/each}
       </select>
     {/if}
-    <button class="button" disabled={!draft.stored} onclick={() => (adding = true)}>Add entry</button>
+    {#if may("write")}<button class="button" disabled={!draft.stored} onclick={() => (adding = true)}>Add entry</button>{/if}
   </div>
   {#if failure}<Problem error={failure} />{/if}
   {#if chosen}
     {#key chosen.Name}<Series {draft} name={chosen.Name} total={chosen.NumberOfEntries} />{/key}
+  {:else if !may("write")}
+    <p class="soft">No time series.</p>
   {/if}
 </div>
 

@@ -8,6 +8,7 @@
   import { done, problem } from "../../lib/notices.svelte";
   import { Pages } from "../../lib/pages.svelte";
   import { go, link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import type { Metadata } from "../document/stored";
 
   const db = place.database;
@@ -76,11 +77,13 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    <button class="button" disabled={selected.size === 0 || busy} onclick={restore}>Restore</button>
-    <button class="button danger" disabled={selected.size === 0 || busy} onclick={() => (purging = true)}>Delete permanently</button>
-    <span class="soft">{selected.size > 0 ? `${many(selected.size, "document")} selected` : ""}</span>
-  </div>
+  {#if may("write")}<div class="bar">
+      <button class="button" disabled={selected.size === 0 || busy} onclick={restore}>Restore</button>
+      {#if may("admin")}<button class="button danger" disabled={selected.size === 0 || busy} onclick={() => (purging = true)}>
+          Delete permanently
+        </button>{/if}
+      <span class="soft">{selected.size > 0 ? `${many(selected.size, "document")} selected` : ""}</span>
+    </div>{/if}
   {#if pages.failure}<Problem error={pages.failure} retry={pages.refresh} />{/if}
   {#if pages.known && pages.count === 0}<p class="soft">The revisions bin is empty.</p>{/if}
   <div class="rows" hidden={pages.known && pages.count === 0}>
@@ -92,8 +95,8 @@
       need={pages.need}
       {cell}
       {open}
-      {toggle}
-      selected={(i) => selected.has(pages.row(i)?.["@id"] ?? "")}
+      toggle={may("write") ? toggle : undefined}
+      selected={may("write") ? (i) => selected.has(pages.row(i)?.["@id"] ?? "") : undefined}
     />
   </div>
 </div>

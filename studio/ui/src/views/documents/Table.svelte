@@ -13,6 +13,7 @@
   import { done, finished, problem } from "../../lib/notices.svelte";
   import { Pages } from "../../lib/pages.svelte";
   import { go, link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { recall, remember } from "../../lib/settings.svelte";
   import { current, refresh } from "../../lib/state.svelte";
   import ColumnChoice from "./Columns.svelte";
@@ -126,16 +127,16 @@
 
 <div class="view">
   <div class="bar">
-    <a class="button main" href={link("document", { new: collection || "@empty" })}>
-      <Plus size={15} /> New document{collection ? ` in ${collection}` : ""}
-    </a>
+    {#if may("write")}<a class="button main" href={link("document", { new: collection || "@empty" })}>
+        <Plus size={15} /> New document{collection ? ` in ${collection}` : ""}
+      </a>{/if}
     <button class="button" onclick={() => (asking = "columns")}><Columns3 size={15} /> Columns</button>
     <button class="button" disabled={pages.count === 0} onclick={() => (asking = "export")}><Download size={15} /> Export</button>
     {#if selected.size > 0}
       <span class="push">{many(selected.size, "document")} selected</span>
       <button class="button" onclick={() => (selected = new Set())}>Clear</button>
-      <button class="button danger" onclick={() => (asking = "delete")}>Delete</button>
-    {:else if collection && pages.count > 0}
+      {#if may("write")}<button class="button danger" onclick={() => (asking = "delete")}>Delete</button>{/if}
+    {:else if collection && pages.count > 0 && may("write")}
       <button class="button bare danger push" onclick={() => (asking = "delete all")}>Delete all</button>
     {/if}
   </div>
@@ -144,9 +145,11 @@
     <p class="none soft">
       {#if collection}
         No documents in {collection}.
+      {:else if may("write")}
+        This database is empty. Create a <a href={link("document", { new: "@empty" })}>document</a>{#if may("admin")},
+          <a href={link("import")}>import a file</a>,{/if} or <button class="link" onclick={sample}>add the sample data</button>.
       {:else}
-        This database is empty. Create a <a href={link("document", { new: "@empty" })}>document</a>,
-        <a href={link("import")}>import a file</a>, or <button class="link" onclick={sample}>add the sample data</button>.
+        This database is empty.
       {/if}
     </p>
   {/if}

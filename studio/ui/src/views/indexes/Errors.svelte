@@ -5,6 +5,7 @@
   import { time } from "../../lib/format";
   import { problem } from "../../lib/notices.svelte";
   import { link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import Parts from "./Parts.svelte";
 
   interface Failed {
@@ -40,10 +41,10 @@
 </script>
 
 <div class="view">
-  <div class="bar">
-    {#if name}<Parts />{/if}
-    <button class="button push" disabled={!list?.length} onclick={forget}>Clear errors</button>
-  </div>
+  {#if name || may("write")}<div class="bar">
+      {#if name}<Parts />{/if}
+      {#if may("write")}<button class="button push" disabled={!list?.length} onclick={forget}>Clear errors</button>{/if}
+    </div>{/if}
   {#if failure}<Problem error={failure} />{/if}
   <div class="body tight">
     <table class="plain">

@@ -9,6 +9,7 @@
   import { format } from "../../lib/json";
   import { done } from "../../lib/notices.svelte";
   import { go, guard, link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import Fields from "./Fields.svelte";
   import Options from "./Options.svelte";
   import Parts from "./Parts.svelte";
@@ -50,7 +51,7 @@
     }
   }
 
-  guard(() => definition !== null && !automatic && before !== JSON.stringify(definition));
+  guard(() => may("write") && definition !== null && !automatic && before !== JSON.stringify(definition));
 
   const languageOf = (text: string) => (/^\s*(from|docs|timeSeries|counters)\b/.test(text) ? "csharp" : "javascript");
 
@@ -67,11 +68,11 @@
   }
 
   async function save() {
-    if (busy || !definition?.Name) return;
+    if (busy || !definition?.Name || !may("write")) return;
     busy = true;
     failure = null;
     try {
-      await put(of(place.database, "admin/indexes"), { body: { Indexes: [{ ...definition, Reduce: definition.Reduce?.trim() || null }] } });
+      await put(of(place.database, "indexes"), { body: { Indexes: [{ ...definition, Reduce: definition.Reduce?.trim() || null }] } });
       before = JSON.stringify(definition);
       done(`${definition.Name} saved.`, { text: "View progress", to: link("indexes") });
       if (definition.Name !== name) go(link("index", { name: definition.Name }));
@@ -89,9 +90,13 @@
       <button class="button push" aria-pressed={testing} onclick={() => setQuery({ test: testing ? null : "new" })}>
         <FlaskConical size={14} /> Test
       </button>
-      <button class="button main" disabled={busy || !definition?.Name || before === JSON.stringify(definition)} onclick={save}>
-        Save
-      </button>
+      {#if may("write")}<button
+          class="button main"
+          disabled={busy || !definition?.Name || before === JSON.stringify(definition)}
+          onclick={save}
+        >
+          Save
+        </button>{:else}<span class="tag" title="You can test changes, but not save them">Read-only</span>{/if}
     {/if}
   </div>
   {#if missing}<Problem error={missing} />{/if}

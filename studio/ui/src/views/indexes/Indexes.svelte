@@ -8,6 +8,7 @@
   import { ago, count, many } from "../../lib/format";
   import { problem } from "../../lib/notices.svelte";
   import { link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { progressOf, queryOf, TYPES, type IndexStats } from "./indexes";
 
   const PAUSE_MS = 1000;
@@ -72,8 +73,8 @@
 
 <div class="view">
   <div class="bar">
-    <a class="button main" href={link("index")}><Plus size={15} /> New index</a>
-    {#if marked.length}
+    {#if may("write")}<a class="button main" href={link("index")}><Plus size={15} /> New index</a>{/if}
+    {#if marked.length && may("admin")}
       <span class="soft">{many(marked.length, "index", "indexes")} selected</span>
       <button class="button" onclick={() => act("stop", "pause")}>Pause</button>
       <button class="button" onclick={() => act("start", "resume")}>Resume</button>
@@ -114,14 +115,14 @@
     <table class="plain">
       <thead>
         <tr>
-          <th>
-            <input
-              type="checkbox"
-              aria-label="Select all"
-              checked={shown.length > 0 && marked.length === shown.length}
-              onchange={(e) => (chosen = e.currentTarget.checked ? shown.map((i) => i.Name) : [])}
-            />
-          </th>
+          {#if may("admin")}<th>
+              <input
+                type="checkbox"
+                aria-label="Select all"
+                checked={shown.length > 0 && marked.length === shown.length}
+                onchange={(e) => (chosen = e.currentTarget.checked ? shown.map((i) => i.Name) : [])}
+              />
+            </th>{/if}
           <th>Name</th><th>Type</th><th>State</th><th class="number">Entries</th><th class="number">Errors</th><th>Last query</th>
         </tr>
       </thead>
@@ -129,9 +130,9 @@
         {#each shown as i (i.Name)}
           {@const progress = progressOf(i)}
           <tr>
-            <td>
-              <input type="checkbox" aria-label="Select {i.Name}" checked={chosen.includes(i.Name)} onchange={() => toggle(i.Name)} />
-            </td>
+            {#if may("admin")}<td>
+                <input type="checkbox" aria-label="Select {i.Name}" checked={chosen.includes(i.Name)} onchange={() => toggle(i.Name)} />
+              </td>{/if}
             <td>
               <a href={link("index", { name: i.Name })}><b>{i.Name}</b></a>
               <a class="small" href={link("query", { q: queryOf(i.Name) })}>Query</a>

@@ -4,6 +4,7 @@
   import { get, of, post } from "../../lib/api";
   import { done } from "../../lib/notices.svelte";
   import { guard, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { current } from "../../lib/state.svelte";
   import { configuration, policies, type Policy } from "./policies";
 
@@ -68,12 +69,14 @@
 
 <form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
   <div class="bar">
-    <button class="button main" disabled={!changed || busy}>Save</button>
+    {#if may("admin")}<button class="button main" disabled={!changed || busy}>Save</button>{:else}<span class="soft">
+        Changing these settings requires admin access to {db}.
+      </span>{/if}
     {#if changed}<span class="tag warn">Unsaved</span>{/if}
   </div>
   {#if failure}<Problem error={failure} retry={saved ? undefined : look} />{/if}
   {#if saved}
-    <div class="body">
+    <fieldset class="body" disabled={!may("admin")}>
       <section>
         <h2>Revisions</h2>
         <p class="soft">
@@ -123,7 +126,7 @@
                   </select>
                 </td>
                 <td class="number">
-                  {#if p.collection}
+                  {#if p.collection && may("admin")}
                     <button type="button" class="button bare" aria-label="Remove {name}" onclick={() => revisions.splice(i, 1)}>
                       Remove
                     </button>
@@ -133,7 +136,7 @@
             {/each}
           </tbody>
         </table>
-        {#if others.length}
+        {#if others.length && may("admin")}
           <select
             class="input"
             aria-label="Add a collection"
@@ -156,7 +159,7 @@
           </div>
         {/each}
       </section>
-    </div>
+    </fieldset>
   {/if}
 </form>
 
@@ -165,6 +168,9 @@
     display: grid;
     gap: 28px;
     align-content: start;
+    min-width: 0;
+    margin: 0;
+    border: 0;
   }
   section {
     display: grid;

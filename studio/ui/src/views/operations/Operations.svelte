@@ -5,6 +5,7 @@
   import { follow, operations, type Operation as Long } from "../../lib/notices.svelte";
   import { titleOf } from "../../lib/operations";
   import { place, setQuery } from "../../lib/router.svelte";
+  import { session } from "../../lib/session.svelte";
   import Report from "../transfer/Report.svelte";
 
   const LOOK_MS = 1000; // others may begin operations, too
@@ -25,7 +26,7 @@
 
   $effect(() => {
     const { database } = place;
-    const timer = setInterval(() => document.hidden || follow(database), LOOK_MS);
+    const timer = setInterval(() => document.hidden || session.refusal !== null || follow(database), LOOK_MS);
     return () => clearInterval(timer);
   });
 

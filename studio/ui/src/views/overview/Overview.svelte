@@ -16,10 +16,12 @@
   import Charts, { type Card } from "../../components/Charts.svelte";
   import Headlines from "../../components/Headlines.svelte";
   import Problem from "../../components/Problem.svelte";
-  import { get, of } from "../../lib/api";
+  import { get, of, send } from "../../lib/api";
   import { bytes, count, duration, instant, many } from "../../lib/format";
   import { listen } from "../../lib/live";
   import { link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { current } from "../../lib/state.svelte";
 
   interface Index {
     Name: string;
@@ -40,6 +42,7 @@
   }
 
   const KEPT = 600; // moments: five minutes
+  const MOMENT_MS = 500;
   const SMOOTH = 4; // moments: two seconds
 
   let moments = $state.raw<Moment[]>([]);
@@ -49,6 +52,8 @@
   let failure = $state<unknown>(null);
 
   let indexed = 0;
+
+  const isOperator = $derived(may("operator")); // others don't get the figures of the whole server
 
   $effect(() => {
     const db = place.database;
@@ -67,24 +72,28 @@
         },
       },
     );
+    function note(time: number, size: number | undefined, requests = { PerSecond: 0, FailedPerSecond: 0 }) {
+      clock = time;
+      if (!progress || size === undefined) return;
+      const now = {
+        at: clock / 1000,
+        requests: requests.PerSecond,
+        failed: requests.FailedPerSecond,
+        etag: progress.LastEtag,
+        indexed,
+        size,
+      };
+      moments = [...moments, now].slice(-KEPT);
+    }
     // This one comes twice a second whatever happens, and so it is the clock.
-    const all = listen("admin/stats/live", {
-      message(told) {
-        node = told;
-        clock = instant(told.Time);
-        const own = told.Databases.find((d: any) => d.Name.toLowerCase() === db.toLowerCase());
-        if (!progress || !own) return;
-        const now = {
-          at: clock / 1000,
-          requests: told.Requests.PerSecond,
-          failed: told.Requests.FailedPerSecond,
-          etag: progress.LastEtag,
-          indexed,
-          size: own.Size,
-        };
-        moments = [...moments, now].slice(-KEPT);
-      },
-    });
+    const all = isOperator
+      ? listen("admin/stats/live", {
+          message(told) {
+            node = told;
+            note(instant(told.Time), told.Databases.find((d: any) => d.Name.toLowerCase() === db.toLowerCase())?.Size, told.Requests);
+          },
+        })
+      : ticks((time) => note(time, current.stats?.SizeOnDisk.SizeInBytes));
     get(of(db, "debug/performance-hints")).then(
       ({ Results }) => (hints = Results),
       (e) => (failure = e),
@@ -95,6 +104,17 @@
       all.close();
     };
   });
+
+  // ticks stands in for the server's feed as the clock. Its answers say what time it is there, to the second.
+  function ticks(tick: (time: number) => void) {
+    let ahead: number | undefined;
+    send("GET", "build/version").then(
+      (answer) => (ahead = Date.parse(answer.headers.get("Date") ?? "") - Date.now() || 0),
+      () => (ahead = 0),
+    );
+    const timer = setInterval(() => ahead === undefined || tick(Date.now() + ahead), MOMENT_MS);
+    return { close: () => clearInterval(timer) };
+  }
 
   // growth returns how much a total grows in a second, over the last moments before each: the feeds do not come at the same time.
   const growth = (of: (m: Moment) => number) =>
@@ -123,7 +143,7 @@
   const waiting = $derived((progress?.Indexes ?? []).reduce((total, i) => total + i.Waiting, 0));
   const stale = $derived((progress?.Indexes ?? []).filter((i) => i.Stale).length);
   const figures = $derived(
-    progress && node
+    progress && (node || !isOperator)
       ? [
           { name: "Documents", value: count(progress.CountOfDocuments) },
           {
@@ -133,8 +153,10 @@
             warn: true,
           },
           { name: "Pending writes", value: count(progress.WritesQueued) },
-          { name: "p50 latency", value: node.Requests.P50 ? duration(node.Requests.P50) : "–" },
-          { name: "p99 latency", value: node.Requests.P99 ? duration(node.Requests.P99) : "–" },
+          ...(isOperator ? ["P50", "P99"] : []).map((p) => ({
+            name: `${p.toLowerCase()} latency`,
+            value: node.Requests[p] ? duration(node.Requests[p]) : "–",
+          })),
         ]
       : [],
   );
@@ -153,10 +175,10 @@
         <a href={link("index-errors", { name: index.Name })}>View errors</a>
       </p>
     {/each}
-    {#if progress && node}
+    {#if figures.length > 0}
       <Headlines {figures} />
     {/if}
-    <Charts times={moments.map((m) => m.at)} {charts} height={190} />
+    <Charts times={moments.map((m) => m.at)} charts={charts.filter((c) => isOperator || c.lines !== REQUESTS)} height={190} />
   </div>
 </div>
 

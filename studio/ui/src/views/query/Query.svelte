@@ -14,6 +14,7 @@
   import { shortcuts } from "../../lib/keys";
   import { format } from "../../lib/json";
   import { link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { current, refresh } from "../../lib/state.svelte";
   import Facets from "./Facets.svelte";
   import Highlights from "./Highlights.svelte";
@@ -105,7 +106,7 @@
     <button class="button" disabled={!text.trim()} onclick={() => start(true)}>Explain</button>
     <button class="button" aria-expanded={asking} onclick={() => (asking = !asking)}>Parameters</button>
     <button class="button" onclick={() => (looking = true)}>Saved and recent</button>
-    <a class="button push" href={link("patch", { q: text, p: parameters })}>Patch these documents</a>
+    {#if may("write")}<a class="button push" href={link("patch", { q: text, p: parameters })}>Patch these documents</a>{/if}
   </div>
   <Ask
     label="Query"

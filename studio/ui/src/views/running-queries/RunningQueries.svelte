@@ -6,6 +6,7 @@
   import { listen } from "../../lib/live";
   import { problem } from "../../lib/notices.svelte";
   import { link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
 
   interface Running {
     database: string;
@@ -76,7 +77,9 @@
     </td>
     <td class="act">
       {#if runs}
-        <button class="button danger" disabled={killed.includes(q.QueryId)} onclick={() => kill(q)}>Kill</button>
+        {#if may("write", q.database)}<button class="button danger" disabled={killed.includes(q.QueryId)} onclick={() => kill(q)}>
+            Kill
+          </button>{/if}
       {:else}{killed.includes(q.QueryId) ? "Killed" : "Ended"}{/if}
     </td>
   </tr>

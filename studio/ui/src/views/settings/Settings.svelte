@@ -3,7 +3,9 @@
   import Problem from "../../components/Problem.svelte";
   import { get, of } from "../../lib/api";
   import { many } from "../../lib/format";
+  import { done } from "../../lib/notices.svelte";
   import { link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import Change from "./Change.svelte";
   import Reopen from "./Reopen.svelte";
   import { matches, originOf, type Setting } from "./settings";
@@ -67,7 +69,7 @@
       />
       Show settings without effect
     </label>
-    {#if place.database}
+    {#if place.database && may("operator")}
       <a class="push" href={link("settings", {}, "")}>Server settings</a>
     {/if}
   </div>
@@ -122,7 +124,8 @@
     setting={changing}
     close={() => (changing = null)}
     changed={() => {
-      reopening = true;
+      if (may("operator")) reopening = true;
+      else done("Setting saved. It takes effect when an operator reloads the database, or the server restarts.");
       void look();
     }}
   />

@@ -5,6 +5,7 @@
   import { bytes, count, duration, many } from "../../lib/format";
   import { listen } from "../../lib/live";
   import { link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import Figures from "./Figures.svelte";
 
   const LOOK_MS = 1000;
@@ -50,7 +51,9 @@
       const [all, sizes, open, feed] = await Promise.all([
         get(of(database, "stats/detailed")),
         get<{ Collections: Record<string, Collection> }>(of(database, "collections/stats/detailed")),
-        get<{ Environments: { Name: string; Transactions: Transaction[] }[] }>(of(database, "debug/txinfo")),
+        may("admin", database)
+          ? get<{ Environments: { Name: string; Transactions: Transaction[] }[] }>(of(database, "debug/txinfo"))
+          : { Environments: [] },
         get<{ Consumers: Consumer[] }>(of(database, "debug/change-feed")),
       ]);
       stats = all;
@@ -148,7 +151,11 @@
               <td class="number">{size(c.TombstonesSize)}</td>
             </tr>
           {:else}
-            <tr><td colspan="6" class="soft">No documents yet. <a href={link("document")}>Create the first one</a>.</td></tr>
+            <tr>
+              <td colspan="6" class="soft">
+                No documents yet. {#if may("write")}<a href={link("document")}>Create the first one</a>.{/if}
+              </td>
+            </tr>
           {/each}
         </tbody>
       </table>
@@ -185,24 +192,24 @@
       </table>
     </section>
 
-    <section>
-      <h2>Open transactions</h2>
-      <table class="plain card" aria-label="Open transactions">
-        <thead><tr><th>Environment</th><th>Type</th><th class="number">Open for</th><th class="number">Retained pages</th></tr></thead>
-        <tbody>
-          {#each transactions as t, i (i)}
-            <tr>
-              <td>{t.Environment}</td>
-              <td>{kinds[t.Kind]}{(t.Count ?? 1) > 1 ? `, ${many(t.Count!, "reader")}` : ""}</td>
-              <td class="number">{duration(t.Age)}</td>
-              <td class="number">{count(t.PagesHeld ?? 0)}</td>
-            </tr>
-          {:else}
-            <tr><td colspan="4" class="soft">No open transactions. A long-running transaction keeps old pages in memory.</td></tr>
-          {/each}
-        </tbody>
-      </table>
-    </section>
+    {#if may("admin")}<section>
+        <h2>Open transactions</h2>
+        <table class="plain card" aria-label="Open transactions">
+          <thead><tr><th>Environment</th><th>Type</th><th class="number">Open for</th><th class="number">Retained pages</th></tr></thead>
+          <tbody>
+            {#each transactions as t, i (i)}
+              <tr>
+                <td>{t.Environment}</td>
+                <td>{kinds[t.Kind]}{(t.Count ?? 1) > 1 ? `, ${many(t.Count!, "reader")}` : ""}</td>
+                <td class="number">{duration(t.Age)}</td>
+                <td class="number">{count(t.PagesHeld ?? 0)}</td>
+              </tr>
+            {:else}
+              <tr><td colspan="4" class="soft">No open transactions. A long-running transaction keeps old pages in memory.</td></tr>
+            {/each}
+          </tbody>
+        </table>
+      </section>{/if}
 
     <section>
       <h2>Change feed consumers</h2>

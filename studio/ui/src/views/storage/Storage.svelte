@@ -4,6 +4,7 @@
   import { get, isAborted, of } from "../../lib/api";
   import { bytes, count, many, time } from "../../lib/format";
   import { link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
   import { server } from "../../lib/state.svelte";
   import { environment, KINDS, whole, type EnvironmentReport, type Part } from "./parts";
   import TreeMap from "./TreeMap.svelte";
@@ -38,6 +39,13 @@
     return whole(name, name, "all", Results.map(environment));
   }
 
+  const administered = $derived(
+    names
+      .split("\n")
+      .filter((name) => may("admin", name))
+      .join("\n"),
+  ); // the others don't show their readers
+
   async function readersOf(database: string, signal: AbortSignal): Promise<Reader[]> {
     const { Readers } = await get<{ Readers: Omit<Reader, "database">[] }>(of(database, "debug/txinfo"), { signal });
     return Readers.map((r) => ({ ...r, database }));
@@ -50,7 +58,12 @@
     const list = names.split("\n");
     Promise.all([
       Promise.all(list.map((name) => read(name, measured, stop.signal))),
-      Promise.all(list.map((name) => readersOf(name, stop.signal))),
+      Promise.all(
+        administered
+          .split("\n")
+          .filter(Boolean)
+          .map((name) => readersOf(name, stop.signal)),
+      ),
     ]).then(
       ([parts, held]) => {
         databases = parts;

@@ -1,1 +1,0 @@
-import{g as e,m as t}from"./index-CDbyT6Ck.js";var n=e=>e.replace(/^./,e=>e.toUpperCase()),r=r=>n(t[r]?.[1]??e(r)),i=Object.keys(t).map(e=>({name:e,title:r(e)}));export{r as n,i as t};

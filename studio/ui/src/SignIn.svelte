@@ -1,0 +1,113 @@
+<!-- The sign-in page. It is a dialog that fills the window, so that it also covers open dialogs, and all below it stays as it is. -->
+<script lang="ts">
+  import { messageOf, sendOnce } from "./lib/api";
+  import { modal } from "./lib/modal";
+  import { hasUnsaved } from "./lib/router.svelte";
+  import { identify, session } from "./lib/session.svelte";
+
+  let key = $state("");
+  let busy = $state(false);
+  let failure = $state("");
+
+  // That a browser comes without credentials is no news on this page; a certificate or key that was refused is.
+  const refusal = $derived(/\[(no-credentials|session-ended)\]/.test(session.refusal ?? "") ? "" : session.refusal);
+
+  async function submit() {
+    if (busy || !key.trim()) return;
+    busy = true;
+    failure = "";
+    try {
+      await sendOnce("POST", "studio-session", { body: { Key: key.trim() } });
+      await identify();
+      if (session.refusal !== null)
+        failure = session.failure || "The key is valid, but the session didn't start. Allow cookies for this site, and try again.";
+    } catch (e) {
+      failure = e instanceof TypeError ? "Can't reach the server. Try again." : messageOf(e);
+    }
+    busy = false;
+  }
+</script>
+
+<!-- The user may have signed in on another tab. -->
+<svelte:document onvisibilitychange={() => document.hidden || busy || identify()} />
+
+<dialog
+  use:modal
+  aria-labelledby="sign-in"
+  oncancel={(event) => event.preventDefault()}
+  onclose={({ currentTarget: dialog }) => dialog.isConnected && session.refusal !== null && dialog.showModal()}
+>
+  <div class="page">
+    <h1 id="sign-in"><img src="./rook.svg" alt="" width="28" height="28" /> Sign in to Rookery</h1>
+    {#if session.me}<p role="status">
+        Your session has ended. Sign in again to continue{hasUnsaved() ? "; your unsaved changes are still here" : ""}.
+      </p>{/if}
+    {#if refusal}<p class="refusal">{refusal}</p>{/if}
+
+    <form class="card" onsubmit={(event) => (event.preventDefault(), submit())}>
+      <h2>With an API key</h2>
+      <label class="field">
+        <span>API key</span>
+        <input class="input mono" type="password" bind:value={key} autocomplete="current-password" spellcheck="false" />
+      </label>
+      {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+      <p><button class="button main" disabled={busy || !key.trim()}>{busy ? "Signing in…" : "Sign in"}</button></p>
+      <p class="soft small">An operator creates keys on the Access page, or with <code>rookery api-key create</code>.</p>
+    </form>
+
+    <section class="card">
+      <h2>With a certificate</h2>
+      <ol>
+        <li>Get your PFX file. The first administrator's is <code>certificates/admin.pfx</code> in the first node's data directory.</li>
+        <li>
+          Import it as a personal certificate: search your browser's settings for “certificates”. <code>admin.pfx</code> has no password.
+        </li>
+        <li>If the browser warns about this site, also import <code>certificates/ca.pem</code> as an authority.</li>
+        <li>Restart the browser, open this page, and choose the certificate.</li>
+      </ol>
+    </section>
+  </div>
+</dialog>
+
+<style>
+  dialog {
+    width: 100%;
+    max-width: none;
+    height: 100%;
+    max-height: none;
+    padding: 0;
+    border: 0;
+    background: var(--page);
+    color: var(--text);
+  }
+  .page {
+    display: grid;
+    gap: 14px;
+    max-width: 520px;
+    margin: 0 auto;
+    padding: 10vh 16px 32px;
+    overflow-wrap: anywhere;
+  }
+  h1 {
+    display: flex;
+    align-items: center;
+    gap: 10px;
+    font-size: 22px;
+  }
+  .card {
+    display: grid;
+    gap: 10px;
+  }
+  .refusal {
+    padding: 10px 14px;
+    border-radius: var(--radius);
+    background: var(--warn-back);
+    color: var(--warn);
+  }
+  ol {
+    display: grid;
+    gap: 6px;
+    margin: 0;
+    padding-left: 20px;
+  }
+</style>

@@ -1,0 +1,61 @@
+<!-- Who is signed in and what they may do, with the way out. -->
+<script lang="ts">
+  import { messageOf, sendOnce } from "../lib/api";
+  import { CLEARANCES } from "../lib/grants";
+  import { guard, hasUnsaved } from "../lib/router.svelte";
+  import type { Caller } from "../lib/session.svelte";
+  import Rights from "./Rights.svelte";
+  import Dialog from "./Dialog.svelte";
+
+  let { me, close }: { me: Caller; close: () => void } = $props();
+
+  let failure = $state("");
+
+  async function signOut() {
+    try {
+      await sendOnce("DELETE", "studio-session");
+      guard(undefined);
+      location.replace(location.pathname); // a new page: nothing that this user saw stays in memory
+    } catch (e) {
+      failure = messageOf(e);
+    }
+  }
+</script>
+
+<Dialog title="Signed in as {me.Name}" {close}>
+  <dl>
+    <dt>{me.Via === "certificate" ? "Thumbprint" : "Key ID"}</dt>
+    <dd class="mono">{me.Thumbprint}</dd>
+    <dt>Clearance</dt>
+    <dd>{CLEARANCES[me.SecurityClearance]}</dd>
+    <dt>Databases</dt>
+    <dd><Rights grant={me} /></dd>
+  </dl>
+  {#if me.Via === "certificate"}
+    <p class="soft">Your browser sends this certificate with every request. To sign out or choose another one, restart the browser.</p>
+  {:else if hasUnsaved()}
+    <p class="warn">If you sign out, your unsaved changes will be lost.</p>
+  {/if}
+  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#snippet actions()}
+    <button type="button" class="button" onclick={close}>Close</button>
+    {#if me.Via === "session"}<button type="button" class="button main" onclick={signOut}>Sign out</button>{/if}
+  {/snippet}
+</Dialog>
+
+<style>
+  dl {
+    display: grid;
+    grid-template-columns: auto minmax(0, 1fr);
+    gap: 8px 16px;
+    align-items: baseline;
+    margin: 0;
+  }
+  dt {
+    color: var(--soft);
+  }
+  dd {
+    margin: 0;
+    overflow-wrap: anywhere;
+  }
+</style>

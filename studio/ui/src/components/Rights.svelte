@@ -1,0 +1,29 @@
+<!-- The databases that a certificate or a key may use. -->
+<script lang="ts">
+  import { LEVELS } from "../lib/grants";
+  import type { Grant } from "../lib/session.svelte";
+
+  let { grant }: { grant: Grant } = $props();
+</script>
+
+{#if grant.SecurityClearance !== "ValidUser"}
+  All
+{:else}
+  <span class="tags">
+    {#each Object.entries(grant.Permissions) as [name, level] (name)}
+      <span class="tag">{name} <b>{LEVELS[level].toLowerCase()}</b></span>
+    {:else}<span class="soft">None</span>{/each}
+  </span>
+{/if}
+
+<style>
+  .tags {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 4px;
+  }
+  b {
+    color: var(--text);
+    font-weight: 600;
+  }
+</style>

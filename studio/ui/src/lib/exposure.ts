@@ -1,0 +1,16 @@
+// How far a node is open without authentication.
+
+import type { Caller } from "./session.svelte";
+
+const isLoopback = (url: string) =>
+  /^https?:\/\/(([^/:]+\.)?localhost\.?|127(\.\d+){3}|\[::1\]|\[::ffff:(127\.|7f..:)[^\]]+\])(:\d+)?(\/|$)/i.test(url);
+
+// exposure returns what the user has to be warned of; nothing when only this machine reaches an unsecured node, or nobody gets in without credentials.
+export function exposure(me: Caller, here = location.origin): string {
+  const open = me.UnsecuredUrls ?? [];
+  if (me.Secured && open.length > 0)
+    return `This node is secured, but also listens on ${open.join(" and ")} without authentication. Anyone who reaches that address has full access.`;
+  if (me.Via !== "unsecured") return "";
+  const beyond = [here, ...open].find((url) => !isLoopback(url));
+  return beyond ? `This node has no authentication. Anyone who reaches ${beyond} can read and delete all data.` : "";
+}

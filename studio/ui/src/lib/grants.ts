@@ -1,0 +1,19 @@
+// Clearances and permissions in words.
+
+import type { Clearance, Level, Permission } from "./session.svelte";
+
+export const CLEARANCES: Record<Clearance, string> = {
+  ValidUser: "User",
+  Operator: "Operator",
+  ClusterAdmin: "Cluster administrator",
+  ClusterNode: "Cluster node",
+};
+
+export const LEVELS: Record<Level, string> = { Read: "Read", ReadWrite: "Read-write", Admin: "Admin" };
+
+// needed names what a permission takes: "read-write access to Shop".
+export function needed(permission: Permission, database: string): string {
+  if (permission === "cluster admin") return "the clearance Cluster administrator";
+  if (permission === "operator" || !database) return "the clearance Operator";
+  return `${permission === "write" ? "read-write" : permission} access to ${database}`;
+}

@@ -1,0 +1,129 @@
+<!-- This node's audit log, newest first, and the check of its hash chain. -->
+<script lang="ts">
+  import Problem from "../../components/Problem.svelte";
+  import { get } from "../../lib/api";
+  import { count, many, time } from "../../lib/format";
+  import { place, setQuery } from "../../lib/router.svelte";
+  import { server } from "../../lib/state.svelte";
+  import { Polled } from "./polled.svelte";
+  import Verdict from "./Verdict.svelte";
+
+  interface Entry {
+    Number: number;
+    Time: string;
+    Caller: string;
+    Via: string;
+    From: string;
+    Action: string;
+    Target: string;
+    Outcome: string;
+    Status: number;
+    Credential?: string;
+    Reason?: string;
+    Count?: number; // of refusals that share this entry
+  }
+
+  const PAGE = 50;
+
+  // The server only pages backward, so the address keeps where each page began: the last one is shown, and Newer returns to the one before it.
+  const trail = $derived(place.query.before?.match(/\d+/g) ?? []);
+  const before = $derived(trail.at(-1));
+  const log = new Polled<{ Results: Entry[] }>("admin/audit", () => ({ pageSize: PAGE + 1, before })); // one more tells that older ones exist
+  const entries = $derived(log.value?.Results.slice(0, PAGE));
+
+  let verifying = $state(false);
+  let verified = $state.raw<{ Valid: boolean; Entries: number; Problems: string[] | null } | null>(null);
+  let failure = $state.raw<unknown>(null);
+
+  const turn = (to: (string | number)[]) => setQuery({ before: to.join("-") });
+
+  async function verify() {
+    [verifying, verified, failure] = [true, null, null];
+    try {
+      verified = await get("admin/audit/verify");
+    } catch (e) {
+      failure = e;
+    }
+    verifying = false;
+  }
+</script>
+
+<div class="bar">
+  <button class="button main" disabled={verifying} onclick={verify}>{verifying ? "Verifying…" : "Verify log"}</button>
+  <span class="soft">Administration and refused sign-ins on node {server.node}. Each node has its own log.</span>
+  <span class="push"></span>
+  <button class="button" disabled={!before} onclick={() => turn([])}>Newest</button>
+  <button class="button" disabled={!before} onclick={() => turn(trail.slice(0, -1))}>Newer</button>
+  <button
+    class="button"
+    disabled={(log.value?.Results.length ?? 0) <= PAGE || entries!.at(-1)!.Number === Number(before)}
+    onclick={() => turn([...trail, entries!.at(-1)!.Number])}
+  >
+    Older
+  </button>
+</div>
+{#if failure ?? log.failure}<Problem error={failure ?? log.failure} />{/if}
+{#key before}
+  <!-- svelte-ignore a11y_no_noninteractive_tabindex (keys scroll it) -->
+  <div class="body" role="region" aria-label="Audit log" tabindex="0">
+    {#if verified?.Valid}
+      <Verdict good title="The audit log is intact" text="The hash chain of {many(verified.Entries, 'entry', 'entries')} was verified." />
+    {:else if verified}
+      <Verdict
+        good={false}
+        title="The audit log was changed or damaged"
+        text="Keep a copy of its files, and check who has access to this machine."
+      />
+      <ul class="bad">
+        {#each verified.Problems ?? [] as problem, i (i)}<li>{problem}</li>{/each}
+      </ul>
+    {/if}
+    {#if entries?.length}
+      <div class="card list">
+        <table class="plain">
+          <thead>
+            <tr><th class="number">Entry</th><th>Time</th><th>Caller</th><th>Action and target</th><th>Outcome</th></tr>
+          </thead>
+          <tbody>
+            {#each entries as e, i (i)}
+              <tr>
+                <td class="number soft">{count(e.Number)}</td>
+                <td class="whole">{time(e.Time)}</td>
+                <td class="name" title={e.Credential}>
+                  {e.Caller || "–"}
+                  <div class="soft small whole">{[e.Via, e.From].filter(Boolean).join(", ")}</div>
+                </td>
+                <td class="name">
+                  <code>{e.Action}</code>
+                  <div class="soft small">{e.Target}</div>
+                </td>
+                <td class="name">
+                  <span class={{ Started: "soft", Succeeded: "" }[e.Outcome] ?? "bad"}>{e.Outcome}</span>
+                  {#if e.Count! > 1}{count(e.Count!)} times{/if}
+                  {#if e.Status >= 400}<span class="soft">({e.Status})</span>{/if}
+                  {#if e.Reason}<div class="soft small">{e.Reason}</div>{/if}
+                </td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </div>
+    {:else if entries}
+      <p class="soft">{before ? "No older entries." : "No entries yet. Changes by administrators and refused sign-ins appear here."}</p>
+    {/if}
+  </div>
+{/key}
+
+<style>
+  .whole {
+    white-space: nowrap;
+  }
+  .list {
+    min-width: min-content;
+  }
+  ul {
+    margin: -6px 0 14px;
+    padding-left: 50px;
+    overflow-wrap: anywhere;
+  }
+</style>

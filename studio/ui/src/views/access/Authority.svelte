@@ -1,0 +1,152 @@
+<!-- The cluster's certificate authority, the certificate of each node, and the rotation of both. -->
+<script lang="ts">
+  import Confirm from "../../components/Confirm.svelte";
+  import Problem from "../../components/Problem.svelte";
+  import { post } from "../../lib/api";
+  import { save } from "../../lib/files";
+  import { done } from "../../lib/notices.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { listed } from "../cluster/cluster";
+  import { DAY_MS, left } from "./access";
+  import Expires from "./Expires.svelte";
+  import { Polled } from "./polled.svelte";
+  import Verdict from "./Verdict.svelte";
+
+  interface Status {
+    Authorities: { Id: string; State: "Signing" | "Trusted" | "Retired"; NotAfter: string; Certificate: string }[]; // DER in Base64
+    Nodes: { NodeTag: string; Authority: string; NotAfter: string | null; Current: boolean }[];
+  }
+
+  const OVERDUE_MS = 14 * DAY_MS; // before the end of a node's certificate, which is renewed about 30 days before it
+  const STATES = { Signing: "Signs new certificates", Trusted: "Trusted", Retired: "Retired" };
+
+  const status = new Polled<Status>("admin/certificates/authority");
+
+  let rotating = $state(false);
+  let now = $state(false);
+
+  const nodes = (list: Status["Nodes"]) => `${list.length === 1 ? "node" : "nodes"} ${listed(list.map((n) => n.NodeTag))}`;
+
+  function judge({ Authorities, Nodes }: Status) {
+    const overdue = Nodes.filter((n) => left(n.NotAfter) < OVERDUE_MS);
+    const behind = Nodes.filter((n) => !n.Current);
+    if (overdue.length > 0)
+      return {
+        good: false,
+        title: `Certificate renewal is overdue on ${nodes(overdue)}`,
+        text: "A node renews its certificate while it can reach the cluster. Check that it is running, and read its log.",
+      };
+    if (behind.length > 0 || Authorities.some((a) => a.State === "Trusted"))
+      return {
+        good: false,
+        title: behind.length > 0 ? `Rotation is waiting for ${nodes(behind)}` : "Rotation is in progress",
+        text: "The cluster keeps working. A node that is down gets its new certificate when it returns.",
+      };
+    return {
+      good: true,
+      title: "Every node has a current certificate",
+      text: "Nodes renew their certificates automatically, without a restart.",
+    };
+  }
+
+  async function rotate() {
+    const { Nodes } = await post<Status>("admin/certificates/authority/rotate", { query: { now } });
+    done(now || Nodes.every((n) => n.Current) ? "Certificate authority rotated." : "Rotation of the certificate authority started.");
+    await status.refresh();
+  }
+
+  function download() {
+    const trusted = status.value!.Authorities.filter((a) => a.State !== "Retired");
+    const pem = (base64: string) => `-----BEGIN CERTIFICATE-----\n${base64.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----\n`;
+    save(
+      "ca.pem",
+      trusted.map((a) => pem(a.Certificate)),
+      "application/x-pem-file",
+    );
+  }
+</script>
+
+<div class="bar">
+  <button class="button" disabled={!status.value} onclick={download}>Download ca.pem</button>
+  {#if may("cluster admin")}<button class="button" onclick={() => ([rotating, now] = [true, false])}>Rotate authority</button>{/if}
+</div>
+{#if status.failure}<Problem error={status.failure} />{/if}
+{#if status.value}
+  <div class="body">
+    <Verdict {...judge(status.value)} />
+    <section class="card list" aria-label="Authorities">
+      <header>
+        <h2>Authorities</h2>
+        <span class="soft small">Clients have to trust one of these</span>
+      </header>
+      <table class="plain">
+        <thead><tr><th>ID</th><th>State</th><th>Expires</th></tr></thead>
+        <tbody>
+          {#each status.value.Authorities as a (a.Id)}
+            <tr>
+              <td class="mono">{a.Id}</td>
+              <td class:soft={a.State === "Retired"}>{STATES[a.State]}</td>
+              <td><Expires of={a} calm={a.State === "Retired"} /></td>
+            </tr>
+          {/each}
+        </tbody>
+      </table>
+    </section>
+    <section class="card list" aria-label="Node certificates">
+      <header><h2>Node certificates</h2></header>
+      <table class="plain">
+        <thead><tr><th>Node</th><th>Signed by</th><th>State</th><th>Expires</th></tr></thead>
+        <tbody>
+          {#each status.value.Nodes as n (n.NodeTag)}
+            <tr>
+              <td><b class="letter">{n.NodeTag}</b></td>
+              <td class="mono">{n.Authority || "–"}</td>
+              <td>
+                {#if n.Current}Current{:else}<span class="tag warn">Waiting for renewal</span>{/if}
+              </td>
+              <td>
+                {#if n.NotAfter}<Expires of={n} calm={left(n.NotAfter) >= OVERDUE_MS} />{:else}–{/if}
+              </td>
+            </tr>
+          {/each}
+        </tbody>
+      </table>
+    </section>
+  </div>
+{/if}
+
+{#if rotating}
+  <Confirm
+    title="Rotate the certificate authority?"
+    act="Rotate authority"
+    word={now ? "rotate" : ""}
+    yes={rotate}
+    close={() => (rotating = false)}
+  >
+    <p>
+      The cluster creates a new authority, and each node gets a new certificate while it runs. Client certificates and API keys keep
+      working.
+    </p>
+    <label class="check"><input type="checkbox" bind:checked={now} /> Stop trusting the old authority at once</label>
+    {#if now}
+      <p class="bad">
+        Do this only if its key was stolen. All join tokens are revoked. Nodes that are down have to join again. Give clients the new <code>
+          ca.pem
+        </code>.
+      </p>
+    {/if}
+  </Confirm>
+{/if}
+
+<style>
+  .letter {
+    display: inline-grid;
+    place-items: center;
+    min-width: 22px;
+    height: 22px;
+    padding: 0 5px;
+    border-radius: 5px;
+    background: var(--chosen);
+    font-size: var(--small);
+  }
+</style>

@@ -1,0 +1,31 @@
+<!-- A line that is meant for another place: a command, a key. -->
+<script lang="ts">
+  import Copy from "@lucide/svelte/icons/copy";
+
+  import { copy } from "../../lib/clipboard";
+
+  let { text, what }: { text: string; what: string } = $props();
+</script>
+
+<div class="copyable">
+  <code>{text}</code>
+  <button type="button" class="button" onclick={() => copy(text)}><Copy size={14} /> Copy {what}</button>
+</div>
+
+<style>
+  .copyable {
+    display: flex;
+    align-items: center;
+    gap: 10px;
+    padding: 6px 6px 6px 12px;
+    border: 1px solid var(--line);
+    border-radius: var(--radius);
+    background: var(--surface);
+  }
+  code {
+    flex: 1;
+    min-width: 0;
+    word-break: break-all; /* a break after a hyphen would look like the end of a word */
+    user-select: all;
+  }
+</style>

@@ -1,0 +1,96 @@
+<!-- The clearance of a certificate or a key, and a user's access to each database. -->
+<script lang="ts">
+  import { CLEARANCES, LEVELS } from "../../lib/grants";
+  import { mayManage, type Clearance, type Grant, type Level } from "../../lib/session.svelte";
+  import { server } from "../../lib/state.svelte";
+
+  let { grant = $bindable() }: { grant: Grant } = $props();
+
+  const MEANS: Record<Clearance, string> = {
+    ValidUser: "Selected databases only",
+    Operator: "All databases, but not the cluster's nodes",
+    ClusterAdmin: "Everything",
+    ClusterNode: "Everything",
+  };
+
+  const before = $state.snapshot(grant);
+  const clearances = (Object.keys(MEANS) as Clearance[]).filter(
+    (c) => mayManage(c) && (c !== "ClusterNode" || c === before.SecurityClearance),
+  );
+
+  // A grant may name databases that don't exist, and in another case.
+  const names = $derived.by(() => {
+    const all = [...(server.databases ?? []).map((d) => d.Name), ...Object.keys(before.Permissions)];
+    return [...new Map(all.map((name) => [name.toLowerCase(), name])).values()];
+  });
+  const levels = $derived(new Map(Object.entries(grant.Permissions)));
+
+  function set(name: string, level: Level | "") {
+    const others = [...levels].filter(([other]) => other !== name);
+    grant.Permissions = Object.fromEntries(level ? [...others, [name, level]] : others);
+  }
+</script>
+
+<fieldset>
+  <legend>Clearance</legend>
+  {#each clearances as c (c)}
+    <label class="check">
+      <input type="radio" name="clearance" value={c} bind:group={grant.SecurityClearance} />
+      <span><b>{CLEARANCES[c]}</b> <span class="soft">{MEANS[c]}</span></span>
+    </label>
+  {/each}
+</fieldset>
+{#if grant.SecurityClearance === "ValidUser"}
+  <fieldset>
+    <legend>Databases</legend>
+    <div class="databases">
+      {#each names as name (name)}
+        <label>
+          <span>{name}</span>
+          <select
+            class="input"
+            aria-label="Access to {name}"
+            value={levels.get(name) ?? ""}
+            onchange={(event) => set(name, event.currentTarget.value as Level | "")}
+          >
+            <option value="">No access</option>
+            {#each Object.entries(LEVELS) as [level, title] (level)}<option value={level}>{title}</option>{/each}
+          </select>
+        </label>
+      {:else}<p class="soft">No databases yet. Create one, then grant access to it.</p>{/each}
+    </div>
+  </fieldset>
+{/if}
+
+<style>
+  fieldset {
+    display: grid;
+    gap: 6px;
+    min-width: 0;
+    margin: 0;
+    padding: 0;
+    border: 0;
+  }
+  legend {
+    padding: 0 0 4px;
+    font-weight: 550;
+  }
+  b {
+    font-weight: 550;
+  }
+  .databases {
+    max-height: 184px;
+    overflow: auto;
+  }
+  .databases label {
+    display: flex;
+    align-items: center;
+    justify-content: space-between;
+    gap: 12px;
+    padding: 3px 3px 3px 0;
+    overflow-wrap: anywhere;
+  }
+  select {
+    flex: none;
+  }
+</style>

@@ -1,0 +1,69 @@
+<!-- Has the cluster issue a certificate: a new one, or the successor of one that exists. -->
+<script lang="ts">
+  import { del, send } from "../../lib/api";
+  import { save } from "../../lib/files";
+  import { done, problem } from "../../lib/notices.svelte";
+  import { session } from "../../lib/session.svelte";
+  import { grantOf, inDays, type Certificate } from "./access";
+  import Form from "./Form.svelte";
+  import GrantFields from "./GrantFields.svelte";
+
+  let { old, close }: { old?: Certificate; close: () => void } = $props();
+
+  // svelte-ignore state_referenced_locally (the dialog begins with what is there)
+  let [name, grant] = $state([old?.Name ?? "", grantOf(old)]);
+  let days = $state(365);
+  let password = $state("");
+  let revoke = $state(false);
+
+  async function create() {
+    const Name = name.trim();
+    const answer = await send("POST", "admin/certificates", {
+      body: { Name, Password: password, NotAfter: inDays(days), ...grantOf(grant) },
+    });
+    const file = `${Name.replace(/[^\p{L}\p{N}_-]+/gu, "_")}.zip`;
+    save(file, [await answer.blob()], "application/zip");
+    done(`Certificate ${Name} created and downloaded as ${file}.`);
+    if (old && revoke) {
+      // The dialog closes either way: trying it again would issue yet another certificate.
+      await del("admin/certificates", { query: { thumbprint: old.Thumbprint } }).catch((e) =>
+        problem(e, "Couldn't revoke the old certificate"),
+      );
+    }
+    close();
+  }
+</script>
+
+<Form title={old ? `Replace ${old.Name}` : "New certificate"} act="Create and download" ready={name.trim() !== ""} send={create} {close}>
+  <label class="field"><span>Name</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" /></label>
+  <GrantFields bind:grant />
+  <div class="pair">
+    <label class="field">
+      <span>Valid for</span>
+      <select class="input" bind:value={days}>
+        <option value={90}>90 days</option>
+        <option value={365}>1 year</option>
+        <option value={1825}>5 years</option>
+      </select>
+    </label>
+    <label class="field">
+      <span>PFX password (optional)</span>
+      <input class="input" type="password" bind:value={password} autocomplete="new-password" />
+    </label>
+  </div>
+  <p class="soft">
+    You get a ZIP file with the certificate and its private key, as PFX and as unencrypted PEM. The server doesn't keep the key.
+    {#if old && !revoke}The old certificate works until you revoke it or it expires.{/if}
+  </p>
+  {#if old && old.Thumbprint !== session.me?.Thumbprint}
+    <label class="check"><input type="checkbox" bind:checked={revoke} /> Revoke the old certificate now</label>
+  {/if}
+</Form>
+
+<style>
+  .pair {
+    display: grid;
+    grid-template-columns: 1fr 1fr;
+    gap: 12px;
+  }
+</style>

@@ -1,0 +1,52 @@
+<!-- Registers a certificate that another authority has issued. -->
+<script lang="ts">
+  import { put } from "../../lib/api";
+  import { done } from "../../lib/notices.svelte";
+  import { grantOf } from "./access";
+  import Form from "./Form.svelte";
+  import GrantFields from "./GrantFields.svelte";
+
+  let { close }: { close: () => void } = $props();
+
+  const BYTES_MAX = 256 << 10; // a long chain has a tenth of that
+
+  let file = $state.raw<File>();
+  let name = $state("");
+  let password = $state("");
+  let grant = $state(grantOf());
+
+  function choose(chosen?: File) {
+    file = chosen;
+    name ||= chosen?.name.replace(/\.[^.]*$/, "").slice(0, 64) ?? "";
+  }
+
+  // contentOf returns a file in Base64. The private key in a PEM file stays in this browser.
+  async function contentOf(file: File) {
+    if (file.size > BYTES_MAX) throw new Error(`${file.name} is too large for a certificate. Choose a PEM, DER or PFX file.`);
+    const raw = Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join("");
+    if (!raw.includes("-----BEGIN ")) return btoa(raw);
+    const certificates = raw.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+    if (!certificates) throw new Error(`${file.name} contains no certificate. Choose the file with the certificate, not its key.`);
+    return btoa(certificates.join("\n") + "\n");
+  }
+
+  async function upload() {
+    const Name = name.trim();
+    await put("admin/certificates", { body: { Name, Certificate: await contentOf(file!), Password: password, ...grantOf(grant) } });
+    done(`Certificate ${Name} registered.`);
+    close();
+  }
+</script>
+
+<Form title="Upload certificate" act="Upload" ready={file !== undefined && name.trim() !== ""} send={upload} {close}>
+  <label class="field">
+    <span>Certificate file (PEM, DER or PFX)</span>
+    <input type="file" onchange={(event) => choose(event.currentTarget.files?.[0])} />
+  </label>
+  {#if /\.(pfx|p12)$/i.test(file?.name ?? "")}
+    <label class="field"><span>PFX password</span><input class="input" type="password" bind:value={password} autocomplete="off" /></label>
+    <p class="soft">The server reads the certificate from this file, and discards the private key.</p>
+  {/if}
+  <label class="field"><span>Name</span><input class="input" bind:value={name} maxlength="64" autocomplete="off" /></label>
+  <GrantFields bind:grant />
+</Form>

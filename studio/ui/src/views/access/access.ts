@@ -1,0 +1,86 @@
+// Credentials as the server lists them, and what the pages say about their expiration.
+
+import { instant, many } from "../../lib/format";
+import type { Grant } from "../../lib/session.svelte";
+
+export interface Certificate extends Grant {
+  Name: string;
+  Thumbprint: string;
+  NotBefore: string;
+  NotAfter: string;
+}
+
+export interface ApiKey extends Grant {
+  Id: string;
+  Account: string;
+  Name: string;
+  CreatedAt: string;
+  NotAfter: string | null;
+  LastUsed: string | null;
+}
+
+export interface JoinToken {
+  Id: string;
+  Name: string;
+  Role: "Member" | "Watcher";
+  CreatedBy: string;
+  NotAfter: string;
+  MaxUses: number; // 0: any number
+  Uses: number;
+}
+
+export const DAY_MS = 86_400_000;
+export const SOON_DAYS = 30; // enough to hand out a replacement, and to deploy it
+export const SHOWN = 100; // rows of a list; a cluster may have thousands
+
+// left returns the milliseconds until a time of the server; null is never.
+export const left = (notAfter: string | null) => (notAfter === null ? Infinity : instant(notAfter) - Date.now());
+
+export const isSoon = (notAfter: string | null) => left(notAfter) < SOON_DAYS * DAY_MS;
+
+// within says "in 59 min", "in 9 days".
+export function within(ms: number): string {
+  const minutes = Math.max(1, Math.round(ms / 60_000));
+  if (minutes < 120) return `in ${minutes} min`;
+  return ms < 2 * DAY_MS ? `in ${Math.round(minutes / 60)} h` : `in ${Math.round(ms / DAY_MS)} days`;
+}
+
+// inDays is the NotAfter of a new credential; 0 is never.
+export const inDays = (days: number) => (days ? new Date(Date.now() + days * DAY_MS).toISOString() : undefined);
+
+// grantOf returns what a request says about rights. Only users have databases.
+export const grantOf = (g?: Grant): Grant => ({
+  SecurityClearance: g?.SecurityClearance ?? "ValidUser",
+  Permissions: g?.SecurityClearance === "ValidUser" ? { ...g.Permissions } : {},
+});
+
+// replacedIn returns the certificates that have a valid successor of the same name.
+export function replacedIn(list: Certificate[]): Set<Certificate> {
+  const newest = new Map<string, string>();
+  for (const c of list) if (left(c.NotAfter) > 0 && c.NotBefore > (newest.get(c.Name) ?? "")) newest.set(c.Name, c.NotBefore);
+  return new Set(list.filter((c) => c.NotBefore < (newest.get(c.Name) ?? "")));
+}
+
+// judge answers whose access has ended, or ends soon.
+export function judge(certificates: Certificate[], keys: ApiKey[]): { good: boolean; title: string; text: string } {
+  const replaced = replacedIn(certificates);
+  const lasting = new Set(keys.filter((k) => !isSoon(k.NotAfter)).map((k) => k.Account));
+  const ending = [
+    ...certificates.filter((c) => !replaced.has(c)).map((c) => ({ name: c.Name, ms: left(c.NotAfter) })),
+    ...keys.filter((k) => !lasting.has(k.Account)).map((k) => ({ name: `${k.Account} / ${k.Name}`, ms: left(k.NotAfter) })),
+  ]
+    .filter(({ ms }) => ms < SOON_DAYS * DAY_MS)
+    .sort((a, b) => a.ms - b.ms);
+  if (ending.length === 0) {
+    const text = `The cluster accepts ${many(certificates.filter((c) => left(c.NotAfter) > 0).length, "certificate")} and ${many(keys.filter((k) => left(k.NotAfter) > 0).length, "API key")}.`;
+    return { good: true, title: `No one's access expires in the next ${SOON_DAYS} days`, text };
+  }
+  const expired = ending.filter(({ ms }) => ms <= 0).length;
+  const soon = ending.slice(expired);
+  const when = soon.length === 1 ? `expires ${within(soon[0]!.ms)}` : `expire within ${SOON_DAYS} days`;
+  const title = !expired
+    ? `${many(soon.length, "credential")} ${when}`
+    : `${many(expired, "credential has", "credentials have")} expired${soon.length ? `, and ${soon.length} ${when}` : ""}`;
+  const names = ending.slice(0, 3).map(({ name }) => `“${name}”`);
+  return { good: false, title, text: `Replace or revoke ${names.join(", ")}${ending.length > 3 ? ` and ${ending.length - 3} more` : ""}.` };
+}

@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import https from "node:https";
+import { test } from "node:test";
+
+import { Studio } from "./browser.mjs";
+
+// Another port of the same host is the hard case: it is the same site, so the browser sends the cookie as well as the certificate.
+test("a page of another origin can't use the visitor's session or certificate", async (t) => {
+  const studio = await Studio.open(t, { secured: true, args: [] });
+  await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop" });
+  const pem = studio.file("node.pem");
+  const other = https.createServer({ cert: pem, key: pem }, (_, answer) =>
+    answer.setHeader("Content-Type", "text/html").end("<title>Other</title><body>"),
+  );
+  await once(other.listen(0, "127.0.0.1"), "listening");
+  t.after(() => (other.close(), other.closeAllConnections()));
+
+  const { Key } = await studio.key("ada", "ClusterAdmin");
+  const target = `${studio.url}/databases/Shop/bulk_docs`;
+  const batch = (Id) => JSON.stringify({ Commands: [{ Type: "PUT", Id, Document: { Text: "=" } }] });
+  const ids = async () => (await studio.call("GET", "/databases/Shop/docs")).Results.map((d) => d["@metadata"]["@id"]);
+
+  for (const credential of [{ key: Key }, { certificate: { pfx: studio.file("admin.pfx") } }]) {
+    const page = await studio.page("", { ...credential, expected: () => true }); // the browser reports each refusal
+    const posted = async (to, body) => {
+      const [answer] = await Promise.all([
+        page.waitForResponse((r) => r.url() === to && r.request().method() === "POST"),
+        page.evaluate(
+          ([to, body]) => void fetch(to, { method: "POST", mode: "no-cors", credentials: "include", body }).catch(() => {}),
+          [to, body],
+        ),
+      ]);
+      return answer.status();
+    };
+    assert.equal(await posted(target, batch("own")), 201, "the same request works from the Studio");
+
+    for (const host of ["127.0.0.1", "localhost"]) {
+      await page.goto(`https://${host}:${other.address().port}/`);
+
+      // A form, whose one field is put together to JSON by the browser.
+      const [name, value] = batch("form").split("=");
+      const [answer] = await Promise.all([
+        page.waitForResponse(target),
+        page.evaluate(
+          ([action, name, value]) => {
+            const form = Object.assign(document.createElement("form"), { action, method: "post", enctype: "text/plain" });
+            form.append(Object.assign(document.createElement("input"), { name, value }));
+            document.body.append(form);
+            form.submit();
+          },
+          [target, name, value],
+        ),
+      ]);
+      assert.equal(answer.status(), 403);
+      await page.waitForURL(target);
+      await page.goto(`https://${host}:${other.address().port}/`);
+
+      const outcome = await page.evaluate(
+        async ([url, target, body]) => {
+          await fetch(target, { method: "POST", mode: "no-cors", credentials: "include", body }).catch(() => {});
+          await fetch(`${url}/studio-session`, { method: "DELETE", credentials: "include" }).catch(() => {});
+          const read = await fetch(`${url}/databases`, { credentials: "include" }).then(
+            () => true,
+            () => false,
+          );
+          const socket = new WebSocket(`${url.replace("https", "wss")}/databases/Shop/changes`);
+          const listened = await new Promise((resolve) =>
+            Object.assign(socket, { onopen: () => resolve(true), onerror: () => resolve(false) }),
+          );
+          const frame = Object.assign(document.createElement("iframe"), { src: `${url}/studio/` });
+          await new Promise((resolve) => document.body.append(Object.assign(frame, { onload: resolve })));
+          return { read, listened };
+        },
+        [studio.url, target, batch("fetch")],
+      );
+      assert.deepEqual(outcome, { read: false, listened: false });
+      assert.ok(!page.frames().some((frame) => frame.url().startsWith(studio.url)), "the Studio is shown in a frame");
+
+      // A window that it opens is cut off from it.
+      const [opened] = await Promise.all([
+        page.context().waitForEvent("page"),
+        page.evaluate((url) => void open(`${url}/studio/`), studio.url),
+      ]);
+      await opened.getByRole("button", { name: /^Signed in as/ }).waitFor();
+      assert.equal(await opened.evaluate(() => opener), null);
+      await opened.close();
+    }
+    assert.deepEqual(await ids(), ["own"]);
+    await page.context().close();
+  }
+});

@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { accessible, refused, Studio, write } from "./browser.mjs";
+
+const READER = [
+  ...["Overview", "Documents", "Query", "Conflicts", "Revisions bin", "Compare-exchange", "Identities", "Indexes", "Indexing performance"],
+  ...["Map-reduce", "Export", "Operations", "Statistics", "Revisions & expiration", "Disk I/O", "Running queries", "Storage", "Databases"],
+];
+const WRITER = [...READER, "Patch"];
+const ADMIN = [...WRITER, "Import", "Settings", "Debug package"];
+const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Cluster", "Access", "Server settings"];
+const CALLERS = [
+  ["reader", { northwind: "Read", Other: "Admin" }, READER], // what it may do elsewhere doesn't count, nor does case
+  ["writer", { Northwind: "ReadWrite" }, WRITER],
+  ["database admin", { Northwind: "Admin" }, ADMIN],
+  ["operator", "Operator", OPERATOR],
+  ["cluster admin", "ClusterAdmin", OPERATOR],
+];
+
+// Places, with what shows that they are loaded, and their controls with the first of CALLERS who gets each.
+const DOCUMENT = "db/Northwind/document?id=notes/1";
+const CONTROLS = [
+  ["db/Northwind/documents?collection=Orders", "orders/830-A", { "New document in Orders": 1, "Delete all": 1, Columns: 0 }],
+  [DOCUMENT, "Change vector", { Save: 1, Delete: 1, Clone: 1 }],
+  [`${DOCUMENT}&tab=attachments`, "No attachments.", { "Add files": 1 }],
+  [`${DOCUMENT}&tab=counters`, "Likes", { Increment: 1, "Edit Likes": 1, "Delete Likes": 1 }],
+  [`${DOCUMENT}&tab=timeseries`, "Values", { "Add entry": 1 }],
+  [`${DOCUMENT}&tab=revisions`, "Revisions", {}],
+  [`${DOCUMENT}&tab=related`, "doesn't reference", {}],
+  ["db/Northwind/query", "Explain", { "Patch these documents": 1 }],
+  ["db/Northwind/conflicts", "No conflicts.", { "Conflict resolution": 3 }],
+  ["db/Northwind/revisions-bin", "The revisions bin is empty.", { Restore: 1, "Delete permanently": 2 }],
+  ["db/Northwind/compare-exchange", "No compare-exchange values yet.", { "New value": 1 }],
+  ["db/Northwind/identities", "No identities yet.", { Set: 1 }],
+  ["db/Northwind/indexes", "Last query", { "New index": 1, "Select all": 2 }],
+  ["db/Northwind/index", "Add map", { Save: 1, Test: 0 }],
+  ["db/Northwind/index-errors", "No indexing errors.", { "Clear errors": 1 }],
+  ["db/Northwind/keeping", "Expiration and refresh", { Save: 2 }],
+  ["db/Northwind/overview", "Pending writes", {}],
+  ["databases", "Online", { "New database": 3, Compact: 3, Disable: 3, Delete: 3 }],
+  ["cluster", /This server runs alone|don't have access/, { "Add node": 4 }],
+  ["access", /No one's access|don't have access/, { "New certificate": 3, "New join token": 4, "Edit admin": 4 }],
+  ["authority", /Node certificates|don't have access/, { "Rotate authority": 4 }],
+  ["audit", /Outcome|don't have access/, { "Verify log": 3 }],
+];
+
+test("everybody gets the views and buttons that they may use, and nothing is refused", async (t) => {
+  const studio = await Studio.open(t, { secured: true, sample: true });
+  await studio.call("PUT", "/databases/Northwind/docs?id=notes/1", { Text: "one" });
+  const Operations = [{ Type: "Increment", CounterName: "Likes", Delta: 1 }];
+  await studio.call("POST", "/databases/Northwind/counters", { Documents: [{ DocumentId: "notes/1", Operations }] });
+  const Appends = [{ Timestamp: "2026-01-01T00:00:00Z", Values: [1] }];
+  await studio.call("POST", "/databases/Northwind/timeseries?docId=notes/1", { Name: "Pulse", Appends });
+
+  for (const [rank, [name, rights, menu]] of CALLERS.entries()) {
+    await t.test(name, async () => {
+      // Refused requests and sockets reach the console, which fails the test.
+      const page = await studio.page("#/db/Northwind/documents", { key: (await studio.key(name, rights)).Key });
+      const main = page.getByRole("main");
+      const entries = page.getByRole("navigation", { name: "Views" }).getByRole("listitem").getByRole("link");
+      await entries.first().waitFor();
+      const offered = await entries.evaluateAll((all) => all.map((a) => [a.textContent.trim(), a.hash]));
+      assert.deepEqual(offered.map(([title]) => title).sort(), [...menu].sort());
+
+      // Each view is opened, and has had an answer to all that it asks for.
+      const pending = new Set();
+      page.on("request", (request) => pending.add(request));
+      for (const end of ["requestfinished", "requestfailed"]) page.on(end, (request) => pending.delete(request));
+      for (const [title, hash] of offered) {
+        await page.evaluate((to) => (location.hash = to), hash);
+        await page.getByRole("heading", { level: 1, name: title, exact: true }).waitFor();
+        await main.locator(".shown > *").first().waitFor({ state: "attached" });
+        await Promise.all([...pending].map((request) => request.response()));
+        assert.deepEqual(await page.locator(".problem").allInnerTexts(), [], title);
+      }
+
+      for (const [place, loaded, controls] of CONTROLS) {
+        await page.evaluate((to) => (location.hash = `#/${to}`), place);
+        await main.getByText(loaded).first().waitFor();
+        for (const [label, from] of Object.entries(controls)) {
+          const by = (role) => main.getByRole(role, { name: label, exact: true });
+          const control = by("button").or(by("link")).or(by("checkbox"));
+          if (rank >= from) await control.first().waitFor();
+          else assert.equal(await control.count(), 0, `${label} in ${place}`);
+        }
+      }
+      await page.context().close();
+      assert.deepEqual(studio.errors.splice(0), []);
+    });
+  }
+});
+
+test("an address doesn't lead past the menu, and new rights show without a reload", async (t) => {
+  const studio = await Studio.open(t, { secured: true, sample: true });
+  const { Id, Key } = await studio.key("ada", { Northwind: "Read" });
+  let changing = false;
+  const page = await studio.page("#/db/Secret/documents", { key: Key, expected: (text) => changing && refused(text) });
+  await page.getByText("It requires read access to Secret").waitFor();
+  await accessible(page);
+  await page.keyboard.press("Control+k");
+  assert.deepEqual(await page.getByRole("option").allInnerTexts(), ["Databases\nView", "Northwind\nDatabase"]);
+  await page.keyboard.press("Escape");
+
+  await page.goto(`${studio.url}/studio/#/db/Northwind/keeping`);
+  await page.getByText("Expiration and refresh").waitFor();
+  await accessible(page);
+  await page.goto(`${studio.url}/studio/#/db/Northwind/index`);
+  await page.getByText("Read-only").waitFor();
+  const grant = (Permissions) =>
+    studio.call("POST", "/admin/api-keys/edit", { Id, Name: "first", SecurityClearance: "ValidUser", Permissions });
+  await grant({ Northwind: "ReadWrite" });
+  await page.getByLabel("Name", { exact: true }).fill("Orders/Mine");
+  await write(page, "Map 1", "map('Orders', d => ({ Freight: d.Freight }))");
+  await page.getByRole("button", { name: "Save", exact: true }).click();
+  await page.getByText("Orders/Mine saved.").waitFor();
+
+  await grant({ Northwind: "Admin" });
+  await page.getByRole("link", { name: "Settings", exact: true }).click();
+  await page
+    .getByRole("button", { name: /^Change / })
+    .first()
+    .waitFor();
+  changing = true;
+  await grant({});
+  await page.getByText("It requires admin access to Northwind").waitFor();
+});
