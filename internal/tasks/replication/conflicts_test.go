@@ -14,6 +14,7 @@ import (
 // A replica that is new gets documents in conflict with all their versions.
 func TestSet_ConflictsComeToNewReplicas(t *testing.T) {
 	inBubble(t, 2, func(g *group) {
+		t := g.t
 		a, b := g.copies[0], g.copies[1]
 		g.network.Cut("B")
 		a.put(t, "docs/1", `{"v":1,"@metadata":{"@collection":"Docs"}}`)

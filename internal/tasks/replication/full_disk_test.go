@@ -9,6 +9,7 @@ import (
 // A copy whose disk is full when it starts replicates once there is room.
 func TestSet_BeginsOnAFullDisk(t *testing.T) {
 	inBubble(t, 2, func(g *group) {
+		t := g.t
 		c := g.copies[0]
 		c.put(g.t, "docs/1", `{}`)
 		g.wantSame()
