@@ -184,7 +184,7 @@ linters:
         text: exported method \S+\.(Error|Kind|String|Unwrap|Close|Is|MarshalJSON|UnmarshalJSON) should have comment
 
 formatters:
-  enable: [gofumpt, goimports]
+  enable: [gofumpt] # "make fmt" adds goimports, which starts a process for each file
   settings:
     gofumpt:
       module-path: github.com/rookerydb/rookery

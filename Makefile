@@ -10,8 +10,9 @@ SHELL := /bin/bash
 
 # A checkout that belongs to somebody else has no version to stamp; git describe below says what it can. With the same flags for all, the binary, the tests and
 # the linters share what is compiled.
-# Compiler and linker collect garbage only beyond 1 GiB, which saves a fifth of their time.
-export GOFLAGS := $(GOFLAGS) -buildvcs=false -trimpath '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
+# Nothing that is built here is for a debugger, and compiler and linker collect garbage only beyond 1 GiB: that saves a third of their time.
+NO_DEBUGGER := -dwarf=false
+export GOFLAGS := $(GOFLAGS) -buildvcs=false -trimpath -gcflags=all=$(NO_DEBUGGER) '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
 export CGO_ENABLED := 0
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
@@ -20,6 +21,9 @@ TAGS := -tags invariants
 # The linters keep much in memory: collecting garbage half as often saves a tenth of their time.
 TOOL := GOGC=200 go tool -modfile=tools/go.mod
 LINT := $(TOOL) golangci-lint
+
+# Packages that are tested at once: one more than there are processors, because some tests wait for timers.
+AT_ONCE ?= $(shell echo $$(( $$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN) + 1 )))
 
 FUZZTIME ?= 10s
 SEEDS ?= 2000
@@ -45,11 +49,11 @@ ROUNDS ?= 3
 # Packages in which most goroutines meet; "make race" takes all.
 RACE ?= ./internal/database ./internal/query/index ./internal/cluster/... ./internal/documents/changes ./internal/server/operation ./internal/tasks/job ./internal/tasks/replication
 # Long tests there in which one thing happens after the other.
-ALONE := Model|Compact|Replay|OverParts|MakesRoom|MoreThanOneRun
+ALONE := KeepsItsPromises|HundredNodes|Model|Compact|Replay|OverParts|MakesRoom|MoreThanOneRun
 # Tests of replication that the race detector makes ten times as long; "make race" has them.
 LONG_REPLICATION := TestSet_Random|LongBehind|NothingCrossesTwice|ArriveWhole
 # Code without goroutines that computes a lot, so that the race detector would only slow it down.
-UNWATCHED := $(foreach code,modernc.org/... github.com/klauspost/... github.com/rookerydb/rookery/internal/storage/compression/zdict,-gcflags='$(code)=-race=false')
+UNWATCHED := $(foreach code,modernc.org/... github.com/klauspost/... github.com/rookerydb/rookery/internal/storage/compression/zdict,-gcflags='$(code)=-race=false $(NO_DEBUGGER)')
 # Tests that go on for as long as one likes, and the packages in which "make crash" and "make answers" run them.
 DEEP := Crash|PowerCut|SameAnswer
 CRASHED := ./internal/storage/... ./internal/database/...
@@ -67,11 +71,17 @@ commit: check fast ## format, vet, lint, layers, fast tests: before every commit
 # Model tests repeat the same histories here, so that a failure is that of a change; "make" and "make sim" try new ones.
 test: export RAPID_SEED := $(or $(RAPID_SEED),20261223)
 
-# Two lanes side by side: what compiles and computes, and what mostly waits for a browser, a disk or a client.
+# Two lanes side by side: what compiles and computes, and what mostly waits for downloads, a browser, a disk or a client.
 .PHONY: test
 test: ## the tests for every change, in about ten minutes; installs what they need
-	$(MAKE) checked
+	$(MAKE) -j2 --output-sync=line checked test-setup
 	$(MAKE) -j2 --output-sync=line test-go test-program BUILT=checked BIN=$(CURDIR)/bin/checked/rookery
+
+.PHONY: test-setup
+test-setup:
+	$(MAKE) studio-check
+	$(MAKE) test/e2e/node_modules/.package-lock.json
+	tools/browser.sh
 
 .PHONY: test-go
 test-go:
@@ -82,7 +92,6 @@ test-go:
 
 .PHONY: test-program
 test-program:
-	$(MAKE) studio-check
 	$(MAKE) clients KILL_LOOPS=5
 	$(MAKE) studio-test VIEWS=:main
 	$(MAKE) released-data
@@ -106,11 +115,12 @@ check: fmt-check lint layers ## format, linters (go vet among them), layers
 
 .PHONY: fmt
 fmt: ## format every Go file
-	$(LINT) fmt
+	$(LINT) fmt -E gofumpt,goimports
 
+# "lint" checks the format of all that it compiles. This is for the rest: other modules, test data, and files for other systems.
 .PHONY: fmt-check
 fmt-check:
-	$(LINT) fmt --diff
+	$(LINT) fmt --diff bench/peers test/released/testdata $$(go list $(TAGS) -f '{{range .IgnoredGoFiles}}{{$$.Dir}}/{{.}} {{end}}' ./...)
 
 .PHONY: vet
 vet: ## go vet
@@ -132,7 +142,7 @@ layers: ## imports against internal/archtest/layers.txt, and what files may say
 
 .PHONY: fast
 fast: ## all unit tests, the deep ones at a short size
-	go test -short -vet=off $(TAGS) ./...
+	go test -short -vet=off $(TAGS) -p $(AT_ONCE) ./...
 
 .PHONY: unit
 unit: ## unit tests at their whole size, but for those that "make crash answers" runs for longer
@@ -148,7 +158,7 @@ race: ## the tests of all packages with the race detector and invariants; long o
 .PHONY: test-race
 test-race:
 	if command -v $$(go env CC) >/dev/null; then \
-		CGO_ENABLED=1 go test -race -short -vet=off $(TAGS) -timeout 15m $(UNWATCHED) -skip '$(DEEP)|$(ALONE)|$(LONG_REPLICATION)' $(RACE); \
+		CGO_ENABLED=1 go test -race -short -vet=off $(TAGS) -p $(AT_ONCE) -timeout 15m $(UNWATCHED) -skip '$(DEEP)|$(ALONE)|$(LONG_REPLICATION)' $(RACE); \
 	else \
 		echo "race detector left out: it needs a C compiler, and there is no $$(go env CC)"; \
 	fi
@@ -208,7 +218,7 @@ e2e: $(BUILT) test/e2e/node_modules/.package-lock.json ## the real binary and th
 
 .PHONY: clients
 clients: $(BUILT) test/e2e/node_modules/.package-lock.json ## the newest official client, and a server that is killed KILL_LOOPS times
-	cd test/e2e && ROOKERY_CLIENTS=newest ROOKERY_BIN=$(BIN) npm test
+	cd test/e2e && ROOKERY_CLIENTS=newest ROOKERY_BIN=$(BIN) npm run test:together
 	ROOKERY_BIN=$(BIN) ROOKERY_KILL_LOOPS=$(KILL_LOOPS) go test -count=1 -vet=off -timeout 10m -run '$(MAIN_E2E)' ./test/e2e
 
 .PHONY: acme

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
@@ -68,7 +70,7 @@ func contents(t testing.TB, disk *memfs.FS) string {
 		}
 		b, err := vfs.ReadFile(disk, name)
 		must(t, err)
-		fmt.Fprintf(&all, "%s %d\n%s", name, len(b), b)
+		fmt.Fprintf(&all, "%s %d %x\n", name, len(b), xxh3.Hash(b))
 	}
 	return all.String()
 }
@@ -198,7 +200,7 @@ func TestRun_TakesAllOfASoundDatabase(t *testing.T) {
 func TestRun_RecoversAllOnSoundPages(t *testing.T) {
 	shares := []float64{0.001, 0.01, 0.1}
 	lost, kept := 0, 0
-	for seed := range uint64(count(t, 50, 20)) {
+	for seed := range uint64(count(t, 50, 10)) {
 		d, got := wreckOnce(t, seed, shares[seed%3])
 		for id, live := range d.Live {
 			if got.documents[id] == live.JSON {

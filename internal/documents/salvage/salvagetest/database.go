@@ -3,6 +3,7 @@ package salvagetest
 import (
 	"fmt"
 	"math/rand/v2"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -253,8 +254,9 @@ func (d *Database) body(shape Shape) string {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, `{"n":%d,"text":"`, d.random.Int64())
-	for b.Len() < size {
-		fmt.Fprintf(&b, "%x ", d.random.Uint64())
+	b.Grow(size)
+	for word := make([]byte, 0, 17); b.Len() < size; {
+		b.Write(append(strconv.AppendUint(word, d.random.Uint64(), 16), ' '))
 	}
 	b.WriteString(`","@metadata":{"@collection":"Items"}}`)
 	return b.String()
