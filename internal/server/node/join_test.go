@@ -213,6 +213,21 @@ func TestRotation_NowLocksOutWhoIsAway(t *testing.T) {
 	c.Want(a.Admin, 200, "GET", "/databases/Shop/docs?id=kept", "")
 }
 
+func TestRotation_IsDueAfterNineYears(t *testing.T) {
+	t.Parallel()
+	n := nodetest.Start(t, t.TempDir())
+	n.Close()
+	const warning = "authority expires soon"
+	if log := n.Log.Await(t, ""); strings.Contains(log, warning) {
+		t.Errorf("a new authority is warned of:\n%s", log)
+	}
+	old, err := nodetest.TryStart(t, n.Dir, ahead(cert.AuthorityLifetime-24*time.Hour))
+	if err != nil {
+		t.Fatal(err)
+	}
+	old.Log.Await(t, warning)
+}
+
 func TestRemoval_TheNodeNeedsANewToken(t *testing.T) {
 	t.Parallel()
 	a := nodetest.Start(t, t.TempDir())

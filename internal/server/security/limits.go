@@ -27,6 +27,9 @@ const (
 	callBackTimeout = 3 * time.Second
 	// chainMax is through how many rotations a client that knows only an old authority can still verify the nodes.
 	chainMax = 4
+	// authorityWarnBefore is how long before its end nodes warn of the authority, each authorityWarnEvery.
+	authorityWarnBefore = 365 * 24 * time.Hour
+	authorityWarnEvery  = 24 * time.Hour
 	// retiredMax is how many retired authorities are remembered. A new node is sent them all.
 	retiredMax = 32
 	// renewAllTimeout is how long an immediate rotation waits for nodes that do not answer.

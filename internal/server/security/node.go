@@ -53,8 +53,12 @@ func admissionName(n cert.Node) string { return n.Instance + "/" + n.Admission }
 func (s *Service) tendNode(ctx context.Context) {
 	clock := time.NewTicker(renewCheckEvery)
 	defer clock.Stop()
+	var warned time.Time
 	for said := ""; ; {
 		seen := s.state()
+		if now := s.o.Now(); now.Sub(warned) >= authorityWarnEvery && s.warnOfOldAuthority() {
+			warned = now
+		}
 		if err := s.renewNode(); err != nil {
 			s.o.Logger.Warn("node certificate not renewed", "expires", s.node.Load().Leaf.NotAfter, "err", err)
 		}

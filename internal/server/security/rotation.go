@@ -170,6 +170,16 @@ func (s *Service) awaitRenewals(ctx context.Context) *state.State {
 	}
 }
 
+// warnOfOldAuthority reports whether it has. The rotation is left to a person: clients need the new authority before the old one expires.
+func (s *Service) warnOfOldAuthority() bool {
+	all := s.Authorities()
+	if len(all) == 0 || all[0].Certificate.NotAfter.Sub(s.o.Now()) > authorityWarnBefore {
+		return false
+	}
+	s.o.Logger.Warn("the cluster's certificate authority expires soon: run rookery cert rotate-authority, and give clients the new ca.pem", "expires", all[0].Certificate.NotAfter)
+	return true
+}
+
 func (s *Service) isRotating() bool {
 	for _, r := range s.authorities.in(s.state()) {
 		if r.value.Sealed == nil && !r.value.Retired {
