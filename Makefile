@@ -73,7 +73,7 @@ test: export RAPID_SEED := $(or $(RAPID_SEED),20261223)
 
 # Two lanes side by side: what compiles and computes, and what mostly waits for downloads, a browser, a disk or a client.
 .PHONY: test
-test: ## the tests for every change, in about ten minutes; installs what they need
+test: ## the tests for every change, in about twelve minutes from nothing; installs what they need
 	$(MAKE) -j2 --output-sync=line checked test-setup
 	$(MAKE) -j2 --output-sync=line test-go test-program BUILT=checked BIN=$(CURDIR)/bin/checked/rookery
 
