@@ -3,6 +3,8 @@ package replication
 import "time"
 
 const (
+	// handOverGrace is how long nothing is settled that a former member lacks. It closes and opens its copy in that time, and connects again.
+	handOverGrace = time.Minute
 	// batchBytesMax and batchItemsMax bound what the other side applies in one transaction: some tens of milliseconds.
 	batchBytesMax = 2 << 20
 	batchItemsMax = 2048

@@ -53,6 +53,7 @@ type Set struct {
 	mu      sync.Mutex       // guards what follows
 	links   map[string]*link // by tag
 	members []Member
+	leavers map[string]time.Time // until when former members still count for what is settled, by their ids
 	traffic Traffic
 	claims  map[string]changevector.Vector // what each other copy had when it sent what came last, by its id
 	bell    chan struct{}                  // closed when there are new claims
@@ -63,7 +64,7 @@ type Set struct {
 
 // New returns a set without members.
 func New(o Options) *Set {
-	s := &Set{o: o, links: map[string]*link{}, claims: map[string]changevector.Vector{}, sources: map[string]int{}, bell: make(chan struct{}), census: newTurns()}
+	s := &Set{o: o, links: map[string]*link{}, leavers: map[string]time.Time{}, claims: map[string]changevector.Vector{}, sources: map[string]int{}, bell: make(chan struct{}), census: newTurns()}
 	s.ctx, s.end = context.WithCancel(context.Background())
 	return s
 }
@@ -81,6 +82,7 @@ func (s *Set) Follow(members []Member) {
 		if !slices.Contains(members, l.member) {
 			l.stop()
 			delete(s.links, tag)
+			s.leavers[l.member.Replica] = s.o.Now().Add(handOverGrace)
 			go s.forget(l)
 		}
 	}
@@ -184,6 +186,13 @@ func (s *Set) settled(mine changevector.Vector) changevector.Vector {
 	for _, m := range s.members {
 		if l := s.links[m.Tag]; l == nil || !l.isOverdue() {
 			mine = changevector.Least(mine, s.claims[m.Replica])
+		}
+	}
+	for replica, until := range s.leavers { // one that falls behind could not hand over its last writes
+		if s.o.Now().Before(until) {
+			mine = changevector.Least(mine, s.claims[replica])
+		} else {
+			delete(s.leavers, replica)
 		}
 	}
 	return mine
