@@ -125,7 +125,7 @@ func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 				t.Errorf("%s reaches %s %s, which should need %q", c.name, method, route, leastPermission(method, route))
 			case reached == isBelow(c.highest, needs), !reached && a.status != http.StatusForbidden:
 				t.Errorf("%s gets %d from %s %s, which needs %q", c.name, a.status, method, route, needs)
-			case !reached && strings.ReplaceAll(n.overTLS(h, c.sign, method, strings.Replace(route, "{db}", "DB9", 1), "").body, "DB9", "DB1") != a.body:
+			case !reached && strings.ReplaceAll(n.overTLS(h, c.sign, method, strings.Replace(route, "{db}", "Missing9", 1), "").body, "Missing9", "DB1") != a.body:
 				t.Errorf("%s learns from %s %s whether a database exists", c.name, method, route)
 			}
 		}
