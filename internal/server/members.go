@@ -37,7 +37,7 @@ type NodeInfo struct {
 
 // AddNode lets the node at a URL of its HTTP API join the cluster. Errors: *cluster.JoinError, *state.NodeExistsError, and those of cluster.ChangeMembers.
 func (s *Server) AddNode(ctx context.Context, requestID, nodeURL, tag string, watcher bool) (cluster.MemberResult, error) {
-	if s.cluster.State().Secured() || s.security != nil {
+	if security.HasAuthority(s.cluster.State()) || s.security != nil {
 		return cluster.MemberResult{}, mistake.TokenMissing.Errorf("a node cannot be added to a secured cluster by its URL")
 	}
 	ctx, cancel := s.bounded(ctx)

@@ -25,7 +25,7 @@ func (s *Server) secure(ctx context.Context, o Options, peers *security.Peers) (
 		if err := s.config.CheckPlainIsMeant(); err != nil {
 			return err
 		}
-		if !s.config.Secured() && !s.cluster.IsAlone() {
+		if !s.config.Secured() && !s.cluster.IsAlone() && security.HasAuthority(s.cluster.State()) {
 			return errors.New("this node belongs to a secured cluster, and needs an https address: start it with --secure")
 		}
 	}

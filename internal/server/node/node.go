@@ -21,6 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/tlsport"
 )
 
@@ -110,7 +111,7 @@ func Start(o Options) (*Node, error) {
 // serveNodes lets other nodes in. A secured node serves them on its https port, and on a port of their own only if the settings name one.
 func (n *Node) serveNodes(o Options) error {
 	switch secured := o.Config.Secured(); {
-	case o.ListenNodes == nil || !secured && n.Server.Cluster().State().Secured(): // it is opened for repairs
+	case o.ListenNodes == nil || !secured && security.HasAuthority(n.Server.Cluster().State()): // it is opened for repairs
 		return nil
 	case secured && o.Config.Origin("ServerUrl.Tcp").Source == config.Default:
 		address, err := server.TLSAddressOf(o.URL)

@@ -12,6 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
+const authorityKind = "authority"
+
 // authority is a certificate authority of the cluster. One signs; the one before it is trusted until it is retired.
 type authority struct {
 	Certificate []byte   // DER
@@ -29,6 +31,9 @@ func (s *Service) signing(now *state.State) (name string, r row[authority], ok b
 	}
 	return "", r, false
 }
+
+// HasAuthority tells whether the nodes of a cluster identify each other by certificates.
+func HasAuthority(now *state.State) bool { return now.Security(authorityKind) != nil }
 
 func (s *Service) hasAuthority() bool {
 	_, _, ok := s.signing(s.state())

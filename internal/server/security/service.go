@@ -72,7 +72,7 @@ type Service struct {
 // Open reads the node's credentials. A node that is alone and is not to join a cluster creates the authority and the first administrator, once.
 func Open(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{o: o}
-	s.authorities.kind, s.admissions.kind, s.tokens.kind = "authority", "admission", "join token"
+	s.authorities.kind, s.admissions.kind, s.tokens.kind = authorityKind, "admission", "join token"
 	s.clients.kind = "certificate"
 	s.keys.init()
 	for _, step := range []func(context.Context) error{s.openServing, s.openNode, s.startServing} {
