@@ -290,6 +290,9 @@ func (c *Cluster) waitIndexIn(ctx context.Context, life int, index uint64) error
 func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 	ctx, stop := c.untilCutOff(ctx)
 	defer stop()
+	if err := c.checkVersion(ctx, p.Command); err != nil {
+		return Result{}, err
+	}
 	result, err := c.proposeUntilDone(ctx, p)
 	return result, explainCutOff(ctx, err)
 }

@@ -172,6 +172,9 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 	if node, ok := now.NodeByID(peer.RaftID); ok && peer.ClusterID == now.ClusterID { // the State has no instance of the first node
 		return MemberResult{Index: now.Index, Tag: node.Tag}, nil
 	}
+	if err := c.raiseIfAlone(ctx); err != nil { // a new cluster begins with all features
+		return MemberResult{}, err
+	}
 	id := c.newTicket()
 	if planted.Is(planted.ReuseID) {
 		id = 1000 + uint64(n.Address[0])

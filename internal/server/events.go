@@ -57,9 +57,12 @@ func (w *watcher) look() {
 	w.before = now
 }
 
-func (w *watcher) note(e Event) {
-	e.At = w.server.now().UTC()
-	w.server.events.Add(e)
+func (w *watcher) note(e Event) { w.server.note(e) }
+
+// note records an event of this node.
+func (s *Server) note(e Event) {
+	e.At = s.now().UTC()
+	s.events.Add(e)
 }
 
 func (w *watcher) compareNodes(now ClusterOverview) {

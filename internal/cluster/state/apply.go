@@ -105,6 +105,12 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.promoteReplica(e, cmd)
 	case ReorderMembers:
 		return s.reorderMembers(e, cmd)
+	case RaiseVersion:
+		return s.raiseVersion(cmd)
+	case SetAway:
+		return s.setAway(e, cmd)
+	case SetDraining:
+		return s.setDraining(e, cmd)
 	}
 	panic(fmt.Sprintf("BUG: no apply for %T", e.Command))
 }

@@ -13,26 +13,28 @@ const (
 	aloneVersion     = 1 // one node, which never had others
 	severalVersion   = 2
 	recoveredVersion = 3 // from the loss of a majority
-	stateVersion     = 4 // secured
+	securedVersion   = 4
+	stateVersion     = 5 // with a cluster version
 )
 
 // storedState is a State as snapshots hold it; docs/format/raft.md says the same.
 type storedState struct {
-	Version      int
-	Index        uint64
-	ClusterID    string
-	Nodes        []Node
-	TopologyEtag uint64
-	LastTag      string                    `json:",omitempty"`
-	Removed      []Node                    `json:",omitempty"`
-	Recoveries   []string                  `json:",omitempty"`
-	Client       *ClientConfiguration      `json:",omitempty"`
-	CodeEtag     uint64                    `json:",omitempty"`
-	Analyzers    json.RawMessage           `json:",omitempty"` // an object; missing when there never were any
-	Sorters      json.RawMessage           `json:",omitempty"`
-	Security     map[string]*SecurityTable `json:",omitempty"`
-	Databases    []storedDatabase
-	Requests     []request
+	Version        int
+	ClusterVersion int `json:",omitempty"`
+	Index          uint64
+	ClusterID      string
+	Nodes          []Node
+	TopologyEtag   uint64
+	LastTag        string                    `json:",omitempty"`
+	Removed        []Node                    `json:",omitempty"`
+	Recoveries     []string                  `json:",omitempty"`
+	Client         *ClientConfiguration      `json:",omitempty"`
+	CodeEtag       uint64                    `json:",omitempty"`
+	Analyzers      json.RawMessage           `json:",omitempty"` // an object; missing when there never were any
+	Sorters        json.RawMessage           `json:",omitempty"`
+	Security       map[string]*SecurityTable `json:",omitempty"`
+	Databases      []storedDatabase
+	Requests       []request
 }
 
 // storedDatabase is a Database as snapshots hold it.
@@ -63,7 +65,10 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Version = recoveredVersion
 	}
 	if s.Secured() {
-		stored.Version, stored.Security = stateVersion, s.security
+		stored.Version, stored.Security = securedVersion, s.security
+	}
+	if s.version > 0 {
+		stored.Version, stored.ClusterVersion = stateVersion, s.version
 	}
 	if s.CodeEtag > 0 {
 		stored.CodeEtag, stored.Analyzers, stored.Sorters = s.CodeEtag, s.Code(nil, Analyzers), s.Code(nil, Sorters)
@@ -110,7 +115,7 @@ func (stored *storedState) state() (*State, error) {
 	s := &State{
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
 		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client, databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
-		security: stored.Security,
+		security: stored.Security, version: stored.ClusterVersion,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
 		return nil, errors.New("it has no nodes or no cluster id")
@@ -118,6 +123,9 @@ func (stored *storedState) state() (*State, error) {
 	for _, n := range s.Nodes {
 		if !validTag(n.Tag) {
 			return nil, fmt.Errorf("node tag %q is none", n.Tag)
+		}
+		if !Writable(n.AwaySince) {
+			return nil, fmt.Errorf("node %s has a time out of range", n.Tag)
 		}
 	}
 	if !slices.IsSortedFunc(s.Nodes, func(a, b Node) int { return cmp.Compare(a.Tag, b.Tag) }) {

@@ -45,10 +45,12 @@ const (
 
 // Topology says which nodes hold a database.
 type Topology struct {
-	Members              []string  // node tags in the order of preference
-	Promotables          []string  `json:",omitempty"` // nodes whose copies are being filled
-	Leaving              []Leaving `json:",omitempty"` // copies that are being deleted, while the database stays
-	Order                []string  `json:",omitempty"` // of the members, if it is fixed
+	Members              []string          // node tags in the order of preference
+	Promotables          []string          `json:",omitempty"` // nodes whose copies are being filled
+	Rehabs               []string          `json:",omitempty"` // former members that were away or fell behind, until they are up to date again
+	Mentors              map[string]string `json:",omitempty"` // for a promotable, the member that was assigned to feed it
+	Leaving              []Leaving         `json:",omitempty"` // copies that are being deleted, while the database stays
+	Order                []string          `json:",omitempty"` // of the members, if it is fixed
 	ReplicationFactor    int
 	TopologyID           string // 22 characters of base64
 	ClusterTransactionID string // 22 characters of base64

@@ -34,12 +34,12 @@ type Leaving struct {
 	Hard bool // with its files
 }
 
-// Nodes returns the tags of all nodes that hold the database: members, then those that are being filled.
-func (t *Topology) Nodes() []string { return slices.Concat(t.Members, t.Promotables) }
+// Nodes returns the tags of all nodes that hold the database: members, then those that are being filled, then rehabs.
+func (t *Topology) Nodes() []string { return slices.Concat(t.Members, t.Promotables, t.Rehabs) }
 
 // Has reports whether the node called tag holds the database.
 func (t *Topology) Has(tag string) bool {
-	return slices.Contains(t.Members, tag) || slices.Contains(t.Promotables, tag)
+	return slices.Contains(t.Members, tag) || slices.Contains(t.Promotables, tag) || slices.Contains(t.Rehabs, tag)
 }
 
 // Leaves returns how the node called tag deletes its copy; ok is false when it does not.

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"time"
 )
 
 // State is what the cluster has decided, up to one entry of the log. It is immutable: Apply makes a new one. What it
@@ -29,6 +30,7 @@ type State struct {
 	// CodeEtag grows with each change of what Code returns for all databases.
 	CodeEtag uint64
 
+	version   int                       // of the cluster; 0 while it is the first
 	code      map[CodeKind][]field      // for all databases
 	databases map[string]*Database      // by Key(Name); also those being deleted
 	security  map[string]*SecurityTable // by kind
@@ -46,6 +48,9 @@ type Node struct {
 	Role     Role   `json:",omitempty"`
 	Address  string `json:",omitempty"` // where other nodes connect to it, as host and port
 	Instance string `json:",omitempty"` // a GUID of its data
+
+	AwaySince time.Time `json:",omitzero"`  // when the leader decided that it does not respond; zero while it does
+	Draining  bool      `json:",omitempty"` // an operator has taken it out of service
 }
 
 // Role says what part a node has in decisions.

@@ -1,0 +1,114 @@
+package state
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Work is something that one member of a database group does for all: a task, or feeding a new replica.
+type Work struct {
+	Key    uint64 // tells it from other work on the database, and never changes
+	Mentor string // tag of the node that is preferred for it; may be empty
+	Pinned bool   // no other node than Mentor does it
+}
+
+// Ownership says who does some work.
+type Ownership struct {
+	Tag string // empty: nobody can
+	Why string // for people, such as "by hash" or "B is away"
+}
+
+// Owner returns the member of d that does w. It is a pure function of the State, so all nodes agree without being told, and work moves only when its owner goes or comes back.
+//
+// A member that is unavailable is taken out and the key is hashed again: so its work spreads over all others, and does not fall on its neighbor.
+func (s *State) Owner(d *Database, w Work) Ownership {
+	var passed []string // why others are not it
+	if w.Mentor != "" {
+		why := s.unavailable(d, w.Mentor)
+		switch {
+		case why == "" && w.Pinned:
+			return Ownership{Tag: w.Mentor, Why: "pinned"}
+		case why == "":
+			return Ownership{Tag: w.Mentor, Why: "preferred node"}
+		case w.Pinned:
+			return Ownership{Why: "pinned to " + w.Mentor + ", which " + why}
+		}
+		passed = append(passed, w.Mentor+" "+why)
+	}
+	// Rehabs keep their places: else the work of all members would move once more when an absent one is demoted.
+	candidates := slices.Concat(d.Topology.Members, d.Topology.Rehabs)
+	slices.Sort(candidates)
+	var draining string
+	for key := workHash(d.ID, w.Key); len(candidates) > 0; key = splitMix64(key) {
+		i := jumpHash(key, len(candidates))
+		tag := candidates[i]
+		why := s.unavailable(d, tag)
+		if why == "" {
+			if len(passed) == 0 {
+				return Ownership{Tag: tag, Why: "by hash"}
+			}
+			return Ownership{Tag: tag, Why: strings.Join(passed, ", ")}
+		}
+		if why == isDraining && draining == "" {
+			draining = tag
+		}
+		if tag != w.Mentor {
+			passed = append(passed, tag+" "+why)
+		}
+		candidates = slices.Delete(candidates, i, i+1)
+	}
+	if draining != "" {
+		return Ownership{Tag: draining, Why: "no other member is available"}
+	}
+	return Ownership{Why: strings.Join(passed, ", ")}
+}
+
+// Mentor returns the member that feeds the replica on the node called tag while that is a promotable or a rehab; empty when no member can.
+func (s *State) Mentor(d *Database, tag string) string {
+	const feeding = 1 << 63 // apart from the keys of tasks
+	return s.Owner(d, Work{Key: feeding | RaftID(tag), Mentor: d.Topology.Mentors[tag]}).Tag
+}
+
+const isDraining = "is draining"
+
+// unavailable says why the node called tag takes no work on d; empty when it does.
+func (s *State) unavailable(d *Database, tag string) string {
+	switch n, ok := s.Node(tag); {
+	case ok && n.IsAway():
+		return "is away"
+	case slices.Contains(d.Topology.Rehabs, tag):
+		return "is in rehab"
+	case !ok || !slices.Contains(d.Topology.Members, tag):
+		return "is not a member"
+	case n.Draining:
+		return isDraining
+	}
+	return ""
+}
+
+func workHash(databaseID string, key uint64) uint64 {
+	sum := sha256.Sum256(strconv.AppendUint([]byte(databaseID+"/"), key, 10))
+	return binary.BigEndian.Uint64(sum[:])
+}
+
+// jumpHash is from "A Fast, Minimal Memory, Consistent Hash Algorithm" (Lamping, Veach, 2014): when n grows by one, a key stays or goes to the new bucket.
+func jumpHash(key uint64, n int) int {
+	var bucket, next int64
+	for next < int64(n) {
+		bucket = next
+		key = key*2862933555777941757 + 1
+		next = int64(float64(bucket+1) * (float64(1<<31) / float64(key>>33+1)))
+	}
+	return int(bucket)
+}
+
+// splitMix64 is one step of the generator of that name (Steele, Lea, Flood, 2014).
+func splitMix64(x uint64) uint64 {
+	x += 0x9e3779b97f4a7c15
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}

@@ -1,0 +1,83 @@
+package state
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// group returns a cluster of the members, of which some are away and some drain, and a database on all of them.
+func group(members, away, draining string) (*State, *Database) {
+	s, d := &State{}, &Database{ID: "kR0AAAAAAAAAAAAAAAAAAA"}
+	for tag := range strings.SplitSeq(members, "") {
+		n := Node{Tag: tag, Draining: strings.Contains(draining, tag)}
+		if strings.Contains(away, tag) {
+			n.AwaySince = time.Unix(1, 0)
+		}
+		s.Nodes = append(s.Nodes, n)
+		d.Topology.Members = append([]string{tag}, d.Topology.Members...) // their order must not count
+	}
+	return s, d
+}
+
+// Nodes of different builds must agree, so these owners never change.
+func TestOwner_IsTheSameForEver(t *testing.T) {
+	if got := jumpHash(256, 1024); got != 520 {
+		t.Errorf("jumpHash(256, 1024) = %d, want 520", got)
+	}
+	for key, want := range map[uint64]string{33: "BBABCB", 34: "ABAACD", 41: "ABAACA", 57: "BBCBCB", 88: "BBABCB"} {
+		var got string
+		for _, c := range [][2]string{{"ABC", ""}, {"ABC", "A"}, {"ABC", "B"}, {"ABC", "C"}, {"ABC", "AB"}, {"ABCD", ""}} {
+			s, d := group(c[0], c[1], "")
+			got += s.Owner(d, Work{Key: key}).Tag
+		}
+		if got != want {
+			t.Errorf("owners of %d are %s, want %s", key, got, want)
+		}
+	}
+}
+
+func TestOwner_MovesOnlyTheWorkOfWhoIsAway(t *testing.T) {
+	all, d := group("ABC", "", "")
+	lessB, _ := group("ABC", "B", "")
+	demoted := &Database{ID: d.ID, Topology: Topology{Members: []string{"A", "C"}, Rehabs: []string{"B"}}}
+	moved := map[string]int{}
+	for key := range uint64(10_000) {
+		w := Work{Key: key}
+		before, after := all.Owner(d, w).Tag, lessB.Owner(d, w).Tag
+		if before == "B" {
+			moved[after]++
+		} else if after != before {
+			t.Fatalf("%d moved from %s to %s", key, before, after)
+		}
+		if later := lessB.Owner(demoted, w).Tag; later != after {
+			t.Fatalf("%d moved from %s to %s when B went to rehab", key, after, later)
+		}
+	}
+	if len(moved) != 2 || min(moved["A"], moved["C"]) < 1500 {
+		t.Errorf("the work of B went to %v, want about as much to A as to C", moved)
+	}
+}
+
+func TestOwner_SaysWhy(t *testing.T) {
+	for _, c := range []struct {
+		away, draining string
+		work           Work
+		want           Ownership
+	}{
+		{"", "", Work{Key: 33}, Ownership{"B", "by hash"}},
+		{"B", "", Work{Key: 33}, Ownership{"A", "B is away"}},
+		{"B", "A", Work{Key: 33}, Ownership{"C", "B is away, A is draining"}},
+		{"BC", "A", Work{Key: 33}, Ownership{"A", "no other member is available"}},
+		{"ABC", "", Work{Key: 33}, Ownership{"", "B is away, A is away, C is away"}},
+		{"", "", Work{Key: 33, Mentor: "C"}, Ownership{"C", "preferred node"}},
+		{"", "", Work{Key: 33, Mentor: "D"}, Ownership{"B", "D is not a member"}},
+		{"", "", Work{Key: 33, Mentor: "C", Pinned: true}, Ownership{"C", "pinned"}},
+		{"C", "", Work{Key: 33, Mentor: "C", Pinned: true}, Ownership{"", "pinned to C, which is away"}},
+	} {
+		s, d := group("ABC", c.away, c.draining)
+		if got := s.Owner(d, c.work); got != c.want {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
