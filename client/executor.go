@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,7 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 		}
 	}
 	var asked []string
+	var full error // of the first node that had no room
 	down := &NodesDownError{}
 	for {
 		if err := ctx.Err(); err != nil {
@@ -40,6 +42,9 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 		n, ok := s.nodes.next(c.route, asked)
 		if c.node != "" {
 			n, ok = node{url: c.node, name: s.config.Database}, len(asked) == 0
+		}
+		if !ok && full != nil {
+			return nil, full
 		}
 		if !ok {
 			return nil, down
@@ -53,7 +58,10 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 		if c.upload != nil && len(down.Failures) > 0 && is[*UsageError](err) {
 			return nil, down // the body was read for the node before, and cannot be sent again
 		}
-		if err := s.judge(ctx, n, c, err); err != nil {
+		if s.movesFromFullDisk(c, err) {
+			s.nodeFailed(n)
+			full = cmp.Or(full, err)
+		} else if err := s.judge(ctx, n, c, err); err != nil {
 			return nil, err
 		}
 		down.Failures = append(down.Failures, NodeFailure{n.url, err})
@@ -107,6 +115,13 @@ func (s *Store) judge(ctx context.Context, n node, c *call, err error) error {
 	return ctx.Err()
 }
 
+// movesFromFullDisk tells whether a node has refused c for lack of space, and another one can take it. A refused write has changed nothing, and a
+// command for the cluster has a request ID.
+func (s *Store) movesFromFullDisk(c *call, err error) bool {
+	e, ok := errors.AsType[*ServerError](err)
+	return ok && e.Class() == "DiskFullException" && c.node == "" && (c.upload == nil || c.upload.rewinds) && len(s.nodes.topology().nodes) > 1
+}
+
 // isCallers tells errors that came before anything was sent, or from the caller's own readers.
 func isCallers(err error) bool { return is[*UsageError](err) || is[*ContentError](err) }
 
@@ -158,7 +173,9 @@ func (s *Store) attempt(ctx context.Context, n node, c *call) (*answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.probes.hear(n.url)
+	if resp.Header.Get(diskHeader) == "" {
+		s.probes.hear(n.url)
+	}
 	s.noteHeaders(resp.Header)
 	a, err := s.read(c, n, address, resp)
 	if err != nil {

@@ -11,7 +11,10 @@ import (
 
 // A host that loses power or its network leaves connections open for minutes. This file tells such a node from one that works on a slow request; see ADR 0061.
 
-var errSilent = errors.New("the node does not respond, while other nodes do")
+// diskHeader is in the responses of a node whose disk hangs. They are no sign of life: it will not finish a write.
+const diskHeader = "Rookery-Disk"
+
+var errSilent = errors.New("the node or its disk does not respond, while other nodes do")
 
 // watchedAttempt is attempt that ends when n turns out to be silent.
 func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*answer, error) {
@@ -172,6 +175,6 @@ func (s *Store) probe(ctx context.Context, suspect node) bool {
 
 // responds tells whether n sends any response to a request that needs neither a database nor the cluster.
 func (s *Store) responds(ctx context.Context, n node) bool {
-	_, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/build/version", serverWide: true, effect: reads, probe: true})
-	return err == nil || is[*ServerError](err)
+	a, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/build/version", serverWide: true, effect: reads, probe: true})
+	return err == nil && a.header.Get(diskHeader) == "" || is[*ServerError](err)
 }

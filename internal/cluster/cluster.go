@@ -41,6 +41,10 @@ type Options struct {
 	Services map[string]transport.Service
 	// PulseSilence is the time without a word after which another node is connected to anew; 0 means 15 s. Some election timeouts are good.
 	PulseSilence time.Duration
+	// DiskHangs, if there is one, says without waiting whether the disk of this node hangs. Such a node lets another one lead.
+	DiskHangs func() bool
+	// StalledAfter is how long the raft loop of a leader may stand still until the node stops calling itself the leader; 0 means forever. It must be many Ticks.
+	StalledAfter time.Duration
 
 	// Decided, if there is one, gets each decision once it is applied here; after a restart those come again that no snapshot has. It must not wait.
 	Decided func(Decision)
@@ -81,6 +85,7 @@ type Cluster struct {
 	now             func() time.Time
 	published       atomic.Pointer[published]
 	lead            atomic.Pointer[leadership]
+	elections       elections
 	machine         *machine            // the raft loop's
 	log             *raft.Log           // likewise
 	endLife         context.CancelFunc  // likewise: ends the loop for the log at hand
@@ -196,6 +201,7 @@ func (c *Cluster) shutDown() error {
 	c.closeEndpoint()
 	<-c.done // it starts what work waits for
 	c.work.Wait()
+	c.elections.stopWatch()
 	return c.env.Close()
 }
 

@@ -57,7 +57,7 @@ func (c *Cluster) openLog(ctx context.Context, forgot bool) (err error) {
 	}
 	c.log, err = raft.Open(raft.Options{
 		Store: c.store, Machine: c.machine, Logger: c.options.Logger, Transport: links, Courier: courier, Ticks: c.options.Ticks,
-		Decided: c.values.Applied(), CheckpointEvery: c.options.SnapshotEvery, Start: c.newTicket(), Changed: c.leadershipChanged,
+		Decided: c.values.Applied(), CheckpointEvery: c.options.SnapshotEvery, Start: c.newTicket(), Changed: c.leadershipChanged, Sick: c.turn,
 	})
 	return err
 }
@@ -128,18 +128,6 @@ func (c *Cluster) call(ctx context.Context, f func()) error {
 	}
 }
 
-// leadership is who leads, with the bell for the next.
-type leadership struct {
-	raft.Status
-	since time.Time
-	next  chan struct{} // closed when that has changed
-}
-
-func (c *Cluster) leadershipChanged(now raft.Status) {
-	before := c.lead.Swap(&leadership{Status: now, since: c.now(), next: make(chan struct{})})
-	close(before.next)
-}
-
 // awaitLeader waits until there may be a leader, or another one. The error is that of ctx.
 func (c *Cluster) awaitLeader(ctx context.Context) error {
 	timer := time.NewTimer(memberStep)
@@ -152,24 +140,6 @@ func (c *Cluster) awaitLeader(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	return ctx.Err()
-}
-
-// Leadership says who leads.
-type Leadership struct {
-	Leader string // tag; empty: nobody, as far as this node knows
-	Term   uint64
-	Role   raft.Role // of this node
-	Since  time.Time
-}
-
-// Leadership returns who leads.
-func (c *Cluster) Leadership() Leadership {
-	now := c.lead.Load()
-	l := Leadership{Term: now.Term, Role: now.Role, Since: now.since}
-	if node, ok := c.State().NodeByID(now.Leader); ok {
-		l.Leader = node.Tag
-	}
-	return l
 }
 
 // IsAlone reports whether this node decides by itself. One that was removed and has not been told yet does not, nor does one that waits for the log of its cluster.

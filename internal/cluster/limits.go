@@ -26,6 +26,13 @@ const (
 	majorityWait = 3 * time.Second
 	// pingTimeout is how long Ping waits for a node.
 	pingTimeout = 2 * time.Second
+	// loopPatience is how long a look at the raft loop waits for it: it stands still while the disk hangs.
+	loopPatience = time.Second
+	// stalledTicks is how long a leader that stood still runs until it calls itself the leader again: within two election timeouts it has heard of a
+	// newer term, or has missed its majority.
+	stalledTicks = 21
+	// leaderChangesMax is how many changes of the leader are kept for whoever polls them.
+	leaderChangesMax = 64
 	// votersMax is how many nodes vote at most: more make decisions slower, and hardly safer. Others stay as they are until one goes.
 	votersMax = 7
 )

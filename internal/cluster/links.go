@@ -243,7 +243,9 @@ func (c *Cluster) Peers(ctx context.Context) (list []Peer) {
 	}
 	var members []raft.Member
 	known := make(chan []raft.Member, 1)
-	if c.call(ctx, func() { known <- c.log.Members() }) == nil {
+	ctx, cancel := context.WithTimeout(ctx, loopPatience)
+	defer cancel()
+	if c.lead.Load().Role == raft.Leader && c.call(ctx, func() { known <- c.log.Members() }) == nil {
 		members = <-known
 	}
 	for _, n := range c.State().Nodes {

@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tail"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/watchfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
@@ -67,6 +68,7 @@ type Sizes struct {
 type Server struct {
 	config    config.Config
 	fs        vfs.FS
+	disk      *watchfs.FS // the same
 	now       func() time.Time
 	log       *slog.Logger
 	version   string
@@ -121,6 +123,8 @@ func Open(o Options) (*Server, error) {
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashes())
 	}
+	s.disk = watchfs.New(s.fs, s.diskPatience())
+	s.fs = s.disk
 	s.operations = operation.New(operation.Options{Now: o.Now, Logger: o.Logger})
 	if s.secrets = o.Secrets; s.secrets == nil {
 		s.secrets = rand.Reader
@@ -156,6 +160,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		Encryption:    values.Encryption{Key: s.keyOf, Random: s.secrets},
 		SnapshotEvery: s.sizes.SnapshotEvery,
 		Decided:       o.Decided,
+		DiskHangs:     s.diskIsSick, StalledAfter: s.diskPatience(),
 	})
 	if err != nil {
 		return fmt.Errorf("open the state of the cluster: %w%s", err, wayOut(err))
@@ -176,6 +181,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	}
 	s.follows.Go(func() { s.followTransactions(ctx) })
 	s.startTelling(ctx)
+	s.follows.Go(func() { s.probeDisk(ctx) })
 	if s.machine != nil {
 		keeper := newMemoryKeeper(s)
 		s.follows.Go(func() { keeper.run(ctx) })

@@ -33,6 +33,8 @@ func (s *Server) startTelling(ctx context.Context) {
 			r := l.record
 			if took := s.now().Sub(l.at); took > stuckAfter {
 				r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Text: fmt.Sprintf("The disk has not responded for %v.", took.Round(time.Second))})
+			} else if err := s.DiskProblem(); err != nil {
+				r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Text: err.Error()})
 			}
 			if err := s.cluster.Tell(r); err != nil {
 				s.log.Error("failed to tell other nodes the state of this one", "err", err)

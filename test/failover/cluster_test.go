@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
@@ -40,16 +41,26 @@ type nodes struct {
 	t        *testing.T
 	links    clustertest.Network
 	handlers map[string]http.Handler
+	machines map[string]*machine
 	store    *client.Store
 
 	mu     sync.Mutex // guards faults
 	faults map[string]fault
 }
 
+// machine is a node with its disk.
+type machine struct {
+	*server.Server
+	disk   *memfs.FS
+	faults *errorfs.FS
+	starts uint64
+	stop   func()
+}
+
 // newCluster starts a cluster on which all nodes have accounts/1. The test runs in a bubble.
 func newCluster(t *testing.T) *nodes {
 	t.Helper()
-	c := &nodes{t: t, handlers: map[string]http.Handler{}, faults: map[string]fault{}}
+	c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}, faults: map[string]fault{}}
 	first := c.start(hosts[0])
 	for _, host := range hosts[1:] {
 		c.start(host)
@@ -71,14 +82,21 @@ func (c *nodes) start(host string) *server.Server {
 	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}, nil, nil)
 	must(c.t, err)
 	port, log := c.links.Join(host), slog.New(slog.DiscardHandler)
+	m := c.machines[host]
+	if m == nil {
+		m = &machine{disk: memfs.New(memfs.WithoutCrashes())}
+		m.faults, c.machines[host] = errorfs.New(m.disk), m
+	}
+	m.starts++
 	s, err := server.Open(server.Options{
-		Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(host[0]))), Logger: log, Version: "test",
+		Config: cfg, FS: m.faults, Now: time.Now, Rand: rand.New(rand.NewPCG(m.starts, uint64(host[0]))), Logger: log, Version: "test",
 		URL: "http://" + host, Network: port,
 	})
 	must(c.t, err)
 	s.TellAddress("http://"+host, host)
 	go func() { _ = s.Cluster().Serve(port) }() // ends with the port
-	c.t.Cleanup(func() { must(c.t, errors.Join(port.Close(), s.Close())) })
+	m.Server, m.stop = s, func() { must(c.t, errors.Join(port.Close(), s.Close())) }
+	c.t.Cleanup(m.stop)
 	c.handlers[host] = api.New(api.Options{Server: s, Now: time.Now, Logger: log})
 	return s
 }
@@ -111,7 +129,16 @@ func (c *nodes) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, req.Context().Err()
 	}
 	w := httptest.NewRecorder()
-	c.handlers[host].ServeHTTP(w, req)
+	served := make(chan struct{})
+	go func() {
+		defer close(served)
+		c.handlers[host].ServeHTTP(w, req)
+	}()
+	select {
+	case <-served:
+	case <-req.Context().Done(): // a write may wait for its disk, and its client need not
+		return nil, req.Context().Err()
+	}
 	if f == healthy || req.Header.Get("Rookery-Write-Id") == "" {
 		return w.Result(), nil
 	}

@@ -6,6 +6,10 @@ const (
 	// electionTicks is the silence, in ticks, after which a follower starts an election; the leader sends heartbeats
 	// three times as often.
 	electionTicks = 10
+	// sickTicks is how long a node whose disk hangs leaves an election to the others, and how long it leads on after nobody has taken over.
+	sickTicks = 10 * electionTicks
+	// causeTicks is how long a reason waits for the change of the leader that it explains: an election that begins as late as can be, and one more.
+	causeTicks = 4 * electionTicks
 	// roomTicks is how long a step waits for room on the disk before it is tried again.
 	roomTicks = electionTicks
 	// messageBytesMax bounds the entries in one message, and in one step that comes from the log.

@@ -28,6 +28,8 @@ type Options struct {
 	Start uint64
 	// Changed hears, if it is not nil, of each new Status. The goroutine that the Log belongs to calls it.
 	Changed func(Status)
+	// Sick, if it is not nil, is asked at each tick whether the disk of this node hangs, and must not wait. Such a node avoids leading (sick.go).
+	Sick func() bool
 	// Ticks are the clock of Run: electionTicks of them without a word from the leader start an election. A channel that never
 	// ticks is fine for a cluster of one.
 	Ticks <-chan time.Time
@@ -49,6 +51,7 @@ type Log struct {
 	transport Transport
 	courier   Courier
 	changed   func(Status)
+	sick      func() bool
 	ticks     <-chan time.Time
 	log       *slog.Logger
 
@@ -65,6 +68,9 @@ type Log struct {
 	taking      taking
 	reading     reading
 	told        Status
+	formerTerm  uint64 // of told.Former
+	cause       cause
+	sickness    sickness
 	room        room  // on the disk
 	broken      error // what the library could not return; the next Settle does
 
@@ -104,7 +110,7 @@ func Open(o Options) (l *Log, err error) {
 	identity, _ := o.Store.Identity()
 	index := snap.GetMetadata().GetIndex()
 	l = &Log{
-		id: identity.RaftID, store: o.Store, machine: o.Machine, transport: o.Transport, courier: o.Courier, changed: o.Changed, ticks: o.Ticks, log: o.Logger,
+		id: identity.RaftID, store: o.Store, machine: o.Machine, transport: o.Transport, courier: o.Courier, changed: o.Changed, sick: o.Sick, ticks: o.Ticks, log: o.Logger,
 		members: snap.GetMetadata().GetConfState(), applied: index, appliedTerm: snap.GetMetadata().GetTerm(), checkpoint: index, every: uint64(o.CheckpointEvery),
 		sending: map[uint64]uint64{}, passing: passing{start: o.Start}, inflightBytesMax: o.InflightBytesMax, uncommittedBytesMax: o.UncommittedBytesMax,
 	}
@@ -151,6 +157,8 @@ func (l *Log) Tick() {
 	defer recoverLibrary(&l.broken)
 	l.room.pause = max(0, l.room.pause-1)
 	l.node.Tick()
+	l.ageCause()
+	l.tickSickness()
 	l.repeatPassed()
 	l.ageRead()
 }
@@ -167,6 +175,9 @@ func (l *Log) receive(message []byte) error {
 	if len(message) == 0 {
 		return nil // a sign of life
 	}
+	if message[0] == leaderLeaves {
+		return l.receiveAnnouncement(message)
+	}
 	if message[0] != raftMessage {
 		return l.receivePassed(message)
 	}
@@ -180,6 +191,13 @@ func (l *Log) receive(message []byte) error {
 	if m.GetType() == raftpb.MsgSnap {
 		return errors.New("it is a snapshot, which lacks the rows of values")
 	}
+	if m.GetType() == raftpb.MsgHeartbeatResp {
+		l.sickness.heard = m.GetFrom()
+	}
+	if l.declines(m) {
+		return errors.New("it asks this node to lead, whose disk hangs")
+	}
+	l.noteTransfer(m)
 	return l.node.Step(m)
 }
 
@@ -221,6 +239,9 @@ func (l *Log) Settle() (err error) {
 	for {
 		if l.broken != nil {
 			return l.broken
+		}
+		if l.told.Role == Leader && !l.Leads() {
+			l.tell() // before the new term is saved: the disk may hang
 		}
 		if err := l.handleAll(); err != nil {
 			return err

@@ -52,12 +52,16 @@ func (l *Log) ProposeChange(p *Proposal, change Change, id uint64) {
 // TransferLeadership asks the member with that Raft id to take over. It may fail without a word.
 func (l *Log) TransferLeadership(to uint64) {
 	defer recoverLibrary(&l.broken)
+	l.announce(HandOver)
 	l.node.TransferLeader(to)
 }
 
 // Campaign starts an election, unless this node leads or does not vote.
 func (l *Log) Campaign() {
 	defer recoverLibrary(&l.broken)
+	if !l.Leads() {
+		l.expect(Requested)
+	}
 	_ = l.node.Campaign() // whoever cannot be elected stays what it is
 }
 
@@ -103,7 +107,9 @@ const (
 type Status struct {
 	Leader uint64 // Raft id; 0: nobody, as far as this node knows
 	Term   uint64
-	Role   Role // of this node
+	Role   Role   // of this node
+	Former uint64 // the leader before, which may be the same; 0: this node has known none
+	Reason Reason // why that one has stopped leading
 }
 
 // status returns the Status of now.
@@ -122,7 +128,8 @@ func (l *Log) status() Status {
 
 // tell reports a Status that is new.
 func (l *Log) tell() {
-	if now := l.status(); now != l.told {
+	now := l.status()
+	if l.explain(&now); now != l.told {
 		l.told = now
 		if l.changed != nil {
 			l.changed(now)

@@ -44,7 +44,7 @@ func (l *Log) handle(ready *raft.Ready) error {
 func (l *Log) send(messages []*raftpb.Message, early bool) {
 	for _, m := range messages {
 		kind := m.GetType()
-		if (kind == raftpb.MsgApp || kind == raftpb.MsgHeartbeat) != early {
+		if (kind == raftpb.MsgApp || kind == raftpb.MsgHeartbeat) != early || kind == raftpb.MsgPreVote && l.declines(m) {
 			continue
 		}
 		if kind == raftpb.MsgSnap {

@@ -27,6 +27,9 @@ func (l *Log) fallBack(full *storage.DiskFullError) error {
 	again := l.room.full != nil
 	l.room.full = full
 	alone := l.isAlone()
+	if !alone && l.Leads() {
+		l.announce(DiskFull)
+	}
 	for _, p := range l.unsaved {
 		if alone {
 			p.Taken(0, full)

@@ -10,6 +10,7 @@ import (
 //	off  bytes  what
 //	  0      1  kind
 //	           kind raftMessage: the rest is a raftpb.Message
+//	           kind leaderLeaves: 8 bytes, the term that ends, and 1 byte, why (announced, reason.go)
 //	           others:
 //	  1      8  Raft id of the sender
 //	  9      8  number of the proposer's start
@@ -20,8 +21,10 @@ const (
 	raftMessage    = 0
 	proposalPassed = 1
 	proposalsTaken = 2
+	leaderLeaves   = 3
 
-	passedDataOff = 33
+	leaderLeavesBytes = 10
+	passedDataOff     = 33
 )
 
 // passed is a message about proposals that were passed on to the leader.

@@ -135,6 +135,9 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 		h.room.give(r.roomTaken)
 		h.texts.give(r.textTaken)
 	}()
+	if h.server.DiskHangs() {
+		w.Header().Set(diskHeader, "hangs")
+	}
 	h.serve(&r)
 	rep.send(hr.Method == http.MethodHead)
 	whole = true

@@ -79,8 +79,14 @@ func (h *handler) getRoutes(r *request) error {
 	return nil
 }
 
+// diskHeader is in each response while the disk hangs, so that clients can tell a write that is stuck from one that is slow.
+const diskHeader = "Rookery-Disk"
+
 // getHealth says that the database is open and takes writes.
 func (h *handler) getHealth(r *request) error {
+	if err := h.server.DiskProblem(); err != nil {
+		return err
+	}
 	if err := r.db.CanWrite(); err != nil {
 		return err
 	}

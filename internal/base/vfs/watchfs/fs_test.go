@@ -1,0 +1,50 @@
+package watchfs_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/watchfs"
+)
+
+func TestFS_TimesWhatACommitWaitsFor(t *testing.T) {
+	f := func(name string, mode vfs.Mode, op func(vfs.File) error, want bool) {
+		t.Helper()
+		synctest.Test(t, func(t *testing.T) {
+			slow := errorfs.New(memfs.New())
+			disk := watchfs.New(slow, time.Second)
+			file, err := disk.Open("file", vfs.Write|vfs.Create|mode)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer file.Close()
+			gate, done := slow.Hold(func(errorfs.Op) bool { return true }), make(chan error)
+			go func() { done <- op(file) }()
+			if <-time.After(999 * time.Millisecond); disk.Hangs() {
+				t.Errorf("%s hangs before its time", name)
+			}
+			if <-time.After(time.Second); disk.Hangs() != want {
+				t.Errorf("%s after 2 s: hangs is %v, want %v", name, !want, want)
+			}
+			gate.Open <- nil
+			if err := <-done; err != nil {
+				t.Fatal(err)
+			}
+			if <-time.After(time.Second); disk.Hangs() || disk.HungWithin(time.Second) || disk.HungWithin(2*time.Second) != want {
+				t.Errorf("%s is misjudged a second after it ended", name)
+			}
+		})
+	}
+	write := func(bytes int) func(vfs.File) error {
+		return func(f vfs.File) error { _, err := f.WriteAt(vfs.AlignedBytes(bytes), 0); return err }
+	}
+	f("a durable write", vfs.WriteThrough, write(vfs.AlignBytes), true)
+	f("a large durable write", vfs.WriteThrough, write(12<<20), false)
+	f("an allocation", 0, func(f vfs.File) error { return f.Allocate(0, 1<<10) }, true)
+	f("a buffered write", 0, write(vfs.AlignBytes), false)
+	f("a sync", 0, vfs.File.Sync, false)
+}

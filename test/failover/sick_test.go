@@ -1,0 +1,283 @@
+package failover_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/cryptotest"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// inBubble runs a test in virtual time, with the same election timeouts each time: a split vote costs another one.
+func inBubble(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	cryptotest.SetGlobalRandom(t, 1)
+	synctest.Test(t, test)
+}
+
+// hang lets all writes of a node to files whose name contains part wait until heal is called.
+func (c *nodes) hang(host, part string) (heal func()) {
+	healed := make(chan error)
+	c.machines[host].faults.Fail(func(op errorfs.Op) error {
+		if op.In(errorfs.Changing()...) && strings.Contains(op.Name, part) {
+			return &errorfs.WaitError{Until: healed}
+		}
+		return nil
+	})
+	heal = sync.OnceFunc(func() { close(healed) })
+	c.t.Cleanup(heal)
+	return heal
+}
+
+func (c *nodes) leadership(host string) cluster.Leadership {
+	return c.machines[host].Cluster().Leadership()
+}
+
+// leaders returns the nodes that call themselves the leader.
+func (c *nodes) leaders() string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return c.leadership(host).Role != raft.Leader }), "")
+}
+
+// wantReason checks the last change of the leader that a node has seen.
+func (c *nodes) wantReason(host, want string) {
+	c.t.Helper()
+	changes := c.machines[host].Cluster().LeaderChanges(0)
+	if len(changes) == 0 || !strings.Contains(changes[len(changes)-1].String(), want) {
+		c.t.Errorf("node %s has seen %q, want the last to say %q", host, changes, want)
+	}
+}
+
+// decide has the cluster decide something by way of a node.
+func (c *nodes) decide(host string, within time.Duration) error {
+	ctx, cancel := context.WithTimeout(c.t.Context(), within)
+	defer cancel()
+	_, err := c.machines[host].Cluster().Propose(ctx, cluster.Proposal{Command: state.SetNodeURL{Tag: "C", URL: "http://c", Address: "c"}})
+	return err
+}
+
+// save stores a new document with the client, and returns how long that took.
+func (c *nodes) save(id string, document any) (time.Duration, error) {
+	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
+	defer cancel()
+	begun, s := time.Now(), c.store.Session()
+	err := s.Store(ctx, document, id)
+	if err == nil {
+		err = s.SaveChanges(ctx)
+	}
+	return time.Since(begun), err
+}
+
+func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
+	f := func(name, files, reason string, work func(c *nodes)) {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				c := newCluster(t)
+				var working sync.WaitGroup
+				defer working.Wait()
+				heal := c.hang("a", files)
+				defer heal()
+				working.Go(func() { work(c) })
+				<-time.After(2 * time.Second)
+				leader := c.leaders()
+				if leader != "b" && leader != "c" {
+					t.Fatalf("after 2 s, %q call themselves the leader", leader)
+				}
+				c.wantReason("b", reason)
+				c.wantReason("c", reason)
+				must(t, c.decide(leader, time.Second))
+				if got := c.ask("a", "GET", "/cluster/topology", ""); strings.Contains(got, `"Leader":"A"`) {
+					t.Errorf("the sick node says %s", got)
+				}
+				for range 3 {
+					ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+					must(t, c.machines[c.leaders()].Cluster().HandOver(ctx))
+					_ = c.machines["a"].Cluster().Campaign(ctx) // it waits in vain if the log hangs
+					cancel()
+					if <-time.After(time.Second); strings.Contains(c.leaders(), "a") {
+						t.Fatal("the sick node leads again")
+					}
+				}
+				heal()
+				c.settle()
+				must(t, c.decide("a", time.Second))
+				must(t, c.machines["a"].DiskProblem())
+			})
+		})
+	}
+	const handedOver = "node A handed over because its disk does not respond"
+	f("idle", "", handedOver, func(*nodes) {})
+	f("log", "System", "node A stopped responding", func(c *nodes) { _ = c.decide("a", time.Second) })
+	f("databases only", "Databases", handedOver, func(c *nodes) { c.ask("a", "PUT", "/databases/shop/docs?id=stuck", `{}`) })
+}
+
+// A sick leader is better than none.
+func TestHangingDisks_OfAllNodesLeaveALeader(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		c := newCluster(t)
+		var working sync.WaitGroup
+		defer working.Wait()
+		for _, host := range hosts {
+			defer c.hang(host, "Databases")()
+			working.Go(func() { c.ask(host, "PUT", "/databases/shop/docs?id=stuck/"+host, `{}`) })
+		}
+		term := c.leadership("a").Term
+		<-time.After(10 * time.Second)
+		if got := c.leadership("a"); got.Role != raft.Leader || got.Term != term {
+			t.Errorf("got %+v, want A to lead on in term %d", got, term)
+		}
+		must(t, c.decide("b", time.Second))
+		c.isolate("a")
+		must(t, c.decide("b", 10*time.Second))
+	})
+}
+
+func TestHangingDisk_SendsTheClientElsewhere(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		c := newCluster(t)
+		heal := c.hang("a", "")
+		for i := range 20 {
+			took, err := c.save(fmt.Sprint("accounts/new/", i), &account{Balance: i})
+			if must(t, err); took > 2*time.Second || i > 0 && took > 100*time.Millisecond {
+				t.Errorf("save %d took %v", i, took)
+			}
+			<-time.After(time.Second)
+		}
+		c.wantResponse("a", "GET /databases/shop/healthcheck", "", http.StatusServiceUnavailable, "check the disk")
+		c.wantResponse("a", "GET /databases/shop"+firstAccount, "", http.StatusOK, "Balance")
+		heal()
+		c.wantEverywhere("/docs?id=accounts/new/19", `"Balance":19,`)
+		c.wantResponse("a", "GET /databases/shop/healthcheck", "", http.StatusNoContent, "")
+	})
+}
+
+type note struct{ Text []byte }
+
+func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		c := newCluster(t)
+		fill := func(host string) { c.machines[host].disk.SetSizeBytesMax(c.machines[host].disk.UsedBytes()) }
+		large := &note{Text: noise(1 << 20)} // more than the room that the files have left
+		fill("a")
+		_, err := c.save("notes/1", large)
+		must(t, err)
+		c.wantResponse("a", "GET /databases/shop/healthcheck", "", http.StatusInternalServerError, "DiskFullException")
+		c.wantResponse("a", "GET /databases/shop"+firstAccount, "", http.StatusOK, "Balance")
+		<-time.After(time.Second)
+		fill("b")
+		fill("c")
+		_, err = c.save("notes/2", &note{Text: noise(4 << 20)})
+		if e, ok := errors.AsType[*client.ServerError](err); !ok || e.Class() != "DiskFullException" {
+			t.Errorf("with all disks full: got %v, want DiskFullException", err)
+		}
+		for _, m := range c.machines {
+			m.disk.SetSizeBytesMax(0)
+		}
+		c.wantEverywhere("/docs?id=notes/1&metadataOnly=true", "notes/1")
+		c.ask("a", "PUT", "/databases/shop/docs?id=again", `{}`)
+		wantCount(t, c.store.Session(), 1, "A")
+	})
+}
+
+func TestFlapping_CausesNoElection(t *testing.T) {
+	f := func(name string, leave func(c *nodes) (back func())) {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				c := newCluster(t)
+				term, lasts := c.leadership("a").Term, 10*time.Minute
+				if testing.Short() {
+					lasts = 20 * time.Second
+				}
+				for end := time.Now().Add(lasts); time.Now().Before(end); {
+					back := leave(c)
+					must(t, c.decide("b", time.Second))
+					<-time.After(2 * time.Second)
+					back()
+					<-time.After(2 * time.Second)
+				}
+				for _, host := range hosts {
+					if got := c.leadership(host); got.Leader != "A" || got.Term != term {
+						t.Errorf("node %s knows %+v, want A in term %d", host, got, term)
+					}
+				}
+			})
+		})
+	}
+	f("cut off", func(c *nodes) func() { c.links.Cut("c"); return c.links.HealAll })
+	f("deaf", func(c *nodes) func() { c.links.CutLink("", "c"); return c.links.HealAll })
+	f("cut from the leader", func(c *nodes) func() { c.links.CutLink("a", "c"); c.links.CutLink("c", "a"); return c.links.HealAll })
+	f("restarted", func(c *nodes) func() { c.machines["c"].stop(); return func() { c.start("c") } })
+}
+
+// Whenever a host vanishes, and whatever the client does next, it goes on within a second.
+func TestVanishedHost_CostsAtMostASecond(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		c := newCluster(t)
+		f := func(what string, do func() error) {
+			t.Helper()
+			c.set("a", silent)
+			c.links.Cut("a")
+			begun := time.Now()
+			for range 3 {
+				must(t, do())
+			}
+			if took := time.Since(begun); took > time.Second {
+				t.Errorf("%s took %v", what, took)
+			}
+			c.settle()
+		}
+		n := 0
+		f("compare-exchange on the leader", func() error {
+			n++
+			_, _, err := client.PutValue(t.Context(), c.store, client.Value[int]{Key: fmt.Sprint("names/", n), Value: n})
+			return err
+		})
+		f("saves", func() error { n++; _, err := c.save(fmt.Sprint("accounts/new/", n), &account{}); return err })
+		f("queries", func() error { _, _, err := count(t, c.store.Session()); return err })
+	})
+}
+
+func TestLeaderChanges_SayWhy(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.links.Cut("c")
+		<-time.After(time.Second)
+		c.wantReason("c", "The cluster has no leader: node A stopped responding")
+		c.settle()
+		c.wantReason("c", "contact with node A is back, without an election")
+		c.links.Cut("a")
+		<-time.After(3 * time.Second)
+		c.wantReason("a", "The cluster has no leader: node A stepped down because it cannot reach a majority")
+		c.wantReason("b", ": node A stopped responding")
+		c.settle()
+		leader := c.leaders()
+		must(t, c.machines[leader].Cluster().HandOver(t.Context()))
+		c.settle()
+		for _, host := range hosts {
+			c.wantReason(host, fmt.Sprintf("Node %s is the leader in term %d: node %s handed over", strings.ToUpper(c.leaders()), c.leadership(host).Term, strings.ToUpper(leader)))
+		}
+		all := c.machines["a"].Cluster().LeaderChanges(0)
+		if got := c.machines["a"].Cluster().LeaderChanges(all[len(all)-2].Seq); !slices.Equal(got, all[len(all)-1:]) {
+			t.Errorf("after the last but one: got %v of %v", got, all)
+		}
+	})
+}
+
+// noise returns bytes that do not compress.
+func noise(n int) []byte {
+	b := make([]byte, n)
+	_, _ = rand.NewChaCha8([32]byte{byte(n >> 20)}).Read(b) // never fails
+	return b
+}
