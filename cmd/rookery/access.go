@@ -48,6 +48,7 @@ var commandsAccess = map[string]commandAccess{
 	"key rotate":   usesFiles,
 
 	"cluster status":  callsAPI("GET /admin/cluster/status", access.Operate),
+	"cluster events":  callsAPI("GET /admin/cluster/events", access.Operate),
 	"cluster add":     callsAPI("PUT /admin/cluster/node", access.AdminCluster),
 	"cluster move":    callsAPI("POST /admin/cluster/node", access.AdminCluster),
 	"cluster remove":  callsAPI("DELETE /admin/cluster/node", access.AdminCluster),

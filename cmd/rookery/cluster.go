@@ -48,6 +48,7 @@ func newClusterCommand() *cobra.Command {
 				return changeNodes(cmd, http.MethodPost, args[0]+"/admin/cluster/node?"+params.Encode(), "moved")
 			},
 		},
+		newEventsCommand(),
 		newRecoverCommand(), newTokenCommand(),
 	)
 	return cmd

@@ -2,123 +2,97 @@ package server
 
 import (
 	"fmt"
-	"slices"
-	"time"
+	"net/url"
+	"strings"
 
-	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
 // Event is something that happened in the cluster, as this node has seen it.
-type Event struct {
-	At       time.Time
-	Severity Severity
-	Node     string `json:",omitempty"` // tag of the node that it is about
-	Database string `json:",omitempty"`
-	Text     string
-}
+type Event = eventlog.Event
 
-// Severity says how much an event asks for.
-type Severity string
-
-// The severities.
+// The severities of events.
 const (
-	Info    Severity = "Info"
-	Good    Severity = "Good" // something works again
-	Warning Severity = "Warning"
+	Info    eventlog.Severity = "Info"
+	Good    eventlog.Severity = "Good" // something works again
+	Warning eventlog.Severity = "Warning"
 )
 
-// Events returns the newest events of the cluster since this node started, oldest first.
-func (s *Server) Events() []Event {
-	list, _ := s.events.Since(0, eventsMax, nil)
-	return list
+// The kinds of events.
+const (
+	NodeEvent       eventlog.Kind = "Node" // started, stopped, away, draining, sick, cut off
+	ElectionEvent   eventlog.Kind = "Election"
+	MembershipEvent eventlog.Kind = "Membership"
+	RefusalEvent    eventlog.Kind = "Refusal" // of a join or a connection
+	ObserverEvent   eventlog.Kind = "Observer"
+	ReplicaEvent    eventlog.Kind = "Replica"
+	TaskEvent       eventlog.Kind = "Task"
+	SettingsEvent   eventlog.Kind = "Settings"
+	VersionEvent    eventlog.Kind = "Version"
+)
+
+// EventKinds returns all kinds of events.
+func EventKinds() []eventlog.Kind {
+	return []eventlog.Kind{NodeEvent, ElectionEvent, MembershipEvent, RefusalEvent, ObserverEvent, ReplicaEvent, TaskEvent, SettingsEvent, VersionEvent}
 }
 
-// watcher notes events: it compares the cluster with what it was at the last look.
-type watcher struct {
-	server *Server
-	before ClusterOverview // without nodes at the first look
-}
+// Events returns those events of this node's log that q chooses.
+func (s *Server) Events(q eventlog.Query) ([]Event, eventlog.Status) { return s.events.List(q) }
 
-func (w *watcher) look() {
-	now, _ := w.server.heard()
-	if w.before.State != nil && w.before.State.ClusterID == now.State.ClusterID {
-		w.compareNodes(now)
-		if now.Leader != w.before.Leader && len(now.Nodes) > 1 {
-			if now.Leader == "" {
-				w.note(Event{Severity: Warning, Text: "The cluster has no leader"})
-			} else {
-				w.note(Event{Severity: Info, Node: now.Leader, Text: fmt.Sprintf("Node %s is the leader in term %d", now.Leader, now.Term)})
-			}
-		}
-		if now.State != w.before.State {
-			w.compareDatabases(now.State)
-		}
+// note records an event of this node. It never waits.
+func (s *Server) note(e Event) { s.events.Add(completed(e)) }
+
+// noteRepeated is note for what may happen again and again: repeats are counted.
+func (s *Server) noteRepeated(e Event) { s.events.AddRepeated(completed(e)) }
+
+func completed(e Event) Event {
+	if e.Kind == "" {
+		e.Kind = NodeEvent
 	}
-	w.before = now
-}
-
-func (w *watcher) note(e Event) { w.server.note(e) }
-
-// note records an event of this node.
-func (s *Server) note(e Event) {
-	e.At = s.now().UTC()
-	s.events.Add(e)
-}
-
-func (w *watcher) compareNodes(now ClusterOverview) {
-	for i, n := range now.Nodes {
-		was, known := w.before.Node(n.Tag)
-		role := now.State.Nodes[i].Role
-		about := func(severity Severity, format string) {
-			w.note(Event{Severity: severity, Node: n.Tag, Text: fmt.Sprintf(format, n.Tag)})
-		}
-		if !known {
-			about(Info, "Node %s joined the cluster")
-			continue
-		}
-		if before, _ := w.before.State.Node(n.Tag); before.Role != role {
-			about(Info, "Node %s is a "+map[state.Role]string{state.Member: "member and votes", state.Watcher: "watcher", state.Promotable: "promotable node"}[role])
-		}
-		switch {
-		case was.Heard.IsZero(): // this node has just started
-		case was.Responds && !n.Responds:
-			about(Warning, "Node %s does not respond")
-		case was.life != n.life:
-			about(Info, "Node %s restarted")
-		case !was.Responds && n.Responds:
-			about(Good, "Node %s responds again")
-		}
+	if e.Severity == "" {
+		e.Severity = Info
 	}
-	for _, was := range w.before.Nodes {
-		if _, ok := now.Node(was.Tag); !ok {
-			w.note(Event{Severity: Info, Node: was.Tag, Text: fmt.Sprintf("Node %s left the cluster", was.Tag)})
-		}
-	}
+	return e
 }
 
-// compareDatabases notes which replicas have come, are complete, and have gone.
-func (w *watcher) compareDatabases(now *state.State) {
-	for d := range now.Databases() {
-		was, ok := w.before.State.Database(d.Name)
-		if !ok || was.ID != d.ID || was.Topology.Stamp == d.Topology.Stamp {
-			continue
-		}
-		about := func(severity Severity, tag, format string) {
-			w.note(Event{Severity: severity, Node: tag, Database: d.Name, Text: fmt.Sprintf(format, d.Name, tag)})
-		}
-		for _, tag := range d.Topology.Nodes() {
-			isMember, wasMember := slices.Contains(d.Topology.Members, tag), slices.Contains(was.Topology.Members, tag)
-			switch {
-			case isMember && !wasMember:
-				about(Good, tag, "%s: the replica on node %s is up to date")
-			case !isMember && !slices.Contains(was.Topology.Nodes(), tag):
-				about(Info, tag, "%s: node %s gets a replica")
-			}
-		}
-		for _, tag := range was.Topology.Nodes() {
-			if !slices.Contains(d.Topology.Nodes(), tag) {
-				about(Info, tag, "%s: the replica on node %s was removed")
-			}
-		}
-	}
+// NoteFailedJoin records why this node cannot join the cluster of the node at seed.
+func (s *Server) NoteFailedJoin(seed string, why error) {
+	s.noteRepeated(Event{Kind: RefusalEvent, Severity: Warning, Text: withoutPassword(seed, fmt.Sprintf("This node cannot join the cluster at %s: %v", seed, why))})
 }
+
+func (s *Server) noteRefusedJoin(from, why string) {
+	s.noteRepeated(Event{Kind: RefusalEvent, Severity: Warning, Text: withoutPassword(from, fmt.Sprintf("The node at %s was not added: %s", from, why))})
+}
+
+// withoutPassword returns a text that quotes a URL without the password in that.
+func withoutPassword(address, text string) string {
+	if u, err := url.Parse(address); err == nil && u.User != nil {
+		return strings.ReplaceAll(text, address, u.Redacted())
+	}
+	return text
+}
+
+// openEvents opens the event log, and notes the start.
+func (s *Server) openEvents() {
+	s.events = eventlog.Open(eventlog.Options{FS: s.fs, Path: s.layout.events(), Now: s.now, Logger: s.log})
+	e := Event{Node: s.NodeTag(), Text: fmt.Sprintf("Node %s started", s.NodeTag())}
+	if s.version != "" {
+		e.Text += " with version " + s.version
+	}
+	if last, _ := s.events.List(eventlog.Query{Limit: 1}); len(last) > 0 && last[0].Text != stoppedText(last[0].Node) {
+		e.Severity, e.Text = Warning, e.Text+" after an unclean shutdown"
+	}
+	s.note(e)
+}
+
+// closeEvents notes the stop, as the last event: by that the next start tells a clean shutdown.
+func (s *Server) closeEvents() {
+	if s.events == nil {
+		return
+	}
+	s.events.Unfold()
+	s.note(Event{Node: s.NodeTag(), Text: stoppedText(s.NodeTag())})
+	s.events.Close()
+}
+
+func stoppedText(tag string) string { return fmt.Sprintf("Node %s stopped", tag) }

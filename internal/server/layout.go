@@ -16,7 +16,8 @@ const (
 	databasesName = "Databases" // one directory for each database
 	formerName    = "Former"    // what was there before the node joined a cluster
 	masterKeyName = "master.key"
-	probeName     = "probe"    // written to see whether the disk responds
+	probeName     = "probe" // written to see whether the disk responds
+	eventsName    = "events"
 	roomCheckName = "room.new" // there for a moment, to see whether a database fits
 )
 
@@ -29,6 +30,7 @@ func (l layout) databases() string { return path.Join(l.root, databasesName) }
 func (l layout) former() string    { return path.Join(l.root, formerName) }
 func (l layout) masterKey() string { return path.Join(l.root, masterKeyName) }
 func (l layout) probe() string     { return path.Join(l.root, probeName) }
+func (l layout) events() string    { return path.Join(l.root, eventsName) }
 func (l layout) roomCheck() string { return path.Join(l.root, roomCheckName) }
 
 // database returns the directory of the database called name.

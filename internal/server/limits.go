@@ -36,8 +36,10 @@ const (
 	slowShownFor = 5 * time.Minute
 	// silentRounds is how many rounds a node of a small cluster may stay unheard of; where there are twice as many, one more.
 	silentRounds = 3
-	// eventsMax is how many events of the cluster are kept for those who look later.
-	eventsMax = 200
+	// watchPause is how long after a decision of the cluster it is looked at for events: thousands a second cost ten looks.
+	watchPause = 100 * time.Millisecond
+	// cutRounds is for how many rounds a node must be out of reach until that is an event. One that has stopped counts as silent before.
+	cutRounds = 8
 	// pulseSilence is after how many election timeouts without a word another node is connected to anew.
 	pulseSilence = 3
 	// handOverLookEvery is how often a copy that is to be deleted looks whether others have all that it has: mostly they have it at once.

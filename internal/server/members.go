@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
@@ -44,10 +45,14 @@ func (s *Server) AddNode(ctx context.Context, requestID, nodeURL, tag string, wa
 	defer cancel()
 	nodeURL = strings.TrimRight(nodeURL, "/")
 	info, err := s.nodeInfoOf(ctx, nodeURL)
-	if err != nil {
-		return cluster.MemberResult{}, err
+	var result cluster.MemberResult
+	if err == nil {
+		result, err = s.addNode(ctx, requestID, cluster.NewNode{Address: info.NodeAddress, URL: nodeURL, Tag: tag, Watcher: watcher})
 	}
-	return s.addNode(ctx, requestID, cluster.NewNode{Address: info.NodeAddress, URL: nodeURL, Tag: tag, Watcher: watcher})
+	if err != nil {
+		s.noteRefusedJoin(nodeURL, err.Error())
+	}
+	return result, err
 }
 
 // ServeJoins lets in the nodes that come with a token, until l is closed. The node must be secured.
@@ -56,7 +61,12 @@ func (s *Server) ServeJoins(l net.Listener) {
 		Add: func(ctx context.Context, n cluster.NewNode) (cluster.MemberResult, error) {
 			return s.addNode(ctx, "", n)
 		},
-		Audit: s.Audit,
+		Audit: func(e audit.Entry) {
+			if e.Outcome == audit.Refused {
+				s.noteRefusedJoin(e.From, e.Reason)
+			}
+			s.Audit(e)
+		},
 	})
 }
 

@@ -25,6 +25,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server/audit"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/keyring"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/security"
@@ -80,7 +81,7 @@ type Server struct {
 	memory    memory.Board
 	moments   *tail.Log[Moment]
 	requests  atomic.Uint64 // that have ended
-	events    *tail.Log[Event]
+	events    *eventlog.Log
 
 	lock       io.Closer // of the data directory
 	operations *operation.Registry
@@ -118,7 +119,6 @@ func Open(o Options) (*Server, error) {
 		config: o.Config, fs: o.FS, now: o.Now, log: o.Logger, version: o.Version, startedAt: o.Now(), rand: o.Rand,
 		layout: layout{root: o.Config.DataDir}, machine: o.Machine, profile: profileOf(o), sizes: o.Sizes, loads: make(chan struct{}, o.Config.ConcurrentLoads),
 		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), moments: tail.New[Moment](momentsMax),
-		events: tail.New[Event](eventsMax),
 	}
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashes())
@@ -165,6 +165,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	if err != nil {
 		return fmt.Errorf("open the state of the cluster: %w%s", err, wayOut(err))
 	}
+	s.openEvents()
 	if err := s.secure(ctx, o, peers); err != nil {
 		return err
 	}
@@ -182,6 +183,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	s.follows.Go(func() { s.followTransactions(ctx) })
 	s.startTelling(ctx)
 	s.follows.Go(func() { s.probeDisk(ctx) })
+	s.follows.Go(func() { s.watchCluster(ctx) })
 	if s.machine != nil {
 		keeper := newMemoryKeeper(s)
 		s.follows.Go(func() { keeper.run(ctx) })
@@ -225,6 +227,7 @@ func (s *Server) shutDown() error {
 	if s.cluster != nil {
 		err = errors.Join(err, s.cluster.Close())
 	}
+	s.closeEvents()
 	if s.ticker != nil {
 		s.ticker.Stop()
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"sync/atomic"
@@ -27,7 +28,6 @@ func (s *Server) startTelling(ctx context.Context) {
 		}
 	})
 	s.follows.Go(func() {
-		watch := watcher{server: s}
 		for again := true; again; again = everySecond(ctx) {
 			l := latest.Load()
 			r := l.record
@@ -36,11 +36,11 @@ func (s *Server) startTelling(ctx context.Context) {
 			} else if err := s.DiskProblem(); err != nil {
 				r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Text: err.Error()})
 			}
+			r.Unreached = slices.Sorted(maps.Keys(s.cluster.Unreached()))
 			if err := s.cluster.Tell(r); err != nil {
 				s.log.Error("failed to tell other nodes the state of this one", "err", err)
 				return
 			}
-			watch.look()
 		}
 	})
 }

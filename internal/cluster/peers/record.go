@@ -15,6 +15,7 @@ type Record struct {
 	Started   time.Time
 	Version   string // of the product
 	Problems  []Problem
+	Unreached []string `json:",omitempty"` // tags of the nodes that it cannot connect to
 	Load      Load
 	Databases []Database
 	Omitted   int `json:",omitempty"` // databases that had no room here; those with problems go first into it

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/tail"
 )
 
 // Options says who a node is and what it does for others. All but Guard, Settings, Admit, Hear, Services and Silence are required.
@@ -62,6 +64,7 @@ type Endpoint struct {
 	stop      context.CancelFunc
 	work      sync.WaitGroup
 	greetings chan struct{} // holds an element for each connection that greets
+	refusals  *tail.Log[Refusal]
 
 	mu       sync.Mutex // guards what follows
 	rand     *rand.Rand
@@ -81,6 +84,7 @@ func New(o Options) *Endpoint {
 	}
 	e := &Endpoint{
 		o: o, rand: o.Rand, greetings: make(chan struct{}, greetingsMax), peers: map[uint64]*peer{}, book: Book{}, arrivals: map[uint64]chan struct{}{},
+		refusals: tail.New[Refusal](refusalsMax),
 	}
 	e.ctx, e.stop = context.WithCancel(context.Background())
 	return e
@@ -142,6 +146,7 @@ func (e *Endpoint) serve(conn net.Conn) {
 		if host, _, err := net.SplitHostPort(from); err == nil {
 			from = host // so that the log can count repeats
 		}
+		e.noteRefusal(from, err)
 		e.o.Logger.Log(e.ctx, level, "refused a connection of another node", "from", from, "err", err)
 		_ = conn.Close() // it has nothing more to say
 		return

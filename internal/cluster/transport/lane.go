@@ -41,6 +41,7 @@ type PeerState struct {
 	LastSent  time.Time // zero: never
 	LastReply time.Time // any sign of life
 	Err       error     // why it is not connected
+	Unreached error     // the same of all lanes, gossip too: followers have no other connection with each other
 }
 
 // Post sends a message to another node, and never waits. It is false when the message is not taken: the node cannot be reached, or does
@@ -167,6 +168,7 @@ func (e *Endpoint) runLane(l *lane) {
 			e.o.Logger.Warn("cannot connect to a node", "raft_id", l.to, "err", err)
 		}
 		l.note(func(s *PeerState) { s.Connected, s.Err = false, err })
+		l.peer.reached(err)
 		if !e.rest(l, max(redialFirst, pause-e.o.Now().Sub(began))) {
 			return
 		}
@@ -214,6 +216,7 @@ func (e *Endpoint) rest(l *lane, pause time.Duration) bool {
 func (e *Endpoint) send(l *lane, c *Conn) error {
 	defer func() { _ = c.Close() }() // why is in the error
 	l.note(func(s *PeerState) { s.Connected, s.Err, s.LastReply = true, nil, e.o.Now() })
+	l.peer.reached(nil)
 	ctx, gone := context.WithCancelCause(e.ctx)
 	defer gone(nil)
 	e.work.Go(func() { gone(e.listen(l, c)) }) // e.ctx has not ended, or its connection is closed already
@@ -241,6 +244,7 @@ func (e *Endpoint) listen(l *lane, c *Conn) error {
 			return &FrameError{Why: "nothing was asked for"}
 		}
 		l.note(func(s *PeerState) { s.LastReply = e.o.Now() })
+		l.peer.reached(nil)
 	}
 }
 

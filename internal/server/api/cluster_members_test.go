@@ -93,6 +93,10 @@ func TestCluster_Members(t *testing.T) {
 	a.want(http.StatusOK, "GET", "/databases/db1/debug/replication", "")
 	a.want(http.StatusOK, "GET", "/admin/cluster/status", "").wantMember(t, "A", "NodeTag")
 	a.want(http.StatusOK, "GET", "/admin/cluster/log", "")
+	a.want(http.StatusOK, "GET", "/admin/cluster/events?pageSize=1&after=0&kind=node,Membership", "").wantMember(t, true, "More")
+	for _, bad := range []string{"kind=node,", "severity=bad", "since=yesterday", "after=-1"} {
+		a.want(http.StatusBadRequest, "GET", "/admin/cluster/events?"+bad, "")
+	}
 	a.want(http.StatusOK, "GET", "/admin/debug/node/ping?node=B", "")
 	a.want(http.StatusBadRequest, "GET", "/admin/debug/node/ping?url=nowhere", "")
 

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
 // clusterFigures are the whole cluster, as this node knows it. Sizes are bytes.
@@ -31,6 +32,7 @@ type clusterNode struct {
 	Started   *time.Time
 	Version   string
 	Problems  []peers.Problem
+	Unreached []string // the nodes that it cannot connect to
 	Load      nodeLoad
 }
 
@@ -71,11 +73,8 @@ const reasonTimeout = 500 * time.Millisecond
 // getClusterStatus tells how the whole cluster is.
 func (h *handler) getClusterStatus(r *request) error {
 	o := h.server.ClusterOverview()
-	told := clusterFigures{NodeTag: h.server.NodeTag(), Leader: optional(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{}, Events: h.server.Events()}
-	if told.Events == nil {
-		told.Events = []server.Event{}
-	}
-	slices.Reverse(told.Events) // the newest are those that people look for
+	told := clusterFigures{NodeTag: h.server.NodeTag(), Leader: optional(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{}}
+	told.Events, _ = h.server.Events(eventlog.Query{Limit: statusEvents})
 	for _, n := range o.Nodes {
 		one := clusterNode{
 			Tag: n.Tag, URL: h.nodeURL(r, o.State, n.Tag), Role: roleName(o.State, n.Tag), Responds: n.Responds, LastHeard: moment(n.Heard),
@@ -85,6 +84,7 @@ func (h *handler) getClusterStatus(r *request) error {
 				RequestsPerSecond: n.Record.Load.RequestsPerSecond, PendingWrites: n.Record.Load.PendingWrites,
 			},
 		}
+		one.Unreached = append([]string{}, n.Record.Unreached...)
 		if n.Tag == o.Leader {
 			one.Role = "Leader"
 		}

@@ -49,6 +49,7 @@ func routes() []route {
 		{"GET", "/cluster/node-info", anyUser, (*handler).getNodeInfo},
 		{"GET", "/rachis/waitfor", anyUser, (*handler).awaitIndex},
 		{"GET", "/admin/cluster/status", isOperator, (*handler).getClusterStatus},
+		{"GET", "/admin/cluster/events", isOperator, (*handler).getEvents},
 		{"GET", "/admin/cluster/log", isOperator, (*handler).getClusterLog},
 		{"GET", "/admin/debug/node/ping", isOperator, (*handler).pingNodes},
 		{"PUT", "/admin/cluster/node", isClusterAdmin, (*handler).putNode},

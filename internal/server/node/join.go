@@ -41,6 +41,7 @@ func (n *Node) join(ctx context.Context, seed, own string) {
 		if err != nil && err.Error() != said {
 			said = err.Error()
 			n.log.Warn("cannot join the cluster yet", "seed", seed, "err", err)
+			n.Server.NoteFailedJoin(seed, err)
 		}
 		timer := time.NewTimer(joinEvery)
 		select {
@@ -98,6 +99,7 @@ func isFinal(err error) bool {
 // giveUp ends a node that has nothing to serve. One that has data goes on.
 func (n *Node) giveUp(seed string, why error) {
 	n.log.Error("cannot join the cluster", "seed", seed, "err", why)
+	n.Server.NoteFailedJoin(seed, why)
 	if n.Server.Security().NeedsToJoin() {
 		n.failed <- fmt.Errorf("join %s: %w", seed, why)
 	}

@@ -1,0 +1,25 @@
+package cluster
+
+import "github.com/rookerydb/rookery/internal/cluster/transport"
+
+// Unreached returns the nodes that this one cannot connect to, by tag, each with the reason. It never waits.
+func (c *Cluster) Unreached() map[string]error {
+	if c.endpoint == nil {
+		return nil
+	}
+	now, unreached := c.State(), map[string]error{}
+	for _, p := range c.endpoint.Peers() {
+		if n, ok := now.NodeByID(p.RaftID); ok && p.Unreached != nil {
+			unreached[n.Tag] = p.Unreached
+		}
+	}
+	return unreached
+}
+
+// Refusals returns the newest connections that this node has refused, with a number above after.
+func (c *Cluster) Refusals(after uint64) []transport.Refusal {
+	if c.endpoint == nil {
+		return nil
+	}
+	return c.endpoint.Refusals(after)
+}

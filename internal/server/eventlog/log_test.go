@@ -1,0 +1,234 @@
+package eventlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+)
+
+func open(t *testing.T, disk vfs.FS) *Log {
+	t.Helper()
+	l := Open(Options{FS: disk, Path: "events", Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
+	t.Cleanup(l.Close)
+	return l
+}
+
+// add logs events whose texts are their numbers, and lets the writer do what it can.
+func add(l *Log, n int) {
+	for range n {
+		l.Add(Event{Kind: "Node", Severity: "Info", Text: fmt.Sprint(l.Status().Last + 1)})
+	}
+	synctest.Wait()
+}
+
+func numbers(l *Log, q Query) (list []uint64) {
+	events, _ := l.List(q)
+	for _, e := range events {
+		list = append(list, e.Number)
+	}
+	return list
+}
+
+func TestLog_KeepsTheNewestInAFixedSize(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := memfs.New(memfs.WithoutCrashes())
+		for _, n := range []int{1, EventsMax - 3, 5, 2*EventsMax + 7} {
+			l := open(t, disk)
+			add(l, n)
+			l.Add(Event{Kind: "Election", Severity: "Good", Node: "B", Database: "Shop", Term: 7, Count: 3, Text: strings.Repeat("é", 1000)})
+			l.Close()
+			want, status := l.List(Query{})
+			got, _ := open(t, disk).List(Query{})
+			if !slices.Equal(got, want) || len(got) != int(min(status.Last, EventsMax)) {
+				t.Fatalf("after %d events: read %d, had %d", status.Last, len(got), len(want))
+			}
+			if info, err := disk.Stat("events"); err != nil || info.SizeBytes != 1<<20 {
+				t.Fatalf("the file has %d bytes: %v", info.SizeBytes, err)
+			}
+		}
+	})
+}
+
+func TestLog_SurvivesPowerCuts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for _, before := range []int{0, EventsMax - 3} { // a new file, and the end of the ring
+			base := memfs.New()
+			l := open(t, base)
+			add(l, before)
+			l.Close()
+			for op, isThrough := 0, false; !isThrough; op++ {
+				disk := base.AfterCrash(memfs.CrashModes()[0], 0, memfs.DieAtOp(op))
+				l := open(t, disk)
+				for _, n := range []int{1, 4} {
+					add(l, n)
+				}
+				l.Close()
+				saved := l.Status().Saved
+				isThrough = l.Status().Err == nil
+				for _, mode := range memfs.CrashModes() {
+					again := open(t, disk.AfterCrash(mode, uint64(op)))
+					list, _ := again.List(Query{Limit: 12})
+					again.Close()
+					for n := saved; n > 0 && n+5 > saved; n-- {
+						if !slices.ContainsFunc(list, func(e Event) bool { return e.Number == n }) {
+							t.Fatalf("cut at operation %d, %v: event %d was saved, and is gone", op, mode, n)
+						}
+					}
+					if i := slices.IndexFunc(list, func(e Event) bool { return e.Text != fmt.Sprint(e.Number) }); i >= 0 {
+						t.Fatalf("cut at operation %d, %v: %+v", op, mode, list[i])
+					}
+				}
+			}
+		}
+	})
+}
+
+func TestLog_DropsOnlyWhatIsDamaged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := memfs.New()
+		add(open(t, disk), 4)
+		disk.Corrupt("events", func(b []byte) []byte {
+			b[slotBytes+textsAt+3] ^= 1
+			return b[:3*slotBytes+100]
+		})
+		l := open(t, disk)
+		add(l, 2)
+		if got := numbers(open(t, disk), Query{}); !slices.Equal(got, []uint64{5, 4, 3, 1}) {
+			t.Errorf("got %v", got)
+		}
+	})
+}
+
+func TestLog_GoesOnWhenTheDiskDoesNot(t *testing.T) {
+	want := func(t *testing.T, l *Log, last, saved uint64, fails bool) {
+		t.Helper()
+		if s := l.Status(); s.Last != last || s.Saved != saved || (s.Err != nil) != fails {
+			t.Fatalf("got %+v, want last %d, saved %d, an error: %v", s, last, saved, fails)
+		}
+	}
+	synctest.Test(t, func(t *testing.T) {
+		disk := memfs.New(memfs.SizeBytesMax(1000))
+		l := open(t, disk)
+		add(l, 3)
+		want(t, l, 3, 0, true)
+		disk.SetSizeBytesMax(FileBytes)
+		<-time.After(retryEvery + time.Second)
+		want(t, l, 3, 3, false)
+		add(l, 100) // the disk is full, and the space was reserved
+		want(t, l, 103, 103, false)
+
+		faulty := errorfs.New(disk)
+		faulty.Fail(errorfs.From(0, errors.New("disk on fire"), errorfs.ReadAt))
+		blind := open(t, faulty)
+		add(blind, 1)
+		want(t, blind, 1, 0, true)
+		faulty.Fail(nil)
+
+		l = open(t, faulty)
+		gate := faulty.Hold(func(op errorfs.Op) bool { return op.In(errorfs.Sync) })
+		add(l, 1)
+		add(l, 3*EventsMax)
+		l.Close()
+		want(t, l, 104+3*EventsMax, 103, false)
+		faulty.Fail(nil)
+		gate.Open <- nil
+	})
+}
+
+func TestLog_ListChooses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := open(t, memfs.New())
+		add(l, 3)
+		<-time.After(time.Second)
+		l.Add(Event{Kind: "Replica", Severity: "Warning", Node: "B", Database: "Shop", Text: "In Rehab"})
+		add(l, 1)
+		f := func(q Query, want ...uint64) {
+			t.Helper()
+			if got := numbers(l, q); !slices.Equal(got, want) {
+				t.Errorf("%+v: got %v, want %v", q, got, want)
+			}
+		}
+		f(Query{Limit: 2}, 5, 4)
+		f(Query{Before: 4, Limit: 2}, 3, 2)
+		f(Query{After: 1, Limit: 2, OldestFirst: true}, 2, 3)
+		f(Query{After: 1<<64 - 1})
+		f(Query{Before: 1})
+		f(Query{Since: time.Now()}, 5, 4)
+		for _, q := range []Query{{Kinds: []Kind{"Task", "Replica"}}, {Severity: "Warning"}, {Node: "b"}, {Database: "SHOP"}, {Text: "rEHAB"}} {
+			f(q, 4)
+		}
+	})
+}
+
+func TestLog_FoldsRepeats(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := open(t, memfs.New(memfs.WithoutCrashes()))
+		const times = 24 * 60
+		for i := range times {
+			l.AddRepeated(Event{Kind: "Refusal", Text: "always the same"})
+			l.AddRepeated(Event{Kind: "Refusal", Text: "always the same"})
+			if i == 100 {
+				for j := range 1000 {
+					l.AddRepeated(Event{Kind: "Refusal", Text: fmt.Sprint("stranger ", j)})
+				}
+			}
+			<-time.After(time.Minute)
+			l.Tick()
+		}
+		l.Unfold()
+		list, _ := l.List(Query{})
+		sum := 0
+		for _, e := range list {
+			sum += max(1, int(e.Count))
+		}
+		if sum != 2*times+1000 || len(list) > 31+foldsMax+1 {
+			t.Errorf("%d events stand for %d", len(list), sum)
+		}
+	})
+}
+
+func TestFormat_IsAsDocumented(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/format/events.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, at := range map[string]int{"checksum": checksumAt, "format": formatAt, "number": numberAt, "time": timeAt, "term": termAt, "count": countAt, "texts": textsAt} {
+		if row := fmt.Sprintf("| %d | %s |", at, name); !strings.Contains(string(page), row) {
+			t.Errorf("the page lacks %q", row)
+		}
+	}
+}
+
+func FuzzDecodeSlot(f *testing.F) {
+	f.Add(appendSlot(nil, &Event{Number: 1, Kind: "Node", Text: "\x1b[2J\u009b\u202e\xff\n"}))
+	f.Add(appendSlot(nil, &Event{Number: 9, Node: strings.Repeat("\xff", textsBytesMax)}))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		decodeFile(data)
+		slot := make([]byte, slotBytes)
+		copy(slot, data)
+		binary.LittleEndian.PutUint32(slot, crc32.Checksum(slot[formatAt:], castagnoli))
+		e, ok := decodeSlot(slot)
+		if !ok {
+			return
+		}
+		if all := string(e.Kind) + string(e.Severity) + e.Node + e.Database + e.Text; !utf8.ValidString(all) || strings.ContainsAny(all, "\x00\n\r\x1b\u009b\u202e") {
+			t.Errorf("not printable: %q", all)
+		}
+		if again, ok := decodeSlot(appendSlot(nil, &e)); !ok || again != e {
+			t.Errorf("got %+v, want %+v", again, e)
+		}
+	})
+}

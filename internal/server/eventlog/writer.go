@@ -1,0 +1,100 @@
+package eventlog
+
+import (
+	"fmt"
+	"path"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+)
+
+// write takes events to the file until the log is closed.
+func (l *Log) write() {
+	defer close(l.done)
+	w := writer{fs: l.o.FS, path: l.o.Path}
+	defer w.close()
+	added := l.added
+	var retry <-chan time.Time
+	for isLast := false; !isLast; {
+		select {
+		case <-added:
+		case <-retry:
+		case <-l.closing:
+			isLast = true
+		}
+		added, retry = l.added, nil
+		list, status := l.List(Query{After: l.Status().Saved, OldestFirst: true})
+		if len(list) == 0 {
+			continue
+		}
+		if err := w.save(list); err != nil {
+			// What a failed sync leaves is unknown, so the next try opens the file and writes these events again.
+			w.close()
+			l.fail(fmt.Errorf("write the event log: %w", err))
+			added, retry = nil, time.After(retryEvery)
+			continue
+		}
+		l.mu.Lock()
+		l.status.Saved, l.status.Err = status.Last, nil
+		l.mu.Unlock()
+	}
+}
+
+func (l *Log) fail(err error) {
+	l.mu.Lock()
+	isNew := l.status.Err == nil
+	l.status.Err = err
+	l.mu.Unlock()
+	if isNew {
+		l.o.Logger.Warn("events of the cluster are only kept in memory", "err", err)
+	}
+}
+
+// writer has the file, from the first event on.
+type writer struct {
+	fs   vfs.FS
+	path string
+	file vfs.File
+}
+
+// save makes events with consecutive numbers durable.
+func (w *writer) save(list []Event) error {
+	if err := w.open(); err != nil {
+		return err
+	}
+	for len(list) > 0 { // twice at the end of the ring
+		first := slotOf(list[0].Number)
+		n := min(len(list), EventsMax-first)
+		slots := make([]byte, 0, n*slotBytes)
+		for i := range n {
+			slots = appendSlot(slots, &list[i])
+		}
+		if _, err := w.file.WriteAt(slots, int64(first)*slotBytes); err != nil {
+			return err
+		}
+		list = list[n:]
+	}
+	return w.file.Sync()
+}
+
+func (w *writer) open() error {
+	if w.file != nil {
+		return nil
+	}
+	f, err := w.fs.Open(w.path, vfs.Write|vfs.Create)
+	if err != nil {
+		return err
+	}
+	w.file = f
+	if err := f.Allocate(0, FileBytes); err != nil {
+		return err
+	}
+	return w.fs.SyncDir(path.Dir(w.path))
+}
+
+func (w *writer) close() {
+	if w.file != nil {
+		_ = w.file.Close() // Sync has told what there is to tell
+		w.file = nil
+	}
+}

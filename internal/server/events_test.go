@@ -1,0 +1,34 @@
+package server_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+)
+
+func TestEvents_TellACrashFromAStop(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := memfs.New()
+		s := open(t, options(disk))
+		for range 3 {
+			s.NoteFailedJoin("http://ada:secret@b:1", errors.New("no\x1b[2J"))
+		}
+		mustClose(t, s)
+		open(t, options(disk))
+		synctest.Wait()
+		list, _ := open(t, options(disk.AfterCrash(memfs.CrashModes()[0], 1))).Events(eventlog.Query{OldestFirst: true})
+		var got []string
+		for _, e := range list {
+			got = append(got, e.Text+strings.Repeat("+", int(e.Count)))
+		}
+		const start, refusal = "Node A started with version test", "This node cannot join the cluster at http://ada:xxxxx@b:1: no [2J"
+		if want := []string{start, refusal, refusal + "++", "Node A stopped", start, start + " after an unclean shutdown"}; !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
