@@ -11,6 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
@@ -25,7 +26,7 @@ func (s *Server) keepsMember(name string, from []string) error {
 		return nil // the cluster will say so
 	}
 	goes := func(tag string) bool { return slices.Contains(from, tag) }
-	filling := slices.DeleteFunc(slices.Clone(d.Topology.Promotables), goes)
+	filling := slices.DeleteFunc(slices.Concat(d.Topology.Promotables, d.Topology.Rehabs), goes)
 	if len(from) > 0 && len(filling) > 0 && !slices.ContainsFunc(d.Topology.Members, func(tag string) bool { return !goes(tag) }) {
 		return &LastMemberError{Name: d.Name, Filling: filling}
 	}
@@ -57,8 +58,11 @@ func (u *unit) handOver(ctx context.Context, s *Server) error {
 	}
 	links := replication.New(replication.Options{
 		DB: db, Tag: s.NodeTag(), Now: s.now, Logger: s.log, Keys: u.keysOutside(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, Filled: func(replication.Member) {},
+		HandsOver: true,
 	})
+	u.handing.Store(&openCopy{db, links})
 	defer func() {
+		u.handing.Store(nil)
 		links.Close()
 		if err := db.Close(); err != nil {
 			s.log.Error("database not closed cleanly", "db", u.record.Name, "err", err)
@@ -83,6 +87,26 @@ func (u *unit) handOver(ctx context.Context, s *Server) error {
 		}
 	}
 	return nil
+}
+
+// openCopy is an open copy of a database with its links.
+type openCopy struct {
+	db    *database.DB
+	links *replication.Set
+}
+
+// contentsOf returns the copy from which other nodes fetch attachments: also one that hands over, or its documents with attachments would never arrive.
+func (s *Server) contentsOf(ctx context.Context, name, id string) (*openCopy, error) {
+	if u, ok := s.directory.Load().find(name); ok && u.record.ID == id {
+		if handing := u.handing.Load(); handing != nil {
+			return handing, nil
+		}
+	}
+	u, err := s.copyOf(ctx, name, id)
+	if err != nil {
+		return nil, err
+	}
+	return &openCopy{u.db, u.links}, nil
 }
 
 // othersOf returns the copies of a database on other nodes among tags.

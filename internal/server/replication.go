@@ -43,12 +43,12 @@ func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 	if err != nil {
 		return // nobody waits for an answer
 	}
-	u, err := s.copyOf(ctx, wanted.Database, wanted.GroupID)
+	from, err := s.contentsOf(ctx, wanted.Database, wanted.GroupID)
 	if err != nil {
 		s.log.Debug("an attachment is not sent to another node yet", "db", wanted.Database, "err", err) // a refusal would tell that it is gone
 		return
 	}
-	if err := u.links.SendContent(conn, u.db, wanted); err != nil && ctx.Err() == nil {
+	if err := from.links.SendContent(conn, from.db, wanted); err != nil && ctx.Err() == nil {
 		s.log.Debug("an attachment did not reach another node", "db", wanted.Database, "err", err)
 	}
 }
@@ -70,7 +70,24 @@ func (s *Server) copyOf(ctx context.Context, name, id string) (*unit, error) {
 
 // link replicates the open database with the nodes that a record names.
 func (u *unit) link(s *Server, record *state.Database) {
-	u.links.Follow(s.othersOf(record, record.Topology.Nodes()))
+	var leaving []string
+	for _, l := range record.Topology.Leaving {
+		leaving = append(leaving, l.Tag)
+	}
+	u.links.Follow(s.othersOf(record, record.Topology.Nodes()), s.othersOf(record, leaving)...)
+}
+
+// mentoring says how the copy on the node called tag is to be fed, as far as this node knows.
+func (u *unit) mentoring(s *Server, tag string) replication.Mentoring {
+	record := u.latest.Load()
+	if slices.Contains(record.Topology.Members, tag) {
+		return replication.Mentoring{}
+	}
+	now := s.cluster.State()
+	own, _ := now.Node(s.NodeTag())
+	return replication.Mentoring{
+		Mentor: now.Mentor(record, tag), LastResort: own.Draining || !slices.Contains(record.Topology.Members, own.Tag), IsNew: slices.Contains(record.Topology.Promotables, tag),
+	}
 }
 
 // isFirst tells whether, as it looks from the node with a tag, no member before it is there to do what one has to do for all. While nodes are cut off from

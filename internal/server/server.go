@@ -31,6 +31,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
 // Options says what to open. Config, FS, Now, Rand and Logger are required.
@@ -94,6 +95,7 @@ type Server struct {
 	secrets    io.Reader
 	scripts    *script.Engine // of all databases
 	executor   *executor.Executor
+	pacer      *replication.Pacer
 
 	directory atomic.Pointer[directory]
 	loads     chan struct{} // holds one element for each database that is being opened
@@ -125,6 +127,7 @@ func Open(o Options) (*Server, error) {
 	}
 	s.disk = watchfs.New(s.fs, s.diskPatience())
 	s.fs = s.disk
+	s.pacer = replication.NewPacer(o.Now, s.requests.Load)
 	s.operations = operation.New(operation.Options{Now: o.Now, Logger: o.Logger})
 	if s.secrets = o.Secrets; s.secrets == nil {
 		s.secrets = rand.Reader

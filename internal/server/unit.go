@@ -41,6 +41,8 @@ type unit struct {
 
 	promoting atomic.Bool // the cluster is being told that the copy is complete
 
+	handing atomic.Pointer[openCopy] // while a copy that is being deleted hands over
+
 	closing sync.Once
 	closed  chan struct{} // closed when closeOpen has done its work
 
@@ -173,6 +175,7 @@ func (u *unit) open(ctx context.Context, s *Server) {
 	u.db = db
 	u.links = replication.New(replication.Options{
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: u.keysOutside(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, HeldTombstonesMax: s.config.HeldTombstonesMax, Filled: func(from replication.Member) { u.filled(s, from) },
+		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return u.mentoring(s, tag) },
 	})
 	u.jobs = job.New(job.Options{
 		DB: db, Propose: s.cluster.Propose, Now: s.now, Logger: s.log, Owns: func() bool { return u.isFirst(s.NodeTag()) }, CleanTombstonesEvery: s.config.CleanTombstonesEvery,

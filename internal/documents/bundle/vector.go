@@ -37,3 +37,6 @@ func (c *Change) VectorText() []byte {
 		return c.Row.Field(docrow.FieldVector)
 	}
 }
+
+// DocumentID returns the id of a change of the kind Documents.
+func (c *Change) DocumentID() string { return string(c.Row.Field(docrow.FieldID)) }

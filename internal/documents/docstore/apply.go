@@ -72,6 +72,7 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 	} else {
 		w.keepMine(in, p.same)
 	}
+	w.state.etag = max(w.state.etag, s.formerEtag(vector))
 	return p.verdict, w.finish(p.deleted)
 }
 

@@ -75,6 +75,9 @@ func (s *Store) Learn(tx *storage.WriteTx, v changevector.Vector) error {
 			more = append(more, e)
 		}
 	}
+	if err := s.succeed(tx, more); err != nil {
+		return err
+	}
 	return addVector(tx, knownKey, known, more)
 }
 

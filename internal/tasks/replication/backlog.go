@@ -95,6 +95,9 @@ func (s *Set) Measure() error {
 	}
 	confirmed := last
 	for _, l := range s.links {
+		if l.leaves {
+			continue
+		}
 		l.mu.Lock()
 		confirmed = min(confirmed, l.state.Confirmed)
 		l.mu.Unlock()

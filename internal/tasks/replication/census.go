@@ -52,37 +52,41 @@ func (s *Set) checkBehind(theirs changevector.Vector) error {
 	})
 }
 
-// greet begins a session, and tells the other side which documents there are, if it asks.
-func (l *link) greet(clear *transport.Conn) (conn *wire, there accept, err error) {
+// greet begins a session, and tells the other side which documents there are, if it asks. outdated says that this copy has missed deletes, and goes on all the same, as it hands over.
+func (l *link) greet(ctx context.Context, clear *transport.Conn) (conn *wire, there accept, outdated bool, err error) {
 	db := l.set.o.DB
 	var here standing
 	if err := db.View(func(tx *storage.ReadTx) (err error) { here, err = standingOf(tx, db.Store()); return err }); err != nil {
-		return nil, there, err
+		return nil, there, false, err
 	}
-	open := Open{Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.drawNonce()}
+	open := Open{Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.drawNonce(), bid: l.bid(0)}
 	open.Settled = changevector.Least(here.known, here.settled).String() // of what is still on its way here, this copy cannot tell whether it is there
 	text, err := json.Marshal(open)
 	if err != nil {
-		return nil, there, err
+		return nil, there, false, err
 	}
 	if err := clear.Send(openKind, text); err != nil {
-		return nil, there, err
+		return nil, there, false, err
 	}
 	conn = l.set.wrap(clear, asking, answering, open.Nonce)
-	if err := receiveJSON(conn, acceptKind, &there); err != nil {
-		return conn, there, err
+	if err := l.awaitAccept(ctx, conn, &there); err != nil {
+		return conn, there, false, err
 	}
 	conn.session += there.Nonce
 	if there.Census {
 		if err := l.tellCensus(conn); err != nil {
-			return conn, there, err
+			return conn, there, false, err
 		}
 	}
 	theirs, err := parse(there.Settled)
 	if err != nil {
-		return conn, there, err
+		return conn, there, false, err
 	}
-	return conn, there, l.set.checkBehind(theirs)
+	// Nobody sends a census to a copy that leaves, and it needs none: a census deletes what is settled, which the other side knows, and so is not sent.
+	if err = l.set.checkBehind(theirs); errors.Is(err, errBehind) && l.set.o.HandsOver {
+		return conn, there, true, nil
+	}
+	return conn, there, false, err
 }
 
 // tellCensus sends the ids of all documents, part by part.
@@ -143,6 +147,9 @@ func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevec
 
 // holdBack looks how many tombstones stay for the other side, which is away, and gives up on it when they are too many.
 func (l *link) holdBack(ctx context.Context, feed *database.Consumer) {
+	if l.set.o.HandsOver {
+		return // it is not for a copy that leaves to say what is settled
+	}
 	held, err := feed.HeldBack()
 	if err != nil {
 		return // the database is closing

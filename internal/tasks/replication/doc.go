@@ -5,5 +5,7 @@
 // A source reads its change feed by etag (reader.go) and sends what the other side does not have. The other side applies a batch in one transaction, together with how far it is; so after a
 // break it says where to go on, and the source stores nothing. What a copy knows of others' writes travels with the batches, as change vectors: nothing crosses a link twice, and a tombstone goes when all copies have it.
 //
+// A replica that is being filled gets everything from one mentor (mentor.go, feeding.go), which slows down while it has clients (pacer.go).
+//
 // Connections are those of package cluster/transport. docs/adr/0046 says why so, docs/format/cluster-connections.md has the messages.
 package replication

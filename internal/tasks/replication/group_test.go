@@ -39,8 +39,11 @@ type copyOf struct {
 	endpoint *transport.Endpoint
 	port     interface{ Close() error }
 
-	keys     func() *crypt.Outside
-	contents atomic.Pointer[database.DB] // has the contents that it sends
+	handsOver bool
+	requests  atomic.Uint64                      // that its node has served
+	filledBy  atomic.Pointer[replication.Member] // first
+	keys      func() *crypt.Outside
+	contents  atomic.Pointer[database.DB] // has the contents that it sends
 }
 
 func replicaID(i int) string { return fmt.Sprintf("%021d", i) + "A" }
@@ -51,6 +54,7 @@ type group struct {
 	network   clustertest.Network
 	copies    []*copyOf
 	heldMax   int64
+	mentoring func(from, to string) replication.Mentoring             // nil: all are members
 	tap       func(number int, n transport.Network) transport.Network // nil: nobody listens
 	configure func(*docstore.Store)                                   // what all copies are told when they open; nil: nothing
 }
@@ -88,9 +92,16 @@ func (g *group) start(c *copyOf) {
 	}
 	port := g.network.Join(c.tag)
 	c.port = port
+	mentoring := g.mentoring
 	set := replication.New(replication.Options{
-		DB: c.db, Tag: c.tag, Now: time.Now, Logger: slog.New(slog.DiscardHandler), Filled: func(replication.Member) {},
-		HeldTombstonesMax: g.heldMax, Keys: c.keys,
+		DB: c.db, Tag: c.tag, Now: time.Now, Logger: slog.New(slog.DiscardHandler), Filled: func(from replication.Member) { c.filledBy.CompareAndSwap(nil, &from) },
+		HeldTombstonesMax: g.heldMax, Keys: c.keys, HandsOver: c.handsOver, Pacer: replication.NewPacer(time.Now, c.requests.Load),
+		Mentoring: func(tag string) (m replication.Mentoring) {
+			if mentoring != nil {
+				m = mentoring(c.tag, tag)
+			}
+			return m
+		},
 		Dial: func(ctx context.Context, tag, service string) (*transport.Conn, error) {
 			return c.endpoint.Dial(ctx, uint64(tag[0]-'A'+1), service)
 		},

@@ -1,27 +1,80 @@
 package replication_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
+	"time"
 
-	"github.com/rookerydb/rookery/internal/base/changevector"
-	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// A copy that has left gets no more changes. If what it lacks became settled, it would be taken for one that was away too long, and could never hand over.
-func TestSet_SettlesNothingThatALeavingCopyLacks(t *testing.T) {
-	inBubble(t, 2, func(g *group) {
-		t := g.t
-		a, b := g.copies[0], g.copies[1]
-		b.put(t, "docs/1", `{}`)
-		g.wantSame()
-		a.set.Follow(nil)
-		b.put(t, "docs/2", `{}`)
-		g.wantSame()
-		var settled, known changevector.Vector
-		must(t, a.db.View(func(tx *storage.ReadTx) (err error) { settled, err = a.db.Store().Settled(tx); return err }))
-		must(t, b.db.View(func(tx *storage.ReadTx) (err error) { known, err = b.db.Store().Known(tx); return err }))
-		if least := changevector.Least(settled, known); changevector.Compare(least, settled) != changevector.Equal {
-			t.Errorf("%s is settled, and the leaving copy only knows %s", settled, known)
+func (c *copyOf) member() replication.Member {
+	return replication.Member{Tag: c.tag, Replica: replicaID(c.number)}
+}
+
+// returnToLeave has C write while it is cut off, lose its place in the group, miss ten deletes, and come back after days to hand over. It returns what the others have then,
+// and how many tombstones they had forgotten.
+func (g *group) returnToLeave(away func(c *copyOf)) (got string, forgotten int) {
+	t, a, b, c := g.t, g.copies[0], g.copies[1], g.copies[2]
+	t.Helper()
+	for i := range 12 {
+		g.copies[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
+	}
+	g.wantSame()
+	g.network.Cut("C")
+	away(c)
+	g.stop(c)
+	a.set.Follow([]replication.Member{b.member()}, c.member())
+	b.set.Follow([]replication.Member{a.member()}, c.member())
+	<-time.After(time.Second)
+	for i := range 10 {
+		must(t, a.db.Do(t.Context(), &database.Delete{ID: fmt.Sprint("docs/", i)}))
+	}
+	<-time.After(2 * time.Minute)
+	b.put(t, "docs/later", `{}`)
+	<-time.After(time.Minute)
+	forgotten = g.without(c).forget()
+	c.handsOver = true
+	g.network.Heal("C")
+	g.start(c)
+	got = g.without(c).wantSame()
+	stats, err := c.db.Stats()
+	must(t, err)
+	for _, l := range c.set.States() {
+		if l.Whole < stats.Documents.LastEtag {
+			t.Errorf("the handover to %s has not ended: %+v", l.Tag, l)
+		}
+	}
+	return got, forgotten
+}
+
+func (g *group) without(c *copyOf) *group {
+	rest := &group{t: g.t}
+	for _, other := range g.copies {
+		if other != c {
+			rest.copies = append(rest.copies, other)
+		}
+	}
+	return rest
+}
+
+func TestSet_HandsOverAfterTheOthersHaveForgottenDeletes(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		g.limit(5)
+		got, forgotten := g.returnToLeave(func(c *copyOf) { c.put(g.t, "docs/own", `{}`) })
+		if forgotten != 20 || strings.Count(got, "docs/") != 4 || !strings.Contains(got, "docs/own") {
+			g.t.Errorf("they had forgotten %d tombstones, want 20; and have\n%s", forgotten, got)
+		}
+	})
+}
+
+func TestSet_ALaterDeleteWinsAgainstWhatIsHandedOver(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		got, _ := g.returnToLeave(func(c *copyOf) { c.put(g.t, "docs/1", `{"changed":"away"}`) })
+		if strings.Contains(got, "docs/1 A") || strings.Contains(got, "docs/1 B") {
+			g.t.Errorf("a deleted document is back:\n%s", got)
 		}
 	})
 }

@@ -3,8 +3,6 @@ package replication
 import "time"
 
 const (
-	// handOverGrace is how long nothing is settled that a former member lacks. It closes and opens its copy in that time, and connects again.
-	handOverGrace = time.Minute
 	// batchBytesMax and batchItemsMax bound what the other side applies in one transaction: some tens of milliseconds.
 	batchBytesMax = 2 << 20
 	batchItemsMax = 2048
@@ -24,4 +22,26 @@ const (
 	takeEvery = 10 * time.Second
 	// contentPieceBytes is the size of the pieces in which the content of an attachment travels.
 	contentPieceBytes = 256 << 10
+
+	// mentorGrace is how long other members leave a replica that nobody feeds to its mentor.
+	mentorGrace = 2 * time.Second
+	// mentorSilence is how long a mentor that is connected may send nothing before another one takes over.
+	mentorSilence = 30 * time.Second
+	// standbyEvery is how often a source asks whether it is its turn.
+	standbyEvery = 200 * time.Millisecond
+	// offerMax is how many documents a mentor that takes over asks about at once.
+	offerMax = 2048
+	// skippedPerItem is how many rows a mentor passes over for the cost of one that it sends.
+	skippedPerItem = 8
+
+	// busyRequests within loadWindow mean that a node has clients: 20 per second, which is more than monitoring makes.
+	busyRequests = 4
+	loadWindow   = 200 * time.Millisecond
+	// pacedItems, of pacedItemBytes on average, is the size of a batch then: reading it delays no request by more than a fraction of a millisecond.
+	pacedItems     = 128
+	pacedItemBytes = 2 << 10
+	// pausePerWork is how many times as long as it has worked a mentor pauses then, between pauseMin and pauseMax: few requests meet a batch.
+	pausePerWork = 50
+	pauseMin     = 10 * time.Millisecond
+	pauseMax     = 500 * time.Millisecond
 )

@@ -19,6 +19,9 @@ type link struct {
 	member Member
 	stop   context.CancelFunc
 	done   chan struct{}
+	leaves bool // the other copy is being deleted: it gets nothing, and tombstones stay for it until it has handed over
+
+	mentoring Mentoring // as last seen; only for the goroutine of run
 
 	mu    sync.Mutex // guards what follows
 	state LinkState
@@ -29,6 +32,8 @@ type link struct {
 type LinkState struct {
 	Member
 	Connected bool
+	Feeding   bool      // this node is the mentor of the other side, which is being filled
+	Standby   bool      // another node is, and this one sends nothing meanwhile
 	Since     time.Time // when this node began to send to it
 	Confirmed int64     // up to this etag the other side needs nothing any more
 	Durable   int64     // up to this etag it has all that was written here, durably
@@ -48,12 +53,21 @@ func (l *link) run(ctx context.Context) {
 	}
 	defer feed.Close()
 	l.note(func(s *LinkState) { s.Confirmed = feed.Position() })
+	for l.leaves {
+		if l.holdBack(ctx, feed); !rest(ctx, retryLast) {
+			return
+		}
+	}
 	said := ""
 	for pause := retryFirst; ; pause = min(2*pause, retryLast) {
 		began := l.set.o.Now()
 		err := l.send(ctx, feed)
 		if ctx.Err() != nil {
 			return
+		}
+		l.note(func(s *LinkState) { s.Feeding, s.Standby = false, false })
+		if errors.Is(err, errMentorChanged) {
+			continue
 		}
 		if l.set.o.Now().Sub(began) > retryLast {
 			pause = retryFirst
@@ -138,6 +152,7 @@ type session struct {
 	failed   chan error // capacity 1
 	underway int        // batches without an answer
 	theirs   changevector.Vector
+	has      []byte // the answer to the last offer
 }
 
 // ack says that a batch is durable on the other side.
@@ -145,6 +160,8 @@ type ack struct {
 	To    bundle.Position
 	Known string
 	Hold  bool `json:",omitempty"` // another source is sending its backlog: relay nothing for a while
+
+	Has []byte `json:",omitempty"` // alone, in answer to an offer: 1 for each document that is here
 }
 
 // send connects, and sends batches until something fails.
@@ -159,7 +176,7 @@ func (l *link) send(ctx context.Context, feed *database.Consumer) error {
 	}
 	defer func() { _ = conn.Close() }() // why is in the error
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	wire, there, err := l.greet(conn)
+	wire, there, outdated, err := l.greet(ctx, conn)
 	if wire != nil {
 		defer wire.wipe()
 	}
@@ -176,6 +193,11 @@ func (l *link) send(ctx context.Context, feed *database.Consumer) error {
 		link: l, conn: wire, feed: feed, theirs: theirs, answered: make(chan ack, underwayMax), failed: make(chan error, 1), taken: l.set.o.Now(),
 		reader: reader{db: db, now: l.set.o.Now, at: there.Position, sent: there.Position, ripe: there.Position.Relayed, mark: there.Position.Relayed},
 	}
+	s.reader.feeding, s.reader.offers = there.Feed, there.Partial
+	if outdated {
+		s.reader.stale = theirs.Etag(db.Store().Owner())
+	}
+	l.note(func(s *LinkState) { s.Feeding, s.Standby = there.Feed, false })
 	listening := make(chan struct{})
 	go func() {
 		defer close(listening)
@@ -215,8 +237,14 @@ func (s *session) run(ctx context.Context) error {
 			}
 			continue
 		}
-		if err := s.register(ctx); err != nil {
+		if err := errors.Join(s.register(ctx), s.followMentoring()); err != nil {
 			return err
+		}
+		if s.reader.feeding {
+			if err := s.mentor(ctx); err != nil {
+				return err
+			}
+			continue
 		}
 		b, ok, err := s.reader.next(s.theirs)
 		if err != nil {
@@ -232,11 +260,18 @@ func (s *session) run(ctx context.Context) error {
 			}
 			continue
 		}
-		s.underway++
-		if err := s.conn.Send(batchKind, appendBatch(nil, &b)); err != nil {
-			return s.reason(err)
+		if err := s.sendBatch(&b); err != nil {
+			return err
 		}
 	}
+}
+
+func (s *session) sendBatch(b *batch) error {
+	s.underway++
+	if err := s.conn.Send(batchKind, appendBatch(nil, b)); err != nil {
+		return s.reason(err)
+	}
+	return nil
 }
 
 // reason prefers what the other side has said to the error that followed from it.
@@ -295,6 +330,10 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 // take notes how far the other side is.
 func (s *session) take(a ack) error {
 	s.underway--
+	if a.Has != nil {
+		s.has = a.Has
+		return nil
+	}
 	known, err := parse(a.Known)
 	if err != nil {
 		return err
@@ -320,19 +359,23 @@ func (s *session) register(ctx context.Context) error {
 
 // ask sends a question as JSON, and reads the answer.
 func ask(conn *wire, kind byte, question any, want byte, answer any) error {
-	text, err := json.Marshal(question)
+	if err := sendJSON(conn, kind, question); err != nil {
+		return err
+	}
+	got, text, err := conn.Receive()
+	return decodeAnswer(got, text, err, want, answer)
+}
+
+func sendJSON(conn *wire, kind byte, message any) error {
+	text, err := json.Marshal(message)
 	if err != nil {
 		return err
 	}
-	if err := conn.Send(kind, text); err != nil {
-		return err
-	}
-	return receiveJSON(conn, want, answer)
+	return conn.Send(kind, text)
 }
 
-// receiveJSON reads an answer.
-func receiveJSON(conn *wire, want byte, answer any) error {
-	got, text, err := conn.Receive()
+// decodeAnswer reads what Receive has returned.
+func decodeAnswer(got byte, text []byte, err error, want byte, answer any) error {
 	switch {
 	case err != nil:
 		return err

@@ -26,6 +26,8 @@ const (
 	censusKind
 	countedKind
 	goneKind // the content of an attachment
+	standbyKind
+	offerKind
 )
 
 // Open is how a source begins.
@@ -36,6 +38,7 @@ type Open struct {
 	Tag      string
 	Nonce    string `json:",omitempty"` // of an encrypted database; see wire
 	Settled  string `json:",omitempty"` // change vector of what all copies have, as far as the source knows
+	bid
 }
 
 // accept is the answer: where to go on, and what is known there.
@@ -46,6 +49,8 @@ type accept struct {
 	Nonce    string `json:",omitempty"`
 	Settled  string `json:",omitempty"` // as of Open
 	Census   bool   `json:",omitempty"` // this copy was away for too long: first it has to hear which documents there are
+	Feed     bool   `json:",omitempty"` // the source is the mentor: nobody else sends until it has sent all
+	Partial  bool   `json:",omitempty"` // this copy has more than Known says, from an earlier mentor
 }
 
 // header stands before the items of a batch.
@@ -61,6 +66,10 @@ type header struct {
 type batch struct {
 	header
 	items []byte
+
+	itemsMax     int  // of a paced batch; 0: it is as large as any
+	cutsAnywhere bool // it may end within a transaction
+	rowsMax      int  // that are looked at; 0: any number
 }
 
 // appendBatch appends a batch as a message: the length of the header as a uvarint, the header as JSON, the items.

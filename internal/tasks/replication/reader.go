@@ -32,6 +32,18 @@ type reader struct {
 
 	first    int64 // the last etag at the first look
 	complete bool  // all changes up to first were sent
+
+	// stale is set when this copy hands over, and has missed deletes that the other side may have forgotten. The other side has had the changes up to this etag, so
+	// those that go to everybody whatever their vectors say stay here: they could bring back what was deleted.
+	stale int64
+
+	// Of a mentor (feeding.go):
+	feeding             bool // until all is sent
+	paced, cutsAnywhere bool
+	seen, grown         int64   // the last etag at the last batch, and by how much it had grown then
+	offers              bool    // the other side is asked which documents it has
+	offered             int64   // up to this etag it was
+	had                 []int64 // etags of those that it has, ascending
 }
 
 // next returns the next batch for a copy that has what theirs says. ok is false when there is nothing to send or to say.
@@ -44,6 +56,17 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 		}
 		r.ripen(last)
 		r.first = cmp.Or(r.first, last)
+		if r.feeding {
+			r.seen = cmp.Or(r.seen, last)
+			all, err := r.collectAll(tx, &b, last, theirs)
+			if err != nil {
+				return err
+			}
+			if b.Complete = all; all {
+				r.feeding, r.whole, r.ripe, r.mark = false, last, last, last
+			}
+			return r.tell(tx, &b, last, all, all)
+		}
 		own, err := r.collect(tx, &b, &r.at.Own, last, func(v changevector.Vector) bool { return r.isOwn(v, theirs) })
 		if err != nil {
 			return err
@@ -118,7 +141,7 @@ func isDecided(v changevector.Vector) bool {
 
 // collect adds what wanted takes of the changes after *at and up to an etag, and moves *at on. It is false when the batch is full.
 func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(changevector.Vector) bool) (ended bool, err error) {
-	store := r.db.Store()
+	store, rows := r.db.Store(), 0
 	for c, err := range store.Feed(tx, *at, bundle.Replicated) {
 		if err != nil {
 			return false, err
@@ -126,7 +149,7 @@ func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wa
 		if c.Etag > upto {
 			break
 		}
-		if b.isFull(c.BeginsCommand()) {
+		if rows++; b.isFull(c.BeginsCommand(), rows) {
 			return false, nil
 		}
 		*at = c.Etag
@@ -134,7 +157,7 @@ func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wa
 		if err != nil {
 			return false, err
 		}
-		if !wanted(v) && (!c.IsLate() || at == &r.at.Own) {
+		if !wanted(v) && (!c.IsLate() || at == &r.at.Own) || r.hasOffered(c.Etag) || c.Etag <= r.stale && (c.IsLate() || isDecided(v)) {
 			continue
 		}
 		item, ok, err := store.ItemOf(tx, c)
@@ -150,12 +173,21 @@ func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wa
 	return true, nil
 }
 
-// isFull tells whether the batch has to end before a change, which may begin a transaction.
-func (b *batch) isFull(begins bool) bool {
+// isFull tells whether the batch has to end before a change, which may begin a transaction, and is the last of so many rows that were looked at.
+func (b *batch) isFull(begins bool, rows int) bool {
 	if b.Items >= transactionItemsMax || len(b.items) >= transactionBytesMax {
 		return true
 	}
-	return begins && (b.Items >= batchItemsMax || len(b.items) >= batchBytesMax)
+	if !begins && !b.cutsAnywhere && (b.Items > 0 || b.rowsMax == 0) {
+		return false
+	}
+	if b.rowsMax > 0 && rows > b.rowsMax {
+		return true
+	}
+	if b.itemsMax > 0 {
+		return b.Items >= b.itemsMax || len(b.items) >= b.itemsMax*pacedItemBytes
+	}
+	return b.Items >= batchItemsMax || len(b.items) >= batchBytesMax
 }
 
 // tell adds what the other side has with this batch: all that was written here, and where all was passed on, all that this copy has of others.

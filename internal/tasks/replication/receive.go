@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
@@ -49,25 +50,32 @@ func (s *Set) Receive(ctx context.Context, clear *transport.Conn, o Open) error 
 
 func (s *Set) receive(ctx context.Context, conn *wire, o Open) error {
 	r := &receiver{set: s, source: o}
+	defer s.turn.release(r)
+	if err := r.awaitTurn(conn); err != nil {
+		return err
+	}
 	defer s.leave(o.Replica)
 	if err := r.accept(ctx, conn); err != nil {
 		return err
 	}
 	for {
+		s.turn.await(r, s.o.Now())
 		kind, body, err := conn.Receive()
 		if err != nil {
 			return err
 		}
-		if kind != batchKind {
-			return &bundle.ItemError{Why: "a message of another kind"}
+		s.turn.await(r, time.Time{})
+		var answer ack
+		switch kind {
+		case batchKind:
+			answer, err = r.apply(ctx, body)
+		case offerKind:
+			answer, err = r.answerOffer(body)
+		default:
+			err = &bundle.ItemError{Why: "a message of another kind"}
 		}
-		answer, err := r.apply(ctx, body)
-		if err != nil {
-			return err
-		}
-		text, err := json.Marshal(answer)
 		if err == nil {
-			err = conn.Send(ackKind, text)
+			err = sendJSON(conn, ackKind, answer)
 		}
 		if err != nil {
 			return err
@@ -79,7 +87,8 @@ func (s *Set) receive(ctx context.Context, conn *wire, o Open) error {
 type receiver struct {
 	set    *Set
 	source Open
-	counts int // of the set, when the source was accepted
+	counts int  // of the set, when the source was accepted
+	feeds  bool // the source is the mentor of this copy
 }
 
 // accept answers how a source begins, and lets it tell which documents there are, if this copy was away for too long.
@@ -93,7 +102,7 @@ func (r *receiver) accept(ctx context.Context, conn *wire) error {
 		return err
 	}
 	db := r.set.o.DB
-	answer := accept{Replica: db.ID(), Nonce: r.set.drawNonce()}
+	answer := accept{Replica: db.ID(), Nonce: r.set.drawNonce(), Feed: r.feeds}
 	err = db.View(func(tx *storage.ReadTx) error {
 		at, err := db.Store().PositionOf(tx, r.source.Replica)
 		if err != nil {
@@ -101,6 +110,8 @@ func (r *receiver) accept(ctx context.Context, conn *wire) error {
 		}
 		here, err := standingOf(tx, db.Store())
 		answer.Position, answer.Known, answer.Settled, answer.Census = at, here.known.String(), here.settled.String(), here.isBehind(theirs)
+		hasOnlyItself := len(here.known) == 1 && here.known[0].DatabaseID == db.ID() // it has restarted while it was first filled
+		answer.Partial = r.feeds && (hasOnlyItself || r.set.turn.isPartial())
 		return err
 	})
 	done()
@@ -146,6 +157,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 		break
 	}
 	r.set.countTraffic(cmd)
+	r.set.turn.stored(r, h.Complete)
 	if h.Complete {
 		r.set.o.Filled(Member{Tag: r.source.Tag, Replica: r.source.Replica})
 	}
@@ -314,6 +326,9 @@ func (s *Set) SendContent(clear *transport.Conn, db *database.DB, w Wanted) erro
 			if err := conn.Send(pieceKind, piece[:n]); err != nil {
 				return err
 			}
+		}
+		if n == len(piece) && s.isFeeding(clear.Peer.Tag) {
+			s.o.Pacer.wait(s.ctx)
 		}
 		if n == 0 || err != nil {
 			if failed := content.Err(); failed != nil {

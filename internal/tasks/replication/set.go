@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Options says what is replicated, and how other nodes are reached. All but Keys are required.
+// Options says what is replicated, and how other nodes are reached. All but Keys, Mentoring and Pacer are required.
 type Options struct {
 	DB     *database.DB
 	Tag    string // of this node
@@ -30,6 +30,12 @@ type Options struct {
 	HeldTombstonesMax int64
 	// Filled is called, once or more, when this copy has all that a member of the group had.
 	Filled func(from Member)
+	// Mentoring says how the copy on the node called tag is to be fed now. It is called for each batch. nil: all are members.
+	Mentoring func(tag string) Mentoring
+	// Pacer slows the feeding of other copies.
+	Pacer *Pacer
+	// HandsOver says that this copy is being deleted: it sends what only it has, and gets nothing any more.
+	HandsOver bool
 }
 
 // Member is another node with a copy of the database.
@@ -41,6 +47,7 @@ type Member struct {
 // Set replicates one database with the other members of its group. Its methods may be called by any number of goroutines.
 type Set struct {
 	catchUp catchUp
+	turn    mentorTurn
 	o       Options
 	ctx     context.Context //nolint:containedctx // of the links, which Close ends
 	end     context.CancelFunc
@@ -53,7 +60,7 @@ type Set struct {
 	mu      sync.Mutex       // guards what follows
 	links   map[string]*link // by tag
 	members []Member
-	leavers map[string]time.Time // until when former members still count for what is settled, by their ids
+	ending  map[string]chan struct{} // by tag: closed when the last link that was stopped has ended
 	traffic Traffic
 	claims  map[string]changevector.Vector // what each other copy had when it sent what came last, by its id
 	bell    chan struct{}                  // closed when there are new claims
@@ -64,44 +71,68 @@ type Set struct {
 
 // New returns a set without members.
 func New(o Options) *Set {
-	s := &Set{o: o, links: map[string]*link{}, leavers: map[string]time.Time{}, claims: map[string]changevector.Vector{}, sources: map[string]int{}, bell: make(chan struct{}), census: newTurns()}
+	s := &Set{o: o, links: map[string]*link{}, ending: map[string]chan struct{}{}, claims: map[string]changevector.Vector{}, sources: map[string]int{}, bell: make(chan struct{}), census: newTurns()}
 	s.ctx, s.end = context.WithCancel(context.Background())
 	return s
 }
 
-// Follow replicates with these members from now on, and with no others.
-func (s *Set) Follow(members []Member) {
+// Follow replicates with these members from now on, and with no others. Those that leave get nothing, but may still hand over what only they have: tombstones
+// stay for them as for members that are away, so that their old changes meet the deletes that came later.
+func (s *Set) Follow(members []Member, leaving ...Member) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.ctx.Err() != nil {
 		return
 	}
 	s.members = slices.Clone(members)
-	s.o.DB.Store().SetGrouped(len(members) > 0)
+	all := slices.Concat(members, leaving)
+	s.o.DB.Store().SetGrouped(len(all) > 0)
 	for tag, l := range s.links {
-		if !slices.Contains(members, l.member) {
+		if stays := slices.Contains(all, l.member); !stays || l.leaves != slices.Contains(leaving, l.member) {
 			l.stop()
 			delete(s.links, tag)
-			s.leavers[l.member.Replica] = s.o.Now().Add(handOverGrace)
-			go s.forget(l)
+			ended := make(chan struct{})
+			s.ending[tag] = ended
+			go func() {
+				defer close(ended)
+				if <-l.done; !stays {
+					s.forget(l)
+				}
+			}()
 		}
 	}
-	for _, m := range members {
+	for _, m := range all {
 		if s.links[m.Tag] == nil {
-			ctx, stop := context.WithCancel(s.ctx)
-			l := &link{set: s, member: m, stop: stop, done: make(chan struct{}), state: LinkState{Member: m, Since: s.o.Now()}}
-			s.links[m.Tag] = l
-			go l.run(ctx)
+			s.start(m, slices.Contains(leaving, m))
 		}
 	}
 }
 
+// start starts a link, after the one before it to a node with that tag: they have one name in the change feed. s.mu is held.
+func (s *Set) start(m Member, leaves bool) {
+	ctx, stop := context.WithCancel(s.ctx)
+	l := &link{set: s, member: m, leaves: leaves, stop: stop, done: make(chan struct{}), state: LinkState{Member: m, Since: s.o.Now()}}
+	s.links[m.Tag] = l
+	before := s.ending[m.Tag]
+	delete(s.ending, m.Tag)
+	go func() {
+		if before != nil {
+			<-before
+		}
+		l.run(ctx)
+	}()
+}
+
 // forget ends what was kept for a member that is none any more.
 func (s *Set) forget(l *link) {
-	<-l.done
 	if err := s.o.DB.Unfollow(s.ctx, "replication/"+l.member.Tag); err != nil && s.ctx.Err() == nil {
 		s.o.Logger.Warn("the change feed still waits for a node that has left", "db", s.o.DB.Name(), "node", l.member.Tag, "err", err)
 	}
+}
+
+// isFeeding tells whether this node is filling the copy on the node called tag.
+func (s *Set) isFeeding(tag string) bool {
+	return slices.ContainsFunc(s.States(), func(l LinkState) bool { return l.Tag == tag && l.Feeding })
 }
 
 // Close ends all links, and waits for them.
@@ -124,6 +155,9 @@ func (s *Set) States() []LinkState {
 	defer s.mu.Unlock()
 	list := make([]LinkState, 0, len(s.links))
 	for _, l := range s.links {
+		if l.leaves {
+			continue
+		}
 		l.mu.Lock()
 		state := l.state
 		l.mu.Unlock()
@@ -183,16 +217,9 @@ func (s *Set) claimed() <-chan struct{} {
 func (s *Set) settled(mine changevector.Vector) changevector.Vector {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, m := range s.members {
-		if l := s.links[m.Tag]; l == nil || !l.isOverdue() {
-			mine = changevector.Least(mine, s.claims[m.Replica])
-		}
-	}
-	for replica, until := range s.leavers { // one that falls behind could not hand over its last writes
-		if s.o.Now().Before(until) {
-			mine = changevector.Least(mine, s.claims[replica])
-		} else {
-			delete(s.leavers, replica)
+	for _, l := range s.links {
+		if !l.isOverdue() {
+			mine = changevector.Least(mine, s.claims[l.member.Replica])
 		}
 	}
 	return mine

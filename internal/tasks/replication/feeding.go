@@ -1,0 +1,146 @@
+package replication
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// mentor is a mentor's step: at its pace, it sends a batch, or asks which of the next documents an earlier mentor has sent.
+func (s *session) mentor(ctx context.Context) error {
+	pacer, r := s.set.o.Pacer, &s.reader
+	paced := s.mentoring.Mentor != "" && pacer.wait(ctx)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	r.paced, r.cutsAnywhere = paced, s.mentoring.IsNew
+	if r.offers && r.at.Relayed >= r.offered {
+		if err := s.offer(ctx); err != nil {
+			return err
+		}
+	}
+	began := s.set.o.Now()
+	b, ok, err := r.next(s.theirs)
+	if err == nil && ok {
+		err = s.sendBatch(&b)
+	}
+	if paced {
+		pacer.spend(s.set.o.Now().Sub(began) * pacedItems / time.Duration(r.grown+pacedItems)) // new writes would be sent to a member, too
+	}
+	if !r.feeding {
+		s.note(func(st *LinkState) { st.Feeding = false })
+	}
+	return err
+}
+
+// collectAll is a mentor's collect: one pass for all that the other side lacks, whoever wrote it, and without a delay, as nobody else sends. It is true at the end of the feed.
+func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, theirs changevector.Vector) (ended bool, err error) {
+	upto := last
+	if r.offers && last-r.offered > offerMax { // a short rest is just sent: under load there is always one
+		upto = r.offered
+	} else {
+		r.offers = false
+	}
+	// What was written since the last batch comes on top of a paced one: so the replica catches up at any rate of writes.
+	r.grown, r.seen = min(last-r.seen, transactionItemsMax), last
+	if b.rowsMax = batchItemsMax * skippedPerItem; r.paced {
+		b.itemsMax, b.cutsAnywhere = pacedItems+int(r.grown), r.cutsAnywhere
+		b.rowsMax = b.itemsMax * skippedPerItem
+	}
+	ended, err = r.collect(tx, b, &r.at.Relayed, upto, func(v changevector.Vector) bool { return !docstore.Contains(theirs, v) || isDecided(v) })
+	r.at.Own = max(r.at.Own, r.at.Relayed)
+	return ended && upto == last, err
+}
+
+// offer names documents that are to come. Etags mean nothing on another node, and a change vector can only be claimed at the end of the feed: so this is how a
+// mentor finds out how far the one before it has come.
+type offer struct{ IDs, Vectors []string }
+
+// offer asks which of the next documents the other side has, so that they are neither read nor sent.
+func (s *session) offer(ctx context.Context) error {
+	o, etags, err := s.reader.preview(s.theirs)
+	if err != nil || len(etags) == 0 {
+		return err
+	}
+	s.underway++
+	if err := sendJSON(s.conn, offerKind, o); err != nil {
+		return s.reason(err)
+	}
+	for s.has = nil; s.underway > 0; {
+		if err := s.await(ctx, nil); err != nil {
+			return err
+		}
+	}
+	if len(s.has) != len(etags) {
+		return &bundle.ItemError{Why: "an answer about other documents"}
+	}
+	for i, has := range s.has {
+		if has != 0 {
+			s.reader.had = append(s.reader.had, etags[i])
+		}
+	}
+	return nil
+}
+
+// preview returns the next offer, and the etags of its documents.
+func (r *reader) preview(theirs changevector.Vector) (o offer, etags []int64, err error) {
+	r.had = r.had[:0]
+	err = r.db.View(func(tx *storage.ReadTx) (err error) {
+		if r.offered, err = r.db.Store().LastEtag(tx); err != nil {
+			return err
+		}
+		rows := 0
+		for c, err := range r.db.Store().Feed(tx, r.at.Relayed, bundle.KindsOf(bundle.Documents)) {
+			if err != nil {
+				return err
+			}
+			v, err := changevector.Parse(string(c.VectorText()))
+			if err != nil {
+				return err
+			}
+			if !docstore.Contains(theirs, v) && !c.IsLate() {
+				o.IDs, o.Vectors, etags = append(o.IDs, c.DocumentID()), append(o.Vectors, string(c.VectorText())), append(etags, c.Etag)
+			}
+			if rows++; rows == offerMax {
+				r.offered = c.Etag
+				break
+			}
+		}
+		return nil
+	})
+	return o, etags, err
+}
+
+// hasOffered tells whether the other side has said that it has the change with an etag.
+func (r *reader) hasOffered(etag int64) bool {
+	_, ok := slices.BinarySearch(r.had, etag)
+	return ok
+}
+
+// answerOffer says which of some documents are here.
+func (r *receiver) answerOffer(message []byte) (a ack, err error) {
+	var o offer
+	if json.Unmarshal(message, &o) != nil || len(o.IDs) != len(o.Vectors) || len(o.IDs) == 0 || len(o.IDs) > offerMax {
+		return a, &bundle.ItemError{Why: "an offer that cannot be read"}
+	}
+	a.Has = make([]byte, len(o.IDs))
+	return a, r.set.o.DB.View(func(tx *storage.ReadTx) error {
+		for i, id := range o.IDs {
+			d, ok, err := r.set.o.DB.Store().Get(tx, id)
+			if _, inConflict := errors.AsType[*docstore.InConflictError](err); err != nil && !inConflict {
+				return err
+			}
+			if ok && d.ChangeVector == o.Vectors[i] {
+				a.Has[i] = 1
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,119 @@
+package replication_test
+
+import (
+	"fmt"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+// backlogEach is how many documents each of two members has written when a third replica is filled.
+const backlogEach = 400
+
+// filling has A and B write while C is cut off, and makes C a new replica whose mentor the result names. C is still cut off.
+func (g *group) filling(first string) *atomic.Pointer[string] {
+	var mentor atomic.Pointer[string]
+	mentor.Store(&first)
+	g.mentoring = func(_, to string) (m replication.Mentoring) {
+		if to == "C" {
+			m = replication.Mentoring{Mentor: *mentor.Load(), IsNew: true}
+		}
+		return m
+	}
+	g.network.Cut("C")
+	g.limit(g.heldMax)
+	doc, err := jsondoc.Parse([]byte(`{}`))
+	must(g.t, err)
+	for _, c := range g.copies[:2] {
+		batch := &database.Batch{Failed: -1}
+		for i := range backlogEach {
+			batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint("docs/", c.tag, i), Data: doc}})
+		}
+		must(g.t, c.db.Do(g.t.Context(), batch))
+	}
+	<-time.After(10 * time.Second)
+	return &mentor
+}
+
+// serveUntil gives A and B clients until something is so, and returns how long that took.
+func (g *group) serveUntil(is func() bool) time.Duration {
+	g.t.Helper()
+	began := time.Now()
+	for ; !is(); <-time.After(time.Millisecond) {
+		g.copies[0].requests.Add(1)
+		g.copies[1].requests.Add(1)
+		if time.Since(began) > time.Minute {
+			g.t.Fatalf("waited in vain; C has got %+v", g.copies[2].set.Traffic())
+		}
+	}
+	return time.Since(began)
+}
+
+func (c *copyOf) isFilled() bool { return c.filledBy.Load() != nil }
+
+func (g *group) wantFilledOnceBy(tag string, changes int) {
+	g.t.Helper()
+	c := g.copies[2]
+	g.wantSame()
+	if by, got := c.filledBy.Load(), c.set.Traffic(); by == nil || by.Tag != tag || got.Changes != changes {
+		g.t.Errorf("C was filled by %v with %+v, want by %s with %d changes", by, got, tag, changes)
+	}
+}
+
+func TestMentor_FeedsAloneAndAtFullSpeedWhenIdle(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		g.filling("B")
+		g.copies[2].put(g.t, "docs/own", `{}`) // as a rehab may have
+		g.network.Heal("C")
+		for g.copies[2].set.Traffic().Changes == 0 {
+			<-time.After(time.Millisecond)
+		}
+		if got := g.copies[2].set.Traffic().Changes; got != 2*backlogEach {
+			g.t.Errorf("an idle mentor has paused after %d changes", got)
+		}
+		g.wantFilledOnceBy("B", 2*backlogEach)
+	})
+}
+
+func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		a, b, c := g.copies[0], g.copies[1], g.copies[2]
+		g.filling("B")
+		g.network.Heal("C")
+		g.serveUntil(func() bool { return c.set.Traffic().Changes > 0 })
+		if fed, waits := b.set.States()[1], a.set.States()[1]; !fed.Feeding || waits.Feeding || c.isFilled() {
+			g.t.Errorf("after the first batch B has %+v, and A %+v", fed, waits)
+		}
+		writes := 0
+		g.serveUntil(func() bool {
+			writes++
+			a.put(g.t, fmt.Sprint("new/", writes), `{}`)
+			return c.isFilled()
+		})
+		g.wantFilledOnceBy("B", 2*backlogEach+writes)
+	})
+}
+
+func TestMentor_AnotherGoesOnWhereItWas(t *testing.T) {
+	f := func(name string, end func(g *group, mentor *atomic.Pointer[string])) {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 3, func(g *group) {
+				c := g.copies[2]
+				mentor := g.filling("B")
+				g.network.Heal("C")
+				g.serveUntil(func() bool { return c.set.Traffic().Changes > backlogEach })
+				end(g, mentor)
+				g.serveUntil(c.isFilled)
+				g.network.Heal("B")
+				g.wantFilledOnceBy("A", 2*backlogEach)
+			})
+		})
+	}
+	f("nobody decides", func(g *group, _ *atomic.Pointer[string]) { g.network.Cut("B") })
+	f("the cluster names another", func(_ *group, mentor *atomic.Pointer[string]) { mentor.Store(new("A")) })
+}

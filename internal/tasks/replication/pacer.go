@@ -1,0 +1,66 @@
+package replication
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// Pacer slows the feeding of replicas while their mentor's node has clients. All databases of a node share one, as they share processor and disk. A nil Pacer never waits.
+// Its methods may be called by any number of goroutines.
+type Pacer struct {
+	now      func() time.Time
+	requests func() uint64
+
+	mu      sync.Mutex // guards what follows
+	sampled time.Time
+	count   uint64 // of requests then
+	busy    bool
+	next    time.Time // no step begins before
+}
+
+// NewPacer returns a pacer for a node that counts the requests that it has served.
+func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
+	return &Pacer{now: now, requests: requests, sampled: now(), count: requests()}
+}
+
+// wait returns when the next step is due or ctx has ended, and tells whether the step should be small.
+func (p *Pacer) wait(ctx context.Context) (paced bool) {
+	if p == nil {
+		return false
+	}
+	for {
+		pause, busy := p.reserve()
+		if pause <= 0 || !rest(ctx, min(pause, loadWindow)) {
+			return busy
+		}
+	}
+}
+
+// reserve takes the next step, or says how long that has to wait.
+func (p *Pacer) reserve() (pause time.Duration, busy bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := p.now()
+	if since := now.Sub(p.sampled); since >= loadWindow {
+		count := p.requests()
+		p.busy = count-p.count >= busyRequests // after a long time without a sample, this errs on the side of the clients
+		p.sampled, p.count = now, count
+	}
+	if !p.busy {
+		return 0, false
+	}
+	if pause = p.next.Sub(now); pause <= 0 {
+		p.next = now.Add(pauseMin)
+	}
+	return pause, true
+}
+
+// spend makes up for the time that a paced step has taken.
+func (p *Pacer) spend(took time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if next := p.now().Add(min(took*pausePerWork, pauseMax)); next.After(p.next) {
+		p.next = next
+	}
+}
