@@ -91,7 +91,7 @@ linters:
     exhaustive:
       default-signifies-exhaustive: true
       # A parser asks whether the token in hand is one of a few; all the others go the same way.
-      ignore-types: [internal/query/rql\.(tokenKind|clauseKind|argShape)$]
+      ignore-enum-types: internal/query/rql\.(tokenKind|clauseKind|argShape)$
 
     thelper: # that helpers say so; not what they call their testing.TB
       test: { first: true, name: false, begin: true }
@@ -114,6 +114,9 @@ linters:
 
     govet:
       enable: [nilness, unusedwrite]
+
+    modernize: # but not where it makes a line harder to read for a gain that nobody could measure
+      disable: [fmtappendf, slicesbackward, stringsbuilder]
 
     misspell:
       ignore-rules: [alse] # the rest of "false" in a parser

@@ -18,9 +18,8 @@ export CGO_ENABLED := 0
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS := -s -w -X main.version=$(VERSION)
 TAGS := -tags invariants
-# The linters keep much in memory: collecting garbage half as often saves a tenth of their time.
-TOOL := GOGC=200 go tool -modfile=tools/go.mod
-LINT := $(TOOL) golangci-lint
+TOOL := go tool -modfile=tools/go.mod
+LINT := tools/lint.sh
 
 # Packages that are tested at once: one more than there are processors, because some tests wait for timers.
 AT_ONCE ?= $(shell echo $$(( $$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN) + 1 )))
@@ -47,13 +46,15 @@ BASE ?= main
 BENCH ?= .
 ROUNDS ?= 3
 # Packages in which most goroutines meet; "make race" takes all.
-RACE ?= ./internal/database ./internal/query/index ./internal/cluster/... ./internal/documents/changes ./internal/server/operation ./internal/tasks/job ./internal/tasks/replication
+RACE ?= ./internal/database ./internal/query/index ./internal/cluster ./internal/cluster/transport ./internal/documents/changes ./internal/server/operation ./internal/tasks/job ./internal/tasks/replication
 # Long tests there in which one thing happens after the other.
 ALONE := KeepsItsPromises|HundredNodes|Model|Compact|Replay|OverParts|MakesRoom|MoreThanOneRun
 # Tests of replication that the race detector makes ten times as long; "make race" has them.
 LONG_REPLICATION := TestSet_Random|LongBehind|NothingCrossesTwice|ArriveWhole
+# For what compiles everything once more and runs briefly: without inlining, compiling takes a third less. The runtime keeps it.
+QUICKLY := -gcflags='all=-l $(NO_DEBUGGER)' $(foreach code,runtime internal/... sync/...,-gcflags='$(code)=$(NO_DEBUGGER)')
 # Code without goroutines that computes a lot, so that the race detector would only slow it down.
-UNWATCHED := $(foreach code,modernc.org/... github.com/klauspost/... github.com/rookerydb/rookery/internal/storage/compression/zdict,-gcflags='$(code)=-race=false $(NO_DEBUGGER)')
+UNWATCHED := $(foreach code,modernc.org/... github.com/klauspost/... github.com/rookerydb/rookery/internal/storage/compression/zdict,-gcflags='$(code)=-race=false -l $(NO_DEBUGGER)')
 # Tests that go on for as long as one likes, and the packages in which "make crash" and "make answers" run them.
 DEEP := Crash|PowerCut|SameAnswer
 CRASHED := ./internal/storage/... ./internal/database/...
@@ -158,7 +159,7 @@ race: ## the tests of all packages with the race detector and invariants; long o
 .PHONY: test-race
 test-race:
 	if command -v $$(go env CC) >/dev/null; then \
-		CGO_ENABLED=1 go test -race -short -vet=off $(TAGS) -p $(AT_ONCE) -timeout 15m $(UNWATCHED) -skip '$(DEEP)|$(ALONE)|$(LONG_REPLICATION)' $(RACE); \
+		CGO_ENABLED=1 go test -race -short -vet=off $(TAGS) -p $(AT_ONCE) -timeout 15m $(QUICKLY) $(UNWATCHED) -skip '$(DEEP)|$(ALONE)|$(LONG_REPLICATION)' $(RACE); \
 	else \
 		echo "race detector left out: it needs a C compiler, and there is no $$(go env CC)"; \
 	fi
@@ -236,7 +237,7 @@ histories: ## check what clients of three real nodes see in HISTORY_ROUNDS of ki
 .PHONY: simulation
 simulation: ## whole nodes in virtual time, with all that can happen to them: SEEDS of them, from FIRST on; PLANTED names a fault to look for
 	go run ./test/simulation/repeatable bin/repeatable
-	CGO_ENABLED=0 go test -vet=off -trimpath -buildvcs=false -overlay=bin/repeatable/overlay.json $(if $(PLANTED),-tags planted) -c -o bin/simulation.test ./test/simulation
+	CGO_ENABLED=0 go test -vet=off $(QUICKLY) -overlay=bin/repeatable/overlay.json $(if $(PLANTED),-tags planted) -c -o bin/simulation.test ./test/simulation
 	ROOKERY_PLANTED=$(PLANTED) bin/simulation.test -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST)
 
 .PHONY: released-data

@@ -112,7 +112,7 @@ func (s *session) runAll(ctx context.Context, chosen []part) error {
 			unknown = append(unknown, p.name)
 			continue
 		}
-		if !fits(last.took, time.Now(), s.until) {
+		if !fits(last.took+p.compiles, time.Now(), s.until) {
 			left = append(left, p.name)
 			continue
 		}

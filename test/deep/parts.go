@@ -1,12 +1,15 @@
 package main
 
+import "time"
+
 // part is a group of tests that can be run alone.
 type part struct {
 	name     string
-	proves   string   // for the list
-	packages []string // whose sources, with all that they import, it covers
-	folders  []string // what else it covers
-	run      []string // its command
+	proves   string        // for the list
+	packages []string      // whose sources, with all that they import, it covers
+	folders  []string      // what else it covers
+	run      []string      // its command
+	compiles time.Duration // how much longer it may take than last time, as it compiles everything for itself, which a build cache may have saved then
 }
 
 // binary is what tests of the whole program cover, besides themselves.
@@ -27,7 +30,7 @@ var parts = []part{
 	{
 		name: "simulation", proves: "2,000 simulated clusters keep what was confirmed, whatever happens to their nodes",
 		packages: []string{"./test/simulation/..."},
-		run:      []string{"make", "simulation"},
+		run:      []string{"make", "simulation"}, compiles: time.Minute,
 	},
 	{
 		name: "histories", proves: "clients of three real nodes see no anomalies while these are killed, paused and cut off",
@@ -67,12 +70,12 @@ var parts = []part{
 	{
 		name: "variants", proves: "storage works without memory mappings, and encrypted",
 		packages: []string{"./internal/storage/...", "./internal/documents/docstore", "./internal/database", "./internal/query"},
-		run:      []string{"make", "variants"},
+		run:      []string{"make", "variants"}, compiles: time.Minute,
 	},
 	{
 		name: "words32", proves: "32-bit programs read and write the same data",
 		packages: []string{"./internal/storage/...", "./internal/documents/...", "./internal/database"},
-		run:      []string{"make", "test32"},
+		run:      []string{"make", "test32"}, compiles: time.Minute,
 	},
 	{
 		name: "small", proves: "storage and a server under load work in 256 MB of memory",
@@ -87,7 +90,7 @@ var parts = []part{
 	{
 		name: "cross", proves: "it builds for the other systems",
 		packages: []string{"./cmd/..."},
-		run:      []string{"make", "cross"},
+		run:      []string{"make", "cross"}, compiles: 6 * time.Minute,
 	},
 	{
 		name: "peers", proves: "the benchmarks run, of Rookery and of its peers",

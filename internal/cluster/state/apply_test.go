@@ -524,10 +524,9 @@ func TestApply_RepeatedRequestIsOneRequest(t *testing.T) {
 }
 
 func TestApply_ForgetsOldRequests(t *testing.T) {
-	s := story{t: t, state: begin(t)}
 	url := func(i int) state.SetNodeURL { return state.SetNodeURL{Tag: "A", URL: fmt.Sprint(i)} }
 	const n = 1024
-	latest := s.state
+	latest := begin(t)
 	apply := func(i int) state.Result {
 		next, r := state.Apply(latest, state.Entry{Index: latest.Index + 1, Command: url(i), RequestID: fmt.Sprint("r", i)})
 		latest = next

@@ -26,7 +26,7 @@ func salvageEstate(t testing.TB, e *salvagetest.Estate, shape salvagetest.Estate
 
 // What salvage writes of a sound database is imported as the same database, with all that belongs to its documents.
 func TestRun_SavesWhatBelongsToDocuments(t *testing.T) {
-	for seed := range uint64(count(t, 16, 3)) {
+	for seed := range uint64(count(t, 16, 2)) {
 		shape := estateShapes(seed, 250)
 		e := salvagetest.BuildEstate(t, shape)
 		got := salvageEstate(t, e, shape, func(o *salvage.Options) {

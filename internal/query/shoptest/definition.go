@@ -206,7 +206,7 @@ func (s *Shop) rowsOf(d *Definition) []document {
 		if d.keys > 0 {
 			amount := big.NewRat(1, 1)
 			if d.lines {
-				n, _ := line.(object)["N"]
+				n := line.(object)["N"]
 				amount = floor(times(numberOr0(n), big.NewRat(2, 1)))
 			}
 			row["Sum"] = number(amount)

@@ -64,6 +64,9 @@ func newTrio(t *testing.T, settings ...string) *trio {
 	signs, err := c.nodes[0].putSigner(ca, nil)
 	c.must(err)
 	c.must(c.nodes[0].propose(t.Context(), "", signs))
+	for _, n := range c.nodes {
+		c.must(n.o.Cluster.WaitIndex(t.Context(), c.nodes[0].state().Index))
+	}
 	return c
 }
 

@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# Runs golangci-lint in the version that tools/lint/go.mod pins. Compiling it takes two minutes, so where micromamba is installed, conda-forge's build is used.
+set -euo pipefail
+
+module=$(dirname "$0")/lint/go.mod
+version=$(sed -n 's|.*golangci-lint/v2 v\([0-9.]*\).*|\1|p' "$module")
+home=${XDG_CACHE_HOME:-$HOME/.cache}/rookery/golangci-lint-$version
+built=$home/bin/golangci-lint
+
+# The linters keep much in memory: collecting garbage half as often saves a tenth of their time.
+export GOGC=200
+
+if [ ! -x "$built" ] && command -v micromamba >/dev/null; then
+	micromamba create --quiet --yes --prefix "$home" --override-channels --channel conda-forge "golangci-lint=$version" >&2 ||
+		echo "conda-forge has no golangci-lint $version for this machine: compiling it" >&2
+fi
+# A build cannot read the standard library of a later Go than its own.
+language() { grep -o 'go1\.[0-9]*' | tail -n 1; }
+if [ -x "$built" ] && [ "$("$built" version | language)" = "$(go env GOVERSION | language)" ]; then
+	exec "$built" "$@"
+fi
+exec go tool -modfile="$module" golangci-lint "$@"
