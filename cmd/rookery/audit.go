@@ -174,9 +174,9 @@ func printAuditReport(out io.Writer, r audit.Report) error {
 	case len(r.Problems) > 0:
 		return &problemsError{count: len(r.Problems)}
 	case r.Anchored == 0:
-		fmt.Fprintf(out, "%d entries, chain intact; without an anchor, cut ends and a rewritten log cannot be found\n", r.Entries)
+		fmt.Fprintf(out, "chain intact, entries: %d; without an anchor, cut ends and a rewritten log cannot be found\n", r.Entries)
 	default:
-		fmt.Fprintf(out, "%d entries, chain intact, anchored up to entry %d\n", r.Entries, r.Anchored)
+		fmt.Fprintf(out, "chain intact, entries: %d, anchored up to entry %d\n", r.Entries, r.Anchored)
 	}
 	return nil
 }

@@ -125,21 +125,16 @@ func (s *Server) Reelect(ctx context.Context) error {
 func (s *Server) reachableFrom(address string) error {
 	own, _ := s.cluster.State().Node(s.NodeTag())
 	here, err := url.Parse(own.URL)
-	if err != nil || !isLoopback(here.Hostname()) {
+	if err != nil || !security.IsLoopback(here.Hostname()) {
 		return nil
 	}
-	if host, _, err := net.SplitHostPort(address); err == nil && !isLoopback(host) {
+	if host, _, err := net.SplitHostPort(address); err == nil && !security.IsLoopback(host) {
 		return &cluster.JoinError{
 			Node: address, Reason: fmt.Sprintf("it is on another machine, and would be told that this node is at %s", own.URL),
 			Remedy: "set ServerUrl, or PublicServerUrl, of this node to an address that others can reach, and restart it",
 		}
 	}
 	return nil
-}
-
-func isLoopback(host string) bool {
-	addr, err := netip.ParseAddr(host)
-	return strings.EqualFold(host, "localhost") || err == nil && addr.Unmap().IsLoopback()
 }
 
 // nodeInfoOf asks the node at a URL who it is, and where it listens for others.
@@ -193,7 +188,7 @@ func plainNodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	if err != nil {
 		return fail("it does not listen for other nodes", "set ServerUrl.Tcp there")
 	}
-	if addr, err := netip.ParseAddr(host); isLoopback(host) && !isLoopback(u.Hostname()) || err == nil && addr.IsUnspecified() {
+	if addr, err := netip.ParseAddr(host); security.IsLoopback(host) && !security.IsLoopback(u.Hostname()) || err == nil && addr.IsUnspecified() {
 		host = u.Hostname() // it is reached by that name
 	}
 	info.NodeAddress = net.JoinHostPort(host, port)

@@ -53,7 +53,7 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, server Joins) {
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
-	if !s.hasAuthority() {
+	if !s.canSign() {
 		join.Refuse(conn, errNoAuthority()) // also the answer to a member that calls back
 		return
 	}
@@ -132,7 +132,7 @@ func (s *Service) hearRequest(conn net.Conn) (request join.Request, j joiner, er
 
 // callBack checks that the new node is reached where it says, before that costs a use of the token.
 func (s *Service) callBack(ctx context.Context, from net.Conn, address, keyHash string) error {
-	if isLoopback(hostOf(address)) && !isLoopback(hostOf(from.RemoteAddr().String())) {
+	if IsLoopback(hostOf(address)) && !IsLoopback(hostOf(from.RemoteAddr().String())) {
 		return mistake.NoWayBack.Errorf("the new node is on another machine, and announces %.100s", address)
 	}
 	ctx, cancel := context.WithTimeout(ctx, callBackTimeout)
@@ -168,7 +168,8 @@ func hostOf(address string) string {
 	return host
 }
 
-func isLoopback(host string) bool {
+// IsLoopback tells whether a host name or address leads to the machine that uses it.
+func IsLoopback(host string) bool {
 	addr, err := netip.ParseAddr(host)
 	return strings.EqualFold(host, "localhost") || err == nil && addr.Unmap().IsLoopback()
 }

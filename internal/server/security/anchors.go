@@ -40,7 +40,7 @@ func (a *AuditAnchors) Load() (anchor audit.Anchor, version uint64) {
 
 // CatchUp implements audit.Anchors.
 func (a *AuditAnchors) CatchUp(ctx context.Context) error {
-	if !a.s.hasAuthority() {
+	if !a.s.canSign() {
 		return errNoAuthority()
 	}
 	return a.s.barrier(ctx)

@@ -35,7 +35,8 @@ func (s *Service) signing(now *state.State) (name string, r row[authority], ok b
 // HasAuthority tells whether the nodes of a cluster identify each other by certificates.
 func HasAuthority(now *state.State) bool { return now.Security(authorityKind) != nil }
 
-func (s *Service) hasAuthority() bool {
+// canSign tells whether one of the cluster's authorities issues certificates.
+func (s *Service) canSign() bool {
 	_, _, ok := s.signing(s.state())
 	return ok
 }

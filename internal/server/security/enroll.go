@@ -17,7 +17,7 @@ import (
 // checkJoin refuses to start a node that is told to join a cluster and never can. A member ignores Cluster.Token, also when it is the last one left.
 func (s *Service) checkJoin() error {
 	c := s.o.Config.Cluster
-	if c.Join == "" || !s.o.Cluster.IsAlone() || c.Token == "" && s.hasAuthority() {
+	if c.Join == "" || !s.o.Cluster.IsAlone() || c.Token == "" && s.canSign() {
 		return nil
 	}
 	token, err := s.token()
@@ -32,7 +32,7 @@ func (s *Service) checkJoin() error {
 	switch n := s.state().DatabaseCount(); {
 	case n > 0:
 		return mistake.HasDatabases.Errorf("it is to join %s, and has databases (%d)", c.Join, n)
-	case s.hasAuthority():
+	case s.canSign():
 		return mistake.OwnAuthority.Errorf("it is to join %s, and has a certificate authority of its own", c.Join)
 	}
 	return nil
@@ -68,7 +68,7 @@ func (s *Service) becomeStranger() error {
 }
 
 // NeedsToJoin tells whether the node is in no secured cluster.
-func (s *Service) NeedsToJoin() bool { return s.o.Cluster.IsAlone() && !s.hasAuthority() }
+func (s *Service) NeedsToJoin() bool { return s.o.Cluster.IsAlone() && !s.canSign() }
 
 // Join asks the member at an address to let this node in with the token of the settings. url is that of this node. A member that asks gets a new certificate.
 func (s *Service) Join(ctx context.Context, address, url string) error {

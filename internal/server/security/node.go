@@ -99,7 +99,7 @@ func (s *Service) awaitNews(ctx context.Context, seen *state.State, until <-chan
 func (s *Service) renewNode() error {
 	s.filesMu.Lock()
 	defer s.filesMu.Unlock()
-	if !s.hasAuthority() {
+	if !s.canSign() {
 		return nil
 	}
 	self := cert.Node{ClusterID: s.state().ClusterID, Instance: s.o.Cluster.NodeID(), Hosts: s.o.Hosts}

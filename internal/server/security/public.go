@@ -99,7 +99,7 @@ func (s *Service) runPublic(ctx context.Context) {
 // orderIfDue does what is to be done, unless another node does.
 func (s *Service) orderIfDue(ctx context.Context) error {
 	p, now, at := &s.serving.public, s.o.Now(), s.state()
-	if _, noKey := s.cipher(); noKey != nil || !s.hasAuthority() {
+	if _, noKey := s.cipher(); noKey != nil || !s.canSign() {
 		return nil // the node is joining
 	}
 	name, self := p.client.StateName(), s.o.Cluster.Tag()

@@ -89,7 +89,7 @@ func (s *Service) openNode(ctx context.Context) error {
 	err := cmp.Or(s.loadNode(), s.loadTold(), s.checkJoin())
 	switch {
 	case err != nil:
-	case s.hasAuthority() || s.isCatchingUp():
+	case s.canSign() || s.isCatchingUp():
 		err = s.loadClusterKey(ctx)
 	case !s.o.Cluster.IsAlone():
 		err = errors.New("it belongs to an unsecured cluster: remove the other nodes, secure this one, and let them join with a token")
@@ -133,7 +133,7 @@ func (s *Service) state() *state.State { return s.o.Cluster.State() }
 
 // change has the cluster make all changes or none, and returns when this node has applied them.
 func (s *Service) change(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
-	if !s.hasAuthority() {
+	if !s.canSign() {
 		return errNoAuthority() // the state of a node that waits to join is thrown away
 	}
 	return s.propose(ctx, requestID, changes...)
