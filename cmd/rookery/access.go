@@ -68,6 +68,10 @@ var commandsAccess = map[string]commandAccess{
 	"cert authority":        callsAPI("GET /admin/certificates/authority", access.Operate),
 	"cert rotate-authority": callsAPI("POST /admin/certificates/authority/rotate", access.AdminCluster),
 
+	"cluster decisions": callsAPI("GET /admin/cluster/observer/decisions", access.Operate),
+	"cluster suspend":   callsAPI("POST /admin/cluster/observer/suspend", access.AdminCluster),
+	"cluster resume":    callsAPI("POST /admin/cluster/observer/suspend", access.AdminCluster),
+
 	"cluster token create": callsAPI("POST /admin/join-tokens", access.AdminCluster),
 	"cluster token list":   callsAPI("GET /admin/join-tokens", access.AdminCluster),
 	"cluster token revoke": callsAPI("DELETE /admin/join-tokens", access.AdminCluster),

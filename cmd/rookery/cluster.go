@@ -51,6 +51,7 @@ func newClusterCommand() *cobra.Command {
 		newEventsCommand(),
 		newRecoverCommand(), newTokenCommand(),
 	)
+	cmd.AddCommand(newObserverCommands()...)
 	return cmd
 }
 

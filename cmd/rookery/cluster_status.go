@@ -14,10 +14,12 @@ import (
 
 // seenCluster is what a node tells of the whole cluster.
 type seenCluster struct {
-	Nodes []struct {
+	ObserverSuspended bool
+	Nodes             []struct {
 		Tag, URL, Role string
 		Responds       bool
 		LastHeard      *time.Time
+		AwaySince      *time.Time
 		Error          *string
 		Problems       []struct{ Database, Text string }
 		Load           struct {
@@ -28,8 +30,9 @@ type seenCluster struct {
 		}
 	}
 	Databases []struct {
-		Name  string
-		Links []struct {
+		Name       string
+		CatchingUp []seenCatchUp
+		Links      []struct {
 			From, To                       string
 			Connected                      bool
 			Pending, PendingBytes, LagInMs int64
@@ -65,7 +68,7 @@ func clusterStatus(cmd *cobra.Command, args []string) error {
 	if form != "table" {
 		return show(cmd, seen.nodes())
 	}
-	for _, rows := range [][]any{seen.nodeLines(time.Now()), seen.lags(), seen.events()} {
+	for _, rows := range [][]any{seen.nodeLines(time.Now()), seen.suspension(), seen.catchingUp(), seen.lags(), seen.events()} {
 		if len(rows) == 0 {
 			continue
 		}
@@ -88,11 +91,12 @@ func (c *seenCluster) nodes() (rows []any) {
 		MemoryBytes       int64
 		RequestsPerSecond float64
 		PendingWrites     int
+		Away              bool
 	}
 	for _, n := range c.Nodes {
 		row := node{
 			Node: n.Tag, URL: n.URL, Role: n.Role, Leader: n.Role == "Leader", Connected: n.Responds, Problems: []string{},
-			CPU: n.Load.CPU, MemoryBytes: n.Load.Memory, RequestsPerSecond: n.Load.RequestsPerSecond, PendingWrites: n.Load.PendingWrites,
+			CPU: n.Load.CPU, MemoryBytes: n.Load.Memory, RequestsPerSecond: n.Load.RequestsPerSecond, PendingWrites: n.Load.PendingWrites, Away: n.AwaySince != nil,
 		}
 		if row.Leader {
 			row.Role = "Member"
@@ -140,6 +144,9 @@ func (c *seenCluster) nodeLines(now time.Time) (rows []any) {
 			l.State = "No response"
 		default:
 			l.State = fmt.Sprintf("No response for %v", now.Sub(*n.LastHeard).Round(time.Second))
+		}
+		if n.AwaySince != nil {
+			l.State = fmt.Sprintf("Away for %v", max(0, now.Sub(*n.AwaySince)).Round(time.Second))
 		}
 		if n.Error != nil {
 			problems = append(problems, *n.Error)

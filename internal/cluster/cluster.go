@@ -94,6 +94,7 @@ type Cluster struct {
 	received        chan []byte         // messages of other nodes; when it is full, they wait
 	endpoint        *transport.Endpoint // nil for a node that never meets others
 	gossip          gossip
+	heard           heard
 	runs            runs
 	staging         int64 // the raft loop's: number of the snapshot that is coming in
 

@@ -36,7 +36,8 @@ func (c *Cluster) openEndpoint() {
 	c.endpoint = transport.New(transport.Options{
 		Network: o.Network, Guard: o.Guard, Logger: o.Logger, Now: o.Now, Rand: c.newRand(), Self: c.self, Settings: o.Settings, PulseSilence: o.PulseSilence,
 		Addresses: c.addressesOf, Admit: c.admit, Services: services,
-		Receive: func(_ uint64, message []byte) {
+		Receive: func(from uint64, message []byte) {
+			c.noteHeard(from, message)
 			select {
 			case c.received <- message:
 			case <-c.done:

@@ -51,6 +51,7 @@ func (u *unit) handOver(ctx context.Context, s *Server) error {
 	db, err := u.openDatabase(ctx, s)
 	if err != nil {
 		if fault.Of(err) != fault.Unavailable { // this may be why it is to be deleted
+			u.unread = true
 			s.log.Warn("a replica is deleted without a look at what only it may have", "db", u.record.Name, "err", err)
 			return nil
 		}

@@ -2,10 +2,8 @@ package server
 
 import (
 	"context"
-	"errors"
 	"slices"
 
-	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
@@ -16,6 +14,7 @@ func (s *Server) services() map[string]transport.Service {
 	return map[string]transport.Service{
 		replication.ChangesService: {Run: s.receiveChanges},
 		replication.ContentService: {Run: s.sendContent},
+		positionService:            {Run: s.sendPosition},
 		keyService:                 {Run: s.sendKey},
 	}
 }
@@ -104,23 +103,6 @@ func (u *unit) isFirst(own string) bool {
 		}
 	}
 	return false
-}
-
-// filled makes this node's copy a member of its group, now that it has all that a member had.
-func (u *unit) filled(s *Server, from replication.Member) {
-	record, tag := u.latest.Load(), s.NodeTag()
-	if !slices.Contains(record.Topology.Promotables, tag) || !slices.Contains(record.Topology.Members, from.Tag) || !u.promoting.CompareAndSwap(false, true) {
-		return
-	}
-	s.units.Go(func() {
-		defer u.promoting.Store(false)
-		ctx, cancel := s.bounded(s.running)
-		defer cancel()
-		_, err := s.cluster.Propose(ctx, cluster.Proposal{Command: state.PromoteReplica{Name: record.Name, Tag: tag}})
-		if _, missing := errors.AsType[*state.NodeMissingError](err); err != nil && !missing && ctx.Err() == nil {
-			s.log.Warn("a replica is complete, and cannot become a member yet", "db", record.Name, "err", err)
-		}
-	})
 }
 
 // Replication returns how this node's copy of a database is linked with the others. Errors are those of Database.

@@ -101,6 +101,7 @@ type Server struct {
 	loads     chan struct{} // holds one element for each database that is being opened
 
 	offlineWanted chan *offlineWork // to the reconcile loop; no capacity, so that none is forgotten in it
+	news          chan struct{}     // capacity 1: the leader is to hear of this node at once
 	bell          chan struct{}     // capacity 1: a unit has ended whose database must be brought back
 
 	randMu sync.Mutex
@@ -122,6 +123,7 @@ func Open(o Options) (*Server, error) {
 		layout: layout{root: o.Config.DataDir}, machine: o.Machine, profile: profileOf(o), sizes: o.Sizes, loads: make(chan struct{}, o.Config.ConcurrentLoads),
 		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), moments: tail.New[Moment](momentsMax),
 	}
+	s.news = make(chan struct{}, 1)
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashes())
 	}
@@ -187,6 +189,8 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	s.startTelling(ctx)
 	s.follows.Go(func() { s.probeDisk(ctx) })
 	s.follows.Go(func() { s.watchCluster(ctx) })
+	s.follows.Go(func() { s.observe(ctx) })
+	s.follows.Go(func() { s.followCatchUps(ctx) })
 	if s.machine != nil {
 		keeper := newMemoryKeeper(s)
 		s.follows.Go(func() { keeper.run(ctx) })

@@ -23,12 +23,12 @@ func (s *Server) startTelling(ctx context.Context) {
 	s.follows.Go(func() {
 		l := looker{server: s, at: s.now(), databases: map[string]seen{}}
 		l.times, _ = s.ProcessorTimes()
-		for everySecond(ctx) {
+		for everySecond(ctx, nil) {
 			latest.Store(&look{at: s.now(), record: l.record()})
 		}
 	})
 	s.follows.Go(func() {
-		for again := true; again; again = everySecond(ctx) {
+		for again := true; again; again = everySecond(ctx, s.news) {
 			l := latest.Load()
 			r := l.record
 			if took := s.now().Sub(l.at); took > stuckAfter {
@@ -37,20 +37,26 @@ func (s *Server) startTelling(ctx context.Context) {
 				r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Text: err.Error()})
 			}
 			r.Unreached = slices.Sorted(maps.Keys(s.cluster.Unreached()))
+			r.CatchingUp = s.catchUps()
 			if err := s.cluster.Tell(r); err != nil {
 				s.log.Error("failed to tell other nodes the state of this one", "err", err)
 				return
+			}
+			if len(r.CatchingUp) > 0 {
+				s.cluster.TellLeader()
 			}
 		}
 	})
 }
 
-// everySecond waits for the time to tell. It is false when ctx ends.
-func everySecond(ctx context.Context) bool {
+// everySecond waits for the time to tell, or for news. It is false when ctx ends.
+func everySecond(ctx context.Context, news <-chan struct{}) bool {
 	timer := time.NewTimer(tellEvery)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
+		return true
+	case <-news:
 		return true
 	case <-ctx.Done():
 		return false

@@ -39,9 +39,13 @@ type unit struct {
 	code        atomic.Uint64                  // CodeEtag of the State that was followed last
 	configuring sync.Mutex                     // held while it is told
 
-	promoting atomic.Bool // the cluster is being told that the copy is complete
+	promoting atomic.Bool              // the cluster is being told that the copy is complete
+	checking  atomic.Bool              // the copy is finding out whether it is up to date
+	progress  atomic.Pointer[progress] // what came of that; nil if it never has
 
 	handing atomic.Pointer[openCopy] // while a copy that is being deleted hands over
+
+	unread bool // the copy could not be opened to hand over its writes
 
 	closing sync.Once
 	closed  chan struct{} // closed when closeOpen has done its work
@@ -241,8 +245,8 @@ func (u *unit) remove(ctx context.Context, s *Server) error {
 		return err
 	}
 	var err error
-	switch {
-	case u.record.Deletion == state.HardDelete:
+	switch leaving, _ := u.record.Topology.Leaves(s.NodeTag()); {
+	case u.record.Deletion == state.HardDelete && !(u.unread && leaving.Replaced): // only a person gives up writes
 		err = s.erase(u.record.Name)
 	case u.isLeaving(s):
 		err = s.putAside(u.record.Name)

@@ -11,14 +11,15 @@ import (
 
 // Record is what a node says of itself. Members may be added: older nodes pass them on, and do not read them.
 type Record struct {
-	Format    int // recordFormat
-	Started   time.Time
-	Version   string // of the product
-	Problems  []Problem
-	Unreached []string `json:",omitempty"` // tags of the nodes that it cannot connect to
-	Load      Load
-	Databases []Database
-	Omitted   int `json:",omitempty"` // databases that had no room here; those with problems go first into it
+	Format     int // recordFormat
+	Started    time.Time
+	Version    string // of the product
+	Problems   []Problem
+	Unreached  []string `json:",omitempty"` // tags of the nodes that it cannot connect to
+	Load       Load
+	Databases  []Database
+	CatchingUp []CatchUp `json:",omitempty"`
+	Omitted    int       `json:",omitempty"` // databases that had no room here; those with problems go first into it
 }
 
 // Problem is something that an operator should look into.
@@ -86,6 +87,7 @@ func (e *RecordError) Error() string { return "what a node says of itself: " + e
 func (r Record) Encode() ([]byte, error) {
 	r.Format = recordFormat
 	r.Problems = slices.Clone(r.Problems[:min(len(r.Problems), problemsMax)])
+	r.CatchingUp = r.CatchingUp[:min(len(r.CatchingUp), catchUpsMax)]
 	r.Version = clip(r.Version)
 	for i := range r.Problems {
 		p := &r.Problems[i]

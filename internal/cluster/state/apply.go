@@ -105,6 +105,14 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.promoteReplica(e, cmd)
 	case ReorderMembers:
 		return s.reorderMembers(e, cmd)
+	case AddMentoredReplica:
+		return s.addMentoredReplica(e, cmd)
+	case SetDynamicDistribution:
+		return s.setDynamicDistribution(e, cmd)
+	case Regroup:
+		return s.regroup(e, cmd)
+	case SuspendObserver:
+		return s.suspendObserver(e, cmd)
 	case RaiseVersion:
 		return s.raiseVersion(cmd)
 	case SetAway:
@@ -151,6 +159,9 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 			Stamp: Stamp{Index: e.Index, Term: e.Term, At: e.At}, NodesModifiedAt: e.At,
 		},
 	}
+	if d.Topology.Dynamic, err = s.distributes(r, cmd.Encrypted, len(members)); err != nil {
+		return nil, nil, err
+	}
 	if d, err = d.withRecord(e, r); err != nil {
 		return nil, nil, err
 	}
@@ -158,6 +169,7 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 }
 
 // chooseMembers returns the nodes that hold a new database: those that were named, else the one that is preferred, and those with the fewest databases.
+// Nodes that are away or draining come last.
 func (s *State) chooseMembers(named []string, factor int, prefer string) ([]string, error) {
 	for i, tag := range named {
 		if _, ok := s.findNode(tag); !ok {
@@ -184,6 +196,9 @@ func (s *State) chooseMembers(named []string, factor int, prefer string) ([]stri
 	}
 	nodes := slices.Clone(s.Nodes)
 	slices.SortStableFunc(nodes, func(a, b Node) int {
+		if c := cmp.Compare(boolean(a.IsAway() || a.Draining), boolean(b.IsAway() || b.Draining)); c != 0 {
+			return c
+		}
 		if (a.Tag == prefer) != (b.Tag == prefer) {
 			return cmp.Compare(boolean(b.Tag == prefer), boolean(a.Tag == prefer))
 		}
@@ -285,13 +300,14 @@ func (s *State) confirmDeletion(cmd ConfirmDeletion) (*State, []Outcome, error) 
 	next := *d
 	is := func(tag string) bool { return tag == cmd.Tag }
 	if _, leaves := d.Topology.Leaves(cmd.Tag); leaves {
-		next.Topology.Leaving = slices.DeleteFunc(slices.Clone(d.Topology.Leaving), func(l Leaving) bool { return is(l.Tag) })
+		next.Topology.forget(cmd.Tag)
 	} else {
 		if d.Deletion == NotDeleting || !d.Topology.Has(cmd.Tag) {
 			return s, nil, nil
 		}
 		next.Topology.Members = slices.DeleteFunc(slices.Clone(d.Topology.Members), is)
 		next.Topology.Promotables = slices.DeleteFunc(slices.Clone(d.Topology.Promotables), is)
+		next.Topology.Rehabs = slices.DeleteFunc(slices.Clone(d.Topology.Rehabs), is)
 	}
 	if !next.Topology.isEmpty() {
 		return s.with(&next), done(d.Name), nil

@@ -33,6 +33,7 @@ type storedState struct {
 	Analyzers      json.RawMessage           `json:",omitempty"` // an object; missing when there never were any
 	Sorters        json.RawMessage           `json:",omitempty"`
 	Security       map[string]*SecurityTable `json:",omitempty"`
+	Observer       observerState             `json:",omitzero"`
 	Databases      []storedDatabase
 	Requests       []request
 }
@@ -58,6 +59,7 @@ func AppendState(dst []byte, s *State) []byte {
 		Version: aloneVersion, Index: s.Index, ClusterID: s.ClusterID, Nodes: s.Nodes, TopologyEtag: s.TopologyEtag, LastTag: s.LastTag, Removed: s.Removed,
 		Recoveries: s.Recoveries, Client: s.Client, Databases: []storedDatabase{}, Requests: s.requests,
 	}
+	stored.Observer = s.observer
 	if s.LastTag != "" {
 		stored.Version = severalVersion
 	}
@@ -130,6 +132,9 @@ func (stored *storedState) state() (*State, error) {
 	}
 	if !slices.IsSortedFunc(s.Nodes, func(a, b Node) int { return cmp.Compare(a.Tag, b.Tag) }) {
 		return nil, errors.New("its nodes are not sorted")
+	}
+	if s.observer = stored.Observer; slices.ContainsFunc(s.Decisions(), func(d Decision) bool { return !Writable(d.At) }) {
+		return nil, errors.New("a decision has a time out of range")
 	}
 	if err := s.takeCode(stored); err != nil {
 		return nil, err

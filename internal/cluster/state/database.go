@@ -56,6 +56,11 @@ type Topology struct {
 	ClusterTransactionID string // 22 characters of base64
 	Stamp                Stamp
 	NodesModifiedAt      time.Time
+
+	Dynamic      bool                `json:",omitempty"` // the observer replaces replicas that are lost
+	Demotions    map[string]Demotion `json:",omitempty"` // why each rehab is one
+	Replacements map[string]string   `json:",omitempty"` // for a node that the observer has added, the one that it replaces, until one of the two is removed
+	Added        map[string]uint64   `json:",omitempty"` // the log index at which a node got its replica, if that was after the database was created
 }
 
 // Stamp says when a topology was decided.

@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 )
 
@@ -9,7 +10,7 @@ import (
 // Errors: *DatabaseMissingError, *NodeMissingError, *ReplicaExistsError, *InvalidCommandError.
 type AddReplica struct{ Name, Tag string }
 
-// PromoteReplica makes a copy that has all data a member of its group. It does nothing when it is one. Errors: *DatabaseMissingError, *NodeMissingError.
+// PromoteReplica makes a promotable or a rehab a member of its group. It does nothing when it is one. Errors: *DatabaseMissingError, *NodeMissingError.
 type PromoteReplica struct{ Name, Tag string }
 
 // ReorderMembers sets the order in which clients prefer the members of a group. Errors: *DatabaseMissingError, *InvalidCommandError when Order is not what the members are.
@@ -32,6 +33,8 @@ func (ReorderMembers) Type() string { return "ReorderMembers" }
 type Leaving struct {
 	Tag  string
 	Hard bool // with its files
+	// Replaced says that the observer has decided it, and no person: files that cannot be read for the handover are kept.
+	Replaced bool `json:",omitempty"`
 }
 
 // Nodes returns the tags of all nodes that hold the database: members, then those that are being filled, then rehabs.
@@ -80,26 +83,76 @@ func (d *Database) On(tag string) (mine *Database, ok bool) {
 	return &gone, true
 }
 
-func (t *Topology) isEmpty() bool { return len(t.Members)+len(t.Promotables)+len(t.Leaving) == 0 }
+func (t *Topology) isEmpty() bool { return len(t.Nodes())+len(t.Leaving) == 0 }
 
 // withoutNode returns a copy of d that knows nothing of the node called tag.
 func (d *Database) withoutNode(e Entry, tag string) *Database {
 	next := d.regrouped(e)
 	t := &next.Topology
-	is := func(other string) bool { return other == tag }
-	t.Members, t.Promotables = slices.DeleteFunc(slices.Clone(t.Members), is), slices.DeleteFunc(slices.Clone(t.Promotables), is)
-	t.Order = slices.DeleteFunc(slices.Clone(t.Order), is)
-	t.Leaving = slices.DeleteFunc(slices.Clone(t.Leaving), func(l Leaving) bool { return l.Tag == tag })
+	t.without(func(other string) bool { return other == tag })
+	t.forget(tag)
 	t.promoteLast()
-	t.ReplicationFactor = max(1, len(t.Members)+len(t.Promotables))
+	t.recount()
 	return next
 }
 
-// promoteLast makes the first copy that is being filled a member when there is no other: it has what is left.
-func (t *Topology) promoteLast() {
-	if len(t.Members) == 0 && len(t.Promotables) > 0 {
-		t.Members, t.Promotables = []string{t.Promotables[0]}, slices.Clone(t.Promotables[1:])
+// without takes nodes out of the group. Like all that changes a Topology, it replaces lists and maps, which older States share.
+func (t *Topology) without(is func(tag string) bool) {
+	for _, list := range []*[]string{&t.Members, &t.Promotables, &t.Rehabs, &t.Order} {
+		*list = slices.DeleteFunc(slices.Clone(*list), is)
 	}
+	either := func(a, b string) bool { return is(a) || is(b) }
+	t.Mentors, t.Replacements = mapWithout(t.Mentors, either), mapWithout(t.Replacements, either)
+	t.Demotions = mapWithout(t.Demotions, func(tag string, _ Demotion) bool { return is(tag) })
+}
+
+// forget drops what was kept of a replica until its node had deleted it.
+func (t *Topology) forget(tag string) {
+	t.Leaving = slices.DeleteFunc(slices.Clone(t.Leaving), func(l Leaving) bool { return l.Tag == tag })
+	t.Added = mapWithout(t.Added, func(other string, _ uint64) bool { return other == tag })
+}
+
+// recount makes the replication factor what the group has. A replica and its replacement count as one.
+func (t *Topology) recount() { t.ReplicationFactor = max(1, len(t.Nodes())-len(t.Replacements)) }
+
+// promote makes a promotable or a rehab a member.
+func (t *Topology) promote(tag string) {
+	t.Promotables, t.Rehabs = listWithout(t.Promotables, tag), listWithout(t.Rehabs, tag)
+	t.Members = t.ordered(append(slices.Clone(t.Members), tag))
+	t.Mentors = mapWithout(t.Mentors, func(fed, _ string) bool { return fed == tag })
+	t.Demotions = mapWithout(t.Demotions, func(other string, _ Demotion) bool { return other == tag })
+}
+
+// promoteLast makes another replica a member when there is none: it has what is left. The rehab that was a member last has most.
+func (t *Topology) promoteLast() {
+	switch {
+	case len(t.Members) > 0:
+	case len(t.Rehabs) > 0:
+		t.promote(t.Rehabs[len(t.Rehabs)-1])
+	case len(t.Promotables) > 0:
+		t.promote(t.Promotables[0])
+	}
+}
+
+func listWithout(tags []string, tag string) []string {
+	return slices.DeleteFunc(slices.Clone(tags), func(other string) bool { return other == tag })
+}
+
+// mapWith returns a copy of m with one more entry.
+func mapWith[V any](m map[string]V, tag string, v V) map[string]V {
+	next := map[string]V{}
+	maps.Copy(next, m)
+	next[tag] = v
+	return next
+}
+
+// mapWithout returns a copy of m without some entries; nil when none is left, as after a snapshot.
+func mapWithout[V any](m map[string]V, goes func(string, V) bool) map[string]V {
+	next := maps.Clone(m)
+	if maps.DeleteFunc(next, goes); len(next) == 0 {
+		return nil
+	}
+	return next
 }
 
 // regrouped returns a copy of d whose group was changed by e.
@@ -117,7 +170,11 @@ func (s *State) addReplica(e Entry, cmd AddReplica) (*State, []Outcome, error) {
 	}
 	tag := cmd.Tag
 	if tag == "" {
-		i := slices.IndexFunc(s.Nodes, func(n Node) bool { _, leaves := d.Topology.Leaves(n.Tag); return !leaves && !d.Topology.Has(n.Tag) })
+		isFree := func(n Node) bool { _, leaves := d.Topology.Leaves(n.Tag); return !leaves && !d.Topology.Has(n.Tag) }
+		i := slices.IndexFunc(s.Nodes, func(n Node) bool { return isFree(n) && !n.IsAway() && !n.Draining })
+		if i < 0 {
+			i = slices.IndexFunc(s.Nodes, isFree)
+		}
 		if i < 0 {
 			return nil, nil, &ReplicaExistsError{Name: d.Name}
 		}
@@ -131,7 +188,10 @@ func (s *State) addReplica(e Entry, cmd AddReplica) (*State, []Outcome, error) {
 	}
 	next := d.regrouped(e)
 	next.Topology.Promotables = append(slices.Clip(d.Topology.Promotables), tag)
-	next.Topology.ReplicationFactor = len(next.Topology.Members) + len(next.Topology.Promotables)
+	next.Topology.recount()
+	if s.ClusterVersion() >= ObserverVersion {
+		next.Topology.Added = mapWith(d.Topology.Added, tag, e.Index)
+	}
 	return s.with(next), []Outcome{{Name: tag, Done: true}}, nil
 }
 
@@ -143,13 +203,11 @@ func (s *State) promoteReplica(e Entry, cmd PromoteReplica) (*State, []Outcome, 
 	if slices.Contains(d.Topology.Members, cmd.Tag) {
 		return s, done(d.Name), nil
 	}
-	i := slices.Index(d.Topology.Promotables, cmd.Tag)
-	if i < 0 {
+	if !d.Topology.Has(cmd.Tag) {
 		return nil, nil, &NodeMissingError{Tag: cmd.Tag, Database: d.Name}
 	}
 	next := d.regrouped(e)
-	next.Topology.Promotables = slices.Delete(slices.Clone(d.Topology.Promotables), i, i+1)
-	next.Topology.Members = next.Topology.ordered(append(slices.Clone(d.Topology.Members), cmd.Tag))
+	next.Topology.promote(cmd.Tag)
 	return s.with(next), done(d.Name), nil
 }
 
@@ -194,9 +252,8 @@ func (d *Database) dropReplicas(e Entry, nodes []string, hard bool) *Database {
 			t.Leaving = append(slices.Clip(t.Leaving), Leaving{Tag: tag, Hard: hard})
 		}
 	}
-	t.Members, t.Promotables = slices.DeleteFunc(slices.Clone(t.Members), is), slices.DeleteFunc(slices.Clone(t.Promotables), is)
-	t.Order = slices.DeleteFunc(slices.Clone(t.Order), is)
+	t.without(is)
 	t.promoteLast()
-	t.ReplicationFactor = max(1, len(t.Members)+len(t.Promotables))
+	t.recount()
 	return next
 }

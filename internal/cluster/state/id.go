@@ -20,10 +20,15 @@ func NewDatabaseID(r *rand.Rand) string {
 // ReplicaID returns the id of the copy of d on a node, as it stands in change vectors. Each copy counts its writes by itself, so each has its own. The copy on the first
 // node of a cluster has the id of the database.
 func (d *Database) ReplicaID(n Node) string {
-	if n.RaftID == 0 {
+	added := d.Topology.Added[n.Tag]
+	if n.RaftID == 0 && added == 0 {
 		return d.ID
 	}
-	sum := sha256.Sum256(binary.BigEndian.AppendUint64([]byte(d.ID), n.RaftID))
+	seed := binary.BigEndian.AppendUint64([]byte(d.ID), n.RaftID)
+	if added > 0 { // the node may have had a replica before, whose etags the others remember: they would skip the writes of the new one
+		seed = binary.BigEndian.AppendUint64(seed, added)
+	}
+	sum := sha256.Sum256(seed)
 	return base64.RawStdEncoding.EncodeToString(sum[:idBytes])
 }
 

@@ -14,6 +14,10 @@ const (
 	urlBytesMax = 2048
 	// indexHistoryMax is how many definitions of an index are kept in its database's record. Clients know this bound.
 	indexHistoryMax = 10
+	// decisionsMax is how many decisions of the observer are kept: about 50 KB in each snapshot.
+	decisionsMax = 256
+	// ChangesMax bounds the changes of one Regroup, so that one entry does not push all earlier decisions out.
+	ChangesMax = 64
 	// removedMax is how many removed nodes are remembered, to tell them that they were.
 	removedMax = 64
 )

@@ -30,7 +30,7 @@ func (SetDraining) ClusterVersion() int { return ObserverVersion }
 func (n *Node) IsAway() bool { return !n.AwaySince.IsZero() }
 
 func (s *State) setAway(e Entry, cmd SetAway) (*State, []Outcome, error) {
-	return s.markNode(e, cmd.Tag, func(n *Node) {
+	next, outcomes, err := s.markNode(e, cmd.Tag, func(n *Node) {
 		switch {
 		case !cmd.Away:
 			n.AwaySince = time.Time{}
@@ -38,6 +38,10 @@ func (s *State) setAway(e Entry, cmd SetAway) (*State, []Outcome, error) {
 			n.AwaySince = e.At
 		}
 	})
+	if err != nil {
+		return nil, nil, err
+	}
+	return s.withPresence(e, next, cmd.Tag), outcomes, nil
 }
 
 func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error) {

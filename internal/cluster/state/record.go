@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -69,6 +70,7 @@ type record struct {
 	settings  map[string]string
 	client    json.RawMessage // nil or an object
 	members   []string        // of the topology; nil when none are named
+	dynamic   json.RawMessage // DynamicNodesDistribution of the topology, as it was put
 	rest      []field
 }
 
@@ -122,11 +124,14 @@ func (r *record) take(f field) error {
 }
 
 func (r *record) takeTopology(text json.RawMessage) error {
-	var t struct{ Members []string }
+	var t struct {
+		Members                  []string
+		DynamicNodesDistribution json.RawMessage
+	}
 	if err := json.Unmarshal(text, &t); err != nil {
 		return err
 	}
-	r.members = t.Members
+	r.members, r.dynamic = t.Members, t.DynamicNodesDistribution
 	return nil
 }
 
@@ -232,10 +237,18 @@ func (t *Topology) AppendJSON(dst []byte) []byte {
 	for _, tag := range t.Promotables {
 		status[tag] = "WaitingForFirstPromotion"
 	}
+	mentors, reasons := map[string]string{}, map[string]string{}
+	maps.Copy(mentors, t.Mentors)
+	for tag, d := range t.Demotions {
+		status[tag], reasons[tag] = string(d.Status), d.Reason
+		if d.Status == StatusFaulted {
+			status[tag] = string(StatusNotResponding) // the nearest that clients know
+		}
+	}
 	return append(dst, MustMarshal(map[string]any{
-		"Members": listOf(t.Members), "Promotables": listOf(t.Promotables), "Rehabs": []string{},
-		"PredefinedMentors": map[string]string{}, "DemotionReasons": map[string]string{}, "PromotablesStatus": status,
-		"ReplicationFactor": t.ReplicationFactor, "DynamicNodesDistribution": false,
+		"Members": listOf(t.Members), "Promotables": listOf(t.Promotables), "Rehabs": listOf(t.Rehabs),
+		"PredefinedMentors": mentors, "DemotionReasons": reasons, "PromotablesStatus": status,
+		"ReplicationFactor": t.ReplicationFactor, "DynamicNodesDistribution": t.Dynamic,
 		"Stamp":                    map[string]any{"Index": t.Stamp.Index, "Term": t.Stamp.Term, "LeadersTicks": dotNetTicks(t.Stamp.At)},
 		"DatabaseTopologyIdBase64": t.TopologyID, "ClusterTransactionIdBase64": t.ClusterTransactionID,
 		"PriorityOrder": listOf(t.Order), "NodesModifiedAt": t.NodesModifiedAt.UTC().Format("2006-01-02T15:04:05.0000000Z"),

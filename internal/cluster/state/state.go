@@ -30,7 +30,8 @@ type State struct {
 	// CodeEtag grows with each change of what Code returns for all databases.
 	CodeEtag uint64
 
-	version   int                       // of the cluster; 0 while it is the first
+	version   int // of the cluster; 0 while it is the first
+	observer  observerState
 	code      map[CodeKind][]field      // for all databases
 	databases map[string]*Database      // by Key(Name); also those being deleted
 	security  map[string]*SecurityTable // by kind

@@ -234,6 +234,9 @@ func (h *handler) startElection(r *request) error {
 // putReplica puts a copy of a database on another node.
 func (h *handler) putReplica(r *request) error {
 	return h.changeGroup(r, func(name string) (state.Command, error) {
+		if mentor := r.params.get("mentor"); mentor != "" {
+			return state.AddMentoredReplica{Name: name, Tag: r.params.get("node"), Mentor: mentor}, nil
+		}
 		return state.AddReplica{Name: name, Tag: r.params.get("node")}, nil
 	})
 }

@@ -20,6 +20,8 @@ type clusterFigures struct {
 	Nodes     []clusterNode
 	Databases []clusterDatabase
 	Events    []server.Event
+
+	ObserverSuspended bool
 }
 
 type clusterNode struct {
@@ -28,6 +30,8 @@ type clusterNode struct {
 	Role      string
 	Responds  bool
 	LastHeard *time.Time
+	AwaySince *time.Time
+	Draining  bool
 	Error     *string // why it does not respond, or cannot be understood
 	Started   *time.Time
 	Version   string
@@ -45,11 +49,15 @@ type nodeLoad struct {
 }
 
 type clusterDatabase struct {
-	Name                 string
-	Disabled             bool
-	Members, Promotables []string
-	Replicas             []clusterReplica
-	Links                []clusterLink
+	Name                     string
+	Disabled                 bool
+	Members, Promotables     []string
+	Rehabs, Leaving          []string
+	ReplicationFactor        int
+	DynamicNodesDistribution bool
+	CatchingUp               []catchingUp
+	Replicas                 []clusterReplica
+	Links                    []clusterLink
 }
 
 type clusterReplica struct {
@@ -85,6 +93,8 @@ func (h *handler) getClusterStatus(r *request) error {
 			},
 		}
 		one.Unreached = append([]string{}, n.Record.Unreached...)
+		decided, _ := o.State.Node(n.Tag)
+		one.AwaySince, one.Draining = moment(decided.AwaySince), decided.Draining
 		if n.Tag == o.Leader {
 			one.Role = "Leader"
 		}
@@ -93,6 +103,7 @@ func (h *handler) getClusterStatus(r *request) error {
 		}
 		told.Nodes = append(told.Nodes, one)
 	}
+	told.ObserverSuspended = o.State.ObserverSuspended()
 	h.explainSilence(r.http.Context(), told.Nodes)
 	for d := range o.State.Databases() {
 		told.Databases = append(told.Databases, databaseIn(&o, d))
@@ -121,6 +132,8 @@ func databaseIn(o *server.ClusterOverview, d *state.Database) clusterDatabase {
 	told := clusterDatabase{
 		Name: d.Name, Disabled: d.Disabled, Members: append([]string{}, d.Topology.Members...), Promotables: append([]string{}, d.Topology.Promotables...),
 		Replicas: []clusterReplica{}, Links: []clusterLink{},
+		Rehabs: append([]string{}, d.Topology.Rehabs...), Leaving: append([]string{}, o.State.Deleting(d.Name)...), CatchingUp: catchingUpIn(o, d),
+		ReplicationFactor: d.Topology.ReplicationFactor, DynamicNodesDistribution: d.Topology.Dynamic,
 	}
 	for _, tag := range d.Topology.Nodes() {
 		n, _ := o.Node(tag)

@@ -147,8 +147,9 @@ func describeDatabases() []openapi.Route {
 			Takes: []string{"{DatabaseNames: string[], Mode: 'Unlock' | 'PreventDeletesIgnore' | 'PreventDeletesError'}"}, Gives: []string{"204"},
 		},
 		{
-			At: "PUT /admin/databases/node", Does: "Adds a replica of a database on another node. It becomes a member of the group when it has all data.",
-			Query: []openapi.Param{databaseName, {"node", "string", "tag of the node; by default one without a replica"}, requestID}, Gives: []string{"201 DatabaseChanged"},
+			At: "PUT /admin/databases/node", Does: "Adds a replica of a database on another node. It becomes a member of the group when its data and indexes are up to date.",
+			Query: []openapi.Param{databaseName, {"node", "string", "tag of the node; by default one without a replica"}, {"mentor", "string", "tag of the member that feeds it; by default the cluster chooses"}, requestID},
+			Gives: []string{"201 DatabaseChanged"},
 		},
 		{
 			At: "POST /admin/databases/promote", Does: "Makes a replica a member of its group at once.",
@@ -157,6 +158,10 @@ func describeDatabases() []openapi.Route {
 		{
 			At: "POST /admin/replication/conflicts/solver", Does: "Sets how conflicts are resolved: by a script for each collection, or to the latest version.",
 			Query: []openapi.Param{databaseName, requestID}, Takes: []string{"{ResolveToLatest?: bool, ResolveByCollection?: object | null} | null"}, Gives: []string{"200 {Key: string, RaftCommandIndex: int, Solver: object | null}"},
+		},
+		{
+			At: "POST /admin/databases/dynamic-node-distribution", Does: "Sets whether the observer replaces lost replicas of a database.",
+			Query: []openapi.Param{databaseName, {"enabled", "bool", "required"}, {"enable", "bool", "the same as enabled"}, requestID}, Gives: []string{"204"},
 		},
 		{
 			At: "POST /admin/databases/reorder", Does: "Sets the order in which clients prefer the members of a group.", Query: []openapi.Param{databaseName, requestID},
@@ -217,11 +222,13 @@ func describeNode() []openapi.Route {
 		},
 		{
 			At: "GET /admin/cluster/status", Does: "Returns the state of the whole cluster: nodes with their health and load, replicas with their replication lag, and recent events. Any node can answer; the data is about a second old.",
-			Gives: []string{`200 {NodeTag: string, Leader: string | null, Term: int,
+			Gives: []string{`200 {NodeTag: string, Leader: string | null, Term: int, ObserverSuspended: bool,
 				Nodes: {Tag: string, Url: string, Role: 'Leader' | 'Member' | 'Promotable' | 'Watcher', Responds: bool, LastHeard: time | null, Error: string | null,
-				Started: time | null, Version: string, Problems: {Kind: string, Database?: string, Text: string}[],
+				AwaySince: time | null, Draining: bool, Started: time | null, Version: string, Problems: {Kind: string, Database?: string, Text: string}[],
 				Unreached: string[], Load: {Cpu: number | null, MachineCpu: number | null, Memory: int, AvailableMemory: int, RequestsPerSecond: number, PendingWrites: int}}[],
 				Databases: {Name: string, Disabled: bool, Members: string[], Promotables: string[], Replicas: {Node: string, LastEtag: int, Documents: int}[],
+				Rehabs: string[], Leaving: string[], ReplicationFactor: int, DynamicNodesDistribution: bool,
+				CatchingUp: {Node: string, Role: 'Promotable' | 'Rehab', Mentor: string | null, Replaces: string | null, Status: ReplicaStatus, Reason: string | null}[],
 				Links: {From: string, To: string, Connected: bool, Pending: int, PendingBytes: int, LagInMs: int, Reason: string | null}[]}[],
 				Events: ` + eventShape + `[]}`},
 		},
@@ -257,6 +264,21 @@ func describeNode() []openapi.Route {
 		},
 		{At: "POST /admin/cluster/bootstrap", Does: "Accepted and ignored: each node is a cluster of one from its first start.", Gives: []string{"204"}},
 		{At: "POST /admin/cluster/reelect", Does: "Makes the leader hand over to another node. Any node takes the request.", Gives: []string{"204"}},
+		{
+			At: "GET /admin/cluster/observer/decisions", Does: "Returns the last 256 decisions of the observer with their reasons, newest first. All nodes have the same.",
+			Query: []openapi.Param{{"database", "string", "only those about this database"}},
+			Gives: []string{`200 {LeaderNode: string | null, Term: int, Suspended: bool, ObserverLog: {Index: int, Term: int, Date: time,
+				Action: 'Away' | 'Back' | 'Rotate' | 'Rehab' | 'Replace' | 'Promote' | 'Remove' | 'Suspend' | 'Resume', Database: string | null, Node: string | null, Reason: string, Message: string}[]}`},
+		},
+		{
+			At: "POST /admin/cluster/observer/suspend", Does: "Stops the observer from changing database groups, or lets it go on.",
+			Query: []openapi.Param{{"value", "bool", "true suspends, false resumes; required"}, requestID}, Gives: []string{"204"},
+		},
+		{
+			At: "GET /admin/cluster/maintenance-stats", Does: "Returns the status of each node and of each replica on it, by tag and database name.",
+			Gives: []string{`200 {[tag]: {Status: 'Ok' | 'Suspect' | 'Away', ReportedAt: time | null,
+				Databases: {[name]: {Role: 'Member' | 'Promotable' | 'Rehab', Status: ReplicaStatus, LastEtag: int, Documents: int, Error: string | null}}}}`},
+		},
 		{At: "POST /admin/cluster/timeout", Does: "Starts an election.", Gives: []string{"204"}},
 		{
 			At: "POST /admin/console", Does: "Accepts the few scripts that test drivers of RavenDB clients send to form a cluster. Others are refused; no code is run.",

@@ -79,6 +79,7 @@ func types() []openapi.Type {
 		{Name: "Decided", Means: "The index of the cluster's decision.", Is: `{RaftCommandIndex: int}`},
 		{Name: "Size", Is: `{SizeInBytes: int, HumaneSize: string}`},
 		{Name: "DatabaseRecord", Is: `{DatabaseName?: string, Disabled?: bool, Encrypted?: bool, Settings?: {[key]: string | null} | null, ...}`},
+		{Name: "ReplicaStatus", Is: `'Ok' | 'NotResponding' | 'Faulted' | 'WaitingForResponse' | 'ChangeVectorNotMerged' | 'IndexNotUpToDate'`},
 		{Name: "DatabaseTopology", Is: `{Members: string[], Promotables: string[], Rehabs: string[], ReplicationFactor: int, ...}`},
 		{Name: "Names", Is: `{DatabaseNames: string[]}`},
 		{Name: "Toggled", Is: `{Status: {Name: string, Success: bool, Disabled: bool, Reason: string | null}[]}`},

@@ -59,6 +59,9 @@ func routes() []route {
 		{"POST", "/admin/cluster/demote", isClusterAdmin, (*handler).demoteNode},
 		{"POST", "/admin/cluster/bootstrap", isClusterAdmin, (*handler).bootstrapCluster},
 		{"POST", "/admin/cluster/reelect", isClusterAdmin, (*handler).reelectLeader},
+		{"GET", "/admin/cluster/observer/decisions", isOperator, (*handler).getDecisions},
+		{"POST", "/admin/cluster/observer/suspend", isClusterAdmin, (*handler).suspendObserver},
+		{"GET", "/admin/cluster/maintenance-stats", isOperator, (*handler).getMaintenanceStats},
 		{"POST", "/admin/cluster/timeout", isClusterAdmin, (*handler).startElection},
 		{"POST", consolePath, isClusterAdmin, (*handler).postConsole},
 
@@ -102,6 +105,7 @@ func routes() []route {
 		{"PUT", "/admin/databases/node", isOperator, (*handler).putReplica},
 		{"POST", "/admin/databases/promote", isOperator, (*handler).promoteReplica},
 		{"POST", "/admin/replication/conflicts/solver", isOperator, (*handler).postConflictSolver},
+		{"POST", "/admin/databases/dynamic-node-distribution", isOperator, (*handler).setDynamicDistribution},
 		{"POST", "/admin/databases/reorder", isOperator, (*handler).reorderMembers},
 		{"POST", "/admin/databases/topology/modify", isOperator, (*handler).modifyTopology},
 		{"POST", "/admin/compact", isOperator, (*handler).postCompact},

@@ -117,7 +117,6 @@ func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
 	f("GET", "/databases/db1/subscriptions/state?name=a", "subscriptions")
 	f("GET", "/databases/db1/task?key=1&type=Backup", "ongoing tasks")
 	f("POST", "/databases/db1/admin/tasks/external-replication", "external replication")
-	f("GET", "/admin/cluster/observer/decisions", "the cluster observer")
 	n.want(http.StatusBadRequest, "GET", "/databases/db1/subscriptionsx", "").wantError(t, "RouteNotFoundException", "")
 	for _, path := range api.MissingFeaturePaths() {
 		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -22,7 +23,7 @@ func (h *handler) getDatabaseTopology(r *request) error {
 	}
 	r.member(`{"Etag":`, int64(st.DatabaseTopologyEtag(db)))
 	r.str(`,"Nodes":[`)
-	for i, tag := range db.Topology.Members {
+	for i, tag := range slices.Concat(db.Topology.Members, db.Topology.Rehabs) { // clients use a rehab only when no member responds
 		if i > 0 {
 			r.str(`,`)
 		}
@@ -32,7 +33,9 @@ func (h *handler) getDatabaseTopology(r *request) error {
 		r.quote(db.Name)
 		r.str(`,"ClusterTag":`)
 		r.quote(tag)
-		r.str(`,"ServerRole":"Member"}`)
+		r.str(`,"ServerRole":`)
+		r.quote(replicaRole(db, tag))
+		r.str(`}`)
 	}
 	r.str(`],"RetryableWrites":true}`)
 	return nil

@@ -8,7 +8,7 @@ import (
 
 // settings is the table: every setting this server knows. Start reading here. Those that act come first.
 func settings() []Setting {
-	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(), logSettings(),
+	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(), observerSettings(), logSettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(), auditSettings(), licenceSettings(), acceptedSettings())
 }
 
@@ -119,9 +119,6 @@ func clusterSettings() []Setting {
 	ms := func(key, fallback, doc string) Setting {
 		return Setting{Key: key, Type: Int, Unit: Milliseconds, Default: fallback, Min: 1, Max: 3_600_000, Doc: doc, Effect: Harmless}
 	}
-	sec := func(key, fallback, doc string) Setting {
-		return Setting{Key: key, Type: Int, Unit: Seconds, Default: fallback, Min: 0, Max: 86_400 * 365, Doc: doc, Effect: Harmless}
-	}
 	return []Setting{
 		{
 			Key: "Cluster.ElectionTimeoutInMs", Type: Int, Unit: Milliseconds, Default: "300", Min: 10, Max: 600_000,
@@ -148,15 +145,8 @@ func clusterSettings() []Setting {
 			Doc:   "Maximum size of a cluster command.",
 			store: func(c *Config, v value) { c.Cluster.CommandBytesMax = int(v.scaled) },
 		},
-		ms("Cluster.WorkerSamplePeriodInMs", "250", "How often a node reports its databases to the leader."),
-		ms("Cluster.SupervisorSamplePeriodInMs", "500", "How often the leader looks at the reports."),
-		ms("Cluster.ReceiveFromWorkerTimeoutInMs", "5000", "Time without a response after which a node is considered suspect."),
 		ms("Cluster.OnErrorDelayTimeInMs", "5000", "Delay before reconnecting to a failed node."),
 		ms("Cluster.TcpTimeoutInMs", "15000", "Idle timeout for connections between nodes."),
-		sec("Cluster.StatsStabilizationTimeInSec", "5", "Stabilization time after a node changes its state."),
-		sec("Cluster.TimeBeforeAddingReplicaInSec", "900", "Downtime after which another node takes over a replica."),
-		sec("Cluster.TimeBeforeMovingToRehabInSec", "60", "Downtime after which a member moves to rehab."),
-		sec("Cluster.TimeBeforeRotatingPreferredNodeInSec", "5", "Downtime after which the preferred member moves to the end of the list."),
 		{
 			Key: "Cluster.CompareExchangeExpiredDeleteFrequencyInSec", Type: Int, Unit: Seconds, Default: "60", Min: 0, Max: 31_536_000,
 			Doc:   "How often expired compare-exchange values are removed; 0 never removes them.",
@@ -178,11 +168,6 @@ func clusterSettings() []Setting {
 			Key: "Cluster.LogHistoryMaxEntries", Type: Int, Default: "2048", Min: 0, Max: math.MaxInt32,
 			Doc: "Number of applied commands to keep for diagnostics.", Effect: Inactive,
 		},
-		{
-			Key: "Cluster.MaxChangeVectorDistance", Type: Int, Default: "10000", Min: 1, Max: math.MaxInt64,
-			Doc: "A replica that lags further behind than this moves to rehab.", Effect: Harmless,
-		},
-		{Key: "Cluster.HardDeleteOnReplacement", Type: Bool, Default: "true", Doc: "Delete replicas that were replaced.", Effect: Harmless},
 		{
 			Key: "Cluster.DisableAtomicDocumentWrites", Type: Bool, Default: "false",
 			Doc: "Cluster-wide transactions without atomic guards.", Effect: Inactive,
@@ -245,6 +230,7 @@ type Cluster struct {
 	CommandBytesMax  int
 	// ExpireValuesEvery is the pause between two looks for expired compare-exchange values; 0 never looks.
 	ExpireValuesEvery time.Duration
+	Observer          Observer
 }
 
 // LogMode says how much is logged.

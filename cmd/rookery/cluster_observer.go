@@ -1,0 +1,98 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+const suspendedText = "The observer is suspended: it changes no database group until 'rookery cluster resume'."
+
+// newObserverCommands returns the commands of "cluster" that are about its observer.
+func newObserverCommands() []*cobra.Command {
+	var database string
+	decisions := withOutput(&cobra.Command{
+		Use: "decisions URL", Short: "Show what the observer has decided, and why", Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error { return showDecisions(cmd, args[0], database) },
+	})
+	decisions.Flags().StringVar(&database, "database", "", "only the decisions about this database")
+	toggle := func(use, short string, suspended bool, done string) *cobra.Command {
+		return &cobra.Command{
+			Use: use + " URL", Short: short, Args: cobra.ExactArgs(1),
+			RunE: func(cmd *cobra.Command, args []string) error {
+				if _, err := call(cmd.Context(), http.MethodPost, args[0]+"/admin/cluster/observer/suspend?value="+strconv.FormatBool(suspended), ""); err != nil {
+					return err
+				}
+				fmt.Fprintln(cmd.OutOrStdout(), done)
+				return nil
+			},
+		}
+	}
+	return []*cobra.Command{
+		decisions,
+		toggle("suspend", "Stop the observer from changing database groups", true, "observer suspended"),
+		toggle("resume", "Let the observer change database groups again", false, "observer resumed"),
+	}
+}
+
+// showDecisions prints the decisions, oldest first.
+func showDecisions(cmd *cobra.Command, address, database string) error {
+	address += "/admin/cluster/observer/decisions"
+	if database != "" {
+		address += "?database=" + url.QueryEscape(database)
+	}
+	text, err := call(cmd.Context(), http.MethodGet, address, "")
+	if err != nil {
+		return err
+	}
+	var seen struct {
+		Suspended   bool
+		ObserverLog []struct {
+			Date                           time.Time
+			Database, Node, Action, Reason string
+		}
+	}
+	if err := json.Unmarshal(text, &seen); err != nil {
+		return fmt.Errorf("read the decisions: %w", err)
+	}
+	if seen.Suspended {
+		fmt.Fprintln(cmd.ErrOrStderr(), suspendedText)
+	}
+	type line struct{ Time, Database, Node, Action, Reason string }
+	var rows []any
+	for _, d := range slices.Backward(seen.ObserverLog) {
+		rows = append(rows, line{d.Date.Local().Format(time.RFC3339), d.Database, d.Node, d.Action, d.Reason})
+	}
+	return show(cmd, rows)
+}
+
+// seenCatchUp is a promotable or a rehab.
+type seenCatchUp struct{ Node, Role, Mentor, Replaces, Status string }
+
+// catchingUp returns the replicas that are not members.
+func (c *seenCluster) catchingUp() (rows []any) {
+	type line struct{ Database, Node, Role, Mentor, Replaces, State string }
+	states := map[string]string{
+		"Ok": "Up to date", "NotResponding": "No response", "Faulted": "Failed", "WaitingForResponse": "Starting",
+		"ChangeVectorNotMerged": "Catching up", "IndexNotUpToDate": "Indexing",
+	}
+	for _, d := range c.Databases {
+		for _, r := range d.CatchingUp {
+			rows = append(rows, line{d.Name, r.Node, r.Role, r.Mentor, r.Replaces, states[r.Status]})
+		}
+	}
+	return rows
+}
+
+func (c *seenCluster) suspension() []any {
+	if !c.ObserverSuspended {
+		return nil
+	}
+	return []any{struct{ Observer string }{"Suspended"}}
+}

@@ -1,0 +1,227 @@
+package observer
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// Decide returns the next step for each database group that needs one, state.ChangesMax at most. The steps after it follow from the State that it leads to.
+func Decide(v View, o Options) (changes []state.Change) {
+	if v.State.ObserverSuspended() {
+		return nil
+	}
+	load := map[string]int{}
+	for d := range v.State.Databases() {
+		for _, tag := range d.Topology.Nodes() {
+			load[tag]++
+		}
+	}
+	for d := range v.State.Databases() {
+		if d.Disabled {
+			continue // its replicas are closed, and nothing can be told of them
+		}
+		g := group{View: v, o: o, d: d, t: &d.Topology, load: load}
+		if c := g.decide(); c != nil {
+			c.Database, c.Stamp = d.Name, d.Topology.Stamp.Index
+			if changes = append(changes, *c); len(changes) == state.ChangesMax {
+				break
+			}
+		}
+	}
+	return changes
+}
+
+// group is one database as the leader sees it.
+type group struct {
+	View
+	o    Options
+	d    *state.Database
+	t    *state.Topology
+	load map[string]int // replicas on each node, with those that were just decided
+}
+
+// decide is the whole table of rules: the first that applies counts. A new leader at first acts only on what nodes have reported to be well.
+func (g *group) decide() *state.Change {
+	rules := []func() *state.Change{g.endRace, g.promote}
+	if g.Led >= g.o.Stabilization {
+		rules = append(rules, g.rescue, g.demote, g.rotate, g.replace)
+	}
+	for _, rule := range rules {
+		if c := rule(); c != nil {
+			return c
+		}
+	}
+	return nil
+}
+
+// endRace removes a replica whose rival is a member. If an operator has promoted both, the older one stays.
+func (g *group) endRace() *state.Change {
+	for _, tag := range g.t.Members {
+		rival := g.t.Rival(tag)
+		if rival == "" || !g.isWell(tag) || slices.Contains(g.t.Members, rival) && g.t.Replacements[tag] == rival && g.isWell(rival) {
+			continue
+		}
+		reason := fmt.Sprintf("node %s has replaced it", tag)
+		if g.t.Replacements[rival] == tag {
+			reason = fmt.Sprintf("node %s is a member again, and needs no replacement", tag)
+		}
+		return &state.Change{Action: state.ActionRemove, Node: rival, Hard: g.o.HardDelete, Reason: reason}
+	}
+	return nil
+}
+
+// promote makes a member of a replica whose data and indexes are current. Rehabs come first: they win a tie with their replacements.
+func (g *group) promote() *state.Change {
+	for _, tag := range slices.Concat(g.t.Rehabs, g.t.Promotables) {
+		report := g.Nodes[tag].Report
+		if report == nil || !g.isWell(tag) {
+			continue
+		}
+		if status, _ := StatusOf(g.d, tag, report); status == state.StatusOK {
+			return &state.Change{Action: state.ActionPromote, Node: tag, Reason: "its data and indexes are up to date"}
+		}
+	}
+	return nil
+}
+
+// rescue makes a rehab a member when all members have failed: old data serves clients better than none. The last one to be demoted lacks least.
+func (g *group) rescue() *state.Change {
+	for _, tag := range g.t.Members {
+		if _, ok := g.failure(tag, g.o.RotateAfter); !ok {
+			return nil
+		}
+	}
+	for _, tag := range slices.Backward(g.t.Rehabs) {
+		if _, open := g.Nodes[tag].replica(g.d.Name); open && g.isWell(tag) {
+			return &state.Change{Action: state.ActionPromote, Node: tag, Reason: "no member is available, and this rehab responds; it may lack recent writes"}
+		}
+	}
+	return nil
+}
+
+// demote moves a member to rehab that has failed or lags, if another one is well. Of two that lag behind each other, the preferred one stays.
+func (g *group) demote() *state.Change {
+	for _, tag := range slices.Backward(g.t.Members) {
+		if !slices.ContainsFunc(g.t.Members, func(other string) bool { return other != tag && g.isWell(other) }) {
+			continue
+		}
+		if f, ok := g.failure(tag, g.o.RehabAfter); ok {
+			return &state.Change{Action: state.ActionRehab, Node: tag, Status: f.Status, Reason: "it " + f.Reason}
+		}
+		if from, lacks := g.lag(tag); lacks > 0 {
+			reason := fmt.Sprintf("it is %d changes behind node %s, and the limit is %d", lacks, from, g.o.DistanceMax)
+			return &state.Change{Action: state.ActionRehab, Node: tag, Status: state.StatusDataBehind, Reason: reason}
+		}
+	}
+	return nil
+}
+
+// rotate spares clients the attempt at a preferred member that has failed.
+func (g *group) rotate() *state.Change {
+	if len(g.t.Order) > 0 || !slices.ContainsFunc(g.t.Members, g.isWell) {
+		return nil
+	}
+	if f, ok := g.failure(g.t.Members[0], g.o.RotateAfter); ok {
+		return &state.Change{Action: state.ActionRotate, Node: g.t.Members[0], Reason: "it " + f.Reason}
+	}
+	return nil
+}
+
+// replace gives another node a replica for one that is lost. A replacement that is lost itself is removed, to make way for the next.
+func (g *group) replace() *state.Change {
+	if !g.t.Dynamic || !slices.ContainsFunc(g.t.Members, g.isWell) {
+		return nil
+	}
+	for _, tag := range slices.Concat(g.t.Rehabs, g.t.Promotables) {
+		f, lost := g.failure(tag, g.o.ReplaceAfter)
+		if !lost {
+			continue
+		}
+		switch spare := g.spare(); {
+		case spare == "":
+			return nil
+		case g.t.Replacements[tag] != "":
+			return &state.Change{Action: state.ActionRemove, Node: tag, Hard: g.o.HardDelete, Reason: fmt.Sprintf("it was to replace node %s, and %s", g.t.Rival(tag), f.Reason)}
+		case g.t.Rival(tag) == "":
+			g.load[spare]++
+			return &state.Change{Action: state.ActionReplace, Node: spare, Other: tag, Reason: fmt.Sprintf("it replaces node %s, which %s", tag, f.Reason)}
+		}
+	}
+	return nil
+}
+
+// spare returns the node with the fewest replicas among those that can take one of the database; empty when none can.
+func (g *group) spare() (tag string) {
+	for _, n := range g.State.Nodes {
+		_, leaves := g.t.Leaves(n.Tag)
+		report := g.Nodes[n.Tag].Report
+		switch {
+		case leaves || g.t.Has(n.Tag) || n.Draining || !g.isWell(n.Tag) || report == nil:
+		case slices.ContainsFunc(report.Problems, func(p peers.Problem) bool { return p.Kind == peers.DiskFull }):
+		case tag == "" || g.load[n.Tag] < g.load[tag]:
+			tag = n.Tag
+		}
+	}
+	return tag
+}
+
+// isWell tells whether nothing is known against the replica on a node.
+func (g *group) isWell(tag string) bool {
+	sample, known := g.Nodes[tag]
+	_, failed := sample.Failed[g.d.Name]
+	return known && sample.AwaySince.IsZero() && !sample.Silent && !failed
+}
+
+// failure says what is wrong with a replica, as a predicate, if that is so now and has been for some time. A node that is away and responds is on its way back, and gets
+// the benefit of the doubt; if it flaps, its next silence counts from when it went away.
+func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok bool) {
+	sample := g.Nodes[tag]
+	if took := g.Now.Sub(sample.AwaySince); !sample.AwaySince.IsZero() && sample.Silent && took >= atLeast {
+		return state.Demotion{Status: state.StatusNotResponding, Reason: fmt.Sprintf("has not responded for %v", spoken(took))}, true
+	}
+	since, failed := sample.Failed[g.d.Name]
+	if !failed || sample.Report == nil || g.Now.Sub(since) < atLeast {
+		return f, false
+	}
+	_, problem := StatusOf(g.d, tag, sample.Report)
+	return state.Demotion{Status: state.StatusFaulted, Reason: fmt.Sprintf("has accepted no writes for %v (%s)", spoken(g.Now.Sub(since)), strings.TrimSuffix(problem, "."))}, true
+}
+
+// lag returns how many changes of another member a member lacks, if that is too many for too long; else 0. A link that is down counts only if all links to the member are,
+// as changes also go by way of the others. Reports from before the last change of the group do not count.
+func (g *group) lag(tag string) (from string, lacks int64) {
+	if !g.isWell(tag) || g.Now.Sub(g.Changed[g.d.ID]) < max(g.o.Stabilization, g.o.ReportAgeMax()) {
+		return "", 0
+	}
+	var reached bool
+	var cutFrom string
+	var cutLacks int64
+	for _, other := range g.t.Members {
+		replica, _ := g.Nodes[other].replica(g.d.Name)
+		i := slices.IndexFunc(replica.Links, func(l peers.Link) bool { return l.To == tag })
+		if i < 0 || !g.isWell(other) {
+			continue
+		}
+		l := replica.Links[i]
+		reached = reached || !l.IsDown
+		switch {
+		case l.Items <= g.o.DistanceMax || l.Lag < max(g.o.Stabilization, reportAgeMin):
+		case !l.IsDown:
+			return other, l.Items
+		case l.Items > cutLacks:
+			cutFrom, cutLacks = other, l.Items
+		}
+	}
+	if reached {
+		return "", 0
+	}
+	return cutFrom, cutLacks
+}
+
+// spoken rounds a time as people would.
+func spoken(d time.Duration) time.Duration { return max(d.Round(time.Second), time.Second) }

@@ -1,0 +1,317 @@
+package observer_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/observer"
+	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+var defaults = observer.Options{
+	ElectionTimeout: 300 * time.Millisecond, SuspectAfter: 5 * time.Second, Stabilization: 5 * time.Second,
+	RotateAfter: 5 * time.Second, RehabAfter: time.Minute, ReplaceAfter: 15 * time.Minute, DistanceMax: 10_000, HardDelete: true,
+}
+
+const id = "kR0AAAAAAAAAAAAAAAAAAA"
+
+// world is a cluster with one database and a leader that is none of its nodes. Time passes in steps.
+type world struct {
+	t     *testing.T
+	o     observer.Options
+	state *state.State
+	now   time.Time
+	watch *observer.Watch
+	nodes map[string]*node
+	heard map[uint64]time.Time
+}
+
+// node says how a node behaves.
+type node struct {
+	down, failed  bool
+	data, indexes bool // its replica is current, if it is not a member
+	links         []peers.Link
+}
+
+func newWorld(t *testing.T, o observer.Options, tags, members string, dynamic bool) *world {
+	t.Helper()
+	s, err := state.New("cluster", state.Node{Tag: "A"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := &world{t: t, o: o, state: s, now: time.Unix(1e9, 0).UTC(), nodes: map[string]*node{"A": {}}, heard: map[uint64]time.Time{}}
+	w.apply(state.RaiseVersion{To: state.ObserverVersion})
+	for _, tag := range strings.Split(tags, "")[1:] {
+		w.apply(state.AddNode{Tag: tag, RaftID: 100 + state.RaftID(tag), Instance: tag, Address: tag + ":1", URL: "http://" + tag})
+		w.nodes[tag] = &node{}
+	}
+	record := fmt.Sprintf(`{"Topology":{"Members":%s,"DynamicNodesDistribution":%t}}`, state.MustMarshal(strings.Split(members, "")), dynamic)
+	w.apply(state.CreateDatabase{Name: "db", Record: json.RawMessage(record), DatabaseID: id, TopologyID: id, ClusterTransactionID: id})
+	w.elect()
+	w.pass(6 * time.Second)
+	return w
+}
+
+func (w *world) elect() { w.watch = observer.NewWatch(w.o, w.now, "") }
+
+func (w *world) apply(cmd state.Command) state.Result {
+	w.t.Helper()
+	next, result := state.Apply(w.state, state.Entry{Index: w.state.Index + 1, Term: 1, At: w.now, Command: cmd})
+	if w.state = next; result.Err != nil {
+		w.t.Fatalf("%+v: %v", cmd, result.Err)
+	}
+	return result
+}
+
+func (w *world) group() *state.Topology {
+	d, _ := w.state.Database("db")
+	return &d.Topology
+}
+
+// pass lets time pass. The leader looks at the nodes in each step, and at the group in the last one and every few seconds.
+func (w *world) pass(d time.Duration) {
+	w.t.Helper()
+	const step = 250 * time.Millisecond
+	for i := int(d/step) - 1; i >= 0; i-- {
+		w.now = w.now.Add(step)
+		for j := range w.state.Nodes {
+			if n := &w.state.Nodes[j]; !w.nodes[n.Tag].down {
+				w.heard[n.ID()] = w.now
+			}
+		}
+		for _, cmd := range w.watch.Look(w.state, w.now, func(id uint64) time.Time { return w.heard[id] }) {
+			w.apply(cmd)
+		}
+		if i < 16 || i%16 == 0 {
+			w.judge()
+		}
+	}
+}
+
+func (w *world) judge() {
+	w.t.Helper()
+	reports := map[string]*peers.Record{}
+	for tag, n := range w.nodes {
+		r := &peers.Record{
+			Databases:  []peers.Database{{Name: "db", Links: n.links}},
+			CatchingUp: []peers.CatchUp{{ID: id, Stamp: w.group().Stamp.Index, Data: n.data, Indexes: n.indexes}},
+		}
+		if n.failed {
+			r.Problems = []peers.Problem{{Kind: peers.DatabaseFailed, Database: "db", Text: "broken"}}
+		}
+		if !n.down {
+			reports[tag] = r
+		}
+	}
+	if changes := observer.Decide(w.watch.View(w.state, reports), w.o); len(changes) > 0 {
+		if result := w.apply(state.Regroup{Term: 1, Changes: changes}); !result.Outcomes[0].Done {
+			w.t.Fatalf("%+v on %s: %s", changes, w.text(), result.Outcomes[0].Reason)
+		}
+	}
+}
+
+// text shows the members, then + promotables, ~ rehabs and - leaving replicas.
+func (w *world) text() string {
+	g := w.group()
+	text := strings.Join(g.Members, "")
+	for _, tag := range g.Promotables {
+		text += " +" + tag
+	}
+	for _, tag := range g.Rehabs {
+		text += " ~" + tag
+	}
+	for _, l := range g.Leaving {
+		text += " -" + l.Tag
+	}
+	return text
+}
+
+// play runs a script. A step is a duration with the group that is wanted after it, or a verb with a tag.
+func (w *world) play(script string) {
+	w.t.Helper()
+	for step := range strings.SplitSeq(script, "; ") {
+		verb, arg, _ := strings.Cut(step, " ")
+		if d, err := time.ParseDuration(verb); err == nil {
+			if w.pass(d); w.text() != arg {
+				w.t.Fatalf("%q: the group is %q, after %+v", step, w.text(), w.state.Decisions())
+			}
+			continue
+		}
+		switch n := w.nodes[arg]; verb {
+		case "stop", "start":
+			n.down = verb == "stop"
+		case "break", "mend":
+			n.failed = verb == "break"
+		case "filled":
+			n.data = true
+		case "current":
+			n.data, n.indexes = true, true
+		case "lags", "cut", "reaches": // "lags AB": B lacks much of A
+			l := peers.Link{To: arg[1:], IsDown: verb == "cut"}
+			if verb != "reaches" {
+				l.Items, l.Lag = 10_001, 5*time.Second
+			}
+			w.nodes[arg[:1]].links = append(w.nodes[arg[:1]].links, l)
+		case "drain":
+			w.apply(state.SetDraining{Tag: arg, Draining: true})
+		case "add":
+			w.apply(state.AddReplica{Name: "db", Tag: arg})
+		case "promote":
+			w.apply(state.PromoteReplica{Name: "db", Tag: arg})
+		case "fix":
+			w.apply(state.ReorderMembers{Name: "db", Order: strings.Split(arg, ""), Fixed: true})
+		case "suspend", "resume":
+			w.apply(state.SuspendObserver{Suspended: verb == "suspend"})
+		case "static":
+			w.apply(state.SetDynamicDistribution{Name: "db"})
+		case "disable":
+			w.apply(state.SetDisabled{Names: []string{"db"}, Disabled: true})
+		case "elect":
+			w.elect()
+		default:
+			w.t.Fatalf("no such step: %q", step)
+		}
+	}
+}
+
+func TestDecide(t *testing.T) {
+	f := func(name, tags, members, script string) {
+		t.Helper()
+		t.Run(name, func(t *testing.T) { newWorld(t, defaults, tags, members, true).play(script) })
+	}
+	const racing = "stop B; 16m C +A ~B; "
+	f("a short pause changes nothing", "ABC", "BC", "stop B; 4s BC; start B; 2m BC")
+	f("a node stays down", "ABC", "BC", "stop B; 5s BC; 1s CB; 54s CB; 1s C ~B; 839s C ~B; 1s C +A ~B")
+	f("a rehab returns", "ABC", "BC", "stop B; 90s C ~B; start B; current B; 4s C ~B; 2s CB")
+	f("the replacement wins", "ABC", "BC", racing+"start B; 10s C +A ~B; current A; 1s CA -B; current B; 1m CA -B")
+	f("the old replica wins", "ABC", "BC", racing+"start B; current B; 6s CB -A")
+	f("a tie goes to the old replica", "ABC", "BC", racing+"start B; 6s C +A ~B; current A; current B; 1s CB -A")
+	f("indexes delay the promotion", "ABC", "BC", racing+"filled A; 1m C +A ~B; current A; 1s CA -B")
+	f("an operator promotes both", "ABC", "BC", racing+"start B; 6s C +A ~B; promote A; promote B; 1s CB -A")
+	f("an operator's replica is no replacement", "ABCD", "BC", racing+"add D; current D; 1s CD +A ~B; current A; 1s CDA -B")
+	f("a replacement is lost", "ABCD", "BC", racing+"stop A; 16m C +D ~B -A")
+	f("no replacement without dynamic distribution", "ABC", "BC", "static; stop B; 16m C ~B")
+	f("no replacement on an away node", "ABC", "BC", "stop A; stop B; 16m C ~B; start A; 6s C +A ~B")
+	f("no replacement on a draining node", "ABCD", "BC", "drain A; stop B; 16m C +D ~B")
+	f("a fixed order stays", "ABC", "BC", "fix BC; stop B; 30s BC; 40s C ~B; start B; current B; 6s BC")
+	f("a database fails", "ABC", "BC", "break B; 4s BC; 2s CB; 56s C ~B; current B; 10s C ~B; mend B; 1s CB")
+	f("all members are down", "ABC", "BC", "stop B; stop C; 16m BC")
+	f("a rehab is all that is left", "ABC", "BC", "stop B; 90s C ~B; start B; 10s C ~B; stop C; 4s C ~B; 3s BC; 1m B ~C")
+	f("a promotable is not", "ABC", "C", "add A; stop C; 2m C +A")
+	f("a member lags", "ABC", "ABC", "lags AC; reaches BC; 1s AB ~C")
+	f("a member gets changes by a detour", "ABC", "ABC", "cut AC; reaches BC; 1m ABC")
+	f("two members are cut off from each other", "ABC", "AB", "cut AB; cut BA; 1m A ~B")
+	f("a flapping node stays away", "ABC", "BC", "fix BC; "+strings.Repeat("stop B; 1s BC; start B; 3s BC; ", 15)+"stop B; 1s C ~B")
+	f("a new leader waits, and keeps counting", "ABC", "CB", "stop B; 59s CB; elect; 4s CB; 2s C ~B")
+	f("a new leader promotes at once", "ABC", "C", "add A; elect; current A; 1s CA")
+	f("suspended", "ABC", "BC", "suspend; stop B; 2m BC; resume; 1s C ~B")
+	f("disabled", "ABC", "BC", "disable; stop B; 2m BC")
+}
+
+// Whatever happens, the group stays sound, and once all is well it has its replication factor in members.
+func TestDecide_Heals(t *testing.T) {
+	for seed := range uint64(40) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			r := rand.New(rand.NewPCG(seed, 1))
+			some := func(n int) time.Duration { return time.Duration(r.IntN(n)) * time.Second }
+			o := defaults
+			o.Stabilization, o.RotateAfter, o.RehabAfter, o.ReplaceAfter = some(3), some(3), some(4), some(6)
+			members := "ABC"[:1+r.IntN(3)]
+			w := newWorld(t, o, "ABCDE", members, r.IntN(4) > 0)
+			for range 60 {
+				tag, before := string(rune('A'+r.IntN(5))), w.state
+				stored := state.AppendState(nil, before)
+				*w.nodes[tag] = node{down: r.IntN(3) == 0, failed: r.IntN(6) == 0, data: true, indexes: r.IntN(3) == 0}
+				if _, leaves := w.group().Leaves(tag); leaves && !w.nodes[tag].down {
+					w.apply(state.ConfirmDeletion{Name: "db", DatabaseID: id, Tag: tag})
+				}
+				if r.IntN(20) == 0 {
+					w.elect()
+				}
+				w.pass(some(4))
+				g := w.group()
+				all := slices.Concat(g.Nodes(), w.state.Deleting("db"))
+				if slices.Sort(all); len(g.Members) == 0 || len(slices.Compact(slices.Clone(all))) != len(all) || g.ReplicationFactor != len(members) ||
+					len(g.Nodes()) != len(members)+len(g.Replacements) || len(g.Demotions) != len(g.Rehabs) {
+					t.Fatalf("the group is %+v", g)
+				}
+				if !bytes.Equal(state.AppendState(nil, before), stored) {
+					t.Fatal("an earlier State has changed")
+				}
+			}
+			for _, n := range w.nodes {
+				*n = node{data: true, indexes: true}
+			}
+			w.pass(8 * time.Second)
+			if g := w.group(); len(g.Members) != len(members) || len(g.Nodes()) != len(members) || slices.ContainsFunc(w.state.Nodes, func(n state.Node) bool { return n.IsAway() }) {
+				t.Errorf("the group is %s, the nodes are %+v", w.text(), w.state.Nodes)
+			}
+			stored := state.AppendState(nil, w.state)
+			if read, err := state.DecodeState(stored); err != nil || !bytes.Equal(state.AppendState(nil, read), stored) || !slices.Equal(read.Decisions(), w.state.Decisions()) {
+				t.Errorf("a snapshot is not the same: %v", err)
+			}
+		})
+	}
+}
+
+// A decision does nothing once its premises are gone.
+func TestRegroup_RefusesWhatIsStale(t *testing.T) {
+	f := func(term uint64, node string, meanwhile state.Command, want bool) {
+		t.Helper()
+		w := newWorld(t, defaults, "ABC", "BC", true)
+		cmd := state.Regroup{Term: term, Changes: []state.Change{{Database: "db", Stamp: w.group().Stamp.Index, Action: state.ActionRehab, Node: node}}}
+		w.apply(meanwhile)
+		if got := w.apply(cmd).Outcomes[0]; got.Done != want || len(w.group().Rehabs) > 0 != want {
+			t.Errorf("after %+v: %+v, and the group is %s", meanwhile, got, w.text())
+		}
+	}
+	f(1, "B", nil, true)
+	f(1, "A", nil, false)
+	f(0, "B", nil, false)
+	f(1, "B", state.ReorderMembers{Name: "db", Order: []string{"C", "B"}}, false)
+	f(1, "B", state.SuspendObserver{Suspended: true}, false)
+	f(1, "B", state.SetDisabled{Names: []string{"db"}, Disabled: true}, false)
+}
+
+func TestWatch_Silence(t *testing.T) {
+	w := newWorld(t, defaults, "ABC", "ABC", false)
+	f := func(after time.Duration, want string) {
+		t.Helper()
+		w.now = w.now.Add(after)
+		got := ""
+		for _, cmd := range w.watch.Look(w.state, w.now, func(id uint64) time.Time { return w.heard[id] }) {
+			got += cmd.Tag
+		}
+		if got != want {
+			t.Errorf("away are %q, want %q", got, want)
+		}
+	}
+	// A leader that has stood still blames nobody for it.
+	f(time.Minute, "")
+	f(300*time.Millisecond, "")
+	f(299*time.Millisecond, "")
+	f(time.Millisecond, "ABC")
+	// A new leader knows the silence of the one before.
+	w.watch = observer.NewWatch(defaults, w.now, "B")
+	f(0, "")
+	f(150*time.Millisecond, "B")
+	f(300*time.Millisecond, "B")
+	f(150*time.Millisecond, "ABC")
+}
+
+func TestDecisions_AreBounded(t *testing.T) {
+	w := newWorld(t, defaults, "AB", "AB", false)
+	for i := range 300 {
+		w.apply(state.SetAway{Tag: "B", Away: i%2 == 0})
+	}
+	if list := w.state.Decisions(); len(list) != 256 || list[255].Index != w.state.Index || !strings.HasPrefix(list[255].Text(), "Node B is back: ") {
+		t.Errorf("%d decisions, the last is %+v", len(list), list[len(list)-1])
+	}
+}

@@ -1,0 +1,158 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Action is what a decision does.
+type Action string
+
+// The actions. A Change has one of the first five.
+const (
+	ActionRotate  Action = "Rotate"  // the preferred member goes to the end of the list
+	ActionRehab   Action = "Rehab"   // a member becomes a rehab
+	ActionReplace Action = "Replace" // a node gets a replica that is to take the place of another one
+	ActionPromote Action = "Promote" // a promotable or a rehab becomes a member
+	ActionRemove  Action = "Remove"  // a replica and its replacement are one too many: this one is deleted
+	ActionAway    Action = "Away"
+	ActionBack    Action = "Back"
+	ActionSuspend Action = "Suspend"
+	ActionResume  Action = "Resume"
+)
+
+// Decision is something that the observer has done, or that was done to it.
+type Decision struct {
+	Index, Term uint64 // of its log entry, which may have several
+	At          time.Time
+	Action      Action
+	Database    string `json:",omitempty"`
+	Node        string `json:",omitempty"`
+	Other       string `json:",omitempty"` // the node that Node replaces
+	Reason      string `json:",omitempty"` // a clause, such as "it has not responded for 1m0s"
+}
+
+// Text returns the decision as people read it.
+func (d Decision) Text() string {
+	var text string
+	switch d.Action {
+	case ActionRotate:
+		text = "%s: node %s is no longer the preferred node"
+	case ActionRehab:
+		text = "%s: node %s moved to rehab"
+	case ActionReplace:
+		text = "%s: node %s gets a replica"
+	case ActionPromote:
+		text = "%s: node %s promoted to member"
+	case ActionRemove:
+		text = "%s: node %s removed from the group"
+	case ActionAway:
+		return fmt.Sprintf("Node %s is away: %s", d.Node, d.Reason)
+	case ActionBack:
+		return fmt.Sprintf("Node %s is back: %s", d.Node, d.Reason)
+	case ActionSuspend:
+		return "The observer is suspended"
+	case ActionResume:
+		return "The observer is resumed"
+	default:
+		text = "%s: node %s"
+	}
+	return fmt.Sprintf(text, d.Database, d.Node) + ": " + d.Reason
+}
+
+// observerState is what the cluster keeps for its observer.
+type observerState struct {
+	Suspended bool       `json:",omitempty"`
+	Decisions []Decision `json:",omitempty"`
+}
+
+// Decisions returns the last decisions of the observer, oldest first. The caller must not change them.
+func (s *State) Decisions() []Decision { return s.observer.Decisions }
+
+// ObserverSuspended reports whether an operator has told the observer to leave database groups as they are.
+func (s *State) ObserverSuspended() bool { return s.observer.Suspended }
+
+// withDecision returns a copy of s that remembers d as made by e.
+func (s *State) withDecision(e Entry, d Decision) *State {
+	d.Index, d.Term, d.At = e.Index, e.Term, e.At
+	next, before := *s, s.observer.Decisions
+	next.observer.Decisions = append(slices.Clip(before[max(0, len(before)+1-decisionsMax):]), d)
+	return &next
+}
+
+// SuspendObserver stops the observer from changing database groups, or lets it go on. It still decides which nodes are away.
+type SuspendObserver struct{ Suspended bool }
+
+// Type implements Command.
+func (SuspendObserver) Type() string { return "SuspendObserver" }
+
+// ClusterVersion is what VersionFor asks.
+func (SuspendObserver) ClusterVersion() int { return ObserverVersion }
+
+func (s *State) suspendObserver(e Entry, cmd SuspendObserver) (*State, []Outcome, error) {
+	if s.observer.Suspended == cmd.Suspended {
+		return s, nil, nil
+	}
+	action := ActionResume
+	if cmd.Suspended {
+		action = ActionSuspend
+	}
+	next := s.withDecision(e, Decision{Action: action})
+	next.observer.Suspended = cmd.Suspended
+	return next, nil, nil
+}
+
+// withPresence returns next, in which the node called tag may have gone away or come back since s, with a decision that says so.
+func (s *State) withPresence(e Entry, next *State, tag string) *State {
+	before, _ := s.Node(tag)
+	switch now, _ := next.Node(tag); {
+	case now.IsAway() == before.IsAway():
+		return next
+	case now.IsAway():
+		return next.withDecision(e, Decision{Action: ActionAway, Node: tag, Reason: "it has not responded for two election timeouts"})
+	}
+	return next.withDecision(e, Decision{Action: ActionBack, Node: tag, Reason: "it responds without gaps again"})
+}
+
+// SetDynamicDistribution says whether the observer replaces lost replicas of a database. Errors: *DatabaseMissingError, *InvalidCommandError for an encrypted one.
+type SetDynamicDistribution struct {
+	Name    string
+	Enabled bool
+}
+
+// Type implements Command.
+func (SetDynamicDistribution) Type() string { return "SetDynamicDistribution" }
+
+// ClusterVersion is what VersionFor asks.
+func (SetDynamicDistribution) ClusterVersion() int { return ObserverVersion }
+
+var errDynamicEncrypted = &InvalidCommandError{
+	Field: "DynamicNodesDistribution", Why: "cannot be enabled for an encrypted database, whose key goes only to nodes that you choose: add replicas yourself",
+}
+
+func (s *State) setDynamicDistribution(e Entry, cmd SetDynamicDistribution) (*State, []Outcome, error) {
+	d, err := s.Find(cmd.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	if cmd.Enabled && d.Encrypted {
+		return nil, nil, errDynamicEncrypted
+	}
+	next := d.regrouped(e)
+	next.Topology.Dynamic = cmd.Enabled
+	return s.with(next), done(d.Name), nil
+}
+
+// distributes tells whether a new database has dynamic distribution: as its record says, else if it has several replicas and the cluster has chosen their nodes.
+func (s *State) distributes(r record, encrypted bool, replicas int) (bool, error) {
+	switch said := string(r.dynamic); {
+	case s.ClusterVersion() < ObserverVersion:
+		return false, nil
+	case said == "true" && encrypted:
+		return false, errDynamicEncrypted
+	case said == "true" || said == "false":
+		return said == "true", nil
+	}
+	return len(r.members) == 0 && replicas > 1 && !encrypted, nil
+}

@@ -1,0 +1,159 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Regroup makes the observer's changes to database groups. One that was decided on a topology that has changed since, or by a leader that is none any more, does nothing:
+// its outcome says why. Errors: *InvalidCommandError for more than ChangesMax.
+type Regroup struct {
+	Term    uint64 // of the leader that has decided
+	Changes []Change
+}
+
+// Change is one step for one database group.
+type Change struct {
+	Database string
+	Stamp    uint64 // index of the topology that it was decided on
+	Action   Action
+	Node     string
+	Other    string        `json:",omitempty"` // ActionReplace: the node that Node replaces
+	Status   ReplicaStatus `json:",omitempty"` // ActionRehab: what is wrong
+	Hard     bool          `json:",omitempty"` // ActionRemove: erase the files
+	Reason   string
+}
+
+// ReplicaStatus says in one word how a replica is. Official clients know all but Faulted.
+type ReplicaStatus string
+
+// The statuses.
+const (
+	StatusOK            ReplicaStatus = "Ok"
+	StatusNotResponding ReplicaStatus = "NotResponding"
+	StatusFaulted       ReplicaStatus = "Faulted" // it cannot be opened, or takes no writes
+	StatusUnknown       ReplicaStatus = "WaitingForResponse"
+	StatusDataBehind    ReplicaStatus = "ChangeVectorNotMerged"
+	StatusIndexesBehind ReplicaStatus = "IndexNotUpToDate"
+)
+
+// Demotion says why a member became a rehab.
+type Demotion struct {
+	Status ReplicaStatus
+	Reason string
+}
+
+// Type implements Command.
+func (Regroup) Type() string { return "Regroup" }
+
+// ClusterVersion is what VersionFor asks.
+func (Regroup) ClusterVersion() int { return ObserverVersion }
+
+func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
+	if len(cmd.Changes) > ChangesMax {
+		return nil, nil, &InvalidCommandError{Field: "Changes", Why: fmt.Sprintf("has %d elements; at most %d are possible", len(cmd.Changes), ChangesMax)}
+	}
+	next, outcomes := s, make([]Outcome, len(cmd.Changes))
+	for i, c := range cmd.Changes {
+		outcomes[i].Name = c.Database
+		switch d, ok := next.Database(c.Database); {
+		case cmd.Term != e.Term:
+			outcomes[i].Reason = "was decided by an earlier leader"
+		case s.observer.Suspended:
+			outcomes[i].Reason = "the observer is suspended"
+		case !ok || d.Topology.Stamp.Index != c.Stamp:
+			outcomes[i].Reason = "the topology has changed since it was decided"
+		case !next.allows(d, c):
+			outcomes[i].Reason = "does not fit the group"
+		default:
+			next = next.with(d.after(e, c)).withDecision(e, Decision{Action: c.Action, Database: d.Name, Node: c.Node, Other: c.Other, Reason: c.Reason})
+			outcomes[i].Done = true
+		}
+	}
+	return next, outcomes, nil
+}
+
+// allows tells whether c leaves d a sound group. It also looks at what changes without a new stamp: the nodes, and whether d is disabled.
+func (s *State) allows(d *Database, c Change) bool {
+	t := &d.Topology
+	isMember := slices.Contains(t.Members, c.Node)
+	if d.Disabled {
+		return false
+	}
+	switch c.Action {
+	case ActionRotate:
+		return len(t.Members) > 1 && t.Members[0] == c.Node && len(t.Order) == 0
+	case ActionRehab:
+		return len(t.Members) > 1 && isMember
+	case ActionPromote:
+		return t.Has(c.Node) && !isMember
+	case ActionReplace:
+		node, ok := s.Node(c.Node)
+		_, leaves := t.Leaves(c.Node)
+		return t.Dynamic && ok && !node.IsAway() && !node.Draining && !leaves && !t.Has(c.Node) &&
+			t.Has(c.Other) && !slices.Contains(t.Members, c.Other) && t.Rival(c.Other) == ""
+	case ActionRemove:
+		return t.Rival(c.Node) != "" && (!isMember || len(t.Members) > 1)
+	default:
+		return false
+	}
+}
+
+// after returns d with a change that is allowed.
+func (d *Database) after(e Entry, c Change) *Database {
+	if c.Action == ActionRemove {
+		next := d.dropReplicas(e, []string{c.Node}, c.Hard && d.LockMode == Unlock)
+		next.Topology.Leaving[len(next.Topology.Leaving)-1].Replaced = true
+		return next
+	}
+	next := d.regrouped(e)
+	switch t := &next.Topology; c.Action {
+	case ActionRotate:
+		t.Members = append(slices.Clone(t.Members[1:]), c.Node)
+	case ActionRehab:
+		t.Members, t.Rehabs = listWithout(t.Members, c.Node), append(slices.Clip(t.Rehabs), c.Node)
+		t.Demotions = mapWith(t.Demotions, c.Node, Demotion{Status: c.Status, Reason: c.Reason})
+	case ActionPromote:
+		t.promote(c.Node)
+	case ActionReplace:
+		t.Promotables, t.Added = append(slices.Clip(t.Promotables), c.Node), mapWith(t.Added, c.Node, e.Index)
+		t.Replacements = mapWith(t.Replacements, c.Node, c.Other)
+	default:
+	}
+	return next
+}
+
+// Rival returns the node whose replica replaces that of the node called tag, or is replaced by it; empty when there is none. Only one of the two stays.
+func (t *Topology) Rival(tag string) string {
+	for replacement, old := range t.Replacements {
+		switch tag {
+		case replacement:
+			return old
+		case old:
+			return replacement
+		}
+	}
+	return ""
+}
+
+// AddMentoredReplica is AddReplica with the member that is to feed the new replica. Errors: those of AddReplica.
+type AddMentoredReplica struct{ Name, Tag, Mentor string }
+
+// Type implements Command.
+func (AddMentoredReplica) Type() string { return "AddMentoredReplica" }
+
+// ClusterVersion is what VersionFor asks.
+func (AddMentoredReplica) ClusterVersion() int { return ObserverVersion }
+
+func (s *State) addMentoredReplica(e Entry, cmd AddMentoredReplica) (*State, []Outcome, error) {
+	next, outcomes, err := s.addReplica(e, AddReplica{Name: cmd.Name, Tag: cmd.Tag})
+	if err != nil {
+		return nil, nil, err
+	}
+	d := next.databases[Key(cmd.Name)].changed(e)
+	if !slices.Contains(d.Topology.Members, cmd.Mentor) {
+		return nil, nil, &InvalidCommandError{Field: "mentor", Why: fmt.Sprintf("is %q, and the members are %v", cmd.Mentor, d.Topology.Members)}
+	}
+	d.Topology.Mentors = mapWith(d.Topology.Mentors, outcomes[0].Name, cmd.Mentor)
+	return next.with(d), outcomes, nil
+}
