@@ -95,6 +95,13 @@ var commandsAccess = map[string]commandAccess{
 	"import":      callsAPI("POST /databases/{db}/smuggler/import", access.AdminDatabase),
 	"healthcheck": callsAPI("GET /databases/{db}/healthcheck", access.ReadDatabase),
 
+	"task list":     callsAPI("GET /admin/cluster/tasks", access.Operate),
+	"task pause":    callsAPI("POST /databases/{db}/admin/tasks/pause", access.AdminDatabase),
+	"task resume":   callsAPI("POST /databases/{db}/admin/tasks/resume", access.AdminDatabase),
+	"task restart":  callsAPI("POST /databases/{db}/admin/tasks/restart", access.AdminDatabase),
+	"task assign":   callsAPI("POST /databases/{db}/admin/tasks/assign", access.AdminDatabase),
+	"task unassign": callsAPI("POST /databases/{db}/admin/tasks/assign", access.AdminDatabase),
+
 	"index list":   callsAPI("GET /databases/{db}/indexes/stats", access.ReadDatabase),
 	"index show":   callsAPI("GET /databases/{db}/indexes", access.ReadDatabase),
 	"index errors": callsAPI("GET /databases/{db}/indexes/errors", access.ReadDatabase),

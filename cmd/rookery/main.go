@@ -79,6 +79,7 @@ func newRootCommand() *cobra.Command {
 		newQueryCommand(),
 		newShellCommand(),
 		newIndexCommand(),
+		newTaskCommand(),
 		newExportCommand(),
 		newImportCommand(),
 		newHealthcheckCommand(),

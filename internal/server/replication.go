@@ -89,22 +89,6 @@ func (u *unit) mentoring(s *Server, tag string) replication.Mentoring {
 	}
 }
 
-// isFirst tells whether, as it looks from the node with a tag, no member before it is there to do what one has to do for all. While nodes are cut off from
-// each other, several may take themselves for the first.
-func (u *unit) isFirst(own string) bool {
-	links := u.links.States()
-	for _, tag := range u.latest.Load().Topology.Members {
-		if tag == own {
-			return true
-		}
-		isDown := slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && !l.Connected && l.Err != nil })
-		if !isDown {
-			return false
-		}
-	}
-	return false
-}
-
 // Replication returns how this node's copy of a database is linked with the others. Errors are those of Database.
 func (s *Server) Replication(ctx context.Context, name string) ([]replication.LinkState, error) {
 	u, err := s.settled(ctx, name)

@@ -181,9 +181,7 @@ func (u *unit) open(ctx context.Context, s *Server) {
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: u.keysOutside(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, HeldTombstonesMax: s.config.HeldTombstonesMax, Filled: func(from replication.Member) { u.filled(s, from) },
 		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return u.mentoring(s, tag) },
 	})
-	u.jobs = job.New(job.Options{
-		DB: db, Propose: s.cluster.Propose, Now: s.now, Logger: s.log, Owns: func() bool { return u.isFirst(s.NodeTag()) }, CleanTombstonesEvery: s.config.CleanTombstonesEvery,
-	})
+	u.jobs = u.newJobs(s)
 }
 
 // openDatabase opens the database with its key, if it is encrypted.

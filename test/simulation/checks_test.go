@@ -21,6 +21,7 @@ const agreeWithin = 10 * time.Second
 
 // check says what is wrong with the cluster after all faults are over.
 func (w *world) check(size int) {
+	w.checkTasks(size)
 	w.until("all members have the same", agreeWithin, func() string { return w.difference(size) })
 	w.note("all have the same")
 	ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)

@@ -103,6 +103,12 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.addReplica(e, cmd)
 	case PromoteReplica:
 		return s.promoteReplica(e, cmd)
+	case ClaimTasks:
+		return s.claimTasks(e, cmd)
+	case SaveTasks:
+		return s.saveTasks(cmd)
+	case ChangeTask:
+		return s.changeTask(e, cmd)
 	case ReorderMembers:
 		return s.reorderMembers(e, cmd)
 	case AddMentoredReplica:

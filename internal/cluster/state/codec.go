@@ -50,6 +50,7 @@ type storedDatabase struct {
 	Topology  Topology
 	Settings  map[string]string
 	Client    *ClientConfiguration `json:",omitempty"`
+	Tasks     []Task               `json:",omitempty"`
 	Rest      json.RawMessage      // an object
 }
 
@@ -78,7 +79,7 @@ func AppendState(dst []byte, s *State) []byte {
 	for d := range s.AllDatabases() {
 		stored.Databases = append(stored.Databases, storedDatabase{
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
-			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Rest: objectOf(d.rest),
+			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: objectOf(d.rest),
 		})
 	}
 	return append(dst, MustMarshal(stored)...)
@@ -188,6 +189,6 @@ func (stored *storedDatabase) database() (*Database, error) {
 	}
 	return &Database{
 		Name: stored.Name, ID: stored.ID, Etag: stored.Etag, Disabled: stored.Disabled, LockMode: stored.LockMode,
-		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings, Client: stored.Client, rest: rest,
+		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings, Client: stored.Client, Tasks: stored.Tasks, rest: rest,
 	}, nil
 }

@@ -15,6 +15,7 @@ type Database struct {
 	Topology  Topology
 	Settings  map[string]string    // keys as they were given, known or not
 	Client    *ClientConfiguration // nil when it has none of its own
+	Tasks     []Task               // that something was decided about; see Task
 
 	rest []field // other members of the record as they were put, in their order
 }

@@ -121,6 +121,21 @@ func (s *Store) Due(tx storage.Tx, on Schedule, now time.Time) iter.Seq2[string,
 	}
 }
 
+// CountDue counts what Due yields, up to most, and tells the time of the first.
+func (s *Store) CountDue(tx storage.Tx, on Schedule, now time.Time, most int64) (count int64, first time.Time, err error) {
+	tree, ok := tx.Tree(schedules[on].tree)
+	if !ok {
+		return 0, first, nil
+	}
+	c := tree.Cursor()
+	for ok := c.First(); ok && count < most && binary.BigEndian.Uint64(c.Key()) <= dateOf(now); ok = c.Next() {
+		if count++; count == 1 {
+			first = timeOf(int64(binary.BigEndian.Uint64(c.Key()) ^ 1<<63))
+		}
+	}
+	return count, first, c.Err()
+}
+
 // Touch takes the key of a schedule out of the metadata of a document, which is a write of it, and returns the document as Put does. False: there is no such document, or no such key in it.
 func (s *Store) Touch(tx *storage.WriteTx, id string, on Schedule) (Document, bool, error) {
 	d, ok, err := s.Get(tx, id)

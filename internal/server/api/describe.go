@@ -28,6 +28,7 @@ func descriptions() []openapi.Group {
 		{Name: "IDs and compare-exchange", Routes: describeIDs()},
 		{Name: "Export and import", Routes: describeTransfer()},
 		{Name: "Database management", Routes: describeDatabase()},
+		{Name: "Tasks", Routes: describeTasks()},
 		{Name: "Database diagnostics", Routes: describeInside()},
 		{Name: "Server-wide database management", Routes: describeDatabases()},
 		{Name: "Operations", Routes: describeOperations()},

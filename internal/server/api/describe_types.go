@@ -106,6 +106,11 @@ func types() []openapi.Type {
 			Running: object[], Slow: Event[], Files: {File: string, Recent: Event[]}[]}`},
 		{Name: "PackageFiles", Is: `{Files: {Name: string, Holds: string}[]}`},
 		{Name: "JobRun", Means: "One run of a background job.", Is: `{Start: time, Duration: number, Processed: int, Error?: string}`},
+		{Name: "TaskList", Is: `{NodeTag: string, HasLeader: bool, Tasks: Task[]}`},
+		{Name: "Task", Means: "Background work that one node does for all replicas of a database.", Is: `{Database: string, Name: string, Kind: string, Key: int,
+			State: 'Active' | 'Failing' | 'Starting' | 'Moving' | 'Paused' | 'Stopped', Owner: string | null, Why: string, Holder: string | null, Term: int,
+			PreferredNode: string | null, Pinned: bool, Paused: bool, Position: string | null, Seekable: bool, Processed: int, LastProgress: time | null,
+			Lag: {Items: int, More: bool, Since: time | null} | null, LastError: {At: time, Node: string, Message: string} | null}`},
 		{Name: "StorageReport", Is: `{Results: {Name: string, Type: string, Report: {
 			DataFile: {AllocatedSpaceInBytes: int, UsedSpaceInBytes: int, FreeSpaceInBytes: int, PreallocatedSpaceInBytes: int, BeyondFileInBytes: int, BitmapBytes: int, ReservedBytes: int},
 			Journals: {Name: string, AllocatedSpaceInBytes: int}[], TempFiles: {Name: string, AllocatedSpaceInBytes: int}[], Structures: object[],

@@ -121,6 +121,13 @@ func routes() []route {
 		{"POST", "/admin/secrets", isOperator, (*handler).postSecret},
 		{"GET", "/admin/secrets/generate", isOperator, (*handler).getNewSecret},
 
+		{"GET", "/admin/cluster/tasks", isOperator, (*handler).getClusterTasks},
+		{"GET", "/databases/{db}/tasks/status", mayRead, (*handler).getTasks},
+		{"POST", "/databases/{db}/admin/tasks/pause", mayAdmin, (*handler).pauseTask},
+		{"POST", "/databases/{db}/admin/tasks/resume", mayAdmin, (*handler).resumeTask},
+		{"POST", "/databases/{db}/admin/tasks/restart", mayAdmin, (*handler).restartTask},
+		{"POST", "/databases/{db}/admin/tasks/assign", mayAdmin, (*handler).assignTask},
+
 		{"GET", "/databases/{db}/healthcheck", mayRead, (*handler).getHealth},
 		{"GET", "/databases/{db}/info/tcp", mayRead, (*handler).getInfoTCP},
 		{"GET", "/databases/{db}/admin/record", mayAdmin, (*handler).getOwnRecord},

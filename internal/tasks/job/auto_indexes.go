@@ -27,7 +27,7 @@ var autoIndexCleanup = Job{
 			} else if cmd.Remove, next = o.DB.Indexes().Obsolete(); len(cmd.Remove) == 0 {
 				return 0, nil
 			}
-			_, err := o.Propose(ctx, cluster.Proposal{Command: cmd})
+			_, err := o.Cluster.Propose(ctx, cluster.Proposal{Command: cmd})
 			if _, missing := errors.AsType[*state.DatabaseMissingError](err); missing {
 				return 0, nil // its indexes go with it
 			}

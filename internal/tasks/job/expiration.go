@@ -2,6 +2,7 @@ package job
 
 import (
 	"context"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
@@ -21,8 +22,21 @@ func onSchedule(on docstore.Schedule) func(Options, []byte) (Plan, error) {
 		if err != nil || c == nil {
 			return Plan{}, err
 		}
-		return Plan{Every: c.Every, Pass: func(ctx context.Context) (int64, error) {
-			return expiry.Apply(ctx, o.DB, on, o.Now(), c.ItemsMax)
-		}}, nil
+		pass := func(ctx context.Context) (int64, error) {
+			now := o.Now()
+			done, err := expiry.Apply(ctx, o.ownedDB(), on, now, c.ItemsMax)
+			if err == nil && done > 0 && done != c.ItemsMax {
+				o.Task.Advance(timePosition(now))
+			}
+			return done, err
+		}
+		lag := func(string) (Lag, error) {
+			due, since, err := expiry.CountDue(o.DB, on, o.Now(), lagItemsMax)
+			return lagOf(due, since), err
+		}
+		return Plan{Every: c.Every, Pass: pass, Lag: lag}, nil
 	}
 }
+
+// timePosition is the position of a task that has done all that was due at a time. It is for operators: what is left to do, each replica knows by itself.
+func timePosition(at time.Time) string { return at.UTC().Format(time.RFC3339) }

@@ -1,17 +1,35 @@
 package job
 
-import "slices"
+import (
+	"context"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
 
 // Set is all jobs of one open database. Its methods may be called by any number of goroutines.
-type Set struct{ all []*work }
+type Set struct {
+	o   Options
+	all []*work
+}
 
 // New returns the jobs of a database, none of which has started.
 func New(o Options) *Set { return newSet(jobs, o) }
 
 func newSet(table []Job, o Options) *Set {
-	s := &Set{}
+	claims := newBatch(o, func(all []state.TaskClaim) state.Command {
+		return state.ClaimTasks{Name: o.DB.Name(), DatabaseID: o.DatabaseID, Tag: o.Cluster.Tag(), Claims: all}
+	})
+	saves := newBatch(o, func(all []state.TaskSave) state.Command {
+		return state.SaveTasks{Name: o.DB.Name(), DatabaseID: o.DatabaseID, Tag: o.Cluster.Tag(), Saves: all}
+	})
+	s := &Set{o: o}
 	for _, j := range table {
-		s.all = append(s.all, newWork(j, o))
+		own := o
+		if j.Place == OneNode {
+			own.Task = &Task{name: j.taskName(), o: o, claims: claims, saves: saves, moved: make(chan struct{}, 1), stop: func() {}}
+		}
+		s.all = append(s.all, newWork(j, own))
 	}
 	return s
 }
@@ -28,6 +46,13 @@ func (s *Set) Follow(member func(name string) []byte) {
 func (s *Set) Close() {
 	for _, w := range slices.Backward(s.all) {
 		w.close()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), s.o.ElectionTimeout)
+	defer cancel()
+	for _, w := range s.all {
+		if w.o.Task != nil {
+			w.o.Task.saveLast(ctx)
+		}
 	}
 }
 

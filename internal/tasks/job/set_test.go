@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
@@ -42,7 +43,14 @@ type bench struct {
 func start(t *testing.T, table []job.Job) *bench {
 	t.Helper()
 	b := &bench{t: t, db: databasetest.Open(t, time.Now())}
-	o := job.Options{DB: b.db.DB, Now: time.Now, Owns: func() bool { return !b.others.Load() }, CleanTombstonesEvery: time.Minute, Logger: slog.New(slog.NewTextHandler(&b.log, &slog.HandlerOptions{
+	first := func() string {
+		if b.others.Load() {
+			return "B"
+		}
+		return "A"
+	}
+	node := newGroup(t, state.FirstVersion, "A", "B").nodes["A"]
+	o := job.Options{DB: b.db.DB, DatabaseID: groupID, Cluster: node, Now: time.Now, FirstLive: first, CleanTombstonesEvery: time.Minute, Logger: slog.New(slog.NewTextHandler(&b.log, &slog.HandlerOptions{
 		ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 			if a.Key == slog.TimeKey {
 				return slog.Attr{}
@@ -200,7 +208,7 @@ func TestSet_GoesOnAfterAFailure(t *testing.T) {
 	})
 }
 
-// What one node does for all copies is left to another one for as long as that is there.
+// At the first cluster version, what one node does for all copies is left to another one for as long as that is there.
 func TestSet_LeavesWorkToAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		passes := int64(0)

@@ -2,11 +2,14 @@ package job
 
 import (
 	"context"
+	"io"
 	"log/slog"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
 // jobs is what each open database has done to it in the background. They start in this order, and end in the reverse.
@@ -26,12 +29,17 @@ type Job struct {
 	Place Place
 	// Member is the one of the database's record that configures the job. Empty: nothing there does.
 	Member string
-	// Plan reads the text of that member, a JSON object; empty and null are no configuration. A Plan without Pass is nothing to do.
+	// Plan reads the text of that member, a JSON object; empty and null are no configuration. A Plan without Pass is nothing to do. That of a task is also asked for
+	// with empty Options, to list tasks: only the functions in the Plan use them.
 	Plan func(o Options, text []byte) (Plan, error)
+	// Seek returns the position for a point that an operator names, or a *PointError. Nil: the task restarts from the beginning only.
+	Seek func(from string) (position string, err error)
 
 	// What the log says, as constants: of a configuration that Plan refuses, and of a pass that fails.
 	Refused, Failed string
 }
+
+func (j *Job) taskName() state.TaskName { return state.TaskName{Kind: j.Name, Name: j.Name} }
 
 // Place says who runs a job, of the nodes that have the database.
 type Place string
@@ -39,27 +47,48 @@ type Place string
 // The places.
 const (
 	EachNode Place = "EachNode" // it looks after the copy of the node
-	OneNode  Place = "OneNode"  // what it writes is for all copies
+	OneNode  Place = "OneNode"  // what it writes is for all copies: a task
 )
 
 // Plan is what a configuration asks for.
 type Plan struct {
 	Every time.Duration // from the start of a pass to that of the next
-	// Pass does what is due, and returns of how many things it was. It ends soon after ctx. What it leaves undone, the next does.
+	// Pass does what is due, and returns of how many things it was. It ends soon after ctx. What it leaves undone, the next does. A task that streams stays in one pass.
 	Pass func(ctx context.Context) (done int64, err error)
 
 	// Next, if there is one, says after each pass when to look again, in the place of Every; and Wake begins a pass earlier.
 	Next func() time.Duration
 	Wake <-chan struct{}
+
+	// Lag, if there is one, tells what a task at a position has yet to do. Any node of the database calls it, beside passes.
+	Lag func(position string) (Lag, error)
 }
 
-// Options says what jobs work with. All fields are required.
+// Options says what jobs work with.
 type Options struct {
-	DB      *database.DB
-	Propose func(context.Context, cluster.Proposal) (cluster.Result, error) // has the cluster decide
-	Now     func() time.Time
-	Logger  *slog.Logger
-	Owns    func() bool // tells whether jobs whose place is OneNode are up to this one, as it looks right now
+	DB         *database.DB
+	DatabaseID string // in the cluster's state
+	Cluster    Cluster
+	Now        func() time.Time
+	Logger     *slog.Logger
+	// FirstLive returns the tag of the node that runs tasks while the cluster's version has no claims, as it looks right now.
+	FirstLive func() string
+	// Keys returns keys that seal progress, for one use, and Random is fit for their nonces. Nil: the database is not encrypted.
+	Keys   func() *crypt.Outside
+	Random io.Reader
 
+	ElectionTimeout      time.Duration // of the cluster
 	CleanTombstonesEvery time.Duration // longer than snapshots are held
+
+	// Task is set by the Set, for a job whose place is OneNode.
+	Task *Task
+}
+
+// Cluster is what jobs need of a *cluster.Cluster.
+type Cluster interface {
+	Tag() string
+	Changed() (*state.State, <-chan struct{})
+	HasLeader() (bool, <-chan struct{})
+	Barrier(ctx context.Context) error
+	Propose(ctx context.Context, p cluster.Proposal) (cluster.Result, error)
 }

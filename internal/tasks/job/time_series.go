@@ -17,8 +17,14 @@ var timeSeriesPolicies = Job{
 		if err != nil || c.IsIdle() {
 			return Plan{}, err
 		}
-		return Plan{Every: c.CheckFrequency(), Pass: func(ctx context.Context) (int64, error) {
-			return rollup.Apply(ctx, o.DB, c, o.Now())
-		}}, nil
+		pass := func(ctx context.Context) (int64, error) {
+			now := o.Now()
+			done, err := rollup.Apply(ctx, o.ownedDB(), c, now)
+			if err == nil && done > 0 && ctx.Err() == nil {
+				o.Task.Advance(timePosition(now))
+			}
+			return done, err
+		}
+		return Plan{Every: c.CheckFrequency(), Pass: pass}, nil // no lag: counting it would read all series
 	},
 }

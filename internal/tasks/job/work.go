@@ -71,7 +71,16 @@ func (w *work) follow(member func(name string) []byte) {
 	w.change(func(s *State) { s.Enabled = true })
 	ctx, cancel := context.WithCancel(context.Background())
 	w.cancel = cancel
-	w.running.Go(func() { w.run(ctx, plan) })
+	w.running.Go(func() {
+		if w.o.Task == nil {
+			w.run(ctx, plan)
+			return
+		}
+		w.o.Task.own(ctx, func(held context.Context) {
+			w.run(held, plan)
+			w.change(func(s *State) { s.Next = time.Time{} })
+		})
+	})
 }
 
 func (w *work) close() {
@@ -105,7 +114,7 @@ func (w *work) run(ctx context.Context, p Plan) {
 		case <-ctx.Done():
 			return
 		}
-		if w.job.Place == OneNode && !w.o.Owns() {
+		if w.isLeftToFirst() {
 			clock.Reset(p.Every)
 			w.change(func(s *State) { s.Next = w.o.Now().Add(p.Every) })
 			continue
@@ -126,6 +135,12 @@ func (w *work) run(ctx context.Context, p Plan) {
 	}
 }
 
+// isLeftToFirst tells whether another node makes the next pass, in a cluster whose version has no claims.
+func (w *work) isLeftToFirst() bool {
+	now, _ := w.o.Cluster.Changed()
+	return w.o.Task != nil && modeOf(now) == firstLive && w.o.FirstLive() != w.o.Cluster.Tag()
+}
+
 // pass makes one pass. A failure is logged; one that comes of the end of ctx is none.
 func (w *work) pass(ctx context.Context, p Plan) Run {
 	start, began := w.o.Now(), time.Now()
@@ -136,5 +151,10 @@ func (w *work) pass(ctx context.Context, p Plan) Run {
 	if err != nil {
 		w.o.Logger.Warn(w.job.Failed, "db", w.o.DB.Name(), "err", err) //nolint:sloglint // a constant of the table
 	}
-	return Run{Start: start, Duration: time.Since(began), Done: done, Err: err}
+	run := Run{Start: start, Duration: time.Since(began), Done: done, Err: err}
+	if w.o.Task != nil {
+		tag := w.o.Cluster.Tag()
+		w.o.Task.change(func(p Progress) Progress { return p.after(run, tag) })
+	}
+	return run
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -25,12 +26,20 @@ type conflict struct {
 	vector   string // over which a write decides
 }
 
+// Database is a *database.DB, or one that checks something before each write.
+type Database interface {
+	Store() *bundle.Store
+	View(read func(*storage.ReadTx) error) error
+	Do(ctx context.Context, cmd database.Command) error
+	Scripts() (*script.Engine, script.Limits)
+}
+
 // Resolver resolves the conflicts of a database that a configuration decides. For one goroutine.
 type Resolver struct {
-	DB     *database.DB
+	DB     Database
 	Config *Configuration
 
-	after int64 // etag of the last version that it has looked at: a conflict that stays costs nothing until its next version comes
+	After int64 // etag of the last version that it has looked at: a conflict that stays costs nothing until its next version comes
 }
 
 // Pass looks at the conflicts with new versions, and returns how many it has resolved. A script that fails does not end the pass; the error tells of the first one.
@@ -54,7 +63,7 @@ func (r *Resolver) Pass(ctx context.Context) (done int64, failed error) {
 				return done, err
 			}
 		}
-		if r.after = etag; resolved {
+		if r.After = etag; resolved {
 			done++
 		}
 	}
@@ -63,7 +72,7 @@ func (r *Resolver) Pass(ctx context.Context) (done int64, failed error) {
 // next reads the conflict of the next version; nil if there is none.
 func (r *Resolver) next() (found *conflict, etag int64, err error) {
 	err = r.DB.View(func(tx *storage.ReadTx) error {
-		for v, err := range r.DB.Store().VersionsSince(tx, r.after) {
+		for v, err := range r.DB.Store().VersionsSince(tx, r.After) {
 			if err != nil {
 				return err
 			}
@@ -194,7 +203,7 @@ func placed(err error) error {
 }
 
 // run returns what a script makes of the versions: no data for a deletion. It is not decided when the script returns nothing.
-func run(ctx context.Context, db *database.DB, text string, versions []docstore.Version) (data jsondoc.Doc, decided bool, err error) {
+func run(ctx context.Context, db Database, text string, versions []docstore.Version) (data jsondoc.Doc, decided bool, err error) {
 	engine, limits := db.Scripts()
 	if engine == nil {
 		return nil, false, errors.New("this database was opened without an engine for scripts")

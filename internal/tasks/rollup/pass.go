@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -14,9 +15,16 @@ import (
 // dueMax is how many series are looked up at once, before the first of them is worked on: some hundred bytes each.
 const dueMax = 1024
 
+// Database is a *database.DB, or one that checks something before each write.
+type Database interface {
+	Store() *bundle.Store
+	View(read func(*storage.ReadTx) error) error
+	Do(ctx context.Context, cmd database.Command) error
+}
+
 // Apply does everything that the policies of c have to do at now, and returns in how many series it was. A series that fails does not stop the others; errors of all are joined.
 // It ends early with ctx.
-func Apply(ctx context.Context, db *database.DB, c *timeseries.Configuration, now time.Time) (done int64, err error) {
+func Apply(ctx context.Context, db Database, c *timeseries.Configuration, now time.Time) (done int64, err error) {
 	at := timeseries.InstantOf(now)
 	var failed []error
 	var last *seriesstore.Record
@@ -43,7 +51,7 @@ func Apply(ctx context.Context, db *database.DB, c *timeseries.Configuration, no
 }
 
 // dueAfter returns the next series that have something due, behind last; nil begins with the first.
-func dueAfter(db *database.DB, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record) (due []seriesstore.Record, err error) {
+func dueAfter(db Database, c *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record) (due []seriesstore.Record, err error) {
 	err = db.View(func(tx *storage.ReadTx) error {
 		for r, err := range db.Store().DueSeries(tx, c, now, last) {
 			if err != nil {
@@ -59,7 +67,7 @@ func dueAfter(db *database.DB, c *timeseries.Configuration, now timeseries.Insta
 }
 
 // applyTo works on one series until nothing is due, a transaction at a time.
-func applyTo(ctx context.Context, db *database.DB, c *timeseries.Configuration, now timeseries.Instant, r *seriesstore.Record) error {
+func applyTo(ctx context.Context, db Database, c *timeseries.Configuration, now timeseries.Instant, r *seriesstore.Record) error {
 	cmd := database.ApplySeriesPolicies{ID: r.Document, Name: r.Name, Policies: c, Now: now, More: true}
 	for cmd.More {
 		if err := db.Do(ctx, &cmd); err != nil {

@@ -1,0 +1,140 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+func newTaskCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "task",
+		Short: "List, pause, restart and move background tasks",
+		Example: `  rookery task list http://127.0.0.1:8080
+  rookery task pause http://127.0.0.1:8080/shop Expiration
+  rookery task assign http://127.0.0.1:8080/shop Expiration B --pin`,
+	}
+	restart := onTask("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position", "restart", "restarted", 2)
+	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to")
+	assign := onTask("assign URL/DATABASE TASK NODE", "Set the preferred node of a task", "assign", "assigned", 3)
+	assign.Flags().Bool("pin", false, "never run the task on another node")
+	cmd.AddCommand(
+		newTaskListCommand(), restart, assign,
+		onTask("pause URL/DATABASE TASK", "Pause a task", "pause", "paused", 2),
+		onTask("resume URL/DATABASE TASK", "Resume a paused task", "resume", "resumed", 2),
+		onTask("unassign URL/DATABASE TASK", "Remove the preferred node of a task", "assign", "unassigned", 2),
+	)
+	return cmd
+}
+
+// remoteTask is what a node tells of a task.
+type remoteTask struct {
+	Database, Name, State, Owner, Why, Position string
+	Processed                                   int64
+	Lag                                         *struct {
+		Items int64
+		More  bool
+	}
+	LastError struct{ Message string }
+}
+
+// row returns the columns of the table.
+func (t *remoteTask) row() any {
+	lag := ""
+	if t.Lag != nil {
+		if lag = strconv.FormatInt(t.Lag.Items, 10); t.Lag.More {
+			lag += "+"
+		}
+	}
+	return struct {
+		Database, Task, State, Owner, Why, Position string
+		Processed                                   int64
+		Lag, LastError                              string
+	}{t.Database, t.Name, t.State, t.Owner, t.Why, t.Position, t.Processed, lag, t.LastError.Message}
+}
+
+func newTaskListCommand() *cobra.Command {
+	return withOutput(&cobra.Command{
+		Use: "list URL[/DATABASE]", Short: "List tasks with their owners, progress and lag", Args: cobra.ExactArgs(1),
+		Long: "List tasks with their owners, progress and lag: of one database, which needs only read access to it, or of all.\n" +
+			"The formats json and ndjson have all properties of the API.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			from, path, err := taskListAt(args[0])
+			if err != nil {
+				return err
+			}
+			var got struct {
+				NodeTag   string
+				HasLeader bool
+				Tasks     []json.RawMessage
+			}
+			if err := from.get(cmd.Context(), path, nil, &got); err != nil {
+				return err
+			}
+			if !got.HasLeader {
+				fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has no leader: this list may be out of date.\n", got.NodeTag)
+			}
+			if len(got.Tasks) == 0 {
+				fmt.Fprintln(cmd.ErrOrStderr(), "No tasks. Configure expiration, refresh, time series policies or conflict resolution to get one.")
+			}
+			return showTasks(cmd, got.Tasks)
+		},
+	})
+}
+
+// taskListAt returns where the tasks are listed that a URL asks for.
+func taskListAt(text string) (remoteDatabase, string, error) {
+	if u, err := url.Parse(text); err == nil && u.Host != "" && strings.Trim(u.Path, "/") == "" {
+		return remoteDatabase{base: u.Scheme + "://" + u.Host}, "/admin/cluster/tasks", nil
+	}
+	db, err := parseDatabaseURL(text)
+	return db, "/tasks/status", err
+}
+
+func showTasks(cmd *cobra.Command, tasks []json.RawMessage) error {
+	form, err := outputForm(cmd.Flag("output").Value.String(), isTerminal(cmd.OutOrStdout()))
+	if err != nil {
+		return err
+	}
+	if form == "json" || form == "ndjson" {
+		return printRows(cmd.OutOrStdout(), form, tasks)
+	}
+	rows := make([]any, len(tasks))
+	for i, text := range tasks {
+		var t remoteTask
+		if err := json.Unmarshal(text, &t); err != nil {
+			return err
+		}
+		rows[i] = t.row()
+	}
+	return show(cmd, rows)
+}
+
+// onTask returns a command that posts to a route of a task. Its arguments are the database, the task and, if there are three, a node.
+func onTask(use, short, route, did string, arguments int) *cobra.Command {
+	return onIndexes(use, short, cobra.ExactArgs(arguments), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+		params := url.Values{"name": args[:1], "node": args[1:]}
+		for _, name := range []string{"from", "pin"} {
+			if flag := cmd.Flags().Lookup(name); flag != nil {
+				params.Set(name, flag.Value.String())
+			}
+		}
+		resp, err := db.send(cmd.Context(), http.MethodPost, "/admin/tasks/"+route, params, nil, "")
+		if err != nil {
+			return err
+		}
+		var got struct{ Task remoteTask }
+		if err := errors.Join(json.NewDecoder(resp.Body).Decode(&got), resp.Body.Close()); err != nil {
+			return err
+		}
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", got.Task.Name, did, cmp.Or(got.Task.Owner, "none"), got.Task.Why)
+		return err
+	})
+}

@@ -1,0 +1,99 @@
+package state
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"slices"
+)
+
+// TaskName tells a task from the others of its database.
+type TaskName struct{ Kind, Name string }
+
+// Task is what the cluster has decided about work that one member of a database group does for all. What the work is, the record says.
+type Task struct {
+	TaskName
+
+	Mentor string `json:",omitempty"` // tag of the preferred node
+	Pinned bool   `json:",omitempty"` // no other node runs it
+	Paused bool   `json:",omitempty"`
+
+	// Term is the index of the entry that claimed or restarted it last; 0 when none has.
+	Term uint64 `json:",omitempty"`
+	// Holder is the node that has claimed it in that term; empty when that has released it, and after a restart.
+	Holder string `json:",omitempty"`
+	// Progress is where the next holder goes on. Only the nodes of the database read it: that of an encrypted one is sealed.
+	Progress []byte `json:",omitempty"`
+	// Sequence is that of the last save in this term.
+	Sequence uint64 `json:",omitempty"`
+}
+
+// Key returns the number from which the owner is computed. JavaScript reads it without loss.
+func (n TaskName) Key() uint64 {
+	sum := sha256.Sum256([]byte(n.Kind + "/" + n.Name))
+	return binary.BigEndian.Uint64(sum[:]) >> 11
+}
+
+// Task returns the task with a name. One that nothing was decided about has its defaults, so a configuration alone makes a task.
+func (d *Database) Task(name TaskName) Task {
+	if i := d.findTask(name); i >= 0 {
+		return d.Tasks[i]
+	}
+	return Task{TaskName: name}
+}
+
+func (d *Database) findTask(name TaskName) int {
+	return slices.IndexFunc(d.Tasks, func(t Task) bool { return t.TaskName == name })
+}
+
+// TaskOwner returns the node that is to run t, unless it is paused.
+func (s *State) TaskOwner(d *Database, t Task) Ownership {
+	if len(s.Nodes) == 1 { // whatever was wished for nodes that have left
+		return Ownership{Tag: s.Nodes[0].Tag, Why: "only node"}
+	}
+	return s.Owner(d, Work{Key: t.Key(), Mentor: t.Mentor, Pinned: t.Pinned})
+}
+
+// withOwnTasks returns a copy of d whose tasks may be changed. The etag stays: tasks are no part of what clients read and put as the record.
+func (d *Database) withOwnTasks() *Database {
+	next := *d
+	next.Tasks = slices.Clone(d.Tasks)
+	return &next
+}
+
+// putTask stores t in a Database that nobody else has yet.
+func (d *Database) putTask(t Task) error {
+	if err := t.check(); err != nil {
+		return err
+	}
+	switch i := d.findTask(t.TaskName); {
+	case i >= 0:
+		d.Tasks[i] = t
+	case len(d.Tasks) >= tasksMax:
+		return &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("a database has at most %d tasks", tasksMax)}
+	default:
+		d.Tasks = append(d.Tasks, t)
+	}
+	return nil
+}
+
+func (t *Task) check() error {
+	switch {
+	case t.Kind == "" || t.Name == "" || len(t.Kind)+len(t.Name) > taskNameBytesMax:
+		return &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("needs a kind and a name of at most %d bytes together", taskNameBytesMax)}
+	case len(t.Progress) > TaskProgressBytesMax:
+		return &InvalidCommandError{Field: "Progress", Why: fmt.Sprintf("has %d bytes, and the limit is %d", len(t.Progress), TaskProgressBytesMax)}
+	case t.Pinned && t.Mentor == "":
+		return &InvalidCommandError{Field: "Pinned", Why: "needs a preferred node"}
+	}
+	return nil
+}
+
+const (
+	// tasksMax bounds the tasks of a database: each save copies their list.
+	tasksMax = 1024
+	// taskNameBytesMax bounds the kind and the name of a task together.
+	taskNameBytesMax = 512
+	// TaskProgressBytesMax bounds what a task saves: every node keeps it in memory, and in each snapshot.
+	TaskProgressBytesMax = 64 << 10
+)

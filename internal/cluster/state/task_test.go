@@ -1,0 +1,94 @@
+package state_test
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// Only the owner claims, only the holder saves, and progress goes back only by a restart.
+func TestTasks_AreFencedByTheirTerm(t *testing.T) {
+	const id = "kR0AAAAAAAAAAAAAAAAAAA"
+	name := state.TaskName{Kind: "Expiration", Name: "Expiration"}
+	s, err := state.New("cluster", state.Node{Tag: "A"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Nodes = append(s.Nodes, state.Node{Tag: "B"})
+	do := func(want bool, cmd state.Command) uint64 {
+		t.Helper()
+		var result state.Result
+		s, result = state.Apply(s, state.Entry{Index: s.Index + 1, Command: cmd})
+		if got := result.Err == nil && (len(result.Outcomes) == 0 || result.Outcomes[0].Done); got != want {
+			t.Errorf("%+v: got %+v, want done: %t", cmd, result, want)
+		}
+		return result.Index
+	}
+	claim := func(tag string, after uint64) state.Command {
+		return state.ClaimTasks{Name: "db", DatabaseID: id, Tag: tag, Claims: []state.TaskClaim{{Task: name, After: after}}}
+	}
+	save := func(tag string, term, sequence uint64, progress string) state.Command {
+		return state.SaveTasks{Name: "db", DatabaseID: id, Tag: tag, Saves: []state.TaskSave{{Task: name, Term: term, Sequence: sequence, Progress: []byte(progress)}}}
+	}
+	change := func(c state.ChangeTask) state.Command {
+		c.Name, c.DatabaseID, c.Task = "db", id, name
+		return c
+	}
+	wantProgress := func(in *state.State, want string) {
+		t.Helper()
+		if d, _ := in.Database("db"); string(d.Task(name).Progress) != want {
+			t.Errorf("got %+v, want the progress %q", d.Task(name), want)
+		}
+	}
+	do(true, state.RaiseVersion{To: state.ObserverVersion})
+	etag := do(true, state.CreateDatabase{Name: "db", ReplicationFactor: 2, DatabaseID: id, TopologyID: id, ClusterTransactionID: id})
+	do(false, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "C"}}))
+	do(false, change(state.ChangeTask{Assign: &state.Assignment{Pinned: true}}))
+	do(true, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "A"}}))
+	do(false, claim("B", 0))
+	first := do(true, claim("A", 0))
+	do(false, claim("A", 0)) // the same claim again
+	do(true, save("A", first, 2, "two"))
+	do(true, save("A", first, 1, "one")) // overtaken
+	do(false, save("B", first, 3, "three"))
+	earlier := s
+
+	do(true, change(state.ChangeTask{Assign: &state.Assignment{Mentor: "B"}}))
+	second := do(true, claim("B", first))
+	do(false, save("A", first, 3, "three"))
+	wantProgress(s, "two")
+	do(true, save("B", second, 1, "four"))
+	third := do(true, change(state.ChangeTask{Restart: []byte("again"), Paused: new(true)}))
+	do(false, save("B", second, 2, "five"))
+	do(false, claim("B", third))
+	do(true, change(state.ChangeTask{Paused: new(false)}))
+	fourth := do(true, claim("B", third))
+	do(false, save("B", second, 2, "five")) // the same node, in its term of before
+	do(false, save("B", fourth, 1, string(make([]byte, state.TaskProgressBytesMax+1))))
+	do(false, state.ChangeTask{Name: "db", DatabaseID: "another", Task: name})
+	wantProgress(s, "again")
+	wantProgress(earlier, "two")
+
+	d, _ := s.Database("db")
+	if d.Etag != etag {
+		t.Errorf("the record's etag has gone from %d to %d", etag, d.Etag)
+	}
+	do(true, state.UpdateDatabase{Name: "db"})
+	read, err := state.DecodeState(state.AppendState(nil, s))
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, _ := read.Database("db")
+	if diff := cmp.Diff(d.Tasks, again.Tasks); diff != "" {
+		t.Errorf("after a new record and a snapshot (-want +got):\n%s", diff)
+	}
+}
+
+// The key decides the owner on nodes of all builds, so it never changes.
+func TestTaskName_KeepsItsKey(t *testing.T) {
+	if got := (state.TaskName{Kind: "Expiration", Name: "Expiration"}).Key(); got != 5573482350376303 {
+		t.Errorf("got %d", got)
+	}
+}

@@ -1,0 +1,209 @@
+package job_test
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"log/slog"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database/databasetest"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+const (
+	groupID         = "kR0AAAAAAAAAAAAAAAAAAA"
+	electionTimeout = 300 * time.Millisecond
+)
+
+// group is a cluster without Raft, in a bubble: one State, which each node sees unless it is cut off. All have the database db1.
+type group struct {
+	t    *testing.T
+	keys func() *crypt.Outside // of nodes that start from here on
+
+	mu      sync.Mutex // guards what follows, and the same of nodes
+	decided *state.State
+	nodes   map[string]*member
+	refusal error // of each proposal
+}
+
+// member is a node of a group. It implements job.Cluster.
+type member struct {
+	*job.Set
+	g   *group
+	tag string
+	db  *databasetest.DB
+
+	seen          *state.State
+	cut, noLeader bool // it hears nothing; it has noticed
+	changed       chan struct{}
+}
+
+func newGroup(t *testing.T, version int, tags ...string) *group {
+	t.Helper()
+	first, err := state.New("cluster", state.Node{Tag: tags[0]})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tag := range tags[1:] {
+		first.Nodes = append(first.Nodes, state.Node{Tag: tag})
+	}
+	g := &group{t: t, decided: first, nodes: map[string]*member{}}
+	for _, tag := range tags {
+		g.nodes[tag] = &member{g: g, tag: tag, seen: first, changed: make(chan struct{})}
+	}
+	g.decide(state.RaiseVersion{To: version})
+	g.decide(state.CreateDatabase{Name: "db1", ReplicationFactor: len(tags), DatabaseID: groupID, TopologyID: groupID, ClusterTransactionID: groupID})
+	return g
+}
+
+func (g *group) apply(cmd state.Command) state.Result {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	var result state.Result
+	g.decided, result = state.Apply(g.decided, state.Entry{Index: g.decided.Index + 1, Command: cmd, At: time.Now()})
+	for _, m := range g.nodes {
+		if !m.cut {
+			m.seen = g.decided
+			m.ring()
+		}
+	}
+	return result
+}
+
+// decide applies a command, and waits until the nodes have reacted.
+func (g *group) decide(cmd state.Command) {
+	g.t.Helper()
+	if err := g.apply(cmd).Err; err != nil {
+		g.t.Fatal(err)
+	}
+	synctest.Wait()
+}
+
+func (g *group) state() *state.State {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.decided
+}
+
+// change decides something about the task of a kind.
+func (g *group) change(kind string, cmd state.ChangeTask) {
+	g.t.Helper()
+	cmd.Name, cmd.DatabaseID, cmd.Task = "db1", groupID, state.TaskName{Kind: kind, Name: kind}
+	g.decide(cmd)
+}
+
+// prefer makes a node the owner of the task of a kind while it is there.
+func (g *group) prefer(kind, tag string) {
+	g.t.Helper()
+	g.change(kind, state.ChangeTask{Assign: &state.Assignment{Mentor: tag}})
+}
+
+// start starts the jobs of a table, or all, on each node, and has them follow fields of the record.
+func (g *group) start(table []job.Job, fields string) {
+	g.t.Helper()
+	g.decide(state.PutRecordFields{Name: "db1", Fields: json.RawMessage(fields)})
+	d, _ := g.state().Database("db1")
+	for _, m := range g.nodes {
+		m.db = databasetest.Open(g.t, time.Now())
+		o := job.Options{
+			DB: m.db.DB, DatabaseID: groupID, Cluster: m, Now: time.Now, Logger: slog.New(slog.DiscardHandler), FirstLive: func() string { return "A" },
+			Keys: g.keys, Random: rand.Reader, ElectionTimeout: electionTimeout, CleanTombstonesEvery: time.Minute,
+		}
+		if table == nil {
+			m.Set = job.New(o)
+		} else {
+			m.Set = job.NewOf(table, o)
+		}
+		g.t.Cleanup(m.db.MustClose)
+		g.t.Cleanup(m.Close)
+		if err := m.db.Indexes().Follow(nil, nil); err != nil {
+			g.t.Fatal(err)
+		}
+		m.Follow(d.Field)
+	}
+	synctest.Wait()
+}
+
+func (g *group) pass(d time.Duration) {
+	time.Sleep(d) //nolint:forbidigo // of the bubble: no time passes
+	synctest.Wait()
+}
+
+// status returns the only task as a node tells it.
+func (m *member) status() job.TaskStatus {
+	m.g.t.Helper()
+	now, _ := m.Changed()
+	d, _ := now.Database("db1")
+	list := m.Tasks(now, d)
+	if len(list) != 1 {
+		m.g.t.Fatalf("node %s has the tasks %+v, want one", m.tag, list)
+	}
+	return list[0]
+}
+
+// connect cuts the node off or lets it catch up. One that is cut off and believes in its leader is like a process that was frozen.
+func (m *member) connect(hears, hasLeader bool) {
+	m.g.mu.Lock()
+	if m.cut, m.noLeader = !hears, !hasLeader; hears {
+		m.seen = m.g.decided
+	}
+	m.ring()
+	m.g.mu.Unlock()
+	synctest.Wait()
+}
+
+func (m *member) ring() {
+	close(m.changed)
+	m.changed = make(chan struct{})
+}
+
+func (m *member) Tag() string { return m.tag }
+
+func (m *member) Changed() (*state.State, <-chan struct{}) {
+	m.g.mu.Lock()
+	defer m.g.mu.Unlock()
+	return m.seen, m.changed
+}
+
+func (m *member) HasLeader() (bool, <-chan struct{}) {
+	m.g.mu.Lock()
+	defer m.g.mu.Unlock()
+	return !m.noLeader, m.changed
+}
+
+func (m *member) Barrier(ctx context.Context) error {
+	for ctx.Err() == nil {
+		m.g.mu.Lock()
+		cut, changed := m.cut, m.changed
+		m.g.mu.Unlock()
+		if !cut {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err()
+}
+
+func (m *member) Propose(ctx context.Context, p cluster.Proposal) (cluster.Result, error) {
+	if err := m.Barrier(ctx); err != nil {
+		return cluster.Result{}, err
+	}
+	m.g.mu.Lock()
+	err := m.g.refusal
+	m.g.mu.Unlock()
+	if err != nil {
+		return cluster.Result{}, err
+	}
+	result := m.g.apply(p.Command)
+	return cluster.Result{Index: result.Index, Outcomes: result.Outcomes}, result.Err
+}

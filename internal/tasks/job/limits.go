@@ -1,0 +1,16 @@
+package job
+
+import "time"
+
+const (
+	// saveEvery is the shortest time between two saves of a task that does not ask for them: so much is done again when its owner is lost.
+	saveEvery = 5 * time.Second
+	// handOverTimeouts is how many election timeouts a new owner waits for a live holder to release a task. Then the term alone keeps them apart.
+	handOverTimeouts = 10
+	// proposeTimeouts is how many election timeouts a claim or a save may take before it is tried again.
+	proposeTimeouts = 10
+	// lagItemsMax bounds what is counted to tell the lag of a task: some milliseconds of reading.
+	lagItemsMax = 10_000
+	// errorBytesMax bounds the text of an error in the saved progress.
+	errorBytesMax = 1024
+)

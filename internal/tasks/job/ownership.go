@@ -1,0 +1,221 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// mode says what makes a node the one that runs a task.
+type mode int
+
+const (
+	byTerm    mode = iota // it has claimed the task, and has a leader
+	alone                 // there is no other node. It needs no decision, so it works when the log has no room
+	firstLive             // the cluster's version has no claims: it is the first member that it can reach
+)
+
+func modeOf(s *state.State) mode {
+	switch {
+	case len(s.Nodes) == 1:
+		return alone
+	case s.ClusterVersion() < state.ObserverVersion:
+		return firstLive
+	}
+	return byTerm
+}
+
+// view is what the cluster says about a task at one moment.
+type view struct {
+	mode      mode
+	self      string // tag of this node
+	task      state.Task
+	wanted    bool // this node is the owner, and the task is not paused
+	hasLeader bool
+	awaited   bool // another node holds it, and can release it
+
+	changed, leaderChanged <-chan struct{}
+}
+
+func (t *Task) look() view {
+	s, changed := t.o.Cluster.Changed()
+	v := view{mode: modeOf(s), self: t.o.Cluster.Tag(), changed: changed}
+	v.hasLeader, v.leaderChanged = t.o.Cluster.HasLeader()
+	d, ok := s.Database(t.o.DB.Name())
+	if !ok || d.ID != t.o.DatabaseID {
+		return v // the database is about to be closed
+	}
+	v.task = d.Task(t.name)
+	v.wanted = !v.task.Paused && (v.mode == firstLive || s.TaskOwner(d, v.task).Tag == v.self)
+	holder, ok := s.Node(v.task.Holder)
+	v.awaited = ok && holder.Tag != v.self && !holder.IsAway() && d.Topology.Has(holder.Tag)
+	return v
+}
+
+// wait returns when v may be out of date, or at a tick; nil never ticks.
+func (v *view) wait(ctx context.Context, tick <-chan time.Time) {
+	select {
+	case <-v.changed:
+	case <-v.leaderChanged:
+	case <-tick:
+	case <-ctx.Done():
+	}
+}
+
+// mayRun tells whether passes may go on.
+func (t *Task) mayRun(v view) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if v.mode == byTerm {
+		return v.wanted && v.hasLeader && v.task.Holder == v.self && v.task.Term == t.term
+	}
+	return v.wanted && (v.task.Term == t.known || v.task.Holder == v.self) // else it was restarted
+}
+
+// own calls run whenever this node holds the task, until ctx ends. The context of run ends with the hold.
+func (t *Task) own(ctx context.Context, run func(context.Context)) {
+	for t.await(ctx) {
+		held, stop := context.WithCancel(ctx)
+		t.mu.Lock()
+		t.stop, t.confirmed = stop, time.Time{}
+		t.mu.Unlock()
+		var helpers sync.WaitGroup
+		helpers.Go(func() {
+			defer stop()
+			for v := t.look(); held.Err() == nil && t.mayRun(v); v = t.look() {
+				v.wait(held, nil)
+			}
+		})
+		helpers.Go(func() { t.keepSaved(held) })
+		run(held)
+		stop()
+		helpers.Wait()
+	}
+}
+
+// await returns true when passes may begin, and false when ctx has ended. On its way it releases a task that this node is not to run, and claims one that it is.
+func (t *Task) await(ctx context.Context) bool {
+	var patience time.Time // until when the holder is waited for
+	for ctx.Err() == nil {
+		v := t.look()
+		if v.wanted && v.mode != byTerm {
+			t.adopt(v.task, 0)
+		}
+		if !v.wanted || !v.awaited {
+			patience = time.Time{}
+		} else if patience.IsZero() {
+			patience = time.Now().Add(handOverTimeouts * t.o.ElectionTimeout)
+		}
+		var err error
+		switch {
+		case t.mayRun(v):
+			return true
+		case !v.hasLeader || !v.wanted && v.task.Holder != v.self:
+			v.wait(ctx, nil)
+		case !v.wanted:
+			err = t.release(ctx, v.task.Term)
+		case time.Now().Before(patience):
+			v.wait(ctx, time.After(time.Until(patience)))
+		default:
+			err = t.claim(ctx, v.task.Term)
+		}
+		if _, overtaken := errors.AsType[*FencedError](err); err != nil && !overtaken && ctx.Err() == nil {
+			v.changed = nil // a command that fails is a change, too
+			t.o.Logger.Debug("a task is not claimed or released yet", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+			v.wait(ctx, time.After(t.o.ElectionTimeout))
+		}
+	}
+	return false
+}
+
+// claim begins a term after the one that is known.
+func (t *Task) claim(ctx context.Context, after uint64) error {
+	term, err := t.claims.propose(ctx, state.TaskClaim{Task: t.name, After: after})
+	if err != nil {
+		return err
+	}
+	v := t.look() // has the last save of the holder before
+	if term == 0 || v.task.Term != term {
+		return &FencedError{Task: t.name.Name}
+	}
+	t.mu.Lock()
+	if t.known == after { // nobody else has had it since, so the progress here is the newest
+		t.known = term
+	}
+	t.mu.Unlock()
+	t.adopt(v.task, term)
+	t.o.Logger.Info("task claimed", "db", t.o.DB.Name(), "task", t.name.Name, "term", term)
+	return nil
+}
+
+// release saves the last progress, and lets the next owner begin.
+func (t *Task) release(ctx context.Context, term uint64) error {
+	if err := t.save(ctx, term, true); err != nil {
+		return err
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.term = 0
+	return nil
+}
+
+// adopt takes over the progress of a term that is new here. claimed is that term if this process holds it, else 0.
+func (t *Task) adopt(saved state.Task, claimed uint64) {
+	progress, err := t.o.decode(saved)
+	t.mu.Lock()
+	isNew := saved.Term != t.known
+	if isNew {
+		t.known, t.progress, t.saved = saved.Term, progress, t.sequence
+	}
+	if isNew || claimed != 0 || saved.Holder == "" {
+		t.term = claimed
+	}
+	t.mu.Unlock()
+	if isNew && err != nil {
+		t.o.Logger.Warn("a task starts from the beginning, as its progress is unreadable", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+	}
+}
+
+// keepSaved saves progress at once, and then once in saveEvery at most, until ctx ends.
+func (t *Task) keepSaved(ctx context.Context) {
+	for ctx.Err() == nil {
+		s, changed := t.o.Cluster.Changed()
+		switch {
+		case t.isSaved():
+			select {
+			case <-t.moved:
+			case <-ctx.Done():
+			}
+		case s.ClusterVersion() < state.ObserverVersion: // no reason to raise it: that would end the way back to an older build
+			select {
+			case <-changed:
+			case <-ctx.Done():
+			}
+		default:
+			if err := t.Save(ctx); err != nil && ctx.Err() == nil {
+				t.o.Logger.Debug("the progress of a task is not saved yet", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+			}
+			select {
+			case <-time.After(saveEvery):
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
+// saveLast stores what is unsaved when the database closes, if that needs no claim and no wait for a leader.
+func (t *Task) saveLast(ctx context.Context) {
+	v := t.look()
+	t.mu.Lock()
+	term := t.term
+	t.mu.Unlock()
+	if t.isSaved() || !v.hasLeader || v.task.Holder != v.self || v.task.Term != term {
+		return
+	}
+	if err := t.save(ctx, term, false); err != nil {
+		t.o.Logger.Debug("the last progress of a task is not saved", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
+	}
+}

@@ -1,0 +1,328 @@
+package job_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// printer is where the effects of a task happen: it gets one page after the other, each second.
+type printer struct {
+	mu    sync.Mutex
+	pages []string // such as B3: node B has printed page 3
+}
+
+const printing = "Printing"
+
+func (p *printer) print(tag string, page int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.pages = append(p.pages, fmt.Sprint(tag, page))
+}
+
+// want compares the pages since it was asked the time before.
+func (p *printer) want(t *testing.T, want string) {
+	t.Helper()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if got := strings.Join(p.pages, " "); got != want {
+		t.Errorf("printed %q, want %q", got, want)
+	}
+	p.pages = nil
+}
+
+// startPrinting starts a task whose position is the last page. It is A's, where the cluster can say so.
+func startPrinting(g *group) *printer {
+	p := &printer{}
+	if g.state().ClusterVersion() >= state.ObserverVersion {
+		g.prefer(printing, "A")
+	}
+	g.start([]job.Job{{
+		Name: printing, Place: job.OneNode, Seek: func(from string) (string, error) { return from, nil },
+		Plan: func(o job.Options, _ []byte) (job.Plan, error) {
+			return job.Plan{Every: time.Second, Pass: func(ctx context.Context) (int64, error) {
+				if err := o.Task.Confirm(ctx); err != nil {
+					return 0, err
+				}
+				last, _ := strconv.Atoi(o.Task.Position())
+				p.print(o.Cluster.Tag(), last+1)
+				o.Task.Advance(strconv.Itoa(last + 1))
+				return 1, nil
+			}}, nil
+		},
+	}}, `{}`)
+	return p
+}
+
+func wantStatus(t *testing.T, m *member, want string) {
+	t.Helper()
+	s := m.status()
+	if got := fmt.Sprintf("%s on %s (%s) at %s", s.State, s.Owner.Tag, s.Owner.Why, s.Progress.Position); got != want {
+		t.Errorf("node %s tells %q, want %q", m.tag, got, want)
+	}
+}
+
+// On a planned move, and over a pause, nothing is done twice.
+func TestTask_IsHandedOver(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.ObserverVersion, "A", "B", "C")
+		p := startPrinting(g)
+		g.pass(2 * time.Second)
+		p.want(t, "A1 A2 A3")
+		g.prefer(printing, "B")
+		g.pass(time.Second)
+		p.want(t, "B4 B5")
+		g.change(printing, state.ChangeTask{Paused: new(true)})
+		g.pass(time.Minute)
+		p.want(t, "")
+		for _, m := range g.nodes {
+			wantStatus(t, m, "Paused on B (preferred node) at 5")
+		}
+		g.prefer(printing, "C")
+		g.change(printing, state.ChangeTask{Paused: new(false)})
+		p.want(t, "C6")
+		if diff := cmp.Diff(g.nodes["A"].status(), g.nodes["C"].status()); diff != "" {
+			t.Errorf("the nodes differ (-A +C):\n%s", diff)
+		}
+	})
+}
+
+// An owner without a leader stops at once. The next one goes on from the last save, and gives the task back later.
+func TestTask_GoesOnWhenItsOwnerIsLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.ObserverVersion, "A", "B")
+		p := startPrinting(g)
+		g.pass(7500 * time.Millisecond)
+		p.want(t, "A1 A2 A3 A4 A5 A6 A7 A8")
+		saved, _ := strconv.Atoi(g.nodes["B"].status().Progress.Position)
+		if saved < 5 || saved > 6 { // the save and a pass were due together
+			t.Fatalf("page %d is saved, want that of second 5", saved)
+		}
+		g.nodes["A"].connect(false, false)
+		if next := g.nodes["A"].States()[0].Next; !next.IsZero() {
+			t.Errorf("without a leader, a pass is planned for %v", next)
+		}
+		g.pass(time.Minute)
+		p.want(t, "")
+		g.decide(state.SetAway{Tag: "A", Away: true})
+		g.pass(time.Second)
+		p.want(t, fmt.Sprintf("B%d B%d", saved+1, saved+2))
+		g.nodes["A"].connect(true, true)
+		p.want(t, "")
+		g.decide(state.SetAway{Tag: "A"})
+		p.want(t, fmt.Sprint("A", saved+3))
+	})
+}
+
+// A node that still takes itself for the owner does nothing more, and its progress does not count.
+func TestTask_FencesAFrozenOwner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.ObserverVersion, "A", "B")
+		p := startPrinting(g)
+		g.pass(5500 * time.Millisecond)
+		p.pages = nil
+		g.nodes["A"].connect(false, true)
+		g.decide(state.SetAway{Tag: "A", Away: true})
+		g.pass(20 * time.Second)
+		if got := g.nodes["A"].status().Task.Holder; got != "A" {
+			t.Fatalf("A takes %q for the holder, so there were not two", got)
+		}
+		before := g.nodes["B"].status()
+		g.nodes["A"].connect(true, true)
+		if got := strings.Join(p.pages, " "); strings.Contains(got, "A") || len(p.pages) != 21 {
+			t.Errorf("printed %s, want 21 pages by B", got)
+		}
+		if diff := cmp.Diff(before, g.nodes["A"].status()); diff != "" {
+			t.Errorf("(-before +after):\n%s", diff)
+		}
+	})
+}
+
+// A holder that is not away and does not release the task is waited for, but not for long.
+func TestTask_IsTakenFromAStuckHolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.ObserverVersion, "A", "B")
+		p := startPrinting(g)
+		g.nodes["A"].Close()
+		g.prefer(printing, "B")
+		g.pass(9 * electionTimeout)
+		p.want(t, "A1")
+		wantStatus(t, g.nodes["B"], "Moving on B (preferred node) at 1")
+		g.pass(electionTimeout)
+		p.want(t, "B2")
+	})
+}
+
+func TestTask_StaysWithTheNodeItIsPinnedTo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.ObserverVersion, "A", "B")
+		p := startPrinting(g)
+		g.change(printing, state.ChangeTask{Assign: &state.Assignment{Mentor: "A", Pinned: true}})
+		g.decide(state.SetAway{Tag: "A", Away: true})
+		g.pass(time.Minute)
+		p.want(t, "A1")
+		wantStatus(t, g.nodes["B"], "Stopped on  (pinned to A, which is away) at 1")
+	})
+}
+
+func TestTask_RestartsFromAPoint(t *testing.T) {
+	for _, tags := range [][]string{{"A"}, {"A", "B"}} {
+		synctest.Test(t, func(t *testing.T) {
+			g := newGroup(t, state.ObserverVersion, tags...)
+			p, last := startPrinting(g), g.nodes[tags[len(tags)-1]]
+			g.pass(time.Second)
+			p.want(t, "A1 A2")
+			for _, c := range [][2]string{{"40", "A41 A42"}, {job.Beginning, "A1 A2"}} {
+				progress, err := last.Restart(last.status(), c[0])
+				if err != nil {
+					t.Fatal(err)
+				}
+				g.change(printing, state.ChangeTask{Restart: progress})
+				g.pass(time.Second)
+				p.want(t, c[1])
+			}
+		})
+	}
+}
+
+// A single node needs no decision, and at the first version none is asked for.
+func TestTask_RunsWithoutTheLog(t *testing.T) {
+	f := func(version int, refusal error, tags ...string) {
+		t.Helper()
+		synctest.Test(t, func(t *testing.T) {
+			g := newGroup(t, version, tags...)
+			g.refusal = refusal
+			g.nodes["A"].connect(true, false)
+			p := startPrinting(g)
+			g.pass(6 * time.Second)
+			p.want(t, "A1 A2 A3 A4 A5 A6 A7")
+			if s := g.nodes["A"].status(); s.State != job.Active || s.Progress.Position != "7" || s.Task.Term != 0 {
+				t.Errorf("got %+v, want it active at 7, without a term", s)
+			}
+		})
+	}
+	f(state.FirstVersion, nil, "A")
+	f(state.FirstVersion, nil, "A", "B")
+	f(state.ObserverVersion, errors.New("disk full"), "A")
+}
+
+// When the version is raised, the task goes from the first member to its owner.
+func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.FirstVersion, "A", "B")
+		p := startPrinting(g)
+		g.decide(state.RaiseVersion{To: state.ObserverVersion})
+		s := g.nodes["A"].status()
+		if s.State != job.Active || s.Task.Holder != s.Owner.Tag {
+			t.Errorf("got %+v, want it held by its owner", s)
+		}
+		p.pages = nil
+		g.pass(3 * time.Second)
+		if len(p.pages) != 3 {
+			t.Errorf("printed %v, want one page a second", p.pages)
+		}
+	})
+}
+
+// What Save has returned for is never repeated, and terms grow.
+func TestTask_SavesOnRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.ObserverVersion, "A", "B")
+		g.prefer(printing, "A")
+		held := make(chan *job.Task, 1)
+		g.start([]job.Job{{Name: printing, Place: job.OneNode, Plan: func(o job.Options, _ []byte) (job.Plan, error) {
+			return job.Plan{Pass: func(ctx context.Context) (int64, error) { held <- o.Task; <-ctx.Done(); return 0, nil }}, nil
+		}}}, `{}`)
+		first := <-held
+		old, err := first.Term(t.Context())
+		for _, position := range []string{"1", "2", "3"} {
+			first.Advance(position)
+			err = errors.Join(err, first.Save(t.Context()))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		g.nodes["A"].connect(false, true)
+		g.decide(state.SetAway{Tag: "A", Away: true})
+		second := <-held
+		if term, err := second.Term(t.Context()); err != nil || term <= old || second.Position() != "3" {
+			t.Errorf("got term %d at %q, %v; want one after %d at 3", term, second.Position(), err, old)
+		}
+		g.nodes["A"].connect(true, true)
+		first.Advance("4")
+		if _, fenced := errors.AsType[*job.FencedError](first.Save(t.Context())); !fenced {
+			t.Error("the save of the old owner is not fenced")
+		}
+	})
+}
+
+// Expiration runs on one node, all tell its lag, and it costs no entries while there is nothing to do.
+func TestExpiration_IsATask(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.ObserverVersion, "A", "B")
+		g.prefer("Expiration", "B")
+		g.start(nil, `{"Expiration":{"DeleteFrequencyInSec":10}}`)
+		due := time.Now().UTC()
+		for _, m := range g.nodes {
+			m.db.MustPut("a", fmt.Sprintf(`{"@metadata":{"@expires":%q}}`, due.Format(time.RFC3339)))
+		}
+		g.pass(16 * time.Second)
+		for tag, want := range map[string]job.Lag{"A": {Items: 1, Since: due}, "B": {}} { // nothing replicates here
+			s := g.nodes[tag].status()
+			if diff := cmp.Diff(&want, s.Lag); diff != "" || s.Progress.Processed != 1 {
+				t.Errorf("node %s tells %+v (-want +got):\n%s", tag, s, diff)
+			}
+		}
+		before := g.state().Index
+		g.pass(10 * time.Minute)
+		if got := g.state().Index - before; got != 0 {
+			t.Errorf("an idle task has made %d entries", got)
+		}
+		g.nodes["B"].db.MustPut("b", fmt.Sprintf(`{"@metadata":{"@expires":%q}}`, due.Format(time.RFC3339)))
+		g.nodes["B"].connect(false, true)
+		g.pass(time.Minute)
+		if got := g.nodes["B"].status().Lag.Items; got != 1 {
+			t.Error("a document was deleted by a node that cannot confirm its ownership")
+		}
+	})
+}
+
+// All nodes tell the last error. The cluster keeps that of an encrypted database sealed, and one that repeats is saved once.
+func TestTask_TellsItsError(t *testing.T) {
+	for _, encrypted := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			g := newGroup(t, state.ObserverVersion, "A", "B")
+			if encrypted {
+				g.keys = func() *crypt.Outside { return crypt.NewOutside(&[crypt.KeyBytes]byte{1}, groupID) }
+			}
+			g.prefer("Counting", "A")
+			began := time.Now().UTC()
+			g.start([]job.Job{counting(func(context.Context) (int64, error) { return 0, errors.New("patients/7 is broken") })}, `{"Count":1}`)
+			before := g.state().Index
+			g.pass(time.Minute)
+			s := g.nodes["B"].status()
+			if diff := cmp.Diff(job.Failure{At: began, Node: "A", Message: "patients/7 is broken"}, s.Progress.LastError); diff != "" || s.State != job.Failing {
+				t.Errorf("it is %s (-want +got):\n%s", s.State, diff)
+			}
+			if readable := bytes.Contains(s.Task.Progress, []byte("patients")); readable == encrypted {
+				t.Errorf("encrypted: %t, and the cluster has %q", encrypted, s.Task.Progress)
+			}
+			if got := g.state().Index - before; got != 0 {
+				t.Errorf("the same error has made %d more entries", got)
+			}
+		})
+	}
+}

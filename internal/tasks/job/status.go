@@ -1,0 +1,189 @@
+package job
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// TaskStatus is how a task stands in the cluster. All but Lag comes from the cluster's state, so all nodes tell the same.
+type TaskStatus struct {
+	Task     state.Task
+	Owner    state.Ownership
+	State    TaskState
+	Progress Progress
+	Seekable bool // it restarts from a position, not only from the beginning
+	Lag      *Lag // by this node's replica; nil without one
+}
+
+// TaskState sums up how a task stands.
+type TaskState string
+
+// The states of a task.
+const (
+	Active   TaskState = "Active"
+	Failing  TaskState = "Failing"  // its last pass has failed
+	Starting TaskState = "Starting" // its owner has not claimed it yet
+	Moving   TaskState = "Moving"   // another node than its owner still holds it
+	Paused   TaskState = "Paused"
+	Stopped  TaskState = "Stopped" // no node can run it
+)
+
+// Lag is what a task has yet to do.
+type Lag struct {
+	Items int64     // lagItemsMax at most
+	More  bool      // counting has stopped there
+	Since time.Time // when the oldest became due; zero when that is not known
+}
+
+func lagOf(items int64, since time.Time) Lag {
+	return Lag{Items: items, More: items >= lagItemsMax, Since: since}
+}
+
+// Beginning is the point from which each task can restart.
+const Beginning = "beginning"
+
+// TaskMissingError reports a task that a database does not have.
+type TaskMissingError struct {
+	Name   string
+	Others []string // that it has
+}
+
+// Kind implements the fault package's contract.
+func (e *TaskMissingError) Kind() fault.Kind { return fault.NotFound }
+
+func (e *TaskMissingError) Error() string {
+	if len(e.Others) == 0 {
+		return fmt.Sprintf("task %q does not exist: the database has no tasks", e.Name)
+	}
+	return fmt.Sprintf("task %q does not exist: the database has %s", e.Name, strings.Join(e.Others, ", "))
+}
+
+// PointError reports a point from which a task cannot restart.
+type PointError struct{ From, Want string }
+
+// Kind implements the fault package's contract.
+func (e *PointError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *PointError) Error() string {
+	return fmt.Sprintf("the task cannot restart from %q: use %s", e.From, e.Want)
+}
+
+// Tasks returns the tasks of a database on a node that has no open replica of it: without lag, and without the progress of an encrypted one.
+func Tasks(s *state.State, d *state.Database) []TaskStatus {
+	var list []TaskStatus
+	for _, j := range jobs {
+		if _, ok := j.planTask(Options{}, d); ok {
+			t := d.Task(j.taskName())
+			progress, _ := (&Options{}).decode(t) // a sealed one stays empty
+			list = append(list, j.status(s, d, progress))
+		}
+	}
+	return list
+}
+
+// Tasks returns the tasks of the set's database, in the order of the table.
+func (s *Set) Tasks(now *state.State, d *state.Database) []TaskStatus {
+	var list []TaskStatus
+	for _, w := range s.all {
+		plan, ok := w.job.planTask(w.o, d)
+		if !ok {
+			continue
+		}
+		status := w.job.status(now, d, w.o.Task.newest(now, d))
+		if modeOf(now) == firstLive {
+			status.Owner.Tag = w.o.FirstLive()
+		}
+		if plan.Lag != nil {
+			if lag, err := plan.Lag(status.Progress.Position); err == nil { // else the database has failed or closes, which is told elsewhere
+				status.Lag = &lag
+			}
+		}
+		list = append(list, status)
+	}
+	return list
+}
+
+// planTask returns the plan of j if the record makes a task of it.
+func (j *Job) planTask(o Options, d *state.Database) (Plan, bool) {
+	if j.Place != OneNode {
+		return Plan{}, false
+	}
+	plan, err := j.Plan(o, d.Field(j.Member))
+	return plan, err == nil && plan.Pass != nil
+}
+
+// newest returns the saved progress. Where nothing has to be saved, this node may know more.
+func (t *Task) newest(s *state.State, d *state.Database) Progress {
+	saved := d.Task(t.name)
+	t.mu.Lock()
+	progress, known := t.progress, t.known
+	t.mu.Unlock()
+	if modeOf(s) != byTerm && known == saved.Term {
+		return progress
+	}
+	progress, err := t.o.decode(saved)
+	if err != nil {
+		progress.LastError = Failure{At: t.o.Now().UTC(), Node: t.o.Cluster.Tag(), Message: err.Error()}
+	}
+	return progress
+}
+
+func (j *Job) status(s *state.State, d *state.Database, p Progress) TaskStatus {
+	t, mode := d.Task(j.taskName()), modeOf(s)
+	status := TaskStatus{Task: t, Owner: s.TaskOwner(d, t), State: Active, Progress: p, Seekable: j.Seek != nil}
+	switch {
+	case d.Disabled:
+		status.Owner = state.Ownership{Why: "the database is disabled"}
+	case mode == firstLive && len(d.Topology.Members) > 0:
+		status.Owner = state.Ownership{Tag: d.Topology.Members[0], Why: "first reachable member, until the cluster is upgraded"}
+	}
+	switch {
+	case t.Paused:
+		status.State = Paused
+	case status.Owner.Tag == "":
+		status.State = Stopped
+	case mode == byTerm && t.Holder == "":
+		status.State = Starting
+	case mode == byTerm && t.Holder != status.Owner.Tag:
+		status.State = Moving
+	case p.Failing:
+		status.State = Failing
+	}
+	return status
+}
+
+// Find returns the task with a name, in any case. The error is a *TaskMissingError.
+func Find(list []TaskStatus, name string) (TaskStatus, error) {
+	missing := &TaskMissingError{Name: name}
+	for _, t := range list {
+		if strings.EqualFold(t.Task.Name, name) {
+			return t, nil
+		}
+		missing.Others = append(missing.Others, t.Task.Name)
+	}
+	return TaskStatus{}, missing
+}
+
+// Restart returns the progress with which a task of the set restarts from a point, for state.ChangeTask. Errors: *PointError, *TaskMissingError.
+func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
+	i := slices.IndexFunc(s.all, func(w *work) bool { return w.job.taskName() == t.Task.TaskName })
+	if i < 0 {
+		return nil, &TaskMissingError{Name: t.Task.Name}
+	}
+	w, p := s.all[i], t.Progress
+	switch p.Position, p.Failing = "", false; {
+	case from == Beginning:
+	case w.job.Seek == nil:
+		return nil, &PointError{From: from, Want: Beginning + ", as it has no other position to go back to"}
+	default:
+		if p.Position, err = w.job.Seek(from); err != nil {
+			return nil, err
+		}
+	}
+	return w.o.encode(t.Task.TaskName, p)
+}

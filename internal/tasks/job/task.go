@@ -1,0 +1,195 @@
+package job
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+)
+
+// Task is this node's hold on a task, as its passes use it. Its methods may be called by any number of goroutines.
+type Task struct {
+	name   state.TaskName
+	o      Options
+	claims *batch[state.TaskClaim]
+	saves  *batch[state.TaskSave]
+	moved  chan struct{} // capacity 1: the progress has changed
+
+	claiming sync.Mutex // held while Term claims, so that passes and saves get the same term
+
+	mu        sync.Mutex // guards what follows
+	term      uint64     // that this process has claimed; 0: none
+	known     uint64     // the term that progress goes on from
+	progress  Progress
+	sequence  uint64    // counts the changes of progress
+	saved     uint64    // the sequence that the cluster has
+	confirmed time.Time // when the leader was last asked; by the monotonic clock
+	stop      func()    // ends the passes that run
+}
+
+// FencedError reports that this node does not hold a task any more.
+type FencedError struct{ Task string }
+
+// Kind implements the fault package's contract.
+func (e *FencedError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *FencedError) Error() string { return fmt.Sprintf("this node no longer owns task %s", e.Task) }
+
+// Position returns where the task stands: where the owner before left it, or where Advance has put it.
+func (t *Task) Position() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.progress.Position
+}
+
+// Advance says that all up to a position is done. It is saved within saveEvery, and when the task moves.
+func (t *Task) Advance(position string) {
+	t.change(func(p Progress) Progress {
+		p.Position = position
+		return p
+	})
+}
+
+func (t *Task) change(to func(Progress) Progress) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if next := to(t.progress); next != t.progress {
+		t.progress = next
+		t.sequence++
+		t.ring()
+	}
+}
+
+func (t *Task) ring() {
+	select {
+	case t.moved <- struct{}{}:
+	default:
+	}
+}
+
+// Confirm comes before each effect. It returns nil when the leader has confirmed within the last half election timeout that nothing was decided that ends this node's hold. So
+// a process that was frozen finds out before it acts. It costs no entry in the log. After a *FencedError the context of the pass has ended.
+func (t *Task) Confirm(ctx context.Context) error {
+	t.mu.Lock()
+	last := t.confirmed
+	t.mu.Unlock()
+	if t.look().mode == byTerm && time.Since(last) >= t.o.ElectionTimeout/2 {
+		asked := time.Now()
+		if err := t.o.Cluster.Barrier(ctx); err != nil {
+			return err
+		}
+		t.mu.Lock()
+		t.confirmed = asked
+		t.mu.Unlock()
+	}
+	if !t.mayRun(t.look()) {
+		return t.fence()
+	}
+	return ctx.Err()
+}
+
+// fence ends the passes.
+func (t *Task) fence() error {
+	t.mu.Lock()
+	stop := t.stop
+	t.mu.Unlock()
+	stop()
+	return &FencedError{Task: t.name.Name}
+}
+
+// Term returns the fencing number for an effect that must happen once: that of each later owner is higher, and the place of the effect refuses lower ones. It needs cluster
+// version 2, to which it raises a node that is alone. Errors: *FencedError, and those of the cluster.
+func (t *Task) Term(ctx context.Context) (uint64, error) {
+	t.claiming.Lock()
+	defer t.claiming.Unlock()
+	v := t.look()
+	t.mu.Lock()
+	term, after := t.term, t.known
+	t.mu.Unlock()
+	switch {
+	case term != 0:
+		return term, nil
+	case v.mode == byTerm: // it was claimed before its first pass, and has been released
+		return 0, t.fence()
+	case v.task.Holder == v.self: // by a claim whose answer was lost
+		after = v.task.Term
+	}
+	term, err := t.claims.propose(ctx, state.TaskClaim{Task: t.name, After: after})
+	if err != nil {
+		return 0, err
+	}
+	if term == 0 {
+		return 0, t.fence()
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.term, t.known = term, term
+	return term, nil
+}
+
+// Save returns when the cluster has the position, so that no later owner repeats what is before it. Errors are those of Term.
+func (t *Task) Save(ctx context.Context) error {
+	term, err := t.Term(ctx)
+	if err != nil {
+		return err
+	}
+	return t.save(ctx, term, false)
+}
+
+// save stores the progress in a term, if that is one that this process has claimed.
+func (t *Task) save(ctx context.Context, term uint64, release bool) (err error) {
+	save := state.TaskSave{Task: t.name, Term: term, Release: release}
+	t.mu.Lock()
+	progress := t.progress
+	if t.term == term && t.sequence > t.saved {
+		save.Sequence = t.sequence
+	}
+	t.mu.Unlock()
+	if save.Sequence > 0 {
+		save.Progress, err = t.o.encode(t.name, progress)
+		if err == nil && len(save.Progress) > state.TaskProgressBytesMax { // the cluster would refuse the saves of other tasks with it
+			save.Progress, err = nil, fmt.Errorf("the progress of task %s has more than %d bytes", t.name.Name, state.TaskProgressBytesMax)
+		}
+		if err != nil && !release {
+			return err
+		}
+	}
+	index, err := t.saves.propose(ctx, save)
+	if err != nil {
+		return err
+	}
+	if index == 0 {
+		return t.fence()
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.saved = max(t.saved, save.Sequence)
+	return nil
+}
+
+// isSaved tells whether the cluster has all progress.
+func (t *Task) isSaved() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.sequence == t.saved
+}
+
+// ownedDB is the database as the passes of a task use it: each write is confirmed first.
+type ownedDB struct {
+	*database.DB
+	task *Task
+}
+
+func (o *Options) ownedDB() ownedDB { return ownedDB{DB: o.DB, task: o.Task} }
+
+// Do writes unless this node has lost the task.
+func (db ownedDB) Do(ctx context.Context, cmd database.Command) error {
+	if err := db.task.Confirm(ctx); err != nil {
+		return err
+	}
+	return db.DB.Do(ctx, cmd)
+}

@@ -1,0 +1,27 @@
+package resolution
+
+import (
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Open counts the documents that are in conflict, up to most, and tells since when the oldest of those is.
+func Open(db *database.DB, most int64) (count int64, since time.Time, err error) {
+	err = db.View(func(tx *storage.ReadTx) error {
+		for versions, err := range db.Store().InConflict(tx, "") {
+			if err != nil {
+				return err
+			}
+			if at := latest(versions).LastModified; count == 0 || at.Before(since) {
+				since = at
+			}
+			if count++; count == most {
+				break
+			}
+		}
+		return nil
+	})
+	return count, since, err
+}

@@ -1,0 +1,82 @@
+package simulation_test
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// taskActs give tasks work, and move them about.
+var taskActs = []act{
+	{"put expiring", 5, putExpiring},
+	{"change task", 4, changeTask},
+}
+
+// taskNames are the tasks that newDatabase configures.
+var taskNames = []string{"Expiration", "ConflictResolution"}
+
+func putExpiring(c *client) error {
+	return c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint("expiring/", c.number), Data: c.text(`{"@metadata":{"@collection":"Expiring","@expires":"1990-01-01T00:00:00Z"}}`)}})
+}
+
+func changeTask(c *client) error {
+	var change server.TaskChange
+	switch nodes := c.l.Cluster().State().Nodes; c.rand.IntN(4) {
+	case 0:
+		change.Paused = new(c.rand.IntN(2) == 0)
+	case 1:
+		change.RestartFrom = job.Beginning
+	default:
+		change.Assign = &state.Assignment{Mentor: nodes[c.rand.IntN(len(nodes))].Tag, Pinned: c.rand.IntN(4) == 0}
+	}
+	name := taskNames[c.rand.IntN(len(taskNames))]
+	c.about = " " + name
+	_, err := c.l.ChangeTask(c.ctx, "", dbName, name, change)
+	return c.live(err)
+}
+
+// checkTasks resumes all tasks. Then each runs on exactly one node, all nodes name that one, and nothing is left to expire.
+func (w *world) checkTasks(size int) {
+	w.until("each task has one owner", 2*agreeWithin, func() string {
+		for _, name := range taskNames {
+			if why := w.taskProblem(size, name); why != "" {
+				return name + ": " + why
+			}
+		}
+		return ""
+	})
+}
+
+func (w *world) taskProblem(size int, name string) string {
+	var owners, running []string
+	for i, n := range w.nodes {
+		l := n.now()
+		if i >= size && !w.holdsDatabase(n) {
+			continue
+		}
+		if l.db(w.t.Context()) == nil {
+			return n.address + " has the database not open"
+		}
+		t, err := l.Task(dbName, name)
+		if err == nil && t.Task.Paused {
+			_, err = l.ChangeTask(w.t.Context(), "", dbName, name, server.TaskChange{Paused: new(false)})
+		}
+		if err != nil || t.State != job.Active || name == "Expiration" && (t.Lag == nil || t.Lag.Items > 0) {
+			return fmt.Sprintf("%s tells %s on %+v with the lag %+v, %v", n.address, t.State, t.Owner, t.Lag, err)
+		}
+		owners = append(owners, t.Owner.Tag)
+		jobs, _ := l.Jobs(w.t.Context(), dbName)
+		if slices.ContainsFunc(jobs, func(s job.State) bool { return s.Name == name && !s.Next.IsZero() }) {
+			running = append(running, l.NodeTag())
+		}
+	}
+	if owners = slices.Compact(owners); len(owners) != 1 || !slices.Equal(owners, running) {
+		return fmt.Sprintf("the nodes name %v, and it runs on %v", owners, running)
+	}
+	return ""
+}
