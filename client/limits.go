@@ -82,6 +82,13 @@ const (
 	// tokenAttemptsMax is how often a request is sent: with an expired token, with one whose key has just been replaced, and with a valid one.
 	tokenAttemptsMax = 3
 
+	// A lock is the compare-exchange value of its name behind lockPrefix. Its default lease outlasts an election and a failover many times. Waiters look ten times in a
+	// lease, and at least once in lockPollMax.
+	lockPrefix       = "locks/"
+	lockLeaseDefault = 15 * time.Second
+	lockLeaseMin     = 100 * time.Millisecond
+	lockPollMax      = 500 * time.Millisecond
+
 	// idleConnsPerNode is how many connections to one node are kept open for later requests.
 	idleConnsPerNode = 64
 )

@@ -77,6 +77,7 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 		return &AnswerError{a.url, fmt.Errorf("%d results for %d commands", len(body.Results), len(commands))}
 	}
 	s.store.noteRaftIndex(body.TransactionIndex)
+	s.transactionIndex = body.TransactionIndex
 	return s.saved(commands, body.Results)
 }
 

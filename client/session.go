@@ -20,6 +20,8 @@ type Session struct {
 	position string // of its writes
 	pending  pendingSave
 
+	transactionIndex int64 // of its last cluster-wide save
+
 	entities []*entity               // tracked, in the order in which they came
 	byID     map[string]*entity      // by idKey; those whose id the server will complete are not in it
 	byDoc    map[any]*entity         // by pointer

@@ -1,0 +1,191 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery"
+	"github.com/rookerydb/rookery/client"
+)
+
+const lease = 3 * time.Second
+
+// process is a store whose requests a test can hold up, or leave without their answers.
+type process struct {
+	*client.Store
+	next http.RoundTripper
+
+	frozen atomic.Pointer[chan struct{}] // requests arrive when it is closed
+	deaf   atomic.Bool                   // changes arrive, and their answers do not
+}
+
+func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
+	if thawed := p.frozen.Load(); thawed != nil {
+		<-*thawed
+		r = r.WithContext(context.WithoutCancel(r.Context()))
+	}
+	resp, err := p.next.RoundTrip(r)
+	if err == nil && r.Method != http.MethodGet && p.deaf.Load() {
+		return nil, errors.Join(errors.New("connection reset"), resp.Body.Close())
+	}
+	return resp, err
+}
+
+func (p *process) freeze() (thaw func()) {
+	thawed := make(chan struct{})
+	p.frozen.Store(&thawed)
+	return func() { p.frozen.Store(nil); close(thawed) }
+}
+
+func (p *process) mustLock(t *testing.T) *client.Lock {
+	t.Helper()
+	l, err := p.Lock(t.Context(), "report", client.LockOptions{Lease: lease})
+	must(t, err)
+	return l
+}
+
+// write stores a document under a lock.
+func (p *process) write(ctx context.Context, l *client.Lock, id string) error {
+	s := p.SessionWith(client.SessionOptions{ClusterWide: true})
+	if err := s.Store(ctx, &user{Name: "Ada"}, id); err != nil {
+		return err
+	}
+	return l.SaveChanges(ctx, s)
+}
+
+// withProcesses runs a test in a bubble, with two processes that use one database.
+func withProcesses(t *testing.T, test func(t *testing.T, one, two *process)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		node, err := rookery.Open(rookery.Options{})
+		must(t, err)
+		defer func() { must(t, node.Close()) }()
+		var both [2]process
+		for i := range both {
+			p := &both[i]
+			p.next = node.HTTPClient().Transport
+			p.Store, err = node.StoreWith(t.Context(), client.Config{URLs: []string{"http://rookery.invalid"}, Database: "db", HTTPClient: &http.Client{Transport: p}})
+			must(t, err)
+		}
+		test(t, &both[0], &both[1])
+	})
+}
+
+func TestLock_HasOneHolder(t *testing.T) {
+	withProcesses(t, func(t *testing.T, one, two *process) {
+		first := one.mustLock(t)
+		_, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{})
+		must(t, err)
+		want(t, ok, false)
+		waiting, cancel := context.WithTimeout(t.Context(), 5*lease)
+		defer cancel()
+		if _, err := two.Lock(waiting, "report", client.LockOptions{Lease: time.Second}); !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatalf("a lock that is renewed was not waited for: %v", err)
+		}
+		must(t, first.Err())
+		must(t, one.write(t.Context(), first, "users/1"))
+		must(t, one.write(t.Context(), first, "users/2"))
+		wantAs[*client.ConcurrencyError](t, one.write(t.Context(), first, "users/1")) // about the document: the lock stays
+		must(t, one.write(t.Context(), first, "users/3"))
+		wantAs[*client.UsageError](t, first.SaveChanges(t.Context(), one.Session()))
+
+		must(t, first.Release(t.Context()))
+		wantAs[*client.LockLostError](t, context.Cause(first.Context()))
+		second, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{})
+		must(t, err)
+		if !ok || second.Fence() <= first.Fence() {
+			t.Fatalf("after the release: got it: %t, with a fence that has not grown", ok)
+		}
+		must(t, first.Release(t.Context()))
+		must(t, two.write(t.Context(), second, "users/4"))
+		must(t, two.Close(t.Context()))
+		wantAs[*client.LockLostError](t, second.Err())
+	})
+}
+
+// The holder freezes after its last look at the lock, with a write on its way.
+func TestLock_RefusesAFrozenHolder(t *testing.T) {
+	withProcesses(t, func(t *testing.T, one, two *process) {
+		first := one.mustLock(t)
+		thaw := one.freeze()
+		late := make(chan error)
+		go func() { late <- one.write(t.Context(), first, "users/late") }()
+		synctest.Wait()
+
+		second, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{Lease: 100 * time.Millisecond}) // the holder's lease counts
+		must(t, err)
+		if !ok || second.Fence() <= first.Fence() || first.Context().Err() == nil {
+			t.Errorf("taken over: %t; the context of the old holder: %v", ok, first.Context().Err())
+		}
+		thaw()
+		wantAs[*client.LockLostError](t, <-late)
+		must(t, first.Release(t.Context()))
+		must(t, two.write(t.Context(), second, "users/second"))
+		exists, err := two.Session().Exists(t.Context(), "users/late")
+		must(t, err)
+		want(t, exists, false)
+	})
+}
+
+// A request that arrives and gets no answer changes the index behind the holder's back.
+func TestLock_OutlivesLostAnswers(t *testing.T) {
+	withProcesses(t, func(t *testing.T, one, _ *process) {
+		l := one.mustLock(t)
+		one.deaf.Store(true)
+		<-time.After(lease / 2)
+		one.deaf.Store(false)
+		must(t, one.write(t.Context(), l, "users/1"))
+		one.deaf.Store(true)
+		<-time.After(lease / 4)
+		one.deaf.Store(false)
+		<-time.After(3 * lease)
+		must(t, l.Err())
+	})
+}
+
+func TestLock_IsLostWithItsValue(t *testing.T) {
+	withProcesses(t, func(t *testing.T, one, two *process) {
+		l := one.mustLock(t)
+		_, ok, err := client.DeleteValue[any](t.Context(), two.Store, "locks/report", l.Fence())
+		must(t, err)
+		want(t, ok, true)
+		<-l.Context().Done()
+		if err := l.Err(); !strings.Contains(err.Error(), "deleted") {
+			t.Error(err)
+		}
+		_, err = two.Lock(t.Context(), "report", client.LockOptions{Lease: time.Millisecond})
+		wantAs[*client.UsageError](t, err)
+	})
+}
+
+func TestLock_IsTakenInTurns(t *testing.T) {
+	withProcesses(t, func(t *testing.T, one, two *process) {
+		var holders, fence atomic.Int64
+		var all sync.WaitGroup
+		for _, p := range []*process{one, two, one, two, one, two} {
+			all.Go(func() {
+				l, err := p.Lock(t.Context(), "report", client.LockOptions{Lease: lease})
+				if err != nil {
+					t.Error(err)
+					return
+				}
+				if holders.Add(1) != 1 || fence.Swap(l.Fence()) >= l.Fence() {
+					t.Error("there are two holders, or the fence has not grown")
+				}
+				<-time.After(lease + time.Second)
+				holders.Add(-1)
+				if err := errors.Join(l.Err(), l.Release(t.Context())); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		all.Wait()
+	})
+}
