@@ -234,6 +234,14 @@ histories: ## check what clients of three real nodes see in HISTORY_ROUNDS of ki
 		-binary $(CURDIR)/bin/histories/rookery -out $(CURDIR)/bin/histories -rounds $(HISTORY_ROUNDS) $(if $(SEED),-seed $(SEED))
 	go test -count=1 -vet=off $(TAGS) -run TestMatrix_SeveralNodes ./test/isolation
 
+# The first commit that builds and replicates databases, and the last one without a cluster version.
+OLD ?= 9d545a88 d2d8c154
+
+.PHONY: upgrade
+upgrade: ## upgrade three real nodes under load from each commit in OLD, roll back, and switch on; prints the longest pause of each step
+	go build $(TAGS) -o bin/upgrade/ ./cmd/rookery
+	go test -count=1 -vet=off $(TAGS) -timeout 20m -v ./test/upgrade -binary $(CURDIR)/bin/upgrade/rookery -old '$(OLD)' -out $(CURDIR)/bin/upgrade
+
 .PHONY: simulation
 simulation: ## whole nodes in virtual time, with all that can happen to them: SEEDS of them, from FIRST on; PLANTED names a fault to look for
 	go run ./test/simulation/repeatable bin/repeatable

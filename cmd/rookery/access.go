@@ -54,6 +54,7 @@ var commandsAccess = map[string]commandAccess{
 	"cluster remove":  callsAPI("DELETE /admin/cluster/node", access.AdminCluster),
 	"cluster promote": callsAPI("POST /admin/cluster/promote", access.AdminCluster),
 	"cluster demote":  callsAPI("POST /admin/cluster/demote", access.AdminCluster),
+	"cluster upgrade": callsAPI("POST /admin/cluster/upgrade", access.AdminCluster),
 	"cluster recover": usesFiles,
 
 	"cert create": callsAPI("POST /admin/certificates", access.Operate),

@@ -50,6 +50,7 @@ func newClusterCommand() *cobra.Command {
 		},
 		newEventsCommand(),
 		newRecoverCommand(), newTokenCommand(),
+		newUpgradeCommand(),
 	)
 	cmd.AddCommand(newObserverCommands()...)
 	return cmd

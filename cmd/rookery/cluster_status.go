@@ -14,6 +14,7 @@ import (
 
 // seenCluster is what a node tells of the whole cluster.
 type seenCluster struct {
+	Upgrade           seenUpgrade
 	ObserverSuspended bool
 	Nodes             []struct {
 		Tag, URL, Role string
@@ -68,7 +69,7 @@ func clusterStatus(cmd *cobra.Command, args []string) error {
 	if form != "table" {
 		return show(cmd, seen.nodes())
 	}
-	for _, rows := range [][]any{seen.nodeLines(time.Now()), seen.suspension(), seen.catchingUp(), seen.lags(), seen.events()} {
+	for _, rows := range [][]any{seen.nodeLines(time.Now()), seen.Upgrade.notice(), seen.suspension(), seen.catchingUp(), seen.lags(), seen.events()} {
 		if len(rows) == 0 {
 			continue
 		}

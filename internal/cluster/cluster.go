@@ -35,8 +35,12 @@ type Options struct {
 	Network transport.Network
 	// Guard checks the credentials of other nodes; nil: there are none.
 	Guard transport.Guard
-	// Settings are those that must be equal on all nodes.
-	Settings map[string]string
+	// Settings are those that should be equal on all nodes, and EqualAtJoin names those that must be for a node to join.
+	Settings    map[string]string
+	EqualAtJoin []string
+	// Build is the version of the product, for other nodes. VersionMax is the highest cluster version that this node agrees to; 0: any.
+	Build      string
+	VersionMax int
 	// Services are what other nodes can open a connection for with Dial, besides those of the cluster itself.
 	Services map[string]transport.Service
 	// PulseSilence is the time without a word after which another node is connected to anew; 0 means 15 s. Some election timeouts are good.

@@ -34,7 +34,7 @@ func (c *Cluster) openEndpoint() {
 	}
 	maps.Copy(services, o.Services)
 	c.endpoint = transport.New(transport.Options{
-		Network: o.Network, Guard: o.Guard, Logger: o.Logger, Now: o.Now, Rand: c.newRand(), Self: c.self, Settings: o.Settings, PulseSilence: o.PulseSilence,
+		Network: o.Network, Guard: o.Guard, Logger: o.Logger, Now: o.Now, Rand: c.newRand(), Self: c.self, Settings: o.Settings, EqualAtJoin: o.EqualAtJoin, PulseSilence: o.PulseSilence,
 		Addresses: c.addressesOf, Admit: c.admit, Services: services,
 		Receive: func(from uint64, message []byte) {
 			c.noteHeard(from, message)
@@ -109,7 +109,7 @@ func (c *Cluster) self() transport.Identity {
 	node, _ := s.Node(id.Tag)
 	return transport.Identity{
 		ClusterID: s.ClusterID, RaftID: id.RaftID, Tag: id.Tag, Instance: id.Instance, Address: *c.address.Load(), URL: node.URL, Recoveries: s.Recoveries,
-		Starts: id.Starts, Runs: id.Runs,
+		Starts: id.Starts, Runs: id.Runs, Build: c.options.Build, NewestVersion: state.NewestVersion, AllowedVersion: c.options.VersionMax,
 	}
 }
 
@@ -147,6 +147,9 @@ func (c *Cluster) admit(from transport.Identity) error {
 				Reason: fmt.Sprintf("node %s was removed from the cluster", n.Tag), Remedy: "add it again if it shall take part", Removed: true,
 			}
 		}
+	}
+	if refused := tooOld(from, now.ClusterVersion()); refused != nil {
+		return refused
 	}
 	return c.checkRun(from)
 }

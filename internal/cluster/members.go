@@ -172,7 +172,10 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 	if node, ok := now.NodeByID(peer.RaftID); ok && peer.ClusterID == now.ClusterID { // the State has no instance of the first node
 		return MemberResult{Index: now.Index, Tag: node.Tag}, nil
 	}
-	if err := c.raiseIfAlone(ctx); err != nil { // a new cluster begins with all features
+	if err := c.raiseIfAlone(ctx, buildOf(peer).Reach()); err != nil { // a new cluster begins with all features that both nodes have
+		return MemberResult{}, err
+	}
+	if err := c.checkNewcomer(peer, n.Address); err != nil {
 		return MemberResult{}, err
 	}
 	id := c.newTicket()
@@ -190,6 +193,10 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 		return MemberResult{}, err
 	}
 	tag := result.Outcomes[0].Name
+	if refused := c.checkNewcomer(peer, n.Address); refused != nil { // the version was raised a moment before; the node has heard nothing yet
+		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: tag}}, raft.Remove, id)
+		return MemberResult{}, errors.Join(refused, err)
+	}
 	node, _ := c.State().Node(tag)
 	return MemberResult{Index: result.Index, Tag: tag}, c.adoptSoon(ctx, node)
 }

@@ -36,6 +36,7 @@ func (s *Server) ClusterOverview() ClusterOverview {
 			n.Record, n.Err = peers.DecodeRecord(told[j].Text)
 		}
 	}
+	s.addDifferences(&o)
 	return o
 }
 

@@ -8,7 +8,6 @@ import (
 	"io"
 	"log/slog"
 	mathrand "math/rand/v2"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -155,10 +154,11 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	s.ticker = time.NewTicker(s.config.Cluster.ElectionTimeout / ticksPerElection)
 	peers := security.NewPeers(o.Network)
 	network, guard := s.networkOf(o.Network, peers)
+	compared, equalAtJoin := s.config.Compared()
 	var err error
 	s.cluster, err = cluster.Open(cluster.Options{
 		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C, NodeURL: o.URL, Network: network, Guard: guard, Services: s.services(),
-		Settings:        map[string]string{"Cluster.ElectionTimeoutInMs": strconv.FormatInt(s.config.Cluster.ElectionTimeout.Milliseconds(), 10)},
+		Settings: compared, EqualAtJoin: equalAtJoin, Build: s.version, VersionMax: s.config.Cluster.VersionMax,
 		PulseSilence:    pulseSilence * s.config.Cluster.ElectionTimeout,
 		CommandBytesMax: s.config.Cluster.CommandBytesMax, IgnoreInvalidJournal: s.config.Storage.IgnoreInvalidJournal,
 		SlowIOAfter:   s.config.Storage.SlowIOAfter,
@@ -191,6 +191,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	s.follows.Go(func() { s.watchCluster(ctx) })
 	s.follows.Go(func() { s.observe(ctx) })
 	s.follows.Go(func() { s.followCatchUps(ctx) })
+	s.follows.Go(func() { s.compareNodes(ctx) })
 	if s.machine != nil {
 		keeper := newMemoryKeeper(s)
 		s.follows.Go(func() { keeper.run(ctx) })

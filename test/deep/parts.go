@@ -38,6 +38,11 @@ var parts = []part{
 		run:      []string{"make", "histories"},
 	},
 	{
+		name: "upgrade", proves: "nodes of this build and of older ones work together under load, and lose nothing in upgrades and rollbacks",
+		packages: []string{binary, "./test/upgrade"},
+		run:      []string{"make", "upgrade"},
+	},
+	{
 		name: "clients", proves: "both official Node.js clients, servers killed 30 times, and the commands work with the real binary",
 		packages: []string{binary, "./test/e2e"},
 		run:      []string{"make", "e2e", "KILL_LOOPS=30"},

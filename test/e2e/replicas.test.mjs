@@ -73,5 +73,5 @@ test("a node that is removed hands over an encrypted database", async (t) => {
 
 test("a node with another election timeout cannot join", async (t) => {
   const [a, b] = await Promise.all([Server.start(t), Server.start(t, ["--RunInMemory=true", "--Cluster.ElectionTimeoutInMs=500"])]);
-  assert.match((await raw(a.url, `/admin/cluster/node?url=${b.url}`, { method: "PUT" })).text, /ElectionTimeoutInMs is 300 on one node and 500/);
+  assert.match((await raw(a.url, `/admin/cluster/node?url=${b.url}`, { method: "PUT" })).text, /ElectionTimeoutInMs is 300 on node A .* and 500 on the joining node/);
 });

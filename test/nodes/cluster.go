@@ -51,6 +51,7 @@ type instance struct {
 	http, tcp string      // where it listens
 	process   *os.Process // nil inside the test
 	kill      func()
+	stop      func() (ended <-chan struct{}) // asks the process to shut down
 }
 
 // Tag returns the tag of a node.

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -79,6 +80,11 @@ func (c *Cluster) tryProcess(m *machine) *instance {
 		wanted.Store(false)
 		_ = cmd.Process.Kill() // fails if it has ended already
 		<-ended
+	}
+	in.stop = func() <-chan struct{} {
+		wanted.Store(false)
+		_ = cmd.Process.Signal(syscall.SIGTERM) // likewise
+		return ended
 	}
 	select {
 	case <-ready:

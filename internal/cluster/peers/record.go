@@ -37,6 +37,7 @@ const (
 	DiskFull       ProblemKind = "DiskFull"
 	SlowDisk       ProblemKind = "SlowDisk"
 	LowMemory      ProblemKind = "LowMemory"
+	SettingDiffers ProblemKind = "SettingDiffers" // from that of most other nodes; the node works
 	LogFailed      ProblemKind = "LogFailed"      // the node takes no part in decisions any more
 	DatabaseFailed ProblemKind = "DatabaseFailed" // it could not be opened, or takes no writes any more
 )

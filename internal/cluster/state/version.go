@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
@@ -26,8 +27,12 @@ func VersionFor(cmd Command) int {
 }
 
 // RaiseVersion switches the cluster to a later version, for good. It does nothing when the cluster is there already. Whoever proposes it has seen to it that all nodes know
-// that version. Errors: *InvalidCommandError.
-type RaiseVersion struct{ To int }
+// that version. Errors: *InvalidCommandError, *UpgradeError.
+type RaiseVersion struct {
+	To int
+	// Asked are the Raft ids of the nodes that were found able. If there are any, the command is refused when another node has joined since.
+	Asked []uint64 `json:",omitempty"`
+}
 
 // Type implements Command.
 func (RaiseVersion) Type() string { return "RaiseVersion" }
@@ -39,10 +44,23 @@ func (s *State) raiseVersion(cmd RaiseVersion) (*State, []Outcome, error) {
 	if cmd.To <= s.ClusterVersion() {
 		return s, nil, nil
 	}
+	for _, n := range s.Nodes {
+		if len(cmd.Asked) > 0 && !slices.Contains(cmd.Asked, n.ID()) {
+			return nil, nil, &UpgradeError{Why: fmt.Sprintf("Node %s joined in the meantime: try again.", n.Tag)}
+		}
+	}
 	next := *s
 	next.version = cmd.To
 	return &next, nil, nil
 }
+
+// UpgradeError reports that the cluster version was not raised.
+type UpgradeError struct{ Why string } // in sentences
+
+// Kind implements the fault package's contract.
+func (e *UpgradeError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *UpgradeError) Error() string { return "the cluster version was not raised. " + e.Why }
 
 // VersionError reports a command that the cluster's version does not allow yet.
 type VersionError struct {

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tail"
 )
 
-// Options says who a node is and what it does for others. All but Guard, Settings, Admit, Hear, Services and Silence are required.
+// Options says who a node is and what it does for others. All but Guard, Settings, EqualAtJoin, Admit, Hear, Services and Silence are required.
 type Options struct {
 	Network Network
 	Guard   Guard // nil: nodes are who they say
@@ -25,8 +25,10 @@ type Options struct {
 	Rand    *rand.Rand // owned by the endpoint from here on
 	// Self is who the node is now. Joining a cluster changes it.
 	Self func() Identity
-	// Settings are those that a cluster works badly with when they differ. Nodes that have others are refused.
+	// Settings are those that a cluster works badly with when they differ. Each greeting tells them, so none may be a secret.
 	Settings map[string]string
+	// EqualAtJoin names those of them that a node of another cluster must share. Members may differ: else no rolling restart could change one.
+	EqualAtJoin []string
 	// Addresses returns where a member of the cluster was last known to be, the best one first.
 	Addresses func(raftID uint64) []string
 	// Admit refuses nodes of this cluster that do not belong to it any more, with a *RefusedError. It is asked about whoever connects, and about whoever this node connects to.
@@ -70,6 +72,7 @@ type Endpoint struct {
 	rand     *rand.Rand
 	peers    map[uint64]*peer
 	book     Book                     // what greetings have told
+	met      map[uint64]Met           // likewise
 	conns    []*Conn                  // in the order in which they began
 	arrivals map[uint64]chan struct{} // that Arrival has returned
 }
@@ -83,7 +86,7 @@ func New(o Options) *Endpoint {
 		o.PulseSilence = o.Silence
 	}
 	e := &Endpoint{
-		o: o, rand: o.Rand, greetings: make(chan struct{}, greetingsMax), peers: map[uint64]*peer{}, book: Book{}, arrivals: map[uint64]chan struct{}{},
+		o: o, rand: o.Rand, greetings: make(chan struct{}, greetingsMax), peers: map[uint64]*peer{}, book: Book{}, met: map[uint64]Met{}, arrivals: map[uint64]chan struct{}{},
 		refusals: tail.New[Refusal](refusalsMax),
 	}
 	e.ctx, e.stop = context.WithCancel(context.Background())
@@ -190,6 +193,7 @@ func (e *Endpoint) answer(conn net.Conn) (*Conn, error) {
 	if refused != nil {
 		w.Refused = &refusal{Reason: refused.Reason, Remedy: refused.Remedy, Removed: refused.Removed, Behind: refused.Behind, Copied: refused.Copied}
 	} else if g.From.ClusterID == self.ClusterID {
+		e.meet(&g)
 		e.learn(g.From, g.Book)
 		w.Book = e.knownAddresses()
 	}
@@ -210,7 +214,7 @@ func (e *Endpoint) judge(g *greeting, self Identity) *RefusedError {
 	if !ok && g.Service != messages && g.Service != greet && (g.Service != gossip || e.o.Hear == nil) {
 		return &RefusedError{Reason: "this node does not know the service " + g.Service, Remedy: "upgrade it"}
 	}
-	if refused := g.judge(self, e.o.Settings, service.Open); refused != nil {
+	if refused := cmp.Or(g.judge(self, service.Open), e.compareSettings(g, self)); refused != nil {
 		return refused
 	}
 	return e.admit(g.From, g.Service)
@@ -309,11 +313,17 @@ func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, sil
 
 // Greet exchanges addresses with a member of the cluster. A *RefusedError says why it does not want to know this node.
 func (e *Endpoint) Greet(ctx context.Context, to uint64) error {
+	_, err := e.Identify(ctx, to)
+	return err
+}
+
+// Identify is Greet that returns what the member says of itself.
+func (e *Endpoint) Identify(ctx context.Context, to uint64) (Identity, error) {
 	c, err := e.Dial(ctx, to, greet)
 	if err != nil {
-		return err
+		return Identity{}, err
 	}
-	return c.Close()
+	return c.Peer, c.Close()
 }
 
 // GreetAddress is Greet for whoever is at an address.

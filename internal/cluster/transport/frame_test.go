@@ -61,7 +61,7 @@ func FuzzReadHello(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, data []byte) {
 		var g greeting
 		if readHello(bytes.NewReader(data), &g) == nil {
-			_ = g.judge(Identity{}, nil, false)
+			_ = g.judge(Identity{}, false)
 		}
 	})
 }

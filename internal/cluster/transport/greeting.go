@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"time"
 )
 
@@ -15,7 +13,7 @@ const preamble = "ROOKERY\n"
 // Versions of the protocol that this node speaks.
 const (
 	versionMin = 1
-	versionMax = 1
+	versionMax = 2 // the greeting tells the build
 )
 
 // kindGreeting is the kind of both messages of a greeting.
@@ -34,6 +32,11 @@ type Identity struct {
 	// Starts is how often the node has started, and Runs a random number for each of the last starts, the newest one last. Empty: it does not count them.
 	Starts uint64   `json:",omitempty"`
 	Runs   []uint32 `json:",omitempty"`
+	// Build is the version of the product. NewestVersion is the highest cluster version that the build knows, and AllowedVersion the highest that its settings
+	// agree to. Older builds tell none of them.
+	Build          string `json:",omitempty"`
+	NewestVersion  int    `json:",omitempty"`
+	AllowedVersion int    `json:",omitempty"` // 0: any
 }
 
 // Book has the addresses of nodes by their Raft ids, the best ones first.
@@ -47,7 +50,7 @@ type greeting struct {
 	To                     uint64        `json:",omitempty"` // Raft id of the node that is wanted; 0: whoever is there
 	Silence                time.Duration // after which both sides give the connection up
 	Now                    time.Time
-	Settings               map[string]string // that must be equal on all nodes
+	Settings               map[string]string // that should be equal on all nodes
 	Book                   Book              `json:",omitempty"`
 	Refused                string            `json:",omitempty"` // instead of all else: why the credentials of the other side are not accepted
 }
@@ -107,7 +110,7 @@ func readHello(r io.Reader, v any) error {
 }
 
 // judge says why a greeting is refused, or nil. open says that nodes of other clusters may use its service.
-func (g *greeting) judge(self Identity, settings map[string]string, open bool) *RefusedError {
+func (g *greeting) judge(self Identity, open bool) *RefusedError {
 	switch {
 	case g.From.Instance == self.Instance:
 		return &RefusedError{Reason: "the address leads back to the node itself"}
@@ -116,7 +119,7 @@ func (g *greeting) judge(self Identity, settings map[string]string, open bool) *
 			Reason: fmt.Sprintf("the nodes have no version of the protocol in common: one speaks %d to %d, the other %d to %d", g.VersionMin, g.VersionMax, versionMin, versionMax),
 			Remedy: "upgrade the older node",
 		}
-	case open: // only its settings count: with other ones, it could join but never connect
+	case open:
 	case g.From.ClusterID != self.ClusterID:
 		return &RefusedError{
 			Reason: fmt.Sprintf("the node belongs to cluster %s, this one to %s", g.From.ClusterID, self.ClusterID),
@@ -128,14 +131,6 @@ func (g *greeting) judge(self Identity, settings map[string]string, open bool) *
 		return &RefusedError{
 			Reason: fmt.Sprintf("the node claims to be node %s, which is this one", self.Tag),
 			Remedy: "its data directory may be a copy: start it with an empty one, and let it join",
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		if theirs, ok := g.Settings[name]; ok && theirs != settings[name] {
-			return &RefusedError{
-				Reason: fmt.Sprintf("%s is %s on one node and %s on the other", name, theirs, settings[name]),
-				Remedy: "give all nodes of the cluster the same value, and restart those that are changed",
-			}
 		}
 	}
 	return nil

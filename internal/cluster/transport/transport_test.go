@@ -188,7 +188,7 @@ func TestDial_Service(t *testing.T) {
 // Who is refused learns why, and so does the log of who refuses.
 func TestDial_IsRefused(t *testing.T) {
 	a := start(t, 1, nil, func(o *transport.Options, _ *transport.Identity) {
-		o.Settings = map[string]string{"Cluster.ElectionTimeoutInMs": "300"}
+		o.Settings, o.EqualAtJoin = map[string]string{"Cluster.ElectionTimeoutInMs": "300"}, []string{"Cluster.ElectionTimeoutInMs"}
 		o.Admit = func(from transport.Identity) error {
 			if from.RaftID == 9 {
 				return &transport.RefusedError{Reason: "node " + from.Tag + " was removed from the cluster", Remedy: "let it join again"}
@@ -215,8 +215,8 @@ func TestDial_IsRefused(t *testing.T) {
 	f(3, "echo", "the node that is wanted is not here", nil)
 	f(3, "other", "does not know the service other", nil)
 	f(9, "echo", "was removed from the cluster; let it join again", nil)
-	f(3, "echo", "Cluster.ElectionTimeoutInMs is 5000 on one node and 300 on the other", func(o *transport.Options, _ *transport.Identity) {
-		o.Settings = map[string]string{"Cluster.ElectionTimeoutInMs": "5000"}
+	f(3, "open", "Cluster.ElectionTimeoutInMs is 5000 on node C and 300 on the joining node", func(o *transport.Options, self *transport.Identity) {
+		o.Settings, self.ClusterID = map[string]string{"Cluster.ElectionTimeoutInMs": "5000"}, "two"
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server"
@@ -17,6 +18,7 @@ type clusterFigures struct {
 	NodeTag   string
 	Leader    *string
 	Term      uint64
+	Upgrade   cluster.Upgrade
 	Nodes     []clusterNode
 	Databases []clusterDatabase
 	Events    []server.Event
@@ -83,6 +85,7 @@ func (h *handler) getClusterStatus(r *request) error {
 	o := h.server.ClusterOverview()
 	told := clusterFigures{NodeTag: h.server.NodeTag(), Leader: optional(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{}}
 	told.Events, _ = h.server.Events(eventlog.Query{Limit: statusEvents})
+	told.Upgrade = h.server.Cluster().Upgrade()
 	for _, n := range o.Nodes {
 		one := clusterNode{
 			Tag: n.Tag, URL: h.nodeURL(r, o.State, n.Tag), Role: roleName(o.State, n.Tag), Responds: n.Responds, LastHeard: moment(n.Heard),

@@ -222,7 +222,7 @@ func describeNode() []openapi.Route {
 		},
 		{
 			At: "GET /admin/cluster/status", Does: "Returns the state of the whole cluster: nodes with their health and load, replicas with their replication lag, and recent events. Any node can answer; the data is about a second old.",
-			Gives: []string{`200 {NodeTag: string, Leader: string | null, Term: int, ObserverSuspended: bool,
+			Gives: []string{`200 {NodeTag: string, Leader: string | null, Term: int, ObserverSuspended: bool, Upgrade: Upgrade,
 				Nodes: {Tag: string, Url: string, Role: 'Leader' | 'Member' | 'Promotable' | 'Watcher', Responds: bool, LastHeard: time | null, Error: string | null,
 				AwaySince: time | null, Draining: bool, Started: time | null, Version: string, Problems: {Kind: string, Database?: string, Text: string}[],
 				Unreached: string[], Load: {Cpu: number | null, MachineCpu: number | null, Memory: int, AvailableMemory: int, RequestsPerSecond: number, PendingWrites: int}}[],
@@ -261,6 +261,11 @@ func describeNode() []openapi.Route {
 		{
 			At: "POST /admin/cluster/demote", Does: "Makes a member a watcher, which does not vote.", Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, requestID},
 			Gives: []string{"200 MembersChanged", "204"},
+		},
+		{At: "GET /admin/cluster/upgrade", Does: "Asks every node for its build, and returns whether the cluster version can be raised.", Gives: []string{"200 Upgrade"}},
+		{
+			At: "POST /admin/cluster/upgrade", Gives: []string{"200 Upgrade"},
+			Does: "Finishes an upgrade: raises the cluster version, which switches on new features. Older builds cannot run afterwards. Fails with 409 unless every node is reachable and able.",
 		},
 		{At: "POST /admin/cluster/bootstrap", Does: "Accepted and ignored: each node is a cluster of one from its first start.", Gives: []string{"204"}},
 		{At: "POST /admin/cluster/reelect", Does: "Makes the leader hand over to another node. Any node takes the request.", Gives: []string{"204"}},

@@ -49,11 +49,16 @@ func types() []openapi.Type {
 			QueryInfo: {Query: string, QueryParameters: object | null, IsCut: bool}}[]}[]}`,
 		},
 
+		{
+			Name: "Upgrade", Means: "`Ready`: the cluster version can be raised. `Waiting`: some nodes have an `Obstacle`. `NewestVersion` of a node is 0 if it was not reached; `AllowedVersion` is 0 without a limit.",
+			Is: `{ClusterVersion: int, NewestVersion: int, State: 'Done' | 'Ready' | 'Waiting', Text: string,
+			Nodes: {Tag: string, Build: string, NewestVersion: int, AllowedVersion: int, Obstacle: string}[]}`,
+		},
 		{Name: "LogMode", Is: "'None' | 'Operations' | 'Information'"},
 		{
 			Name: "Settings", Means: "Secrets are shown as ***. What does not act is accepted, and has no effect in this version.",
 			Is: `{Settings: {Key: string, Value: string, Default: string, Source: 'Default' | 'Environment' | 'File' | 'CommandLine' | 'DatabaseRecord', Name: string, Description: string,
-			Acts: bool, OfDatabases: bool}[]}`,
+			Acts: bool, OfDatabases: bool, Class: 'Local' | 'Loud' | 'Silent'}[]}`,
 		},
 
 		{Name: "Attachment", Is: `{ChangeVector: string, ContentType: string, DocumentId: string, Hash: string, Name: string, Size: int}`},

@@ -57,6 +57,8 @@ func routes() []route {
 		{"DELETE", "/admin/cluster/node", isClusterAdmin, (*handler).deleteNode},
 		{"POST", "/admin/cluster/promote", isClusterAdmin, (*handler).promoteNode},
 		{"POST", "/admin/cluster/demote", isClusterAdmin, (*handler).demoteNode},
+		{"GET", "/admin/cluster/upgrade", isOperator, (*handler).getUpgrade},
+		{"POST", "/admin/cluster/upgrade", isClusterAdmin, (*handler).finishUpgrade},
 		{"POST", "/admin/cluster/bootstrap", isClusterAdmin, (*handler).bootstrapCluster},
 		{"POST", "/admin/cluster/reelect", isClusterAdmin, (*handler).reelectLeader},
 		{"GET", "/admin/cluster/observer/decisions", isOperator, (*handler).getDecisions},

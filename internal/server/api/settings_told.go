@@ -16,8 +16,9 @@ type toldSetting struct {
 	Source      string // Default, Environment, File, CommandLine, DatabaseRecord
 	Name        string // of the variable or the file; empty otherwise
 	Description string
-	Acts        bool // false: it is accepted, and has no effect in this version
-	OfDatabases bool // a database may have its own value
+	Acts        bool   // false: it is accepted, and has no effect in this version
+	OfDatabases bool   // a database may have its own value
+	Class       string // Local, Loud or Silent: what happens if it is wrong on one node
 }
 
 // getNodeSettings tells the settings of the node.
@@ -40,7 +41,7 @@ func (h *handler) getDatabaseSettings(r *request) error {
 		i := slices.IndexFunc(list, func(s toldSetting) bool { return strings.EqualFold(s.Key, key) })
 		if i < 0 {
 			i = len(list)
-			list = append(list, toldSetting{Key: key})
+			list = append(list, toldSetting{Key: key, Class: config.Local.String()})
 		}
 		if list[i].Source != sourceRecord {
 			list[i].Value, list[i].Source, list[i].Name, list[i].Acts = config.Shown(key, value), sourceRecord, "", false // it obeys the node's
@@ -61,6 +62,7 @@ func toldSettings(c config.Config) []toldSetting {
 	for e := range c.Entries() {
 		list = append(list, toldSetting{
 			Key: e.Key, Value: config.Shown(e.Key, e.Value), Default: e.Default, Source: sources[e.Origin.Source], Name: e.Origin.Name, Description: e.Doc, Acts: e.Effect == config.Acts, OfDatabases: e.OfDatabases,
+			Class: e.Class.String(),
 		})
 	}
 	slices.SortFunc(list, func(a, b toldSetting) int { return strings.Compare(a.Key, b.Key) })

@@ -46,10 +46,10 @@ type ACME struct {
 func certificateSettings() []Setting {
 	const prefix = "Security.Certificate."
 	text := func(key, doc string, at func(*Certificates) *string) Setting {
-		return Setting{Key: key, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = v.text }}
+		return Setting{Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = v.text }}
 	}
 	list := func(key, doc string, at func(*Certificates) *[]string) Setting {
-		return Setting{Key: key, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = splitList(v.text) }}
+		return Setting{Key: key, Class: Loud, Type: Text, Doc: doc, store: func(c *Config, v value) { *at(&c.Certificates) = splitList(v.text) }}
 	}
 	exec := func(name, doc string, at func(*Certificates) *program.Program) []Setting {
 		return []Setting{
@@ -60,7 +60,7 @@ func certificateSettings() []Setting {
 	return slices.Concat(
 		[]Setting{
 			text(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its key. Reloaded when it changes.", func(c *Certificates) *string { return &c.Path }),
-			{Key: prefix + "Password", Type: Secret, Doc: "Password of the PFX file.", store: func(c *Config, v value) { c.Certificates.Password = v.text }},
+			{Key: prefix + "Password", Class: Loud, Type: Secret, Doc: "Password of the PFX file.", store: func(c *Config, v value) { c.Certificates.Password = v.text }},
 		},
 		exec("Password", "Program that prints that password.", func(c *Certificates) *program.Program { return &c.AskPassword }),
 		exec("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.", func(c *Certificates) *program.Program { return &c.Load }),
@@ -69,7 +69,7 @@ func certificateSettings() []Setting {
 		exec("Dns", "Program that sets and removes TXT records for ACME (DNS-01).", func(c *Certificates) *program.Program { return &c.ACME.Hook }),
 		[]Setting{
 			{
-				Key: prefix + "Exec.TimeoutInSec", Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 86_400, Doc: "Timeout for each of these programs.",
+				Key: prefix + "Exec.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "30", Min: 1, Max: 86_400, Doc: "Timeout for each of these programs.",
 				store: func(c *Config, v value) {
 					all := &c.Certificates
 					for _, p := range []*program.Program{&all.AskPassword, &all.Load, &all.Renew, &all.Change, &all.ACME.Hook} {
@@ -80,11 +80,11 @@ func certificateSettings() []Setting {
 			list(prefix+"Dns.Resolvers", "IP addresses of DNS servers that must all have a TXT record before the authority checks it, separated by `;`. Default: the system's resolver.",
 				func(c *Certificates) *[]string { return &c.ACME.Resolvers }),
 			{
-				Key: prefix + "Dns.TimeoutInSec", Type: Int, Unit: Seconds, Default: "120", Min: 1, Max: 600, Doc: "How long one attempt waits for these records.",
+				Key: prefix + "Dns.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "120", Min: 1, Max: 600, Doc: "How long one attempt waits for these records.",
 				store: func(c *Config, v value) { c.Certificates.ACME.DNSTimeout = v.duration() },
 			},
 			{
-				Key: "AcmeUrl", Type: Text, Default: LetsEncryptURL, Doc: "ACME directory for `Setup.Mode=LetsEncrypt`.",
+				Key: "AcmeUrl", Class: Loud, Type: Text, Default: LetsEncryptURL, Doc: "ACME directory for `Setup.Mode=LetsEncrypt`.",
 				store: func(c *Config, v value) { c.Certificates.ACME.Directory = v.text },
 			},
 			list(prefix+"LetsEncrypt.Names", "DNS names of the public certificate, separated by `;`. Wildcards are allowed. Default: the host of `PublicServerUrl`.",
@@ -98,19 +98,19 @@ func certificateSettings() []Setting {
 			list("Security.WellKnownIssuers.Admin", "Authorities whose client certificates are all cluster administrators on this node: files or base64, separated by `;`.",
 				func(c *Certificates) *[]string { return &c.AdminIssuers }),
 			{
-				Key: "Security.TlsCipherSuites", Type: Text,
+				Key: "Security.TlsCipherSuites", Class: Loud, Type: Text,
 				Doc: "IANA names of the cipher suites for TLS 1.2, separated by `;`. Default: all with ECDHE and AEAD. Those of TLS 1.3 are always enabled; list only them to disable TLS 1.2.",
 			},
 			{
-				Key: "Security.DisableHsts", Type: Bool, Default: "false", Doc: "Do not send the Strict-Transport-Security header.",
+				Key: "Security.DisableHsts", Class: Local, Type: Bool, Default: "false", Doc: "Do not send the Strict-Transport-Security header.",
 				store: func(c *Config, v value) { c.Certificates.NoHSTS = v.flag },
 			},
 			{
-				Key: "Outgoing.AllowLoopback", Type: Bool, Default: "false", Doc: "Allow outgoing connections, such as those to an ACME server, to loopback addresses.",
+				Key: "Outgoing.AllowLoopback", Class: Loud, Type: Bool, Default: "false", Doc: "Allow outgoing connections, such as those to an ACME server, to loopback addresses.",
 				store: func(c *Config, v value) { c.Outgoing.AllowLoopback = v.flag },
 			},
 			{
-				Key: "Outgoing.AllowedHosts", Type: Text,
+				Key: "Outgoing.AllowedHosts", Class: Loud, Type: Text,
 				Doc: "Limit outgoing connections to these names (`*.example.com`), addresses and networks (`10.0.0.0/8`), separated by `;`. Link-local and cloud metadata addresses are always refused.",
 			},
 		},

@@ -48,6 +48,7 @@ type Entry struct {
 	Origin  Origin
 	Doc     string // one line; empty for a key of an accepted group
 	Effect  Effect
+	Class   Class
 
 	OfDatabases bool // a database may have its own value
 }

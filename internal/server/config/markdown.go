@@ -11,14 +11,14 @@ func Markdown() string {
 	b.WriteString(markdownHead)
 	list := settings()
 	for _, effect := range []Effect{Acts, Harmless, Inactive} {
-		fmt.Fprintf(&b, "\n## %s\n\n| setting | value | default | meaning |\n|---|---|---|---|\n", markdownTitles[effect])
+		fmt.Fprintf(&b, "\n## %s\n\n| setting | value | default | class | meaning |\n|---|---|---|---|---|\n", markdownTitles[effect])
 		for i := range list {
 			if s := &list[i]; s.Effect == effect {
 				doc := s.Doc
 				if s.OfDatabases {
 					doc += " A database may have its own."
 				}
-				fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", s.Key, s.markdownValue(), s.markdownDefault(), doc)
+				fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", s.Key, s.markdownValue(), s.markdownDefault(), strings.ToLower(s.class().String()), doc)
 			}
 		}
 	}
@@ -59,6 +59,12 @@ there is nothing for them to do; those of the third part are accepted with a war
 asks for TLS is refused: nothing meant to be protected is served in plain text.
 
 Where it says so, a database may have its own value: ` + "`PUT /databases/{db}/admin/configuration/settings`" + `, or the Studio.
+
+The class of a setting says what happens if it is wrong on one node of a cluster:
+
+- **local**: it only concerns that node. Nodes may differ.
+- **loud**: it affects other nodes or clients, and a wrong value causes errors that you see.
+- **silent**: a difference causes no error, only surprises. Nodes compare these settings and [report differences](cluster.md#settings-that-differ).
 `
 
 func (s *Setting) markdownValue() string {

@@ -113,7 +113,7 @@ func (p *parser) finish() (Config, []Warning, error) {
 	}
 	for _, key := range p.extra {
 		g := p.chosen[key]
-		p.keep(&c, Entry{Key: g.key, Value: g.text, Origin: g.origin, Effect: Inactive})
+		p.keep(&c, Entry{Key: g.key, Value: g.text, Origin: g.origin, Effect: Inactive, Class: Local})
 		p.warnInactive(g.key, g.origin)
 	}
 	if err := c.completeCertificates(); err != nil {
@@ -140,6 +140,11 @@ func (p *parser) set(c *Config, s *Setting) error {
 		return &UnsupportedSettingError{Key: s.Key, Value: s.shown(g.text), Origin: g.origin, Why: why}
 	}
 	v, want := s.read(g.text)
+	if want != "" && s.onceText {
+		p.warnings = append(p.warnings, Warning{Key: s.Key, Origin: g.origin, Text: "is ignored, because it is not " + want})
+		g = given{text: s.Default}
+		v, want = s.read(g.text)
+	}
 	if want != "" {
 		return &InvalidSettingError{Key: s.Key, Value: s.shown(g.text), Origin: g.origin, Want: want}
 	}
@@ -154,7 +159,7 @@ func (p *parser) set(c *Config, s *Setting) error {
 }
 
 func (s *Setting) entry(g given) Entry {
-	return Entry{Key: s.Key, Value: s.shown(g.text), Default: s.Default, Origin: g.origin, Doc: s.Doc, Effect: s.Effect, OfDatabases: s.OfDatabases}
+	return Entry{Key: s.Key, Value: s.shown(g.text), Default: s.Default, Origin: g.origin, Doc: s.Doc, Effect: s.Effect, Class: s.class(), OfDatabases: s.OfDatabases}
 }
 
 // whyRefused says why this version does not take what was given; empty when it does.

@@ -68,12 +68,19 @@ type Setting struct {
 	Default string // as it would be written in a file; empty when there is none
 	Doc     string // one line
 	Effect  Effect
+	Class   Class // required if it acts
 
 	Choices  []string // of Choice
 	Min, Max int64    // of Int, in its unit
 
 	// OfDatabases says that a database may have its own value, in its record.
 	OfDatabases bool
+
+	// equalAtJoin says that a difference is so dangerous that a node with another value cannot join. Its class is Silent.
+	equalAtJoin bool
+
+	// onceText says that earlier releases accepted any text, so one that cannot be read is a warning, not an error.
+	onceText bool
 
 	// environmentOnly says that the value must not come from the command line, which every process of the machine may read,
 	// nor from the file, which is copied and shown.

@@ -16,17 +16,17 @@ func auditSettings() []Setting {
 	const hoursMax = math.MaxInt64 / int64(time.Hour) // 292 years
 	return []Setting{
 		{
-			Key: "Security.AuditLog.FolderPath", Type: Text,
+			Key: "Security.AuditLog.FolderPath", Class: Local, Type: Text,
 			Doc:   "Directory of this node's audit log. Default: `audit` in `DataDir` on a secured server, and no audit log otherwise.",
 			store: func(c *Config, v value) { c.Audit.Dir = v.text },
 		},
 		{
-			Key: "Security.AuditLog.RetentionTimeInHrs", Type: Int, Unit: Hours, Default: "8760", Min: 1, Max: math.MaxInt32,
+			Key: "Security.AuditLog.RetentionTimeInHrs", Class: Local, Type: Int, Unit: Hours, Default: "8760", Min: 1, Max: math.MaxInt32,
 			Doc:   "Files of the audit log are deleted when the day of their entries ended this long ago.",
 			store: func(c *Config, v value) { c.Audit.KeepFor = time.Duration(min(v.number, hoursMax)) * time.Hour },
 		},
 		{
-			Key: "Security.AuditLog.RetentionSizeInMb", Type: Int, Unit: Mebibytes, Default: "1024", Min: 1, Max: math.MaxInt32,
+			Key: "Security.AuditLog.RetentionSizeInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "1024", Min: 1, Max: math.MaxInt32,
 			Doc:   "Maximum size of the audit log. Above it, the oldest files are deleted.",
 			store: func(c *Config, v value) { c.Audit.KeepBytes = v.scaled },
 		},

@@ -193,6 +193,7 @@ func (l *link) send(ctx context.Context, feed *database.Consumer) error {
 		link: l, conn: wire, feed: feed, theirs: theirs, answered: make(chan ack, underwayMax), failed: make(chan error, 1), taken: l.set.o.Now(),
 		reader: reader{db: db, now: l.set.o.Now, at: there.Position, sent: there.Position, ripe: there.Position.Relayed, mark: there.Position.Relayed},
 	}
+	s.reader.early = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.offers = there.Feed, there.Partial
 	if outdated {
 		s.reader.stale = theirs.Etag(db.Store().Owner())

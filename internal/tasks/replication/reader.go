@@ -30,6 +30,8 @@ type reader struct {
 	whole          int64  // up to this etag the other side has all changes, also those of other copies, with what was read last
 	known, settled string // as told last
 
+	early bool // the other side would end the connection at a receipt or a removed revision; it has no use for them
+
 	first    int64 // the last etag at the first look
 	complete bool  // all changes up to first were sent
 
@@ -158,6 +160,9 @@ func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wa
 			return false, err
 		}
 		if !wanted(v) && (!c.IsLate() || at == &r.at.Own) || r.hasOffered(c.Etag) || c.Etag <= r.stale && (c.IsLate() || isDecided(v)) {
+			continue
+		}
+		if r.early && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {
 			continue
 		}
 		item, ok, err := store.ItemOf(tx, c)

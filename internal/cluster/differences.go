@@ -1,0 +1,66 @@
+package cluster
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+)
+
+// Difference is a setting of which a node has another value than most nodes.
+type Difference struct {
+	Key                   string
+	Node, Value           string
+	OtherNode, OtherValue string // the first node with the most common value
+}
+
+func (d Difference) String() string {
+	return fmt.Sprintf("%s is %.40s on node %s and %.40s on node %s", d.Key, d.Value, d.Node, d.OtherValue, d.OtherNode)
+}
+
+// Differences compares Options.Settings with what the other nodes said when they last connected, by key and tag. A node whose build does not tell a setting is left out for it.
+func (c *Cluster) Differences() (list []Difference) {
+	type told struct {
+		tag      string
+		settings map[string]string
+	}
+	var nodes []told
+	for _, n := range c.State().Nodes {
+		if n.ID() == c.RaftID() {
+			nodes = append(nodes, told{n.Tag, c.options.Settings})
+		} else if m, ok := c.met(n); ok {
+			nodes = append(nodes, told{n.Tag, m.Settings})
+		}
+	}
+	if len(nodes) < 2 {
+		return nil
+	}
+	for _, key := range slices.Sorted(maps.Keys(c.options.Settings)) {
+		counts := map[string]int{}
+		for _, n := range nodes {
+			if value, ok := n.settings[key]; ok {
+				counts[value]++
+			}
+		}
+		if len(counts) < 2 {
+			continue
+		}
+		common := slices.MaxFunc(nodes, func(a, b told) int { return counts[a.settings[key]] - counts[b.settings[key]] }) // of equal ones the first, so all nodes name the same
+		for _, n := range nodes {
+			if value, ok := n.settings[key]; ok && value != common.settings[key] {
+				list = append(list, Difference{Key: key, Node: n.tag, Value: value, OtherNode: common.tag, OtherValue: common.settings[key]})
+			}
+		}
+	}
+	return list
+}
+
+// met returns the last greeting of another node.
+func (c *Cluster) met(n state.Node) (transport.Met, bool) {
+	if c.endpoint == nil {
+		return transport.Met{}, false
+	}
+	return c.endpoint.Met(n.ID())
+}

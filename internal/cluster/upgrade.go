@@ -1,0 +1,147 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// Upgrade says how far the nodes are on the way to a newer cluster version.
+type Upgrade struct {
+	ClusterVersion int
+	NewestVersion  int // that any node knows
+	State          UpgradeState
+	Text           string // for people
+	Nodes          []NodeBuild
+
+	reach int // the highest version that all nodes can switch to
+}
+
+// UpgradeState says what an operator has to do about an upgrade.
+type UpgradeState string
+
+// The states.
+const (
+	UpgradeDone    UpgradeState = "Done"    // nothing
+	UpgradeReady   UpgradeState = "Ready"   // finish it
+	UpgradeWaiting UpgradeState = "Waiting" // see to the nodes that have an obstacle
+)
+
+// Upgrade returns the state of the upgrade by the last greeting of each node. It waits for nobody.
+func (c *Cluster) Upgrade() Upgrade {
+	now, self := c.State(), c.self()
+	builds := make([]NodeBuild, len(now.Nodes))
+	for i, n := range now.Nodes {
+		builds[i].Tag = n.Tag
+		if n.ID() == self.RaftID {
+			builds[i] = buildOf(self)
+		} else if m, ok := c.met(n); ok {
+			builds[i] = buildOf(m.Identity)
+		}
+	}
+	return judgeUpgrade(now.ClusterVersion(), builds)
+}
+
+// CheckUpgrade is Upgrade with what each node answers now. It takes two seconds at most.
+func (c *Cluster) CheckUpgrade(ctx context.Context) Upgrade { return c.askBuilds(ctx, c.State()) }
+
+func (c *Cluster) askBuilds(ctx context.Context, now *state.State) Upgrade {
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	self := c.self()
+	builds := make([]NodeBuild, len(now.Nodes))
+	var asking sync.WaitGroup
+	for i, n := range now.Nodes {
+		builds[i].Tag = n.Tag
+		if n.ID() == self.RaftID {
+			builds[i] = buildOf(self)
+		} else if c.endpoint != nil {
+			asking.Go(func() {
+				if peer, err := c.endpoint.Identify(ctx, n.ID()); err == nil {
+					builds[i] = buildOf(peer)
+				}
+			})
+		}
+	}
+	asking.Wait()
+	return judgeUpgrade(now.ClusterVersion(), builds)
+}
+
+// FinishUpgrade raises the cluster version as far as all nodes can follow, if all of them answer. Errors: *state.UpgradeError, and those of Barrier and Propose.
+//
+// A node that is downgraded between its answer and the decision stops at that entry of the log, and goes on when it is upgraded again. No protocol prevents that: an older build keeps
+// no promise of a newer one.
+func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade, error) {
+	if err := c.Barrier(ctx); err != nil { // so that the nodes are asked that there are, and the decision follows soon
+		return Upgrade{}, err
+	}
+	now := c.State()
+	u := c.askBuilds(ctx, now)
+	switch {
+	case u.ClusterVersion >= u.NewestVersion:
+		return u, nil
+	case u.reach <= u.ClusterVersion:
+		return u, &state.UpgradeError{Why: obstacles(u.Nodes)}
+	}
+	raise := state.RaiseVersion{To: u.reach}
+	for _, n := range now.Nodes {
+		raise.Asked = append(raise.Asked, n.ID())
+	}
+	if _, err := c.Propose(ctx, Proposal{RequestID: requestID, Command: raise}); err != nil {
+		return u, err
+	}
+	return judgeUpgrade(c.State().ClusterVersion(), u.Nodes), nil
+}
+
+// judgeUpgrade says how a cluster at a version stands, which has these nodes.
+func judgeUpgrade(version int, builds []NodeBuild) Upgrade {
+	u := Upgrade{ClusterVersion: version, NewestVersion: version, Nodes: slices.Clone(builds), reach: state.NewestVersion}
+	for _, b := range builds {
+		u.NewestVersion, u.reach = max(u.NewestVersion, b.NewestVersion), min(u.reach, b.Reach())
+	}
+	for i := range u.Nodes {
+		u.Nodes[i].Obstacle = ""
+		if version < u.NewestVersion {
+			u.Nodes[i].Obstacle = u.Nodes[i].obstacleAt(version)
+		}
+	}
+	switch {
+	case version == u.NewestVersion:
+		u.State, u.Text = UpgradeDone, fmt.Sprintf("The cluster is at version %d, the newest that its nodes know.", version)
+	case len(builds) == 1 && u.reach > version:
+		u.State, u.Text = UpgradeDone, fmt.Sprintf("This server is alone, and switches to cluster version %d when it first needs to.", u.reach)
+	case u.reach > version:
+		u.State = UpgradeReady
+		u.Text = fmt.Sprintf("All nodes can switch from cluster version %d to %d. Run 'rookery cluster upgrade' to switch on the new features; older builds cannot run afterwards.", version, u.reach)
+	default:
+		u.State, u.Text = UpgradeWaiting, fmt.Sprintf("The cluster stays at version %d, without the features of version %d. %s", version, u.NewestVersion, obstacles(u.Nodes))
+	}
+	return u
+}
+
+// obstacleAt says why the node keeps the cluster at a version.
+func (b NodeBuild) obstacleAt(version int) string {
+	switch {
+	case b.NewestVersion == 0:
+		return fmt.Sprintf("Node %s is unreachable: start it, or remove it from the cluster.", b.Tag)
+	case b.NewestVersion <= version:
+		return fmt.Sprintf("Node %s runs an older build: upgrade it.", b.Tag)
+	case b.Reach() <= version:
+		return fmt.Sprintf("Cluster.MaximalAllowedClusterVersion is %d on node %s.", b.AllowedVersion, b.Tag)
+	}
+	return ""
+}
+
+func obstacles(builds []NodeBuild) string {
+	var list []string
+	for _, b := range builds {
+		if b.Obstacle != "" {
+			list = append(list, b.Obstacle)
+		}
+	}
+	return strings.Join(list, " ")
+}

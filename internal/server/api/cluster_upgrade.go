@@ -1,0 +1,29 @@
+package api
+
+import "github.com/rookerydb/rookery/internal/cluster"
+
+// getUpgrade tells which builds the nodes run, and whether the cluster version can be raised.
+func (h *handler) getUpgrade(r *request) error {
+	return r.json(h.withBuilds(h.server.Cluster().CheckUpgrade(r.http.Context())))
+}
+
+// finishUpgrade raises the cluster version.
+func (h *handler) finishUpgrade(r *request) error {
+	u, err := h.server.FinishUpgrade(r.http.Context(), r.raftRequestID())
+	if err != nil {
+		return err
+	}
+	return r.json(u)
+}
+
+// withBuilds names the builds that tell their version only by gossip.
+func (h *handler) withBuilds(u cluster.Upgrade) cluster.Upgrade {
+	o := h.server.ClusterOverview()
+	for i := range u.Nodes {
+		b := &u.Nodes[i]
+		if n, _ := o.Node(b.Tag); b.Build == "" && n.Responds && b.NewestVersion > 0 {
+			b.Build = n.Record.Version
+		}
+	}
+	return u
+}

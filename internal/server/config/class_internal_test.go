@@ -1,0 +1,35 @@
+package config
+
+import (
+	"maps"
+	"slices"
+	"testing"
+)
+
+func TestTable_EveryKeyHasAClass(t *testing.T) {
+	for _, s := range settings() {
+		switch {
+		case s.class() == 0:
+			t.Errorf("%s has no class: add Class: Local, Loud or Silent to its row (timeouts and limits are Silent)", s.Key)
+		case s.class() == Silent && !slices.Contains([]Type{Int, Bool, Choice}, s.Type):
+			t.Errorf("%s is Silent, so its value goes to other nodes, and it is text, which may hold a secret", s.Key)
+		case s.equalAtJoin && s.class() != Silent:
+			t.Errorf("%s must be equal at a join, but only Silent settings are compared", s.Key)
+		}
+	}
+}
+
+func TestCompared_SpellsEqualValuesAlike(t *testing.T) {
+	c, _, err := Parse([]string{"--cluster.operationtimeoutinsec=+015", "--Security.Production=FALSE", "--DataDir=elsewhere", "--License=secret"}, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, equalAtJoin := c.Compared()
+	want, _ := Defaults().Compared()
+	if !maps.Equal(got, want) || got["Cluster.OperationTimeoutInSec"] != "15" {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if !slices.Contains(equalAtJoin, "Cluster.ElectionTimeoutInMs") {
+		t.Errorf("only %v must be equal at a join", equalAtJoin)
+	}
+}

@@ -1,0 +1,258 @@
+package server_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+)
+
+// configured is a node in a bubble that can restart with other settings.
+type configured struct {
+	*server.Server
+	t       *testing.T
+	network *clustertest.Network
+	host    string
+	disk    *memfs.FS
+	starts  uint64
+	stop    func()
+
+	mu  sync.Mutex // guards log
+	log bytes.Buffer
+}
+
+func (n *configured) Write(line []byte) (int, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.log.Write(line)
+}
+
+func (n *configured) logged(text string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return strings.Contains(n.log.String(), text)
+}
+
+func startConfigured(t *testing.T, network *clustertest.Network, host string, settings ...string) *configured {
+	t.Helper()
+	n := &configured{t: t, network: network, host: host, disk: memfs.New(memfs.WithoutCrashes()), stop: func() {}}
+	t.Cleanup(func() { n.stop() })
+	n.restart(settings...)
+	return n
+}
+
+func (n *configured) restart(settings ...string) {
+	n.t.Helper()
+	n.stop()
+	n.starts++
+	o, port := options(n.disk, settings...), n.network.Join(n.host)
+	o.Now, o.Rand, o.Logger = time.Now, rand.New(rand.NewPCG(n.starts, uint64(n.host[0]))), slog.New(slog.NewTextHandler(n, nil))
+	o.URL, o.Network, o.Version = "http://"+n.host, port, "build of "+n.host
+	s, err := server.Open(o)
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	s.TellAddress(o.URL, n.host)
+	go func() { _ = s.Cluster().Serve(port) }() // ends with the port
+	n.Server, n.stop = s, sync.OnceFunc(func() {
+		s.HandOver(n.t.Context())
+		if err := errors.Join(port.Close(), s.Close()); err != nil {
+			n.t.Error(err)
+		}
+	})
+}
+
+func (n *configured) add(other *configured) error {
+	_, err := n.ChangeMembers(n.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: other.host}})
+	return err
+}
+
+// differing returns the problems with settings that n shows, each after the tag of its node.
+func (n *configured) differing() (list []string) {
+	for _, node := range n.ClusterOverview().Nodes {
+		for _, p := range node.Record.Problems {
+			if p.Kind == peers.SettingDiffers {
+				list = append(list, node.Tag+": "+p.Text)
+			}
+		}
+	}
+	return list
+}
+
+func (n *configured) noted(text string) bool {
+	events, _ := n.Events(eventlog.Query{Limit: 1000})
+	return slices.ContainsFunc(events, func(e server.Event) bool { return strings.Contains(e.Text, text) })
+}
+
+// threeConfigured returns a cluster of A, B and C.
+func threeConfigured(t *testing.T, settings ...string) (all []*configured) {
+	t.Helper()
+	network := &clustertest.Network{}
+	for _, host := range []string{"a", "b", "c"} {
+		n := startConfigured(t, network, host, settings...)
+		if all = append(all, n); host != "a" {
+			if err := all[0].add(n); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	<-time.After(3 * time.Second)
+	return all
+}
+
+func TestSettings_MismatchAtJoin(t *testing.T) {
+	f := func(settings, refused, warned string) {
+		t.Helper()
+		synctest.Test(t, func(t *testing.T) {
+			network := &clustertest.Network{}
+			a, b := startConfigured(t, network, "a"), startConfigured(t, network, "b", strings.Fields(settings)...)
+			err := a.add(b)
+			<-time.After(3 * time.Second)
+			if refused != "" {
+				if _, ok := errors.AsType[*cluster.JoinError](err); !ok || !strings.Contains(err.Error(), refused) || !b.logged(refused) {
+					t.Errorf("%s: error %v, want one with %q, also in the log", settings, err, refused)
+				}
+				if now := a.Cluster().State(); len(now.Nodes) != 1 || now.ClusterVersion() != state.FirstVersion {
+					t.Errorf("%s: the refused join has changed the cluster", settings)
+				}
+				return
+			}
+			var want []string
+			if warned != "" {
+				want = []string{"B: " + warned + "."}
+			}
+			for _, n := range []*configured{a, b} {
+				if got := n.differing(); err != nil || !slices.Equal(got, want) {
+					t.Errorf("%s: node %s shows %q, want %q; error %v", settings, n.host, got, want, err)
+				}
+				if key, _, _ := strings.Cut(warned, " "); warned != "" && (!n.noted(warned) || !n.logged("setting="+key+" node=B value=")) {
+					t.Errorf("%s: node %s has no event, or no line in its log", settings, n.host)
+				}
+			}
+		})
+	}
+	// Local and loud settings are not compared, and neither is spelling.
+	f("--Storage.SlowIoInMs=7 --Logs.Mode=None --PublicServerUrl=http://b:9 --Security.AllowedHosts=b --License=secret --Cluster.OperationTimeoutInSec=015", "", "")
+	f("--Cluster.ElectionTimeoutInMs=60000", "Cluster.ElectionTimeoutInMs is 300 on node A (http://a) and 60000 on the joining node (http://b)", "")
+	f("--Cluster.OperationTimeoutInSec=5", "", "Cluster.OperationTimeoutInSec is 5 on node B and 15 on node A")
+	f("--Patching.MaxStepsForScript=9", "", "Patching.MaxStepsForScript is 9 on node B and 10000 on node A")
+	f("--Cluster.MaximalAllowedClusterVersion=1", "", "Cluster.MaximalAllowedClusterVersion is 1 on node B and unset on node A")
+}
+
+// Even the setting that keeps a node from joining can be changed node by node.
+func TestSettings_ChangeByRollingRestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := threeConfigured(t)
+		const key = "Cluster.ElectionTimeoutInMs"
+		for i, want := range [][]string{{"A: " + key + " is 1000 on node A and 300 on node B."}, {"C: " + key + " is 300 on node C and 1000 on node A."}, nil} {
+			all[i].restart("--" + key + "=1000")
+			<-time.After(5 * time.Second)
+			for _, n := range all {
+				if got := n.differing(); !slices.Equal(got, want) {
+					t.Errorf("after %d restarts node %s shows %q, want %q", i+1, n.host, got, want)
+				}
+				if _, err := n.Propose(t.Context(), "", state.PutClientConfiguration{Configuration: []byte(`{}`)}); err != nil {
+					t.Errorf("after %d restarts node %s decides nothing: %v", i+1, n.host, err)
+				}
+			}
+		}
+		if !all[0].noted(key + " is the same on all nodes again") {
+			t.Error("no event says that the difference has ended")
+		}
+	})
+}
+
+// Traffic can hide heartbeats that come too seldom.
+func TestCluster_IdleHasNoElections(t *testing.T) {
+	idle := 10 * time.Minute
+	if testing.Short() {
+		idle = 30 * time.Second
+	}
+	synctest.Test(t, func(t *testing.T) {
+		all := threeConfigured(t)
+		before := all[0].Cluster().Leadership()
+		<-time.After(idle)
+		for _, n := range all {
+			if now := n.Cluster().Leadership(); now.Leader == "" || now.Term != before.Term || time.Since(now.Since) < idle {
+				t.Errorf("node %s sees %+v, and saw %+v before", n.host, now, before)
+			}
+		}
+	})
+}
+
+func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const capped = "--Cluster.MaximalAllowedClusterVersion=1"
+		all := threeConfigured(t, capped)
+		a, b, c := all[0], all[1], all[2]
+		wantRefused := func(why string) {
+			t.Helper()
+			<-time.After(3 * time.Second)
+			_, err := a.FinishUpgrade(t.Context(), "")
+			wantError[*state.UpgradeError](t, err, fault.Conflict)
+			if !strings.Contains(fmt.Sprint(err), why) || a.Cluster().State().ClusterVersion() != state.FirstVersion {
+				t.Fatalf("error %v, want one with %q and no change", err, why)
+			}
+		}
+		a.restart()
+		b.restart()
+		wantRefused("Cluster.MaximalAllowedClusterVersion is 1 on node C.")
+		if u := a.Cluster().Upgrade(); u.State != cluster.UpgradeWaiting || u.Nodes[1].Build != "build of b" || u.Nodes[1].Obstacle != "" {
+			t.Errorf("with one node that is capped: %+v", u)
+		}
+		_, err := a.Propose(t.Context(), "", state.SetDraining{Tag: "A"})
+		wantError[*state.VersionError](t, err, fault.Conflict)
+
+		c.restart()
+		<-time.After(3 * time.Second)
+		if u := b.Cluster().Upgrade(); u.State != cluster.UpgradeReady || !b.noted(u.Text) || !b.logged(u.Text) {
+			t.Errorf("with all nodes able, or no event or line in the log: %+v", u)
+		}
+		c.stop() // what it said last is not enough
+		wantRefused("Node C is unreachable")
+		_, err = a.Propose(t.Context(), "", state.RaiseVersion{To: state.NewestVersion, Asked: []uint64{a.Cluster().RaftID(), b.Cluster().RaftID()}})
+		wantError[*state.UpgradeError](t, err, fault.Conflict)
+
+		c.restart()
+		<-time.After(3 * time.Second)
+		for _, n := range all { // again, it changes nothing
+			if u, err := n.FinishUpgrade(t.Context(), ""); err != nil || u.State != cluster.UpgradeDone || u.ClusterVersion != state.NewestVersion {
+				t.Errorf("node %s: %+v, error %v", n.host, u, err)
+			}
+		}
+		if err := a.add(startConfigured(t, a.network, "d", capped)); !strings.Contains(fmt.Sprint(err), "MaximalAllowedClusterVersion is 1 there") {
+			t.Errorf("a node that is capped joins with the error %v", err)
+		}
+	})
+}
+
+func TestClusterVersion_OfANodeThatIsAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startConfigured(t, &clustertest.Network{}, "a", "--Cluster.MaximalAllowedClusterVersion=1")
+		_, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"})
+		wantError[*state.VersionError](t, err, fault.Conflict)
+		n.restart()
+		if u := n.Cluster().Upgrade(); u.State != cluster.UpgradeDone || u.ClusterVersion != state.FirstVersion {
+			t.Errorf("before a command needs the next version: %+v", u)
+		}
+		if _, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"}); err != nil || n.Cluster().State().ClusterVersion() != state.NewestVersion {
+			t.Errorf("without the limit: version %d, error %v", n.Cluster().State().ClusterVersion(), err)
+		}
+	})
+}

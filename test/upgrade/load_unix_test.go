@@ -1,0 +1,218 @@
+//go:build unix
+
+package upgrade_test
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+// writeEvery is the pause of a writer between two writes.
+const writeEvery = 5 * time.Millisecond
+
+// load is clients that write all the time, and what they were told is stored.
+type load struct {
+	store   *client.Store
+	stop    func()
+	writers []*writer
+
+	mu        sync.Mutex     // guards what follows, and the figures of the writers
+	documents map[string]int // by ID
+	values    map[string]int // compare-exchange values, by key
+}
+
+type writer struct {
+	name         string
+	write        func(ctx context.Context, n int) error
+	last         time.Time // of the last acknowledgment
+	acknowledged int
+	gap          time.Duration // the longest between two of them in this step
+	failed       []error       // in this step
+}
+
+type entry struct{ Value int }
+
+func startLoad(t *testing.T, c *nodes.Cluster) *load {
+	t.Helper()
+	store, err := client.Open(t.Context(), client.Config{URLs: c.PublicURLs(), Database: nodes.Database})
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := &load{store: store, documents: map[string]int{}, values: map[string]int{}}
+	l.writers = []*writer{{name: "compare-exchange", write: l.putValue}, l.saver("cluster-wide", client.SessionOptions{ClusterWide: true})}
+	for i := range 4 { // their keys spread them over the nodes
+		name := fmt.Sprint("documents-", i)
+		l.writers = append(l.writers, l.saver(name, client.SessionOptions{RoutingKey: name, LastWriteWins: true}))
+	}
+	var writing sync.WaitGroup
+	done := make(chan struct{})
+	for _, w := range l.writers {
+		w.last = time.Now()
+		writing.Go(func() { l.run(t.Context(), w, done) })
+	}
+	l.stop = sync.OnceFunc(func() { close(done); writing.Wait() })
+	t.Cleanup(func() { l.stop(); _ = store.Close(context.Background()) })
+	return l
+}
+
+func (l *load) run(ctx context.Context, w *writer, done <-chan struct{}) {
+	for n := 1; ; n++ {
+		select {
+		case <-done:
+			return
+		case <-time.After(writeEvery):
+		}
+		err := w.write(ctx, n)
+		l.mu.Lock()
+		if err == nil {
+			w.gap, w.last = max(w.gap, time.Since(w.last)), time.Now()
+			w.acknowledged++
+		} else {
+			w.failed = append(w.failed, err)
+		}
+		l.mu.Unlock()
+	}
+}
+
+// saver stores a new document with each write. Unless it is cluster-wide it also overwrites one, so that a failover causes conflicts.
+func (l *load) saver(name string, o client.SessionOptions) *writer {
+	return &writer{name: name, write: func(ctx context.Context, n int) error {
+		s, id := l.store.SessionWith(o), fmt.Sprintf("load/%s/%d", name, n)
+		err := s.Store(ctx, &entry{n}, id)
+		if !o.ClusterWide {
+			err = errors.Join(err, s.Store(ctx, &entry{n}, "load/"+name+"/last"))
+		}
+		if err == nil {
+			err = s.SaveChanges(ctx)
+		}
+		if err == nil {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.documents[id] = n
+		}
+		return err
+	}}
+}
+
+func (l *load) putValue(ctx context.Context, n int) error {
+	key := fmt.Sprint("load/", n)
+	_, ok, err := client.PutValue(ctx, l.store, client.Value[int]{Key: key, Value: n})
+	if err != nil {
+		return err
+	}
+	if !ok {
+		return fmt.Errorf("the new value %s exists already", key)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.values[key] = n
+	return nil
+}
+
+// await returns when each writer has had some more writes acknowledged.
+func (l *load) await(c *nodes.Cluster) {
+	const more = 40
+	before := map[*writer]int{}
+	c.Until("all clients write", func() error {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		var behind error
+		for _, w := range l.writers {
+			if _, ok := before[w]; !ok {
+				before[w] = w.acknowledged
+			}
+			if w.acknowledged < before[w]+more {
+				behind = fmt.Errorf("%s does not: %v", w.name, w.failed[max(0, len(w.failed)-1):])
+			}
+		}
+		return behind
+	})
+}
+
+// figures says what the writers have suffered since the last call.
+func (l *load) figures() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	worst := slices.MaxFunc(l.writers, func(a, b *writer) int { return int(a.gap - b.gap) })
+	text := fmt.Sprintf("longest gap %5d ms (%s)", worst.gap.Milliseconds(), worst.name)
+	for _, w := range l.writers {
+		if len(w.failed) > 0 {
+			text += fmt.Sprintf("; %d writes of %s failed: %.200v", len(w.failed), w.name, w.failed[0])
+		}
+		w.gap, w.failed = 0, nil
+	}
+	return text
+}
+
+// check waits until each node has all that was acknowledged, and all have the same. The writers have stopped.
+func (l *load) check(t *testing.T, c *nodes.Cluster) {
+	t.Helper()
+	digests := map[string]bool{}
+	c.Until("all nodes have all writes", func() error {
+		clear(digests)
+		for node := range nodes.Count {
+			digest, err := l.digest(t.Context(), c, node)
+			if err != nil {
+				return fmt.Errorf("node %s: %w", nodes.Tag(node), err)
+			}
+			digests[digest] = true
+		}
+		if len(digests) > 1 {
+			return fmt.Errorf("their digests differ: %v", digests)
+		}
+		return nil
+	})
+	t.Logf("all nodes have the %d documents and %d values that were acknowledged, and the digest %s", len(l.documents), len(l.values), slices.Collect(maps.Keys(digests))[0])
+}
+
+// digest sums up what a node has. The error names a write that it lacks.
+func (l *load) digest(ctx context.Context, c *nodes.Cluster, node int) (string, error) {
+	var documents struct {
+		Results []struct {
+			Value    int
+			Metadata struct {
+				ID           string `json:"@id"`
+				ChangeVector string `json:"@change-vector"`
+			} `json:"@metadata"`
+		}
+	}
+	var values struct {
+		Results []struct {
+			Key   string
+			Index int64
+			Value struct{ Object int }
+		}
+	}
+	const all = "?startsWith=load/&pageSize=10000000"
+	if err := errors.Join(c.Do(ctx, node, "GET docs"+all, nil, &documents), c.Do(ctx, node, "GET cmpxchg"+all, nil, &values)); err != nil {
+		return "", err
+	}
+	hasDocuments, hasValues := map[string]int{}, map[string]int{}
+	for _, d := range documents.Results {
+		hasDocuments[d.Metadata.ID] = d.Value
+	}
+	for _, v := range values.Results {
+		hasValues[v.Key] = v.Value.Object
+	}
+	digest := sha256.Sum256(fmt.Append(nil, documents, values))
+	return fmt.Sprintf("%x", digest[:8]), errors.Join(lacks(hasDocuments, l.documents), lacks(hasValues, l.values))
+}
+
+func lacks(has, acknowledged map[string]int) error {
+	for id, want := range acknowledged {
+		if has[id] != want {
+			return fmt.Errorf("%s is %d, and was acknowledged as %d", id, has[id], want)
+		}
+	}
+	return nil
+}

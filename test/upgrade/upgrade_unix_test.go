@@ -1,0 +1,177 @@
+//go:build unix
+
+package upgrade_test
+
+import (
+	"flag"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+var (
+	binaryFlag = flag.String("binary", "", "the rookery of this build")
+	oldFlag    = flag.String("old", "", "commits to upgrade from, separated by spaces")
+	outFlag    = flag.String("out", "", "folder for the older binaries and the logs of the nodes")
+)
+
+const a, b, c = 0, 1, 2
+
+func TestUpgrade(t *testing.T) {
+	if testing.Short() || *binaryFlag == "" {
+		t.Skip("it runs real processes: use 'make upgrade'")
+	}
+	for commit := range strings.FieldsSeq(*oldFlag) {
+		t.Run(commit, func(t *testing.T) {
+			old, current := buildOld(t, commit), *binaryFlag
+			u := start(t, old, filepath.Join(*outFlag, "logs-"+commit))
+			u.roll("upgrade", current, a, b, c)
+			u.roll("roll back", old, c, b, a)
+
+			// One operator upgrades A, B, C while another one downgrades C, B, A. Twice, two nodes are down at once.
+			u.roll("upgrade", current, c)
+			u.step("opposing: A up, C down", map[int]string{a: current, c: old})
+			u.roll("opposing: up", current, b)
+			u.roll("opposing: down", old, b)
+			u.step("opposing: C up, A down", map[int]string{a: old, c: current})
+
+			u.roll("upgrade", current, a, b)
+			u.switchOn()
+			u.refuse(old)
+			u.load.stop()
+			u.load.check(t, u.Cluster)
+		})
+	}
+}
+
+// upgrade is a cluster under load whose nodes change their builds.
+type upgrade struct {
+	*nodes.Cluster
+	t      *testing.T
+	load   *load
+	builds []string // the binary of each node
+	steps  int
+}
+
+func start(t *testing.T, old, logs string) *upgrade {
+	t.Helper()
+	if err := os.MkdirAll(logs, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	u := &upgrade{Cluster: nodes.Start(t, nodes.Options{Binary: old, LogDir: logs}), t: t, builds: []string{old, old, old}}
+	u.load = startLoad(t, u.Cluster)
+	u.settle("before")
+	return u
+}
+
+// roll restarts nodes with a binary, one after the other.
+func (u *upgrade) roll(what, binary string, order ...int) {
+	u.t.Helper()
+	for _, node := range order {
+		name := what + " " + nodes.Tag(node)
+		if u.Leader() == node {
+			name += " (leader)"
+		}
+		u.step(name, map[int]string{node: binary})
+	}
+}
+
+// step restarts nodes at the same time, each with its binary. As long as one has the older build, nothing may be switched on.
+func (u *upgrade) step(name string, binaries map[int]string) {
+	u.t.Helper()
+	var changed []int
+	for node, binary := range binaries {
+		changed, u.builds[node] = append(changed, node), binary
+	}
+	u.Stop(changed...)
+	for _, node := range changed {
+		u.RestartAs(node, binaries[node])
+	}
+	u.settle(name)
+	current, older := slices.Index(u.builds, *binaryFlag), slices.IndexFunc(u.builds, func(binary string) bool { return binary != *binaryFlag })
+	if current >= 0 && older >= 0 {
+		u.wantRefused(current, "POST /admin/cluster/upgrade", "Node "+nodes.Tag(older)+" runs an older build")
+	}
+}
+
+// settle waits until what each node writes reaches all others and all clients write, and prints what they have suffered.
+func (u *upgrade) settle(name string) {
+	u.t.Helper()
+	u.steps++
+	var ids []string
+	for node := range nodes.Count {
+		id := fmt.Sprintf("load/step/%d/%d", u.steps, node)
+		ids = append(ids, id)
+		u.Until("node "+nodes.Tag(node)+" takes a write", func() error {
+			return u.Do(u.t.Context(), node, "POST bulk_docs", nodes.Batch(nodes.Put(id, nodes.Object{"Value": 1})), nil)
+		})
+	}
+	for node := range nodes.Count {
+		u.Until("node "+nodes.Tag(node)+" has the writes of the others", func() error {
+			found, err := u.Load(u.t.Context(), node, ids...)
+			if i := slices.IndexFunc(found, func(d nodes.Document) bool { return d.Value == 0 }); i >= 0 {
+				return fmt.Errorf("it lacks %s", ids[i])
+			}
+			return err
+		})
+	}
+	u.load.await(u.Cluster)
+	u.t.Logf("%-28s %s", name, u.load.figures())
+}
+
+// wantRefused waits until a request gets a conflict with a text. It must never succeed.
+func (u *upgrade) wantRefused(node int, request, text string) {
+	u.t.Helper()
+	u.Until(request+" is refused", func() error {
+		err := u.Do(u.t.Context(), node, request, nil, nil)
+		if err == nil {
+			u.t.Fatalf("%s has succeeded, want %q", request, text)
+		}
+		if nodes.Status(err) == http.StatusConflict && strings.Contains(err.Error(), text) {
+			return nil
+		}
+		return err
+	})
+}
+
+// switchOn finishes the upgrade as an operator does.
+func (u *upgrade) switchOn() {
+	u.t.Helper()
+	command := func(want string, args ...string) {
+		u.t.Helper()
+		u.Until(fmt.Sprintf("%v prints %q", args, want), func() error {
+			out, err := exec.CommandContext(u.t.Context(), *binaryFlag, slices.Concat([]string{"cluster"}, args, []string{"--output=table"})...).CombinedOutput()
+			if err != nil || !strings.Contains(string(out), want) {
+				return fmt.Errorf("%s%w", out, err)
+			}
+			return nil
+		})
+	}
+	urls := u.PublicURLs()
+	command("All nodes can switch", "status", urls[a])
+	command("All nodes can switch", "upgrade", urls[b], "--dry-run")
+	command("the newest that its nodes know", "upgrade", urls[b])
+	u.settle("switch on")
+}
+
+// refuse shows that the older build can neither join nor start now, and harms nobody by trying.
+func (u *upgrade) refuse(old string) {
+	u.t.Helper()
+	match, stop := serveUntil(u.t, old, `Server available on: (\S+)`, "--DataDir="+u.t.TempDir())
+	defer stop()
+	u.wantRefused(a, "PUT /admin/cluster/node?url="+match[1], "it runs an older build")
+
+	u.Stop(c)
+	match, stopOld := serveUntil(u.t, old, `.*(newer version|newer server|older build).*`, u.Settings(c)...)
+	stopOld()
+	u.t.Logf("the older build says: %s", match[0])
+	u.RestartAs(c, *binaryFlag)
+	u.settle("downgrade C too late")
+}
