@@ -25,6 +25,7 @@ const usage = `usage: rookery-bench engine [flags]   measure the storage engine 
        rookery-bench http [flags]     measure a server over HTTP
        rookery-bench text [flags]     measure the full-text search of a server
        rookery-bench cluster [flags]  measure three nodes: writes, replication and failover
+       rookery-bench catch-up [flags] measure what filling a new replica costs the clients of its mentor
        rookery-bench tls [flags]      measure a secured server with TLS and without
        rookery-bench growth [flags]   measure a server whose database grows, to ten million documents
 
@@ -52,12 +53,14 @@ func run(args []string) error {
 		return runServer("text", workload.RunHTTPText, args[1:])
 	case "cluster":
 		return runServer("cluster", workload.RunHTTPCluster, args[1:])
+	case "catch-up":
+		return runServer("catch-up", workload.RunCatchUp, args[1:])
 	case "tls":
 		return runServer("tls", workload.RunTLS, args[1:])
 	case "growth":
 		return runGrowth(args[1:])
 	}
-	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, tls and growth", args[0])
+	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, catch-up, tls and growth", args[0])
 }
 
 func runEngine(args []string) error {

@@ -57,6 +57,10 @@ var commandsAccess = map[string]commandAccess{
 	"cluster upgrade": callsAPI("POST /admin/cluster/upgrade", access.AdminCluster),
 	"cluster recover": usesFiles,
 
+	"node drain":   callsAPI("POST /admin/cluster/drain", access.AdminCluster),
+	"node resume":  callsAPI("DELETE /admin/cluster/drain", access.AdminCluster),
+	"node replace": callsAPI("POST /admin/cluster/replace", access.AdminCluster),
+
 	"cert create": callsAPI("POST /admin/certificates", access.Operate),
 	"cert add":    callsAPI("PUT /admin/certificates", access.Operate),
 	"cert edit":   callsAPI("POST /admin/certificates/edit", access.Operate),

@@ -72,6 +72,7 @@ func newRootCommand() *cobra.Command {
 	root.AddCommand(newCheckCommand(), newInspectCommand(), newCompactCommand(), newSalvageCommand(), newKeyCommand())
 	for _, cmd := range []*cobra.Command{
 		newClusterCommand(),
+		newMaintenanceCommand(),
 		newCertCommand(),
 		newAPIKeyCommand(),
 		newSecretCommand(),

@@ -178,6 +178,9 @@ func (c *Cluster) addNode(ctx context.Context, p Proposal, n NewNode) (MemberRes
 	if err := c.checkNewcomer(peer, n.Address); err != nil {
 		return MemberResult{}, err
 	}
+	if err := c.checkRebuilt(n, peer); err != nil {
+		return MemberResult{}, err
+	}
 	id := c.newTicket()
 	if planted.Is(planted.ReuseID) {
 		id = 1000 + uint64(n.Address[0])

@@ -125,6 +125,8 @@ var decoders = map[string]func([]byte) (heading, state.Command, error){
 	state.ReorderMembers{}.Type():         decodeBody[state.ReorderMembers],
 	state.RaiseVersion{}.Type():           decodeBody[state.RaiseVersion],
 	state.SetAway{}.Type():                decodeBody[state.SetAway],
+	state.MoveReplica{}.Type():            decodeBody[state.MoveReplica],
+	state.ReserveTag{}.Type():             decodeBody[state.ReserveTag],
 	state.SetDraining{}.Type():            decodeBody[state.SetDraining],
 	values.PutCompareExchange{}.Type():    decodeBody[values.PutCompareExchange],
 	values.DeleteCompareExchange{}.Type(): decodeBody[values.DeleteCompareExchange],

@@ -46,6 +46,14 @@ const (
 	handOverLookEvery = 20 * time.Millisecond
 	// peersLookEvery is how often who waits for other nodes looks whether they can be reached.
 	peersLookEvery = 200 * time.Millisecond
+	// offerLeadAfter is after how many election timeouts a draining leader tries again to hand over: during each try the cluster decides nothing.
+	offerLeadAfter = 3
+	// drainLookFor is how long a draining node waits for its members before it says that they lag.
+	drainLookFor = 2 * time.Second
+	// drainQuietFor is how long no client must have written to a draining node.
+	drainQuietFor = 2 * time.Second
+	// downNoticedAfter is how long it takes, besides the silence of its connections, until a node that has stopped counts as unreachable.
+	downNoticedAfter = 3 * time.Second
 	// keyWait is how long a new replica of an encrypted database waits for its key, before it reports that it has none and tries again later.
 	keyWait = 5 * time.Second
 	// infoBytesMax bounds what another node says of itself.

@@ -13,9 +13,19 @@ import (
 )
 
 // RemoveNode removes a node from the cluster. A reachable node first hands over the writes that only it has. An unreachable one is removed at once, and
-// warnings says what may be lost. Errors: *DrainError, *LastMemberError, and those of ChangeMembers.
+// warnings says what may be lost. A place that ReplaceNode keeps is given up. Errors: *DrainError, *LastMemberError, and those of ChangeMembers.
 func (s *Server) RemoveNode(ctx context.Context, requestID, tag string) (result cluster.MemberResult, warnings []string, err error) {
-	left, err := s.drain(ctx, tag)
+	if _, reserved := s.cluster.State().Reservation(tag); reserved {
+		canceled, err := s.Propose(ctx, "", state.ReserveTag{Tag: tag, Cancel: true})
+		if _, ok := s.cluster.State().Node(tag); err != nil || !ok {
+			return cluster.MemberResult{Index: canceled.Index, Tag: tag}, nil, err
+		}
+	}
+	return s.removeNode(ctx, requestID, tag)
+}
+
+func (s *Server) removeNode(ctx context.Context, requestID, tag string) (result cluster.MemberResult, warnings []string, err error) {
+	left, err := s.vacate(ctx, tag)
 	if err != nil {
 		return result, nil, err
 	}
@@ -28,9 +38,9 @@ func (s *Server) RemoveNode(ctx context.Context, requestID, tag string) (result 
 		"They are still in its data directory, where 'rookery salvage' can read them", tag, strings.Join(left, ", "))}, nil
 }
 
-// drain takes a node out of the database groups that go on without it, and waits until it has handed over its writes (leaving.go).
+// vacate takes a node out of the database groups that go on without it, and waits until it has handed over its writes (leaving.go).
 // It returns the databases for which that did not happen because the node is unreachable.
-func (s *Server) drain(ctx context.Context, tag string) (left []string, err error) {
+func (s *Server) vacate(ctx context.Context, tag string) (left []string, err error) {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
 	if err := s.cluster.Barrier(ctx); err != nil {
@@ -48,7 +58,7 @@ func (s *Server) drain(ctx context.Context, tag string) (left []string, err erro
 		if left = slices.Concat(held, leaving); len(left) == 0 || away[tag] {
 			return left, nil
 		}
-		if err := s.dropReplicas(ctx, tag, held, away); err != nil {
+		if err := s.dropReplicas(ctx, tag, held, away, false); err != nil {
 			return nil, err
 		}
 		select {
@@ -84,7 +94,7 @@ func (s *Server) unreachable(ctx context.Context) map[string]bool {
 }
 
 // dropReplicas has a node give up its replicas of databases: all of them, or none if one has nobody to take its writes.
-func (s *Server) dropReplicas(ctx context.Context, tag string, names []string, away map[string]bool) error {
+func (s *Server) dropReplicas(ctx context.Context, tag string, names []string, away map[string]bool, erase bool) error {
 	if len(names) == 0 {
 		return nil
 	}
@@ -101,7 +111,7 @@ func (s *Server) dropReplicas(ctx context.Context, tag string, names []string, a
 			return &DrainError{Tag: tag, Reason: fmt.Sprintf("no other member of database %q is reachable", name), Remedy: "start one, or add a replica"}
 		}
 	}
-	_, err := s.Propose(ctx, "", state.DeleteDatabases{Names: names, FromNodes: []string{tag}, IgnoreLock: true})
+	_, err := s.Propose(ctx, "", state.DeleteDatabases{Names: names, FromNodes: []string{tag}, IgnoreLock: true, HardDelete: erase})
 	return err
 }
 

@@ -15,6 +15,7 @@ func (s *Server) services() map[string]transport.Service {
 		replication.ChangesService: {Run: s.receiveChanges},
 		replication.ContentService: {Run: s.sendContent},
 		positionService:            {Run: s.sendPosition},
+		drainService:               {Run: s.sendDrainProgress},
 		keyService:                 {Run: s.sendKey},
 	}
 }

@@ -186,6 +186,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		s.follows.Go(func() { s.expireLoop(ctx, every) })
 	}
 	s.follows.Go(func() { s.followTransactions(ctx) })
+	s.follows.Go(func() { s.keepDrained(ctx) })
 	s.startTelling(ctx)
 	s.follows.Go(func() { s.probeDisk(ctx) })
 	s.follows.Go(func() { s.watchCluster(ctx) })

@@ -1,6 +1,8 @@
 package failover_test
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 )
@@ -18,5 +20,27 @@ func TestReplica_HandsOverAttachments(t *testing.T) {
 			t.Errorf("the attachment is %q", got)
 		}
 		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=C", "") // refused until it is deleted
+	})
+}
+
+// A replica that begins empty must not be taken for the one that its node had before.
+func TestReplica_AddedAgainLosesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		for i := range 20 {
+			c.ask("c", "PUT", "/databases/shop/docs?id=hot", fmt.Sprintf(`{"N":%d}`, i))
+		}
+		first := c.ask("c", "PUT", "/databases/shop/docs?id=users/", `{"Name":"first"}`)
+		c.settle()
+		c.ask("a", "DELETE", "/admin/databases", dropC)
+		c.settle()
+		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=C", "")
+		c.settle()
+		for range 25 {
+			if got := c.ask("c", "PUT", "/databases/shop/docs?id=users/", `{}`); strings.Split(got, ",")[0] == strings.Split(first, ",")[0] {
+				t.Fatalf("an ID is generated again: %s", got)
+			}
+		}
+		c.wantEverywhere("/collections/stats", `"CountOfDocuments":28`)
 	})
 }

@@ -123,6 +123,10 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.raiseVersion(cmd)
 	case SetAway:
 		return s.setAway(e, cmd)
+	case MoveReplica:
+		return s.moveReplica(e, cmd)
+	case ReserveTag:
+		return s.reserveTag(cmd)
 	case SetDraining:
 		return s.setDraining(e, cmd)
 	}

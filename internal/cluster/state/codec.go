@@ -27,6 +27,7 @@ type storedState struct {
 	TopologyEtag   uint64
 	LastTag        string                    `json:",omitempty"`
 	Removed        []Node                    `json:",omitempty"`
+	Reserved       []Reservation             `json:",omitempty"`
 	Recoveries     []string                  `json:",omitempty"`
 	Client         *ClientConfiguration      `json:",omitempty"`
 	CodeEtag       uint64                    `json:",omitempty"`
@@ -72,6 +73,7 @@ func AppendState(dst []byte, s *State) []byte {
 	}
 	if s.version > 0 {
 		stored.Version, stored.ClusterVersion = stateVersion, s.version
+		stored.Reserved = s.reserved
 	}
 	if s.CodeEtag > 0 {
 		stored.CodeEtag, stored.Analyzers, stored.Sorters = s.CodeEtag, s.Code(nil, Analyzers), s.Code(nil, Sorters)
@@ -118,7 +120,7 @@ func (stored *storedState) state() (*State, error) {
 	s := &State{
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
 		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client, databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
-		security: stored.Security, version: stored.ClusterVersion,
+		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
 		return nil, errors.New("it has no nodes or no cluster id")

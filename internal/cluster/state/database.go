@@ -56,6 +56,7 @@ type Topology struct {
 	TopologyID           string // 22 characters of base64
 	ClusterTransactionID string // 22 characters of base64
 	Stamp                Stamp
+	Moves                map[string]string `json:",omitempty"` // for a node whose replicas move, the one that takes its place
 	NodesModifiedAt      time.Time
 
 	Dynamic      bool                `json:",omitempty"` // the observer replaces replicas that are lost

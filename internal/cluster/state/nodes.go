@@ -15,7 +15,7 @@ type SetNodeURL struct {
 // AddNode takes a node into the cluster. It gets the log, and votes when it has caught up, unless it is a watcher. A node with that Instance that is there
 // already stays as it is. Errors: *NodeExistsError, *InvalidCommandError.
 type AddNode struct {
-	Tag      string // empty: the next one that was never given
+	Tag      string // empty: one that is reserved for URL, else the next one that was never given
 	URL      string
 	Address  string
 	Instance string
@@ -93,7 +93,7 @@ func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 			return nil, nil, &NodeExistsError{Tag: n.Tag, Same: true}
 		}
 	}
-	tag := cmp.Or(cmd.Tag, s.nextTag())
+	tag := cmp.Or(cmd.Tag, s.ReservedFor(cmd.URL), s.nextTag())
 	if !validTag(tag) {
 		return nil, nil, &InvalidCommandError{Field: "Tag", Why: fmt.Sprintf("%q is not 1 to %d upper-case letters", tag, tagBytesMax)}
 	}
@@ -109,7 +109,7 @@ func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 	if RaftID(tag) > RaftID(next.LastTag) {
 		next.LastTag = tag
 	}
-	return next, []Outcome{{Name: tag, Done: true}}, nil
+	return next.withReserved(e, tag), []Outcome{{Name: tag, Done: true}}, nil
 }
 
 // lastTag returns the highest tag that was ever given.

@@ -8,10 +8,12 @@ type SetAway struct {
 	Away bool
 }
 
-// SetDraining takes a node out of service for maintenance, or puts it back. Errors: *NodeMissingError.
+// SetDraining takes a node out of service for maintenance, or puts it back. It goes to the end of the order of each group. Errors: *NodeMissingError.
 type SetDraining struct {
 	Tag      string
 	Draining bool
+	// MoveReplicas also moves its replicas to other nodes, from now until it is put back.
+	MoveReplicas bool `json:",omitempty"`
 }
 
 // Type implements Command.
@@ -42,10 +44,6 @@ func (s *State) setAway(e Entry, cmd SetAway) (*State, []Outcome, error) {
 		return nil, nil, err
 	}
 	return s.withPresence(e, next, cmd.Tag), outcomes, nil
-}
-
-func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error) {
-	return s.markNode(e, cmd.Tag, func(n *Node) { n.Draining = cmd.Draining })
 }
 
 // markNode changes what clients need not know of a node, and so leaves the etag by which they fetch topologies.

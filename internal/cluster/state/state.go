@@ -32,6 +32,7 @@ type State struct {
 
 	version   int // of the cluster; 0 while it is the first
 	observer  observerState
+	reserved  []Reservation             // places of nodes that are being rebuilt
 	code      map[CodeKind][]field      // for all databases
 	databases map[string]*Database      // by Key(Name); also those being deleted
 	security  map[string]*SecurityTable // by kind
@@ -50,8 +51,9 @@ type Node struct {
 	Address  string `json:",omitempty"` // where other nodes connect to it, as host and port
 	Instance string `json:",omitempty"` // a GUID of its data
 
-	AwaySince time.Time `json:",omitzero"`  // when the leader decided that it does not respond; zero while it does
-	Draining  bool      `json:",omitempty"` // an operator has taken it out of service
+	AwaySince     time.Time `json:",omitzero"`  // when the leader decided that it does not respond; zero while it does
+	Draining      bool      `json:",omitempty"` // an operator has taken it out of service
+	MovesReplicas bool      `json:",omitempty"` // and its replicas go to other nodes
 }
 
 // Role says what part a node has in decisions.
@@ -159,6 +161,7 @@ func (s *State) findNode(tag string) (int, bool) {
 
 // with returns a copy of s in which d stands under its name. s keeps what it had.
 func (s *State) with(d *Database) *State {
+	d = s.withNewMembersFirst(d)
 	next := *s
 	next.databases = maps.Clone(s.databases)
 	next.databases[Key(d.Name)] = d

@@ -256,6 +256,22 @@ func describeNode() []openapi.Route {
 			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, requestID}, Gives: []string{"200 MembersChanged", "204"},
 		},
 		{
+			At: "GET /admin/cluster/drain", Does: "Returns how far a node is drained, and whether it is safe to stop. Any node can answer.",
+			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}}, Gives: []string{"200 DrainProgress"},
+		},
+		{
+			At: "POST /admin/cluster/drain", Does: "Takes a node out of service: leadership, tasks and clients move to other nodes.",
+			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, {"moveReplicas", "bool", "also move its replicas to other nodes"}, requestID}, Gives: []string{"200 DrainProgress"},
+		},
+		{
+			At: "DELETE /admin/cluster/drain", Does: "Puts a drained node back into service.",
+			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, requestID}, Gives: []string{"200 DrainProgress"},
+		},
+		{
+			At: "POST /admin/cluster/replace", Does: "Removes a node that is down, and keeps its tag, role and databases for an empty node that joins from its URL.",
+			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, {"url", "string", "URL of the new node, if it differs"}, requestID}, Gives: []string{"200 MembersChanged", "204"},
+		},
+		{
 			At: "POST /admin/cluster/promote", Does: "Lets a watcher vote.", Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, requestID}, Gives: []string{"200 MembersChanged", "204"},
 		},
 		{

@@ -90,6 +90,8 @@ func types() []openapi.Type {
 		{Name: "Toggled", Is: `{Status: {Name: string, Success: bool, Disabled: bool, Reason: string | null}[]}`},
 		{Name: "Tcp", Is: `{Url: string | null, Urls: string[], Certificate: string | null, NodeAddress: string, NodeTag: string, ServerId: string}`},
 
+		{Name: "DrainProgress", Is: `{NodeTag: string, Draining: bool, MoveReplicas: bool, SafeToStop: bool, Waiting: string[], Warnings: string[],
+			Databases: {Name: string, State: 'Replicated' | 'Replicating' | 'OnlyHere' | 'Disabled' | 'Failed' | 'Moving' | 'HandingOver'}[]}`},
 		{Name: "MembersChanged", Is: `{RaftCommandIndex: int, NodeTag: string, RemovedDatabases: string[], Warnings?: string[]}`},
 		{Name: "DatabaseChanged", Is: `{RaftCommandIndex: int, Name: string, Topology: DatabaseTopology, NodesAddedTo: string[]}`},
 

@@ -35,6 +35,7 @@ type LinkState struct {
 	Feeding   bool      // this node is the mentor of the other side, which is being filled
 	Standby   bool      // another node is, and this one sends nothing meanwhile
 	Since     time.Time // when this node began to send to it
+	LastWrite time.Time // when it last got something that was written on this node
 	Confirmed int64     // up to this etag the other side needs nothing any more
 	Durable   int64     // up to this etag it has all that was written here, durably
 	Whole     int64     // up to this etag it has all changes, also those of other copies
@@ -268,7 +269,9 @@ func (s *session) run(ctx context.Context) error {
 }
 
 func (s *session) sendBatch(b *batch) error {
-	s.underway++
+	if s.underway++; b.hasOwn {
+		s.note(func(st *LinkState) { st.LastWrite = s.set.o.Now() })
+	}
 	if err := s.conn.Send(batchKind, appendBatch(nil, b)); err != nil {
 		return s.reason(err)
 	}

@@ -65,7 +65,8 @@ type header struct {
 // batch is a run of changes.
 type batch struct {
 	header
-	items []byte
+	items  []byte
+	hasOwn bool // some were written on this node
 
 	itemsMax     int  // of a paced batch; 0: it is as large as any
 	cutsAnywhere bool // it may end within a transaction

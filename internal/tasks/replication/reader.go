@@ -69,7 +69,11 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 			}
 			return r.tell(tx, &b, last, all, all)
 		}
-		own, err := r.collect(tx, &b, &r.at.Own, last, func(v changevector.Vector) bool { return r.isOwn(v, theirs) })
+		own, err := r.collect(tx, &b, &r.at.Own, last, func(v changevector.Vector) bool {
+			isOwn := r.isOwn(v, theirs)
+			b.hasOwn = b.hasOwn || isOwn && !isDecided(v)
+			return isOwn
+		})
 		if err != nil {
 			return err
 		}

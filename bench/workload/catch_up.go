@@ -1,0 +1,155 @@
+package workload
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// Names of the figures of a catch-up.
+const (
+	CatchUpP99Before = "p99/without"   // microseconds, of 1,000 requests per second to the mentor, a fifth of them puts; before and after the catch-up
+	CatchUpP99During = "p99/with"      // the same while it fills a new replica
+	CatchUpP99Ratio  = "p99/ratio"     // with, divided by without
+	CatchUpBusy      = "catch-up/busy" // seconds until the new replica has all orders, with these clients
+	CatchUpIdle      = "catch-up/idle" // and without
+)
+
+const (
+	fedName         = "fed"
+	catchUpClients  = 16
+	catchUpRequests = 1000 // per second
+	catchUpPutEvery = 5
+)
+
+// RunCatchUp measures on three nodes of s.Bin what it costs the clients of a mentor that it fills a new replica.
+func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
+	if s.Bin == "" {
+		return nil, errors.New("give -bin of the program to start")
+	}
+	dir, err := c.begin([]string{CatchUpP99Before, CatchUpP99During, CatchUpP99Ratio, CatchUpBusy, CatchUpIdle})
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	all := results{subject: subject}
+	for round := range c.Rounds {
+		n := &nodes{server: s, dir: fmt.Sprint(dir, "/", round), orders: newDocuments(orderBytes).appendTo}
+		r := &catchUpRound{config: c, nodes: n, count: c.bulkCount() / 20}
+		if err = n.start(); err == nil {
+			err = r.run(&all)
+		}
+		if err := errors.Join(err, n.Close()); err != nil {
+			return nil, err
+		}
+	}
+	return all.list, nil
+}
+
+// catchUpRound has a database on A and B, whose clients use A. C gets the new replica.
+type catchUpRound struct {
+	config *Config
+	nodes  *nodes
+	count  uint64 // of orders at the start
+	conns  []*httpConn
+	steps  atomic.Uint64
+}
+
+func (r *catchUpRound) run(all *results) error {
+	if err := r.load(); err != nil {
+		return err
+	}
+	var without, with latencies
+	if err := errors.Join(r.serve(r.config.span(), &latencies{}), r.serve(2*r.config.span(), &without)); err != nil {
+		return err
+	}
+	busy, err := r.fill(func() error { return r.serve(r.config.span()/12, &with) })
+	if err := errors.Join(err, r.drop()); err != nil {
+		return err
+	}
+	if err := r.serve(2*r.config.span(), &without); err != nil {
+		return err
+	}
+	idle, err := r.fill(func() error { <-time.After(20 * time.Millisecond); return nil })
+	if err != nil {
+		return err
+	}
+	all.add(CatchUpP99Before, "µs", float64(without.percentile(99).Microseconds()))
+	all.add(CatchUpP99During, "µs", float64(with.percentile(99).Microseconds()))
+	all.add(CatchUpP99Ratio, "times", with.percentile(99).Seconds()/without.percentile(99).Seconds())
+	all.add(CatchUpBusy, "s", busy.Seconds())
+	all.add(CatchUpIdle, "s", idle.Seconds())
+	return nil
+}
+
+func (r *catchUpRound) load() error {
+	if err := r.nodes.on(0, fedName).createOn(`"A","B"`); err != nil {
+		return err
+	}
+	for range catchUpClients {
+		c, err := r.nodes.connect(0, fedName)
+		if err != nil {
+			return err
+		}
+		r.conns = append(r.conns, c)
+	}
+	if err := r.conns[0].Load(1, r.count); err != nil {
+		return err
+	}
+	return Until("node B has the orders", func() bool { return r.hasAll(1) })
+}
+
+// hasAll tells whether a node has as many orders as were loaded. Puts overwrite these.
+func (r *catchUpRound) hasAll(node int) bool {
+	var stats struct{ CountOfDocuments uint64 }
+	return r.nodes.on(node, fedName).json("GET", "/collections/stats", "", &stats) == nil && stats.CountOfDocuments >= r.count
+}
+
+// serve lets the clients work for a span, and adds how long they waited to times.
+func (r *catchUpRound) serve(span time.Duration, times *latencies) error {
+	more, err := openLoop(span, catchUpRequests, len(r.conns), func(g int) func() error {
+		return func() error {
+			step := r.steps.Add(1)
+			order := mix(step)%r.count + 1
+			if step%catchUpPutEvery != 0 {
+				return r.conns[g].Get(order)
+			}
+			return r.conns[g].Batch(order, 1)
+		}
+	})
+	times.of = slices.Concat(times.of, more.of)
+	return err
+}
+
+// fill adds a replica on C with A as its mentor, and does something again and again until it has all orders.
+func (r *catchUpRound) fill(meanwhile func() error) (time.Duration, error) {
+	began := time.Now()
+	err := r.nodes.on(2, fedName).admin("PUT", "/admin/databases/node?node=C&mentor=A&name="+fedName, nil)
+	for err == nil {
+		if err = meanwhile(); r.hasAll(2) {
+			break
+		}
+		if time.Since(began) > answerTime {
+			err = errors.New("waited in vain until node C has the orders")
+		}
+	}
+	return time.Since(began), err
+}
+
+// drop deletes the replica on C.
+func (r *catchUpRound) drop() error {
+	first := r.nodes.on(0, fedName)
+	if err := first.admin("DELETE", "/admin/databases", []byte(`{"DatabaseNames":["`+fedName+`"],"HardDelete":true,"FromNodes":["C"]}`)); err != nil {
+		return err
+	}
+	return Until("node C has deleted its replica", func() bool {
+		var status struct {
+			Databases []struct{ Leaving []string }
+		}
+		err := (&httpDatabase{host: first.host}).json("GET", "/admin/cluster/status", "", &status)
+		return err == nil && !slices.ContainsFunc(status.Databases, func(d struct{ Leaving []string }) bool { return len(d.Leaving) > 0 })
+	})
+}

@@ -1,0 +1,57 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+)
+
+// OfferLead asks the voter with the most of the log, among those whose tags may accepts, to take over from this node, if that leads. It does not wait for the outcome.
+func (c *Cluster) OfferLead(ctx context.Context, may func(tag string) bool) error {
+	return c.call(ctx, func() {
+		if c.lead.Load().Role != raft.Leader {
+			return
+		}
+		var best raft.Member
+		for _, m := range c.log.Members() {
+			if n, ok := c.State().NodeByID(m.RaftID); ok && m.Votes && m.Matches >= best.Matches && may(n.Tag) {
+				best = m
+			}
+		}
+		if best.RaftID != 0 {
+			c.log.TransferLeadership(best.RaftID)
+		}
+	})
+}
+
+// checkRebuilt refuses an empty node at the URL of a member. Under a new tag it would stay without databases, beside a voter that never returns; and it must not take
+// the member's place unasked, as the data may only have failed to mount.
+func (c *Cluster) checkRebuilt(n NewNode, peer transport.Identity) error {
+	now, url := c.State(), cmp.Or(n.URL, peer.URL)
+	if n.Tag != "" || url == "" || now.ClusterVersion() < state.ObserverVersion || now.ReservedFor(url) != "" {
+		return nil
+	}
+	var former string
+	for _, node := range now.Nodes {
+		if node.Instance == peer.Instance {
+			return nil // it was taken in, and has not heard of it
+		}
+		if node.URL == url && node.Tag == c.Tag() {
+			return nil // nodes share their URL, as behind a load balancer
+		}
+		if node.URL == url {
+			former = node.Tag
+		}
+	}
+	if former == "" {
+		return nil
+	}
+	return &JoinError{
+		Node: url, Reason: fmt.Sprintf("it has the URL of node %s, but not its data", former),
+		Remedy: fmt.Sprintf("if node %s was rebuilt, run 'rookery node replace URL %[1]s' with the URL of another node; otherwise check its data directory", former),
+	}
+}

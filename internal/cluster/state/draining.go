@@ -1,0 +1,100 @@
+package state
+
+import (
+	"maps"
+	"slices"
+)
+
+// MoveReplica adds a copy on To that takes the place of the one on From, a node whose replicas are moving. That one stays until it is deleted as any other. It does nothing
+// while the copy is on its way to some node. Errors: those of AddReplica, and *InvalidCommandError.
+type MoveReplica struct{ Name, From, To string }
+
+// Type implements Command.
+func (MoveReplica) Type() string { return "MoveReplica" }
+
+// ClusterVersion is what VersionFor asks.
+func (MoveReplica) ClusterVersion() int { return ObserverVersion }
+
+// MovesTo returns the node that takes the place of the one called tag; ok is false when there is none, or not any more.
+func (t *Topology) MovesTo(tag string) (to string, ok bool) {
+	to = t.Moves[tag]
+	return to, t.Has(to)
+}
+
+func (s *State) moveReplica(e Entry, cmd MoveReplica) (*State, []Outcome, error) {
+	d, err := s.Find(cmd.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	if n, _ := s.Node(cmd.From); !n.MovesReplicas || !d.Topology.Has(cmd.From) {
+		return nil, nil, &InvalidCommandError{Field: "From", Why: "is not a node that is moving a replica of this database"}
+	}
+	if to, ok := d.Topology.MovesTo(cmd.From); ok {
+		return s, done(to), nil
+	}
+	next, outcomes, err := s.addReplica(e, AddReplica{Name: cmd.Name, Tag: cmd.To})
+	if err != nil {
+		return nil, nil, err
+	}
+	d = next.databases[Key(cmd.Name)].changed(e)
+	moves := map[string]string{}
+	maps.Copy(moves, d.Topology.Moves)
+	moves[cmd.From], d.Topology.Moves = outcomes[0].Name, moves
+	return next.with(d), outcomes, nil
+}
+
+func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error) {
+	before, _ := s.Node(cmd.Tag)
+	moves := cmd.Draining && (cmd.MoveReplicas || before.MovesReplicas)
+	next, outcomes, err := s.markNode(e, cmd.Tag, func(n *Node) { n.Draining, n.MovesReplicas = cmd.Draining, moves })
+	if err != nil {
+		return nil, nil, err
+	}
+	for d := range s.Databases() {
+		members := next.drainingLast(d.Topology.ordered(slices.Clone(d.Topology.Members)))
+		_, hasMoved := d.Topology.Moves[cmd.Tag]
+		forgets := hasMoved && !(moves && before.MovesReplicas) // a later drain begins anew
+		if slices.Equal(members, d.Topology.Members) && !forgets {
+			continue
+		}
+		d = d.regrouped(e)
+		if d.Topology.Members = members; forgets {
+			d.Topology.Moves = maps.Clone(d.Topology.Moves)
+			if delete(d.Topology.Moves, cmd.Tag); len(d.Topology.Moves) == 0 {
+				d.Topology.Moves = nil // as after a snapshot
+			}
+		}
+		next = next.with(d)
+	}
+	return next, outcomes, nil
+}
+
+// drainingLast returns tags with those of draining nodes at the end, so that clients prefer the others.
+func (s *State) drainingLast(tags []string) []string {
+	var serving, draining []string
+	for _, tag := range tags {
+		if n, _ := s.Node(tag); n.Draining {
+			draining = append(draining, tag)
+		} else {
+			serving = append(serving, tag)
+		}
+	}
+	if len(draining) == 0 {
+		return tags
+	}
+	return append(serving, draining...)
+}
+
+// withNewMembersFirst returns d in which members that it has gained stand before draining ones. Other changes of the order are left alone: a member that fails goes behind them.
+func (s *State) withNewMembersFirst(d *Database) *Database {
+	if before := s.databases[Key(d.Name)]; before != nil && len(d.Topology.Members) <= len(before.Topology.Members) {
+		return d
+	}
+	members := s.drainingLast(d.Topology.Members)
+	if slices.Equal(members, d.Topology.Members) {
+		return d
+	}
+	next := *d
+	next.Topology.Members = members
+	return &next
+}

@@ -1,0 +1,117 @@
+package state
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// ReserveTag keeps the place of a node for the one that will replace it: once this node is removed, the next that joins from URL, or under Tag, gets its tag, its role and
+// new replicas of its databases. For a tag that is reserved and has no node, it changes the URL. Errors: *NodeMissingError, *InvalidCommandError.
+type ReserveTag struct {
+	Tag    string
+	URL    string `json:",omitempty"` // empty: that of the node
+	Cancel bool   `json:",omitempty"` // end the reservation, if there is one
+}
+
+// Type implements Command.
+func (ReserveTag) Type() string { return "ReserveTag" }
+
+// ClusterVersion is what VersionFor asks.
+func (ReserveTag) ClusterVersion() int { return ObserverVersion }
+
+// Reservation is the place of a node that is being rebuilt.
+type Reservation struct {
+	Tag, URL string
+	Watcher  bool              `json:",omitempty"`
+	Replicas []ReservedReplica `json:",omitempty"`
+}
+
+// ReservedReplica is a copy that a node had.
+type ReservedReplica struct {
+	Name, ID string // of the database
+	Factor   int    // its replication factor with that copy
+}
+
+// reservationsMax bounds the tags that are reserved at a time.
+const reservationsMax = 64
+
+// Reservation returns the place that is kept under a tag.
+func (s *State) Reservation(tag string) (Reservation, bool) {
+	i := slices.IndexFunc(s.reserved, func(r Reservation) bool { return r.Tag == tag })
+	if i < 0 {
+		return Reservation{}, false
+	}
+	return s.reserved[i], true
+}
+
+// ReservedFor returns the tag that is kept for a node at a URL; empty when there is none.
+func (s *State) ReservedFor(url string) string {
+	for _, r := range s.reserved {
+		if _, taken := s.findNode(r.Tag); r.URL == url && url != "" && !taken {
+			return r.Tag
+		}
+	}
+	return ""
+}
+
+func (s *State) reserveTag(cmd ReserveTag) (*State, []Outcome, error) {
+	next := s.withoutReservation(cmd.Tag)
+	if cmd.Cancel {
+		return next, done(cmd.Tag), nil
+	}
+	if err := checkAddresses(cmd.URL, ""); err != nil {
+		return nil, nil, err
+	}
+	r, isReserved := s.Reservation(cmd.Tag)
+	switch node, ok := s.Node(cmd.Tag); {
+	case ok:
+		r = Reservation{Tag: node.Tag, URL: node.URL, Watcher: node.Role == Watcher}
+		for d := range s.Databases() {
+			if d.Topology.Has(node.Tag) {
+				r.Replicas = append(r.Replicas, ReservedReplica{Name: d.Name, ID: d.ID, Factor: d.Topology.ReplicationFactor})
+			}
+		}
+	case !isReserved:
+		return nil, nil, &NodeMissingError{Tag: cmd.Tag}
+	}
+	if len(next.reserved) == reservationsMax {
+		return nil, nil, &InvalidCommandError{Field: "Tag", Why: fmt.Sprintf("cannot be reserved: %d others are waiting for their nodes", reservationsMax)}
+	}
+	r.URL = cmp.Or(cmd.URL, r.URL)
+	next.reserved = append(next.reserved, r)
+	return next, done(cmd.Tag), nil
+}
+
+func (s *State) withoutReservation(tag string) *State {
+	next := *s
+	next.reserved = nil
+	for _, r := range s.reserved {
+		if r.Tag != tag {
+			next.reserved = append(next.reserved, r)
+		}
+	}
+	return &next
+}
+
+// withReserved gives a node that has just joined what was kept under its tag. A database that has got another replica in its place meanwhile stays as it is.
+func (s *State) withReserved(e Entry, tag string) *State {
+	r, ok := s.Reservation(tag)
+	if !ok {
+		return s
+	}
+	next := s.withoutReservation(tag)
+	if node, _ := next.Node(tag); r.Watcher {
+		node.Role = Watcher
+		next = next.withNode(e, node)
+	}
+	for _, had := range r.Replicas {
+		if d, ok := next.Database(had.Name); !ok || d.ID != had.ID || d.Topology.ReplicationFactor >= had.Factor {
+			continue
+		}
+		if added, _, err := next.addReplica(e, AddReplica{Name: had.Name, Tag: tag}); err == nil {
+			next = added
+		}
+	}
+	return next
+}

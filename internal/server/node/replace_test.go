@@ -1,0 +1,31 @@
+package node_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+func TestReplace_ASecuredNodeGetsItsEncryptedDatabaseBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for a node to be missed")
+	}
+	t.Parallel()
+	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	a, old := nodes[0], nodes[2]
+	tag := old.Server.NodeTag()
+	a.Want(a.Admin, 201, "PUT", "/admin/databases?name=Vault&replicationFactor=3", `{"DatabaseName":"Vault","Encrypted":true}`)
+	a.Want(a.Admin, 201, "PUT", "/databases/Vault/docs?id=a", `{"Text":"only for replicas"}`)
+	old.Close()
+
+	rebuilt := a.Invite(t.TempDir(), a.Token(`{"MaxUses":1}`), nil, "--ServerUrl="+old.URL)
+	rebuilt.Log.Await(t, "rookery node replace URL "+tag)
+	a.Want(a.Admin, 200, "POST", "/admin/cluster/replace?nodeTag="+tag, "")
+	rebuilt.AwaitVoters(3)
+	rebuilt.Await("its replica is a member", func() bool {
+		d, ok := rebuilt.Server.Cluster().State().Database("Vault")
+		return ok && slices.Contains(d.Topology.Members, tag)
+	})
+	wantText(t, rebuilt.Want(a.Admin, 200, "GET", "/databases/Vault/docs?id=a", ""), "only for replicas")
+}

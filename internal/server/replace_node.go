@@ -1,0 +1,57 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// ReplaceNode removes a node that is down, and keeps its place for an empty one that joins from nodeURL, or from the old URL if that is empty. The new node gets new IDs
+// for Raft and for its replicas, as it knows neither how the old one has voted nor what it has written. Repeating the call does no harm.
+// Errors: *AddressError, *MaintenanceError, *state.NodeMissingError, *state.VersionError, and those of RemoveNode.
+func (s *Server) ReplaceNode(ctx context.Context, requestID, tag, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
+	if u, err := url.Parse(nodeURL); nodeURL != "" && (err != nil || u.Host == "" || u.User != nil || u.Scheme != s.scheme()) {
+		return result, nil, &AddressError{URL: nodeURL, TLS: s.security != nil}
+	}
+	if err := s.awaitDown(ctx, tag); err != nil {
+		return result, nil, err
+	}
+	reserved, err := s.Propose(ctx, "", state.ReserveTag{Tag: tag, URL: strings.TrimRight(nodeURL, "/")})
+	if err != nil {
+		return result, nil, err
+	}
+	now := s.cluster.State()
+	if r, ok := now.Reservation(tag); ok {
+		s.note(Event{Kind: MembershipEvent, Severity: Info, Node: tag, Text: fmt.Sprintf("The next node that joins from %s replaces node %s", r.URL, tag)})
+	}
+	if _, ok := now.Node(tag); !ok {
+		return cluster.MemberResult{Index: reserved.Index, Tag: tag}, nil, nil
+	}
+	return s.removeNode(ctx, requestID, tag)
+}
+
+func (s *Server) scheme() string {
+	if s.security != nil {
+		return "https"
+	}
+	return "http"
+}
+
+// awaitDown refuses a node that responds. One that was stopped a moment ago may still look as if it did.
+func (s *Server) awaitDown(ctx context.Context, tag string) error {
+	ctx, cancel := context.WithTimeout(ctx, (pulseSilence+2)*s.config.Cluster.ElectionTimeout+downNoticedAfter)
+	defer cancel()
+	for tag != s.NodeTag() {
+		if _, ok := s.cluster.State().Node(tag); !ok || s.unreachable(ctx)[tag] {
+			return nil
+		}
+		if !pause(ctx, peersLookEvery) {
+			break
+		}
+	}
+	return &MaintenanceError{Tag: tag, Act: "replaced", Reason: "it is running", Remedy: "drain it and stop it first"}
+}

@@ -1,0 +1,148 @@
+package failover_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/server"
+)
+
+// wantDrain checks whether a node is safe to stop, as another one says it, and that the response contains some texts.
+func (c *nodes) wantDrain(host, tag string, safe bool, texts ...string) {
+	c.t.Helper()
+	body := c.ask(host, "GET", "/admin/cluster/drain?nodeTag="+tag, "")
+	var p server.DrainProgress
+	must(c.t, json.Unmarshal([]byte(body), &p))
+	if p.SafeToStop != safe || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
+		c.t.Errorf("got %s, want SafeToStop %t and %q", body, safe, texts)
+	}
+}
+
+func (c *nodes) wantMembers(name, want string) {
+	c.t.Helper()
+	if got := strings.Join(c.members(name), ""); got != want {
+		c.t.Errorf("the members of %s are %s, want %s", name, got, want)
+	}
+}
+
+func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.ask("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
+		c.ask("a", "POST", "/databases/shop/admin/expiration/config", `{"Disabled":false}`)
+		c.settle()
+		c.ask("b", "POST", "/admin/cluster/drain?nodeTag=A", "")
+		c.settle()
+		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
+		c.wantMembers("shop", "BCA")
+		c.wantDrain("b", "A", true, `{"Name":"shop","State":"Replicated"}`, `{"Name":"solo","State":"OnlyHere"}`)
+
+		c.ask("a", "POST", "/admin/cluster/timeout", "") // it wins an election
+		c.settle()
+		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
+
+		c.ask("a", "PUT", "/databases/shop/docs?id=late", `{}`)
+		synctest.Wait()
+		c.wantDrain("c", "A", false, "clients still write")
+		c.settle()
+		c.links.Cut("c")
+		c.ask("a", "PUT", "/databases/shop/docs?id=later", `{}`)
+		c.wantDrain("a", "A", false)
+		<-time.After(10 * time.Second)
+		c.wantDrain("a", "A", false, "lose its majority; unreachable or draining: C")
+		c.settle()
+		<-time.After(time.Minute) // until the observer trusts it again
+		c.wantDrain("c", "A", true)
+
+		c.ask("a", "POST", "/admin/cluster/drain?nodeTag=B", "")
+		c.wantResponse("a", "POST /admin/cluster/drain?nodeTag=C", "", http.StatusConflict, "no other node is in service")
+		c.wantResponse("a", "DELETE /admin/cluster/drain?nodeTag=A", "", http.StatusOK, `"Draining":false`)
+		c.wantResponse("a", "POST /admin/cluster/drain?nodeTag=Z", "", http.StatusBadRequest, "has no node")
+	})
+}
+
+func TestDrain_MovesReplicas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.ask("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
+		c.ask("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["A","B"]}}`)
+		c.ask("a", "PUT", "/databases/solo/docs?id=kept", `{}`)
+		c.ask("a", "POST", "/admin/databases/disable", `{"DatabaseNames":["two"]}`)
+		c.wantResponse("a", "POST /admin/cluster/drain?nodeTag=A&moveReplicas=true", "", http.StatusOK, `"SafeToStop":false`)
+		c.settle()
+		c.wantDrain("b", "A", false, "until you enable it")
+		c.ask("a", "POST", "/admin/databases/enable", `{"DatabaseNames":["two"]}`)
+		c.settle()
+		c.wantDrain("b", "A", true, `"Databases":[]`)
+		c.wantMembers("shop", "BC")
+		c.wantMembers("two", "BC")
+		c.wantMembers("solo", "C")
+		c.ask("c", "GET", "/databases/solo/docs?id=kept", "")
+	})
+}
+
+// rebuild kills a node, and starts an empty one at its address. The result asks the cluster to take that in, as --join does.
+func (c *nodes) rebuild(host string) (join func() error) {
+	m := c.machines[host]
+	m.stop()
+	m.disk = memfs.New(memfs.WithoutCrashes())
+	m.faults = errorfs.New(m.disk)
+	c.start(host)
+	return func() error {
+		_, err := c.machines["b"].ChangeMembers(c.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host, URL: "http://" + host}})
+		return err
+	}
+}
+
+func TestReplace_FillsARebuiltNodeAgainAndAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.wantResponse("b", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusConflict, "it is running")
+		c.ask("a", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["A"]}}`)
+		written, gone := 1, `"RemovedDatabases":["solo"]`
+		write := func(host string, n int) {
+			for range n {
+				c.ask(host, "PUT", "/databases/shop/docs?id=users/", `{}`)
+				c.ask(host, "PUT", "/databases/shop/docs?id=accounts/1", fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, written))
+				written++
+			}
+		}
+		for _, isFilled := range []bool{true, false, true} { // the third time it has not got anything yet
+			if slices.Contains(c.members("shop"), "A") {
+				write("a", 8)
+				<-time.After(time.Second)
+			}
+			join := c.rebuild("a")
+			<-time.After(5 * time.Second)
+			if err := join(); err == nil || !strings.Contains(err.Error(), "rookery node replace URL A") {
+				t.Fatalf("an empty node at the URL of A got %v", err)
+			}
+			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, gone)
+			c.wantResponse("c", "POST /admin/cluster/replace?nodeTag=A", "", http.StatusOK, `"NodeTag":"A"`)
+			must(t, join())
+			for gone = `"RemovedDatabases":[]`; isFilled && !slices.Contains(c.members("shop"), "A") && written < 100; <-time.After(500 * time.Millisecond) {
+				write("b", 1)
+			}
+		}
+		write("a", 8)
+		c.wantEverywhere("/collections/stats", fmt.Sprintf(`"CountOfDocuments":%d`, written))
+		c.wantEverywhere("/docs?id=accounts/1", fmt.Sprintf(`"Balance":%d`, written-1))
+		if now := c.machines["a"].Cluster().State(); now.Voters() != 3 || len(now.Nodes) != 3 || len(c.members("shop")) != 3 {
+			t.Errorf("the nodes are %+v, and the members %v", now.Nodes, c.members("shop"))
+		}
+	})
+}
+
+func (c *nodes) members(name string) []string {
+	d, _ := c.machines["b"].Cluster().State().Database(name)
+	return d.Topology.Members
+}
