@@ -326,3 +326,61 @@ func TestTask_TellsItsError(t *testing.T) {
 		})
 	}
 }
+
+// Tasks of one kind spread over the nodes, each runs on one, and only those of a lost node move.
+func TestTasks_SpreadOverTheNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.ObserverVersion, "A", "B", "C")
+		var mu sync.Mutex
+		running := map[string]string{} // the tags of the nodes, by task
+		names := strings.Split("abcdefghijklmnopqrstuvwxyz", "")
+		g.start([]job.Job{{
+			Name: "Feed", Place: job.OneNode, Member: "Feeds",
+			Split: func(text []byte) map[string][]byte {
+				all := map[string][]byte{}
+				for name := range strings.FieldsSeq(strings.Trim(string(text), `"`)) {
+					all[name] = []byte(name)
+				}
+				return all
+			},
+			Plan: func(o job.Options, name []byte) (job.Plan, error) {
+				return job.Plan{Pass: func(ctx context.Context) (int64, error) {
+					tag := o.Cluster.Tag()
+					mu.Lock()
+					running[string(name)] += tag
+					mu.Unlock()
+					<-ctx.Done()
+					mu.Lock()
+					defer mu.Unlock()
+					running[string(name)] = strings.Replace(running[string(name)], tag, "", 1)
+					return 0, nil
+				}}, nil
+			},
+		}}, fmt.Sprintf(`{"Feeds":%q}`, strings.Join(names, " ")))
+		owners := func() (all string) {
+			mu.Lock()
+			defer mu.Unlock()
+			for _, name := range names {
+				all += running[name]
+			}
+			return all
+		}
+		before := owners()
+		g.decide(state.SetAway{Tag: "B", Away: true})
+		after := owners()
+		if len(before) != len(names) || len(after) != len(names) || strings.Count(before, "B") < 4 {
+			t.Fatalf("the tasks run on %s, then on %s", before, after)
+		}
+		for i := range names {
+			if moved := before[i] != after[i]; moved != (before[i] == 'B') {
+				t.Fatalf("the tasks run on %s, and without B on %s", before, after)
+			}
+		}
+		for _, m := range g.nodes {
+			m.Follow(record{"Feeds": "a"}.member)
+		}
+		if got := owners(); got != after[:1] {
+			t.Errorf("with one task left, tasks run on %s", got)
+		}
+	})
+}

@@ -2,7 +2,7 @@ package job
 
 import (
 	"fmt"
-	"slices"
+	"iter"
 	"strings"
 	"time"
 
@@ -77,10 +77,9 @@ func (e *PointError) Error() string {
 func Tasks(s *state.State, d *state.Database) []TaskStatus {
 	var list []TaskStatus
 	for _, j := range jobs {
-		if _, ok := j.planTask(Options{}, d); ok {
-			t := d.Task(j.taskName())
-			progress, _ := (&Options{}).decode(t) // a sealed one stays empty
-			list = append(list, j.status(s, d, progress))
+		for name := range j.tasks(Options{}, d) {
+			progress, _ := (&Options{}).decode(d.Task(name)) // a sealed one stays empty
+			list = append(list, j.status(s, d, name, progress))
 		}
 	}
 	return list
@@ -89,32 +88,39 @@ func Tasks(s *state.State, d *state.Database) []TaskStatus {
 // Tasks returns the tasks of the set's database, in the order of the table.
 func (s *Set) Tasks(now *state.State, d *state.Database) []TaskStatus {
 	var list []TaskStatus
-	for _, w := range s.all {
-		plan, ok := w.job.planTask(w.o, d)
-		if !ok {
-			continue
-		}
-		status := w.job.status(now, d, w.o.Task.newest(now, d))
-		if modeOf(now) == firstLive {
-			status.Owner.Tag = w.o.FirstLive()
-		}
-		if plan.Lag != nil {
-			if lag, err := plan.Lag(status.Progress.Position); err == nil { // else the database has failed or closes, which is told elsewhere
-				status.Lag = &lag
+	for _, j := range s.table {
+		for name, plan := range j.tasks(s.o, d) {
+			w := s.find(name)
+			if w == nil {
+				continue // the set follows the record in a moment
 			}
+			status := j.status(now, d, name, w.o.Task.newest(now, d))
+			if modeOf(now) == firstLive {
+				status.Owner.Tag = s.o.FirstLive()
+			}
+			if plan.Lag != nil {
+				if lag, err := plan.Lag(status.Progress.Position); err == nil { // else the database has failed or closes, which is told elsewhere
+					status.Lag = &lag
+				}
+			}
+			list = append(list, status)
 		}
-		list = append(list, status)
 	}
 	return list
 }
 
-// planTask returns the plan of j if the record makes a task of it.
-func (j *Job) planTask(o Options, d *state.Database) (Plan, bool) {
-	if j.Place != OneNode {
-		return Plan{}, false
+// tasks yields the tasks that a record makes of j, with plans whose passes must not be called.
+func (j *Job) tasks(o Options, d *state.Database) iter.Seq2[state.TaskName, Plan] {
+	return func(yield func(state.TaskName, Plan) bool) {
+		if j.Place != OneNode {
+			return
+		}
+		for name, text := range j.definitions(d.Field) {
+			if plan, err := j.Plan(o, text); err == nil && plan.Pass != nil && !yield(name, plan) {
+				return
+			}
+		}
 	}
-	plan, err := j.Plan(o, d.Field(j.Member))
-	return plan, err == nil && plan.Pass != nil
 }
 
 // newest returns the saved progress. Where nothing has to be saved, this node may know more.
@@ -133,8 +139,8 @@ func (t *Task) newest(s *state.State, d *state.Database) Progress {
 	return progress
 }
 
-func (j *Job) status(s *state.State, d *state.Database, p Progress) TaskStatus {
-	t, mode := d.Task(j.taskName()), modeOf(s)
+func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p Progress) TaskStatus {
+	t, mode := d.Task(name), modeOf(s)
 	status := TaskStatus{Task: t, Owner: s.TaskOwner(d, t), State: Active, Progress: p, Seekable: j.Seek != nil}
 	switch {
 	case d.Disabled:
@@ -171,11 +177,10 @@ func Find(list []TaskStatus, name string) (TaskStatus, error) {
 
 // Restart returns the progress with which a task of the set restarts from a point, for state.ChangeTask. Errors: *PointError, *TaskMissingError.
 func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
-	i := slices.IndexFunc(s.all, func(w *work) bool { return w.job.taskName() == t.Task.TaskName })
-	if i < 0 {
+	w, p := s.find(t.Task.TaskName), t.Progress
+	if w == nil {
 		return nil, &TaskMissingError{Name: t.Task.Name}
 	}
-	w, p := s.all[i], t.Progress
 	switch p.Position, p.Failing = "", false; {
 	case from == Beginning:
 	case w.job.Seek == nil:

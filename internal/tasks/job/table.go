@@ -3,7 +3,10 @@ package job
 import (
 	"context"
 	"io"
+	"iter"
 	"log/slog"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -29,7 +32,9 @@ type Job struct {
 	Place Place
 	// Member is the one of the database's record that configures the job. Empty: nothing there does.
 	Member string
-	// Plan reads the text of that member, a JSON object; empty and null are no configuration. A Plan without Pass is nothing to do. That of a task is also asked for
+	// Split is for a kind of which a database has any number of tasks: it returns their configurations in that member, by their names. Nil: there is one, named as the job.
+	Split func(text []byte) map[string][]byte
+	// Plan reads the text of one, a JSON object; empty and null are no configuration. A Plan without Pass is nothing to do. That of a task is also asked for
 	// with empty Options, to list tasks: only the functions in the Plan use them.
 	Plan func(o Options, text []byte) (Plan, error)
 	// Seek returns the position for a point that an operator names, or a *PointError. Nil: the task restarts from the beginning only.
@@ -39,7 +44,24 @@ type Job struct {
 	Refused, Failed string
 }
 
-func (j *Job) taskName() state.TaskName { return state.TaskName{Kind: j.Name, Name: j.Name} }
+// definitions yields the name and the configuration of each work that a record asks of j.
+func (j *Job) definitions(member func(name string) []byte) iter.Seq2[state.TaskName, []byte] {
+	return func(yield func(state.TaskName, []byte) bool) {
+		var text []byte
+		if j.Member != "" {
+			text = member(j.Member)
+		}
+		named := map[string][]byte{j.Name: text}
+		if j.Split != nil {
+			named = j.Split(text)
+		}
+		for _, name := range slices.Sorted(maps.Keys(named)) {
+			if !yield(state.TaskName{Kind: j.Name, Name: name}, named[name]) {
+				return
+			}
+		}
+	}
+}
 
 // Place says who runs a job, of the nodes that have the database.
 type Place string

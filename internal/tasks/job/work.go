@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
 // State is how a job stands.
@@ -30,32 +32,20 @@ type Run struct {
 // work is a job at work on one database. It follows one configuration after the other.
 type work struct {
 	job   Job
+	name  state.TaskName
 	o     Options
-	state atomic.Pointer[State] // replaced by the goroutine that makes passes and, while there is none, under mu
+	state atomic.Pointer[State] // replaced by the goroutine that makes passes and, while there is none, under the Set's mutex
 
-	mu      sync.Mutex // guards what follows; held while a pass that is to end does so
-	follows bool       // text is what is followed
+	// What follows is guarded by that mutex.
+	follows bool // text is what is followed
 	text    []byte
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-	closed  bool
 }
 
-func newWork(j Job, o Options) *work {
-	w := &work{job: j, o: o, cancel: func() {}}
-	w.state.Store(&State{Name: j.Name, Place: j.Place})
-	return w
-}
-
-// follow takes the configuration in a record; the same again changes nothing. The first pass begins at once.
-func (w *work) follow(member func(name string) []byte) {
-	var text []byte
-	if w.job.Member != "" {
-		text = member(w.job.Member)
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.closed || w.follows && bytes.Equal(text, w.text) {
+// follow takes a configuration; the same again changes nothing. The first pass begins at once.
+func (w *work) follow(text []byte) {
+	if w.follows && bytes.Equal(text, w.text) {
 		return
 	}
 	plan, err := w.job.Plan(w.o, text)
@@ -63,7 +53,7 @@ func (w *work) follow(member func(name string) []byte) {
 		w.o.Logger.Error(w.job.Refused, "db", w.o.DB.Name(), "err", err) //nolint:sloglint // a constant of the table
 		return
 	}
-	w.endLocked()
+	w.end()
 	w.follows, w.text = true, bytes.Clone(text)
 	if plan.Pass == nil {
 		return
@@ -83,15 +73,8 @@ func (w *work) follow(member func(name string) []byte) {
 	})
 }
 
-func (w *work) close() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.closed = true
-	w.endLocked()
-}
-
-// endLocked ends what goes on, if anything, and waits for it.
-func (w *work) endLocked() {
+// end ends what goes on, if anything, and waits for it.
+func (w *work) end() {
 	w.cancel()
 	w.running.Wait()
 	w.change(func(s *State) { s.Enabled, s.Next = false, time.Time{} })
