@@ -60,26 +60,24 @@ func (p *process) write(ctx context.Context, l *client.Lock, id string) error {
 	return l.SaveChanges(ctx, s)
 }
 
-// withProcesses runs a test in a bubble, with two processes that use one database.
-func withProcesses(t *testing.T, test func(t *testing.T, one, two *process)) {
+// startProcesses returns two that use one database. The test runs in a bubble.
+func startProcesses(t *testing.T) (one, two *process) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		node, err := rookery.Open(rookery.Options{})
+	node, err := rookery.Open(rookery.Options{})
+	must(t, err)
+	t.Cleanup(func() { must(t, node.Close()) })
+	start := func() *process {
+		p := &process{next: node.HTTPClient().Transport}
+		p.Store, err = node.StoreWith(t.Context(), client.Config{URLs: []string{"http://rookery.invalid"}, Database: "db", HTTPClient: &http.Client{Transport: p}})
 		must(t, err)
-		defer func() { must(t, node.Close()) }()
-		var both [2]process
-		for i := range both {
-			p := &both[i]
-			p.next = node.HTTPClient().Transport
-			p.Store, err = node.StoreWith(t.Context(), client.Config{URLs: []string{"http://rookery.invalid"}, Database: "db", HTTPClient: &http.Client{Transport: p}})
-			must(t, err)
-		}
-		test(t, &both[0], &both[1])
-	})
+		return p
+	}
+	return start(), start()
 }
 
 func TestLock_HasOneHolder(t *testing.T) {
-	withProcesses(t, func(t *testing.T, one, two *process) {
+	synctest.Test(t, func(t *testing.T) {
+		one, two := startProcesses(t)
 		first := one.mustLock(t)
 		_, ok, err := two.TryLock(t.Context(), "report", client.LockOptions{})
 		must(t, err)
@@ -112,7 +110,8 @@ func TestLock_HasOneHolder(t *testing.T) {
 
 // The holder freezes after its last look at the lock, with a write on its way.
 func TestLock_RefusesAFrozenHolder(t *testing.T) {
-	withProcesses(t, func(t *testing.T, one, two *process) {
+	synctest.Test(t, func(t *testing.T) {
+		one, two := startProcesses(t)
 		first := one.mustLock(t)
 		thaw := one.freeze()
 		late := make(chan error)
@@ -136,7 +135,8 @@ func TestLock_RefusesAFrozenHolder(t *testing.T) {
 
 // A request that arrives and gets no answer changes the index behind the holder's back.
 func TestLock_OutlivesLostAnswers(t *testing.T) {
-	withProcesses(t, func(t *testing.T, one, _ *process) {
+	synctest.Test(t, func(t *testing.T) {
+		one, _ := startProcesses(t)
 		l := one.mustLock(t)
 		one.deaf.Store(true)
 		<-time.After(lease / 2)
@@ -151,7 +151,8 @@ func TestLock_OutlivesLostAnswers(t *testing.T) {
 }
 
 func TestLock_IsLostWithItsValue(t *testing.T) {
-	withProcesses(t, func(t *testing.T, one, two *process) {
+	synctest.Test(t, func(t *testing.T) {
+		one, two := startProcesses(t)
 		l := one.mustLock(t)
 		_, ok, err := client.DeleteValue[any](t.Context(), two.Store, "locks/report", l.Fence())
 		must(t, err)
@@ -166,7 +167,8 @@ func TestLock_IsLostWithItsValue(t *testing.T) {
 }
 
 func TestLock_IsTakenInTurns(t *testing.T) {
-	withProcesses(t, func(t *testing.T, one, two *process) {
+	synctest.Test(t, func(t *testing.T) {
+		one, two := startProcesses(t)
 		var holders, fence atomic.Int64
 		var all sync.WaitGroup
 		for _, p := range []*process{one, two, one, two, one, two} {

@@ -1,0 +1,174 @@
+package failover_test
+
+import (
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/tasks/expiry"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/rollup"
+)
+
+const expired = `{"@metadata":{"@collection":"Sessions","@expires":"1999-01-01T00:00:00Z"}}`
+
+func (c *nodes) task(host, database, name string) job.TaskStatus {
+	c.t.Helper()
+	task, err := c.machines[host].Task(database, name)
+	must(c.t, err)
+	return task
+}
+
+// wantSameTasks checks that all nodes list the same tasks, and that the list contains want.
+func (c *nodes) wantSameTasks(want string) {
+	c.t.Helper()
+	_, first, _ := strings.Cut(c.ask("a", "GET", "/admin/cluster/tasks", ""), `"HasLeader"`)
+	for _, host := range hosts {
+		if got := c.ask(host, "GET", "/admin/cluster/tasks", ""); !strings.HasSuffix(got, first) || !strings.Contains(got, want) {
+			c.t.Errorf("node %s lists\n%s\nand a\n%s\nwant %s in both", host, got, first, want)
+		}
+	}
+}
+
+// With -v, it tells how long the task has had no owner.
+func TestTask_MovesWithTheLossOfItsOwner(t *testing.T) {
+	for lost, other := range map[string]string{"a": "b", "c": "a"} { // a leads
+		synctest.Test(t, func(t *testing.T) {
+			c, tag := newCluster(t), strings.ToUpper(lost)
+			c.ask("a", "POST", shop+"/admin/expiration/config", `{"DeleteFrequencyInSec":1}`)
+			c.ask("a", "POST", shop+"/admin/tasks/assign?name=Expiration&node="+tag, "")
+			c.ask("b", "PUT", shop+"/docs?id=sessions/1", expired)
+			c.settle()
+			c.wantSameTasks(`"Processed":1,`)
+			before := c.task(other, "shop", "Expiration")
+
+			c.links.Cut(lost)
+			cut := time.Now()
+			for c.task(other, "shop", "Expiration").Task.Holder == tag && time.Since(cut) < time.Minute {
+				<-time.After(time.Millisecond)
+			}
+			t.Logf("the task of node %s was claimed by another one after %v", tag, time.Since(cut))
+			c.ask(lost, "PUT", shop+"/docs?id=sessions/2", expired)
+			c.ask(other, "PUT", shop+"/docs?id=sessions/3", expired)
+			<-time.After(10 * time.Second)
+			if now := c.task(other, "shop", "Expiration"); now.State != job.Active || now.Task.Term <= before.Task.Term || now.Progress.Processed != 2 {
+				t.Errorf("without %s, the task is %+v", tag, now)
+			}
+			if lag := c.task(lost, "shop", "Expiration").Lag; lag.Items != 1 {
+				t.Errorf("the node that is cut off has %d expired documents, want its own one", lag.Items)
+			}
+
+			c.settle()
+			c.settle()
+			c.wantSameTasks(`"State":"Active","Owner":"` + tag + `","Why":"preferred node","Holder":"` + tag)
+			c.wantSameTasks(`"Processed":3,`)
+		})
+	}
+}
+
+// Two nodes make the same passes without knowing of each other, in a database that would keep any conflict.
+func TestTask_TwoOwnersDoNoHarm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.ask("a", "POST", solver, `{"ResolveToLatest":false}`)
+		c.ask("a", "PUT", shop+"/docs?id=sessions/1", expired)
+		c.ask("a", "PUT", shop+"/docs?id=reminders/1", `{"Text":"call","@metadata":{"@refresh":"1999-01-01T00:00:00Z"}}`)
+		c.ask("a", "POST", shop+"/timeseries?docId=accounts/1", `{"Name":"Sales","Appends":[{"Timestamp":"2000-01-01T00:00:00Z","Values":[5]},{"Timestamp":"2000-01-01T00:00:01Z","Values":[7]}]}`)
+		policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Accounts":{"Policies":[{"Name":"ByMinute","AggregationTime":{"Value":60,"Unit":"Second"}}]}}}`))
+		must(t, err)
+		<-time.After(2 * time.Minute)
+		for _, host := range hosts[:2] {
+			c.links.Cut(host)
+			db, err := c.machines[host].Database(t.Context(), "shop")
+			must(t, err)
+			deleted, err1 := expiry.Apply(t.Context(), db, docstore.Expiration, time.Now(), 0)
+			refreshed, err2 := expiry.Apply(t.Context(), db, docstore.Refresh, time.Now(), 0)
+			rolled, err3 := rollup.Apply(t.Context(), db, policies, time.Now())
+			must(t, errors.Join(err1, err2, err3))
+			if deleted != 1 || refreshed != 1 || rolled != 1 {
+				t.Fatalf("node %s has done %d, %d and %d, want one of each", host, deleted, refreshed, rolled)
+			}
+			<-time.After(time.Second)
+		}
+		c.wantEverywhere("/replication/conflicts", `"TotalResults":0`)
+		c.wantEverywhere("/stats", `"CountOfDocuments":2,`)
+		c.wantEverywhere("/docs?id=reminders/1", `"Text":"call"`)
+		c.wantEverywhere("/timeseries?docId=accounts/1&name=Sales@ByMinute", `"Values":[5,7,5,7,12,2]`)
+	})
+}
+
+// A conflict that the script fails on is passed over, until the task is restarted or gets another script.
+func TestTask_RestartsConflictResolution(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const name = "ConflictResolution"
+		c := newCluster(t)
+		c.ask("a", "POST", solver, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"throw new Error('no idea');"}}}`)
+		c.settle()
+		c.links.Cut("c")
+		c.setBalance("a", 1)
+		c.setBalance("c", 2)
+		c.settle()
+		c.settle()
+		c.wantSameTasks(`no idea`)
+		first := c.task("a", "shop", name)
+		for from, triesAgain := range map[string]bool{first.Progress.Position: false, job.Beginning: true} {
+			before := c.task("a", "shop", name).Progress.LastError.At
+			c.ask("b", "POST", shop+"/admin/tasks/restart?name="+name+"&from="+from, "")
+			c.settle()
+			if now := c.task("a", "shop", name); now.Progress.LastError.At.After(before) != triesAgain || now.Lag.Items != 1 {
+				t.Errorf("from %s: got %+v with the lag %+v, want another try: %t", from, now.Progress, now.Lag, triesAgain)
+			}
+		}
+		c.ask("a", "POST", solver, `{"ResolveToLatest":false,"ResolveByCollection":{"Accounts":{"Script":"return {Balance: 3};"}}}`)
+		c.wantEverywhere(firstAccount, `"Balance":3,`)
+	})
+}
+
+// A single node deletes expired documents when its log has no room, and has no reason to raise its version. What it saves of an encrypted database is sealed.
+func TestTask_OnASingleNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}}
+		s := c.start("a")
+		c.ask("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop","Encrypted":true,"Expiration":{"DeleteFrequencyInSec":1}}`)
+		expire := func(want int64) {
+			t.Helper()
+			c.ask("a", "PUT", shop+"/docs?id=sessions/1", expired)
+			<-time.After(10 * time.Second)
+			if got := c.task("a", "shop", "Expiration"); got.Progress.Processed != want || got.Lag.Items != 0 {
+				t.Errorf("got %+v, want %d documents deleted", got, want)
+			}
+		}
+		expire(1)
+		if got := s.Cluster().State().ClusterVersion(); got != state.FirstVersion {
+			t.Errorf("the version was raised to %d", got)
+		}
+		c.ask("a", "POST", shop+"/admin/tasks/restart?name=Expiration", "")
+		expire(2)
+		if saved := c.task("a", "shop", "Expiration").Task.Progress; len(saved) == 0 || json.Valid(saved) {
+			t.Errorf("the cluster has the progress %q", saved)
+		}
+		c.machines["a"].faults.Fail(func(op errorfs.Op) error {
+			if op.In(errorfs.Changing()...) && strings.Contains(op.Name, "System") && !op.In(errorfs.Sync) {
+				return vfs.ErrNoSpace
+			}
+			return nil
+		})
+		full := s.Cluster().State().Index
+		expire(3)
+		expire(4)
+		if s.Cluster().State().Index != full {
+			t.Error("the log has had room")
+		}
+		c.machines["a"].faults.Fail(func(errorfs.Op) error { return nil })
+		<-time.After(10 * time.Second)
+	})
+}
