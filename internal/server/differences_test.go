@@ -19,6 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
@@ -238,6 +239,26 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		}
 		if err := a.add(startConfigured(t, a.network, "d", capped)); !strings.Contains(fmt.Sprint(err), "MaximalAllowedClusterVersion is 1 there") {
 			t.Errorf("a node that is capped joins with the error %v", err)
+		}
+	})
+}
+
+// A member that was downgraded before it heard of the switch finds nothing in its own log that stops it.
+func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := threeConfigured(t)
+		c := all[2].Cluster()
+		self := transport.Identity{ClusterID: c.State().ClusterID, RaftID: c.RaftID(), Tag: c.Tag(), Instance: c.NodeID()}
+		all[2].stop()
+		port := all[2].network.Join("c")
+		defer port.Close()
+		older := transport.New(transport.Options{
+			Network: port, Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)), Self: func() transport.Identity { return self },
+		})
+		defer older.Close()
+		const want = "node C runs an older build, which only knows cluster version 1"
+		if _, err := older.GreetAddress(t.Context(), "a"); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("error %v, want one with %q", err, want)
 		}
 	})
 }

@@ -145,11 +145,12 @@ func (l *load) figures() string {
 	defer l.mu.Unlock()
 	worst := slices.MaxFunc(l.writers, func(a, b *writer) int { return int(a.gap - b.gap) })
 	text := fmt.Sprintf("longest gap %5d ms (%s)", worst.gap.Milliseconds(), worst.name)
+	var failed []error
 	for _, w := range l.writers {
-		if len(w.failed) > 0 {
-			text += fmt.Sprintf("; %d writes of %s failed: %.200v", len(w.failed), w.name, w.failed[0])
-		}
-		w.gap, w.failed = 0, nil
+		failed, w.gap, w.failed = append(failed, w.failed...), 0, nil
+	}
+	if len(failed) > 0 { // the client retries no write to a cluster that it met with one of the first builds
+		text += fmt.Sprintf("; %d writes failed, such as: %.70v", len(failed), failed[0])
 	}
 	return text
 }

@@ -32,7 +32,10 @@ func TestUpgrade(t *testing.T) {
 		t.Run(commit, func(t *testing.T) {
 			old, current := buildOld(t, commit), *binaryFlag
 			u := start(t, old, filepath.Join(*outFlag, "logs-"+commit))
-			u.roll("upgrade", current, a, b, c)
+			u.roll("upgrade", current, a)
+			awaitGroups := u.changeGroups()
+			u.roll("upgrade", current, b, c)
+			awaitGroups()
 			u.roll("roll back", old, c, b, a)
 
 			// One operator upgrades A, B, C while another one downgrades C, B, A. Twice, two nodes are down at once.

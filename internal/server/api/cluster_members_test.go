@@ -100,6 +100,8 @@ func TestCluster_Members(t *testing.T) {
 	a.want(http.StatusOK, "GET", "/admin/debug/node/ping?node=B", "")
 	a.want(http.StatusBadRequest, "GET", "/admin/debug/node/ping?url=nowhere", "")
 
+	a.want(http.StatusOK, "GET", "/admin/cluster/upgrade", "")
+	a.want(http.StatusOK, "POST", "/admin/cluster/upgrade", "")
 	a.want(http.StatusNoContent, "POST", "/admin/cluster/bootstrap", "")
 	a.want(http.StatusNoContent, "POST", "/admin/cluster/reelect", "")
 	a.want(http.StatusNoContent, "POST", "/admin/cluster/timeout", "")
