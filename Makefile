@@ -32,6 +32,7 @@ SAME_ANSWER_RUNS ?= 200
 QUESTIONS ?= 200000
 KILL_LOOPS ?= 20
 HISTORY_ROUNDS ?= 4
+MINUTES ?= 30
 # What "make test" runs of the tests that start the real binary; "make e2e" runs all.
 MAIN_E2E := KeepsAcknowledgedWrites|TestStart|TestGuides|TestVersion|TestHealthcheck
 CHECKS ?= 1000
@@ -241,6 +242,15 @@ OLD ?= 9d545a88 d2d8c154
 upgrade: ## upgrade three real nodes under load from each commit in OLD, roll back, and switch on; prints the longest pause of each step
 	go build $(TAGS) -o bin/upgrade/ ./cmd/rookery
 	go test -count=1 -vet=off $(TAGS) -timeout 20m -v ./test/upgrade -binary $(CURDIR)/bin/upgrade/rookery -old '$(OLD)' -out $(CURDIR)/bin/upgrade
+
+.PHONY: chaos
+chaos: checked ## kill, pause and cut off three real nodes for MINUTES (such as 0.5) while clients write, then check that all is there; SEED repeats the faults
+	go test -count=1 -vet=off $(TAGS) -timeout 0 -v -run TestChaos ./test/chaos \
+		-binary $(CURDIR)/bin/checked/rookery -out $(CURDIR)/bin/chaos -minutes $(MINUTES) $(if $(SEED),-seed $(SEED))
+
+.PHONY: failover-times
+failover-times: ## measure the time until a leader with a hanging disk is replaced, and the longest gap of clients when a host vanishes
+	go test -count=1 -vet=off $(TAGS) -v -run TestFailoverTimes ./test/chaos -times 5
 
 .PHONY: simulation
 simulation: ## whole nodes in virtual time, with all that can happen to them: SEEDS of them, from FIRST on; PLANTED names a fault to look for

@@ -43,6 +43,11 @@ var parts = []part{
 		run:      []string{"make", "upgrade"},
 	},
 	{
+		name: "chaos", proves: "after a minute of kills, pauses and cuts, replicas are equal, no acknowledged write is lost, and each task has one owner",
+		packages: []string{binary, "./test/chaos"},
+		run:      []string{"make", "chaos", "MINUTES=1"},
+	},
+	{
 		name: "clients", proves: "both official Node.js clients, servers killed 30 times, and the commands work with the real binary",
 		packages: []string{binary, "./test/e2e"},
 		run:      []string{"make", "e2e", "KILL_LOOPS=30"},

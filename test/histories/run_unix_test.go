@@ -12,7 +12,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -87,8 +86,8 @@ func TestHistories(t *testing.T) {
 
 	random := rand.New(rand.NewPCG(r.seed, 0))
 	for range *roundsFlag {
-		for _, i := range random.Perm(len(faults)) {
-			r.inflict(faults[i], random)
+		for _, i := range random.Perm(len(nodes.Faults)) {
+			r.inflict(nodes.Faults[i], random)
 		}
 	}
 	r.finish(func(w *recording) bool { return !w.survivesLoss }, 0, 1, 2)
@@ -124,15 +123,10 @@ func (r *run) start(w workload, nth int) *recording {
 }
 
 // inflict lets a fault last for a while, from less than an election to several of them. Most faults hit the leader.
-func (r *run) inflict(f fault, random *rand.Rand) {
-	victim := random.IntN(nodes.Count)
-	if random.IntN(2) == 0 {
-		victim = r.Leader()
-	}
-	other := (victim + 1 + random.IntN(nodes.Count-1)) % nodes.Count
+func (r *run) inflict(f nodes.Fault, random *rand.Rand) {
+	what, end := r.Inflict(f, random)
 	length := time.Duration(200+random.IntN(2800)) * time.Millisecond
-	r.note(strings.NewReplacer("$victim", nodes.Tag(victim), "$other", nodes.Tag(other)).Replace(f.name) + " for " + length.String())
-	end := f.begin(r.Cluster, victim, other)
+	r.note(what + " for " + length.String())
 	<-time.After(length)
 	if random.IntN(3) == 0 {
 		r.note("break all connections")

@@ -7,9 +7,13 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 )
 
 const (
@@ -43,6 +47,7 @@ type machine struct {
 	publicURL, publicTCP string // of its proxies
 	settings             []string
 	log                  *os.File
+	disk                 *errorfs.FS              // of a node inside the test
 	running              atomic.Pointer[instance] // the zero value while it is down
 }
 
@@ -95,9 +100,10 @@ func (c *Cluster) In(t *testing.T) *Cluster {
 func (c *Cluster) prepare(node int, dir string) {
 	m := &c.nodes[node]
 	m.running.Store(&instance{})
+	m.disk = errorfs.New(vfs.OS())
 	clients, peers := c.listen(), c.listen()
-	c.serve(clients, outside, func() string { return m.running.Load().http })
-	c.serve(peers, node, func() string { return m.running.Load().tcp })
+	c.serve(clients, node, Clients, func() string { return m.running.Load().http })
+	c.serve(peers, node, Everything, func() string { return m.running.Load().tcp })
 	m.publicURL, m.publicTCP = "http://"+clients.Addr().String(), peers.Addr().String()
 	m.settings = append([]string{
 		"--DataDir=" + filepath.Join(dir, Tag(node)), "--PublicServerUrl=" + m.publicURL, "--PublicServerUrl.Tcp=tcp://" + m.publicTCP,
@@ -191,6 +197,18 @@ func (c *Cluster) Kill(node int) {
 		was.kill()
 	}
 }
+
+// HangDisk lets all writes of a node that runs inside the test wait, until heal is called or the test ends.
+func (c *Cluster) HangDisk(node int) (heal func()) {
+	healed := make(chan error)
+	c.nodes[node].disk.Fail(errorfs.From(0, &errorfs.WaitError{Until: healed}, errorfs.Changing()...))
+	heal = sync.OnceFunc(func() { close(healed) })
+	c.t.Cleanup(heal)
+	return heal
+}
+
+// LeaderOf returns the tag of the leader as a node knows it; empty if it knows none, or does not respond.
+func (c *Cluster) LeaderOf(node int) string { return c.topology(node).Leader }
 
 // Signal sends a signal to the process of a node.
 func (c *Cluster) Signal(node int, signal os.Signal) {

@@ -19,12 +19,13 @@ const (
 	Everything  Traffic = ""
 	Log         Traffic = "messages"  // Raft
 	Replication Traffic = "replicate" // documents
+	Clients     Traffic = "clients"   // of PublicURLs; a cut of Everything leaves them alone
 )
 
 // Any stands for every node in a Cut.
 const Any = -1
 
-// outside is the end of a connection that is no node. Cuts do not affect it.
+// outside is the end of a connection that is no node. Only cuts of Clients affect it.
 const outside = -2
 
 // Cut stops the bytes that one node sends to another, whichever of them has opened the connection. As with lost packets, neither is told, and
@@ -40,6 +41,11 @@ func Between(a, b int, traffic Traffic) []Cut {
 	return []Cut{{From: a, To: b, Traffic: traffic}, {From: b, To: a, Traffic: traffic}}
 }
 
+// Vanished returns the cuts of a host that has lost its power or its network: it is silent to nodes and clients alike.
+func Vanished(node int) []Cut {
+	return append(Between(node, Any, Everything), Between(node, Any, Clients)...)
+}
+
 // flow is one direction of a connection.
 type flow struct {
 	from, to int
@@ -48,7 +54,7 @@ type flow struct {
 }
 
 func (f *flow) isStoppedBy(c Cut) bool {
-	return f.from != outside && f.to != outside && (c.From == Any || c.From == f.from) && (c.To == Any || c.To == f.to) &&
+	return (f.from != outside && f.to != outside || c.Traffic == Clients) && (c.From == Any || c.From == f.from) && (c.To == Any || c.To == f.to) &&
 		strings.HasPrefix(f.service, string(c.Traffic)) && f.bytes > c.AfterBytes
 }
 
@@ -102,8 +108,8 @@ func (n *network) close() {
 	n.work.Wait()
 }
 
-// serve relays the connections of l to where target says, until l is closed. node is outside for HTTP.
-func (n *network) serve(l net.Listener, node int, target func() string) {
+// serve relays the connections of l to where target says, until l is closed. traffic is Clients for HTTP.
+func (n *network) serve(l net.Listener, node int, traffic Traffic, target func() string) {
 	n.change(func() { n.nodes[l.Addr().String()] = node })
 	n.work.Go(func() {
 		for {
@@ -111,16 +117,16 @@ func (n *network) serve(l net.Listener, node int, target func() string) {
 			if err != nil {
 				return
 			}
-			n.work.Go(func() { n.relay(conn, node, target) })
+			n.work.Go(func() { n.relay(conn, node, traffic, target) })
 		}
 	})
 }
 
-func (n *network) relay(caller net.Conn, node int, target func() string) {
+func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func() string) {
 	defer caller.Close()
-	var hello greeting
+	hello := greeting{Service: string(traffic)}
 	var begun bytes.Buffer
-	if node != outside && hello.read(io.TeeReader(caller, &begun)) != nil {
+	if traffic != Clients && hello.read(io.TeeReader(caller, &begun)) != nil {
 		return
 	}
 	address := target()

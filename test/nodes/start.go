@@ -23,7 +23,7 @@ func (c *Cluster) startInside(m *machine) *instance {
 	}
 	clients, peers := c.listen(), c.listen()
 	n, err := node.Start(node.Options{
-		Config: cfg, Logger: slog.New(slog.NewTextHandler(m.log, nil)), Version: "test", URL: m.publicURL, Listeners: []net.Listener{clients},
+		Config: cfg, Logger: slog.New(slog.NewTextHandler(m.log, nil)), Version: "test", FS: m.disk, URL: m.publicURL, Listeners: []net.Listener{clients},
 		ListenNodes: func(string) (net.Listener, string, error) { return peers, m.publicTCP, nil },
 	})
 	if err != nil {

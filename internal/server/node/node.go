@@ -47,6 +47,7 @@ type Options struct {
 	// the node stays alone.
 	ListenNodes func(last string) (l net.Listener, address string, err error)
 	Network     transport.Network // by which it connects to others; nil: TCP
+	FS          vfs.FS            // nil: the real one
 	// Stop has the process call Node.Stop and end, when a client asks for that. Nil: it goes on.
 	Stop func()
 	Now  func() time.Time // nil: time.Now
@@ -76,9 +77,12 @@ func Start(o Options) (*Node, error) {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	if o.FS == nil {
+		o.FS = vfs.OS()
+	}
 	s, err := server.Open(server.Options{
 		Network: o.Network, Hosts: o.Hosts,
-		Config: o.Config, FS: vfs.OS(), Now: o.Now, Rand: NewRand(), Logger: o.Logger, Version: o.Version, URL: o.URL, Machine: o.Machine,
+		Config: o.Config, FS: o.FS, Now: o.Now, Rand: NewRand(), Logger: o.Logger, Version: o.Version, URL: o.URL, Machine: o.Machine,
 	})
 	if err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners))

@@ -1,0 +1,153 @@
+//go:build unix
+
+package chaos_test
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+var (
+	binaryFlag  = flag.String("binary", "", "the rookery to run")
+	minutesFlag = flag.Float64("minutes", 1, "for how long faults happen; fractions are allowed")
+	seedFlag    = flag.Uint64("seed", 0, "decides the faults; 0 draws one")
+	outFlag     = flag.String("out", "", "folder for the logs of a failed run")
+)
+
+// moving is a database on two of the three nodes, whose replicas are replaced. nodes.Database is on all.
+const moving = "moving"
+
+var databases = []string{nodes.Database, moving}
+
+// shortTimes let a fault of longFault lead to a replacement.
+var shortTimes = []string{
+	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
+	"--Cluster.TimeBeforeMovingToRehabInSec=3", "--Cluster.TimeBeforeAddingReplicaInSec=4",
+}
+
+// longFault is the least length of every third fault. Up to 4 s are added to each, so the others end in the middle of an election or a demotion.
+const longFault = 6 * time.Second
+
+// clockLayout lets a fault be found in the logs of the nodes.
+const clockLayout = "15:04:05.000"
+
+// See the package.
+func TestChaos(t *testing.T) {
+	if *binaryFlag == "" {
+		t.Skip("no -binary: see make chaos")
+	}
+	seed := cmp.Or(*seedFlag, 1+rand.Uint64N(1e9))
+	t.Logf("seed %d; repeat the faults with: make chaos SEED=%d MINUTES=%v", seed, seed, *minutesFlag)
+	dir := filepath.Join(cmp.Or(*outFlag, t.ArtifactDir()), fmt.Sprint("seed-", seed))
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("the logs of the nodes are in %s", dir)
+		} else {
+			os.RemoveAll(dir)
+		}
+	})
+	c := nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: dir, Settings: shortTimes})
+	prepare(t, c)
+
+	ctx, cancel := context.WithCancel(t.Context())
+	var writing sync.WaitGroup
+	stop := func() { cancel(); writing.Wait() }
+	defer stop()
+	writers := map[string][]*writer{}
+	for _, db := range databases {
+		for node := range nodes.Count {
+			w := &writer{cluster: c, db: db, node: node, documents: map[string]outcome{}}
+			writers[db] = append(writers[db], w)
+			writing.Go(func() { w.run(ctx) })
+		}
+	}
+	forceReplacement(t, c)
+	inflict(t, c, rand.New(rand.NewPCG(seed, 0)), time.Duration(*minutesFlag*float64(time.Minute)))
+	stop()
+
+	for _, db := range databases {
+		checkDatabase(t, c, db, writers[db])
+	}
+	c.Until("each task has exactly one owner", func() error { return checkOwners(t.Context(), c) })
+	logDecisions(t, c)
+}
+
+// prepare creates the second database, and gives both an expiration task and the document that has the counters.
+func prepare(t *testing.T, c *nodes.Cluster) {
+	t.Helper()
+	do := func(request string, body any) {
+		t.Helper()
+		c.Until(request, func() error { return c.Do(t.Context(), 0, request, body, nil) })
+	}
+	do("PUT /admin/databases?raft-request-id=moving&name="+moving, nodes.Object{"DatabaseName": moving, "Topology": nodes.Object{"Members": []string{"A", "B"}}})
+	do("POST /admin/databases/dynamic-node-distribution?enabled=true&name="+moving, nil)
+	for _, db := range databases {
+		do("POST /databases/"+db+"/admin/expiration/config", nodes.Object{"Disabled": false, "DeleteFrequencyInSec": 1})
+		do("PUT /databases/"+db+"/docs?id="+countersID, nodes.Object{})
+	}
+}
+
+// forceReplacement cuts node A off until its replica is replaced, so that even the shortest run has one with writes that no other node knows.
+func forceReplacement(t *testing.T, c *nodes.Cluster) {
+	t.Helper()
+	t.Logf("%s isolate A until C has replaced it", time.Now().Format(clockLayout))
+	c.Until("B has the document of the counters", func() error { return c.Do(t.Context(), 1, "GET /databases/"+moving+"/docs?id="+countersID, nil, nil) })
+	c.Cut(nodes.Between(0, nodes.Any, nodes.Everything)...)
+	defer c.Heal()
+	c.Until("C has replaced A", func() error {
+		members, err := wholeGroup(t.Context(), c, 1, moving)
+		if err == nil && slices.Contains(members, "A") {
+			err = fmt.Errorf("the members are %v", members)
+		}
+		return err
+	})
+}
+
+// inflict lets one fault follow another, often before the cluster has got over the last. All have ended when it returns.
+func inflict(t *testing.T, c *nodes.Cluster, random *rand.Rand, length time.Duration) {
+	t.Helper()
+	for n, began := 0, time.Now(); time.Since(began) < length; n++ {
+		<-time.After(time.Duration(random.IntN(3000)) * time.Millisecond)
+		lasts, breaks := time.Duration(200+random.IntN(3800))*time.Millisecond, random.IntN(3) == 0
+		if n%3 == 0 {
+			lasts += longFault
+		}
+		what, end := c.Inflict(nodes.Faults[random.IntN(len(nodes.Faults))], random)
+		if breaks {
+			what += ", then break all connections,"
+		}
+		t.Logf("%s %s for %v", time.Now().Format(clockLayout), what, lasts)
+		if <-time.After(lasts); breaks {
+			c.Break(nodes.Everything)
+		}
+		end()
+	}
+}
+
+// logDecisions shows how much the observer had to do.
+func logDecisions(t *testing.T, c *nodes.Cluster) {
+	t.Helper()
+	var log struct{ ObserverLog []struct{ Action string } }
+	if err := c.Do(t.Context(), 0, "GET /admin/cluster/observer/decisions", nil, &log); err != nil {
+		t.Fatal(err)
+	}
+	counts := map[string]int{}
+	for _, d := range log.ObserverLog {
+		counts[d.Action]++
+	}
+	t.Logf("the last %d decisions of the observer: %v", len(log.ObserverLog), counts)
+}

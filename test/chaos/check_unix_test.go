@@ -1,0 +1,169 @@
+//go:build unix
+
+package chaos_test
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+// contents is what a replica has.
+type contents struct {
+	documents map[string]string // by ID: what its writer wrote
+	counters  map[string]int
+	digest    string // of both, with the change vectors
+}
+
+// checkDatabase waits until the group is whole and its replicas are equal, and compares them with what was acknowledged.
+func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer) {
+	t.Helper()
+	var has contents
+	var members []string
+	c.Until("the replicas of "+db+" are equal and have all acknowledged writes", func() (err error) {
+		if members, err = wholeGroup(t.Context(), c, 0, db); err != nil {
+			return err
+		}
+		for i, tag := range members {
+			next, err := read(t.Context(), c, db, int(tag[0]-'A'))
+			if err != nil {
+				return fmt.Errorf("node %s: %w", tag, err)
+			}
+			if err := next.check(writers); err != nil {
+				return fmt.Errorf("node %s of %v: %w", tag, members, err)
+			}
+			if i > 0 && next.digest != has.digest {
+				return fmt.Errorf("node %s has %d documents with digest %s, node %s has %d with %s", members[i-1], len(has.documents), has.digest, tag, len(next.documents), next.digest)
+			}
+			has = next
+		}
+		return nil
+	})
+	counts := map[outcome]int{}
+	for _, w := range writers {
+		for _, o := range w.documents {
+			counts[o]++
+		}
+		if db == nodes.Database && w.counted == 0 {
+			t.Errorf("too little happened: node %s has acknowledged no increment", nodes.Tag(w.node))
+		}
+	}
+	t.Logf("%s: digest %s on %v; %d acknowledged documents, %d acknowledged deletes, counters %v", db, has.digest, members, counts[stored], counts[deleted], has.counters)
+	if counts[stored] == 0 || counts[deleted] == 0 {
+		t.Error("too little happened: no write or no delete was acknowledged")
+	}
+}
+
+// wholeGroup returns the members of a database once it has as many as it should, and no other replicas.
+func wholeGroup(ctx context.Context, c *nodes.Cluster, asked int, db string) ([]string, error) {
+	var record struct {
+		Topology struct{ Members, Promotables, Rehabs []string }
+	}
+	if err := c.Do(ctx, asked, "GET /admin/databases?name="+db, nil, &record); err != nil {
+		return nil, err
+	}
+	g, want := record.Topology, map[string]int{nodes.Database: nodes.Count, moving: 2}[db]
+	if len(g.Members) != want || len(g.Promotables)+len(g.Rehabs) > 0 {
+		return nil, fmt.Errorf("its group is %+v, want %d members", g, want)
+	}
+	return g.Members, nil
+}
+
+func read(ctx context.Context, c *nodes.Cluster, db string, node int) (contents, error) {
+	var all struct {
+		Results []struct {
+			Written  string
+			Metadata struct {
+				ID           string `json:"@id"`
+				ChangeVector string `json:"@change-vector"`
+			} `json:"@metadata"`
+		}
+	}
+	var counters struct {
+		Counters []struct {
+			CounterName string
+			TotalValue  int
+		}
+	}
+	if err := c.Do(ctx, node, "GET /databases/"+db+"/streams/docs", nil, &all); err != nil {
+		return contents{}, err
+	}
+	if err := c.Do(ctx, node, "GET /databases/"+db+"/counters?docId="+countersID, nil, &counters); err != nil {
+		return contents{}, err
+	}
+	has := contents{documents: map[string]string{}, counters: map[string]int{}}
+	var lines []string
+	for _, d := range all.Results {
+		has.documents[d.Metadata.ID] = d.Written
+		vector := slices.Sorted(strings.SplitSeq(strings.ReplaceAll(d.Metadata.ChangeVector, " ", ""), ","))
+		lines = append(lines, fmt.Sprintln(d.Metadata.ID, d.Written, vector))
+	}
+	for _, counter := range counters.Counters {
+		has.counters[counter.CounterName] = counter.TotalValue
+	}
+	slices.Sort(lines)
+	has.digest = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, lines, has.counters)))
+	return has, nil
+}
+
+// check compares a replica with what the writers were told.
+func (has contents) check(writers []*writer) error {
+	var wrong []string
+	for _, w := range writers {
+		for id, o := range w.documents {
+			switch written, ok := has.documents[id]; {
+			case o == stored && !ok:
+				wrong = append(wrong, id+" is lost")
+			case o == deleted && ok:
+				wrong = append(wrong, id+" is back after its delete")
+			case ok && written != id:
+				wrong = append(wrong, id+" has the contents of "+written)
+			}
+		}
+		if n := has.counters[nodes.Tag(w.node)]; n < w.counted || n > w.counted+w.doubted {
+			wrong = append(wrong, fmt.Sprintf("counter %s is %d after %d acknowledged increments and %d others", nodes.Tag(w.node), n, w.counted, w.doubted))
+		}
+	}
+	for id := range has.documents {
+		if strings.HasPrefix(id, expiringPrefix) {
+			wrong = append(wrong, id+" has not expired")
+		}
+	}
+	if slices.Sort(wrong); len(wrong) > 0 {
+		return fmt.Errorf("%d faults, such as: %s", len(wrong), strings.Join(wrong[:min(len(wrong), 10)], "; "))
+	}
+	return nil
+}
+
+// checkOwners wants all nodes to name the same owner for each task, which has claimed it, and so is the only one to run it.
+func checkOwners(ctx context.Context, c *nodes.Cluster) error {
+	var first map[string]string
+	for node := range nodes.Count {
+		var list struct {
+			Tasks []struct{ Database, Name, State, Owner, Holder string }
+		}
+		if err := c.Do(ctx, node, "GET /admin/cluster/tasks", nil, &list); err != nil {
+			return err
+		}
+		owners := map[string]string{}
+		for _, task := range list.Tasks {
+			if task.State != "Active" || task.Owner == "" || task.Holder != task.Owner {
+				return fmt.Errorf("node %s knows %+v", nodes.Tag(node), task)
+			}
+			owners[task.Database+"/"+task.Name] = task.Owner
+		}
+		if node == 0 {
+			first = owners
+		}
+		if len(owners) < len(databases) || !maps.Equal(owners, first) {
+			return fmt.Errorf("node A knows the owners %v, node %s knows %v", first, nodes.Tag(node), owners)
+		}
+	}
+	return nil
+}

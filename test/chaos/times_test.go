@@ -1,0 +1,98 @@
+package chaos_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+var timesFlag = flag.Int("times", 0, "how often TestFailoverTimes measures each figure")
+
+// TestFailoverTimes prints figures in real time, with the default settings, TCP and the real disk. It fails only on errors: test/failover has the bounds, in virtual time.
+func TestFailoverTimes(t *testing.T) {
+	if *timesFlag == 0 {
+		t.Skip("no -times: see make failover-times")
+	}
+	c := nodes.Start(t, nodes.Options{})
+	measure := func(what string, once func() time.Duration) {
+		var all []time.Duration
+		for range *timesFlag {
+			<-time.After(rand.N(500 * time.Millisecond)) // any moment between two heartbeats or probes
+			all = append(all, once().Round(time.Millisecond))
+		}
+		slices.Sort(all)
+		t.Logf("%s: median %v, longest %v of %v", what, all[len(all)/2], all[len(all)-1], all)
+	}
+	measure("a new leader after the disk of an idle leader hangs", func() time.Duration { return replaceLeader(t, c) })
+	measure("longest gap of 4 Go clients when their host vanishes", func() time.Duration { return longestGap(t, c) })
+}
+
+// replaceLeader returns the time until both other nodes know a new leader, and the old one has given up the title.
+func replaceLeader(t *testing.T, c *nodes.Cluster) time.Duration {
+	t.Helper()
+	sick := c.Leader()
+	heal, began := c.HangDisk(sick), time.Now()
+	c.Until("another node leads", func() error {
+		for node := range nodes.Count {
+			if leader := c.LeaderOf(node); leader == nodes.Tag(sick) || leader == "" && node != sick {
+				return fmt.Errorf("node %s knows the leader %q", nodes.Tag(node), leader)
+			}
+		}
+		return nil
+	})
+	took := time.Since(began)
+	heal()
+	c.Until("the disk counts as healthy", func() error { return c.Do(t.Context(), sick, "GET healthcheck", nil, nil) })
+	return took
+}
+
+type entry struct{ Number int }
+
+// longestGap returns the longest wait for a save while the node that takes them vanishes.
+func longestGap(t *testing.T, c *nodes.Cluster) time.Duration {
+	t.Helper()
+	store, err := client.Open(t.Context(), client.Config{URLs: c.PublicURLs(), Database: nodes.Database})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close(t.Context())
+	var group struct{ Nodes []struct{ ClusterTag string } }
+	if err := c.Do(t.Context(), 0, "GET /topology?name="+nodes.Database, nil, &group); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	var writing sync.WaitGroup
+	gaps, until := make([]time.Duration, 4), time.Now().Add(1500*time.Millisecond)
+	for i := range gaps {
+		writing.Go(func() {
+			for n := 0; time.Now().Before(until); n++ {
+				s, began := store.Session(), time.Now()
+				err := s.Store(ctx, &entry{n}, fmt.Sprintf("entries/%d/%d/%d", until.UnixNano(), i, n))
+				if err == nil {
+					err = s.SaveChanges(ctx)
+				}
+				if err != nil {
+					t.Error(err)
+					return
+				}
+				gaps[i] = max(gaps[i], time.Since(began))
+				<-time.After(5 * time.Millisecond)
+			}
+		})
+	}
+	<-time.After(500 * time.Millisecond)
+	c.Cut(nodes.Vanished(int(group.Nodes[0].ClusterTag[0] - 'A'))...)
+	writing.Wait()
+	c.Heal()
+	<-time.After(time.Second) // for the node to catch up
+	return slices.Max(gaps)
+}

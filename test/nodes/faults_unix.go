@@ -1,0 +1,71 @@
+//go:build unix
+
+package nodes
+
+import (
+	"math/rand/v2"
+	"strings"
+	"syscall"
+)
+
+// Fault hits a victim, or its link to one other node. The nodes must be processes.
+type Fault struct {
+	name  string
+	begin func(c *Cluster, victim, other int) (end func())
+}
+
+// Inflict begins f, and returns what it has done and what ends that. It hits the leader more often than the others. What it draws from random does not
+// depend on who leads.
+func (c *Cluster) Inflict(f Fault, random *rand.Rand) (what string, end func()) {
+	victim := random.IntN(Count)
+	if random.IntN(2) == 0 {
+		victim = c.Leader()
+	}
+	other := (victim + 1 + random.IntN(Count-1)) % Count
+	return strings.NewReplacer("$victim", Tag(victim), "$other", Tag(other)).Replace(f.name), f.begin(c, victim, other)
+}
+
+// Faults are kills, pauses and cuts.
+var Faults = []Fault{
+	{"kill $victim", func(c *Cluster, victim, _ int) func() { return kill(c, victim) }},
+	{"kill all nodes", func(c *Cluster, _, _ int) func() { return kill(c, 0, 1, 2) }},
+	{"pause $victim", func(c *Cluster, victim, _ int) func() {
+		c.Signal(victim, syscall.SIGSTOP)
+		return func() { c.Signal(victim, syscall.SIGCONT) }
+	}},
+	{"isolate $victim", func(c *Cluster, victim, _ int) func() {
+		return cut(c, Between(victim, Any, Everything)...)
+	}},
+	{"cut the link between $victim and $other", func(c *Cluster, victim, other int) func() {
+		return cut(c, Between(victim, other, Everything)...)
+	}},
+	{"cut one way, from $victim to $other", func(c *Cluster, victim, other int) func() { return cut(c, Cut{From: victim, To: other}) }},
+	{"cut one way, from $victim to all", func(c *Cluster, victim, _ int) func() { return cut(c, Cut{From: victim, To: Any}) }},
+	{"cut one way, from all to $victim", func(c *Cluster, victim, _ int) func() { return cut(c, Cut{From: Any, To: victim}) }},
+	{"cut $victim off the log, but not off replication", func(c *Cluster, victim, _ int) func() {
+		return cut(c, Between(victim, Any, Log)...)
+	}},
+	{"isolate $victim and kill $other", func(c *Cluster, victim, other int) func() {
+		heal, restart := cut(c, Between(victim, Any, Everything)...), kill(c, other)
+		return func() {
+			heal()
+			restart()
+		}
+	}},
+}
+
+func cut(c *Cluster, cuts ...Cut) (heal func()) {
+	c.Cut(cuts...)
+	return c.Heal
+}
+
+func kill(c *Cluster, victims ...int) (restart func()) {
+	for _, node := range victims {
+		c.Kill(node)
+	}
+	return func() {
+		for _, node := range victims {
+			c.Restart(node)
+		}
+	}
+}
