@@ -1,130 +1,127 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/rookerydb/rookery/client"
 )
 
 const (
 	// demoWriteEvery is the pause between two writes of the demo's client.
 	demoWriteEvery = 20 * time.Millisecond
 	// demoGap is the shortest wait for a node that the demo speaks of.
-	demoGap = 100 * time.Millisecond
-	// demoWriteTimeout is how long the client waits for one node before it asks the next.
-	demoWriteTimeout = time.Second
+	demoGap = 250 * time.Millisecond
+	// demoWriteTimeout is how long the client waits for a write until it counts as an error.
+	demoWriteTimeout = 10 * time.Second
 )
 
-// demoClient writes to the nodes of the demo, as an application would.
+// demoClient keeps count for the client that writes to the nodes of the demo, as an application would: it leaves all failover to the Go client.
 type demoClient struct {
-	mu      sync.Mutex // guards what follows
-	written int
-	node    string // that took the last write
+	transport http.RoundTripper
+	tags      map[string]string // of the nodes, by URL
+
+	mu       sync.Mutex // guards what follows
+	answered string     // the node that has taken a write last
+	tally    demoTally
 }
 
-// noteWrite says when a write was taken late, or by another node than the one before.
-func (d *clusterDemo) noteWrite(node string, waited time.Duration) {
-	c := &d.client
+// demoTally is how the client has fared.
+type demoTally struct {
+	written, errors int
+	longest         time.Duration // wait for a write
+	node            string        // that took the last write
+	failing         bool          // the last write has failed
+}
+
+func (t demoTally) String() string {
+	return fmt.Sprintf("the client has written %d documents with %s, and waited %d ms at most", t.written, cmp.Or(map[int]string{0: "no errors", 1: "1 error"}[t.errors], fmt.Sprint(t.errors, " errors")), t.longest.Milliseconds())
+}
+
+func (c *demoClient) now() demoTally {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch {
-	case c.node != "" && c.node != node:
-		fmt.Fprintf(d.out, "the client writes to node %s now, after %d ms\n", node, waited.Milliseconds())
-	case waited > demoGap:
-		fmt.Fprintf(d.out, "the client waited for node %s for %d ms\n", node, waited.Milliseconds())
-	}
-	c.written++
-	c.node = node
+	return c.tally
 }
 
-// write puts one document after another, at the first node that takes it.
-func (d *clusterDemo) write(ctx context.Context) {
+// RoundTrip notes which node takes a write: the Go client does not tell.
+func (c *demoClient) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := c.transport.RoundTrip(req)
+	if err == nil && resp.StatusCode < http.StatusMultipleChoices && strings.HasSuffix(req.URL.Path, "/bulk_docs") {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.answered = c.tags[req.URL.Scheme+"://"+req.URL.Host]
+	}
+	return resp, err
+}
+
+// note counts a write, and returns what there is to say of it.
+func (c *demoClient) note(waited time.Duration, err error) (news string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t := &c.tally
+	switch {
+	case err != nil && t.failing:
+	case err != nil:
+		news = fmt.Sprintf("the client got an error: %v", err)
+	case t.failing || t.node != "" && t.node != c.answered:
+		news = fmt.Sprintf("the client writes to node %s now, after %d ms", c.answered, waited.Milliseconds())
+	case waited > demoGap:
+		news = fmt.Sprintf("the client waited for node %s for %d ms", c.answered, waited.Milliseconds())
+	}
+	if t.failing, t.longest = err != nil, max(t.longest, waited); t.failing {
+		t.errors++
+	} else {
+		t.written, t.node = t.written+1, c.answered
+	}
+	return news
+}
+
+func (d *clusterDemo) openStore(ctx context.Context) (*client.Store, error) {
+	c := &d.client
+	c.transport, c.tags = cmp.Or(httpClient(ctx).Transport, http.DefaultTransport), map[string]string{}
+	var urls []string
+	for _, node := range d.nodes {
+		urls, c.tags[node.url] = append(urls, node.url), node.tag
+	}
+	return client.Open(ctx, client.Config{URLs: urls, Database: demoDatabase, HTTPClient: &http.Client{Transport: c}})
+}
+
+// heartbeat is what the client writes.
+type heartbeat struct{ Number int }
+
+// write saves one document after another, until ctx ends. Then it closes store.
+func (d *clusterDemo) write(ctx context.Context, store *client.Store) {
+	defer func() { _ = store.Close(ctx) }() // it has no IDs to return
 	clock := time.NewTicker(demoWriteEvery)
 	defer clock.Stop()
-	for n, at := 1, 0; ; n++ {
+	for n := 1; ; n++ {
 		select {
 		case <-clock.C:
 		case <-ctx.Done():
-			fmt.Fprintf(d.out, "the client has written %d documents\n", n-1)
+			fmt.Fprintln(d.out, d.client.now())
 			return
 		}
 		began := time.Now()
-		for d.put(ctx, d.nodes[at], n) != nil && ctx.Err() == nil {
-			at = (at + 1) % len(d.nodes)
-			select { // all may be down, and refuse at once
-			case <-clock.C:
-			case <-ctx.Done():
+		if err := saveHeartbeat(ctx, store, n); ctx.Err() == nil {
+			if news := d.client.note(time.Since(began), err); news != "" {
+				fmt.Fprintln(d.out, news)
 			}
 		}
-		if ctx.Err() == nil {
-			d.noteWrite(d.nodes[at].tag, time.Since(began))
-		}
 	}
 }
 
-func (d *clusterDemo) put(ctx context.Context, node *demoNode, n int) error {
+func saveHeartbeat(ctx context.Context, store *client.Store, n int) error {
 	ctx, cancel := context.WithTimeout(ctx, demoWriteTimeout)
 	defer cancel()
-	body := fmt.Sprintf(`{"Number":%d,"@metadata":{"@collection":"Heartbeats"}}`, n)
-	request, err := http.NewRequestWithContext(ctx, http.MethodPut, fmt.Sprintf("%s/databases/%s/docs?id=heartbeats/%d", node.url, demoDatabase, n), strings.NewReader(body))
-	if err != nil {
+	s := store.Session()
+	if err := s.Store(ctx, &heartbeat{n}, fmt.Sprint("heartbeats/", n), client.InCollection("Heartbeats")); err != nil {
 		return err
 	}
-	response, err := sendRequest(request)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = response.Body.Close() }()
-	if response.StatusCode != http.StatusCreated {
-		return errors.New(response.Status)
-	}
-	_, err = io.Copy(io.Discard, response.Body)
-	return err
-}
-
-// report shows who leads, and how many of the client's documents each node has. It is true when all have all.
-func (d *clusterDemo) report(ctx context.Context) (same bool) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	leader, term := "no node leads, so databases cannot be created or changed", uint64(0)
-	counts := make([]string, len(d.nodes))
-	d.client.mu.Lock()
-	written := d.client.written
-	d.client.mu.Unlock()
-	same = true
-	for i, node := range d.nodes {
-		if node.running == nil {
-			counts[i], same = node.tag+" is down", false
-			continue
-		}
-		if l := node.running.Server.Cluster().Leadership(); l.Leader == node.tag && l.Term > term {
-			leader, term = "node "+node.tag+" leads", l.Term
-		}
-		count, err := heartbeatsOn(ctx, node)
-		if same = same && count >= written; err != nil {
-			counts[i] = node.tag + " does not answer"
-			continue
-		}
-		counts[i] = fmt.Sprint(node.tag, " ", count)
-	}
-	fmt.Fprintf(d.out, "  %s; the client has written %d documents, of which the nodes have: %s\n", leader, written, strings.Join(counts, ", "))
-	return same
-}
-
-// heartbeatsOn returns how many of the client's documents a node has.
-func heartbeatsOn(ctx context.Context, node *demoNode) (int, error) {
-	ctx, cancel := context.WithTimeout(ctx, demoWriteTimeout)
-	defer cancel()
-	text, err := call(ctx, http.MethodGet, node.url+"/databases/"+demoDatabase+"/collections/stats", "")
-	var stats struct{ Collections map[string]int }
-	if err == nil {
-		err = json.Unmarshal(text, &stats)
-	}
-	return stats.Collections["Heartbeats"], err
+	return s.SaveChanges(ctx)
 }

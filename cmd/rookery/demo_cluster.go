@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +12,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -30,17 +28,13 @@ import (
 const (
 	// demoNodesMax is how many nodes vote at most.
 	demoNodesMax = 7
-	// demoReportAfter is when the demo shows what a command has led to: a new leader is elected in less.
-	demoReportAfter = time.Second
 )
 
-const demoHelp = `Commands:
-  kill B      stop node B at once, without telling the others
-  cut A       cut node A off from all others
-  cut A B     cut the link between A and B
-  heal        end all cuts, and start the nodes that were killed
-  status      show who leads, and what each node has
-  quit        stop all nodes and delete their data`
+// demoTimes make the observer act within seconds, where a real cluster waits for minutes.
+var demoTimes = []string{
+	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=3",
+	"--Cluster.TimeBeforeMovingToRehabInSec=8", "--Cluster.TimeBeforeAddingReplicaInSec=15",
+}
 
 // demoNode is one node of the demo.
 type demoNode struct {
@@ -48,6 +42,8 @@ type demoNode struct {
 	cfg     config.Config
 	url     string
 	running *listening // nil: it was killed
+	faults  *demoFaults
+	ballast int // documents with which its disk was filled
 }
 
 // clusterDemo is a cluster of nodes in this process.
@@ -97,14 +93,14 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 	}
 	for i := range n {
 		tag := string(rune('A' + i))
-		cfg, _, err := config.Parse(append([]string{"--ServerUrl=" + freeAddress(nextAddress(base, i)), "--DataDir=" + filepath.Join(dir, tag)}, joining...), nil, os.ReadFile)
+		cfg, _, err := config.Parse(slices.Concat([]string{"--ServerUrl=" + freeAddress(nextAddress(base, i)), "--DataDir=" + filepath.Join(dir, tag)}, demoTimes, joining), nil, os.ReadFile)
 		if err != nil {
 			return err
 		}
 		if d.logs == nil {
 			d.logs = newLogs(io.Discard, cfg) // the cluster speaks of each node that it misses, which is what the demo is about
 		}
-		node := &demoNode{tag: tag, cfg: cfg}
+		node := &demoNode{tag: tag, cfg: cfg, faults: newDemoFaults(d.links.From(tag))}
 		if err := d.run(node); err != nil {
 			return err
 		}
@@ -163,9 +159,17 @@ func (d *clusterDemo) fill(ctx context.Context, began time.Time) error {
 	if _, err := call(ctx, http.MethodPost, first+"/databases/"+demoDatabase+"/studio/sample-data", ""); err != nil {
 		return err
 	}
+	if n > demoSessionsReplicas {
+		if err := createSessions(ctx, first); err != nil {
+			return err
+		}
+	}
 	fmt.Fprintf(d.out, "%d nodes hold the database %s together, after %.1f s:\n\n", n, demoDatabase, time.Since(began).Seconds())
 	for _, node := range d.nodes {
 		fmt.Fprintf(d.out, "  %s  %s/studio/#/db/%s/documents\n", node.tag, node.url, demoDatabase)
+	}
+	if n > demoSessionsReplicas {
+		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that it loses. One of its documents expires each second.\n", demoSessions)
 	}
 	fmt.Fprintf(d.out, "\nNodes and replication: %s/studio/#/cluster\n", first)
 	if pfx := d.adminFile(); pfx != "" {
@@ -188,7 +192,7 @@ func nextAddress(base *url.URL, i int) string {
 
 // run starts a node, for the first time or again.
 func (d *clusterDemo) run(node *demoNode) error {
-	running, err := startNodeOn(node.cfg, d.logs, nil, d.links.From(node.tag))
+	running, err := startNodeOn(node.cfg, d.logs, nil, node.faults.rig)
 	if err != nil {
 		return err
 	}
@@ -215,124 +219,12 @@ func (e *usageError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *usageError) Error() string { return e.text }
 
-// obey does what each line of in says, while a client writes, until ctx or in ends.
-func (d *clusterDemo) obey(ctx context.Context, in io.Reader) error {
-	fmt.Fprintf(d.out, "\nA client writes a document every %d ms. It reports when it has to wait, or to use another node.\n\n%s\n\n", demoWriteEvery.Milliseconds(), demoHelp)
-	ctx, cancel := context.WithCancel(ctx)
-	var writing sync.WaitGroup
-	writing.Go(func() { d.write(ctx) })
-	defer writing.Wait()
-	defer cancel()
-	lines := make(chan string)
-	go func() {
-		defer close(lines)
-		for s := bufio.NewScanner(in); s.Scan(); {
-			select {
-			case lines <- s.Text():
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-	report, healing := time.NewTimer(demoReportAfter), false
-	for {
-		select {
-		case <-report.C:
-			if same := d.report(ctx); healing && !same {
-				report.Reset(demoReportAfter) // until the nodes have caught up
-			}
-		case line, ok := <-lines:
-			if !ok {
-				lines = nil // it runs on in the background
-				continue
-			}
-			words := strings.Fields(line)
-			if len(words) > 0 && (words[0] == "quit" || words[0] == "exit" || words[0] == "shutdown") {
-				return nil
-			}
-			if err := d.do(words); err != nil {
-				fmt.Fprintln(d.out, err)
-			} else if len(words) > 0 && words[0] != "help" {
-				report.Reset(demoReportAfter)
-				healing = words[0] == "heal"
-			}
-		case <-ctx.Done():
-			return nil
-		}
-	}
-}
-
-// do does what one line says.
-func (d *clusterDemo) do(words []string) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if len(words) == 0 {
-		return nil
-	}
-	named := make([]*demoNode, 0, len(words)-1)
-	for _, tag := range words[1:] {
-		i := slices.IndexFunc(d.nodes, func(n *demoNode) bool { return strings.EqualFold(n.tag, tag) })
-		if i < 0 {
-			return fmt.Errorf("there is no node %s: choose one of A to %s", tag, d.nodes[len(d.nodes)-1].tag)
-		}
-		named = append(named, d.nodes[i])
-	}
-	switch {
-	case words[0] == "kill" && len(named) == 1:
-		return d.kill(named[0])
-	case words[0] == "cut" && len(named) == 1:
-		for _, other := range d.nodes {
-			if other != named[0] {
-				d.links.Cut(named[0].tag, other.tag)
-			}
-		}
-		fmt.Fprintf(d.out, "node %s is cut off from all others\n", named[0].tag)
-	case words[0] == "cut" && len(named) == 2 && named[0] != named[1]:
-		d.links.Cut(named[0].tag, named[1].tag)
-		fmt.Fprintf(d.out, "the link between %s and %s is cut\n", named[0].tag, named[1].tag)
-	case words[0] == "heal" && len(named) == 0:
-		return d.heal()
-	case words[0] == "status" && len(named) == 0:
-	case words[0] == "help":
-		fmt.Fprintln(d.out, demoHelp)
-	case words[0] == "kill":
-		return errors.New("kill needs one node, such as: kill B")
-	case words[0] == "cut":
-		return errors.New("cut needs one node or two different ones, such as: cut A B")
-	default:
-		return fmt.Errorf("unknown command: %s\n%s", strings.Join(words, " "), demoHelp)
-	}
-	return nil
-}
-
-func (d *clusterDemo) kill(node *demoNode) error {
-	if node.running == nil {
-		return fmt.Errorf("node %s is not running: heal starts it again", node.tag)
-	}
-	running := node.running
-	node.running = nil
-	err := running.Kill()
-	fmt.Fprintf(d.out, "node %s was killed\n", node.tag)
-	return err
-}
-
-func (d *clusterDemo) heal() error {
-	d.links.Heal()
-	for _, node := range d.nodes {
-		if node.running == nil {
-			if err := d.run(node); err != nil {
-				return err
-			}
-			fmt.Fprintf(d.out, "node %s is back\n", node.tag)
-		}
-	}
-	fmt.Fprintln(d.out, "all links work")
-	return nil
-}
-
 func (d *clusterDemo) stop() (err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	for _, node := range d.nodes {
+		node.faults.end() // closing waits for the disk
+	}
 	for _, node := range slices.Backward(d.nodes) {
 		if node.running != nil {
 			err = errors.Join(err, node.running.Kill())

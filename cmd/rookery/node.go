@@ -13,7 +13,6 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbook"
 	"github.com/rookerydb/rookery/internal/server/mistake"
@@ -32,8 +31,8 @@ func startNode(cfg config.Config, logs *logbook.Book, stop func()) (*listening, 
 	return startNodeOn(cfg, logs, stop, nil)
 }
 
-// startNodeOn is startNode with a network of its own to other nodes; nil: TCP.
-func startNodeOn(cfg config.Config, logs *logbook.Book, stop func(), network transport.Network) (*listening, error) {
+// startNodeOn is startNode for the demo, whose rig puts faults between a node and its disk and network. Everybody else has none.
+func startNodeOn(cfg config.Config, logs *logbook.Book, stop func(), rig func(*node.Options)) (*listening, error) {
 	log := slog.New(logs)
 	if err := config.CheckExposure(cfg, lookupHost); err != nil {
 		return nil, err
@@ -43,11 +42,15 @@ func startNodeOn(cfg config.Config, logs *logbook.Book, stop func(), network tra
 		return nil, err
 	}
 	url := reachableURL(cfg, listeners[0].Addr())
-	n, err := node.Start(node.Options{
+	options := node.Options{
 		Config: cfg, Logger: log, Logs: logs, Version: version, URL: url, Listeners: listeners, Machine: lookAtMachine(cfg, log),
-		Studio: studio.Handler(), Network: network, ListenNodes: func(last string) (net.Listener, string, error) { return listenNodes(cfg, last) },
+		Studio: studio.Handler(), ListenNodes: func(last string) (net.Listener, string, error) { return listenNodes(cfg, last) },
 		Stop: stop, Hosts: certificateHosts(cfg),
-	})
+	}
+	if rig != nil {
+		rig(&options)
+	}
+	n, err := node.Start(options)
 	if err != nil {
 		return nil, err
 	}

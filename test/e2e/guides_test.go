@@ -40,6 +40,9 @@ func TestGuides_AreTrue(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	t.Run("README.md", func(t *testing.T) { follow(t, s, "../../README.md") })
 	for _, path := range guides {
+		if filepath.Base(path) == "failover.md" {
+			continue // it is a session with the demo, whose tests run it
+		}
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			s.createDatabase(t, "Northwind")
 			defer s.must(t, "DELETE", "/admin/databases", `{"DatabaseNames":["Northwind"],"HardDelete":true}`)

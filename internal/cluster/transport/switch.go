@@ -12,7 +12,7 @@ import (
 type Switch struct {
 	mu     sync.Mutex // guards what follows
 	names  map[string]string
-	cuts   map[[2]string]bool
+	cuts   map[[2]string]bool // from, to
 	atHeal []func()
 }
 
@@ -31,12 +31,18 @@ func (s *Switch) Name(address, name string) {
 
 // Cut cuts the link between two nodes, in both directions. What is sent is lost, and nobody is told.
 func (s *Switch) Cut(a, b string) {
+	s.CutOneWay(a, b)
+	s.CutOneWay(b, a)
+}
+
+// CutOneWay loses what one node sends to another. The way back works on connections that are open; new ones need both directions.
+func (s *Switch) CutOneWay(from, to string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.cuts == nil {
 		s.cuts = map[[2]string]bool{}
 	}
-	s.cuts[pair(a, b)] = true
+	s.cuts[[2]string{from, to}] = true
 }
 
 // Heal ends all cuts. Connections that lost something meanwhile break.
@@ -63,12 +69,11 @@ func (s *Switch) whenHealed(f func()) {
 	}
 }
 
-func pair(a, b string) [2]string { return [2]string{min(a, b), max(a, b)} }
-
-func (s *Switch) isCut(a, b string) bool {
+// cutsOf tells which directions between two nodes are cut.
+func (s *Switch) cutsOf(from, to string) (there, back bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.cuts[pair(a, b)]
+	return s.cuts[[2]string{from, to}], s.cuts[[2]string{to, from}]
 }
 
 type switched struct {
@@ -82,7 +87,7 @@ func (n *switched) Dial(ctx context.Context, address string) (net.Conn, error) {
 	n.s.mu.Lock()
 	to := n.s.names[address]
 	n.s.mu.Unlock()
-	if n.s.isCut(n.name, to) {
+	if there, back := n.s.cutsOf(n.name, to); there || back {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
@@ -90,15 +95,15 @@ func (n *switched) Dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &cuttable{Conn: conn, of: n.s, isCut: func() bool { return n.s.isCut(n.name, to) }}, nil
+	return &cuttable{Conn: conn, of: n.s, from: n.name, to: to}, nil
 }
 
 // cuttable is a connection over a link that may be cut.
 type cuttable struct {
 	net.Conn
-	of    *Switch
-	isCut func() bool
-	lost  atomic.Bool
+	of       *Switch
+	from, to string
+	lost     atomic.Bool
 }
 
 var errLost = errors.New("the connection has lost something while its link was cut")
@@ -112,11 +117,12 @@ func (c *cuttable) lose() {
 
 // Write implements net.Conn.
 func (c *cuttable) Write(b []byte) (int, error) {
-	if c.isCut() {
+	there, back := c.of.cutsOf(c.from, c.to)
+	if there {
 		c.lose()
 		return len(b), nil
 	}
-	if c.lost.Load() {
+	if c.lost.Load() && !back {
 		return 0, errors.Join(errLost, c.Close())
 	}
 	return c.Conn.Write(b)
@@ -129,8 +135,8 @@ func (c *cuttable) Read(b []byte) (int, error) {
 		if err != nil {
 			return n, err
 		}
-		if !c.isCut() {
-			if c.lost.Load() {
+		if there, back := c.of.cutsOf(c.from, c.to); !back {
+			if c.lost.Load() && !there {
 				return 0, errors.Join(errLost, c.Close())
 			}
 			return n, nil
