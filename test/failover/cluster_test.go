@@ -43,6 +43,7 @@ type nodes struct {
 	handlers map[string]http.Handler
 	machines map[string]*machine
 	store    *client.Store
+	settings []string // besides those that all tests have
 
 	mu     sync.Mutex // guards faults
 	faults map[string]fault
@@ -79,7 +80,7 @@ func newCluster(t *testing.T) *nodes {
 }
 
 func (c *nodes) start(host string) *server.Server {
-	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}, nil, nil)
+	cfg, _, err := config.Parse(append([]string{"--DataDir=data", "--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"}, c.settings...), nil, nil)
 	must(c.t, err)
 	port, log := c.links.Join(host), slog.New(slog.DiscardHandler)
 	m := c.machines[host]

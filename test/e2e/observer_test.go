@@ -1,0 +1,63 @@
+package e2e_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+// A killed node is replaced, hands over its own writes when it returns, and loses its replica: with real processes, and as an operator sees it.
+func TestObserver_ReplacesAKilledNode(t *testing.T) {
+	const a, b, spare = 0, 1, 2
+	c := nodes.Start(t, nodes.Options{Binary: command(t).Path, Replicas: 2, Settings: []string{
+		"--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
+		"--Cluster.TimeBeforeMovingToRehabInSec=2", "--Cluster.TimeBeforeAddingReplicaInSec=4",
+	}})
+	do := func(node int, request string, in any) {
+		t.Helper()
+		c.Until(request, func() error { return c.Do(t.Context(), node, request, in, nil) })
+	}
+	shows := func(verb string, parts ...string) {
+		t.Helper()
+		args := append(strings.Fields("cluster "+verb), c.PublicURLs()[b])
+		c.Until("rookery "+verb+" shows "+strings.Join(parts, ", "), func() error {
+			out, err := command(t, args...).CombinedOutput()
+			text := strings.Join(strings.Fields(string(out)), " ")
+			if err != nil || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {
+				return fmt.Errorf("%s (%v)", out, err) //nolint:errorlint // it may be nil
+			}
+			t.Logf("rookery %s\n%s", strings.Join(args, " "), out)
+			return nil
+		})
+	}
+	do(a, "POST /admin/databases/dynamic-node-distribution?name=db&enabled=true", nil)
+	do(b, "PUT docs?id=on/b", nodes.Object{"Value": 1})
+	held := nodes.Cut{From: nodes.Any, To: spare, Traffic: nodes.Replication}
+	c.Cut(held, nodes.Cut{From: a, To: nodes.Any, Traffic: nodes.Replication})
+	do(a, "PUT docs?id=on/a", nodes.Object{"Value": 2})
+	c.Kill(a)
+	c.Break(nodes.Replication)
+	shows("status --output table", "Away for", "db A Rehab B No response", "db C Promotable B A Catching up")
+
+	shows("suspend", "observer suspended")
+	c.Heal()
+	shows("status --output table", "Suspended", "db C Promotable B A Up to date")
+	shows("resume", "observer resumed")
+	shows("decisions --output table", "db A Rehab it has not responded for", "db C Replace", "db C Promote", "db A Remove node C has replaced it")
+
+	c.Restart(a)
+	c.Until("A has deleted its replica", func() error {
+		var record struct{ DeletionInProgress map[string]string }
+		if err := c.Do(t.Context(), b, "GET /admin/databases?name=db", nil, &record); err != nil || len(record.DeletionInProgress) == 0 {
+			return err
+		}
+		return fmt.Errorf("it is in progress: %v", record.DeletionInProgress)
+	})
+	for _, node := range []int{b, spare} {
+		do(node, "GET docs?id=on/a", nil)
+		do(node, "GET docs?id=on/b", nil)
+	}
+}

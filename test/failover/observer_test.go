@@ -1,0 +1,305 @@
+package failover_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/cluster"
+)
+
+var shortTimes = []string{
+	"--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
+	"--Cluster.TimeBeforeMovingToRehabInSec=2", "--Cluster.TimeBeforeAddingReplicaInSec=4",
+}
+
+// observed runs a test on three nodes, of which B and C have the database "shop", with an index and dynamic distribution.
+func observed(t *testing.T, settings []string, test func(c *nodes)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}, faults: map[string]fault{}, settings: settings}
+		first := c.start("a")
+		for _, host := range hosts[1:] {
+			c.start(host)
+			_, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host}})
+			must(t, err)
+		}
+		<-time.After(2 * time.Second)
+		c.ask("b", "PUT", "/admin/databases?name=shop", `{"Topology":{"Members":["B","C"]}}`)
+		c.ask("b", "POST", "/admin/databases/dynamic-node-distribution?name=shop&enable=true", "")
+		c.ask("b", "PUT", "/databases/shop/indexes", `{"Indexes":[{"Name":"I","Maps":["from a in docs.Accounts select new { a.Balance }"]}]}`)
+		c.putOn("b", "accounts/1")
+		<-time.After(time.Second)
+		test(c)
+	})
+}
+
+func (c *nodes) putOn(host, id string) {
+	c.t.Helper()
+	c.ask(host, "PUT", "/databases/shop/docs?id="+id, `{"Balance":0,"@metadata":{"@collection":"Accounts"}}`)
+}
+
+// halt stops a node that has one write which nobody else has.
+func (c *nodes) halt(host string) {
+	c.t.Helper()
+	c.links.Cut(host)
+	c.putOn(host, "only/"+host)
+	c.set(host, down)
+	c.machines[host].stop()
+}
+
+func (c *nodes) revive(host string) {
+	c.links.Heal(host)
+	c.start(host)
+	c.set(host, healthy)
+}
+
+// group shows the members as node A knows them, then + promotables, ~ rehabs and - leaving replicas.
+func (c *nodes) group() string {
+	d, _ := c.machines["a"].Cluster().State().Database("shop")
+	text := strings.Join(d.Topology.Members, "")
+	for _, tag := range d.Topology.Promotables {
+		text += " +" + tag
+	}
+	for _, tag := range d.Topology.Rehabs {
+		text += " ~" + tag
+	}
+	for _, l := range d.Topology.Leaving {
+		text += " -" + l.Tag
+	}
+	return text
+}
+
+func (c *nodes) awaitGroup(want string) {
+	c.t.Helper()
+	for limit := time.After(time.Minute); ; {
+		_, changed := c.machines["a"].Cluster().Changed()
+		if c.group() == want {
+			return
+		}
+		select {
+		case <-changed:
+		case <-limit:
+			c.t.Fatalf("the group is %q, want %q:\n%s\n%s", c.group(), want, c.decisions("a"), c.ask("a", "GET", "/admin/cluster/maintenance-stats", ""))
+		}
+	}
+}
+
+func (c *nodes) groupAfter(d time.Duration, want string) {
+	c.t.Helper()
+	if <-time.After(d); c.group() != want {
+		c.t.Fatalf("the group is %q, want %q: %s", c.group(), want, c.decisions("a"))
+	}
+}
+
+// decisions returns those about the database, oldest first.
+func (c *nodes) decisions(host string) string {
+	var told struct {
+		ObserverLog []struct{ Action, Node string }
+	}
+	must(c.t, json.Unmarshal([]byte(c.ask(host, "GET", "/admin/cluster/observer/decisions?database=shop", "")), &told))
+	var list []string
+	for _, d := range slices.Backward(told.ObserverLog) {
+		list = append(list, d.Action+" "+d.Node)
+	}
+	return strings.Join(list, ", ")
+}
+
+func (c *nodes) wantIn(host, path string, parts ...string) {
+	c.t.Helper()
+	got := c.ask(host, "GET", path, "")
+	for _, part := range parts {
+		if !strings.Contains(got, part) {
+			c.t.Errorf("%s on %s lacks %s: %s", path, host, part, got)
+		}
+	}
+}
+
+func (c *nodes) hasFiles(host string) bool {
+	_, err := c.machines[host].disk.Stat("data/Databases/shop")
+	return err == nil
+}
+
+// keepWriting has a client create an account five times a second. stop returns how many there are then.
+func (c *nodes) keepWriting() (stop func() int) {
+	store, err := client.Open(c.t.Context(), client.Config{URLs: []string{"http://a"}, Database: "shop", HTTPClient: &http.Client{Transport: c}})
+	must(c.t, err)
+	enough, count := make(chan struct{}), make(chan int, 1)
+	go func() {
+		for n := 1; ; n++ {
+			select {
+			case <-enough:
+				count <- n
+				return
+			case <-c.t.Context().Done():
+				return
+			case <-time.After(200 * time.Millisecond):
+			}
+			s := store.Session()
+			if err := errors.Join(s.Store(c.t.Context(), &account{}, fmt.Sprint("accounts/", n+1)), s.SaveChanges(c.t.Context())); err != nil {
+				c.t.Errorf("a client has noticed: %v", err)
+			}
+		}
+	}()
+	c.t.Cleanup(func() { must(c.t, store.Close(c.t.Context())) })
+	return func() int { close(enough); return <-count }
+}
+
+// A node is lost and replaced while a client writes. When it returns, it hands over what only it has, and deletes its replica.
+func TestObserver_ReplacesALostNode(t *testing.T) {
+	observed(t, shortTimes, func(c *nodes) {
+		stop := c.keepWriting()
+		<-time.After(500 * time.Millisecond)
+		c.halt("b")
+		c.awaitGroup("CB")
+		c.awaitGroup("C ~B")
+		c.wantIn("a", "/topology?name=shop", `"ClusterTag":"C","ServerRole":"Member"},{`, `"ClusterTag":"B","ServerRole":"Rehab"`)
+		c.wantIn("a", "/admin/databases?name=shop", `"Rehabs":["B"]`, `"DemotionReasons":{"B":"it has not responded for `, `"DynamicNodesDistribution":true`)
+		c.awaitGroup("C +A ~B")
+		c.wantIn("a", "/admin/cluster/status", `{"Node":"A","Role":"Promotable","Mentor":"C","Replaces":"B"`)
+		c.awaitGroup("CA -B")
+		c.revive("b")
+		c.awaitGroup("CA")
+		written := stop()
+		<-time.After(3 * time.Second)
+		for _, host := range []string{"a", "c"} {
+			c.wantIn(host, "/databases/shop/stats", fmt.Sprintf(`"CountOfDocuments":%d,`, written+1))
+			c.wantIn(host, "/databases/shop/docs?id=only/b")
+		}
+		for _, host := range hosts {
+			if got, want := c.decisions(host), "Rotate B, Rehab B, Replace A, Promote A, Remove B"; got != want {
+				c.t.Errorf("node %s shows %q, want %q", host, got, want)
+			}
+		}
+		if c.hasFiles("b") || !c.hasFiles("a") {
+			c.t.Error("the files have not moved from B to A")
+		}
+
+		// B gets a replica again, whose first writes have etags that the others have seen from it before.
+		c.halt("c")
+		c.awaitGroup("AB -C")
+		c.putOn("b", "new/b")
+		<-time.After(time.Second)
+		c.wantIn("a", "/databases/shop/docs?id=new/b")
+	})
+}
+
+// race loses B, and returns when its replacement A has all documents, and an index that is behind.
+func (c *nodes) race() {
+	c.t.Helper()
+	c.halt("b")
+	c.awaitGroup("C +A ~B")
+	c.ask("a", "POST", "/admin/cluster/observer/suspend?value=true", "")
+	c.ask("a", "POST", "/databases/shop/admin/indexes/stop", "")
+	c.putOn("c", "accounts/2")
+	<-time.After(7 * time.Second)
+	c.ask("a", "POST", "/admin/cluster/observer/suspend?value=false", "")
+	c.groupAfter(2*time.Second, "C +A ~B")
+	c.wantIn("a", "/databases/shop/docs?id=accounts/2")
+	c.wantIn("c", "/admin/cluster/maintenance-stats", `"Role":"Promotable","Status":"IndexNotUpToDate"`, `"B":{"Status":"Away"`)
+}
+
+func TestObserver_TheReturningNodeWins(t *testing.T) {
+	observed(t, shortTimes, func(c *nodes) {
+		c.race()
+		c.revive("b")
+		c.awaitGroup("CB")
+		c.wantIn("b", "/databases/shop/docs?id=accounts/2")
+		c.wantIn("c", "/databases/shop/docs?id=only/b")
+		if c.hasFiles("a") {
+			c.t.Error("the replacement has kept its files")
+		}
+	})
+}
+
+func TestObserver_TheReplacementWins(t *testing.T) {
+	observed(t, append(slices.Clip(shortTimes), "--Cluster.HardDeleteOnReplacement=false"), func(c *nodes) {
+		c.race()
+		c.revive("b")
+		c.ask("b", "POST", "/databases/shop/admin/indexes/stop", "")
+		c.putOn("c", "accounts/3")
+		c.ask("a", "POST", "/databases/shop/admin/indexes/start", "")
+		c.awaitGroup("CA")
+		c.wantIn("a", "/databases/shop/queries?query=from+index+I", `"IsStale":false`, `"TotalResults":4,`)
+		if _, err := c.machines["b"].disk.Stat("data/Former"); err != nil || c.hasFiles("b") {
+			c.t.Errorf("the files of B were not put aside: %v", err)
+		}
+	})
+}
+
+// The observer erases nothing that it could not look at.
+func TestObserver_KeepsWhatCannotBeRead(t *testing.T) {
+	observed(t, shortTimes, func(c *nodes) {
+		c.halt("b")
+		for _, name := range []string{"header.one", "header.two"} {
+			must(c.t, c.machines["b"].disk.Remove("data/Databases/shop/"+name))
+		}
+		c.revive("b")
+		c.awaitGroup("C ~B")
+		c.wantIn("a", "/admin/cluster/observer/decisions", "it has accepted no writes for ")
+		c.awaitGroup("CA")
+		if _, err := c.machines["b"].disk.Stat("data/Former"); err != nil {
+			c.t.Errorf("the files of B were not put aside: %v", err)
+		}
+	})
+}
+
+// A replica becomes a member although no moment comes at which it has everything.
+func TestObserver_PromotesUnderLoad(t *testing.T) {
+	observed(t, nil, func(c *nodes) {
+		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=A&mentor=C", "")
+		for i := 0; c.group() != "BCA"; i++ {
+			if i == 300 {
+				c.t.Fatalf("the group is %q", c.group())
+			}
+			c.putOn(hosts[1+i%2], fmt.Sprint("load/", i))
+			<-time.After(20 * time.Millisecond)
+		}
+	})
+}
+
+// A majority does not shrink when members move to rehab.
+func TestObserver_RehabsCountForAMajority(t *testing.T) {
+	observed(t, shortTimes[:3], func(c *nodes) {
+		c.halt("b")
+		c.awaitGroup("C ~B")
+		w := httptest.NewRecorder()
+		c.handlers["c"].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), "POST",
+			"http://c/databases/shop/bulk_docs?numberOfReplicasToWaitFor=majority&waitForReplicasTimeout=00:00:01",
+			strings.NewReader(`{"Commands":[{"Type":"PUT","Id":"a","Document":{}}]}`)))
+		if w.Code < 400 {
+			c.t.Errorf("one of two replicas is a majority: %d %s", w.Code, w.Body)
+		}
+	})
+}
+
+// The same course of things with the default times.
+func TestObserver_DefaultTimes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("twenty virtual minutes take some seconds")
+	}
+	observed(t, nil, func(c *nodes) {
+		pause := func(d time.Duration, during, after string) {
+			c.t.Helper()
+			c.ask("a", "POST", "/admin/databases/reorder?name=shop", `{"MembersOrder":["B","C"]}`)
+			c.links.Cut("b")
+			c.groupAfter(d, during)
+			c.wantIn("a", "/admin/cluster/maintenance-stats", `"B":{"Status":"Away"`)
+			c.links.Heal("b")
+			c.groupAfter(15*time.Second, after)
+			c.wantIn("a", "/admin/cluster/maintenance-stats", `"B":{"Status":"Ok"`)
+		}
+		pause(4*time.Second, "BC", "BC")
+		pause(20*time.Second, "CB", "CB")
+		pause(90*time.Second, "C ~B", "CB")
+		pause(20*time.Minute, "CA -B", "CA")
+	})
+}
