@@ -255,9 +255,12 @@ func TestObserver_KeepsWhatCannotBeRead(t *testing.T) {
 // A replica becomes a member although no moment comes at which it has everything.
 func TestObserver_PromotesUnderLoad(t *testing.T) {
 	observed(t, nil, func(c *nodes) {
-		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=A&mentor=C", "")
 		for i := 0; c.group() != "BCA"; i++ {
-			if i == 300 {
+			switch i {
+			case 120:
+				c.ask("a", "PUT", "/admin/databases/node?name=shop&node=A&mentor=C", "")
+				c.wantIn("a", "/admin/databases?name=shop", `"PredefinedMentors":{"A":"C"}`)
+			case 420:
 				c.t.Fatalf("the group is %q", c.group())
 			}
 			c.putOn(hosts[1+i%2], fmt.Sprint("load/", i))

@@ -26,7 +26,8 @@ func (w *world) check(size int) {
 	w.note("all have the same")
 	ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)
 	defer cancel()
-	l := w.nodes[int(w.seed)%size].now()
+	holders := w.holders(size)
+	l := holders[int(w.seed)%len(holders)].now()
 	if _, err := l.Propose(ctx, "", state.PutSettings{Name: dbName, Settings: []byte("{}")}); err != nil {
 		w.t.Errorf("the cluster decides nothing: %v", err)
 	}
@@ -56,11 +57,9 @@ func kindName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
 // difference says how nodes differ, or nothing.
 func (w *world) difference(size int) string {
 	var first, state string
-	for i, n := range w.nodes {
+	holders := w.holders(size)
+	for i, n := range holders {
 		l := n.now()
-		if i >= size && !w.holdsDatabase(n) {
-			continue
-		}
 		if l == nil || l.Server == nil {
 			return n.address + " does not run"
 		}
@@ -77,10 +76,10 @@ func (w *world) difference(size int) string {
 			first, state = text, now
 		}
 		if now != state {
-			return fmt.Sprintf("%s is at %s, %s at %s", w.nodes[0].address, state, n.address, now)
+			return fmt.Sprintf("%s is at %s, %s at %s", holders[0].address, state, n.address, now)
 		}
 		if text != first {
-			return fmt.Sprintf("%s and %s have different documents:\n%s\n%s\n%s", w.nodes[0].address, n.address, lineDifference(first, text), knownTo(w.nodes[0].now()), knownTo(l))
+			return fmt.Sprintf("%s and %s have different documents:\n%s\n%s\n%s", holders[0].address, n.address, lineDifference(first, text), knownTo(holders[0].now()), knownTo(l))
 		}
 	}
 	return ""

@@ -19,6 +19,7 @@ var decisionActs = []act{
 	{"take number", 8, takeNumber},
 	{"transaction", 3, transact},
 	{"administer", 24, administer},
+	{"direct the observer", 3, directObserver},
 	{"change members", 3, changeMembers},
 }
 
@@ -131,10 +132,10 @@ func administer(c *client) error {
 
 // newDatabase leaves conflicts without a script unresolved in every fourth seed, so that replicas must agree on their versions, too.
 func (w *world) newDatabase(name string, replicas int) state.CreateDatabase {
-	record := `{"DatabaseName":%q,"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot"]},` +
+	record := `{"DatabaseName":%q,"Topology":{"DynamicNodesDistribution":%t},"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot"]},` +
 		`"Expiration":{"DeleteFrequencyInSec":1},` +
 		`"ConflictSolverConfig":{"ResolveToLatest":%t,"ResolveByCollection":{"Merged":{"Script":"return {v: Math.max(...docs.map(d => d.v))};"}}}}`
-	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name, w.seed%4 != 0))}
+	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name, w.mayMove(name), w.seed%4 != 0))}
 }
 
 // changeMembers lets the spare node join, vote, watch or go.

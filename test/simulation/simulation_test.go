@@ -52,6 +52,7 @@ func TestSeed(t *testing.T) {
 		w.prepare()
 		w.run(p)
 		w.heal()
+		w.checkGroups()
 		w.check(p.size)
 	})
 }
@@ -150,7 +151,7 @@ const enoughSeeds = 40
 
 // wantedParts are all commands of the cluster's log, and all kinds of changes that replicas send each other.
 func wantedParts() []string {
-	list := cluster.CommandTypes()
+	list := append(cluster.CommandTypes(), wantedDecisions()...)
 	for k := bundle.Documents; bundle.AllKinds&bundle.KindsOf(k) != 0; k++ {
 		if bundle.Replicated&bundle.KindsOf(k) != 0 {
 			list = append(list, kindName(k))

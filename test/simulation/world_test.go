@@ -115,7 +115,7 @@ func (n *node) now() *life {
 // start starts a process on n's disk. It may die at once.
 func (n *node) start() {
 	w := n.w
-	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300", "--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"}, nil, nil)
+	cfg, _, err := config.Parse(append(w.observerTimes(), "--DataDir=data", "--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300", "--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"), nil, nil)
 	if err != nil {
 		w.t.Fatal(err)
 	}

@@ -1,0 +1,96 @@
+package simulation_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// regroupWithin is the time that groups have to become whole once all faults are over: links are tried again after up to 5 s, and a replica may be filled, then deleted.
+const regroupWithin = 30 * time.Second
+
+// observerTimes are so short that most faults outlast them.
+func (w *world) observerTimes() []string {
+	r := rand.New(rand.NewPCG(w.seed, 6))
+	return []string{
+		fmt.Sprint("--Cluster.StatsStabilizationTimeInSec=", r.IntN(3)), fmt.Sprint("--Cluster.TimeBeforeRotatingPreferredNodeInSec=", r.IntN(2)),
+		fmt.Sprint("--Cluster.TimeBeforeMovingToRehabInSec=", r.IntN(3)), fmt.Sprint("--Cluster.TimeBeforeAddingReplicaInSec=", r.IntN(5)),
+		fmt.Sprint("--Cluster.MaxChangeVectorDistance=", 1+r.IntN(20)), fmt.Sprint("--Cluster.HardDeleteOnReplacement=", r.IntN(2) == 0),
+	}
+}
+
+// mayMove tells whether a database may get a replica on the spare node. The one that is checked may where that node is never removed.
+func (w *world) mayMove(name string) bool { return name != dbName || w.seed%2 == 0 }
+
+// directObserver does what an operator does to the observer.
+func directObserver(c *client) error {
+	name := fmt.Sprint("side", c.rand.IntN(2))
+	if c.w.mayMove(dbName) && c.rand.IntN(2) == 0 {
+		name = dbName
+	}
+	var cmd state.Command = state.SuspendObserver{Suspended: c.rand.IntN(4) == 0}
+	if d, ok := c.l.Cluster().State().Database(name); ok {
+		cmd = []state.Command{
+			cmd, state.SetDynamicDistribution{Name: name, Enabled: c.rand.IntN(4) > 0}, state.AddMentoredReplica{Name: name, Mentor: d.Topology.Members[0]},
+		}[c.rand.IntN(3)]
+	}
+	c.about = fmt.Sprintf(" %s%+v", cmd.Type(), cmd)
+	_, err := c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
+	return c.live(err)
+}
+
+// holders returns the nodes that have the database. Where it may not move, those are the ones that it began on.
+func (w *world) holders(size int) (list []*node) {
+	for i, n := range w.nodes {
+		if w.holdsDatabase(n) || i < size && !w.mayMove(dbName) {
+			list = append(list, n)
+		}
+	}
+	return list
+}
+
+// checkGroups waits until no node is away, and each group has its replication factor in members, and nothing else.
+func (w *world) checkGroups() {
+	l := w.nodes[0].now()
+	w.until("the observer has made all groups whole", regroupWithin, func() string {
+		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
+		defer cancel()
+		if err := l.Cluster().Barrier(ctx); err != nil {
+			return err.Error()
+		}
+		now := l.Cluster().State()
+		if now.ObserverSuspended() {
+			_, err := l.Propose(ctx, "", state.SuspendObserver{})
+			return fmt.Sprint("it was suspended: ", err)
+		}
+		for _, n := range now.Nodes {
+			if n.IsAway() {
+				return n.Tag + " is away"
+			}
+		}
+		for d := range now.Databases() {
+			if t := &d.Topology; !d.Disabled && (len(t.Members) != t.ReplicationFactor || len(t.Nodes())+len(t.Leaving) != len(t.Members)) {
+				return fmt.Sprintf("%s is %+v", d.Name, *t)
+			}
+		}
+		return ""
+	})
+	for _, d := range l.Cluster().State().Decisions() {
+		w.note("entry %d: %s", d.Index, d.Text())
+		w.log.seen[decisionName(d.Action)]++
+	}
+}
+
+func decisionName(a state.Action) string { return "the decision " + string(a) }
+
+// wantedDecisions are all that the observer can do to a group.
+func wantedDecisions() (list []string) {
+	for _, a := range []state.Action{state.ActionRotate, state.ActionRehab, state.ActionReplace, state.ActionPromote, state.ActionRemove} {
+		list = append(list, decisionName(a))
+	}
+	return list
+}
