@@ -13,6 +13,8 @@ type Conn struct {
 	Service string   // what the connection is for
 	Version int      // of the protocol, that both speak
 
+	postsAs uint64 // the Raft id under which this node has opened it for a lane; 0 for other connections
+
 	conn *lively
 	r    *bufio.Reader
 	buf  []byte // of the last message

@@ -384,10 +384,14 @@ func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string,
 		return nil, err
 	}
 	r := bufio.NewReaderSize(conn, bufferBytes)
+	self := e.o.Self().RaftID
 	w, err := e.greet(ctx, conn, r, greeting{To: to, Service: service, Silence: silence}, address)
 	if err == nil {
 		c := e.newConn(conn, r, silence)
 		c.Peer, c.Service, c.Version = w.From, service, w.Version
+		if service == messages || service == gossip {
+			c.postsAs = self
+		}
 		if e.remember(c) {
 			return c, nil
 		}

@@ -41,16 +41,15 @@ func (e *Endpoint) checkRevoked(conn net.Conn) *RefusedError {
 	return refusalOf(e.o.Guard.CheckRevoked(conn))
 }
 
-// Recheck ends the connections whose credentials are no longer accepted.
+// Recheck ends the connections whose credentials are no longer accepted, and the lanes that this node has opened before it left its cluster and joined again: the other
+// side would count what comes over them for the node that it was.
 func (e *Endpoint) Recheck() {
-	if e.o.Guard == nil {
-		return
-	}
+	self := e.o.Self().RaftID
 	e.mu.Lock()
 	conns := slices.Clone(e.conns)
 	e.mu.Unlock()
 	for _, c := range conns {
-		if e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil {
+		if c.postsAs != 0 && c.postsAs != self || e.o.Guard != nil && (e.identify(c.conn.Conn, c.Peer) != nil || e.checkRevoked(c.conn.Conn) != nil) {
 			_ = c.Close() // the next greeting tells why
 		}
 	}
