@@ -54,11 +54,8 @@ func (w *world) checkTasks(size int) {
 
 func (w *world) taskProblem(size int, name string) string {
 	var owners, running []string
-	for i, n := range w.nodes {
+	for _, n := range w.holders(size) {
 		l := n.now()
-		if i >= size && !w.holdsDatabase(n) {
-			continue
-		}
 		if l.db(w.t.Context()) == nil {
 			return n.address + " has the database not open"
 		}

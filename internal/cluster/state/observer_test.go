@@ -1,0 +1,91 @@
+package state_test
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+func TestCreateDatabase_DynamicDistribution(t *testing.T) {
+	f := func(version, factor int, encrypted bool, topology, want string) {
+		t.Helper()
+		s := beginWith(t, 3)
+		s.mustApply(state.RaiseVersion{To: version})
+		got, r := "refused", s.apply(state.CreateDatabase{
+			Name: "Shop", ReplicationFactor: factor, Encrypted: encrypted, Record: json.RawMessage(`{"Topology":{` + topology + `}}`),
+			DatabaseID: id1, TopologyID: id1, ClusterTransactionID: id1,
+		})
+		if d, ok := s.state.Database("Shop"); ok {
+			got = map[bool]string{true: "on", false: "off"}[d.Topology.Dynamic]
+			if err := s.apply(state.SetDynamicDistribution{Name: "Shop", Enabled: true}).Err; (err != nil) != encrypted {
+				t.Errorf("enabling it: %v", err)
+			}
+		}
+		if got != want {
+			t.Errorf("got %s (%v), want %s", got, r.Err, want)
+		}
+	}
+	f(2, 2, false, ``, "on")
+	f(2, 1, false, ``, "off")
+	f(2, 2, false, `"DynamicNodesDistribution":false`, "off")
+	f(2, 2, false, `"Members":["A","B"]`, "off")
+	f(2, 2, false, `"Members":["A","B"],"DynamicNodesDistribution":true`, "on")
+	f(2, 2, true, ``, "off")
+	f(2, 2, true, `"DynamicNodesDistribution":true`, "refused")
+	f(1, 2, false, `"DynamicNodesDistribution":true`, "off") // as older builds apply it
+}
+
+func TestAddMentoredReplica(t *testing.T) {
+	s := beginWith(t, 3)
+	s.mustApply(state.RaiseVersion{To: state.ObserverVersion})
+	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)
+	if _, ok := errors.AsType[*state.InvalidCommandError](s.apply(state.AddMentoredReplica{Name: "Shop", Mentor: "C"}).Err); !ok {
+		t.Error("a replica is its own mentor")
+	}
+	var ids []string
+	for _, mentor := range []string{"A", "B"} {
+		s.mustApply(state.AddMentoredReplica{Name: "Shop", Mentor: mentor})
+		d, _ := s.state.Database("Shop")
+		node, _ := s.state.Node("C")
+		if got := s.state.Mentor(d, "C"); got != mentor || slices.Contains(ids, d.ReplicaID(node)) {
+			t.Errorf("the mentor is %s, want %s; the replica is %s, after %v", got, mentor, d.ReplicaID(node), ids)
+		}
+		ids = append(ids, d.ReplicaID(node))
+		s.mustApply(state.DeleteDatabases{Names: []string{"Shop"}, FromNodes: []string{"C"}})
+		if d, _ = s.state.Database("Shop"); d.ReplicaID(node) != ids[len(ids)-1] {
+			t.Error("the replica hands over under another id")
+		}
+		s.mustApply(state.ConfirmDeletion{Name: "Shop", DatabaseID: id1, Tag: "C"})
+	}
+}
+
+// When the last member leaves the cluster, a rehab has more than a promotable. A rehab also has to confirm the deletion of its database.
+func TestRehab_IsPartOfItsGroup(t *testing.T) {
+	s := beginWith(t, 3)
+	s.mustApply(state.RaiseVersion{To: state.ObserverVersion})
+	s.create("Shop", `{"Topology":{"Members":["A","B"]}}`)
+	s.mustApply(state.AddReplica{Name: "Shop", Tag: "C"})
+	d, _ := s.state.Database("Shop")
+	s.mustApply(state.Regroup{Term: d.Topology.Stamp.Term, Changes: []state.Change{{Database: "Shop", Stamp: d.Topology.Stamp.Index, Action: state.ActionRehab, Node: "B"}}})
+	before := s.state
+
+	s.mustApply(state.RemoveNode{Tag: "A"})
+	if d, _ = s.state.Database("Shop"); !slices.Equal(d.Topology.Members, []string{"B"}) || len(d.Topology.Demotions) > 0 || d.Topology.ReplicationFactor != 2 {
+		t.Errorf("the group is %+v", d.Topology)
+	}
+
+	s.state = before
+	s.mustApply(state.DeleteDatabases{Names: []string{"Shop"}})
+	for _, tag := range []string{"A", "C", "B"} {
+		if s.state.DatabaseCount() == 0 {
+			t.Errorf("it is gone before node %s has confirmed", tag)
+		}
+		s.mustApply(state.ConfirmDeletion{Name: "Shop", DatabaseID: id1, Tag: tag})
+	}
+	if s.state.DatabaseCount() != 0 {
+		t.Errorf("nodes %v still delete it", s.state.Deleting("Shop"))
+	}
+}
