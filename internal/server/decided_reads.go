@@ -110,6 +110,9 @@ func (s *Server) checkComplete(d *state.Database) error {
 	if tag := s.NodeTag(); slices.Contains(d.Topology.Promotables, tag) {
 		return &IncompleteReplicaError{Name: d.Name, Tag: tag}
 	}
+	if _, leaves := d.Topology.Leaves(s.NodeTag()); leaves { // it may never have been filled, and stays open for a moment
+		return &DatabaseElsewhereError{Name: d.Name, Nodes: d.Topology.Members}
+	}
 	return nil
 }
 

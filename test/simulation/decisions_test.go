@@ -19,7 +19,7 @@ var decisionActs = []act{
 	{"take number", 8, takeNumber},
 	{"transaction", 3, transact},
 	{"administer", 24, administer},
-	{"direct the observer", 3, directObserver},
+	{"direct the observer", 6, directObserver},
 	{"change members", 3, changeMembers},
 }
 

@@ -32,13 +32,18 @@ func directObserver(c *client) error {
 	if c.w.mayMove(dbName) && c.rand.IntN(2) == 0 {
 		name = dbName
 	}
-	var cmd state.Command = state.SuspendObserver{Suspended: c.rand.IntN(4) == 0}
-	if d, ok := c.l.Cluster().State().Database(name); ok {
-		cmd = []state.Command{
-			cmd, state.SetDynamicDistribution{Name: name, Enabled: c.rand.IntN(4) > 0}, state.AddMentoredReplica{Name: name, Mentor: d.Topology.Members[0]},
-		}[c.rand.IntN(3)]
+	choices := []state.Command{state.SuspendObserver{Suspended: c.rand.IntN(4) == 0}}
+	if d, ok := c.l.Cluster().State().Database(name); !ok && name != dbName {
+		choices = append(choices, c.w.newDatabase(name, 1+c.rand.IntN(2)))
+	} else if ok {
+		choices = append(choices, state.SetDynamicDistribution{Name: name, Enabled: c.rand.IntN(4) > 0},
+			state.AddReplica{Name: name}, state.AddMentoredReplica{Name: name, Mentor: d.Topology.Members[0]})
+		if nodes := d.Topology.Nodes(); name != dbName { // a replica that is promoted too early may answer wrongly
+			choices = append(choices, state.PromoteReplica{Name: name, Tag: nodes[len(nodes)-1]})
+		}
 	}
-	c.about = fmt.Sprintf(" %s%+v", cmd.Type(), cmd)
+	cmd := choices[c.rand.IntN(len(choices))]
+	c.about = fmt.Sprint(" ", cmd.Type(), " ", name)
 	_, err := c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
 	return c.live(err)
 }
