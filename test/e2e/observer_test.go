@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rookerydb/rookery/test/nodes"
+	testnodes "github.com/rookerydb/rookery/test/nodes"
 )
 
 // A killed node is replaced, hands over its own writes when it returns, and loses its replica: with real processes, and as an operator sees it.
 func TestObserver_ReplacesAKilledNode(t *testing.T) {
 	const a, b, spare = 0, 1, 2
-	c := nodes.Start(t, nodes.Options{Binary: command(t).Path, Replicas: 2, Settings: []string{
+	c := testnodes.Start(t, testnodes.Options{Binary: command(t).Path, Replicas: 2, Settings: []string{
 		"--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
 		"--Cluster.TimeBeforeMovingToRehabInSec=2", "--Cluster.TimeBeforeAddingReplicaInSec=4",
 	}})
@@ -34,12 +34,12 @@ func TestObserver_ReplacesAKilledNode(t *testing.T) {
 		})
 	}
 	do(a, "POST /admin/databases/dynamic-node-distribution?name=db&enabled=true", nil)
-	do(b, "PUT docs?id=on/b", nodes.Object{"Value": 1})
-	held := nodes.Cut{From: nodes.Any, To: spare, Traffic: nodes.Replication}
-	c.Cut(held, nodes.Cut{From: a, To: nodes.Any, Traffic: nodes.Replication})
-	do(a, "PUT docs?id=on/a", nodes.Object{"Value": 2})
+	do(b, "PUT docs?id=on/b", testnodes.Object{"Value": 1})
+	held := testnodes.Cut{From: testnodes.Any, To: spare, Traffic: testnodes.Replication}
+	c.Cut(held, testnodes.Cut{From: a, To: testnodes.Any, Traffic: testnodes.Replication})
+	do(a, "PUT docs?id=on/a", testnodes.Object{"Value": 2})
 	c.Kill(a)
-	c.Break(nodes.Replication)
+	c.Break(testnodes.Replication)
 	shows("status --output table", "Away for", "db A Rehab B No response", "db C Promotable B A Catching up")
 
 	shows("suspend", "observer suspended")
