@@ -17,6 +17,7 @@ var decisionActs = []act{
 	{"swap registers", 12, swapRegisters},
 	{"write value", 12, writeValue},
 	{"take number", 8, takeNumber},
+	{"maintain", 4, maintain},
 	{"transaction", 3, transact},
 	{"administer", 24, administer},
 	{"direct the observer", 6, directObserver},

@@ -78,3 +78,18 @@ func TestSet_ALaterDeleteWinsAgainstWhatIsHandedOver(t *testing.T) {
 		}
 	})
 }
+
+func TestSet_ForgetsWhoHasLeftWhileItWasClosed(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		g.wantSame()
+		g.stop(g.copies[2])
+		g.copies = g.copies[:2]
+		g.limit(g.heldMax)
+		g.copies[0].put(g.t, "docs/1", `{}`)
+		must(g.t, g.copies[0].db.Do(g.t.Context(), &database.Delete{ID: "docs/1"}))
+		g.wantSame()
+		if n := g.forget(); n != 2 {
+			g.t.Errorf("%d tombstones went, want those of both copies", n)
+		}
+	})
+}

@@ -13,6 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
+// consumerPrefix, with the tag of the other node, is the name of a link in the change feed.
+const consumerPrefix = "replication/"
+
 // link sends the changes of a database to one other member of its group.
 type link struct {
 	set    *Set
@@ -103,7 +106,7 @@ func (e *awayError) Unwrap() error { return e.error }
 func (l *link) follow(ctx context.Context) *database.Consumer {
 	said := ""
 	for pause := retryFirst; ; pause = min(2*pause, retryLast) {
-		feed, err := l.set.o.DB.Follow(ctx, "replication/"+l.member.Tag)
+		feed, err := l.set.o.DB.Follow(ctx, consumerPrefix+l.member.Tag)
 		if err == nil {
 			return feed
 		}

@@ -3,7 +3,9 @@ package replication
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -60,6 +62,7 @@ type Set struct {
 	mu      sync.Mutex       // guards what follows
 	links   map[string]*link // by tag
 	members []Member
+	follows bool                     // Follow has been called
 	ending  map[string]chan struct{} // by tag: closed when the last link that was stopped has ended
 	traffic Traffic
 	claims  map[string]changevector.Vector // what each other copy had when it sent what came last, by its id
@@ -86,6 +89,10 @@ func (s *Set) Follow(members []Member, leaving ...Member) {
 	}
 	s.members = slices.Clone(members)
 	all := slices.Concat(members, leaving)
+	if !s.follows && !s.o.HandsOver {
+		s.follows = true
+		s.forgetGone(all)
+	}
 	s.o.DB.Store().SetGrouped(len(all) > 0)
 	for tag, l := range s.links {
 		if stays := slices.Contains(all, l.member); !stays || l.leaves != slices.Contains(leaving, l.member) {
@@ -96,7 +103,7 @@ func (s *Set) Follow(members []Member, leaving ...Member) {
 			go func() {
 				defer close(ended)
 				if <-l.done; !stays {
-					s.forget(l)
+					s.forget(tag)
 				}
 			}()
 		}
@@ -124,9 +131,34 @@ func (s *Set) start(m Member, leaves bool) {
 }
 
 // forget ends what was kept for a member that is none any more.
-func (s *Set) forget(l *link) {
-	if err := s.o.DB.Unfollow(s.ctx, "replication/"+l.member.Tag); err != nil && s.ctx.Err() == nil {
-		s.o.Logger.Warn("the change feed still waits for a node that has left", "db", s.o.DB.Name(), "node", l.member.Tag, "err", err)
+func (s *Set) forget(tag string) {
+	if err := s.o.DB.Unfollow(s.ctx, consumerPrefix+tag); err != nil && s.ctx.Err() == nil {
+		s.o.Logger.Warn("the change feed still waits for a node that has left", "db", s.o.DB.Name(), "node", tag, "err", err)
+	}
+}
+
+// forgetGone forgets the nodes that have left the group while this copy was closed: tombstones would stay for them for good. s.mu is held.
+func (s *Set) forgetGone(all []Member) {
+	err := s.o.DB.View(func(tx *storage.ReadTx) error {
+		for c, err := range s.o.DB.Store().Consumers(tx) {
+			if err != nil {
+				return err
+			}
+			tag, ok := strings.CutPrefix(c.Name, consumerPrefix)
+			if !ok || slices.ContainsFunc(all, func(m Member) bool { return m.Tag == tag }) {
+				continue
+			}
+			ended := make(chan struct{})
+			s.ending[tag] = ended
+			go func() {
+				defer close(ended)
+				s.forget(tag)
+			}()
+		}
+		return nil
+	})
+	if err != nil {
+		s.o.Logger.Warn("the change feed may still wait for nodes that have left", "db", s.o.DB.Name(), "err", err)
 	}
 }
 
@@ -139,13 +171,13 @@ func (s *Set) isFeeding(tag string) bool {
 func (s *Set) Close() {
 	s.end()
 	s.mu.Lock()
-	links := make([]*link, 0, len(s.links))
+	running := slices.Collect(maps.Values(s.ending))
 	for _, l := range s.links {
-		links = append(links, l)
+		running = append(running, l.done)
 	}
 	s.mu.Unlock()
-	for _, l := range links {
-		<-l.done
+	for _, done := range running {
+		<-done
 	}
 }
 
