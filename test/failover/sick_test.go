@@ -29,6 +29,9 @@ func inBubble(t *testing.T, test func(*testing.T)) {
 }
 
 // hang lets all writes of a node to files whose name contains part wait until heal is called.
+//
+// The storage holds mutexes while it writes, and virtual time stands still while a goroutine waits for a mutex. So the cluster must have settled before: a
+// flush that is due, or two commits at once, would stop the test. That is also why test/simulation has no such fault.
 func (c *nodes) hang(host, part string) (heal func()) {
 	healed := make(chan error)
 	c.machines[host].faults.Fail(func(op errorfs.Op) error {
