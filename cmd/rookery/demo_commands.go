@@ -190,8 +190,10 @@ func (d *clusterDemo) cut(words []string) error {
 	}
 	for _, a := range ends[0] {
 		for _, b := range ends[1] {
-			if d.links.CutOneWay(a.tag, b.tag); arrow < 0 {
-				d.links.CutOneWay(b.tag, a.tag)
+			if arrow < 0 {
+				d.links.Cut(a.tag, b.tag)
+			} else {
+				d.links.CutOneWay(a.tag, b.tag)
 			}
 		}
 	}
