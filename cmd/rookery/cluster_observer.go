@@ -54,8 +54,8 @@ func showDecisions(cmd *cobra.Command, address, database string) error {
 	var seen struct {
 		Suspended   bool
 		ObserverLog []struct {
-			Date                           time.Time
-			Database, Node, Action, Reason string
+			Date                                    time.Time
+			Database, Node, Action, Reason, Message string
 		}
 	}
 	if err := json.Unmarshal(text, &seen); err != nil {
@@ -64,10 +64,23 @@ func showDecisions(cmd *cobra.Command, address, database string) error {
 	if seen.Suspended {
 		fmt.Fprintln(cmd.ErrOrStderr(), suspendedText)
 	}
+	form, err := cmd.Flags().GetString("output")
+	if err != nil {
+		return err
+	}
+	if form, err = outputForm(form, isTerminal(cmd.OutOrStdout())); err != nil {
+		return err
+	}
+	if form == "table" { // not printTable, which would cut the reasons
+		for _, d := range slices.Backward(seen.ObserverLog) {
+			fmt.Fprintf(cmd.OutOrStdout(), "%s  %s\n", d.Date.Local().Format(time.DateTime), oneLine(d.Message))
+		}
+		return nil
+	}
 	type line struct{ Time, Database, Node, Action, Reason string }
 	var rows []any
 	for _, d := range slices.Backward(seen.ObserverLog) {
-		rows = append(rows, line{d.Date.Local().Format(time.RFC3339), d.Database, d.Node, d.Action, d.Reason})
+		rows = append(rows, line{d.Date.Format(time.RFC3339Nano), d.Database, d.Node, d.Action, d.Reason})
 	}
 	return show(cmd, rows)
 }

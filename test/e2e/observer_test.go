@@ -46,7 +46,8 @@ func TestObserver_ReplacesAKilledNode(t *testing.T) {
 	c.Heal()
 	shows("status --output table", "Suspended", "db C Promotable B A Up to date")
 	shows("resume", "observer resumed")
-	shows("decisions --output table", "db A Rehab it has not responded for", "db C Replace", "db C Promote", "db A Remove node C has replaced it")
+	shows("decisions --output table", "db: node A moved to rehab: it has not responded for", "db: node C gets a replica: it replaces node A",
+		"db: node C promoted to member", "db: node A removed from the group: node C has replaced it")
 
 	c.Restart(a)
 	c.Until("A has deleted its replica", func() error {
