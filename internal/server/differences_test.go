@@ -181,10 +181,7 @@ func TestSettings_ChangeByRollingRestart(t *testing.T) {
 
 // Traffic can hide heartbeats that come too seldom.
 func TestCluster_IdleHasNoElections(t *testing.T) {
-	idle := 10 * time.Minute
-	if testing.Short() {
-		idle = 30 * time.Second
-	}
+	const idle = 10 * time.Minute
 	synctest.Test(t, func(t *testing.T) {
 		all := threeConfigured(t)
 		before := all[0].Cluster().Leadership()

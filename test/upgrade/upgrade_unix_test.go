@@ -3,6 +3,7 @@
 package upgrade_test
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/client"
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
@@ -113,7 +115,7 @@ func (u *upgrade) settle(name string) {
 		id := fmt.Sprintf("load/step/%d/%d", u.steps, node)
 		ids = append(ids, id)
 		u.Until("node "+nodes.Tag(node)+" takes a write", func() error {
-			return u.Do(u.t.Context(), node, "POST bulk_docs", nodes.Batch(nodes.Put(id, nodes.Object{"Value": 1})), nil)
+			return errors.Join(u.saveAsNewClient(node, id+"/client"), u.Do(u.t.Context(), node, "POST bulk_docs", nodes.Batch(nodes.Put(id, nodes.Object{"Value": 1})), nil))
 		})
 	}
 	for node := range nodes.Count {
@@ -127,6 +129,17 @@ func (u *upgrade) settle(name string) {
 	}
 	u.load.await(u.Cluster)
 	u.t.Logf("%-28s %s", name, u.load.figures())
+}
+
+// saveAsNewClient stores a document with a client that has just met a node. It uses what that node's build offers, such as retryable writes, which older clients of the cluster don't.
+func (u *upgrade) saveAsNewClient(node int, id string) error {
+	ctx := u.t.Context()
+	store, err := client.Open(ctx, client.Config{URLs: u.PublicURLs()[node : node+1], Database: nodes.Database})
+	if err != nil {
+		return err
+	}
+	s := store.SessionWith(client.SessionOptions{LastWriteWins: true})
+	return errors.Join(s.Store(ctx, &entry{1}, id), s.SaveChanges(ctx), store.Close(ctx))
 }
 
 // wantRefused waits until a request gets a conflict with a text. It must never succeed.
