@@ -73,7 +73,7 @@ func clusterStatus(cmd *cobra.Command, args []string) error {
 		if len(rows) == 0 {
 			continue
 		}
-		if err := show(cmd, rows); err != nil {
+		if err := showWhole(cmd, rows); err != nil {
 			return err
 		}
 		fmt.Fprintln(cmd.OutOrStdout())

@@ -31,7 +31,7 @@ Afterwards, older builds cannot run in this cluster. Nothing changes unless ever
 		RunE: func(cmd *cobra.Command, args []string) error {
 			u, err := callUpgrade(cmd, http.MethodGet, args[0])
 			if err == nil {
-				err = show(cmd, u.nodes())
+				err = showWhole(cmd, u.nodes())
 			}
 			if err == nil && !dryRun {
 				u, err = callUpgrade(cmd, http.MethodPost, args[0])

@@ -48,13 +48,21 @@ func withOutput(cmd *cobra.Command) *cobra.Command {
 }
 
 // show writes rows in the form that the flags of cmd say.
-func show(cmd *cobra.Command, rows []any) error {
+func show(cmd *cobra.Command, rows []any) error { return showWith(cmd, rows, "table") }
+
+// showWhole is show for rows with messages, of which the first words say too little.
+func showWhole(cmd *cobra.Command, rows []any) error { return showWith(cmd, rows, wholeTable) }
+
+func showWith(cmd *cobra.Command, rows []any, table string) error {
 	form, err := cmd.Flags().GetString("output")
 	if err != nil {
 		return err
 	}
 	if form, err = outputForm(form, isTerminal(cmd.OutOrStdout())); err != nil {
 		return err
+	}
+	if form == "table" {
+		form = table
 	}
 	texts := make([]json.RawMessage, len(rows))
 	for i, r := range rows {

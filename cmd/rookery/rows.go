@@ -18,6 +18,9 @@ const idColumn = "id()"
 // cellRunesMax is how much of a value a table on a terminal shows.
 const cellRunesMax = 40
 
+// wholeTable is the form of a table whose values are not cut.
+const wholeTable = "whole table"
+
 // row is an answer's row taken apart, with the members in the order in which the node wrote them.
 type row struct {
 	names []string
@@ -52,7 +55,7 @@ func printRows(w io.Writer, form string, rows []json.RawMessage) error {
 	if form == "csv" {
 		return printCSV(w, taken)
 	}
-	return printTable(w, taken)
+	return printTable(w, taken, form == wholeTable)
 }
 
 // joined returns the rows as one array. json.Marshal would do so as well, but write <, > and & so that nobody can read them.
@@ -142,7 +145,7 @@ func printCSV(w io.Writer, rows []row) error {
 	return out.Error()
 }
 
-func printTable(w io.Writer, rows []row) error {
+func printTable(w io.Writer, rows []row, whole bool) error {
 	names := columnsOf(rows)
 	if len(names) == 0 {
 		return nil
@@ -152,7 +155,7 @@ func printTable(w io.Writer, rows []row) error {
 	for _, r := range rows {
 		cells := make([]string, len(names))
 		for i, name := range names {
-			if cells[i] = oneLine(cell(r.cells[name])); name != idColumn { // half an id is of no use
+			if cells[i] = oneLine(cell(r.cells[name])); name != idColumn && !whole { // half an id is of no use
 				cells[i] = cut(cells[i])
 			}
 		}

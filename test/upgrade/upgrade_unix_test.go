@@ -171,7 +171,7 @@ func (u *upgrade) switchOn() {
 		})
 	}
 	urls := u.PublicURLs()
-	command("All nodes can switch", "status", urls[a])
+	command("Run 'rookery cluster upgrade'", "status", urls[a])
 	command("All nodes can switch", "upgrade", urls[b], "--dry-run")
 	command("the newest that its nodes know", "upgrade", urls[b])
 	u.settle("switch on")
