@@ -156,6 +156,9 @@ func (c *nodes) keepWriting() (stop func() int) {
 // A node is lost and replaced while a client writes. When it returns, it hands over what only it has, and deletes its replica.
 func TestObserver_ReplacesALostNode(t *testing.T) {
 	observed(t, shortTimes, func(c *nodes) {
+		for range 200 { // more etags than a new replica will have
+			c.putOn("b", "accounts/1")
+		}
 		stop := c.keepWriting()
 		<-time.After(500 * time.Millisecond)
 		c.halt("b")
@@ -274,11 +277,12 @@ func TestObserver_RehabsCountForAMajority(t *testing.T) {
 	observed(t, shortTimes[:3], func(c *nodes) {
 		c.halt("b")
 		c.awaitGroup("C ~B")
+		<-time.After(time.Second) // until C knows, too
 		w := httptest.NewRecorder()
 		c.handlers["c"].ServeHTTP(w, httptest.NewRequestWithContext(c.t.Context(), "POST",
 			"http://c/databases/shop/bulk_docs?numberOfReplicasToWaitFor=majority&waitForReplicasTimeout=00:00:01",
 			strings.NewReader(`{"Commands":[{"Type":"PUT","Id":"a","Document":{}}]}`)))
-		if w.Code < 400 {
+		if !strings.Contains(w.Body.String(), "0 confirmed it") {
 			c.t.Errorf("one of two replicas is a majority: %d %s", w.Code, w.Body)
 		}
 	})
