@@ -32,9 +32,9 @@ func (s *Server) startTelling(ctx context.Context) {
 			l := latest.Load()
 			r := l.record
 			if took := s.now().Sub(l.at); took > stuckAfter {
-				r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Text: fmt.Sprintf("The disk has not responded for %v.", took.Round(time.Second))})
+				r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", took.Round(time.Second))})
 			} else if err := s.DiskProblem(); err != nil {
-				r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Text: err.Error()})
+				r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: err.Error()})
 			}
 			r.Unreached = slices.Sorted(maps.Keys(s.cluster.Unreached()))
 			r.CatchingUp = s.catchUps()

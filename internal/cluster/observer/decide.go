@@ -173,7 +173,7 @@ func (g *group) spare() (tag string) {
 // isWell tells whether nothing is known against the replica on a node.
 func (g *group) isWell(tag string) bool {
 	sample, known := g.Nodes[tag]
-	_, failed := sample.Failed[g.d.Name]
+	_, failed := sample.failedSince(g.d.Name)
 	return known && sample.AwaySince.IsZero() && !sample.Silent && !failed
 }
 
@@ -184,7 +184,7 @@ func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok
 	if took := g.Now.Sub(sample.AwaySince); !sample.AwaySince.IsZero() && sample.Silent && took >= atLeast {
 		return state.Demotion{Status: state.StatusNotResponding, Reason: fmt.Sprintf("has not responded for %v", spoken(took))}, true
 	}
-	since, failed := sample.Failed[g.d.Name]
+	since, failed := sample.failedSince(g.d.Name)
 	if !failed || sample.Report == nil || g.Now.Sub(since) < atLeast {
 		return f, false
 	}

@@ -36,6 +36,7 @@ type world struct {
 // node says how a node behaves.
 type node struct {
 	down, failed  bool
+	slow, hangs   bool // its disk
 	data, indexes bool // its replica is current, if it is not a member
 	links         []peers.Link
 }
@@ -106,6 +107,9 @@ func (w *world) judge() {
 		if n.failed {
 			r.Problems = []peers.Problem{{Kind: peers.DatabaseFailed, Database: "db", Text: "broken"}}
 		}
+		if n.slow {
+			r.Problems = append(r.Problems, peers.Problem{Kind: peers.SlowDisk, Hangs: n.hangs, Text: "slow"})
+		}
 		if !n.down {
 			reports[tag] = r
 		}
@@ -149,6 +153,8 @@ func (w *world) play(script string) {
 			n.down = verb == "stop"
 		case "break", "mend":
 			n.failed = verb == "break"
+		case "slow", "hang", "fast":
+			n.slow, n.hangs = verb != "fast", verb == "hang"
 		case "filled":
 			n.data = true
 		case "current":
@@ -314,4 +320,8 @@ func TestDecisions_AreBounded(t *testing.T) {
 	if list := w.state.Decisions(); len(list) != 256 || list[255].Index != w.state.Index || !strings.HasPrefix(list[255].Text(), "Node B is back: ") {
 		t.Errorf("%d decisions, the last is %+v", len(list), list[len(list)-1])
 	}
+}
+
+func TestDecide_TakesAHangingDiskForAFailure(t *testing.T) {
+	newWorld(t, defaults, "ABC", "AB", false).play("slow A; 90s AB; hang A; 3s AB; 7s BA; 60s B ~A; current A; 10s B ~A; fast A; 1s BA")
 }

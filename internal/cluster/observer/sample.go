@@ -29,7 +29,7 @@ type Sample struct {
 	Silent    bool                 // it has not been heard for as long as makes a node away
 	AwaySince time.Time            // zero while it is not away
 	Report    *peers.Record        // nil when there is no recent one
-	Failed    map[string]time.Time // since when each database takes no writes there, by name
+	Failed    map[string]time.Time // since when each database takes no writes there, by name; the empty name stands for all
 }
 
 // View is what the leader knows at one moment.
@@ -43,7 +43,7 @@ type View struct {
 
 // StatusOf says how the replica of d is on a node with a recent report, and what is wrong with it if it has failed.
 func StatusOf(d *state.Database, tag string, report *peers.Record) (status state.ReplicaStatus, problem string) {
-	if i := slices.IndexFunc(report.Problems, func(p peers.Problem) bool { return p.Database == d.Name && stopsWrites(p) }); i >= 0 {
+	if i := slices.IndexFunc(report.Problems, func(p peers.Problem) bool { return (p.Database == d.Name || p.Database == "") && stopsWrites(p) }); i >= 0 {
 		return state.StatusFaulted, report.Problems[i].Text
 	}
 	if slices.Contains(d.Topology.Members, tag) {
@@ -62,7 +62,15 @@ func StatusOf(d *state.Database, tag string, report *peers.Record) (status state
 }
 
 func stopsWrites(p peers.Problem) bool {
-	return p.Kind == peers.DatabaseFailed || p.Kind == peers.DiskFull
+	return p.Kind == peers.DatabaseFailed || p.Kind == peers.DiskFull || p.Hangs
+}
+
+// failedSince returns since when a database takes no writes on the node; failed is false when it does.
+func (s Sample) failedSince(name string) (since time.Time, failed bool) {
+	if since, failed = s.Failed[name]; !failed {
+		since, failed = s.Failed[""]
+	}
+	return since, failed
 }
 
 // replica returns what the node says of its replica of a database; ok is false when it says nothing.

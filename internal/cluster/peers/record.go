@@ -27,6 +27,7 @@ type Problem struct {
 	Kind     ProblemKind
 	Database string `json:",omitempty"` // empty: the whole node
 	Text     string
+	Hangs    bool `json:",omitempty"` // of a slow disk: so slow that the node is as good as down for writes
 }
 
 // ProblemKind says what a problem is about.
