@@ -38,7 +38,7 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 	all := results{subject: subject}
 	for round := range c.Rounds {
 		n := &nodes{server: s, dir: fmt.Sprint(dir, "/", round), orders: newDocuments(orderBytes).appendTo}
-		r := &catchUpRound{config: c, nodes: n, count: c.bulkCount() / 20}
+		r := &catchUpRound{config: c, nodes: n, count: c.bulkCount() / 40}
 		if err = n.start(); err == nil {
 			err = r.run(&all)
 		}

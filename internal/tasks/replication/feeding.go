@@ -17,7 +17,7 @@ import (
 func (s *session) mentor(ctx context.Context) error {
 	pacer, r := s.set.o.Pacer, &s.reader
 	paced := s.mentoring.Mentor != "" && pacer.wait(ctx)
-	if err := ctx.Err(); err != nil {
+	if err := errors.Join(ctx.Err(), s.followMentoring()); err != nil { // the pause may have been long
 		return err
 	}
 	r.paced, r.cutsAnywhere = paced, s.mentoring.IsNew
@@ -35,6 +35,7 @@ func (s *session) mentor(ctx context.Context) error {
 		pacer.spend(s.set.o.Now().Sub(began) * pacedItems / time.Duration(r.grown+pacedItems)) // new writes would be sent to a member, too
 	}
 	if !r.feeding {
+		r.buffer, r.had = nil, nil
 		s.note(func(st *LinkState) { st.Feeding = false })
 	}
 	return err
@@ -52,7 +53,8 @@ func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, theirs cha
 	r.grown, r.seen = min(last-r.seen, transactionItemsMax), last
 	if b.rowsMax = batchItemsMax * skippedPerItem; r.paced {
 		b.itemsMax, b.cutsAnywhere = pacedItems+int(r.grown), r.cutsAnywhere
-		b.rowsMax = b.itemsMax * skippedPerItem
+		b.rowsMax, b.items = b.itemsMax*skippedPerItem, r.buffer[:0]
+		defer func() { r.buffer = b.items }()
 	}
 	ended, err = r.collect(tx, b, &r.at.Relayed, upto, func(v changevector.Vector) bool { return !docstore.Contains(theirs, v) || isDecided(v) })
 	r.at.Own = max(r.at.Own, r.at.Relayed)

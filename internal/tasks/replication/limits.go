@@ -37,11 +37,11 @@ const (
 	// busyRequests within loadWindow mean that a node has clients: 20 per second, which is more than monitoring makes.
 	busyRequests = 4
 	loadWindow   = 200 * time.Millisecond
-	// pacedItems, of pacedItemBytes on average, is the size of a batch then: reading it delays no request by more than a fraction of a millisecond.
-	pacedItems     = 128
+	// pacedItems, of pacedItemBytes on average, is the size of a batch then: rare batches of some milliseconds meet fewer requests than many small ones (rookery-bench catch-up).
+	pacedItems     = 512
 	pacedItemBytes = 2 << 10
 	// pausePerWork is how many times as long as it has worked a mentor pauses then, between pauseMin and pauseMax: few requests meet a batch.
-	pausePerWork = 50
+	pausePerWork = 150
 	pauseMin     = 10 * time.Millisecond
 	pauseMax     = 500 * time.Millisecond
 )

@@ -43,6 +43,7 @@ type reader struct {
 	feeding             bool // until all is sent
 	paced, cutsAnywhere bool
 	seen, grown         int64   // the last etag at the last batch, and by how much it had grown then
+	buffer              []byte  // of the last paced batch: garbage would make the collector run more often, which clients notice
 	offers              bool    // the other side is asked which documents it has
 	offered             int64   // up to this etag it was
 	had                 []int64 // etags of those that it has, ascending
