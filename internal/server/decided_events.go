@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -18,10 +17,15 @@ func decidedEvents(before, now *state.State) (list []Event) {
 		list = append(list, Event{Kind: VersionEvent, Severity: Good, Text: fmt.Sprintf("The cluster switched from version %d to version %d", before.ClusterVersion(), version)})
 	}
 	list = append(list, nodeEvents(before, now)...)
+	decided := decisionEvents(before, now)
+	list = append(list, decided...)
 	sameNodes := slices.Equal(before.Nodes, now.Nodes)
 	for d := range now.Databases() {
 		if was, ok := before.Database(d.Name); ok && was.ID == d.ID && (was != d || !sameNodes) {
-			list = append(list, replicaEvents(before, now, was, d)...)
+			list = append(list, slices.DeleteFunc(replicaEvents(before, now, was, d), func(e Event) bool { // a decision says the same, and why
+				return slices.ContainsFunc(decided, func(told Event) bool { return told.Database == e.Database && told.Node == e.Node })
+			})...)
+			list = append(list, taskEvents(before, now, was, d)...)
 		}
 	}
 	return list
@@ -44,12 +48,6 @@ func nodeEvents(before, now *state.State) (list []Event) {
 		}
 		if was.Role != n.Role {
 			about(MembershipEvent, Info, n.Tag, "is a "+map[state.Role]string{state.Member: "member and votes", state.Watcher: "watcher", state.Promotable: "promotable node"}[n.Role])
-		}
-		switch {
-		case n.IsAway() && !was.IsAway():
-			about(NodeEvent, Warning, n.Tag, "is away: the leader has not heard from it")
-		case was.IsAway() && !n.IsAway():
-			about(NodeEvent, Good, n.Tag, "is back")
 		}
 		switch {
 		case n.Draining && !was.Draining:
@@ -78,13 +76,63 @@ func replicaEvents(before, now *state.State, was, d *state.Database) (list []Eve
 			about(Warning, tag, "the replica on node %s is in rehab")
 		default:
 			if mentor := now.Mentor(d, tag); mentor != before.Mentor(was, tag) {
-				about(Info, tag, "the mentor of the replica on node %s is now %s", cmp.Or(mentor, "missing"))
+				about(Info, tag, "the replica on node %s now has %s", map[bool]string{true: "no mentor", false: "the mentor " + mentor}[mentor == ""])
 			}
 		}
 	}
 	for _, tag := range was.Topology.Nodes() {
 		if !d.Topology.Has(tag) {
 			about(Info, tag, "the replica on node %s was removed")
+		}
+	}
+	return list
+}
+
+// decisionEvents returns what the observer has decided, at the times when it did: this node may have been down then.
+func decisionEvents(before, now *state.State) (list []Event) {
+	for _, d := range now.Decisions() {
+		if d.Index <= before.Index {
+			continue
+		}
+		e := Event{At: d.At, Kind: ObserverEvent, Severity: Info, Node: d.Node, Database: d.Database, Text: d.Text()}
+		switch d.Action {
+		case state.ActionAway, state.ActionRehab, state.ActionSuspend:
+			e.Severity = Warning
+		case state.ActionBack, state.ActionPromote, state.ActionResume:
+			e.Severity = Good
+		default:
+		}
+		list = append(list, e)
+	}
+	return list
+}
+
+// taskEvents tells which tasks a node has taken over, which have lost their owner, and which were paused or resumed.
+func taskEvents(before, now *state.State, was, d *state.Database) (list []Event) {
+	for _, t := range d.Tasks {
+		about := func(severity eventlog.Severity, tag, what string) {
+			list = append(list, Event{Kind: TaskEvent, Severity: severity, Node: tag, Database: d.Name, Text: fmt.Sprintf("%s: task %s %s", d.Name, t.Name, what)})
+		}
+		old, owner := was.Task(t.TaskName), now.TaskOwner(d, t)
+		switch {
+		case t.Paused && !old.Paused:
+			about(Info, "", "was paused")
+		case old.Paused && !t.Paused:
+			about(Info, "", "was resumed")
+		}
+		switch {
+		case t.Paused || len(now.Nodes) == 1:
+		case t.Holder != "" && t.Holder != old.Holder:
+			what := "runs on node " + t.Holder
+			if old.Holder != "" {
+				what = fmt.Sprintf("moved from node %s to node %s", old.Holder, t.Holder)
+			}
+			if owner.Tag == t.Holder { // else it is about to move again
+				what += " (" + owner.Why + ")"
+			}
+			about(Info, t.Holder, what)
+		case owner.Tag == "" && old.Holder != "" && before.TaskOwner(was, old).Tag != "":
+			about(Warning, old.Holder, "has no owner: "+owner.Why)
 		}
 	}
 	return list

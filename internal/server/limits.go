@@ -38,8 +38,8 @@ const (
 	silentRounds = 3
 	// watchPause is how long after a decision of the cluster it is looked at for events: thousands a second cost ten looks.
 	watchPause = 100 * time.Millisecond
-	// cutRounds is for how many rounds a node must be out of reach until that is an event. One that has stopped counts as silent before.
-	cutRounds = 8
+	// cutRounds is for how many rounds a node that is up must be out of reach until the link counts as cut. One that has just restarted is reached before.
+	cutRounds = 3
 	// pulseSilence is after how many election timeouts without a word another node is connected to anew.
 	pulseSilence = 3
 	// handOverLookEvery is how often a copy that is to be deleted looks whether others have all that it has: mostly they have it at once.

@@ -82,6 +82,7 @@ type Server struct {
 	moments   *tail.Log[Moment]
 	requests  atomic.Uint64 // that have ended
 	events    *eventlog.Log
+	cut       atomic.Pointer[[]string] // see cutNodes
 
 	lock       io.Closer // of the data directory
 	operations *operation.Registry

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"sync/atomic"
@@ -36,7 +35,7 @@ func (s *Server) startTelling(ctx context.Context) {
 			} else if err := s.DiskProblem(); err != nil {
 				r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: err.Error()})
 			}
-			r.Unreached = slices.Sorted(maps.Keys(s.cluster.Unreached()))
+			r.Unreached = s.cutNodes()
 			r.CatchingUp = s.catchUps()
 			if err := s.cluster.Tell(r); err != nil {
 				s.log.Error("failed to tell other nodes the state of this one", "err", err)

@@ -8,22 +8,23 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
 // watcher notes events: it compares the cluster with what it was at the last look. It waits for no disk and no other node.
 type watcher struct {
 	server   *Server
-	before   ClusterOverview            // without nodes at the first look
-	problems map[string][]peers.Problem // of each node, by tag
-	cut      map[string]int             // for how many rounds this node has not reached another one that is up
-	refusal  uint64                     // number of the last one that was noted
-	election uint64                     // the same
+	before   ClusterOverview         // without nodes at the first look
+	troubles map[string]peers.Record // of each node, by tag
+	failing  map[string]failingLink
+	refusal  uint64 // number of the last one that was noted
+	election uint64 // the same
 }
 
 // watchCluster notes events until ctx ends. It looks soon after each decision, and once a second.
 func (s *Server) watchCluster(ctx context.Context) {
-	w := watcher{server: s, problems: map[string][]peers.Problem{}, cut: map[string]int{}}
+	w := watcher{server: s}
 	rounds := time.NewTicker(tellEvery)
 	defer rounds.Stop()
 	for {
@@ -63,12 +64,15 @@ func (w *watcher) look() {
 // round notes what is looked at once a second.
 func (w *watcher) round() {
 	now, told := w.server.heard()
-	problems := map[string][]peers.Problem{}
+	troubles := map[string]peers.Record{}
 	for _, t := range told {
-		problems[t.Tag] = peers.DecodeProblems(t.Text)
-		w.compareProblems(t.Tag, w.problems[t.Tag], problems[t.Tag])
+		was, is := w.troubles[t.Tag], peers.DecodeTrouble(t.Text)
+		w.compareProblems(t.Tag, was.Problems, is.Problems)
+		if troubles[t.Tag] = is; t.Tag != w.server.NodeTag() { // of its own links this node knows more
+			w.compareCuts(now, t.Tag, was.Unreached, is.Unreached)
+		}
 	}
-	w.problems = problems
+	w.troubles = troubles
 	w.noteConnections(now)
 	for _, r := range w.server.cluster.Refusals(w.refusal) {
 		w.refusal = r.Number
@@ -78,8 +82,12 @@ func (w *watcher) round() {
 }
 
 func (w *watcher) noteElections() {
-	for _, c := range w.server.cluster.LeaderChanges(w.election) {
+	changes := w.server.cluster.LeaderChanges(w.election)
+	for i, c := range changes {
 		w.election = c.Seq
+		if c.Leader == "" && c.Reason == raft.HandOver && i+1 < len(changes) {
+			continue // the moment between two leaders is no cause for a warning
+		}
 		e := Event{At: c.At, Kind: ElectionEvent, Node: c.Leader, Term: c.Term, Text: c.String()}
 		if c.Leader == "" {
 			e.Severity, e.Node = Warning, c.Former
@@ -91,7 +99,7 @@ func (w *watcher) noteElections() {
 func (w *watcher) compareSignsOfLife(now ClusterOverview) {
 	for _, n := range now.Nodes {
 		switch was, _ := w.before.Node(n.Tag); {
-		case was.Heard.IsZero() || n.Tag == w.server.NodeTag(): // one of the two has just started, or this one was paused
+		case was.Heard.IsZero() || n.Heard.IsZero() || n.Tag == w.server.NodeTag(): // this node has just started or joined, or was paused
 		case was.Responds && !n.Responds:
 			w.server.note(Event{Severity: Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s does not respond", n.Tag)})
 		case was.life != n.life:
@@ -138,24 +146,62 @@ func problemName(p peers.Problem) string {
 	return name
 }
 
-// noteConnections notes the nodes that refuse this one, and those that it cannot reach although they are up.
-func (w *watcher) noteConnections(now ClusterOverview) {
-	own, unreached, cut := w.server.NodeTag(), w.server.cluster.Unreached(), map[string]int{}
+// compareCuts notes the links of another node that were cut or have healed.
+func (w *watcher) compareCuts(now ClusterOverview, from string, was, is []string) {
 	for _, n := range now.Nodes {
-		err, rounds := unreached[n.Tag], w.cut[n.Tag]
-		_, isRefused := errors.AsType[*transport.RefusedError](err)
+		switch wasCut, isCut := slices.Contains(was, n.Tag), slices.Contains(is, n.Tag); {
+		case isCut && !wasCut:
+			w.server.note(Event{Severity: Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s", from, n.Tag)})
+		case wasCut && !isCut:
+			w.server.note(Event{Severity: Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", from, n.Tag)})
+		}
+	}
+}
+
+// noteConnections finds the nodes that refuse this one, and those that it cannot reach although it still hears of them: one that has stopped is no cut link.
+func (w *watcher) noteConnections(now ClusterOverview) {
+	own, unreached, links := w.server.NodeTag(), w.server.cluster.Unreached(), map[string]failingLink{}
+	var cut []string
+	for _, n := range now.Nodes {
+		err, link := unreached[n.Tag], w.failing[n.Tag]
+		wasCut := link.rounds >= cutRounds
+		if err == nil {
+			if wasCut {
+				w.server.note(Event{Severity: Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", own, n.Tag)})
+			}
+			continue
+		}
+		e := Event{Severity: Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s: %v", own, n.Tag, err)}
+		if _, isRefused := errors.AsType[*transport.RefusedError](err); isRefused {
+			e.Kind = RefusalEvent
+		}
 		switch {
-		case err == nil && rounds >= cutRounds:
-			w.server.note(Event{Severity: Good, Node: n.Tag, Text: fmt.Sprintf("Node %s can connect to node %s again", own, n.Tag)})
-		case err != nil && (n.Responds || isRefused || rounds >= cutRounds):
-			if cut[n.Tag] = rounds + 1; rounds+1 == cutRounds {
-				e := Event{Severity: Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s cannot connect to node %s: %v", own, n.Tag, err)}
-				if isRefused {
-					e.Kind = RefusalEvent
-				}
+		case e.Kind == RefusalEvent || !link.heard.IsZero() && n.Heard.After(link.heard):
+			link.rounds++
+		case !n.Responds && !wasCut:
+			link.rounds = 0
+		}
+		link.heard = n.Heard
+		if links[n.Tag] = link; link.rounds >= cutRounds {
+			if cut = append(cut, n.Tag); !wasCut {
 				w.server.note(e)
 			}
 		}
 	}
-	w.cut = cut
+	w.failing = links
+	w.server.cut.Store(&cut)
+}
+
+// failingLink is the way to a node that this one cannot connect to.
+type failingLink struct {
+	heard  time.Time // when that had last said something, as of the round before
+	rounds int       // in which it has shown that it is up
+}
+
+// cutNodes returns the tags of the nodes that are up, and that this one cannot connect to.
+func (s *Server) cutNodes() []string {
+	if cut := s.cut.Load(); cut != nil {
+		return *cut
+	}
+	return nil
 }

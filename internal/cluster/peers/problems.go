@@ -2,11 +2,11 @@ package peers
 
 import "bytes"
 
-// DecodeProblems returns only the problems of a record; none if it cannot be read. Most records have none, which shows without decoding all their databases.
-func DecodeProblems(text []byte) []Problem {
-	if bytes.Contains(text, []byte(`"Problems":null`)) {
-		return nil
+// DecodeTrouble returns only Problems and Unreached of a record; nothing if it cannot be read. Most records have neither, which shows without decoding all their databases.
+func DecodeTrouble(text []byte) Record {
+	if bytes.Contains(text, []byte(`"Problems":null`)) && !bytes.Contains(text, []byte(`"Unreached":`)) {
+		return Record{}
 	}
 	r, _ := DecodeRecord(text)
-	return r.Problems
+	return Record{Problems: r.Problems, Unreached: r.Unreached}
 }

@@ -15,7 +15,7 @@ type Record struct {
 	Started    time.Time
 	Version    string // of the product
 	Problems   []Problem
-	Unreached  []string `json:",omitempty"` // tags of the nodes that it cannot connect to
+	Unreached  []string `json:",omitempty"` // tags of the nodes that are up, and that it cannot connect to
 	Load       Load
 	Databases  []Database
 	CatchingUp []CatchUp `json:",omitempty"`

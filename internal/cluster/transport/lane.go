@@ -32,6 +32,7 @@ type peer struct {
 
 	mu    sync.Mutex // guards what follows
 	state PeerState
+	tried time.Time // when a lane last connected, or failed to
 }
 
 // PeerState says how the connections to another node are.
@@ -168,7 +169,7 @@ func (e *Endpoint) runLane(l *lane) {
 			e.o.Logger.Warn("cannot connect to a node", "raft_id", l.to, "err", err)
 		}
 		l.note(func(s *PeerState) { s.Connected, s.Err = false, err })
-		l.peer.reached(err)
+		l.peer.reached(e.o.Now(), err)
 		if !e.rest(l, max(redialFirst, pause-e.o.Now().Sub(began))) {
 			return
 		}
@@ -216,7 +217,7 @@ func (e *Endpoint) rest(l *lane, pause time.Duration) bool {
 func (e *Endpoint) send(l *lane, c *Conn) error {
 	defer func() { _ = c.Close() }() // why is in the error
 	l.note(func(s *PeerState) { s.Connected, s.Err, s.LastReply = true, nil, e.o.Now() })
-	l.peer.reached(nil)
+	l.peer.reached(e.o.Now(), nil)
 	ctx, gone := context.WithCancelCause(e.ctx)
 	defer gone(nil)
 	e.work.Go(func() { gone(e.listen(l, c)) }) // e.ctx has not ended, or its connection is closed already
@@ -244,7 +245,7 @@ func (e *Endpoint) listen(l *lane, c *Conn) error {
 			return &FrameError{Why: "nothing was asked for"}
 		}
 		l.note(func(s *PeerState) { s.LastReply = e.o.Now() })
-		l.peer.reached(nil)
+		l.peer.heard(e.o.Now())
 	}
 }
 

@@ -1,6 +1,9 @@
 package transport
 
-import "errors"
+import (
+	"errors"
+	"time"
+)
 
 // refusalsMax is how many refusals are kept for who looks once a second.
 const refusalsMax = 64
@@ -28,9 +31,18 @@ func (e *Endpoint) noteRefusal(from string, err error) {
 	}
 }
 
-// reached notes how the last attempt on any lane went; a sign of life counts as one that went well.
-func (p *peer) reached(err error) {
+// reached notes how the last attempt on any lane went.
+func (p *peer) reached(now time.Time, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.state.Unreached = err
+	p.state.Unreached, p.tried = err, now
+}
+
+// heard notes a sign of life. That ends a failure only if no lane tries any more: behind a one-way cut, old connections still bring signs while new ones fail.
+func (p *peer) heard(now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if now.Sub(p.tried) > greetingTimeout+2*redialLast {
+		p.state.Unreached = nil
+	}
 }

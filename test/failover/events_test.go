@@ -1,0 +1,102 @@
+package failover_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+)
+
+// logged returns the texts of a node's events that contain part, oldest first.
+func (c *nodes) logged(host, part string) (texts []string) {
+	list, _ := c.machines[host].Events(eventlog.Query{Text: part, OldestFirst: true})
+	for _, e := range list {
+		texts = append(texts, e.Text)
+	}
+	return texts
+}
+
+func (c *nodes) wantLogged(host, part string, times int) {
+	c.t.Helper()
+	if got := len(c.logged(host, part)); got != times {
+		c.t.Errorf("node %s has logged %q %d times, want %d:\n%s", host, part, got, times, strings.Join(c.logged(host, ""), "\n"))
+	}
+}
+
+// wantCuts checks the links that a node shows as cut, such as "B>C".
+func (c *nodes) wantCuts(host string, want ...string) {
+	c.t.Helper()
+	var got []string
+	for _, n := range c.machines[host].ClusterOverview().Nodes {
+		for _, to := range n.Record.Unreached {
+			got = append(got, n.Tag+">"+to)
+		}
+	}
+	if !slices.Equal(got, want) {
+		c.t.Errorf("node %s shows the cuts %v, want %v", host, got, want)
+	}
+}
+
+func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.ask("a", "POST", "/databases/shop/admin/expiration/config", `{"Disabled":false}`)
+		c.ask("a", "POST", "/databases/shop/admin/tasks/assign?name=Expiration&node=C", "")
+		<-time.After(time.Second)
+
+		// Two followers lose each other: only gossip shows that.
+		c.links.CutLink("b", "c")
+		c.links.CutLink("c", "b")
+		<-time.After(25 * time.Second)
+		c.wantCuts("a", "B>C", "C>B")
+		c.settle()
+		c.wantCuts("a")
+		for _, host := range hosts {
+			c.wantLogged(host, "Node B cannot connect to node C", 1)
+			c.wantLogged(host, "Node B can connect to node C again", 1)
+		}
+
+		// A node that stops is away, and no cut link. It learns afterward what was decided, once.
+		c.machines["c"].stop()
+		<-time.After(10 * time.Second)
+		c.wantCuts("a")
+		c.start("c")
+		c.settle()
+		c.wantLogged("a", "cannot connect", 2)
+		c.wantLogged("a", "task Expiration moved from node C to node", 1)
+		c.machines["b"].stop()
+		c.start("b")
+		c.settle()
+		for _, host := range hosts {
+			c.wantLogged(host, "Node C is away", 1)
+			c.wantLogged(host, "Node C is back", 1)
+		}
+
+		// Elections follow each other faster than a node looks.
+		first := c.leadership("a").Term
+		for range 3 {
+			must(t, c.machines["a"].Reelect(t.Context()))
+			<-time.After(50 * time.Millisecond)
+		}
+		<-time.After(2 * time.Second)
+		for term := first + 1; term <= first+3; term++ {
+			c.wantLogged("c", fmt.Sprintf("is the leader in term %d: node ", term), 1)
+		}
+
+		c.wantLogged("c", "does not respond", 0)
+
+		// A node was removed while it was down.
+		c.machines["c"].stop()
+		<-time.After(10 * time.Second)
+		c.ask("a", "DELETE", "/admin/cluster/node?nodeTag=C", "")
+		c.start("c")
+		c.settle()
+		c.wantLogged("a", "Node C left the cluster", 1)
+		if len(c.logged("a", "was refused: node C was removed"))+len(c.logged("b", "was refused: node C was removed")) == 0 {
+			t.Errorf("no refusal is among %q", c.logged("a", ""))
+		}
+	})
+}
