@@ -28,6 +28,8 @@ import Package from "@lucide/svelte/icons/package";
 import Radio from "@lucide/svelte/icons/radio";
 import ScrollText from "@lucide/svelte/icons/scroll-text";
 import Timer from "@lucide/svelte/icons/timer";
+import Copy from "@lucide/svelte/icons/copy";
+import Workflow from "@lucide/svelte/icons/workflow";
 import KeyRound from "@lucide/svelte/icons/key-round";
 
 import { may, type Permission } from "./lib/session.svelte";
@@ -221,6 +223,16 @@ export const views: View[] = [
     load: () => import("./views/transfer/Export.svelte"),
   },
   {
+    path: "tasks",
+    title: "Tasks",
+    of: "both",
+    needs: "read",
+    group: "Data",
+    icon: Workflow,
+    words: "owner background expiration refresh pause restart preferred node",
+    load: () => import("./views/cluster/Tasks.svelte"),
+  },
+  {
     path: "operations",
     title: "Operations",
     of: "both",
@@ -239,6 +251,16 @@ export const views: View[] = [
     icon: ChartColumn,
     words: "counts sizes change vector transactions stats",
     load: () => import("./views/statistics/Statistics.svelte"),
+  },
+  {
+    path: "replicas",
+    title: "Replicas",
+    of: "database",
+    needs: "operator",
+    group: "Database",
+    icon: Copy,
+    words: "group topology members promotable rehab mentor replication factor lag dynamic distribution",
+    load: () => import("./views/cluster/Replicas.svelte"),
   },
   {
     path: "keeping",
@@ -337,8 +359,26 @@ export const views: View[] = [
     needs: "operator",
     group: "Server",
     icon: Server,
-    words: "nodes members leader replication lag join add remove topology",
+    words: "nodes members leader replication lag join add remove topology drain upgrade",
     load: () => import("./views/cluster/Cluster.svelte"),
+  },
+  {
+    path: "observer",
+    title: "Observer",
+    of: "server",
+    needs: "operator",
+    under: "cluster",
+    words: "cluster decisions suspend resume rehab replace",
+    load: () => import("./views/cluster/Observer.svelte"),
+  },
+  {
+    path: "events",
+    title: "Events",
+    of: "server",
+    needs: "operator",
+    under: "cluster",
+    words: "cluster log history elections joins refusals",
+    load: () => import("./views/cluster/Events.svelte"),
   },
   {
     path: "databases",

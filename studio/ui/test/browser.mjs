@@ -57,6 +57,14 @@ export class Studio {
     return studio;
   }
 
+  // beside starts only a browser, for servers that the test starts afterwards: it sets url.
+  static async beside(t) {
+    const studio = new Studio();
+    studio.browser = await chromium.launch({ executablePath: browserPath(), args: FLAGS });
+    t.after(() => studio.browser.close());
+    return studio;
+  }
+
   errors = []; // that reached the console of any page
 
   // call speaks with the server past the browser.

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
 import { Server } from "../../../test/e2e/server.mjs";
-import { accessibleInBoth, picture, Studio } from "./browser.mjs";
+import { accessibleInBoth, Studio } from "./browser.mjs";
 
 suite("cluster", () => {
   test("shows nodes and replicas, adds and removes nodes, and tells when one is gone", async (t) => {
@@ -27,11 +27,10 @@ suite("cluster", () => {
     const northwind = page.getByRole("row").filter({ hasText: "Northwind" });
     await northwind.getByText("Up to date").nth(1).waitFor();
     await accessibleInBoth(page);
-    await picture(page, "cluster");
 
     await second.kill();
     await page.getByRole("heading", { name: "Node B does not respond" }).waitFor();
-    await page.getByRole("row").filter({ hasText: "No response" }).waitFor();
+    await page.getByRole("row").filter({ hasText: "Away" }).waitFor();
     await studio.call("PUT", "/databases/Northwind/docs?id=notes/1", { Text: "while B is away" });
     await northwind.getByText(/^1 pending, .+ from A: Node B does not respond\.$/).waitFor();
     await northwind.getByText(/^1 pending, .+ from C: Node B does not respond\.$/).waitFor();

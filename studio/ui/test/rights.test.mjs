@@ -5,11 +5,22 @@ import { accessible, refused, Studio, write } from "./browser.mjs";
 
 const READER = [
   ...["Overview", "Documents", "Query", "Conflicts", "Revisions bin", "Compare-exchange", "Identities", "Indexes", "Indexing performance"],
-  ...["Map-reduce", "Export", "Operations", "Statistics", "Revisions & expiration", "Disk I/O", "Running queries", "Storage", "Databases"],
+  ...[
+    "Map-reduce",
+    "Export",
+    "Tasks",
+    "Operations",
+    "Statistics",
+    "Revisions & expiration",
+    "Disk I/O",
+    "Running queries",
+    "Storage",
+    "Databases",
+  ],
 ];
 const WRITER = [...READER, "Patch"];
 const ADMIN = [...WRITER, "Import", "Settings", "Debug package"];
-const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Cluster", "Access", "Server settings"];
+const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Replicas", "Cluster", "Access", "Server settings"];
 const CALLERS = [
   ["reader", { northwind: "Read", Other: "Admin" }, READER], // what it may do elsewhere doesn't count, nor does case
   ["writer", { Northwind: "ReadWrite" }, WRITER],
@@ -38,6 +49,9 @@ const CONTROLS = [
   ["db/Northwind/index-errors", "No indexing errors.", { "Clear errors": 1 }],
   ["db/Northwind/keeping", "Expiration and refresh", { Save: 2 }],
   ["db/Northwind/overview", "Pending writes", {}],
+  ["db/Northwind/tasks", "Expiration", { "Pause Expiration": 2, "Restart Expiration": 2, "Choose owner of Expiration": 2 }],
+  ["db/Northwind/replicas", /has one replica|don't have access/, { "Add replica": 3 }],
+  ["observer", /The observer runs|don't have access/, { "Suspend observer": 4 }],
   ["databases", "Online", { "New database": 3, Compact: 3, Disable: 3, Delete: 3 }],
   ["cluster", /This server runs alone|don't have access/, { "Add node": 4 }],
   ["access", /No one's access|don't have access/, { "New certificate": 3, "New join token": 4, "Edit admin": 4 }],
@@ -52,6 +66,7 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
   await studio.call("POST", "/databases/Northwind/counters", { Documents: [{ DocumentId: "notes/1", Operations }] });
   const Appends = [{ Timestamp: "2026-01-01T00:00:00Z", Values: [1] }];
   await studio.call("POST", "/databases/Northwind/timeseries?docId=notes/1", { Name: "Pulse", Appends });
+  await studio.call("POST", "/databases/Northwind/admin/expiration/config", { Disabled: false });
 
   for (const [rank, [name, rights, menu]] of CALLERS.entries()) {
     await t.test(name, async () => {

@@ -5,8 +5,8 @@
   import { count, many, time } from "../../lib/format";
   import { place, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
-  import { Polled } from "./polled.svelte";
-  import Verdict from "./Verdict.svelte";
+  import { Polled } from "../../lib/polled.svelte";
+  import Verdict from "../../components/Verdict.svelte";
 
   interface Entry {
     Number: number;

@@ -9,8 +9,8 @@
   import { listed } from "../cluster/cluster";
   import { DAY_MS, left } from "./access";
   import Expires from "./Expires.svelte";
-  import { Polled } from "./polled.svelte";
-  import Verdict from "./Verdict.svelte";
+  import { Polled } from "../../lib/polled.svelte";
+  import Verdict from "../../components/Verdict.svelte";
 
   interface Status {
     Authorities: { Id: string; State: "Signing" | "Trusted" | "Retired"; NotAfter: string; Certificate: string }[]; // DER in Base64

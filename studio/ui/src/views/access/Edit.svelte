@@ -4,7 +4,7 @@
   import { done } from "../../lib/notices.svelte";
   import { identify, session } from "../../lib/session.svelte";
   import { grantOf, type ApiKey, type Certificate } from "./access";
-  import Form from "./Form.svelte";
+  import Form from "../../components/Form.svelte";
   import GrantFields from "./GrantFields.svelte";
 
   let { of, close }: { of: Certificate | ApiKey; close: () => void } = $props();

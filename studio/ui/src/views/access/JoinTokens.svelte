@@ -6,7 +6,7 @@
   import { done } from "../../lib/notices.svelte";
   import type { JoinToken } from "./access";
   import Expires from "./Expires.svelte";
-  import { Polled } from "./polled.svelte";
+  import { Polled } from "../../lib/polled.svelte";
 
   let { filter }: { filter: string } = $props();
 

@@ -5,7 +5,7 @@
   import { done, problem } from "../../lib/notices.svelte";
   import { session } from "../../lib/session.svelte";
   import { grantOf, inDays, type Certificate } from "./access";
-  import Form from "./Form.svelte";
+  import Form from "../../components/Form.svelte";
   import GrantFields from "./GrantFields.svelte";
 
   let { old, close }: { old?: Certificate; close: () => void } = $props();

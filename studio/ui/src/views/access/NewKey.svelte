@@ -2,7 +2,7 @@
 <script lang="ts">
   import { post } from "../../lib/api";
   import { grantOf, inDays, type ApiKey } from "./access";
-  import Form from "./Form.svelte";
+  import Form from "../../components/Form.svelte";
   import GrantFields from "./GrantFields.svelte";
   import Secret from "./Secret.svelte";
 

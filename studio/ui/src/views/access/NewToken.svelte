@@ -2,7 +2,7 @@
 <script lang="ts">
   import { post } from "../../lib/api";
   import { left, within, type JoinToken } from "./access";
-  import Form from "./Form.svelte";
+  import Form from "../../components/Form.svelte";
   import Secret from "./Secret.svelte";
 
   let { title = "New join token", close }: { title?: string; close: () => void } = $props();

@@ -3,8 +3,8 @@
   import type { Snippet } from "svelte";
   import LockOpen from "@lucide/svelte/icons/lock-open";
 
+  import Tabs from "../../components/Tabs.svelte";
   import { exposure } from "../../lib/exposure";
-  import { link, place } from "../../lib/router.svelte";
   import { session } from "../../lib/session.svelte";
   import Copyable from "./Copyable.svelte";
 
@@ -17,11 +17,7 @@
 </script>
 
 <div class="view">
-  <nav aria-label="Access">
-    {#each Object.entries(TABS) as [path, title] (path)}
-      <a href={link(path)} aria-current={path === place.view ? "page" : undefined}>{title}</a>
-    {/each}
-  </nav>
+  <Tabs label="Access" tabs={TABS} />
   {#if me.Secured || !missing}
     {#if me.Secured && me.UnsecuredUrls?.length}
       <p class="plain-listener">
@@ -46,25 +42,6 @@
 </div>
 
 <style>
-  nav {
-    display: flex;
-    flex: none;
-    padding: 0 6px;
-    overflow-x: auto;
-    border-bottom: 1px solid var(--line);
-    background: var(--surface);
-  }
-  nav a {
-    padding: 9px 10px 7px;
-    border-bottom: 2px solid transparent;
-    outline-offset: -2px;
-    color: var(--soft);
-    white-space: nowrap;
-  }
-  nav a[aria-current] {
-    border-color: var(--accent);
-    color: var(--text);
-  }
   .plain-listener {
     padding: 8px 16px;
     border-bottom: 1px solid var(--line);

@@ -12,9 +12,9 @@
   import NewCertificate from "./NewCertificate.svelte";
   import NewKey from "./NewKey.svelte";
   import NewToken from "./NewToken.svelte";
-  import { Polled } from "./polled.svelte";
+  import { Polled } from "../../lib/polled.svelte";
   import UploadCertificate from "./UploadCertificate.svelte";
-  import Verdict from "./Verdict.svelte";
+  import Verdict from "../../components/Verdict.svelte";
 
   const certificates = new Polled<{ Results: Certificate[] }>("admin/certificates", () => ({ metadataOnly: true }));
   const keys = new Polled<{ Results: ApiKey[] }>("admin/api-keys");

@@ -3,7 +3,7 @@
   import { put } from "../../lib/api";
   import { done } from "../../lib/notices.svelte";
   import { grantOf } from "./access";
-  import Form from "./Form.svelte";
+  import Form from "../../components/Form.svelte";
   import GrantFields from "./GrantFields.svelte";
 
   let { close }: { close: () => void } = $props();

@@ -1,132 +1,347 @@
-<!-- The nodes and the replication between them. -->
+<!-- The nodes, the links between them, the leader and the owners of tasks. What changes hands moves there. The tables say the same in words. -->
 <script lang="ts">
-  import { duration } from "../../lib/format";
-  import { lagging, type Link, type Status } from "./cluster";
+  import Crown from "@lucide/svelte/icons/crown";
 
-  let { status }: { status: Status } = $props();
+  import { count, duration, many, time } from "../../lib/format";
+  import { isCut, lagging, stateOf, type Node, type Status } from "./cluster";
+  import { keyOf, TONES, type Task } from "./tasks";
 
-  // places are in percent: one beside the other, or around the middle.
+  let { status, tasks }: { status: Status; tasks: Task[] } = $props();
+
+  interface Point {
+    x: number;
+    y: number;
+  }
+
+  const CARD_HEIGHT = 52; // pixels, as all sizes here
+  const CHIP = 18;
+  const LAG_SHOWN_MS = 500; // less comes and goes with each write
+
+  let width = $state(0);
+
+  const nodes = $derived(status.Nodes);
+  const narrow = $derived(width < (nodes.length > 4 ? 640 : 480));
+  const cardWidth = $derived(narrow ? 52 : 172);
+  const height = $derived(nodes.length === 2 ? 110 : nodes.length <= 4 ? 280 : 380);
+
+  // places are one beside the other, or around the middle.
   const places = $derived.by(() => {
-    const n = status.Nodes.length;
+    const n = nodes.length;
     const begin = n === 2 ? 1 : n === 4 ? 1.25 : 1.5; // of half a turn: the left, the upper left, the top
-    const points = status.Nodes.map((_, i) => {
-      const turn = Math.PI * (begin + (2 * i) / n);
-      return { x: Math.cos(turn), y: Math.sin(turn) };
-    });
-    const lowest = Math.max(...points.map((p) => p.y)); // of three nodes it is not far below the middle
-    return points.map((p) => ({ x: 50 + 34 * p.x, y: n === 2 ? 50 : 16 + (68 * (p.y + 1)) / (lowest + 1) }));
+    const turns = nodes.map((_, i) => Math.PI * (begin + (2 * i) / n));
+    const spread = (values: number[], from: number, to: number) => {
+      const [low, high] = [Math.min(...values), Math.max(...values)];
+      return values.map((v) => from + (to - from) * (high - low < 0.01 ? 0.5 : (v - low) / (high - low)));
+    };
+    const side = Math.max(cardWidth / 2 + 16, (width - 560) / 2);
+    const [xs, ys] = [spread(turns.map(Math.cos), side, width - side), spread(turns.map(Math.sin), 42, height - 42)];
+    return new Map(nodes.map((node, i) => [node.Tag, { x: xs[i]!, y: ys[i]! }]));
   });
 
-  // lines are the pairs that have a database in common, each with its slowest link.
-  const lines = $derived.by(() => {
-    const pairs = new Map<string, Link[]>();
-    for (const l of status.Databases.flatMap((d) => d.Links)) {
-      const key = [l.From, l.To].sort().join(" ");
-      pairs.set(key, [...(pairs.get(key) ?? []), l]);
+  const between = (a: Point, b: Point, share: number) => ({ x: a.x + (b.x - a.x) * share, y: a.y + (b.y - a.y) * share });
+
+  // path leads from the edge of one card to that of another, aside pixels to the right of their middles.
+  function path(a: Point, b: Point, aside = 0) {
+    const [dx, dy] = [b.x - a.x, b.y - a.y];
+    const inside = Math.min((cardWidth / 2 + 6) / Math.abs(dx), (CARD_HEIGHT / 2 + 12) / Math.abs(dy), 0.5);
+    const step = aside / (Math.hypot(dx, dy) || 1);
+    const [from, to] = [inside, 1 - inside].map((share) => between(a, b, share)).map((p) => `${p.x - dy * step} ${p.y + dx * step}`);
+    return `M${from}L${to}`;
+  }
+
+  // lineOf says how two nodes stand to each other. Where the direction matters, from and to have it.
+  function lineOf(a: Node, b: Node): { kind: string; from: string; to: string; text: string } {
+    const line = (kind: string, text = "", from = a.Tag, to = b.Tag) => ({ kind, text, from, to });
+    if (!a.Responds || !b.Responds) return line("down");
+    if (isCut(a, b) && isCut(b, a)) return line("cut", "No link");
+    const [from, to] = isCut(b, a) ? [b, a] : [a, b];
+    if (isCut(from, to)) return line("one-way", `${from.Tag} can't reach ${to.Tag}`, from.Tag, to.Tag);
+    const isGone = (n: Node) => n.AwaySince && !status.Databases.some((d) => d.Links.some((l) => l.To === n.Tag && l.Connected));
+    if (isGone(a) || isGone(b)) return line("down"); // the leader knows some seconds before its silence shows
+    const joins = (...tags: (string | null)[]) => tags.includes(a.Tag) && tags.includes(b.Tag);
+    const fed = status.Databases.flatMap((d) =>
+      d.CatchingUp.filter((c) => joins(c.Node, c.Mentor)).map((c) => ({
+        ...c,
+        link: d.Links.find((l) => l.From === c.Mentor && l.To === c.Node),
+      })),
+    );
+    if (fed[0]) {
+      const pending = fed.reduce((sum, c) => sum + (c.link?.Pending ?? 0), 0);
+      return line("feeding", pending ? `${count(pending)} to go` : "Catching up", fed[0].Mentor!, fed[0].Node);
     }
-    return [...pairs].map(([key, links]) => {
-      const [from, to] = key.split(" ").map((tag) => status.Nodes.findIndex((n) => n.Tag === tag)) as [number, number];
-      const down = links.some((l) => !l.Connected);
-      const lag = Math.max(0, ...lagging(links, status.Nodes).map((l) => l.LagInMs));
-      return { key, a: places[from]!, b: places[to]!, down, text: down ? "No connection" : lag ? duration(lag) : "" };
-    });
-  });
+    const late = lagging(
+      status.Databases.flatMap((d) => d.Links.filter((l) => joins(l.From, l.To) && d.Members.includes(l.To))),
+      nodes,
+    );
+    if (late.some((l) => !l.Connected)) return line("up", "Not replicating");
+    const lag = Math.max(0, ...late.map((l) => l.LagInMs));
+    return line("up", lag >= LAG_SHOWN_MS ? duration(lag) : "");
+  }
+
+  const lines = $derived(
+    nodes.flatMap((a, i) =>
+      nodes.slice(i + 1).map((b, j) => {
+        const crosses = j > 0 && j < nodes.length - 2; // its label would meet another one in the middle
+        return { key: `${a.Tag}-${b.Tag}`, ...lineOf(a, b), label: between(places.get(a.Tag)!, places.get(b.Tag)!, crosses ? 0.36 : 0.5) };
+      }),
+    ),
+  );
+
+  const owned = $derived(new Map(nodes.map((n) => [n.Tag, tasks.filter((t) => t.Owner === n.Tag)])));
+  const chipsMax = $derived(Math.floor((cardWidth - 10) / CHIP));
+  const chips = $derived(
+    tasks.flatMap((task) => {
+      const at = places.get(task.Owner ?? "");
+      const i = owned.get(task.Owner ?? "")?.indexOf(task) ?? 0;
+      return at && i < chipsMax ? [{ task, x: at.x + cardWidth / 2 - 14 - i * CHIP, y: at.y + CARD_HEIGHT / 2 + 1 }] : [];
+    }),
+  );
+
+  const leader = $derived(places.get(status.Leader ?? ""));
+  const crown = $derived(
+    leader ? { x: leader.x, y: leader.y - CARD_HEIGHT / 2 - 3 } : { x: width / 2, y: height / 2 + (nodes.length === 3 ? 20 : 0) },
+  );
+
+  function detail(n: Node) {
+    if (!n.Responds) return n.LastHeard ? `since ${time(n.LastHeard).slice(11)}` : "";
+    const has = owned.get(n.Tag)?.length;
+    const feeds = status.Databases.flatMap((d) => d.CatchingUp).filter(
+      (c) => c.Mentor === n.Tag && nodes.some((to) => to.Tag === c.Node && to.Responds),
+    );
+    if (stateOf(n).name !== "up") return n.Role + (has ? `, ${many(has, "task")}` : "");
+    return feeds.length ? `feeds ${many(feeds.length, "replica")}` : has ? `owns ${many(has, "task")}` : "";
+  }
+
+  const at = (p: Point) => `${p.x}px ${p.y}px`;
 </script>
 
-<div class="drawing" class:high={status.Nodes.length > 2} aria-hidden="true">
-  <svg>
+<div class="drawing" class:narrow style:height="{height}px" bind:clientWidth={width} aria-hidden="true">
+  {#if width}
+    <svg>
+      {#each ["up", "cut", "feeding"] as kind (kind)}
+        <marker id="arrow-{kind}" class={kind} viewBox="0 0 8 8" refX="7" refY="4" markerWidth="4.5" markerHeight="4.5" orient="auto">
+          <path d="M0 0L8 4L0 8z" />
+        </marker>
+      {/each}
+      {#each lines as l (l.key)}
+        {@const [a, b] = [places.get(l.from)!, places.get(l.to)!]}
+        <g data-link={l.key} data-state={l.kind}>
+          {#if l.kind === "one-way"}
+            <path class="line cut" d={path(a, b, 5)} marker-end="url(#arrow-cut)" />
+            <path class="line up" d={path(b, a, 5)} marker-end="url(#arrow-up)" />
+          {:else}
+            <path class="line {l.kind}" d={path(a, b)} marker-end={l.kind === "feeding" ? "url(#arrow-feeding)" : undefined} />
+          {/if}
+        </g>
+      {/each}
+    </svg>
     {#each lines as l (l.key)}
-      <line class:down={l.down} x1="{l.a.x}%" y1="{l.a.y}%" x2="{l.b.x}%" y2="{l.b.y}%" />
+      {#if l.text}<span class="placed label {l.kind}" style:translate={at(l.label)}>{l.text}</span>{/if}
     {/each}
-  </svg>
-  {#each lines as l (l.key)}
-    {#if l.text}<span class="lag" class:down={l.down} style:left="{(l.a.x + l.b.x) / 2}%" style:top="{(l.a.y + l.b.y) / 2}%">
-        {l.text}
-      </span>{/if}
-  {/each}
-  {#each status.Nodes as n, i (n.Tag)}
-    <div class="node" class:lead={n.Role === "Leader"} class:down={!n.Responds} style:left="{places[i]!.x}%" style:top="{places[i]!.y}%">
-      <b>{n.Tag}</b><span>{n.Responds ? n.Role : "No response"}</span>
-    </div>
-  {/each}
+    {#each nodes as n (n.Tag)}
+      {@const now = stateOf(n)}
+      <div
+        class="placed node {now.name}"
+        class:lead={n.Tag === status.Leader}
+        data-node={n.Tag}
+        data-state={now.name}
+        style:width="{cardWidth}px"
+        style:height="{CARD_HEIGHT}px"
+        style:translate={at(places.get(n.Tag)!)}
+      >
+        {#key `${now.name} ${n.Role} ${n.Role === "Leader" && status.Term}`}<i class="ripple"></i>{/key}
+        <b>{n.Tag}</b>
+        <div><strong>{now.name === "up" ? n.Role : now.label}</strong><span class="soft small">{detail(n)}</span></div>
+      </div>
+    {/each}
+    {#each chips as c (keyOf(c.task))}
+      <span
+        class="placed chip {(status.Leader && TONES[c.task.State]) || 'soft'}"
+        data-task={keyOf(c.task)}
+        data-owner={c.task.Owner}
+        title="{c.task.Name} of {c.task.Database}: {c.task.State}"
+        style:translate={at(c)}
+      >
+        {c.task.Name[0]}
+      </span>
+    {/each}
+    <span class="placed crown" class:vacant={!leader} data-leader={status.Leader ?? ""} style:translate={at(crown)}>
+      <Crown size={12} />{leader ? `Term ${count(status.Term)}` : "No leader"}
+    </span>
+  {/if}
 </div>
+{#if chips.length || lines.some((l) => l.kind === "feeding")}
+  <p class="soft small" aria-hidden="true">
+    {#if chips.length}Each circle is a task, shown at its owner.{/if}
+    {#if lines.some((l) => l.kind === "feeding")}Moving dashes are data on its way from a mentor.{/if}
+  </p>
+{:else}<p class="small" aria-hidden="true">&nbsp;</p>{/if}
 
 <style>
   .drawing {
     position: relative;
-    height: 90px;
+    overflow: hidden;
   }
-  .drawing.high {
-    height: 220px;
+  p {
+    text-align: center;
   }
   svg {
     position: absolute;
     width: 100%;
     height: 100%;
   }
-  line {
-    stroke: var(--line);
+  .line {
+    fill: none;
+    stroke: color-mix(in srgb, var(--soft) 45%, transparent);
     stroke-width: 2;
+    transition: d 0.8s ease-in-out;
   }
-  line.down {
+  .line.cut,
+  .line.down {
     stroke: var(--bad);
-    stroke-dasharray: 3 6;
+    stroke-dasharray: 2 6;
   }
-  .lag,
-  .node {
+  .line.down {
+    opacity: 0.5;
+  }
+  .line.feeding {
+    stroke: var(--accent);
+    stroke-dasharray: 7 5;
+    animation: flow 0.6s linear infinite;
+  }
+  marker.up {
+    fill: var(--soft);
+  }
+  marker.cut {
+    fill: var(--bad);
+  }
+  marker.feeding {
+    fill: var(--accent);
+  }
+  .placed {
     position: absolute;
+    top: 0;
+    left: 0;
     transform: translate(-50%, -50%);
     white-space: nowrap;
+    transition: translate 0.8s ease-in-out;
   }
-  .lag {
+  .label {
     padding: 1px 7px;
+    border-radius: 10px;
     background: var(--surface);
     color: var(--soft);
     font-size: var(--small);
     font-variant-numeric: tabular-nums;
   }
-  .lag.down {
+  .label.cut,
+  .label.one-way {
+    background: var(--bad-back);
     color: var(--bad);
   }
+  .label.feeding {
+    background: var(--chosen);
+    color: var(--text);
+  }
   .node {
+    --tone: var(--accent);
     display: flex;
     align-items: center;
     gap: 9px;
-    padding: 7px 12px 7px 7px;
+    padding: 0 9px;
     border: 1px solid var(--line);
     border-radius: 8px;
     background: var(--raised);
   }
+  .node > div {
+    display: grid;
+    line-height: 1.25;
+  }
+  .narrow .node > div {
+    display: none;
+  }
   .node b {
     display: grid;
     place-items: center;
-    min-width: 28px;
-    height: 28px;
+    min-width: 32px;
+    height: 32px;
     padding: 0 5px;
     border-radius: 6px;
     background: var(--chosen);
-  }
-  .node.lead {
-    border-color: var(--accent);
   }
   .node.lead b {
     background: var(--accent);
     color: var(--accent-text);
   }
-  .node.down {
-    border-style: dashed;
-    border-color: var(--bad);
+  .node:is(.suspect, .sick, .differs) {
+    --tone: var(--warn);
+    --back: var(--warn-back);
   }
-  .node.down b {
+  .node.away {
+    --tone: var(--bad);
+    --back: var(--bad-back);
+  }
+  .node.draining {
+    --tone: var(--soft);
+    --back: var(--hover);
+  }
+  .node:is(.lead, :not(.up)) {
+    border-color: var(--tone);
+  }
+  .node:not(.up) b {
+    background: var(--back);
+    color: var(--tone);
+  }
+  .node:is(.suspect, .away, .draining) {
+    border-style: dashed;
+  }
+  .ripple {
+    position: absolute;
+    inset: -1px;
+    border-radius: 8px;
+    animation: ripple 1.2s ease-out;
+  }
+  :is(.suspect, .sick) > .ripple {
+    animation-iteration-count: infinite;
+  }
+  .chip {
+    width: 16px;
+    height: 16px;
+    border: 1px solid;
+    border-radius: 50%;
+    background: var(--raised);
+    font-size: 9px;
+    font-weight: 700;
+    line-height: 14px;
+    text-align: center;
+  }
+  .crown {
+    display: flex;
+    align-items: center;
+    gap: 4px;
+    padding: 0 8px;
+    border-radius: 10px;
+    background: var(--accent);
+    color: var(--accent-text);
+    font-size: var(--small);
+  }
+  .crown.vacant {
+    --tone: var(--bad);
     background: var(--bad-back);
     color: var(--bad);
+    animation: ripple 1.2s ease-out infinite;
   }
-  @media (max-width: 760px) {
-    .node span {
-      display: none;
+  @keyframes flow {
+    to {
+      stroke-dashoffset: -12;
     }
-    .node {
-      padding: 5px;
+  }
+  @keyframes ripple {
+    from {
+      box-shadow: 0 0 0 0 color-mix(in srgb, var(--tone) 55%, transparent);
+    }
+    to {
+      box-shadow: 0 0 0 14px transparent;
     }
   }
 </style>

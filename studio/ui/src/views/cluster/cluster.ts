@@ -1,14 +1,26 @@
 // What any node tells about the whole cluster, and what it means for the people who run it.
 
 import { bytes, count, duration } from "../../lib/format";
+import { LIVE_MS, Polled } from "../../lib/polled.svelte";
 
 export interface Status {
   NodeTag: string; // the one that answers
   Leader: string | null;
   Term: number;
+  ObserverSuspended: boolean;
+  Upgrade?: { State: "Done" | "Ready" | "Waiting"; Text: string };
   Nodes: Node[];
   Databases: Database[];
-  Events: { At: string; Severity: "Info" | "Good" | "Warning"; Node?: string; Database?: string; Text: string }[];
+  Events: Event[];
+}
+
+export interface Event {
+  Number: number;
+  At: string;
+  Kind: string;
+  Severity: "Info" | "Good" | "Warning";
+  Count?: number; // of the repeats that it stands for
+  Text: string;
 }
 
 export interface Node {
@@ -16,8 +28,12 @@ export interface Node {
   Url: string;
   Role: "Leader" | "Member" | "Promotable" | "Watcher";
   Responds: boolean;
+  AwaySince: string | null;
+  Draining: boolean;
   LastHeard: string | null;
   Error: string | null;
+  Version: string;
+  Unreached: string[]; // the nodes that it can't connect to
   Problems: { Kind: string; Database?: string; Text: string }[];
   Load: { Cpu: number | null; Memory: number; RequestsPerSecond: number; PendingWrites: number };
 }
@@ -32,23 +48,68 @@ export interface Link {
   Reason: string | null;
 }
 
+export interface CatchingUp {
+  Node: string;
+  Role: "Promotable" | "Rehab";
+  Mentor: string | null;
+  Replaces: string | null;
+  Status: string;
+  Reason: string | null;
+}
+
 export interface Database {
   Name: string;
   Disabled: boolean;
   Members: string[];
   Promotables: string[];
+  Rehabs: string[];
+  Leaving: string[];
+  ReplicationFactor: number;
+  DynamicNodesDistribution: boolean;
+  CatchingUp: CatchingUp[];
   Replicas: { Node: string; Documents: number }[];
   Links: Link[];
 }
 
-export const group = (d: Database) => [...d.Members, ...d.Promotables];
+export const TABS = { cluster: "Nodes", observer: "Observer", events: "Events" };
+
+export const watchCluster = () => new Polled<Status>("admin/cluster/status", undefined, LIVE_MS);
+
+export const group = (d: Database) => [...d.Members, ...d.Promotables, ...d.Rehabs];
 
 // listed joins names as a sentence does: "A, B and C".
 export const listed = (names: string[]) => (names.length < 2 ? names.join("") : `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`);
 
+// sentence makes one of a reason that the server gives.
+export const sentence = (text: string) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.…]$/.test(text) ? "" : ".");
+
 const nodesNamed = (nodes: Node[]) => (nodes.length === 1 ? "Node " : "Nodes ") + listed(nodes.map((n) => n.Tag));
 
 export const problemText = (p: Node["Problems"][number]) => (p.Database ? `${p.Database}: ${p.Text}` : p.Text);
+
+export type Tone = "good" | "warn" | "bad" | "";
+
+const SICKNESS: Record<string, string> = {
+  DiskFull: "Disk full",
+  SlowDisk: "Slow disk",
+  LowMemory: "Low memory",
+  LogFailed: "Raft log failed",
+  DatabaseFailed: "Database failed",
+};
+
+// stateOf names the worst that is known of a node. One that doesn't respond is suspect until the leader has decided that it is away.
+export function stateOf(n: Node): { name: "away" | "suspect" | "sick" | "draining" | "differs" | "up"; label: string; tone: Tone } {
+  if (n.AwaySince) return { name: "away", label: "Away", tone: "bad" };
+  if (!n.Responds) return { name: "suspect", label: "No response", tone: "warn" };
+  const sick = n.Problems.find((p) => p.Kind !== "SettingDiffers");
+  if (sick) return { name: "sick", label: SICKNESS[sick.Kind] ?? "Needs attention", tone: "warn" };
+  if (n.Draining) return { name: "draining", label: "Draining", tone: "" };
+  if (n.Problems.length) return { name: "differs", label: "Settings differ", tone: "warn" };
+  return { name: "up", label: "Up", tone: "good" };
+}
+
+// isCut tells whether a node can't connect to another one although both are up.
+export const isCut = (from: Node, to: Node) => from.Responds && to.Responds && from.Unreached.includes(to.Tag);
 
 // lagging returns the links by which a replica lacks something, and those that do not work although both nodes respond.
 export function lagging(links: Link[], nodes: Node[]): Link[] {
@@ -63,44 +124,63 @@ export function lagText(l: Link): string {
 }
 
 export interface Verdict {
-  kind: "good" | "warn" | "bad";
+  good: boolean;
+  bad?: boolean;
   title: string;
   text: string;
 }
 
 // judge says in one sentence how the cluster is, and in the next what that means.
-export function judge({ Nodes: nodes, Leader, Databases }: Status): Verdict {
-  const down = nodes.filter((n) => !n.Responds);
-  const voters = nodes.filter((n) => n.Role === "Leader" || n.Role === "Member");
-  const spare = Math.ceil(voters.length / 2) - 1; // how many may fail, and a majority stays
+export function judge(status: Status): Verdict {
+  const { Nodes: nodes, Leader } = status;
+  const warn = (title: string, text: string) => ({ good: false, title, text });
+  const be = (list: Node[], one: string, more: string) => `${nodesNamed(list)} ${list.length === 1 ? one : more}`;
   if (!Leader)
     return {
-      kind: "bad",
+      good: false,
+      bad: true,
       title: "The cluster has no leader",
-      text: "Documents can still be read, queried and changed. Databases, indexes and members can't be changed until a majority of the members is connected.",
+      text: "You can still read and write documents. Tasks and changes to databases, indexes and members wait for a majority.",
     };
-  if (down.length > 0) {
-    const away = Databases.filter((d) => group(d).every((tag) => down.some((n) => n.Tag === tag))).map((d) => d.Name);
-    return {
-      kind: away.length ? "bad" : "warn",
-      title: `${nodesNamed(down)} ${down.length === 1 ? "does" : "do"} not respond`,
-      text: away.length
-        ? `${listed(away)} ${away.length === 1 ? "has" : "have"} no other replica, and can't be used until then.`
-        : "The other nodes continue, and send the changes when the connection is back.",
-    };
-  }
-  const ill = nodes.filter((n) => n.Problems.length > 0);
-  if (ill.length > 0)
-    return {
-      kind: "warn",
-      title: `${nodesNamed(ill)} ${ill.length === 1 ? "needs" : "need"} attention`,
-      text: problemText(ill[0]!.Problems[0]!),
-    };
+  const down = nodes.filter((n) => !n.Responds);
+  if (down.length) return { good: false, title: `${be(down, "does", "do")} not respond`, ...withoutNodes(status, down) };
+  const sick = nodes.filter((n) => stateOf(n).name === "sick");
+  if (sick.length) return warn(`${be(sick, "needs", "need")} attention`, problemText(sick[0]!.Problems[0]!));
+  const cuts = nodes.flatMap((a) => nodes.filter((b) => isCut(a, b)).map((b) => `${a.Tag} can't connect to ${b.Tag}`));
+  if (cuts.length) return warn("Some nodes can't reach each other", `${listed(cuts.slice(0, 6))}. Check the network between them.`);
+  const away = nodes.filter((n) => n.AwaySince);
+  if (away.length) return warn(`${be(away, "is", "are")} away`, "The leader has no steady contact. Tasks run on the other nodes.");
+  const differs = nodes.flatMap((n) => n.Problems);
+  if (differs.length)
+    return warn(
+      "Settings differ between nodes",
+      `${differs[0]!.Text} Set the same value everywhere, and restart the nodes that you change.`,
+    );
+  const draining = nodes.filter((n) => n.Draining);
+  if (draining.length) return warn(be(draining, "is draining", "are draining"), "Tasks and clients move to the other nodes.");
+  const voters = nodes.filter((n) => n.Role === "Leader" || n.Role === "Member");
+  const spare = Math.ceil(voters.length / 2) - 1; // how many may fail, and a majority stays
   return {
-    kind: "good",
+    good: true,
     title: nodes.length === 2 ? "Both nodes are up" : `All ${nodes.length} nodes are up`,
     text: spare
       ? `${spare === 1 ? "One member" : `${spare} members`} can fail, and the others still have a majority of ${voters.length} votes.`
       : `If a member fails, databases, indexes and members can't be changed until it is back. A cluster of three can do without one.`,
   };
+}
+
+// withoutNodes says what it means that some nodes are down.
+function withoutNodes({ Databases }: Status, down: Node[]): { bad: boolean; text: string } {
+  const isDown = (tag: string | null) => down.some((n) => n.Tag === tag);
+  const lost = Databases.filter((d) => d.Members.every(isDown)).map((d) => d.Name);
+  if (lost.length)
+    return {
+      bad: true,
+      text: `${listed(lost)} ${lost.length === 1 ? "has" : "have"} no other up-to-date replica, and can't be used until then.`,
+    };
+  const replaced = Databases.filter((d) => d.CatchingUp.some((c) => isDown(c.Replaces))).map((d) => d.Name);
+  const others = replaced.length
+    ? `Other nodes get new replicas of ${listed(replaced)}.`
+    : "The other nodes continue, and send the changes when the connection is back.";
+  return { bad: false, text: `${others} Writes that reached only ${listed(down.map((n) => n.Tag))} are missing until then.` };
 }

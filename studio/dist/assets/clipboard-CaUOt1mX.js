@@ -1,1 +1,0 @@
-import{S as e,w as t}from"./index-CTj0Yqkk.js";async function n(n){try{await navigator.clipboard.writeText(n),e(`Copied.`)}catch{t(`Couldn't copy to the clipboard. Select the text and copy it manually.`)}}export{n as t};

@@ -1,1 +1,0 @@
-import{_ as e,h as t}from"./index-CTj0Yqkk.js";var n=e=>e.replace(/^./,e=>e.toUpperCase()),r=r=>n(t[r]?.[1]??e(r)),i=Object.keys(t).map(e=>({name:e,title:r(e)}));export{r as n,i as t};

@@ -1,0 +1,26 @@
+<!-- The answer to the question of a page, and what it means for the user. -->
+<script lang="ts">
+  import Check from "@lucide/svelte/icons/circle-check";
+  import Warning from "@lucide/svelte/icons/triangle-alert";
+
+  let { good, bad = false, title, text }: { good: boolean; bad?: boolean; title: string; text: string } = $props();
+</script>
+
+<section role="status">
+  <span class={good ? "good" : bad ? "bad" : "warn"}>
+    {#if good}<Check size={20} />{:else}<Warning size={20} />{/if}
+  </span>
+  <div>
+    <h2>{title}</h2>
+    <p class="soft">{text}</p>
+  </div>
+</section>
+
+<style>
+  section {
+    display: flex;
+    gap: 12px;
+    padding-bottom: 14px;
+    overflow-wrap: anywhere;
+  }
+</style>

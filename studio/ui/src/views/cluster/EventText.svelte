@@ -1,0 +1,38 @@
+<!-- What an event says, behind a dot in the color of its severity. -->
+<script lang="ts">
+  import { count } from "../../lib/format";
+  import type { Event } from "./cluster";
+
+  let { event: e }: { event: Event } = $props();
+</script>
+
+<div>
+  <i class={e.Severity} role="img" aria-label={e.Severity}></i>
+  <span>
+    {e.Text}
+    {#if e.Count}<span class="tag">Repeated {e.Count === 1 ? "once" : `${count(e.Count)} times`}</span>{/if}
+  </span>
+</div>
+
+<style>
+  div {
+    display: flex;
+    gap: 8px;
+    overflow-wrap: anywhere;
+  }
+  i {
+    flex: none;
+    width: 7px;
+    height: 7px;
+    margin-top: 6px;
+    border-radius: 50%;
+    background: color-mix(in srgb, var(--soft) 45%, transparent);
+  }
+  .Good {
+    background: var(--good);
+  }
+  .Warning {
+    border-radius: 1px;
+    background: var(--bad);
+  }
+</style>

@@ -1,0 +1,83 @@
+<!-- The event log of the node that serves the Studio. -->
+<script lang="ts">
+  import Problem from "../../components/Problem.svelte";
+  import Tabs from "../../components/Tabs.svelte";
+  import { time } from "../../lib/format";
+  import { Polled } from "../../lib/polled.svelte";
+  import { place, setQuery } from "../../lib/router.svelte";
+  import { TABS, type Event } from "./cluster";
+  import EventText from "./EventText.svelte";
+  import Live from "./Live.svelte";
+
+  const KINDS = ["Node", "Election", "Membership", "Refusal", "Observer", "Replica", "Task", "Settings", "Version"];
+  const PAGE = 100;
+
+  let pageSize = $state(PAGE);
+
+  const filter = $derived({ kind: place.query.kind ?? "", severity: place.query.severity ?? "", text: place.query.text ?? "" });
+  const log = new Polled<{ NodeTag: string; Error: string | null; More: boolean; Results: Event[] }>(
+    "admin/cluster/events",
+    () => ({ ...filter, pageSize }),
+    1000,
+  );
+</script>
+
+<div class="view">
+  <Tabs label="Cluster" tabs={TABS} />
+  <div class="bar">
+    <select class="input" aria-label="Kind" value={filter.kind} onchange={(e) => setQuery({ kind: e.currentTarget.value })}>
+      <option value="">All kinds</option>
+      {#each KINDS as kind (kind)}<option>{kind}</option>{/each}
+    </select>
+    <input
+      class="input"
+      type="search"
+      aria-label="Filter by text"
+      placeholder="Filter by text"
+      value={filter.text}
+      oninput={(e) => setQuery({ text: e.currentTarget.value })}
+    />
+    <label class="check">
+      <input
+        type="checkbox"
+        checked={filter.severity === "Warning"}
+        onchange={(e) => setQuery({ severity: e.currentTarget.checked ? "Warning" : "" })}
+      /> Warnings only
+    </label>
+    {#if log.value}<span class="push soft">Seen from node {log.value.NodeTag}</span><Live of={log} />{/if}
+  </div>
+  {#if log.value}
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+    <div class="body" tabindex="0">
+      {#if log.value.Error}<p class="warn" role="alert">New events won't survive a restart: {log.value.Error}</p>{/if}
+      {#if log.value.Results.length}
+        <section class="card">
+          <table class="plain">
+            <thead><tr><th>Time</th><th>Kind</th><th>Event</th></tr></thead>
+            <tbody>
+              {#each log.value.Results as e (e.Number)}
+                <tr><td class="soft when">{time(e.At)}</td><td class="when">{e.Kind}</td><td><EventText event={e} /></td></tr>
+              {/each}
+            </tbody>
+          </table>
+          {#if log.value.More}<button class="button" onclick={() => (pageSize += PAGE)}>Show older events</button>{/if}
+        </section>
+      {:else}<p class="soft">No events match. Change the filters to see more.</p>{/if}
+    </div>
+  {:else if log.failure}<Problem error={log.failure} />{/if}
+</div>
+
+<style>
+  .when {
+    width: 1%;
+    vertical-align: top;
+    font-variant-numeric: tabular-nums;
+    white-space: nowrap;
+  }
+  p {
+    margin-bottom: 12px;
+  }
+  .button {
+    margin-top: 12px;
+  }
+</style>

@@ -1,0 +1,32 @@
+<!-- A node is its tag in a square, in the color of its state. -->
+<script lang="ts">
+  import { stateOf, type Node } from "./cluster";
+
+  let { tag, nodes = [] }: { tag: string; nodes?: Node[] } = $props();
+
+  const node = $derived(nodes.find((n) => n.Tag === tag));
+  const now = $derived(node && stateOf(node));
+</script>
+
+<b class={now?.tone === "good" ? "" : now?.tone} title={now && now.name !== "up" ? `Node ${tag}: ${now.label}` : `Node ${tag}`}>{tag}</b>
+
+<style>
+  b {
+    display: inline-grid;
+    flex: none;
+    place-items: center;
+    min-width: 22px;
+    height: 22px;
+    margin: 2px 5px 2px 0;
+    padding: 0 5px;
+    border-radius: 5px;
+    background: var(--chosen);
+    font-size: var(--small);
+  }
+  .warn {
+    background: var(--warn-back);
+  }
+  .bad {
+    background: var(--bad-back);
+  }
+</style>

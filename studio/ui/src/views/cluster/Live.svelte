@@ -1,0 +1,37 @@
+<!-- Whether the page is current. A node that hangs sends no error, so the age of the last answer decides. -->
+<script lang="ts">
+  import { messageOf } from "../../lib/api";
+  import { clock } from "../../lib/format";
+  import type { Polled } from "../../lib/polled.svelte";
+
+  let { of }: { of: Polled<unknown> } = $props();
+
+  const STALE_MS = 4000;
+
+  let stale = $state(false);
+
+  $effect(() => {
+    void of.seenAt;
+    stale = false;
+    const timer = setTimeout(() => (stale = true), STALE_MS);
+    return () => clearTimeout(timer);
+  });
+</script>
+
+{#if of.failure || stale}
+  <span class="tag warn" title={of.failure ? messageOf(of.failure) : undefined}>Last seen {clock(of.seenAt).slice(0, 8)}</span>
+{:else}<span class="live soft small"><i></i>Live</span>{/if}
+
+<style>
+  .live {
+    display: inline-flex;
+    align-items: center;
+    gap: 5px;
+  }
+  i {
+    width: 7px;
+    height: 7px;
+    border-radius: 50%;
+    background: var(--good);
+  }
+</style>

@@ -1,0 +1,152 @@
+<!-- The nodes with their load and problems, and what an administrator can do with each. -->
+<script lang="ts">
+  import Confirm from "../../components/Confirm.svelte";
+  import Form from "../../components/Form.svelte";
+  import { del, post } from "../../lib/api";
+  import { ago, bytes, count } from "../../lib/format";
+  import { done, problem } from "../../lib/notices.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { refreshDatabases } from "../../lib/state.svelte";
+  import { group, isCut, listed, problemText, stateOf, type Node, type Status } from "./cluster";
+  import Letter from "./Letter.svelte";
+  import type { Task } from "./tasks";
+
+  let { status, tasks }: { status: Status; tasks: Task[] } = $props();
+
+  let removing = $state.raw<Node | null>(null);
+  let draining = $state("");
+  let moveReplicas = $state(false);
+
+  const nodes = $derived(status.Nodes);
+  const mixed = $derived(new Set(nodes.map((n) => n.Version).filter(Boolean)).size > 1);
+  const only = $derived(removing ? status.Databases.filter((d) => group(d).join() === removing!.Tag).map((d) => d.Name) : []);
+
+  const hostOf = (n: Node) => n.Url.replace(/^https?:\/\//, "");
+
+  async function change(what: string, node: Node) {
+    try {
+      await post(`admin/cluster/${what}`, { query: { nodeTag: node.Tag } });
+    } catch (e) {
+      problem(e, `Couldn't ${what} node ${node.Tag}`);
+    }
+  }
+
+  async function drain() {
+    await post("admin/cluster/drain", { query: { nodeTag: draining, moveReplicas } });
+    draining = "";
+  }
+
+  async function remove() {
+    const { Tag: tag } = removing!;
+    const { Warnings = [] } = await del("admin/cluster/node", { query: { nodeTag: tag } });
+    done(`Node ${tag} removed.`);
+    for (const warning of Warnings) problem(warning);
+    await refreshDatabases();
+  }
+</script>
+
+<div class="sideways">
+  <table class="plain">
+    <thead>
+      <tr>
+        <th>Node</th><th>Role</th><th>State</th><th class="number">Databases</th><th class="number">Tasks</th><th class="number">CPU</th>
+        <th class="number">Memory</th><th class="number">Requests/s</th><th class="number">Pending writes</th>
+        <th><span class="hidden-text">Actions</span></th>
+      </tr>
+    </thead>
+    <tbody>
+      {#each nodes as n (n.Tag)}
+        {@const now = stateOf(n)}
+        {@const cut = nodes.filter((to) => isCut(n, to)).map((to) => to.Tag)}
+        <tr>
+          <td class="name">
+            <Letter tag={n.Tag} {nodes} />
+            {#if n.Tag === status.NodeTag}{hostOf(n)}{:else}<a href="{n.Url}/studio/#/cluster">{hostOf(n)}</a>{/if}
+            {#if mixed && n.Version}<div class="soft small">Version {n.Version}</div>{/if}
+          </td>
+          <td>{n.Role}</td>
+          <td><span class="tag {now.tone}">{now.label}</span></td>
+          <td class="number">{status.Databases.filter((d) => group(d).includes(n.Tag)).length}</td>
+          <td class="number">{tasks.filter((t) => t.Owner === n.Tag).length}</td>
+          {#if n.Responds}
+            <td class="number">{n.Load.Cpu === null ? "–" : `${Math.round(100 * n.Load.Cpu)}%`}</td>
+            <td class="number">{bytes(n.Load.Memory)}</td>
+            <td class="number">{count(Math.round(n.Load.RequestsPerSecond))}</td>
+            <td class="number">{count(n.Load.PendingWrites)}</td>
+          {:else}<td class="number">–</td><td class="number">–</td><td class="number">–</td><td class="number">–</td>{/if}
+          <td class="buttons">
+            {#if may("cluster admin") && nodes.length > 1}
+              {#if n.Responds && !n.Draining}
+                <button class="button bare" aria-label="Drain node {n.Tag}" onclick={() => ([draining, moveReplicas] = [n.Tag, false])}>
+                  Drain
+                </button>
+              {/if}
+              {#if n.Role === "Watcher"}
+                <button class="button bare" aria-label="Promote node {n.Tag}" onclick={() => change("promote", n)}>Promote</button>
+              {:else if n.Role === "Member"}
+                <button class="button bare" aria-label="Demote node {n.Tag}" onclick={() => change("demote", n)}>Demote</button>
+              {/if}
+              <button class="button bare danger" aria-label="Remove node {n.Tag}" onclick={() => (removing = n)}>Remove</button>
+            {/if}
+          </td>
+        </tr>
+        {#if !n.Responds || n.Problems.length > 0 || cut.length > 0}
+          <tr class="details">
+            <td colspan="10">
+              {#if !n.Responds}
+                <div class="soft">
+                  {n.LastHeard ? `Last seen ${ago(n.LastHeard)}.` : `Not seen since node ${status.NodeTag} started.`}
+                  {n.Error ?? ""}
+                </div>
+              {:else}
+                {#each n.Problems as p, i (i)}<div class="warn">{problemText(p)}</div>{/each}
+                {#if cut.length}<div class="warn">Can't connect to {listed(cut)}.</div>{/if}
+              {/if}
+            </td>
+          </tr>
+        {/if}
+      {/each}
+    </tbody>
+  </table>
+</div>
+
+{#if draining}
+  <Form title="Drain node {draining}" act="Drain node" send={drain} close={() => (draining = "")}>
+    <p>
+      The node gives up the leadership, its tasks and its clients, and sends its last writes. This page tells you when it is safe to stop.
+    </p>
+    <label class="check"><input type="checkbox" bind:checked={moveReplicas} /> Also move its replicas to other nodes</label>
+  </Form>
+{/if}
+{#if removing}
+  <Confirm title="Remove node {removing.Tag}?" act="Remove node" word={removing.Tag} yes={remove} close={() => (removing = null)}>
+    <p>
+      {removing.Role} at {removing.Url}. It leaves the cluster and the groups of all databases. Its files stay on its disk.
+    </p>
+    {#if only.length}
+      <p class="bad">
+        {listed(only)}
+        {only.length === 1 ? "has" : "have"} no replica elsewhere, and will no longer be available in the cluster.
+      </p>
+    {/if}
+  </Confirm>
+{/if}
+
+<style>
+  table.plain :is(th, td) {
+    padding-inline: 7px;
+  }
+  .button {
+    padding-inline: 6px;
+  }
+  .name {
+    white-space: nowrap;
+  }
+  tr:has(+ .details) > td {
+    border-bottom: 0;
+  }
+  table.plain .details > td {
+    padding-top: 0;
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,94 @@
+<!-- What the observer has decided, and why. -->
+<script lang="ts">
+  import Problem from "../../components/Problem.svelte";
+  import Tabs from "../../components/Tabs.svelte";
+  import Verdict from "../../components/Verdict.svelte";
+  import { time } from "../../lib/format";
+  import { Polled } from "../../lib/polled.svelte";
+  import { sentence, TABS, type Tone } from "./cluster";
+  import Letter from "./Letter.svelte";
+  import Live from "./Live.svelte";
+  import Suspend from "./Suspend.svelte";
+
+  interface Decisions {
+    LeaderNode: string | null;
+    Suspended: boolean;
+    ObserverLog: { Date: string; Action: string; Database: string | null; Node: string | null; Reason: string; Message: string }[];
+  }
+
+  const ACTIONS: Record<string, [string, Tone]> = {
+    Away: ["Away", "bad"],
+    Back: ["Back", "good"],
+    Rotate: ["No longer preferred", ""],
+    Rehab: ["Moved to rehab", "warn"],
+    Replace: ["Added as replacement", "warn"],
+    Promote: ["Promoted", "good"],
+    Remove: ["Removed", ""],
+    Suspend: ["Observer suspended", ""],
+    Resume: ["Observer resumed", ""],
+  };
+
+  const decisions = new Polled<Decisions>("admin/cluster/observer/decisions", undefined, 1000);
+
+  function judge({ LeaderNode, Suspended }: Decisions) {
+    if (Suspended)
+      return {
+        good: false,
+        title: "The observer is suspended",
+        text: "No replica is promoted, moved to rehab or replaced until it is resumed. Tasks still leave nodes that are away.",
+      };
+    if (!LeaderNode)
+      return { good: false, bad: true, title: "The observer isn't running", text: "It runs on the leader, and the cluster has none." };
+    return {
+      good: true,
+      title: `The observer runs on node ${LeaderNode}`,
+      text: "It watches all nodes, moves replicas that are away to rehab, and promotes those that have caught up.",
+    };
+  }
+</script>
+
+<div class="view">
+  <Tabs label="Cluster" tabs={TABS} />
+  {#if decisions.value}
+    <div class="bar">
+      <Suspend suspended={decisions.value.Suspended} />
+      <span class="push"><Live of={decisions} /></span>
+    </div>
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+    <div class="body" tabindex="0">
+      <Verdict {...judge(decisions.value)} />
+      {#if decisions.value.ObserverLog.length}
+        <section class="card">
+          <table class="plain">
+            <thead><tr><th>Time</th><th>Database</th><th>Node</th><th>Decision</th><th>Reason</th></tr></thead>
+            <tbody>
+              {#each decisions.value.ObserverLog as d, i (i)}
+                {@const [label, tone] = ACTIONS[d.Action] ?? [d.Action, ""]}
+                <tr>
+                  <td class="soft when">{time(d.Date)}</td>
+                  <td>{d.Database}</td>
+                  <td>
+                    {#if d.Node}<Letter tag={d.Node} />{/if}
+                  </td>
+                  <td><span class="tag {tone}" title={d.Message}>{label}</span></td>
+                  <td class="reason">{d.Reason && sentence(d.Reason)}</td>
+                </tr>
+              {/each}
+            </tbody>
+          </table>
+        </section>
+      {:else}<p class="soft">No decisions yet. They appear here when a node fails or a replica catches up.</p>{/if}
+    </div>
+  {:else if decisions.failure}<Problem error={decisions.failure} />{/if}
+</div>
+
+<style>
+  .when {
+    width: 1%;
+    font-variant-numeric: tabular-nums;
+    white-space: nowrap;
+  }
+  .reason {
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,199 @@
+<!-- The group of one database: which replicas can be relied on, and why one lags. -->
+<script lang="ts">
+  import ChevronUp from "@lucide/svelte/icons/chevron-up";
+  import Plus from "@lucide/svelte/icons/plus";
+
+  import Confirm from "../../components/Confirm.svelte";
+  import Form from "../../components/Form.svelte";
+  import Problem from "../../components/Problem.svelte";
+  import Verdict from "../../components/Verdict.svelte";
+  import { del, post, put } from "../../lib/api";
+  import { count, many } from "../../lib/format";
+  import { done, problem } from "../../lib/notices.svelte";
+  import { place } from "../../lib/router.svelte";
+  import { group, listed, stateOf, watchCluster } from "./cluster";
+  import Lag from "./Lag.svelte";
+  import Letter from "./Letter.svelte";
+  import Live from "./Live.svelte";
+  import { judgeGroup, whyCatchingUp } from "./replicas";
+
+  const name = place.database;
+  const cluster = watchCluster();
+
+  let adding = $state<{ node: string; mentor: string } | null>(null);
+  let removing = $state("");
+  let wanted = $state<boolean | null>(null); // of the switch, until the server has answered
+
+  const status = $derived(cluster.value);
+  const nodes = $derived(status?.Nodes ?? []);
+  const d = $derived(status?.Databases.find((d) => d.Name.toLowerCase() === name.toLowerCase()));
+  const free = $derived(d ? nodes.filter((n) => !group(d).includes(n.Tag) && !d.Leaving.includes(n.Tag)) : []);
+
+  const documentsOn = (tag: string | null) => d?.Replicas.find((r) => r.Node === tag)?.Documents;
+
+  async function add() {
+    await put("admin/databases/node", { query: { name, ...adding } });
+    done(`Replica on node ${adding!.node} added.`);
+    adding = null;
+  }
+
+  async function remove() {
+    await del("admin/databases", { body: { DatabaseNames: [name], HardDelete: true, FromNodes: [removing] } });
+    done(`Replica on node ${removing} removed.`);
+  }
+
+  async function moveUp(i: number) {
+    const order = [...d!.Members];
+    order.splice(i - 1, 0, ...order.splice(i, 1));
+    try {
+      await post("admin/databases/reorder", { query: { name }, body: { MembersOrder: order } });
+      await cluster.refresh();
+    } catch (e) {
+      problem(e, "Couldn't change the order");
+    }
+  }
+
+  async function distribute(enabled: boolean) {
+    wanted = enabled;
+    try {
+      await post("admin/databases/dynamic-node-distribution", { query: { name, enabled } });
+      await cluster.refresh();
+    } catch (e) {
+      problem(e, `Couldn't turn dynamic distribution ${enabled ? "on" : "off"}`);
+    }
+    wanted = null;
+  }
+</script>
+
+{#if status && d}
+  <div class="view">
+    <div class="bar">
+      <button
+        class="button main"
+        disabled={free.length === 0}
+        title={free.length ? undefined : "Every node has a replica. Add a node to the cluster first."}
+        onclick={() => (adding = { node: free[0]!.Tag, mentor: "" })}
+      >
+        <Plus size={15} /> Add replica
+      </button>
+      <span class="factor" title="Add or remove a replica to change it">Replication factor: <b>{d.ReplicationFactor}</b></span>
+      <label class="check">
+        <input type="checkbox" bind:checked={() => wanted ?? d.DynamicNodesDistribution, distribute} />
+        Dynamic distribution <span class="soft">(replace lost replicas automatically)</span>
+      </label>
+      <span class="push"><Live of={cluster} /></span>
+    </div>
+    <div class="body">
+      <Verdict {...judgeGroup(d, status)} />
+      <section class="card sideways">
+        <table class="plain" aria-label="Replicas">
+          <thead>
+            <tr><th>Node</th><th>Role</th><th>Data</th><th>Mentor</th><th>Why</th><th><span class="hidden-text">Actions</span></th></tr>
+          </thead>
+          <tbody>
+            {#each group(d) as tag, i (tag)}
+              {@const node = nodes.find((n) => n.Tag === tag)}
+              {@const now = node && stateOf(node)}
+              {@const c = d.CatchingUp.find((c) => c.Node === tag)}
+              {@const [has, all] = [documentsOn(tag), documentsOn(c?.Mentor ?? null)]}
+              <tr>
+                <td class="whole"><Letter {tag} {nodes} />{node?.Url}</td>
+                <td class="whole">
+                  <span class="tag {c ? 'warn' : 'good'}">{c?.Role ?? "Member"}</span>
+                  {#if now && now.name !== "up"}<span class="tag {now.tone}">{now.label}</span>{/if}
+                </td>
+                <td class="whole">
+                  {#if has === undefined || !node?.Responds}<span class="soft">Unknown</span>
+                  {:else if all && has < all}
+                    <progress value={has} max={all} aria-label="Documents on node {tag}"></progress>
+                    <div class="soft small">{count(has)} of {many(all, "document")}</div>
+                  {:else}{many(has, "document")}{/if}
+                </td>
+                <td>
+                  {#if c?.Mentor}<Letter tag={c.Mentor} {nodes} />{:else if c}<span class="warn">None</span>{/if}
+                </td>
+                <td class="why">{c ? whyCatchingUp(c) : i === 0 ? "First choice of clients" : ""}</td>
+                <td class="buttons">
+                  {#if !c && i > 0}
+                    <button class="button bare icon" aria-label="Move node {tag} up" title="Move up" onclick={() => moveUp(i)}>
+                      <ChevronUp size={15} />
+                    </button>
+                  {/if}
+                  {#if c || d.Members.length > 1}
+                    <button class="button bare danger" aria-label="Remove the replica on node {tag}" onclick={() => (removing = tag)}>
+                      Remove
+                    </button>
+                  {/if}
+                </td>
+              </tr>
+            {/each}
+            {#each d.Leaving as tag (tag)}
+              <tr>
+                <td class="whole"><Letter {tag} {nodes} />{nodes.find((n) => n.Tag === tag)?.Url}</td>
+                <td><span class="tag">Leaving</span></td>
+                <td></td><td></td>
+                <td colspan="2">It is deleted after it has handed over its last writes.</td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </section>
+      {#if group(d).length > 1}
+        <section class="card">
+          <h2>Replication lag</h2>
+          <Lag database={d} {nodes} />
+        </section>
+      {/if}
+    </div>
+  </div>
+  {#if adding}
+    <Form title="Add replica" act="Add replica" send={add} close={() => (adding = null)}>
+      <p class="soft">The mentor sends all data to the new replica, which becomes a member when it is up to date.</p>
+      <label class="field">
+        <span>Node</span>
+        <select class="input" bind:value={adding.node}>
+          {#each free as n (n.Tag)}<option value={n.Tag}>{n.Tag} ({n.Url})</option>{/each}
+        </select>
+      </label>
+      <label class="field">
+        <span>Mentor</span>
+        <select class="input" bind:value={adding.mentor}>
+          <option value="">Chosen by the cluster</option>
+          {#each d.Members as tag (tag)}<option>{tag}</option>{/each}
+        </select>
+      </label>
+    </Form>
+  {/if}
+  {#if removing}
+    {@const others = d.Members.filter((tag) => tag !== removing && nodes.find((n) => n.Tag === tag)?.Responds)}
+    <Confirm title="Remove the replica on node {removing}?" act="Remove replica" word={removing} yes={remove} close={() => (removing = "")}>
+      <p>Node {removing} hands over its last writes, and then deletes its files of {d.Name}.</p>
+      {#if others.length}<p>The database stays available on {listed(others)}.</p>
+      {:else}<p class="bad">No other member responds right now.</p>{/if}
+    </Confirm>
+  {/if}
+{:else if status}<Problem error="The database {name} doesn't exist." />
+{:else if cluster.failure}<Problem error={cluster.failure} />{/if}
+
+<style>
+  .factor {
+    margin: 0 10px;
+  }
+  section {
+    margin-bottom: 14px;
+  }
+  .whole {
+    white-space: nowrap;
+  }
+  .why {
+    min-width: 160px;
+    overflow-wrap: anywhere;
+  }
+  .buttons .button {
+    vertical-align: middle;
+  }
+  progress {
+    display: block;
+    accent-color: var(--accent);
+  }
+</style>

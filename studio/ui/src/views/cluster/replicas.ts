@@ -1,0 +1,46 @@
+// What the state of a database group means for the people who run it.
+
+import { many } from "../../lib/format";
+import { listed, sentence, type CatchingUp, type Database, type Status, type Verdict } from "./cluster";
+
+const WAITS_FOR: Record<string, string> = {
+  NotResponding: "The node does not respond.",
+  Faulted: "The database has failed there.",
+  ChangeVectorNotMerged: "It is receiving data.",
+  IndexNotUpToDate: "Its indexes are catching up.",
+  WaitingForResponse: "It hasn't reported yet.",
+};
+
+// whyCatchingUp says how a replica came to be no member, and what it waits for.
+export function whyCatchingUp(c: CatchingUp): string {
+  const cause = c.Replaces ? `Replaces ${c.Replaces}.` : c.Reason ? sentence(c.Reason) : c.Role === "Promotable" ? "New replica." : "";
+  return `${cause} ${c.Reason && c.Status === "NotResponding" ? "" : (WAITS_FOR[c.Status] ?? "")}`.trim();
+}
+
+export function judgeGroup(d: Database, { Nodes, Leader, ObserverSuspended }: Status): Verdict {
+  const up = d.Members.filter((tag) => Nodes.find((n) => n.Tag === tag)?.Responds);
+  if (d.Disabled) return { good: false, title: `${d.Name} is disabled`, text: "Its replicas keep their data, and answer no requests." };
+  if (up.length === 0)
+    return { good: false, bad: true, title: "No member responds", text: "The database can't be used until one is back." };
+  if (up.length === d.Members.length && d.CatchingUp.length === 0) {
+    if (up.length === 1)
+      return { good: Nodes.length === 1, title: `${d.Name} has one replica`, text: `It is unavailable whenever node ${up[0]} is down.` };
+    return {
+      good: true,
+      title: up.length === 2 ? "Both replicas are members" : `All ${up.length} replicas are members`,
+      text: `Clients prefer ${up[0]}, and fail over in the order below.`,
+    };
+  }
+  const next = !Leader
+    ? "The group can't change until the cluster has a leader."
+    : ObserverSuspended
+      ? "The observer is suspended, so no replica is promoted or replaced."
+      : d.Rehabs.length && !d.DynamicNodesDistribution
+        ? "A replica in rehab serves clients again when it has caught up. It isn't replaced: dynamic distribution is off."
+        : "The others serve clients once they are up to date.";
+  return {
+    good: false,
+    title: `${up.length} of ${many(d.ReplicationFactor, "replica")} ${up.length === 1 ? "is" : "are"} available`,
+    text: `Clients use ${listed(up)}. ${next}`,
+  };
+}

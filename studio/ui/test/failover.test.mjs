@@ -1,0 +1,260 @@
+// Nodes are killed and restarted, and the pages say what the API says.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isDeepStrictEqual } from "node:util";
+
+import { startCluster, until } from "../../../test/e2e/nodes.mjs";
+import { Server } from "../../../test/e2e/server.mjs";
+import { accessibleInBoth, picture, Studio } from "./browser.mjs";
+
+const SHORT_TIMES = [
+  "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
+  "--Cluster.TimeBeforeMovingToRehabInSec=2",
+  "--Cluster.TimeBeforeAddingReplicaInSec=2",
+  "--Cluster.StatsStabilizationTimeInSec=1",
+];
+const unreachable = (text) => /ERR_(CONNECTION|EMPTY|SOCKET)|status of (400|503)/.test(text);
+
+// agree waits until the page shows what the API tells, and that is what the test has brought about.
+async function agree(what, shown, told, holds = () => true) {
+  let both;
+  await until(what, async () => isDeepStrictEqual(...(both = await Promise.all([shown(), told()]))) && holds(both[1])).catch((e) =>
+    assert.fail(`${e.message}: page and API are ${JSON.stringify(both)}`),
+  );
+  return both[1];
+}
+
+const drawn = (page) =>
+  page.evaluate(() => {
+    const all = (key, value) =>
+      Object.fromEntries([...document.querySelectorAll(`[data-${key}]`)].map((e) => [e.dataset[key], e.dataset[value]]));
+    const crown = document.querySelector("[data-leader]");
+    return { leader: crown?.dataset.leader, term: crown?.textContent.trim(), nodes: all("node", "state"), owners: all("task", "owner") };
+  });
+
+// cells returns the texts of some columns of the page's first table.
+const cells = (page, ...columns) =>
+  page
+    .locator("table.plain tbody tr:not(.details)")
+    .evaluateAll((rows, columns) => rows.map((row) => columns.map((i) => row.cells[i].innerText.trim().replace(/\s+/g, " "))), columns);
+
+test("the pages follow a cluster whose nodes are killed and restarted", async (t) => {
+  const studio = await Studio.beside(t);
+  const [a, b, c] = await startCluster(t, SHORT_TIMES);
+  t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
+  studio.url = a.url;
+  const status = () => studio.call("GET", "/admin/cluster/status");
+  const tasks = async () => (await studio.call("GET", "/admin/cluster/tasks")).Tasks;
+  const told = async () => {
+    const { Leader, Term, Nodes } = await status();
+    const stateOf = (n) => (n.AwaySince ? "away" : !n.Responds ? "suspect" : n.Problems.length ? "sick" : n.Draining ? "draining" : "up");
+    return {
+      leader: Leader ?? "",
+      term: Leader ? `Term ${Term}` : "No leader",
+      nodes: Object.fromEntries(Nodes.map((n) => [n.Tag, stateOf(n)])),
+      owners: Object.fromEntries((await tasks()).filter((t) => t.Owner).map((t) => [`${t.Database}/${t.Name}`, t.Owner])),
+    };
+  };
+  for (const [name, Members] of Object.entries({ Shop: ["A", "B"], Ledger: ["A", "B", "C"] })) {
+    await studio.call("PUT", `/admin/databases?name=${name}`, { DatabaseName: name, Topology: { Members } });
+    await studio.call("POST", `/databases/${name}/admin/expiration/config`, { Disabled: false, DeleteFrequencyInSec: 1 });
+    await studio.call("POST", `/databases/${name}/admin/refresh/config`, { Disabled: false, RefreshFrequencyInSec: 1 });
+  }
+  await studio.call("POST", "/databases/Shop/studio/sample-data");
+
+  const page = await studio.page("#/cluster", { expected: unreachable, height: 860 });
+  const visit = (place) => page.evaluate((to) => (location.hash = `#/${to}`), place);
+  const click = (name) => page.getByRole("button", { name, exact: true }).click();
+  const confirm = (name) => page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
+  const diagram = (what, holds) => agree(what, () => drawn(page), told, holds);
+  const allUp = (now) => now.leader && Object.values(now.nodes).join() === "up,up,up";
+  const look = async (name) => {
+    await page.evaluate(() =>
+      Promise.allSettled(
+        document
+          .getAnimations()
+          .filter((a) => a.effect.getTiming().iterations === 1)
+          .map((a) => a.finished),
+      ),
+    );
+    if (name) await picture(page, name);
+    await accessibleInBoth(page);
+  };
+  await diagram("all are up", (now) => allUp(now) && Object.keys(now.owners).length === 4);
+
+  await t.test("a task is paused, restarted and given to a node", async () => {
+    await visit("db/Ledger/tasks");
+    await click("Pause Refresh");
+    await click("Restart Expiration");
+    await confirm("Restart task");
+    await click("Choose owner of Expiration");
+    await page.getByLabel("Preferred node").selectOption("B");
+    await confirm("Save");
+    const rows = await agree(
+      "B owns the task",
+      () => cells(page, 0, 1, 2),
+      async () => (await tasks()).filter((t) => t.Database === "Ledger").map((t) => [t.Name, t.State, `${t.Owner} ${t.Why}`]),
+      (rows) => rows[0].join() === "Expiration,Active,B preferred node",
+    );
+    assert.equal(rows[1][1], "Paused");
+    await look();
+    await click("Resume Refresh");
+  });
+
+  await t.test("the leader is killed: another one leads, and tasks move", async () => {
+    await visit("observer");
+    await click("Suspend observer");
+    await page.getByRole("heading", { name: "The observer is suspended" }).waitFor();
+    await page.reload(); // without the notices
+    await visit("cluster");
+    await click("Resume observer");
+    await click("Demote node C"); // so that the lead can only go to B
+    await page.getByRole("row").filter({ hasText: "Watcher" }).waitFor();
+    if ((await status()).Leader !== "B") await click("Hand over leadership");
+    await diagram("B leads", (now) => now.leader === "B");
+    await click("Promote node C");
+    await until("C votes", async () => (await status()).Nodes[2].Role === "Member");
+    await until("C knows that it votes", async () => "C" in (await (await fetch(`${c.url}/cluster/topology`)).json()).Topology.Members);
+    await b.kill();
+    const now = await diagram("B is away", (now) => now.leader && now.nodes.B === "away" && !Object.values(now.owners).includes("B"));
+    for (const text of [
+      `is the leader in term ${now.term.slice(5)}: node B stopped responding`,
+      /Ledger: task Expiration moved from node B to node [AC] \(B is away/,
+      "Shop: node B moved to rehab",
+    ])
+      await page.getByRole("list", { name: "Latest events" }).getByText(text).first().waitFor();
+    await page.getByRole("heading", { name: "Node B does not respond" }).waitFor();
+    await page.reload();
+    await page.locator('[data-link="A-B"][data-state="down"]').waitFor({ state: "attached" });
+    await look("cluster");
+  });
+
+  await t.test("its replica is in rehab, and is replaced", async () => {
+    await visit("db/Shop/replicas");
+    const group = (what, holds) =>
+      agree(
+        what,
+        async () =>
+          (await cells(page, 0, 1, 3)).map((row) =>
+            row
+              .map((text) => text.match(/^(Member|Promotable|Rehab|Leaving|[A-Z])?/)[0])
+              .join(" ")
+              .trim(),
+          ),
+        async () => {
+          const d = (await status()).Databases.find((d) => d.Name === "Shop");
+          return [
+            ...d.Members.map((tag) => `${tag} Member`),
+            ...d.CatchingUp.map((c) => `${c.Node} ${c.Role} ${c.Mentor}`),
+            ...d.Leaving.map((tag) => `${tag} Leaving`),
+          ];
+        },
+        (rows) => rows.join() === holds,
+      );
+    await group("B is in rehab", "A Member,B Rehab A");
+    await look("replicas");
+    await page.getByLabel("Dynamic distribution").check();
+    await until("C is a member", async () => (await status()).Databases.find((d) => d.Name === "Shop").Members.includes("C"));
+    await visit("observer");
+    await agree(
+      "the decisions are listed",
+      () => page.locator("td .tag").evaluateAll((all) => all.map((e) => e.title)),
+      async () => (await studio.call("GET", "/admin/cluster/observer/decisions")).ObserverLog.map((d) => d.Message),
+    );
+    await look();
+    await visit("db/Shop/replicas");
+    await b.start();
+    await group("B has left the group", "A Member,C Member");
+    await click("Add replica");
+    await page.getByLabel("Mentor").selectOption("C");
+    await confirm("Add replica");
+    await group("B is a member again", "A Member,C Member,B Member");
+    await click("Move node B up");
+    await group("B is second", "A Member,B Member,C Member");
+  });
+
+  await t.test("a node is drained and resumed", async () => {
+    await visit("cluster");
+    await diagram("all are up", allUp);
+    await click("Drain node C");
+    await confirm("Drain node");
+    await page.getByRole("heading", { name: "Node C is safe to stop" }).waitFor();
+    await diagram("C is draining", (now) => now.nodes.C === "draining" && !Object.values(now.owners).includes("C"));
+    await look();
+    await click("Resume node C");
+    await diagram("all are up", allUp);
+  });
+
+  await t.test("without a majority nobody leads, and reduced motion stops all animations", async () => {
+    await Promise.all([b.kill(), c.kill()]);
+    await diagram("nobody leads", (now) => !now.leader && now.nodes.B !== "up" && now.nodes.C !== "up");
+    const moving = () => page.evaluate(() => document.getAnimations().length);
+    assert.ok((await moving()) > 0);
+    await page.emulateMedia({ reducedMotion: "reduce" });
+    await until("nothing moves", async () => (await moving()) === 0);
+    await look();
+    await Promise.all([b.start(), c.start()]);
+    await diagram("all are up", allUp);
+  });
+
+  await t.test("events survive the kill of their node, and stay text", async () => {
+    const markup = "<img src=x onerror=alert(1)>";
+    const other = await Server.start(t, ["--RunInMemory=true", "--Cluster.ElectionTimeoutInMs=777"]);
+    for (const url of [markup, markup, other.url])
+      await assert.rejects(studio.call("PUT", `/admin/cluster/node?url=${encodeURIComponent(url)}`));
+    const log = (query = "") => studio.call("GET", `/admin/cluster/events?pageSize=2048${query}`);
+    let before;
+    await until("all is saved", async () => (before = await log()).Saved === before.Last);
+    await visit("events");
+    await page.getByText(markup).waitFor();
+    await a.kill();
+    await page.getByText("Last seen").waitFor();
+    await a.start();
+    await page.getByText("after an unclean shutdown").waitFor();
+    assert.deepEqual((await log(`&before=${before.Last + 1}`)).Results, before.Results);
+    await look();
+    await page.getByLabel("Kind").selectOption("Refusal");
+    await agree(
+      "the refusals are listed",
+      async () => (await cells(page, 2)).flat(),
+      async () => (await log("&kind=refusal")).Results.map((e) => e.Text),
+      (texts) => texts.filter((text) => text.includes(markup)).length === 1 && texts.some((text) => text.includes("777")),
+    );
+  });
+});
+
+// What real nodes on one machine cannot be brought to is put into the answer of one.
+test("the page shows a one-way cut, a sick node, settings that differ and a pending upgrade", async (t) => {
+  const studio = await Studio.open(t, { sample: true });
+  const status = await studio.call("GET", "/admin/cluster/status");
+  const node = (Tag, more) => ({ ...status.Nodes[0], Tag, Role: "Member", Responds: true, Problems: [], ...more });
+  status.Nodes = [
+    node("A", { Role: "Leader" }),
+    node("B", { Unreached: ["C"], Problems: [{ Kind: "SettingDiffers", Text: "Some.Setting is 5 on node B and 15 on node A." }] }),
+    node("C", { Problems: [{ Kind: "DiskFull", Database: "Northwind", Text: "No space is left." }] }),
+    node("D"),
+  ];
+  status.Upgrade = { State: "Ready", Text: "All nodes support cluster version 3." };
+  Object.assign(status.Databases[0], {
+    Promotables: ["D"],
+    CatchingUp: [{ Node: "D", Role: "Promotable", Mentor: "A", Status: "ChangeVectorNotMerged" }],
+    Links: [{ From: "A", To: "D", Connected: true, Pending: 4210, PendingBytes: 9e6, LagInMs: 8000 }],
+  });
+  const page = await studio.page("#/cluster", {
+    prepare: (page) => page.route("**/admin/cluster/status", (route) => route.fulfill({ json: status })),
+  });
+  for (const text of [
+    "B can't reach C",
+    "4,210 to go",
+    "Can't connect to C.",
+    "Some.Setting is 5 on node B",
+    "All nodes support cluster version 3.",
+  ])
+    await page.getByText(text).first().waitFor();
+  assert.deepEqual((await drawn(page)).nodes, { A: "up", B: "differs", C: "sick", D: "up" });
+  await accessibleInBoth(page);
+  await page.getByRole("button", { name: "Finish upgrade" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Finish upgrade" }).click();
+  await page.getByText("Upgrade finished.").waitFor();
+});
