@@ -17,6 +17,7 @@ type watcher struct {
 	server   *Server
 	before   ClusterOverview         // without nodes at the first look
 	troubles map[string]peers.Record // of each node, by tag
+	joined   time.Time               // what was heard before that, this node said itself under its former tag
 	failing  map[string]failingLink
 	refusal  uint64 // number of the last one that was noted
 	election uint64 // the same
@@ -51,6 +52,7 @@ func (w *watcher) look() {
 	switch before := w.before.State; {
 	case before == nil:
 	case before.ClusterID != now.State.ClusterID:
+		w.joined = w.server.now()
 		w.server.note(Event{Kind: MembershipEvent, Node: w.server.NodeTag(), Text: fmt.Sprintf("This node is now node %s of cluster %s", w.server.NodeTag(), now.State.ClusterID)})
 	default:
 		w.compareSignsOfLife(now)
@@ -99,7 +101,7 @@ func (w *watcher) noteElections() {
 func (w *watcher) compareSignsOfLife(now ClusterOverview) {
 	for _, n := range now.Nodes {
 		switch was, _ := w.before.Node(n.Tag); {
-		case was.Heard.IsZero() || n.Heard.IsZero() || n.Tag == w.server.NodeTag(): // this node has just started or joined, or was paused
+		case !was.Heard.After(w.joined) || n.Heard.IsZero() || n.Tag == w.server.NodeTag(): // this node has just started or joined, or was paused
 		case was.Responds && !n.Responds:
 			w.server.note(Event{Severity: Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s does not respond", n.Tag)})
 		case was.life != n.life:
