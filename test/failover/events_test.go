@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/eventlog"
@@ -41,7 +42,7 @@ func (c *nodes) wantCuts(host string, want ...string) {
 }
 
 func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
+	synctest.Test(sameElections(t), func(t *testing.T) {
 		c := newCluster(t)
 		c.ask("a", "POST", "/databases/shop/admin/expiration/config", `{"Disabled":false}`)
 		c.ask("a", "POST", "/databases/shop/admin/tasks/assign?name=Expiration&node=C", "")

@@ -21,11 +21,11 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// inBubble runs a test in virtual time, with the same election timeouts each time: a split vote costs another one.
-func inBubble(t *testing.T, test func(*testing.T)) {
+// sameElections gives a test the same election timeouts each time: a split vote costs another one.
+func sameElections(t *testing.T) *testing.T {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, 1)
-	synctest.Test(t, test)
+	return t
 }
 
 // hang lets all writes of a node to files whose name contains part wait until heal is called.
@@ -86,7 +86,7 @@ func (c *nodes) save(id string, document any) (time.Duration, error) {
 func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
 	f := func(name, files, reason string, work func(c *nodes)) {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T) {
+			synctest.Test(sameElections(t), func(t *testing.T) {
 				c := newCluster(t)
 				var working sync.WaitGroup
 				defer working.Wait()
@@ -128,7 +128,7 @@ func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
 
 // A sick leader is better than none.
 func TestHangingDisks_OfAllNodesLeaveALeader(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
+	synctest.Test(sameElections(t), func(t *testing.T) {
 		c := newCluster(t)
 		var working sync.WaitGroup
 		defer working.Wait()
@@ -148,7 +148,7 @@ func TestHangingDisks_OfAllNodesLeaveALeader(t *testing.T) {
 }
 
 func TestHangingDisk_SendsTheClientElsewhere(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
+	synctest.Test(sameElections(t), func(t *testing.T) {
 		c := newCluster(t)
 		heal := c.hang("a", "")
 		for i := range 20 {
@@ -169,7 +169,7 @@ func TestHangingDisk_SendsTheClientElsewhere(t *testing.T) {
 type note struct{ Text []byte }
 
 func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
+	synctest.Test(sameElections(t), func(t *testing.T) {
 		c := newCluster(t)
 		fill := func(host string) { c.machines[host].disk.SetSizeBytesMax(c.machines[host].disk.UsedBytes()) }
 		large := &note{Text: noise(1 << 20)} // more than the room that the files have left
@@ -197,7 +197,7 @@ func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 func TestFlapping_CausesNoElection(t *testing.T) {
 	f := func(name string, leave func(c *nodes) (back func())) {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T) {
+			synctest.Test(sameElections(t), func(t *testing.T) {
 				c := newCluster(t)
 				term, lasts := c.leadership("a").Term, 10*time.Minute
 				if testing.Short() {
@@ -226,7 +226,7 @@ func TestFlapping_CausesNoElection(t *testing.T) {
 
 // Whenever a host vanishes, and whatever the client does next, it goes on within a second.
 func TestVanishedHost_CostsAtMostASecond(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
+	synctest.Test(sameElections(t), func(t *testing.T) {
 		c := newCluster(t)
 		f := func(what string, do func() error) {
 			t.Helper()
@@ -253,7 +253,7 @@ func TestVanishedHost_CostsAtMostASecond(t *testing.T) {
 }
 
 func TestLeaderChanges_SayWhy(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
+	synctest.Test(sameElections(t), func(t *testing.T) {
 		c := newCluster(t)
 		c.links.Cut("c")
 		<-time.After(time.Second)

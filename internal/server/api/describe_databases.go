@@ -300,7 +300,7 @@ func describeNode() []openapi.Route {
 			Gives: []string{`200 {[tag]: {Status: 'Ok' | 'Suspect' | 'Away', ReportedAt: time | null,
 				Databases: {[name]: {Role: 'Member' | 'Promotable' | 'Rehab', Status: ReplicaStatus, LastEtag: int, Documents: int, Error: string | null}}}}`},
 		},
-		{At: "POST /admin/cluster/timeout", Does: "Starts an election.", Gives: []string{"204"}},
+		{At: "POST /admin/cluster/timeout", Does: "Starts an election. Nodes that still hear their leader don't vote: to replace a healthy one, use reelect.", Gives: []string{"204"}},
 		{
 			At: "POST /admin/console", Does: "Accepts the few scripts that test drivers of RavenDB clients send to form a cluster. Others are refused; no code is run.",
 			Query: []openapi.Param{{"serverScript", "bool", "must be true"}}, Takes: []string{"{Script: string}"}, Gives: []string{"200 {Result: bool | null}"},

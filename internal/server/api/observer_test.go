@@ -10,7 +10,7 @@ func TestObserver_Routes(t *testing.T) {
 	n := startNode(t)
 	f := func(status int, method, path string, parts ...string) {
 		t.Helper()
-		body := string(n.want(status, method, path, "").body)
+		body := n.want(status, method, path, "").body
 		for _, part := range parts {
 			if !strings.Contains(body, part) {
 				t.Errorf("%s %s: no %s in %s", method, path, part, body)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/mistake"
@@ -34,7 +35,7 @@ func callAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service s
 		}),
 		Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
 		Self: func() transport.Identity {
-			return transport.Identity{ClusterID: n.Server.Cluster().State().ClusterID, RaftID: 77, Tag: "X", Instance: instance}
+			return transport.Identity{ClusterID: n.Server.Cluster().State().ClusterID, RaftID: 77, Tag: "X", Instance: instance, NewestVersion: state.NewestVersion}
 		},
 	})
 	t.Cleanup(e.Close)
