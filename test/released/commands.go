@@ -8,7 +8,7 @@ import (
 )
 
 var (
-	commandLine = regexp.MustCompile(`(?m)^  ([a-z]+) +\S`)
+	commandLine = regexp.MustCompile(`(?m)^  ([a-z-]+) +\S`)
 	flagLine    = regexp.MustCompile(`(?m)^ +(?:-(\w), )?(?:    )?--([\w-]+)(?: (\w+))?(?:   |$)`)
 )
 

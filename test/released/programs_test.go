@@ -49,8 +49,20 @@ func TestReleased_CallsAnswerAsBefore(t *testing.T) {
 	}
 }
 
-// sampleOf has a value for each kind of flag.
-var sampleOf = map[string][]string{"": nil, "string": {"x"}, "file": {"x"}, "stringArray": {"a=b"}, "duration": {"1s"}, "int": {"1"}, "uint": {"1"}}
+// sampleOf returns a value for a kind of flag. The help may call a text or a number anything, such as "tag".
+func sampleOf(kind string) []string {
+	switch kind {
+	case "":
+		return nil
+	case "string", "file":
+		return []string{"x"}
+	case "stringArray":
+		return []string{"a=b"}
+	case "duration":
+		return []string{"1s"}
+	}
+	return []string{"1"}
+}
 
 // Each command gets each of its flags, and --help behind it: so flags are read, and nothing is done.
 func TestReleased_CommandsTakeTheirFlags(t *testing.T) {
@@ -62,7 +74,7 @@ func TestReleased_CommandsTakeTheirFlags(t *testing.T) {
 			for _, line := range lines {
 				path, flags, kind := splitCommand(line)
 				for _, flag := range flags {
-					args := append(strings.Fields(path+" "+flag), sampleOf[kind]...)
+					args := append(strings.Fields(path+" "+flag), sampleOf(kind)...)
 					out, err := exec.Command(binary, append(args, "--help")...).CombinedOutput()
 					if err != nil {
 						t.Errorf("rookery %s: %v\n%.300s", strings.Join(args, " "), err, out)

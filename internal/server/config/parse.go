@@ -142,8 +142,7 @@ func (p *parser) set(c *Config, s *Setting) error {
 	v, want := s.read(g.text)
 	if want != "" && s.onceText {
 		p.warnings = append(p.warnings, Warning{Key: s.Key, Origin: g.origin, Text: "is ignored, because it is not " + want})
-		g = given{text: s.Default}
-		v, want = s.read(g.text)
+		v, want = s.read(s.Default) // the list of settings still shows what was given, as it did
 	}
 	if want != "" {
 		return &InvalidSettingError{Key: s.Key, Value: s.shown(g.text), Origin: g.origin, Want: want}
