@@ -113,7 +113,7 @@ func (e *TransactionWaitsError) Error() string {
 	return fmt.Sprintf("cluster-wide transaction %d is committed but not applied to database %q on this node yet: %v", e.Index, e.Name, e.Cause)
 }
 
-// DatabaseEraseError reports a deleted database whose files could not be removed. It is tried again at the next start.
+// DatabaseEraseError reports a deleted database whose files could not be removed. It is tried again soon if the cause may pass, else at the next start.
 type DatabaseEraseError struct {
 	Name  string
 	Cause error

@@ -37,7 +37,7 @@ func (s *Server) awaitReason(ctx context.Context, changed <-chan struct{}, retry
 		case <-retry:
 			s.decrypted.Shrink()
 			for _, u := range s.directory.Load().units {
-				if u.mayOpenLater() {
+				if u.mayWorkLater() {
 					return nil, true
 				}
 			}
@@ -112,7 +112,7 @@ func nextUnit(record *state.Database, u *unit, work *offlineWork) (next *unit, i
 		}
 		work.done <- err
 	}
-	if u == nil || aimOf(u.record) != aimOf(record) || u.mayOpenLater() || u.isBack() {
+	if u == nil || aimOf(u.record) != aimOf(record) || u.mayWorkLater() || u.isBack() {
 		return newUnit(record, u), true
 	}
 	return u, false

@@ -66,15 +66,18 @@ func aimOf(d *state.Database) aim {
 }
 
 func newUnit(record *state.Database, before *unit) *unit {
-	u := &unit{record: record, before: before, again: before != nil && before.mayOpenLater(), settled: make(chan struct{}), ended: make(chan struct{}), closed: make(chan struct{}), writing: make(chan struct{}, 1)}
+	u := &unit{record: record, before: before, again: before != nil && before.mayWorkLater() && aimOf(before.record) == aimOf(record), settled: make(chan struct{}), ended: make(chan struct{}), closed: make(chan struct{}), writing: make(chan struct{}, 1)}
 	u.latest.Store(record)
 	return u
 }
 
-// mayOpenLater tells whether the unit has failed to open its database for a reason that may pass by itself.
-func (u *unit) mayOpenLater() bool {
+// mayWorkLater tells whether the unit has failed to open or delete its database for a reason that may pass by itself.
+func (u *unit) mayWorkLater() bool {
 	select {
 	case <-u.settled:
+		if failed, ok := errors.AsType[*DatabaseEraseError](u.err); ok {
+			return fault.Of(failed.Cause) == fault.Unavailable
+		}
 		failed, ok := errors.AsType[*DatabaseLoadError](u.err)
 		return ok && fault.Of(failed.Cause) == fault.Unavailable
 	default:
@@ -108,7 +111,9 @@ func (u *unit) reach(ctx context.Context, s *Server) {
 		u.err = &state.DatabaseMissingError{Name: u.record.Name}
 		if err := u.remove(ctx, s); err != nil && ctx.Err() == nil {
 			u.err = &DatabaseEraseError{Name: u.record.Name, Cause: err}
-			s.log.Error("failed to delete database files", "db", u.record.Name, "err", err)
+			if !u.again {
+				s.log.Error("failed to delete database files", "db", u.record.Name, "err", err)
+			}
 		}
 	case u.record.Disabled:
 		u.err = &DatabaseDisabledError{Name: u.record.Name}

@@ -13,7 +13,10 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
 var shortTimes = []string{
@@ -252,6 +255,27 @@ func TestObserver_KeepsWhatCannotBeRead(t *testing.T) {
 		if _, err := c.machines["b"].disk.Stat("data/Former"); err != nil {
 			c.t.Errorf("the files of B were not put aside: %v", err)
 		}
+	})
+}
+
+// A replica that is removed while its disk is full is deleted when there is space again, without a restart.
+func TestObserver_ALeavingReplicaOutlastsAFullDisk(t *testing.T) {
+	observed(t, nil, func(c *nodes) {
+		faults := c.machines["a"].faults
+		faults.Fail(func(op errorfs.Op) error {
+			if op.In(errorfs.Changing()...) && strings.Contains(op.Name, "shop/data") {
+				return vfs.ErrNoSpace
+			}
+			return nil
+		})
+		c.ask("a", "PUT", "/admin/databases/node?name=shop&node=A", "")
+		<-time.After(time.Second)
+		_, err := c.machines["b"].Propose(c.t.Context(), "", state.DeleteDatabases{Names: []string{"shop"}, FromNodes: []string{"A"}, HardDelete: true})
+		must(c.t, err)
+		<-time.After(5 * time.Second)
+		c.awaitGroup("BC -A")
+		faults.Fail(func(errorfs.Op) error { return nil })
+		c.awaitGroup("BC")
 	})
 }
 

@@ -12,7 +12,7 @@ import (
 type Work struct {
 	Key    uint64 // tells it from other work on the database, and never changes
 	Mentor string // tag of the node that is preferred for it; may be empty
-	Pinned bool   // no other node than Mentor does it
+	Pinned bool   // no other node than Mentor does it, as long as that has a replica
 }
 
 // Ownership says who does some work.
@@ -28,12 +28,13 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 	var passed []string // why others are not it
 	if w.Mentor != "" {
 		why := s.unavailable(d, w.Mentor)
+		pinned := w.Pinned && d.Topology.Has(w.Mentor) // a node that has lost its replica does not come back for the work
 		switch {
-		case why == "" && w.Pinned:
+		case pinned && (why == "" || why == isDraining):
 			return Ownership{Tag: w.Mentor, Why: "pinned"}
 		case why == "":
 			return Ownership{Tag: w.Mentor, Why: "preferred node"}
-		case w.Pinned:
+		case pinned:
 			return Ownership{Why: "pinned to " + w.Mentor + ", which " + why}
 		}
 		passed = append(passed, w.Mentor+" "+why)

@@ -73,6 +73,8 @@ func TestOwner_SaysWhy(t *testing.T) {
 		{"", "", Work{Key: 33, Mentor: "C"}, Ownership{"C", "preferred node"}},
 		{"", "", Work{Key: 33, Mentor: "D"}, Ownership{"B", "D is not a member"}},
 		{"", "", Work{Key: 33, Mentor: "C", Pinned: true}, Ownership{"C", "pinned"}},
+		{"", "C", Work{Key: 33, Mentor: "C", Pinned: true}, Ownership{"C", "pinned"}},
+		{"", "", Work{Key: 33, Mentor: "D", Pinned: true}, Ownership{"B", "D is not a member"}},
 		{"C", "", Work{Key: 33, Mentor: "C", Pinned: true}, Ownership{"", "pinned to C, which is away"}},
 	} {
 		s, d := group("ABC", c.away, c.draining)
