@@ -187,7 +187,7 @@ func (s *Server) SettleTransactions(ctx context.Context) {
 	}
 	for d := range s.cluster.State().Databases() {
 		index, ok := first[d.ID]
-		if !ok {
+		if !ok || !d.Topology.Has(s.NodeTag()) {
 			continue
 		}
 		if err := s.settle(ctx, d, index); err != nil && ctx.Err() == nil {
