@@ -52,8 +52,8 @@ RACE ?= ./internal/database ./internal/query/index ./internal/cluster ./internal
 ALONE := KeepsItsPromises|HundredNodes|Model|Compact|Replay|OverParts|MakesRoom|MoreThanOneRun
 # Tests of replication that the race detector makes ten times as long; "make race" has them.
 LONG_REPLICATION := TestSet_Random|LongBehind|NothingCrossesTwice|ArriveWhole
-# For what compiles everything once more and runs briefly: without inlining, compiling takes a third less. The runtime keeps it.
-QUICKLY := -gcflags='all=-l $(NO_DEBUGGER)' $(foreach code,runtime internal/... sync/...,-gcflags='$(code)=$(NO_DEBUGGER)')
+# For what compiles everything once more and runs briefly: without inlining, compiling takes a third less. The runtime and its timers keep it.
+QUICKLY := -gcflags='all=-l $(NO_DEBUGGER)' $(foreach code,runtime internal/... sync/... time,-gcflags='$(code)=$(NO_DEBUGGER)')
 # Code without goroutines that computes a lot, so that the race detector would only slow it down.
 UNWATCHED := $(foreach code,modernc.org/... github.com/klauspost/... github.com/rookerydb/rookery/internal/storage/compression/zdict,-gcflags='$(code)=-race=false -l $(NO_DEBUGGER)')
 # Tests that go on for as long as one likes, and the packages in which "make crash" and "make answers" run them.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/raft"
@@ -136,11 +137,41 @@ func (c *Cluster) changeMember(ctx context.Context, p Proposal, kind raft.Change
 		}
 		return MemberResult{}, &raft.NoLeaderError{}
 	}
+	if kind == raft.AddVoter && node.Role != state.Member {
+		if err := c.awaitFollower(ctx, node); err != nil {
+			return MemberResult{}, err
+		}
+	}
 	result, err := c.proposeChange(ctx, p, kind, node.ID())
 	if kind != raft.Remove {
 		result.Outcomes = nil
 	}
 	return MemberResult{Index: result.Index, Tag: tag, Outcomes: result.Outcomes}, err
+}
+
+// awaitFollower refuses a vote for a node that has taken nothing from this leader's log. It may never have heard that it was added, and a voter is not told again:
+// the cluster would count a vote that never comes.
+func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
+	clock := time.NewTicker(memberStep)
+	defer clock.Stop()
+	for range pingTimeout / memberStep {
+		known := make(chan []raft.Member, 1)
+		if err := c.call(ctx, func() { known <- c.log.Members() }); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(<-known, func(m raft.Member) bool { return m.RaftID == node.ID() && m.Matches > 0 }) {
+			return nil
+		}
+		if c.lead.Load().Role != raft.Leader {
+			return &raft.NoLeaderError{}
+		}
+		select {
+		case <-clock.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return &state.InvalidCommandError{Field: "Role", Why: "cannot be raised while node " + node.Tag + " does not follow the leader: start the node, and try again"}
 }
 
 // proposeChange is Propose for a command that changes who takes part in the log. Members change one after the other, so it waits for its turn.

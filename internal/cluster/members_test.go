@@ -79,6 +79,30 @@ func TestChangeMembers_TellsWhoIsSilent(t *testing.T) {
 	})
 }
 
+// A node that the leader has never heard from gets no vote.
+func TestChangeMembers_PromotesOnlyWhoFollows(t *testing.T) {
+	inBubble(t, func(s *several) {
+		first := s.leader(s.nodes...)
+		absent := s.without(first)[0]
+		tag := absent.Tag()
+		if err := s.change(first, cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: state.Watcher}}); err != nil {
+			s.t.Fatal(err)
+		}
+		s.stop(absent)
+		if err := s.change(first, cluster.MemberChange{Reelect: true}); err != nil {
+			s.t.Fatal(err)
+		}
+		promotion := cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: state.Member}}
+		if err := s.change(first, promotion); err == nil || !strings.Contains(err.Error(), "does not follow the leader") {
+			s.t.Errorf("while it is down: got %v", err)
+		}
+		s.start(absent)
+		if err := s.change(first, promotion); err != nil || first.State().Voters() != 3 {
+			s.t.Errorf("when it is back: got %v, and %d voters", err, first.State().Voters())
+		}
+	})
+}
+
 // The only node that votes is not removed, and the operator need not wait to hear that.
 func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
 	inBubble(t, func(s *several) {

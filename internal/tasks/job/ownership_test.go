@@ -33,15 +33,20 @@ func (p *printer) print(tag string, page int) {
 	p.pages = append(p.pages, fmt.Sprint(tag, page))
 }
 
+// take returns the pages since it was asked the time before.
+func (p *printer) take() (pages []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	pages, p.pages = p.pages, nil
+	return pages
+}
+
 // want compares the pages since it was asked the time before.
 func (p *printer) want(t *testing.T, want string) {
 	t.Helper()
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if got := strings.Join(p.pages, " "); got != want {
+	if got := strings.Join(p.take(), " "); got != want {
 		t.Errorf("printed %q, want %q", got, want)
 	}
-	p.pages = nil
 }
 
 // startPrinting starts a task whose position is the last page. It is A's, where the cluster can say so.
@@ -133,7 +138,7 @@ func TestTask_FencesAFrozenOwner(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A", "B")
 		p := startPrinting(g)
 		g.pass(5500 * time.Millisecond)
-		p.pages = nil
+		p.take()
 		g.nodes["A"].connect(false, true)
 		g.decide(state.SetAway{Tag: "A", Away: true})
 		g.pass(20 * time.Second)
@@ -142,7 +147,7 @@ func TestTask_FencesAFrozenOwner(t *testing.T) {
 		}
 		before := g.nodes["B"].status()
 		g.nodes["A"].connect(true, true)
-		if got := strings.Join(p.pages, " "); strings.Contains(got, "A") || len(p.pages) != 21 {
+		if got := p.take(); strings.Contains(fmt.Sprint(got), "A") || len(got) != 21 {
 			t.Errorf("printed %s, want 21 pages by B", got)
 		}
 		if diff := cmp.Diff(before, g.nodes["A"].status()); diff != "" {
@@ -229,10 +234,10 @@ func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
 		if s.State != job.Active || s.Task.Holder != s.Owner.Tag {
 			t.Errorf("got %+v, want it held by its owner", s)
 		}
-		p.pages = nil
+		p.take()
 		g.pass(3 * time.Second)
-		if len(p.pages) != 3 {
-			t.Errorf("printed %v, want one page a second", p.pages)
+		if pages := p.take(); len(pages) != 3 {
+			t.Errorf("printed %v, want one page a second", pages)
 		}
 	})
 }
