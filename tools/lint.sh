@@ -9,6 +9,9 @@ built=$home/bin/golangci-lint
 
 # The linters keep much in memory: collecting garbage half as often saves a tenth of their time.
 export GOGC=200
+# Cached findings carry absolute paths. In another checkout of the same sources they would match none of the exclusions, so each checkout has its own cache.
+GOLANGCI_LINT_CACHE=$(cd "$(dirname "$0")/.." && pwd)/bin/lint-cache
+export GOLANGCI_LINT_CACHE
 
 if [ ! -x "$built" ] && command -v micromamba >/dev/null; then
 	micromamba create --quiet --yes --prefix "$home" --override-channels --channel conda-forge "golangci-lint=$version" >&2 ||
