@@ -113,6 +113,9 @@ type Server struct {
 	follows sync.WaitGroup     // the reconcile loop, and who keeps memory
 	units   sync.WaitGroup
 	close   func() error // once
+
+	stopping  <-chan struct{}
+	beginStop context.CancelFunc
 }
 
 // Open opens the data directory and starts following the cluster. It returns when the cluster's log is ready; databases
@@ -140,6 +143,8 @@ func Open(o Options) (*Server, error) {
 	s.executor = executor.New(executor.Options{Node: s, Now: o.Now})
 	ctx, stop := context.WithCancel(context.Background())
 	s.running, s.closing, s.stop = ctx, ctx.Done(), stop
+	streams, beginStop := context.WithCancel(ctx)
+	s.stopping, s.beginStop = streams.Done(), beginStop
 	s.close = sync.OnceValue(s.shutDown)
 	s.directory.Store(&directory{next: make(chan struct{})})
 	if err := s.start(ctx, o); err != nil {

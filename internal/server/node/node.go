@@ -180,6 +180,7 @@ func (n *Node) Stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	n.stopJoin()
+	n.Server.BeginStop()
 	n.Server.HandOver(ctx)
 	err := n.http.Shutdown(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
