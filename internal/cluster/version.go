@@ -10,13 +10,14 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// checkVersion refuses a command that nodes of older builds would stop at. A node that is alone has nobody to wait for, and raises the version instead.
+// checkVersion refuses a command that nodes of older builds would stop at. A node that is alone has nobody to wait for, and raises the version instead: no further
+// than it must, to keep the way back to older builds.
 func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
 	needs := state.VersionFor(cmd)
 	if needs <= c.State().ClusterVersion() {
 		return nil
 	}
-	if err := c.raiseIfAlone(ctx, state.NewestVersion); err != nil {
+	if err := c.raiseIfAlone(ctx, needs); err != nil {
 		return err
 	}
 	if found := c.State().ClusterVersion(); found < needs {

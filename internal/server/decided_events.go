@@ -113,7 +113,7 @@ func taskEvents(before, now *state.State, was, d *state.Database) (list []Event)
 		about := func(severity eventlog.Severity, tag, what string) {
 			list = append(list, Event{Kind: TaskEvent, Severity: severity, Node: tag, Database: d.Name, Text: fmt.Sprintf("%s: task %s %s", d.Name, t.Name, what)})
 		}
-		old, owner := was.Task(t.TaskName), now.TaskOwner(d, t)
+		old, owner := was.Task(t.TaskName), now.TaskOwner(d, *t)
 		switch {
 		case t.Paused && !old.Paused:
 			about(Info, "", "was paused")

@@ -269,7 +269,7 @@ func TestClusterVersion_OfANodeThatIsAlone(t *testing.T) {
 		if u := n.Cluster().Upgrade(); u.State != cluster.UpgradeDone || u.ClusterVersion != state.FirstVersion {
 			t.Errorf("before a command needs the next version: %+v", u)
 		}
-		if _, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"}); err != nil || n.Cluster().State().ClusterVersion() != state.NewestVersion {
+		if _, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"}); err != nil || n.Cluster().State().ClusterVersion() != state.ObserverVersion {
 			t.Errorf("without the limit: version %d, error %v", n.Cluster().State().ClusterVersion(), err)
 		}
 	})

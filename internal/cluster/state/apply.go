@@ -49,6 +49,9 @@ func Apply(s *State, e Entry) (*State, Result) {
 		return s.At(e.Index), result
 	}
 	next = next.At(e.Index)
+	if save, ok := e.Command.(SaveTasks); ok && !save.releases() {
+		next.saves = s.saves + 1
+	}
 	if e.RequestID != "" {
 		next.remember(request{ID: e.RequestID, Result: result})
 	}
@@ -58,8 +61,14 @@ func Apply(s *State, e Entry) (*State, Result) {
 // At returns a copy of s that says it has applied the log up to index.
 func (s *State) At(index uint64) *State {
 	next := *s
-	next.Index = index
+	next.Index, next.saves = index, 0
 	return &next
+}
+
+// OnlyProgressSince tells whether the entries after index did nothing but save the progress of tasks. Those may come hundreds of times a second, and concern few.
+// It may say no where it does not know.
+func (s *State) OnlyProgressSince(index uint64) bool {
+	return index <= s.Index && s.Index-index <= s.saves
 }
 
 // applyCommand returns a State that may be s itself; its index is not yet that of e.
@@ -109,6 +118,12 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.saveTasks(cmd)
 	case ChangeTask:
 		return s.changeTask(e, cmd)
+	case CreateSubscription:
+		return s.createSubscription(e, cmd)
+	case UpdateSubscription:
+		return s.updateSubscription(e, cmd)
+	case DeleteSubscription:
+		return s.deleteSubscription(e, cmd)
 	case ReorderMembers:
 		return s.reorderMembers(e, cmd)
 	case AddMentoredReplica:

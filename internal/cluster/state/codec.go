@@ -14,7 +14,8 @@ const (
 	severalVersion   = 2
 	recoveredVersion = 3 // from the loss of a majority
 	securedVersion   = 4
-	stateVersion     = 5 // with a cluster version
+	raisedVersion    = 5 // with a cluster version
+	stateVersion     = 6 // with cluster version 3 or later
 )
 
 // storedState is a State as snapshots hold it; docs/format/raft.md says the same.
@@ -51,8 +52,11 @@ type storedDatabase struct {
 	Topology  Topology
 	Settings  map[string]string
 	Client    *ClientConfiguration `json:",omitempty"`
-	Tasks     []Task               `json:",omitempty"`
+	Tasks     []*Task              `json:",omitempty"`
 	Rest      json.RawMessage      // an object
+
+	Subscriptions     []Subscription `json:",omitempty"`
+	SubscriptionsEtag uint64         `json:",omitempty"`
 }
 
 // AppendState appends s as snapshots hold it. Equal States give equal bytes.
@@ -72,8 +76,11 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Version, stored.Security = securedVersion, s.security
 	}
 	if s.version > 0 {
-		stored.Version, stored.ClusterVersion = stateVersion, s.version
+		stored.Version, stored.ClusterVersion = raisedVersion, s.version
 		stored.Reserved = s.reserved
+	}
+	if s.version >= SubscriptionsVersion {
+		stored.Version = stateVersion
 	}
 	if s.CodeEtag > 0 {
 		stored.CodeEtag, stored.Analyzers, stored.Sorters = s.CodeEtag, s.Code(nil, Analyzers), s.Code(nil, Sorters)
@@ -82,6 +89,7 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Databases = append(stored.Databases, storedDatabase{
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
 			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: objectOf(d.rest),
+			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag,
 		})
 	}
 	return append(dst, MustMarshal(stored)...)
@@ -186,11 +194,26 @@ func (stored *storedDatabase) database() (*Database, error) {
 		return nil, fmt.Errorf("database %q has the deletion %q", stored.Name, stored.Deletion)
 	}
 	rest, err := parseObject(stored.Rest)
-	if err != nil {
+	if err = cmp.Or(err, stored.checkTasks()); err != nil {
 		return nil, fmt.Errorf("database %q: %w", stored.Name, err)
 	}
 	return &Database{
 		Name: stored.Name, ID: stored.ID, Etag: stored.Etag, Disabled: stored.Disabled, LockMode: stored.LockMode,
 		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings, Client: stored.Client, Tasks: stored.Tasks, rest: rest,
+		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag,
 	}, nil
+}
+
+// checkTasks sees to the order that searches rely on. Older builds kept tasks in the order of their first decisions.
+func (stored *storedDatabase) checkTasks() error {
+	if slices.Contains(stored.Tasks, nil) {
+		return errors.New("a task is null")
+	}
+	slices.SortStableFunc(stored.Tasks, func(a, b *Task) int { return a.Compare(b.TaskName) })
+	for i := 1; i < len(stored.Subscriptions); i++ {
+		if compareKeys(stored.Subscriptions[i-1].Name, stored.Subscriptions[i].Name) >= 0 {
+			return errors.New("its subscriptions are not sorted")
+		}
+	}
+	return nil
 }

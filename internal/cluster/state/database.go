@@ -15,7 +15,11 @@ type Database struct {
 	Topology  Topology
 	Settings  map[string]string    // keys as they were given, known or not
 	Client    *ClientConfiguration // nil when it has none of its own
-	Tasks     []Task               // that something was decided about; see Task
+	// Tasks are those that something was decided about, sorted by kind and name; see Task. One that has not changed keeps its pointer.
+	Tasks []*Task
+
+	Subscriptions     []Subscription // sorted by the keys of their names
+	SubscriptionsEtag uint64         // the log index of the last change of that list
 
 	rest []field // other members of the record as they were put, in their order
 }

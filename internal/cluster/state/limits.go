@@ -1,5 +1,7 @@
 package state
 
+import "time"
+
 const (
 	// nameRunesMax bounds a database name. Clients and other tools know this bound.
 	nameRunesMax = 128
@@ -20,4 +22,25 @@ const (
 	ChangesMax = 64
 	// removedMax is how many removed nodes are remembered, to tell them that they were.
 	removedMax = 64
+)
+
+// The limits of subscriptions. All nodes must refuse the same, so a change needs a cluster version.
+const (
+	// SubscriptionsMax bounds the subscriptions of a database: each save copies a pointer for each.
+	SubscriptionsMax = 4096
+	// subscriptionNameBytesMax leaves room for the kind in taskNameBytesMax.
+	subscriptionNameBytesMax = 256
+	// Queries are in the memory of each node, and in each snapshot.
+	subscriptionQueryBytesMax = 64 << 10
+	allQueriesBytesMax        = 16 << 20
+	orderByBytesMax           = 512
+
+	visibilityTimeoutMin = 100 * time.Millisecond
+	visibilityTimeoutMax = 12 * time.Hour
+	retriesMax           = 1000
+	retryAfterDefault    = time.Second
+	retryAfterMaxDefault = 15 * time.Minute
+	retryAfterMax        = 7 * 24 * time.Hour
+	webhookDocsMax       = 4096
+	webhookTimeoutMax    = 10 * time.Minute
 )

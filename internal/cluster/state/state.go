@@ -30,7 +30,8 @@ type State struct {
 	// CodeEtag grows with each change of what Code returns for all databases.
 	CodeEtag uint64
 
-	version   int // of the cluster; 0 while it is the first
+	version   int    // of the cluster; 0 while it is the first
+	saves     uint64 // how many of the last entries only saved progress; not stored
 	observer  observerState
 	reserved  []Reservation             // places of nodes that are being rebuilt
 	code      map[CodeKind][]field      // for all databases

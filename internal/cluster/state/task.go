@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -36,14 +37,19 @@ func (n TaskName) Key() uint64 {
 
 // Task returns the task with a name. One that nothing was decided about has its defaults, so a configuration alone makes a task.
 func (d *Database) Task(name TaskName) Task {
-	if i := d.findTask(name); i >= 0 {
-		return d.Tasks[i]
+	if i, ok := d.findTask(name); ok {
+		return *d.Tasks[i]
 	}
 	return Task{TaskName: name}
 }
 
-func (d *Database) findTask(name TaskName) int {
-	return slices.IndexFunc(d.Tasks, func(t Task) bool { return t.TaskName == name })
+func (d *Database) findTask(name TaskName) (int, bool) {
+	return slices.BinarySearchFunc(d.Tasks, name, func(t *Task, name TaskName) int { return t.Compare(name) })
+}
+
+// Compare gives the order of Database.Tasks.
+func (n TaskName) Compare(other TaskName) int {
+	return cmp.Or(cmp.Compare(n.Kind, other.Kind), cmp.Compare(n.Name, other.Name))
 }
 
 // TaskOwner returns the node that is to run t, unless it is paused.
@@ -66,13 +72,13 @@ func (d *Database) putTask(t Task) error {
 	if err := t.check(); err != nil {
 		return err
 	}
-	switch i := d.findTask(t.TaskName); {
-	case i >= 0:
-		d.Tasks[i] = t
-	case len(d.Tasks) >= tasksMax:
+	switch i, found := d.findTask(t.TaskName); {
+	case found:
+		d.Tasks[i] = &t
+	case len(d.Tasks) >= tasksMax+len(d.Subscriptions):
 		return &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("a database has at most %d tasks", tasksMax)}
 	default:
-		d.Tasks = append(d.Tasks, t)
+		d.Tasks = slices.Insert(d.Tasks, i, &t)
 	}
 	return nil
 }
@@ -90,7 +96,7 @@ func (t *Task) check() error {
 }
 
 const (
-	// tasksMax bounds the tasks of a database: each save copies their list.
+	// tasksMax bounds the tasks of a database beside its subscriptions: each save copies their list.
 	tasksMax = 1024
 	// taskNameBytesMax bounds the kind and the name of a task together.
 	taskNameBytesMax = 512

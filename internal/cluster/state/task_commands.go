@@ -1,6 +1,9 @@
 package state
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // ClaimTasks makes the node called Tag the holder of tasks that it owns. The index of the entry is their new term, which fences whoever held them before. The result has an
 // outcome for each claim, in their order. Errors: *DatabaseMissingError, *InvalidCommandError.
@@ -33,7 +36,7 @@ type TaskSave struct {
 	Release  bool   `json:",omitempty"` // the node has stopped: the next owner need not wait
 }
 
-// ChangeTask is what an operator decides about a task. What is nil stays. Errors: *DatabaseMissingError, *NodeMissingError, *InvalidCommandError.
+// ChangeTask is what an operator decides about a task. What is nil stays. Errors: *DatabaseMissingError, *SubscriptionMissingError, *NodeMissingError, *InvalidCommandError.
 type ChangeTask struct {
 	Name, DatabaseID string
 	Task             TaskName
@@ -67,6 +70,10 @@ func (SaveTasks) ClusterVersion() int { return ObserverVersion }
 // ClusterVersion is what VersionFor asks.
 func (ChangeTask) ClusterVersion() int { return ObserverVersion }
 
+func (cmd SaveTasks) releases() bool {
+	return slices.ContainsFunc(cmd.Saves, func(save TaskSave) bool { return save.Release })
+}
+
 // tasksOf returns a copy of a database whose tasks may be changed. One that was made anew under the same name is another one.
 func (s *State) tasksOf(name, id string) (*Database, error) {
 	d, ok := s.Database(name)
@@ -86,6 +93,8 @@ func (s *State) claimTasks(e Entry, cmd ClaimTasks) (*State, []Outcome, error) {
 		t, out := d.Task(claim.Task), &outcomes[i]
 		out.Name = t.Name
 		switch owner := s.TaskOwner(d, t); {
+		case d.isGone(claim.Task):
+			out.Reason = "the task does not exist"
 		case t.Paused:
 			out.Reason = "the task is paused"
 		case owner.Tag == "" || owner.Tag != cmd.Tag:
@@ -133,21 +142,28 @@ func (s *State) changeTask(e Entry, cmd ChangeTask) (*State, []Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	t := d.Task(cmd.Task)
+	if d.isGone(cmd.Task) {
+		return nil, nil, &SubscriptionMissingError{Name: cmd.Task.Name}
+	}
+	if err := d.changeTask(e, d.Task(cmd.Task), cmd); err != nil {
+		return nil, nil, err
+	}
+	return s.with(d), done(d.Name), nil
+}
+
+// changeTask stores t, changed as cmd says, in a Database that has its own tasks.
+func (d *Database) changeTask(e Entry, t Task, cmd ChangeTask) error {
 	if cmd.Paused != nil {
 		t.Paused = *cmd.Paused
 	}
 	if to := cmd.Assign; to != nil {
 		if to.Mentor != "" && !d.Topology.Has(to.Mentor) {
-			return nil, nil, &NodeMissingError{Tag: to.Mentor, Database: d.Name}
+			return &NodeMissingError{Tag: to.Mentor, Database: d.Name}
 		}
 		t.Mentor, t.Pinned = to.Mentor, to.Pinned
 	}
 	if len(cmd.Restart) > 0 {
 		t.Term, t.Holder, t.Progress, t.Sequence = e.Index, "", cmd.Restart, 0
 	}
-	if err := d.putTask(t); err != nil {
-		return nil, nil, err
-	}
-	return s.with(d), done(d.Name), nil
+	return d.putTask(t)
 }

@@ -10,9 +10,10 @@ import (
 // The versions of a cluster. A version says which commands may stand in the log: a node stops at one that it does not know, so a new command waits until every node
 // runs a build that does.
 const (
-	FirstVersion    = 1
-	ObserverVersion = 2 // the observer, drained nodes, and owners of tasks
-	NewestVersion   = ObserverVersion
+	FirstVersion         = 1
+	ObserverVersion      = 2 // the observer, drained nodes, and owners of tasks
+	SubscriptionsVersion = 3
+	NewestVersion        = SubscriptionsVersion
 )
 
 // ClusterVersion returns the version that the cluster has switched to.

@@ -1,0 +1,166 @@
+package state
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+)
+
+// SubscriptionKind is the Kind of the task that serves a subscription.
+const SubscriptionKind = "Subscription"
+
+// Subscription defines a feed of documents. It is no part of the record that clients put. Its Task says whether it is disabled, which node is preferred, and where it stands.
+type Subscription struct {
+	ID    uint64 // the log index of its creation; it stays over updates
+	Etag  uint64 // the log index of the last change of the definition
+	Name  string
+	Query string // as it was given
+	SubscriptionOptions
+}
+
+// SubscriptionOptions make a queue of a subscription. Each is off when it is zero.
+type SubscriptionOptions struct {
+	Deletes           bool          `json:",omitempty"`
+	OrderBy           string        `json:",omitempty"` // path of the ordering key
+	VisibilityTimeout time.Duration `json:",omitempty"`
+	// Retries is the number of failed deliveries after which a document is a dead letter.
+	Retries       int           `json:",omitempty"`
+	RetryAfter    time.Duration `json:",omitempty"` // the first pause; see Backoff
+	RetryAfterMax time.Duration `json:",omitempty"`
+	Delayed       bool          `json:",omitempty"` // documents whose @refresh lies ahead wait until then
+	Webhook       *Webhook      `json:",omitempty"`
+}
+
+// Webhook is a web address to which the owner of a subscription posts its batches.
+type Webhook struct {
+	URL                string
+	SecretName         string        `json:",omitempty"`
+	PreviousSecretName string        `json:",omitempty"`
+	MaxDocs            int           `json:",omitempty"` // 0: the default
+	Timeout            time.Duration `json:",omitempty"` // likewise
+}
+
+// Task returns the name of the subscription's task.
+func (s Subscription) Task() TaskName { return TaskName{Kind: SubscriptionKind, Name: s.Name} }
+
+// SameDefinition tells whether two subscriptions differ in no more than their ID and Etag.
+func (s Subscription) SameDefinition(other Subscription) bool {
+	if s.Webhook != nil && other.Webhook != nil && *s.Webhook == *other.Webhook {
+		other.Webhook = s.Webhook
+	}
+	other.ID, other.Etag = s.ID, s.Etag
+	return s == other
+}
+
+// Backoff returns the first and the longest pause before a retry, with the defaults for what is not set.
+func (o SubscriptionOptions) Backoff() (first, longest time.Duration) {
+	first, longest = cmp.Or(o.RetryAfter, retryAfterDefault), cmp.Or(o.RetryAfterMax, retryAfterMaxDefault)
+	if o.RetryAfterMax == 0 {
+		return first, max(first, longest)
+	}
+	return min(first, longest), longest
+}
+
+// Subscription returns the subscription called name, in any case.
+func (d *Database) Subscription(name string) (Subscription, bool) {
+	if i, ok := d.findSubscription(name); ok {
+		return d.Subscriptions[i], true
+	}
+	return Subscription{}, false
+}
+
+// SubscriptionByID returns the subscription with an ID. It looks at each.
+func (d *Database) SubscriptionByID(id uint64) (Subscription, bool) {
+	for i := range d.Subscriptions {
+		if d.Subscriptions[i].ID == id {
+			return d.Subscriptions[i], true
+		}
+	}
+	return Subscription{}, false
+}
+
+func (d *Database) findSubscription(name string) (int, bool) {
+	return slices.BinarySearchFunc(d.Subscriptions, name, func(s Subscription, name string) int { return compareKeys(s.Name, name) })
+}
+
+// compareKeys compares Key(a) with Key(b), and allocates nothing.
+func compareKeys(a, b string) int {
+	for a != "" && b != "" {
+		x, n := utf8.DecodeRuneInString(a)
+		y, m := utf8.DecodeRuneInString(b)
+		if c := cmp.Compare(unicode.ToLower(x), unicode.ToLower(y)); c != 0 {
+			return c
+		}
+		a, b = a[n:], b[m:]
+	}
+	return cmp.Compare(len(a), len(b))
+}
+
+// Check refuses a definition that is beyond the limits. It does not read the query, and lets an empty name pass. The error is an *InvalidCommandError.
+func (s Subscription) Check() error {
+	err := cmp.Or(
+		checkText("Name", s.Name, subscriptionNameBytesMax),
+		checkText("Query", s.Query, subscriptionQueryBytesMax),
+		checkText("OrderBy", s.OrderBy, orderByBytesMax),
+		checkDuration("VisibilityTimeout", s.VisibilityTimeout, visibilityTimeoutMin, visibilityTimeoutMax),
+		checkCount("Retries", s.Retries, retriesMax),
+		checkDuration("RetryAfter", s.RetryAfter, time.Millisecond, retryAfterMax),
+		checkDuration("RetryAfterMax", s.RetryAfterMax, max(time.Millisecond, s.RetryAfter), retryAfterMax),
+		s.Webhook.check(),
+	)
+	switch {
+	case err != nil:
+		return err
+	case strings.ContainsFunc(s.Name, unicode.IsControl):
+		return &InvalidCommandError{Field: "Name", Why: "contains a control character"}
+	case strings.TrimSpace(s.Query) == "":
+		return &InvalidCommandError{Field: "Query", Why: "is empty: give one such as \"from Orders\""}
+	}
+	return nil
+}
+
+func (w *Webhook) check() error {
+	switch {
+	case w == nil:
+		return nil
+	case w.URL == "":
+		return &InvalidCommandError{Field: "Webhook.Url", Why: "is empty"}
+	case w.SecretName == "" && w.PreviousSecretName != "":
+		return &InvalidCommandError{Field: "Webhook.PreviousSecretName", Why: "needs a SecretName"}
+	}
+	return cmp.Or(
+		checkText("Webhook.Url", w.URL, urlBytesMax),
+		checkText("Webhook.SecretName", w.SecretName, subscriptionNameBytesMax),
+		checkText("Webhook.PreviousSecretName", w.PreviousSecretName, subscriptionNameBytesMax),
+		checkCount("Webhook.MaxDocs", w.MaxDocs, webhookDocsMax),
+		checkDuration("Webhook.Timeout", w.Timeout, time.Millisecond, webhookTimeoutMax),
+	)
+}
+
+func checkText(field, text string, bytesMax int) error {
+	switch {
+	case len(text) > bytesMax:
+		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("has %d bytes, and the limit is %d", len(text), bytesMax)}
+	case !utf8.ValidString(text):
+		return &InvalidCommandError{Field: field, Why: "is not valid UTF-8"}
+	}
+	return nil
+}
+
+func checkCount(field string, n, most int) error {
+	if n < 0 || n > most {
+		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("is %d, and must be between 0 and %d", n, most)}
+	}
+	return nil
+}
+
+func checkDuration(field string, d, least, most time.Duration) error {
+	if d != 0 && (d < least || d > most) {
+		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("is %v, and must be between %v and %v", d, least, most)}
+	}
+	return nil
+}

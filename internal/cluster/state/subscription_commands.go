@@ -1,0 +1,203 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+// CreateSubscription defines a subscription, whose ID is the index of the entry. Its task begins a term, so that nothing of an earlier one with the same name reaches it.
+// The outcome has its name. Errors: *DatabaseMissingError, *SubscriptionExistsError, *NodeMissingError, *InvalidCommandError.
+type CreateSubscription struct {
+	Name, DatabaseID string
+	Subscription     Subscription // without ID and Etag; an empty name is made of the ID
+	Paused           bool         `json:",omitempty"`
+	Assign           Assignment   `json:",omitzero"`
+	Progress         []byte       `json:",omitempty"` // where it starts; empty: at the beginning
+}
+
+// UpdateSubscription changes a subscription and its task. What is nil stays. Errors: those of CreateSubscription, *SubscriptionMissingError, *SubscriptionConflictError.
+type UpdateSubscription struct {
+	Name, DatabaseID string
+	// Subscription is the whole new definition, with the ID that selects the old one and the Etag that this must have. With another name, the task keeps its progress and begins a term.
+	Subscription Subscription
+	Paused       *bool       `json:",omitempty"`
+	Assign       *Assignment `json:",omitempty"`
+	Restart      []byte      `json:",omitempty"` // as in ChangeTask
+}
+
+// DeleteSubscription removes a subscription and its task. Errors: *DatabaseMissingError, *SubscriptionMissingError.
+type DeleteSubscription struct {
+	Name, DatabaseID string
+	ID               uint64
+}
+
+// Type implements Command.
+func (CreateSubscription) Type() string { return "CreateSubscription" }
+
+// Type implements Command.
+func (UpdateSubscription) Type() string { return "UpdateSubscription" }
+
+// Type implements Command.
+func (DeleteSubscription) Type() string { return "DeleteSubscription" }
+
+// ClusterVersion is what VersionFor asks.
+func (CreateSubscription) ClusterVersion() int { return SubscriptionsVersion }
+
+// ClusterVersion is what VersionFor asks.
+func (UpdateSubscription) ClusterVersion() int { return SubscriptionsVersion }
+
+// ClusterVersion is what VersionFor asks.
+func (DeleteSubscription) ClusterVersion() int { return SubscriptionsVersion }
+
+func (s *State) createSubscription(e Entry, cmd CreateSubscription) (*State, []Outcome, error) {
+	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	if err != nil {
+		return nil, nil, err
+	}
+	def := cmd.Subscription
+	def.ID, def.Etag = e.Index, e.Index
+	if def.Name == "" {
+		def.Name = d.freeSubscriptionName(def.ID)
+	}
+	if err := d.addSubscription(e, def); err != nil {
+		return nil, nil, err
+	}
+	t := Task{TaskName: def.Task(), Term: e.Index, Progress: cmd.Progress}
+	if err := d.changeTask(e, t, ChangeTask{Paused: &cmd.Paused, Assign: &cmd.Assign}); err != nil {
+		return nil, nil, err
+	}
+	return s.with(d), done(def.Name), nil
+}
+
+// freeSubscriptionName returns the ID as a name, unless somebody has chosen that.
+func (d *Database) freeSubscriptionName(id uint64) string {
+	name := strconv.FormatUint(id, 10)
+	for n := 2; ; n++ {
+		if _, taken := d.findSubscription(name); !taken {
+			return name
+		}
+		name = fmt.Sprintf("%d-%d", id, n)
+	}
+}
+
+func (s *State) updateSubscription(e Entry, cmd UpdateSubscription) (*State, []Outcome, error) {
+	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	if err != nil {
+		return nil, nil, err
+	}
+	def := cmd.Subscription
+	old, ok := d.SubscriptionByID(def.ID)
+	switch {
+	case !ok:
+		return nil, nil, &SubscriptionMissingError{ID: def.ID}
+	case old.Etag != def.Etag:
+		return nil, nil, &SubscriptionConflictError{Name: old.Name}
+	}
+	t := d.Task(old.Task())
+	if !old.SameDefinition(def) || len(cmd.Restart) > 0 {
+		def.Etag = e.Index
+		d.removeSubscription(e, old)
+		if err := d.addSubscription(e, def); err != nil {
+			return nil, nil, err
+		}
+	}
+	if def.Name != old.Name {
+		t.TaskName, t.Term, t.Holder, t.Sequence = def.Task(), e.Index, "", 0
+	}
+	if err := d.changeTask(e, t, ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign, Restart: cmd.Restart}); err != nil {
+		return nil, nil, err
+	}
+	return s.with(d), done(def.Name), nil
+}
+
+func (s *State) deleteSubscription(e Entry, cmd DeleteSubscription) (*State, []Outcome, error) {
+	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	if err != nil {
+		return nil, nil, err
+	}
+	old, ok := d.SubscriptionByID(cmd.ID)
+	if !ok {
+		return nil, nil, &SubscriptionMissingError{ID: cmd.ID}
+	}
+	d.removeSubscription(e, old)
+	return s.with(d), done(old.Name), nil
+}
+
+// addSubscription stores a definition, without its task, in a Database that nobody else has yet.
+func (d *Database) addSubscription(e Entry, def Subscription) error {
+	if err := def.Check(); err != nil {
+		return err
+	}
+	i, taken := d.findSubscription(def.Name)
+	queryBytes := len(def.Query)
+	for j := range d.Subscriptions {
+		queryBytes += len(d.Subscriptions[j].Query)
+	}
+	switch {
+	case taken:
+		return &SubscriptionExistsError{Name: d.Subscriptions[i].Name}
+	case len(d.Subscriptions) >= SubscriptionsMax:
+		return &InvalidCommandError{Field: "Subscription", Why: fmt.Sprintf("a database has at most %d subscriptions", SubscriptionsMax)}
+	case queryBytes > allQueriesBytesMax:
+		return &InvalidCommandError{Field: "Query", Why: fmt.Sprintf("the queries of a database's subscriptions have at most %d bytes together", allQueriesBytesMax)}
+	}
+	d.Subscriptions, d.SubscriptionsEtag = slices.Concat(d.Subscriptions[:i], []Subscription{def}, d.Subscriptions[i:]), e.Index
+	return nil
+}
+
+// removeSubscription takes a definition and its task out of a Database that has its own tasks.
+func (d *Database) removeSubscription(e Entry, def Subscription) {
+	i, _ := d.findSubscription(def.Name)
+	d.Subscriptions, d.SubscriptionsEtag = slices.Concat(d.Subscriptions[:i], d.Subscriptions[i+1:]), e.Index
+	if i, ok := d.findTask(def.Task()); ok {
+		d.Tasks = slices.Delete(d.Tasks, i, i+1)
+	}
+}
+
+// isGone tells whether a task is that of a subscription which the database does not have. A late command must not bring its row back.
+func (d *Database) isGone(name TaskName) bool {
+	if name.Kind != SubscriptionKind {
+		return false
+	}
+	def, ok := d.Subscription(name.Name)
+	return !ok || def.Name != name.Name
+}
+
+// SubscriptionMissingError reports a subscription that a database does not have.
+type SubscriptionMissingError struct {
+	Name string
+	ID   uint64 // 0: it was asked for by its name
+}
+
+// Kind implements the fault package's contract.
+func (e *SubscriptionMissingError) Kind() fault.Kind { return fault.NotFound }
+
+func (e *SubscriptionMissingError) Error() string {
+	if e.ID != 0 {
+		return fmt.Sprintf("subscription with ID %d does not exist", e.ID)
+	}
+	return fmt.Sprintf("subscription %q does not exist", e.Name)
+}
+
+// SubscriptionExistsError reports a name that is taken, perhaps in another case.
+type SubscriptionExistsError struct{ Name string }
+
+// Kind implements the fault package's contract.
+func (e *SubscriptionExistsError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *SubscriptionExistsError) Error() string {
+	return fmt.Sprintf("subscription %q already exists: update it, or choose another name", e.Name)
+}
+
+// SubscriptionConflictError reports a definition that has changed since the caller read it.
+type SubscriptionConflictError struct{ Name string }
+
+// Kind implements the fault package's contract.
+func (e *SubscriptionConflictError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *SubscriptionConflictError) Error() string {
+	return fmt.Sprintf("subscription %q was changed by another request at the same time: try again", e.Name)
+}
