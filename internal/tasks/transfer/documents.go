@@ -1,6 +1,8 @@
 package transfer
 
 import (
+	"strings"
+
 	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -20,7 +22,7 @@ func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d 
 				return false, err
 			}
 			e.visit.seen++
-			if !e.ofAny.Keep(dump.Documents, d.Data) {
+			if !e.ofAny.Keep(dump.Documents, d.Data) || isFailedDelivery(d.Collection) {
 				if kind == dump.Documents {
 					e.tally.counts[kind].SkippedCount++
 				}
@@ -33,6 +35,11 @@ func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d 
 		}
 		return false, nil
 	})
+}
+
+// isFailedDelivery tells the retries and dead letters of tasks, which no file carries: they name their task by an ID that is another task's in another cluster.
+func isFailedDelivery(collection string) bool {
+	return strings.EqualFold(collection, docstore.FailedDeliveriesCollection)
 }
 
 func (e *exporter) documents() error {
@@ -106,7 +113,7 @@ func (e *exporter) tombstones() error {
 				return false, nil
 			}
 			e.visit.seen++
-			if text := appendTombstone(nil, &t); e.takes(dump.Tombstones, text) {
+			if text := appendTombstone(nil, &t); !isFailedDelivery(t.Collection) && e.takes(dump.Tombstones, text) {
 				e.visit.add(func(dst []byte) []byte { return append(dst, text...) })
 			}
 			if after = t.Etag; e.visit.full() {

@@ -88,6 +88,10 @@ func (m *importer) takeDocument(ctx context.Context, doc jsondoc.Doc, e *entry) 
 		}
 	}
 	meta, _ := doc.Root().Field("@metadata")
+	if isFailedDelivery(textOf(meta, "@collection")) {
+		m.batch.counts[dump.Documents].SkippedCount++
+		return nil
+	}
 	flags := docstore.ParseFlags(textOf(meta, "@flags"))
 	cmd := &database.Restore{In: bundle.Restored{
 		Put: docstore.Put{

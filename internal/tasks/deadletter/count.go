@@ -1,0 +1,66 @@
+package deadletter
+
+import (
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Counts says how many entries a task has.
+type Counts struct{ Retrying, Dead int }
+
+// Count looks at each entry of the task. Whoever asks again and again keeps a Counter.
+func (l List) Count(tx storage.Tx) (c Counts, err error) {
+	for d, err := range l.documents(tx) {
+		if err != nil {
+			return Counts{}, err
+		}
+		switch stateOf(&d) {
+		case Retrying:
+			c.Retrying++
+		case Dead:
+			c.Dead++
+		case AnyState:
+		}
+	}
+	return c, nil
+}
+
+// Counter remembers counts while the entries stay as they are. The zero value is ready, and any number of goroutines may use it.
+type Counter struct {
+	mu   sync.Mutex // guards last
+	last counted
+}
+
+type counted struct {
+	list   List
+	etag   int64
+	counts Counts
+}
+
+// Count is List.Count on the newest snapshot.
+func (c *Counter) Count(l List) (Counts, error) {
+	c.mu.Lock()
+	last := c.last
+	c.mu.Unlock()
+	err := l.DB.View(func(tx *storage.ReadTx) (err error) {
+		changed := last.list != l
+		if !changed {
+			changed, err = l.changed(tx, last.etag)
+		}
+		if changed && err == nil {
+			last.counts, err = l.Count(tx)
+		}
+		if last.list = l; err == nil {
+			last.etag, err = l.DB.Store().LastEtag(tx)
+		}
+		return err
+	})
+	if err != nil {
+		return Counts{}, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.last = last
+	return last.counts, nil
+}

@@ -1,0 +1,249 @@
+package deadletter_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+	"unicode/utf8"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/database/databasetest"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+)
+
+var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+
+func open(t *testing.T) (*databasetest.DB, deadletter.List) {
+	t.Helper()
+	db := databasetest.Open(t, noon)
+	t.Cleanup(db.MustClose)
+	return db, deadletter.List{DB: db.DB, Task: 7}
+}
+
+func dead(id string) deadletter.Entry {
+	return deadletter.Entry{ID: id, ChangeVector: "A:1-x", Tries: 3, Error: "boom", FailedAt: noon, Dead: true}
+}
+
+func retrying(id string) deadletter.Entry {
+	return deadletter.Entry{ID: id, ChangeVector: "A:1-x", Tries: 1, Error: "boom", FailedAt: noon, NextTry: noon.Add(time.Hour)}
+}
+
+func record(db *databasetest.DB, task uint64, entries ...deadletter.Entry) {
+	db.MustDo(&deadletter.Record{Task: task, Put: entries})
+}
+
+// wantPage compares all entries, as ID:state:tries, the last written first.
+func wantPage(t *testing.T, db *databasetest.DB, l deadletter.List, want string) {
+	t.Helper()
+	db.MustView(func(tx *storage.ReadTx) error {
+		page, total, err := l.Page(tx, deadletter.AnyState, 0, 100)
+		var got []string
+		for _, e := range page {
+			got = append(got, fmt.Sprintf("%s:%s:%d", e.ID, e.State(), e.Tries))
+		}
+		if text := strings.Join(got, " "); text != want || total != len(page) {
+			t.Errorf("got %q of %d, want %q", text, total, want)
+		}
+		return err
+	})
+}
+
+func lastEtag(db *databasetest.DB) (etag int64) {
+	db.MustView(func(tx *storage.ReadTx) (err error) {
+		etag, err = db.Store().LastEtag(tx)
+		return err
+	})
+	return etag
+}
+
+func TestRecord_KeepsAnEntryForAnyID(t *testing.T) {
+	db, l := open(t)
+	want := retrying(strings.Repeat("Ü", docstore.IDBytesMax/2-1) + `"/`)
+	want.OrderingKey, want.Etag = `"customers/1"`, 1
+	record(db, 7, want)
+	record(db, 7, want) // writes nothing
+	long := dead("long")
+	long.Error = "x" + strings.Repeat("é", 5000)
+	record(db, 7, long)
+	db.MustView(func(tx *storage.ReadTx) error {
+		got, _, err := l.Get(tx, deadletter.Key{ID: strings.ToLower(want.ID)})
+		if diff := cmp.Diff(got, want); diff != "" {
+			t.Error(diff)
+		}
+		if got, _, _ = l.Get(tx, long.Key()); len(got.Error) > deadletter.ErrorBytesMax || !utf8.ValidString(got.Error) || !strings.HasSuffix(got.Error, "é…") {
+			t.Errorf("error of %d bytes: %q", len(got.Error), got.Error)
+		}
+		return err
+	})
+	db.MustDo(&deadletter.Record{Task: 7, Remove: []deadletter.Key{want.Key(), {ID: "none"}}})
+	wantPage(t, db, l, "long:Dead:3")
+}
+
+func TestList_RetriesAndDiscards(t *testing.T) {
+	db, l := open(t)
+	first, second := dead("r"), dead("r")
+	first.Revision, second.Revision, second.ChangeVector = true, true, "A:2-x"
+	record(db, 7, dead("a"), retrying("b"), dead("c"), retrying("d"), first, second)
+	record(db, 70, dead("a"))
+	var counter deadletter.Counter
+	step := func(n int, err error) func(int, deadletter.Counts) {
+		return func(want int, wantCounts deadletter.Counts) {
+			t.Helper()
+			counts, countErr := counter.Count(l)
+			if n != want || counts != wantCounts || err != nil || countErr != nil {
+				t.Errorf("changed %d, left %v (%v, %v), want %d and %v", n, counts, err, countErr, want, wantCounts)
+			}
+		}
+	}
+	step(l.Discard(t.Context(), deadletter.Selection{}))(0, deadletter.Counts{Retrying: 2, Dead: 4})
+	step(l.Discard(t.Context(), deadletter.Selection{IDs: []string{"R", "r", "d", "none"}}))(3, deadletter.Counts{Retrying: 1, Dead: 2})
+	step(l.Retry(t.Context(), deadletter.Selection{IDs: []string{"a"}}, noon))(1, deadletter.Counts{Retrying: 2, Dead: 1})
+	wantPage(t, db, l, "a:Retrying:0 c:Dead:3 b:Retrying:1")
+	step(l.Discard(t.Context(), deadletter.Selection{All: true}))(1, deadletter.Counts{Retrying: 2})
+	wantPage(t, db, deadletter.List{DB: db.DB, Task: 70}, "a:Dead:3")
+}
+
+func TestList_GoesBeyondOneTransaction(t *testing.T) {
+	db, l := open(t)
+	var entries []deadletter.Entry
+	for i := range 600 {
+		entries = append(entries, dead(fmt.Sprint("orders/", i)))
+	}
+	record(db, 7, entries...)
+	record(db, 70, dead("kept"))
+	record(db, 8, dead("gone"))
+	db.MustPut("@failed-deliveries/7/mine", `{"@metadata":{"@collection":"Notes"}}`)
+	db.MustPut("@failed-deliveries/007", `{}`)
+	if n, err := l.Retry(t.Context(), deadletter.Selection{All: true}, noon); n != 600 || err != nil {
+		t.Errorf("retried %d, %v", n, err)
+	}
+	if n, err := deadletter.Sweep(t.Context(), db.DB, func(task uint64) bool { return task != 70 }); n != 601 || err != nil {
+		t.Errorf("swept %d, %v", n, err)
+	}
+	wantPage(t, db, l, "")
+	wantPage(t, db, deadletter.List{DB: db.DB, Task: 70}, "kept:Dead:3")
+}
+
+func TestAwait_WakesForItsTaskOnly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		db, l := open(t)
+		record(db, 7, dead("a"), dead("b"))
+		after, woke := lastEtag(db), make(chan error, 1)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go func() { woke <- l.Await(ctx, after) }()
+		db.MustPut("orders/1", `{}`)
+		record(db, 8, dead("a"))
+		if synctest.Wait(); len(woke) > 0 {
+			t.Fatal("woken by others")
+		}
+		if _, err := l.Retry(ctx, deadletter.Selection{IDs: []string{"b"}}, noon); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-woke; err != nil {
+			t.Fatal(err)
+		}
+		db.MustView(func(tx *storage.ReadTx) error {
+			var got []string
+			for e, err := range l.Since(tx, after) {
+				got = append(got, fmt.Sprint(e.ID, e.NextTry.Equal(noon), err))
+			}
+			if diff := cmp.Diff(got, []string{"btrue <nil>"}); diff != "" {
+				t.Error(diff)
+			}
+			return nil
+		})
+	})
+}
+
+// applied is a version that another replica has written.
+type applied docstore.Incoming
+
+func (a *applied) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	_, err := store.Documents().Apply(tx, docstore.Incoming(*a), nil)
+	return err
+}
+
+func (a *applied) SizeBytes() int { return len(a.Data) }
+
+// stored returns the only document of the database.
+func stored(db *databasetest.DB) (id, text string) {
+	db.MustView(func(tx *storage.ReadTx) error {
+		for d := range db.Store().ByID(tx, "") {
+			id, text = d.ID, string(d.Data.Root().Raw())
+		}
+		return nil
+	})
+	return id, text
+}
+
+func TestEntries_HaveNoConflictsAndNoRevisions(t *testing.T) {
+	db, l := open(t)
+	db.Store().Documents().SetKeptConflicts(&docstore.KeptConflicts{All: true})
+	db.Store().Documents().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	record(db, 7, dead("a"))
+	id, text := stored(db)
+	data, err := jsondoc.Parse([]byte(strings.Replace(text, `"Tries":3`, `"Tries":4`, 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	db.MustDo(&applied{ID: id, ChangeVector: "B:1-BBBBBBBBBBBBBBBBBBBBBB", At: noon.Add(time.Second), Data: data})
+	wantPage(t, db, l, "a:Dead:4")
+	db.MustDo(&applied{ID: id, ChangeVector: "C:1-CCCCCCCCCCCCCCCCCCCCCC", At: noon.Add(time.Minute), Collection: deadletter.Collection})
+	wantPage(t, db, l, "")
+	db.MustView(func(tx *storage.ReadTx) error {
+		stats, err := db.Store().Documents().Stats(tx)
+		if stats.Revisions != 0 || stats.Conflicts != 0 {
+			t.Errorf("%d revisions, %d conflicts", stats.Revisions, stats.Conflicts)
+		}
+		return err
+	})
+}
+
+func TestRecord_ReplacesAStrayDocument(t *testing.T) {
+	db, l := open(t)
+	record(db, 7, dead("a"))
+	id, _ := stored(db)
+	for _, text := range []string{`{"Id":"a","State":"Dead"}`, `{"Id":7,"State":[],"@metadata":{"@collection":"@failed-deliveries"}}`, `{"@metadata":{"@collection":"@failed-deliveries"}}`} {
+		db.MustDo(&database.Delete{ID: id})
+		db.MustPut(id, text)
+		wantPage(t, db, l, "")
+		record(db, 7, dead("a"))
+		wantPage(t, db, l, "a:Dead:3")
+	}
+}
+
+// BenchmarkList is what the status and the first page cost with 100,000 entries.
+func BenchmarkList(b *testing.B) {
+	db := databasetest.Open(b, noon)
+	defer db.MustClose()
+	for i := range 100 {
+		entries := make([]deadletter.Entry, 1000)
+		for k := range entries {
+			entries[k] = dead(fmt.Sprint("orders/", i*1000+k))
+		}
+		record(db, 7, entries...)
+	}
+	l := deadletter.List{DB: db.DB, Task: 7}
+	for name, read := range map[string]func(*storage.ReadTx) error{
+		"count": func(tx *storage.ReadTx) error { _, err := l.Count(tx); return err },
+		"page":  func(tx *storage.ReadTx) error { _, _, err := l.Page(tx, deadletter.Dead, 0, 100); return err },
+	} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				if err := db.View(read); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,96 @@
+package deadletter
+
+import (
+	"context"
+	"iter"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// List is the entries of one task in one database. It holds nothing itself, so any number of goroutines may use it. Entries that it returns lie in memory of their own.
+type List struct {
+	DB   *database.DB
+	Task uint64
+}
+
+// Get returns one entry.
+func (l List) Get(tx storage.Tx, key Key) (Entry, bool, error) {
+	d, ok, err := l.DB.Store().Get(tx, storedID(l.Task, key))
+	if err != nil || !ok {
+		return Entry{}, false, err
+	}
+	e, ok := decode(l.Task, &d)
+	return e, ok, nil
+}
+
+// IsEmpty tells with one lookup that there is no need to call Get for each document.
+func (l List) IsEmpty(tx storage.Tx) (bool, error) {
+	for _, err := range l.documents(tx) {
+		return false, err
+	}
+	return true, nil
+}
+
+// All yields the entries in a state, in no useful order. It reads none of other tasks.
+func (l List) All(tx storage.Tx, state State) iter.Seq2[Entry, error] {
+	return l.entries(l.documents(tx), state)
+}
+
+// Since yields the entries that were written after an etag of this replica, oldest first: by the owner, or by a retry on any node. Removed ones are not told, so Get an entry again when it is due.
+// It passes over what other tasks have written since then: begin with All, and go on from the last etag of that snapshot.
+func (l List) Since(tx storage.Tx, after int64) iter.Seq2[Entry, error] {
+	return l.entries(l.DB.Store().InCollection(tx, Collection, after), AnyState)
+}
+
+// Await returns when an entry of the task may have been written or removed after an etag of this replica. That may be at once. Errors are those of ctx, and *database.ClosedError.
+func (l List) Await(ctx context.Context, after int64) error {
+	for {
+		last, err := l.DB.Await(ctx, after)
+		if err != nil {
+			return err
+		}
+		changed := false
+		err = l.DB.View(func(tx *storage.ReadTx) (err error) {
+			changed, err = l.changed(tx, after)
+			return err
+		})
+		if changed || err != nil {
+			return err
+		}
+		after = last
+	}
+}
+
+// changed may say yes although nothing has.
+func (l List) changed(tx storage.Tx, after int64) (bool, error) {
+	store := l.DB.Store().Documents()
+	if changed, err := store.CollectionChanged(tx, Collection, after); !changed || err != nil {
+		return false, err
+	}
+	return store.PrefixChanged(tx, taskPrefix(l.Task), after, changesLookedAtMax)
+}
+
+func (l List) documents(tx storage.Tx) iter.Seq2[docstore.Document, error] {
+	return l.DB.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: taskPrefix(l.Task)})
+}
+
+func (l List) entries(documents iter.Seq2[docstore.Document, error], state State) iter.Seq2[Entry, error] {
+	prefix := taskPrefix(l.Task)
+	return func(yield func(Entry, error) bool) {
+		for d, err := range documents {
+			if err != nil {
+				yield(Entry{}, err)
+				return
+			}
+			if !strings.HasPrefix(d.ID, prefix) || state != AnyState && stateOf(&d) != state {
+				continue
+			}
+			if e, ok := decode(l.Task, &d); ok && !yield(e, nil) {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,37 @@
+package deadletter
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Page returns at most size entries in a state, without the first start ones, and how many there are in all. The one that was written last comes first.
+func (l List) Page(tx storage.Tx, state State, start, size int) (page []Entry, total int, err error) {
+	type place struct {
+		written, etag int64
+		id            string
+	}
+	var places []place
+	for d, err := range l.documents(tx) {
+		if err != nil {
+			return nil, 0, err
+		}
+		if is := stateOf(&d); is != AnyState && (state == AnyState || is == state) {
+			places = append(places, place{d.LastModified.UnixNano(), d.Etag, d.ID})
+		}
+	}
+	slices.SortFunc(places, func(a, b place) int { return cmp.Or(cmp.Compare(b.written, a.written), cmp.Compare(b.etag, a.etag)) })
+	rest := places[min(start, len(places)):]
+	for _, p := range rest[:min(size, len(rest))] {
+		d, _, err := l.DB.Store().Get(tx, p.id)
+		if err != nil {
+			return nil, 0, err
+		}
+		if e, ok := decode(l.Task, &d); ok {
+			page = append(page, e)
+		}
+	}
+	return page, len(places), nil
+}
