@@ -35,6 +35,7 @@ type call struct {
 	after       string      // the node must have the writes up to this position
 	write       *writeID    // lets a call whose effect is once be sent again; nil: it is not
 	probe       bool        // it only asks for a sign of life, and must not wait for anything
+	noRedirect  bool        // a redirect is a response, even if the caller's HTTP client follows them
 	node        string      // address of the only node that knows the answer; empty: any
 	header      http.Header // what else the head says
 }

@@ -83,14 +83,7 @@ func (s *Store) Changes(ctx context.Context, watches ...Watch) iter.Seq2[Change,
 		}
 		ctx, cancel := context.WithCancelCause(ctx)
 		defer cancel(nil)
-		started := s.tasks.start(func(stop context.Context) {
-			select {
-			case <-stop.Done():
-				cancel(ErrClosed)
-			case <-ctx.Done():
-			}
-		})
-		if !started {
+		if !s.endWithStore(ctx.Done(), cancel) {
 			yield(Change{}, ErrClosed)
 			return
 		}

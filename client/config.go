@@ -84,8 +84,8 @@ func (c Config) onlyTLS() bool {
 
 func isTLS(url string) bool { return len(url) >= 8 && strings.EqualFold(url[:8], "https://") }
 
-// ownHTTPClient is what a store uses that was given none. A node never redirects: what does is not one, and shall not get
-// documents.
+// ownHTTPClient is what a store uses that was given none. It follows no redirects: only the nodes of the topology shall get
+// documents and credentials.
 func ownHTTPClient(config *tls.Config) *http.Client {
 	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: idleConnsPerNode, ForceAttemptHTTP2: true,
@@ -93,8 +93,7 @@ func ownHTTPClient(config *tls.Config) *http.Client {
 	if config != nil {
 		transport.TLSClientConfig = config.Clone()
 	}
-	return &http.Client{
-		Transport:     transport,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
+	return &http.Client{Transport: transport, CheckRedirect: followNoRedirect}
 }
+
+func followNoRedirect(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }

@@ -14,6 +14,9 @@
 // What belongs to a document has a value of its own that a session makes: Attachments, Counters, TimeSeries. What they write, and patches, are acts
 // (act.go): noted, and sent behind the documents of a save.
 //
+// Subscriptions (subscriptions.go) are durable feeds of documents. Consume (worker.go) is their worker: it finds the owner (worker_search.go), reads its
+// stream (worker_connection.go, worker_lines.go), and hands each Batch to a handler.
+//
 // Things that are looked for and not there are answers (ok is false, a nil entry in a map), never errors. Errors of the server are typed, see
 // errors.go; all of them hold a *ServerError. Optimistic concurrency is on: what somebody else has changed meanwhile is not
 // overwritten, SaveChanges gives a *ConcurrencyError. Store.Transact (transact.go) also guards what was only read, on one snapshot.
@@ -23,4 +26,5 @@
 //
 // Goroutines: one for each node that failed, which asks until it is well again, one for a refresh of the topology on its way, one
 // for each snapshot that is being given back, for each BulkInsert, and for each loop over Store.Changes. Store.Close ends them and waits.
+// Consume has two of its own while it is connected, which read the stream and watch for silence.
 package client

@@ -69,7 +69,13 @@ func (s *Store) do(ctx context.Context, c *call) (*answer, error) {
 }
 
 // withBody runs send with the body of req where that is an upload. Nobody reads of it when withBody has returned.
-func (s *Store) withBody(req *http.Request, u *upload) (*http.Response, error) {
+func (s *Store) withBody(req *http.Request, c *call) (*http.Response, error) {
+	if c.noRedirect {
+		direct := *s.config.HTTPClient
+		direct.CheckRedirect = followNoRedirect
+		return direct.Do(req)
+	}
+	u := c.upload
 	if u == nil {
 		return s.config.HTTPClient.Do(req)
 	}

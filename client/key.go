@@ -139,7 +139,7 @@ func (e *loginError) Unwrap() error { return e.err }
 // send sends the request of c, with a token if the store has a key. A probe must not wait for a login, and needs none.
 func (s *Store) send(req *http.Request, c *call) (*http.Response, error) {
 	if s.keys == nil || c.probe {
-		return s.withBody(req, c.upload)
+		return s.withBody(req, c)
 	}
-	return s.keys.send(req, func(req *http.Request) (*http.Response, error) { return s.withBody(req, c.upload) }, c.upload == nil || c.upload.rewinds)
+	return s.keys.send(req, func(req *http.Request) (*http.Response, error) { return s.withBody(req, c) }, c.upload == nil || c.upload.rewinds)
 }

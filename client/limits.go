@@ -89,6 +89,33 @@ const (
 	lockLeaseMin     = 100 * time.Millisecond
 	lockPollMax      = 500 * time.Millisecond
 
+	// A worker without a connection asks all nodes, then pauses for a tenth of the time that it has been searching, within these bounds: a failover takes less
+	// than a second, and an outage must not be flooded.
+	workerPauseMin = 25 * time.Millisecond
+	workerPauseMax = 2 * time.Second
+	// workerConnectTimeout bounds how long one node may hold a worker that does not wait for another one.
+	workerConnectTimeout = 10 * time.Second
+	// Servers send a heartbeat each second. After heartbeatLate without one, the node is probed.
+	heartbeatLate = 1250 * time.Millisecond
+	// silentSkip is how long a worker does not try a node that was silent: other nodes name it as the owner until they notice too.
+	silentSkip = 2 * time.Second
+	// ghostMax is how long a server may take to notice that a worker's last connection is gone, and refuse its next one as in use.
+	ghostMax = 10 * time.Second
+	// lastAckTimeout is how long a worker whose context has ended tries to acknowledge the batch that it has handled.
+	lastAckTimeout = 5 * time.Second
+	// closingWait is how long a worker whose acknowledgement was refused waits for the last line of the stream, which says why.
+	closingWait = 200 * time.Millisecond
+
+	// A worker reads into buffers that its items keep. They grow from chunkBytesMin to chunkBytesMax, so an idle worker needs little memory.
+	chunkBytesMin = 4 << 10
+	chunkBytesMax = 256 << 10
+	// decodeCountMin is how many items are worth a goroutine.
+	decodeCountMin = 64
+	// failureBytesMax is how much of the error of a failed item is sent.
+	failureBytesMax = 4 << 10
+	// subscriptionsPerPage is how many List asks for at a time.
+	subscriptionsPerPage = 1024
+
 	// idleConnsPerNode is how many connections to one node are kept open for later requests.
 	idleConnsPerNode = 64
 )

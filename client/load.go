@@ -129,6 +129,7 @@ func (s *Session) unknown(ids []string) []string {
 	var list []string
 	seen := map[string]bool{}
 	for _, id := range ids {
+		s.takeHeld(id)
 		key := idKey(id)
 		_, tracked := s.byID[key]
 		_, included := s.included[key]

@@ -56,6 +56,9 @@ func serverError(status int, header http.Header, text []byte, url, node string) 
 	if database := header.Get("Database-Missing"); database != "" {
 		return &DatabaseMissingError{ServerError: e, Database: database}
 	}
+	if status == http.StatusTemporaryRedirect {
+		return &movedError{e, header.Get("Location")}
+	}
 	if typed := byClass(e, body); typed != nil {
 		return typed
 	}
@@ -104,7 +107,7 @@ func byClass(e *ServerError, body errorBody) error {
 	case "AuthorizationException", "AuthenticationException", "SecurityException":
 		return &AuthorizationError{e}
 	}
-	return nil
+	return bySubscriptionClass(e)
 }
 
 func concurrencyError(e *ServerError, body errorBody) error {

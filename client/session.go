@@ -26,6 +26,7 @@ type Session struct {
 	byID     map[string]*entity      // by idKey; those whose id the server will complete are not in it
 	byDoc    map[any]*entity         // by pointer
 	included map[string]*rawDocument // came beside others, not handed out yet; nil: known to be missing
+	held     heldDocuments           // includes of the batch that the session was opened on
 	deletes  []deletion              // of documents that are not tracked
 	acts     []*act                  // what shall happen beside documents, in the order of the calls
 	snapshot *snapshot               // what is read; nil: the newest state, each time
@@ -55,7 +56,7 @@ type deletion struct {
 // Clear forgets all documents, and all that was to be done.
 func (s *Session) Clear() {
 	s.entities, s.deletes, s.acts = nil, nil, nil
-	s.pending = pendingSave{}
+	s.pending, s.held = pendingSave{}, heldDocuments{}
 	s.byID, s.byDoc = map[string]*entity{}, map[any]*entity{}
 	s.included = map[string]*rawDocument{}
 }
@@ -132,6 +133,9 @@ func (s *Session) Evict(doc any) error {
 
 func (s *Session) untrack(e *entity) {
 	delete(s.byDoc, e.doc)
+	if s.held.taken != nil {
+		s.held.taken[idKey(e.id)] = true
+	}
 	if s.byID[idKey(e.id)] == e {
 		delete(s.byID, idKey(e.id))
 	}

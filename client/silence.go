@@ -18,7 +18,7 @@ var errSilent = errors.New("the node or its disk does not respond, while other n
 
 // watchedAttempt is attempt that ends when n turns out to be silent.
 func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*answer, error) {
-	if s.config.FailoverTimeout < 0 || len(s.nodes.topology().nodes) < 2 {
+	if !s.failsOver() {
 		return s.attempt(ctx, n, c)
 	}
 	watched, cancel := context.WithCancelCause(ctx)
@@ -42,6 +42,11 @@ func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*answer, e
 	}
 	cancel(nil)
 	return a, err
+}
+
+// failsOver tells whether a silent node is left for another one.
+func (s *Store) failsOver() bool {
+	return s.config.FailoverTimeout >= 0 && len(s.nodes.topology().nodes) > 1
 }
 
 // watchedStream ends the watch of a request with its body.

@@ -182,6 +182,10 @@ func parseEntry(text json.RawMessage) (Entry, error) {
 	if err := json.Unmarshal(text, &w); err != nil {
 		return Entry{}, err
 	}
+	return w.entry(), nil
+}
+
+func (w seriesEntry) entry() Entry {
 	e := Entry{At: w.Timestamp, Values: make([]float64, len(w.Values))}
 	for i, v := range w.Values {
 		e.Values[i] = float64(v)
@@ -189,7 +193,7 @@ func parseEntry(text json.RawMessage) (Entry, error) {
 	if w.Tag != nil {
 		e.Tag = *w.Tag
 	}
-	return e, nil
+	return e
 }
 
 // Point is an Entry whose values have names: the fields of T, a struct of float64 fields, in their order.

@@ -1,0 +1,151 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+)
+
+var errConnectTimeout = errors.New("the node has not accepted the worker in time")
+
+// search asks the nodes, round after round, until the owner accepts the worker.
+func (w *worker) search(ctx context.Context) (*connection, error) {
+	begun, reported := time.Now(), time.Now()
+	for {
+		c, err := w.round(ctx)
+		switch limit := w.options.GiveUpAfter; {
+		case err == nil:
+			return c, nil
+		case ctx.Err() != nil:
+			return nil, context.Cause(ctx)
+		case endsWorker(err), limit > 0 && time.Since(begun) >= limit:
+			return nil, err
+		}
+		if time.Since(reported) >= workerPauseMax { // a failover is over before that
+			reported = time.Now()
+			w.store.refreshInBackground()
+			w.report(err)
+		}
+		if sleep(ctx, min(max(time.Since(begun)/10, workerPauseMin), workerPauseMax)) != nil {
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// round asks each node once, the supposed owner first. It does not stop at a node that names a dead owner: that node may be cut off from the others.
+func (w *worker) round(ctx context.Context) (*connection, error) {
+	if err := w.store.needTopology(ctx); err != nil {
+		return nil, err
+	}
+	down := &NodesDownError{}
+	var asked []string
+	for address, at := range w.silent {
+		if time.Since(at) < silentSkip {
+			asked, down.Failures = append(asked, address), append(down.Failures, NodeFailure{address, errSilent})
+		}
+	}
+	for ctx.Err() == nil {
+		n, ok := w.store.nodes.next(route{prefer: w.owner}, asked)
+		if !ok {
+			break
+		}
+		asked = append(asked, n.url)
+		c, err := w.connect(ctx, n)
+		if err == nil {
+			w.owner = n.url
+			w.store.nodes.recover(n.url)
+			return c, nil
+		}
+		ownGhost := is[*SubscriptionInUseError](err) && !w.lostAt.IsZero() && time.Since(w.lostAt) < ghostMax
+		if ctx.Err() != nil || endsWorker(err) && !ownGhost {
+			return nil, err
+		}
+		w.noteFailure(n, err)
+		down.Failures = append(down.Failures, NodeFailure{n.url, err})
+	}
+	return nil, down
+}
+
+// noteFailure learns from an error of n which node to ask next.
+func (w *worker) noteFailure(n node, err error) {
+	if moved, ok := errors.AsType[*movedError](err); ok {
+		w.follow(moved.to)
+		return
+	}
+	if errors.Is(err, errSilent) {
+		w.silent[n.url] = time.Now()
+	}
+	if e, ok := errors.AsType[*ServerError](err); !ok {
+		w.store.nodeFailed(n)
+	} else if e.Status == http.StatusGone {
+		w.store.refreshInBackground()
+	}
+}
+
+// follow prefers the node of the topology that address belongs to. No other address ever gets a request, and with it credentials.
+func (w *worker) follow(address string) {
+	if address == "" {
+		return
+	}
+	for _, n := range w.store.nodes.topology().nodes {
+		if strings.HasPrefix(strings.ToLower(address)+"/", strings.ToLower(n.url)+"/") {
+			w.owner = n.url
+			return
+		}
+	}
+	w.store.refreshInBackground()
+}
+
+// connect asks one node for the stream. The stream outlives ctx, so that a batch that has been handled can still be acknowledged.
+func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
+	streaming, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
+	patience := time.Duration(0)
+	if w.options.Strategy == WaitForFree { // it may wait for days: probe less often
+		patience = silentSkip
+	} else {
+		defer time.AfterFunc(workerConnectTimeout, func() { cancel(errConnectTimeout) }).Stop()
+	}
+	defer w.store.watchOwner(n, patience, cancel)()
+	a, err := w.store.attempt(streaming, n, &call{
+		method: http.MethodPost, path: "/subscriptions/stream", query: w.query(), effect: repeatable, stream: true, noRedirect: true,
+		header: http.Header{"Accept-Encoding": {"identity"}},
+	})
+	if err != nil {
+		if streaming.Err() != nil {
+			err = context.Cause(streaming)
+		}
+		cancel(nil)
+		return nil, err
+	}
+	c := &connection{store: w.store, name: w.name, node: n, url: a.url, cancel: cancel}
+	c.start(streaming, a.stream)
+	return c, nil
+}
+
+func (w *worker) query() url.Values {
+	o := &w.options
+	query := url.Values{"name": {w.name}, "ack": {"explicit"}, "workerId": {o.ID}}
+	if o.Strategy != "" {
+		query.Set("strategy", string(o.Strategy))
+	}
+	if o.MaxDocs != 0 {
+		query.Set("maxDocs", strconv.Itoa(o.MaxDocs))
+	}
+	if o.CloseWhenNoDocsLeft {
+		query.Set("closeWhenNoDocsLeft", "true")
+	}
+	return query
+}
+
+// watchOwner is watchSilence where the store fails over at all.
+func (s *Store) watchOwner(n node, patience time.Duration, cancel context.CancelCauseFunc) (stop func()) {
+	if !s.failsOver() {
+		return func() {}
+	}
+	return s.watchSilence(n, patience, cancel)
+}
