@@ -9,7 +9,7 @@ import (
 // follow lets the unit's database do what a newer record says without being opened anew; one that is being opened will do so then.
 func (u *unit) follow(s *Server, decided *state.State, record *state.Database) {
 	code := u.code.Swap(decided.CodeEtag) // of analyzers that all databases have
-	if old := u.latest.Swap(record); old == nil || old.Etag != record.Etag || code != decided.CodeEtag {
+	if old := u.latest.Swap(record); old == nil || old.Etag != record.Etag || old.SubscriptionsEtag != record.SubscriptionsEtag || code != decided.CodeEtag {
 		u.configure(s)
 	}
 	u.ringValues()
@@ -73,5 +73,5 @@ func (u *unit) tell(s *Server) {
 		s.log.Error("failed to apply index definitions", "db", record.Name, "err", err)
 	}
 	u.link(s, record)
-	u.jobs.Follow(record.Field)
+	u.jobs.Follow(record.Field, record.Subscriptions...)
 }

@@ -107,33 +107,58 @@ func decisionEvents(before, now *state.State) (list []Event) {
 	return list
 }
 
-// taskEvents tells which tasks a node has taken over, which have lost their owner, and which were paused or resumed.
+// taskEvents tells which tasks a node has taken over, which have lost their owner, and which were paused or resumed. Where the same happens to many, it is one event.
 func taskEvents(before, now *state.State, was, d *state.Database) (list []Event) {
+	var kinds []Event // with what has happened as their text
+	names := map[Event][]string{}
 	for _, t := range d.Tasks {
-		about := func(severity eventlog.Severity, tag, what string) {
-			list = append(list, Event{Kind: TaskEvent, Severity: severity, Node: tag, Database: d.Name, Text: fmt.Sprintf("%s: task %s %s", d.Name, t.Name, what)})
+		old := was.Task(t.TaskName)
+		if now.SameOwnersAs(before) && old.Holder == t.Holder && old.Paused == t.Paused && old.Mentor == t.Mentor && old.Pinned == t.Pinned {
+			continue
 		}
-		old, owner := was.Task(t.TaskName), now.TaskOwner(d, *t)
-		switch {
-		case t.Paused && !old.Paused:
-			about(Info, "", "was paused")
-		case old.Paused && !t.Paused:
-			about(Info, "", "was resumed")
-		}
-		switch {
-		case t.Paused || len(now.Nodes) == 1:
-		case t.Holder != "" && t.Holder != old.Holder:
-			what := "runs on node " + t.Holder
-			if old.Holder != "" {
-				what = fmt.Sprintf("moved from node %s to node %s", old.Holder, t.Holder)
+		for _, e := range changesOfTask(before, now, was, d, old, *t) {
+			if names[e] = append(names[e], t.Name); len(names[e]) == 1 {
+				kinds = append(kinds, e)
 			}
-			if owner.Tag == t.Holder { // else it is about to move again
-				what += " (" + owner.Why + ")"
-			}
-			about(Info, t.Holder, what)
-		case owner.Tag == "" && old.Holder != "" && before.TaskOwner(was, old).Tag != "":
-			about(Warning, old.Holder, "has no owner: "+owner.Why)
 		}
+	}
+	for _, e := range kinds {
+		all, what := names[e], e.Text
+		if len(all) > taskEventsMax {
+			all = []string{fmt.Sprintf("%s, like %d others,", all[0], len(all)-1)}
+		}
+		for _, name := range all {
+			e.Text = fmt.Sprintf("%s: task %s %s", d.Name, name, what)
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
+// changesOfTask returns events whose texts lack their subject.
+func changesOfTask(before, now *state.State, was, d *state.Database, old, t state.Task) (list []Event) {
+	about := func(severity eventlog.Severity, tag, what string) {
+		list = append(list, Event{Kind: TaskEvent, Severity: severity, Node: tag, Database: d.Name, Text: what})
+	}
+	switch {
+	case t.Paused && !old.Paused:
+		about(Info, "", "was paused")
+	case old.Paused && !t.Paused:
+		about(Info, "", "was resumed")
+	}
+	switch owner := now.TaskOwner(d, t); {
+	case t.Paused || len(now.Nodes) == 1:
+	case t.Holder != "" && t.Holder != old.Holder:
+		what := "runs on node " + t.Holder
+		if old.Holder != "" {
+			what = fmt.Sprintf("moved from node %s to node %s", old.Holder, t.Holder)
+		}
+		if owner.Tag == t.Holder { // else it is about to move again
+			what += " (" + owner.Why + ")"
+		}
+		about(Info, t.Holder, what)
+	case owner.Tag == "" && old.Holder != "" && before.TaskOwner(was, old).Tag != "":
+		about(Warning, old.Holder, "has no owner: "+owner.Why)
 	}
 	return list
 }

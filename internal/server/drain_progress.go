@@ -184,7 +184,7 @@ func (s *Server) judgeReplica(ctx context.Context, p *DrainProgress, d *state.Da
 	}
 	now, jobs := s.cluster.State(), u.jobs.States()
 	for _, t := range d.Tasks {
-		runs := slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled }) // one that was switched off keeps its holder
+		runs := t.Kind == state.SubscriptionKind || slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled }) // one that was switched off keeps its holder
 		if next := now.TaskOwner(d, *t).Tag; runs && t.Holder == p.NodeTag && next != p.NodeTag && next != "" {
 			p.Waiting = append(p.Waiting, fmt.Sprintf("database %q: task %s is moving to node %s", d.Name, t.Name, next))
 		}

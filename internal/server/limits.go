@@ -56,6 +56,8 @@ const (
 	downNoticedAfter = 3 * time.Second
 	// keyWait is how long a new replica of an encrypted database waits for its key, before it reports that it has none and tries again later.
 	keyWait = 5 * time.Second
+	// taskEventsMax is of how many tasks the same is told one by one: thousands of subscriptions would push all else out of the event log.
+	taskEventsMax = 8
 	// infoBytesMax bounds what another node says of itself.
 	infoBytesMax = 64 << 10
 )

@@ -19,17 +19,21 @@ func (s *Server) reconcile(ctx context.Context) {
 			decided, changed = s.cluster.Changed()
 		}
 		s.follow(ctx, decided, work)
-		work, again = s.awaitReason(ctx, changed, retry.C)
+		work, again = s.awaitReason(ctx, decided, changed, retry.C)
 	}
 }
 
 // awaitReason waits for a reason to look again: the state changed, a database that could not be opened may open now, or
 // somebody wants work done on a closed one. It is false when ctx has ended.
-func (s *Server) awaitReason(ctx context.Context, changed <-chan struct{}, retry <-chan time.Time) (*offlineWork, bool) {
+func (s *Server) awaitReason(ctx context.Context, followed *state.State, changed <-chan struct{}, retry <-chan time.Time) (*offlineWork, bool) {
 	for {
 		select {
 		case <-changed:
-			return nil, true
+			var now *state.State
+			if now, changed = s.cluster.Changed(); !now.SameOwnersAs(followed) || !now.OnlyProgressSince(followed.Index) {
+				return nil, true
+			}
+			s.passOver(now.Index)
 		case <-s.bell:
 			return nil, true
 		case work := <-s.offlineWanted:
@@ -45,6 +49,13 @@ func (s *Server) awaitReason(ctx context.Context, changed <-chan struct{}, retry
 			return nil, false
 		}
 	}
+}
+
+// passOver publishes the same directory for a later State, in which only tasks have made progress: no unit looks at that.
+func (s *Server) passOver(index uint64) {
+	before := s.directory.Load()
+	s.directory.Store(&directory{index: index, units: before.units, forgotten: before.forgotten, next: make(chan struct{})})
+	close(before.next)
 }
 
 // follow publishes the directory of what is decided, and starts a unit for each database that has to change, and for work, if there is

@@ -34,16 +34,29 @@ func (u *unit) firstLive(own string) string {
 
 // Tasks returns how the tasks of a database stand. It never waits, and needs no replica on this node.
 func (s *Server) Tasks(now *state.State, d *state.Database) []job.TaskStatus {
+	u := s.openUnit(d)
+	if u == nil {
+		return job.Tasks(now, d)
+	}
+	list := u.jobs.Tasks(now, d)
+	for i := range list {
+		list[i] = u.jobs.WithLag(list[i])
+	}
+	return list
+}
+
+// openUnit returns the unit that has a database open on this node, or nil. It never waits.
+func (s *Server) openUnit(d *state.Database) *unit {
 	if u, ok := s.directory.Load().find(d.Name); ok && u.record.ID == d.ID {
 		select {
 		case <-u.settled:
 			if u.db != nil && !u.isClosed() {
-				return u.jobs.Tasks(now, d)
+				return u
 			}
 		default:
 		}
 	}
-	return job.Tasks(now, d)
+	return nil
 }
 
 // Task returns how one task stands. Errors: *state.DatabaseMissingError, *job.TaskMissingError.
@@ -53,7 +66,12 @@ func (s *Server) Task(database, name string) (job.TaskStatus, error) {
 	if err != nil {
 		return job.TaskStatus{}, err
 	}
-	return job.Find(s.Tasks(now, d), name)
+	u := s.openUnit(d)
+	if u == nil {
+		return job.Find(job.Tasks(now, d), name)
+	}
+	t, err := job.Find(u.jobs.Tasks(now, d), name)
+	return u.jobs.WithLag(t), err
 }
 
 // TaskChange is what an operator asks of a task. What is zero stays.

@@ -49,8 +49,14 @@ func Apply(s *State, e Entry) (*State, Result) {
 		return s.At(e.Index), result
 	}
 	next = next.At(e.Index)
-	if save, ok := e.Command.(SaveTasks); ok && !save.releases() {
-		next.saves = s.saves + 1
+	switch cmd := e.Command.(type) {
+	case SaveTasks:
+		if !cmd.releases() {
+			next.saves = s.saves + 1
+		}
+	case ClaimTasks, ChangeTask, CreateSubscription, UpdateSubscription, DeleteSubscription:
+	default:
+		next.owners = e.Index
 	}
 	if e.RequestID != "" {
 		next.remember(request{ID: e.RequestID, Result: result})
@@ -69,6 +75,11 @@ func (s *State) At(index uint64) *State {
 // It may say no where it does not know.
 func (s *State) OnlyProgressSince(index uint64) bool {
 	return index <= s.Index && s.Index-index <= s.saves
+}
+
+// SameOwnersAs tells whether nothing was decided since an earlier State that could move a task whose own row has not changed. It may say no where it does not know.
+func (s *State) SameOwnersAs(earlier *State) bool {
+	return s.owners == earlier.owners && s.ClusterID == earlier.ClusterID && s.TopologyEtag == earlier.TopologyEtag
 }
 
 // applyCommand returns a State that may be s itself; its index is not yet that of e.

@@ -128,7 +128,7 @@ func (stored *storedState) state() (*State, error) {
 	s := &State{
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
 		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client, databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
-		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion,
+		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, owners: stored.Index,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
 		return nil, errors.New("it has no nodes or no cluster id")

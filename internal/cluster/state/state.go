@@ -32,6 +32,7 @@ type State struct {
 
 	version   int    // of the cluster; 0 while it is the first
 	saves     uint64 // how many of the last entries only saved progress; not stored
+	owners    uint64 // the last entry with a command of this package that was not about single tasks, or a later one; not stored
 	observer  observerState
 	reserved  []Reservation             // places of nodes that are being rebuilt
 	code      map[CodeKind][]field      // for all databases

@@ -46,7 +46,7 @@ var conflictResolution = Job{
 		}
 		return Plan{Every: 250 * time.Millisecond, Pass: pass, Lag: lag}, nil
 	},
-	Seek: func(from string) (string, error) {
+	Seek: func(_ Options, from string) (string, error) {
 		if !conflictPosition.MatchString(from) {
 			return "", &PointError{From: from, Want: Beginning + ", or a node and its etag such as B:123"}
 		}

@@ -8,5 +8,8 @@
 // than a few lines: expiry, rollup, tombstone.
 //
 // The goroutine of a task first waits until this node owns it, and claims it (ownership.go). While it makes passes, a second one watches for the end of the ownership, and a
-// third one saves progress. A pass sees all of that as a Task (task.go).
+// third one saves progress. A pass sees all of that as a Task (task.go). They sleep until one goroutine of the Set finds that a decision concerns them (news.go). Claims and saves of
+// all tasks go into the log together, by a goroutine that lives while some wait (batch.go).
+//
+// Locks are taken in this order: that of the Set, of a work, of a Task, of a batch.
 package job

@@ -126,7 +126,7 @@ func (g *group) start(table []job.Job, fields string) {
 		if err := m.db.Indexes().Follow(nil, nil); err != nil {
 			g.t.Fatal(err)
 		}
-		m.Follow(d.Field)
+		m.Follow(d.Field, d.Subscriptions...)
 	}
 	synctest.Wait()
 }
@@ -145,7 +145,7 @@ func (m *member) status() job.TaskStatus {
 	if len(list) != 1 {
 		m.g.t.Fatalf("node %s has the tasks %+v, want one", m.tag, list)
 	}
-	return list[0]
+	return m.WithLag(list[0])
 }
 
 // connect cuts the node off or lets it catch up. One that is cut off and believes in its leader is like a process that was frozen.

@@ -5,6 +5,12 @@ import "time"
 const (
 	// saveEvery is the shortest time between two saves of a task that does not ask for them: so much is done again when its owner is lost.
 	saveEvery = 5 * time.Second
+	// saveGrace is how long the progress of a subscription waits for the Save that mostly follows, before it is saved unasked.
+	saveGrace = 200 * time.Millisecond
+	// entryBytesMax ends an entry of claims or saves; the next one takes the rest.
+	entryBytesMax = 512 << 10
+	// othersMax bounds the tasks that an error names.
+	othersMax = 10
 	// handOverTimeouts is how many election timeouts a new owner waits for a live holder to release a task. Then the term alone keeps them apart.
 	handOverTimeouts = 10
 	// proposeTimeouts is how many election timeouts a claim or a save may take before it is tried again.

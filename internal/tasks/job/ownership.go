@@ -3,6 +3,7 @@ package job
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -36,20 +37,26 @@ type view struct {
 	wanted    bool // this node is the owner, and the task is not paused
 	hasLeader bool
 	awaited   bool // another node holds it, and can release it
+	outdated  bool // its subscription was changed or deleted, and the Set follows in a moment
 
-	changed, leaderChanged <-chan struct{}
+	changed <-chan struct{}
 }
 
 func (t *Task) look() view {
-	s, changed := t.o.Cluster.Changed()
+	changed := t.nextNews()
+	s, _ := t.o.Cluster.Changed()
 	v := view{mode: modeOf(s), self: t.o.Cluster.Tag(), changed: changed}
-	v.hasLeader, v.leaderChanged = t.o.Cluster.HasLeader()
+	v.hasLeader, _ = t.o.Cluster.HasLeader()
 	d, ok := s.Database(t.o.DB.Name())
 	if !ok || d.ID != t.o.DatabaseID {
 		return v // the database is about to be closed
 	}
 	v.task = d.Task(t.name)
-	v.wanted = !v.task.Paused && (v.mode == firstLive || s.TaskOwner(d, v.task).Tag == v.self)
+	if etag := t.etag.Load(); etag != 0 {
+		def, _ := d.Subscription(t.name.Name)
+		v.outdated = def.Etag != etag
+	}
+	v.wanted = !v.outdated && !v.task.Paused && (v.mode == firstLive || s.TaskOwner(d, v.task).Tag == v.self)
 	holder, ok := s.Node(v.task.Holder)
 	v.awaited = ok && holder.Tag != v.self && !holder.IsAway() && d.Topology.Has(holder.Tag)
 	return v
@@ -59,7 +66,6 @@ func (t *Task) look() view {
 func (v *view) wait(ctx context.Context, tick <-chan time.Time) {
 	select {
 	case <-v.changed:
-	case <-v.leaderChanged:
 	case <-tick:
 	case <-ctx.Done():
 	}
@@ -75,12 +81,13 @@ func (t *Task) mayRun(v view) bool {
 	return v.wanted && (v.task.Term == t.known || v.task.Holder == v.self) // else it was restarted
 }
 
-// own calls run whenever this node holds the task, until ctx ends. The context of run ends with the hold.
-func (t *Task) own(ctx context.Context, run func(context.Context)) {
+// own calls run whenever this node holds the task, until ctx ends. The context of run ends with the hold. etag is that of the subscription which run serves, or 0.
+func (t *Task) own(ctx context.Context, etag uint64, run func(context.Context)) {
+	t.etag.Store(etag)
 	for t.await(ctx) {
 		held, stop := context.WithCancel(ctx)
 		t.mu.Lock()
-		t.stop, t.confirmed = stop, time.Time{}
+		t.stop = stop
 		t.mu.Unlock()
 		var helpers sync.WaitGroup
 		helpers.Go(func() {
@@ -113,7 +120,7 @@ func (t *Task) await(ctx context.Context) bool {
 		switch {
 		case t.mayRun(v):
 			return true
-		case !v.hasLeader || !v.wanted && v.task.Holder != v.self:
+		case v.outdated || !v.hasLeader || !v.wanted && v.task.Holder != v.self:
 			v.wait(ctx, nil)
 		case !v.wanted:
 			err = t.release(ctx, v.task.Term)
@@ -133,7 +140,7 @@ func (t *Task) await(ctx context.Context) bool {
 
 // claim begins a term after the one that is known.
 func (t *Task) claim(ctx context.Context, after uint64) error {
-	term, err := t.claims.propose(ctx, state.TaskClaim{Task: t.name, After: after})
+	term, err := t.propose(ctx, after)
 	if err != nil {
 		return err
 	}
@@ -147,8 +154,17 @@ func (t *Task) claim(ctx context.Context, after uint64) error {
 	}
 	t.mu.Unlock()
 	t.adopt(v.task, term)
-	t.o.Logger.Info("task claimed", "db", t.o.DB.Name(), "task", t.name.Name, "term", term)
+	level := slog.LevelInfo
+	if t.name.Kind == state.SubscriptionKind { // there may be thousands
+		level = slog.LevelDebug
+	}
+	t.o.Logger.Log(ctx, level, "task claimed", "db", t.o.DB.Name(), "task", t.name.Name, "term", term)
 	return nil
+}
+
+// propose asks for the term after a known one, and returns it; 0 when that is refused.
+func (t *Task) propose(ctx context.Context, after uint64) (uint64, error) {
+	return t.claims.add(state.TaskClaim{Task: t.name, After: after}, len(t.name.Name)).await(ctx)
 }
 
 // release saves the last progress, and lets the next owner begin.
@@ -179,11 +195,13 @@ func (t *Task) adopt(saved state.Task, claimed uint64) {
 	}
 }
 
-// keepSaved saves progress at once, and then once in saveEvery at most, until ctx ends.
+// keepSaved saves the progress that no pass saves, once in saveEvery at most, until ctx ends.
 func (t *Task) keepSaved(ctx context.Context) {
+	var tried time.Time
 	for ctx.Err() == nil {
-		s, changed := t.o.Cluster.Changed()
-		switch {
+		changed := t.nextNews()
+		s, _ := t.o.Cluster.Changed()
+		switch wait := time.Until(tried.Add(saveEvery)); {
 		case t.isSaved():
 			select {
 			case <-t.moved:
@@ -194,16 +212,35 @@ func (t *Task) keepSaved(ctx context.Context) {
 			case <-changed:
 			case <-ctx.Done():
 			}
-		default:
+		case t.isLeftUnsaved(ctx, wait):
+			tried = time.Now()
 			if err := t.Save(ctx); err != nil && ctx.Err() == nil {
 				t.o.Logger.Debug("the progress of a task is not saved yet", "db", t.o.DB.Name(), "task", t.name.Name, "err", err)
 			}
-			select {
-			case <-time.After(saveEvery):
-			case <-ctx.Done():
-			}
+		default:
+			tried = time.Now() // the passes save by themselves: look again in saveEvery
 		}
 	}
+}
+
+// isLeftUnsaved waits, and tells whether the progress from before is still not saved.
+func (t *Task) isLeftUnsaved(ctx context.Context, wait time.Duration) bool {
+	if t.name.Kind == state.SubscriptionKind {
+		wait = max(wait, saveGrace)
+	}
+	t.mu.Lock()
+	sequence := t.sequence
+	t.mu.Unlock()
+	if wait > 0 {
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return false
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.saved < sequence
 }
 
 // saveLast stores what is unsaved when the database closes, if that needs no claim and no wait for a leader.
@@ -212,7 +249,7 @@ func (t *Task) saveLast(ctx context.Context) {
 	t.mu.Lock()
 	term := t.term
 	t.mu.Unlock()
-	if t.isSaved() || !v.hasLeader || v.task.Holder != v.self || v.task.Term != term {
+	if !v.hasLeader || v.task.Holder != v.self || v.task.Term != term {
 		return
 	}
 	if err := t.save(ctx, term, false); err != nil {

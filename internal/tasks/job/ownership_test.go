@@ -56,7 +56,7 @@ func startPrinting(g *group) *printer {
 		g.prefer(printing, "A")
 	}
 	g.start([]job.Job{{
-		Name: printing, Place: job.OneNode, Seek: func(from string) (string, error) { return from, nil },
+		Name: printing, Place: job.OneNode, Seek: func(_ job.Options, from string) (string, error) { return from, nil },
 		Plan: func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Every: time.Second, Pass: func(ctx context.Context) (int64, error) {
 				if err := o.Task.Confirm(ctx); err != nil {
@@ -384,6 +384,7 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 		for _, m := range g.nodes {
 			m.Follow(record{"Feeds": "a"}.member)
 		}
+		synctest.Wait()
 		if got := owners(); got != after[:1] {
 			t.Errorf("with one task left, tasks run on %s", got)
 		}

@@ -19,6 +19,8 @@ type Progress struct {
 	At        time.Time `json:",omitzero"`  // when a pass last did something
 	Failing   bool      `json:",omitempty"` // the last pass has failed
 	LastError Failure   `json:",omitzero"`
+
+	ConnectedAt time.Time `json:",omitzero"` // when a worker of a subscription was last accepted
 }
 
 // Failure is an error of a pass.
@@ -81,5 +83,10 @@ func (o *Options) decode(t state.Task) (p Progress, err error) {
 	return p, nil
 }
 
-// sealedFor keeps the progress of one task from being opened as that of another.
-func sealedFor(name state.TaskName) []byte { return []byte("task " + name.Kind + "/" + name.Name) }
+// sealedFor keeps the progress of one task from being opened as that of another. A subscription takes its progress along when it is renamed, so only its kind counts.
+func sealedFor(name state.TaskName) []byte {
+	if name.Kind == state.SubscriptionKind {
+		name.Name = ""
+	}
+	return []byte("task " + name.Kind + "/" + name.Name)
+}

@@ -157,7 +157,7 @@ func TestSet_FollowsConfigurations(t *testing.T) {
 func TestSet_EndsInTheMiddleOfAPass(t *testing.T) {
 	for name, end := range map[string]func(*bench){
 		"close":     func(b *bench) { b.Close() },
-		"configure": func(b *bench) { b.Follow(record{}.member) },
+		"configure": func(b *bench) { b.Follow(record{}.member); b.pass(time.Second) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -2,7 +2,6 @@ package job
 
 import (
 	"fmt"
-	"iter"
 	"strings"
 	"time"
 
@@ -10,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// TaskStatus is how a task stands in the cluster. All but Lag comes from the cluster's state, so all nodes tell the same.
+// TaskStatus is how a task stands in the cluster. All but Lag comes from the cluster's state, so all nodes tell the same; only the holder of a subscription may be ahead.
 type TaskStatus struct {
 	Task     state.Task
 	Owner    state.Ownership
@@ -60,7 +59,11 @@ func (e *TaskMissingError) Error() string {
 	if len(e.Others) == 0 {
 		return fmt.Sprintf("task %q does not exist: the database has no tasks", e.Name)
 	}
-	return fmt.Sprintf("task %q does not exist: the database has %s", e.Name, strings.Join(e.Others, ", "))
+	others := strings.Join(e.Others[:min(len(e.Others), othersMax)], ", ")
+	if more := len(e.Others) - othersMax; more > 0 {
+		others += fmt.Sprintf(" and %d more", more)
+	}
+	return fmt.Sprintf("task %q does not exist: the database has %s", e.Name, others)
 }
 
 // PointError reports a point from which a task cannot restart.
@@ -76,67 +79,81 @@ func (e *PointError) Error() string {
 // Tasks returns the tasks of a database on a node that has no open replica of it: without lag, and without the progress of an encrypted one.
 func Tasks(s *state.State, d *state.Database) []TaskStatus {
 	var list []TaskStatus
-	for _, j := range jobs {
-		for name := range j.tasks(Options{}, d) {
-			progress, _ := (&Options{}).decode(d.Task(name)) // a sealed one stays empty
-			list = append(list, j.status(s, d, name, progress))
+	for i := range jobs {
+		j := &jobs[i]
+		if j.Place != OneNode {
+			continue
+		}
+		for def := range j.definitions(d.Field, d.Subscriptions) {
+			if plan, err := j.plan(Options{}, def); err == nil && plan.Pass != nil {
+				progress, _ := (&Options{}).decode(d.Task(def.name)) // a sealed one stays empty
+				list = append(list, j.status(s, d, def.name, progress))
+			}
 		}
 	}
 	return list
 }
 
-// Tasks returns the tasks of the set's database, in the order of the table.
+// Tasks returns the tasks of the set's database, in the order of the table, without their lag.
 func (s *Set) Tasks(now *state.State, d *state.Database) []TaskStatus {
 	var list []TaskStatus
-	for _, j := range s.table {
-		for name, plan := range j.tasks(s.o, d) {
-			w := s.find(name)
-			if w == nil {
-				continue // the set follows the record in a moment
-			}
-			status := j.status(now, d, name, w.o.Task.newest(now, d))
-			if modeOf(now) == firstLive {
-				status.Owner.Tag = s.o.FirstLive()
-			}
-			if plan.Lag != nil {
-				if lag, err := plan.Lag(status.Progress.Position); err == nil { // else the database has failed or closes, which is told elsewhere
-					status.Lag = &lag
-				}
-			}
-			list = append(list, status)
+	for _, w := range s.works.Load().list {
+		if current, _ := w.current(); w.o.Task != nil && current.Enabled {
+			list = append(list, s.status(w.job, now, d, w.name))
 		}
 	}
 	return list
 }
 
-// tasks yields the tasks that a record makes of j, with plans whose passes must not be called.
-func (j *Job) tasks(o Options, d *state.Database) iter.Seq2[state.TaskName, Plan] {
-	return func(yield func(state.TaskName, Plan) bool) {
-		if j.Place != OneNode {
-			return
-		}
-		for name, text := range j.definitions(d.Field) {
-			if plan, err := j.Plan(o, text); err == nil && plan.Pass != nil && !yield(name, plan) {
-				return
-			}
-		}
+// status returns how a task stands, also one that the set has yet to follow.
+func (s *Set) status(j *Job, now *state.State, d *state.Database, name state.TaskName) TaskStatus {
+	status := j.status(now, d, name, s.newest(now, d.Task(name)))
+	if modeOf(now) == firstLive {
+		status.Owner.Tag = s.o.FirstLive()
 	}
+	return status
 }
 
-// newest returns the saved progress. Where nothing has to be saved, this node may know more.
-func (t *Task) newest(s *state.State, d *state.Database) Progress {
-	saved := d.Task(t.name)
-	t.mu.Lock()
-	progress, known := t.progress, t.known
-	t.mu.Unlock()
-	if modeOf(s) != byTerm && known == saved.Term {
-		return progress
+// WithLag returns the status of a task with its lag by this node's replica, if that is known. It reads for some milliseconds at most.
+func (s *Set) WithLag(t TaskStatus) TaskStatus {
+	w := s.find(t.Task.TaskName)
+	if w == nil {
+		return t
 	}
-	progress, err := t.o.decode(saved)
+	if _, plan := w.current(); plan.Lag != nil {
+		if lag, err := plan.Lag(t.Progress.Position); err == nil { // else the database has failed or closes, which is told elsewhere
+			t.Lag = &lag
+		}
+	}
+	return t
+}
+
+// newest returns the saved progress. Where nothing has to be saved this node may know more, and so does the holder of a subscription, which saves late what no worker waits for.
+func (s *Set) newest(now *state.State, saved state.Task) Progress {
+	if w := s.find(saved.TaskName); w != nil {
+		t := w.o.Task
+		t.mu.Lock()
+		progress, known := t.progress, t.known
+		t.mu.Unlock()
+		if known == saved.Term && (modeOf(now) != byTerm || w.job.Serve != nil && saved.Holder == s.o.Cluster.Tag()) {
+			return progress
+		}
+	}
+	progress, err := s.o.decode(saved)
 	if err != nil {
-		progress.LastError = Failure{At: t.o.Now().UTC(), Node: t.o.Cluster.Tag(), Message: err.Error()}
+		progress.LastError = Failure{At: s.o.Now().UTC(), Node: s.o.Cluster.Tag(), Message: err.Error()}
 	}
 	return progress
+}
+
+// Positions returns the saved position of each subscription of d, in their order. One that cannot be read is the beginning.
+func (s *Set) Positions(d *state.Database) []string {
+	positions := make([]string, len(d.Subscriptions))
+	for i, def := range d.Subscriptions {
+		progress, _ := s.o.decode(d.Task(def.Task()))
+		positions[i] = progress.Position
+	}
+	return positions
 }
 
 func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p Progress) TaskStatus {
@@ -163,7 +180,7 @@ func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p P
 	return status
 }
 
-// Find returns the task with a name, in any case. The error is a *TaskMissingError.
+// Find returns the task with a name, in any case. Where two kinds have the name, Kind/Name tells them apart. The error is a *TaskMissingError.
 func Find(list []TaskStatus, name string) (TaskStatus, error) {
 	missing := &TaskMissingError{Name: name}
 	for _, t := range list {
@@ -171,6 +188,11 @@ func Find(list []TaskStatus, name string) (TaskStatus, error) {
 			return t, nil
 		}
 		missing.Others = append(missing.Others, t.Task.Name)
+	}
+	for _, t := range list {
+		if strings.EqualFold(t.Task.Kind+"/"+t.Task.Name, name) {
+			return t, nil
+		}
 	}
 	return TaskStatus{}, missing
 }
@@ -186,7 +208,7 @@ func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 	case w.job.Seek == nil:
 		return nil, &PointError{From: from, Want: Beginning + ", as it has no other position to go back to"}
 	default:
-		if p.Position, err = w.job.Seek(from); err != nil {
+		if p.Position, err = w.job.Seek(s.o, from); err != nil {
 			return nil, err
 		}
 	}

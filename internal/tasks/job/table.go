@@ -1,12 +1,14 @@
 package job
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"iter"
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -15,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// jobs is what each open database has done to it in the background. They start in this order, and end in the reverse.
+// jobs is what each open database has done to it in the background. They start in this order.
 var jobs = []Job{
 	timeSeriesPolicies,
 	expiration,
@@ -37,16 +39,54 @@ type Job struct {
 	// Plan reads the text of one, a JSON object; empty and null are no configuration. A Plan without Pass is nothing to do. That of a task is also asked for
 	// with empty Options, to list tasks: only the functions in the Plan use them.
 	Plan func(o Options, text []byte) (Plan, error)
+	// Serve stands in the place of Member, Split and Plan in the row whose tasks are the subscriptions of the database, which are no part of its record.
+	Serve func(o Options, def state.Subscription) Plan
 	// Seek returns the position for a point that an operator names, or a *PointError. Nil: the task restarts from the beginning only.
-	Seek func(from string) (position string, err error)
+	Seek func(o Options, from string) (position string, err error)
 
 	// What the log says, as constants: of a configuration that Plan refuses, and of a pass that fails.
 	Refused, Failed string
 }
 
-// definitions yields the name and the configuration of each work that a record asks of j.
-func (j *Job) definitions(member func(name string) []byte) iter.Seq2[state.TaskName, []byte] {
-	return func(yield func(state.TaskName, []byte) bool) {
+// definition is the configuration of one work.
+type definition struct {
+	name         state.TaskName
+	text         []byte
+	subscription *state.Subscription // in the place of text
+}
+
+// etag returns that of the subscription; 0 for other work.
+func (def definition) etag() uint64 {
+	if def.subscription == nil {
+		return 0
+	}
+	return def.subscription.Etag
+}
+
+// succeeds tells whether def takes the place of old: by its name, or as a subscription that was renamed.
+func (def definition) succeeds(old definition) bool {
+	return def.name.Kind == old.name.Kind && (strings.EqualFold(def.name.Name, old.name.Name) || def.subscription != nil && def.subscription.ID == old.subscription.ID)
+}
+
+// clone returns a definition that keeps no list of all subscriptions alive.
+func (def definition) clone() definition {
+	if def.text = bytes.Clone(def.text); def.subscription != nil {
+		def.subscription = new(*def.subscription)
+	}
+	return def
+}
+
+// definitions yields each work that a record and the subscriptions of a database ask of j.
+func (j *Job) definitions(member func(name string) []byte, subscriptions []state.Subscription) iter.Seq[definition] {
+	return func(yield func(definition) bool) {
+		if j.Serve != nil {
+			for i := range subscriptions {
+				if !yield(definition{name: subscriptions[i].Task(), subscription: &subscriptions[i]}) {
+					return
+				}
+			}
+			return
+		}
 		var text []byte
 		if j.Member != "" {
 			text = member(j.Member)
@@ -56,11 +96,18 @@ func (j *Job) definitions(member func(name string) []byte) iter.Seq2[state.TaskN
 			named = j.Split(text)
 		}
 		for _, name := range slices.Sorted(maps.Keys(named)) {
-			if !yield(state.TaskName{Kind: j.Name, Name: name}, named[name]) {
+			if !yield(definition{name: state.TaskName{Kind: j.Name, Name: name}, text: named[name]}) {
 				return
 			}
 		}
 	}
+}
+
+func (j *Job) plan(o Options, def definition) (Plan, error) {
+	if j.Serve != nil {
+		return j.Serve(o, *def.subscription), nil
+	}
+	return j.Plan(o, def.text)
 }
 
 // Place says who runs a job, of the nodes that have the database.

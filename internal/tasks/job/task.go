@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -14,21 +15,25 @@ import (
 // Task is this node's hold on a task, as its passes use it. Its methods may be called by any number of goroutines.
 type Task struct {
 	name   state.TaskName
-	o      Options
+	o      *Options
 	claims *batch[state.TaskClaim]
 	saves  *batch[state.TaskSave]
 	moved  chan struct{} // capacity 1: the progress has changed
 
+	confirmed *confirmation
+	etag      atomic.Uint64 // of the subscription that the passes serve; 0: it is another kind of task
+
 	claiming sync.Mutex // held while Term claims, so that passes and saves get the same term
 
-	mu        sync.Mutex // guards what follows
-	term      uint64     // that this process has claimed; 0: none
-	known     uint64     // the term that progress goes on from
-	progress  Progress
-	sequence  uint64    // counts the changes of progress
-	saved     uint64    // the sequence that the cluster has
-	confirmed time.Time // when the leader was last asked; by the monotonic clock
-	stop      func()    // ends the passes that run
+	mu       sync.Mutex // guards what follows
+	term     uint64     // that this process has claimed; 0: none
+	known    uint64     // the term that progress goes on from
+	progress Progress
+	sequence uint64                   // counts the changes of progress
+	saved    uint64                   // the sequence that the cluster has
+	saving   *request[state.TaskSave] // the newest save that has progress
+	news     chan struct{}            // see nextNews; nil while nobody has asked
+	stop     func()                   // ends the passes that run
 }
 
 // FencedError reports that this node does not hold a task any more.
@@ -54,6 +59,24 @@ func (t *Task) Advance(position string) {
 	})
 }
 
+// Count adds to the number of things that are done, for a pass that does not end to tell it. It is saved with the position.
+func (t *Task) Count(n int64) {
+	now := t.o.Now().UTC()
+	t.change(func(p Progress) Progress {
+		p.Processed, p.At, p.Failing = p.Processed+n, now, false
+		return p
+	})
+}
+
+// Connected notes that a worker of a subscription was accepted.
+func (t *Task) Connected() {
+	now := t.o.Now().UTC()
+	t.change(func(p Progress) Progress {
+		p.ConnectedAt, p.Failing = now, false
+		return p
+	})
+}
+
 func (t *Task) change(to func(Progress) Progress) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -74,17 +97,12 @@ func (t *Task) ring() {
 // Confirm comes before each effect. It returns nil when the leader has confirmed within the last half election timeout that nothing was decided that ends this node's hold. So
 // a process that was frozen finds out before it acts. It costs no entry in the log. After a *FencedError the context of the pass has ended.
 func (t *Task) Confirm(ctx context.Context) error {
-	t.mu.Lock()
-	last := t.confirmed
-	t.mu.Unlock()
-	if t.look().mode == byTerm && time.Since(last) >= t.o.ElectionTimeout/2 {
+	if s, _ := t.o.Cluster.Changed(); modeOf(s) == byTerm && t.confirmed.age() >= t.o.ElectionTimeout/2 {
 		asked := time.Now()
 		if err := t.o.Cluster.Barrier(ctx); err != nil {
 			return err
 		}
-		t.mu.Lock()
-		t.confirmed = asked
-		t.mu.Unlock()
+		t.confirmed.note(asked)
 	}
 	if !t.mayRun(t.look()) {
 		return t.fence()
@@ -106,19 +124,19 @@ func (t *Task) fence() error {
 func (t *Task) Term(ctx context.Context) (uint64, error) {
 	t.claiming.Lock()
 	defer t.claiming.Unlock()
-	v := t.look()
 	t.mu.Lock()
 	term, after := t.term, t.known
 	t.mu.Unlock()
-	switch {
-	case term != 0:
+	if term != 0 {
 		return term, nil
+	}
+	switch v := t.look(); {
 	case v.mode == byTerm: // it was claimed before its first pass, and has been released
 		return 0, t.fence()
 	case v.task.Holder == v.self: // by a claim whose answer was lost
 		after = v.task.Term
 	}
-	term, err := t.claims.propose(ctx, state.TaskClaim{Task: t.name, After: after})
+	term, err := t.propose(ctx, after)
 	if err != nil {
 		return 0, err
 	}
@@ -131,7 +149,7 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 	return term, nil
 }
 
-// Save returns when the cluster has the position, so that no later owner repeats what is before it. Errors are those of Term.
+// Save returns when the cluster has the position, so that no later owner repeats what is before it. It costs no entry if a save has that already. Errors are those of Term.
 func (t *Task) Save(ctx context.Context) error {
 	term, err := t.Term(ctx)
 	if err != nil {
@@ -141,24 +159,12 @@ func (t *Task) Save(ctx context.Context) error {
 }
 
 // save stores the progress in a term, if that is one that this process has claimed.
-func (t *Task) save(ctx context.Context, term uint64, release bool) (err error) {
-	save := state.TaskSave{Task: t.name, Term: term, Release: release}
-	t.mu.Lock()
-	progress := t.progress
-	if t.term == term && t.sequence > t.saved {
-		save.Sequence = t.sequence
+func (t *Task) save(ctx context.Context, term uint64, release bool) error {
+	r, err := t.beginSave(term, release)
+	if r == nil {
+		return err
 	}
-	t.mu.Unlock()
-	if save.Sequence > 0 {
-		save.Progress, err = t.o.encode(t.name, progress)
-		if err == nil && len(save.Progress) > state.TaskProgressBytesMax { // the cluster would refuse the saves of other tasks with it
-			save.Progress, err = nil, fmt.Errorf("the progress of task %s has more than %d bytes", t.name.Name, state.TaskProgressBytesMax)
-		}
-		if err != nil && !release {
-			return err
-		}
-	}
-	index, err := t.saves.propose(ctx, save)
+	index, err := r.await(ctx)
 	if err != nil {
 		return err
 	}
@@ -167,8 +173,36 @@ func (t *Task) save(ctx context.Context, term uint64, release bool) (err error) 
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.saved = max(t.saved, save.Sequence)
+	t.saved = max(t.saved, r.item.Sequence)
 	return nil
+}
+
+// beginSave returns the request that stores the progress, which may be on its way already. It is nil when there is nothing to store.
+func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave], err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	save := state.TaskSave{Task: t.name, Term: term, Release: release}
+	switch last := t.saving; {
+	case t.term != term:
+	case !release && t.sequence == t.saved:
+		return nil, nil
+	case !release && last != nil && last.item.Term == term && last.item.Sequence == t.sequence && !last.hasFailed():
+		return last, nil
+	case t.sequence > t.saved:
+		save.Sequence = t.sequence
+		save.Progress, err = t.o.encode(t.name, t.progress)
+		if err == nil && len(save.Progress) > state.TaskProgressBytesMax { // the cluster would refuse the saves of other tasks with it
+			save.Progress, err = nil, fmt.Errorf("the progress of task %s has more than %d bytes", t.name.Name, state.TaskProgressBytesMax)
+		}
+		if err != nil && !release {
+			return nil, err
+		}
+	}
+	r = t.saves.add(save, len(t.name.Name)+len(save.Progress))
+	if len(save.Progress) > 0 {
+		t.saving = r
+	}
+	return r, nil
 }
 
 // isSaved tells whether the cluster has all progress.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -31,65 +30,93 @@ type Run struct {
 
 // work is a job at work on one database. It follows one configuration after the other.
 type work struct {
-	job   Job
-	name  state.TaskName
-	o     Options
-	state atomic.Pointer[State] // replaced by the goroutine that makes passes and, while there is none, under the Set's mutex
+	job  *Job
+	name state.TaskName
+	o    Options
 
-	// What follows is guarded by that mutex.
-	follows bool // text is what is followed
-	text    []byte
-	cancel  context.CancelFunc
-	running sync.WaitGroup
+	mu    sync.Mutex // guards state and plan
+	state State
+	plan  Plan // the newest
+
+	// What follows is guarded by the Set's mutex.
+	followed *definition // nil before the first
+	cancel   context.CancelFunc
+	ended    <-chan struct{} // closed when the newest goroutine has ended, and so all before it; nil when there was none
 }
 
-// follow takes a configuration; the same again changes nothing. The first pass begins at once.
-func (w *work) follow(text []byte) {
-	if w.follows && bytes.Equal(text, w.text) {
-		return
-	}
-	plan, err := w.job.Plan(w.o, text)
+func (w *work) follows(def definition) bool {
+	old := w.followed
+	return old != nil && bytes.Equal(old.text, def.text) && old.etag() == def.etag()
+}
+
+// follow takes another configuration, and tells whether that has started a goroutine. Its first pass begins when the goroutine before has ended, and those in after.
+func (w *work) follow(def definition, after []<-chan struct{}, running *sync.WaitGroup) (started bool) {
+	plan, err := w.job.plan(w.o, def)
 	if err != nil {
 		w.o.Logger.Error(w.job.Refused, "db", w.o.DB.Name(), "err", err) //nolint:sloglint // a constant of the table
-		return
+		return false
 	}
 	w.end()
-	w.follows, w.text = true, bytes.Clone(text)
+	def = def.clone()
+	w.followed = &def
 	if plan.Pass == nil {
-		return
+		return false
 	}
-	w.change(func(s *State) { s.Enabled = true })
+	w.mu.Lock()
+	w.state.Enabled, w.plan = true, plan
+	w.mu.Unlock()
 	ctx, cancel := context.WithCancel(context.Background())
-	w.cancel = cancel
-	w.running.Go(func() {
+	if w.ended != nil {
+		after = append(after, w.ended)
+	}
+	ended := make(chan struct{})
+	w.cancel, w.ended = cancel, ended
+	running.Go(func() {
+		defer close(ended)
+		for _, before := range after {
+			<-before
+		}
 		if w.o.Task == nil {
 			w.run(ctx, plan)
 			return
 		}
-		w.o.Task.own(ctx, func(held context.Context) {
-			w.run(held, plan)
-			w.change(func(s *State) { s.Next = time.Time{} })
-		})
+		w.o.Task.own(ctx, def.etag(), func(held context.Context) { w.run(held, plan) })
 	})
+	return true
 }
 
-// end ends what goes on, if anything, and waits for it.
+// end ends what goes on, if anything. It does not wait.
 func (w *work) end() {
 	w.cancel()
-	w.running.Wait()
 	w.change(func(s *State) { s.Enabled, s.Next = false, time.Time{} })
 }
 
+func (w *work) hasEnded() bool {
+	select {
+	case <-w.ended:
+		return true
+	default:
+		return w.ended == nil
+	}
+}
+
 func (w *work) change(to func(*State)) {
-	s := *w.state.Load()
-	to(&s)
-	w.state.Store(&s)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	to(&w.state)
+}
+
+func (w *work) current() (State, Plan) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.state, w.plan
 }
 
 // run makes passes until ctx ends.
 func (w *work) run(ctx context.Context, p Plan) {
 	clock := time.NewTimer(0)
 	defer clock.Stop()
+	defer w.change(func(s *State) { s.Next = time.Time{} })
 	for ctx.Err() == nil { // a pass that took long may find the next one due, too
 		select {
 		case <-clock.C:
@@ -132,7 +159,7 @@ func (w *work) pass(ctx context.Context, p Plan) Run {
 		err = nil
 	}
 	if err != nil {
-		w.o.Logger.Warn(w.job.Failed, "db", w.o.DB.Name(), "err", err) //nolint:sloglint // a constant of the table
+		w.o.Logger.Warn(w.job.Failed, w.about(err)...) //nolint:sloglint // a constant of the table
 	}
 	run := Run{Start: start, Duration: time.Since(began), Done: done, Err: err}
 	if w.o.Task != nil {
@@ -140,4 +167,12 @@ func (w *work) pass(ctx context.Context, p Plan) Run {
 		w.o.Task.change(func(p Progress) Progress { return p.after(run, tag) })
 	}
 	return run
+}
+
+// about returns what the log says with an error. A kind that has many tasks needs the name.
+func (w *work) about(err error) []any {
+	if w.name.Name == w.job.Name {
+		return []any{"db", w.o.DB.Name(), "err", err}
+	}
+	return []any{"db", w.o.DB.Name(), "task", w.name.Name, "err", err}
 }
