@@ -24,6 +24,7 @@ var jobs = []Job{
 	refresh,
 	tombstoneCleanup,
 	receiptCleanup,
+	deadLetterCleanup,
 	autoIndexCleanup,
 	conflictResolution,
 }

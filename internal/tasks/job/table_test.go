@@ -56,7 +56,7 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 
 		b.Follow(record{}.member)
 		synctest.Wait()
-		want(map[string]int64{"TombstoneCleanup": 0, "ReceiptCleanup": 0, "AutoIndexCleanup": 0})
+		want(map[string]int64{"TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 
 		configured := record{
 			"Expiration": `{"DeleteFrequencyInSec":100}`, "Refresh": `{"RefreshFrequencyInSec":110}`,
@@ -64,13 +64,13 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 		}
 		b.Follow(configured.member)
 		b.pass(99 * time.Second)
-		want(map[string]int64{"TimeSeriesPolicies": 0, "Expiration": 0, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "AutoIndexCleanup": 0})
+		want(map[string]int64{"TimeSeriesPolicies": 0, "Expiration": 0, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 		b.pass(2 * time.Second)
-		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "AutoIndexCleanup": 0})
+		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 		b.pass(10 * time.Second)
-		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "AutoIndexCleanup": 0})
+		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 		b.pass(70 * time.Second) // one look after that at which the tombstones were seen
-		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 3, "ReceiptCleanup": 0, "AutoIndexCleanup": 0})
+		want(map[string]int64{"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 3, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 		var left []string
 		b.db.MustView(func(tx *storage.ReadTx) error {
 			for d, err := range b.db.Store().Newest(tx) {
@@ -110,7 +110,7 @@ func TestJobs_AreNamed(t *testing.T) {
 				t.Errorf("%s runs at %q", s.Name, s.Place)
 			}
 		}
-		if diff := cmp.Diff([]string{"TimeSeriesPolicies", "Expiration", "Refresh", "TombstoneCleanup", "ReceiptCleanup", "AutoIndexCleanup", "ConflictResolution"}, names); diff != "" {
+		if diff := cmp.Diff([]string{"TimeSeriesPolicies", "Expiration", "Refresh", "TombstoneCleanup", "ReceiptCleanup", "DeadLetterCleanup", "AutoIndexCleanup", "ConflictResolution"}, names); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
 	})

@@ -1,0 +1,32 @@
+package transfer_test
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
+)
+
+// In another cluster they would belong to whichever subscription has that ID.
+func TestTransfer_LeavesDeadLettersOut(t *testing.T) {
+	db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
+	put(t, db, "@failed-deliveries/7/a", `{"@metadata":{"@collection":"@failed-deliveries"}}`)
+	put(t, db, "orders/1", `{"@metadata":{"@collection":"Orders"}}`)
+	var file bytes.Buffer
+	if _, err := transfer.Export(t.Context(), db, nil, &file, exportOf(dump.DefaultOptions()), ignore); err != nil || strings.Contains(file.String(), "@failed") {
+		t.Fatalf("exported %s, %v", &file, err)
+	}
+	copied := open(t, memfs.New(memfs.WithoutCrashes()), "db2", database.StorageOptions{})
+	made := strings.NewReader(strings.Replace(file.String(), `"Orders"`, `"@Failed-Deliveries"`, 1))
+	if _, err := transfer.Import(t.Context(), copied, nil, made, transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}, ignore); err != nil {
+		t.Fatal(err)
+	}
+	if got := textsOf(t, copied); len(got) != 0 {
+		t.Errorf("imported %v", got)
+	}
+}
