@@ -1,6 +1,9 @@
 package server
 
 import (
+	"cmp"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/hidden"
 	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/security"
@@ -14,13 +17,19 @@ func (s *Server) Secrets() (*security.Secrets, error) {
 	return s.security.Secrets(), nil
 }
 
-// Secret implements hidden.Source for tasks that connect to other systems.
+// Secret implements hidden.Source for tasks that connect to other systems. It looks in the cluster's store, then among the files of Security.SecretsDirectory.
 func (s *Server) Secret(name string) (hidden.Value, error) {
-	store, err := s.Secrets()
-	if err != nil {
-		return hidden.Value{}, err
+	dir := s.Config().SecretsDir
+	if s.security != nil {
+		value, err := s.security.Secrets().Secret(name)
+		if dir == "" || fault.Of(err) != fault.NotFound {
+			return value, err
+		}
 	}
-	return store.Secret(name)
+	if dir == "" {
+		return hidden.Value{}, cmp.Or(security.CheckSecretName(name), mistake.NoSecretFile.Errorf("secret %q does not exist: this server has no secret store and no directory of secrets", name))
+	}
+	return secretFromFile(dir, name)
 }
 
 var _ hidden.Source = (*Server)(nil)

@@ -106,7 +106,12 @@ func certificateSettings() []Setting {
 				store: func(c *Config, v value) { c.Certificates.NoHSTS = v.flag },
 			},
 			{
-				Key: "Outgoing.AllowLoopback", Class: Loud, Type: Bool, Default: "false", Doc: "Allow outgoing connections, such as those to an ACME server, to loopback addresses.",
+				Key: "Security.SecretsDirectory", Class: Local, Type: Text,
+				Doc:   "Directory with one file for each secret, such as `/run/secrets`. Used for names that are not in the secret store, also on an unsecured server.",
+				store: func(c *Config, v value) { c.SecretsDir = v.text },
+			},
+			{
+				Key: "Outgoing.AllowLoopback", Class: Loud, Type: Bool, Default: "false", Doc: "Allow outgoing connections, such as those to a webhook or an ACME server, to loopback addresses.",
 				store: func(c *Config, v value) { c.Outgoing.AllowLoopback = v.flag },
 			},
 			{

@@ -30,6 +30,7 @@ type Config struct {
 	Production           bool
 	Audit                Audit
 	Certificates         Certificates
+	SecretsDir           string // empty: secrets are only in the cluster's store
 	Outgoing             outgoing.Policy
 	Memory               Memory
 	Cluster              Cluster

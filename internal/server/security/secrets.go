@@ -48,7 +48,7 @@ func secretLabel(name string) string { return "secret " + name }
 
 // Put creates or replaces a secret. by is the name of who does it; requestID may be empty.
 func (x *Secrets) Put(ctx context.Context, requestID, by, name string, value hidden.Value) error {
-	if err := checkSecretName(name); err != nil {
+	if err := CheckSecretName(name); err != nil {
 		return err
 	}
 	plain := []byte(value.Reveal())
@@ -94,13 +94,13 @@ func (x *Secrets) List() (list []SecretInfo) {
 func (x *Secrets) find(name string) (row[storedSecret], error) {
 	r, ok := x.table.in(x.s.state())[name]
 	if !ok {
-		return r, cmp.Or(checkSecretName(name), mistake.UnknownSecret.Errorf("secret %q does not exist", name))
+		return r, cmp.Or(CheckSecretName(name), mistake.UnknownSecret.Errorf("secret %q does not exist", name))
 	}
 	return r, nil
 }
 
-// checkSecretName does not quote a bad name, which may be the value in the wrong place.
-func checkSecretName(name string) error {
+// CheckSecretName refuses what no secret can be called. It does not quote a bad name, which may be the value in the wrong place.
+func CheckSecretName(name string) error {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
 	if name == "" || len(name) > secretNameBytesMax || strings.Trim(name, allowed) != "" {
 		return &RequestError{fmt.Sprintf("a secret needs a name of 1 to %d characters: ASCII letters, digits and . _ - /", secretNameBytesMax)}

@@ -1,0 +1,44 @@
+package server_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+)
+
+func TestSecret_ComesFromAFileInTheDirectory(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("links need a privilege")
+	}
+	top := t.TempDir()
+	dir := filepath.Join(top, "secrets")
+	write := func(name, text string) error { return os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600) }
+	err := errors.Join(
+		os.MkdirAll(filepath.Join(dir, "..2030"), 0o700), os.Mkdir(filepath.Join(dir, "shop"), 0o700),
+		write("plain", "one\r\n"), write("shop/hook", "two"), write("empty", ""), write("large", strings.Repeat("x", 1<<20)), write("../outside", "private"),
+		write("..2030/mounted", "three"), os.Symlink("..2030", filepath.Join(dir, "..data")), os.Symlink("..data/mounted", filepath.Join(dir, "mounted")), // as Kubernetes does
+		os.Symlink("../outside", filepath.Join(dir, "link")),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := open(t, options(memfs.New(), "--Security.SecretsDirectory="+dir))
+	for name, want := range map[string]string{"plain": "one", "shop/hook": "two", "mounted": "three"} {
+		if got, err := s.Secret(name); got.Reveal() != want || err != nil {
+			t.Errorf("%s is %q (%v), want %q", name, got.Reveal(), err, want)
+		}
+	}
+	for _, name := range []string{"../outside", "shop/../../outside", "/plain", `..\outside`, "link", "..data/mounted", "shop", "empty", "large", "missing", ""} {
+		if got, err := s.Secret(name); err == nil || strings.Contains(err.Error(), top) {
+			t.Errorf("%q is %.20q, with the error %v", name, got.Reveal(), err)
+		}
+	}
+	if _, err := open(t, options(memfs.New())).Secret("plain"); err == nil || !strings.Contains(err.Error(), "Security.SecretsDirectory") {
+		t.Errorf("without the setting: %v", err)
+	}
+}
