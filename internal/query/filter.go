@@ -54,6 +54,12 @@ func (b *planner) withTests(c rql.Condition, f *filter) rql.Condition {
 		return &rql.Or{Pos: c.Pos, Terms: b.termsWithTests(c.Terms, f)}
 	case *rql.Not:
 		return &rql.Not{Pos: c.Pos, Term: b.withTests(c.Term, f)}
+	case *rql.Exact:
+		return &rql.Exact{Pos: c.Pos, Term: b.withTests(c.Term, f)}
+	case *rql.ScriptTest:
+		test := &rql.Test{Pos: c.Pos}
+		f.calls, f.tests = append(f.calls, test), append(f.tests, b.scriptTest(&c.Script))
+		return test
 	case *rql.Compare:
 		if call, ok := c.Left.(*rql.Call); ok && b.declared(call) != nil {
 			test := &rql.Test{Pos: c.Pos, Call: call}

@@ -82,6 +82,9 @@ type includeSet struct {
 	counters  []IncludedCounters
 	series    []IncludedSeries
 	revisions []IncludedRevision
+	// countersAt finds a document in counters, and hasSeries a part in series.
+	countersAt map[string]int
+	hasSeries  map[IncludedSeries]bool
 	// missed are the paths at which the row's document has nothing: they may speak of what select makes of it.
 	missed []*reference
 }
@@ -96,6 +99,14 @@ func (s *includeSet) addID(id string) {
 	}
 	s.seen[key] = true
 	s.ids = append(s.ids, id)
+}
+
+// dropIDs forgets all but the first n ids.
+func (s *includeSet) dropIDs(n int) {
+	for _, id := range s.ids[n:] {
+		delete(s.seen, fold(id))
+	}
+	s.ids = s.ids[:n]
 }
 
 // addKey notes the key of a compare-exchange value.

@@ -58,17 +58,26 @@ func (b *planner) namesOf(values []rql.Value) []string {
 }
 
 func (s *includeSet) addCounters(id string, names []string) {
-	i := slices.IndexFunc(s.counters, func(c IncludedCounters) bool { return c.ID == id })
-	if i < 0 {
+	i, there := s.countersAt[id]
+	if !there {
+		if s.countersAt == nil {
+			s.countersAt = map[string]int{}
+		}
+		s.countersAt[id] = len(s.counters)
 		s.counters = append(s.counters, IncludedCounters{id, names})
 		return
 	}
 	switch c := &s.counters[i]; {
 	case len(c.Names) == 0: // all of them already
+	case len(names) > 0 && len(names) <= len(c.Names) && slices.Equal(c.Names[:len(names)], names):
 	case len(names) == 0:
 		c.Names = nil
 	default:
-		c.Names = append(slices.Clip(c.Names), names...)
+		for _, name := range names { // many rows may refer to one document
+			if !slices.Contains(c.Names, name) {
+				c.Names = append(slices.Clip(c.Names), name)
+			}
+		}
 	}
 }
 
@@ -179,8 +188,11 @@ func (p *projector) addSeriesRange(id, name string, in *seriesInclusion) error {
 			return err
 		}
 	}
-	if !slices.Contains(p.r.included.series, part) {
-		p.r.included.series = append(p.r.included.series, part)
+	if s := &p.r.included; !s.hasSeries[part] {
+		if s.hasSeries == nil {
+			s.hasSeries = map[IncludedSeries]bool{}
+		}
+		s.hasSeries[part], s.series = true, append(s.series, part)
 	}
 	return nil
 }

@@ -23,3 +23,9 @@ const seriesRowsMax = 500_000
 
 // includedMax bounds how many documents one answer brings beside its rows; their ids are kept until the last row.
 const includedMax = 1 << 20
+
+// batchIncludedBytesMax bounds the documents, the counters and the time series that come with one batch of a subscription, each: they are held until it is acknowledged.
+const batchIncludedBytesMax = 16 << 20
+
+// calledMax bounds how many functions that the conditions of a subscription call are looked up when it is created. Others fail with the first document.
+const calledMax = 64

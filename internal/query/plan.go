@@ -27,6 +27,7 @@ type Plan struct {
 	exchange   bool               // compare-exchange values are read
 	volatile   bool               // scripts ask for the time or for chance
 	told       *told              // what include asks of the search; nil for nothing
+	revisions  bool               // of a subscription whose rows are pairs of revisions
 	params     jsondoc.Doc
 	identity   uint64 // a hash of query and parameters, for the etag
 }
@@ -99,10 +100,12 @@ type planner struct {
 	tagTests     int                // conditions on tags of entries so far
 	exchange     bool               // set by what reads compare-exchange values
 	told         *told
-	lookup       *translator // of a query that needs an index; else nil
-	chance       bool        // set by what comes out otherwise each time
-	exchanged    []byte      // values that conditions were given from outside
-	related      bool        // set by what reads other things than the row's document
+	lookup       *translator  // of a query that needs an index; else nil
+	chance       bool         // set by what comes out otherwise each time
+	exchanged    []byte       // values that conditions were given from outside
+	related      bool         // set by what reads other things than the row's document
+	revisions    bool         // see Plan
+	called       []rql.Script // names that JavaScript conditions call, and that the query does not declare
 	err          error
 }
 

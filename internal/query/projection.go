@@ -16,6 +16,7 @@ type projector struct {
 
 	computed jsondoc.Doc    // what declared functions made of the row's columns; nil until it is asked for
 	metadata jsondoc.Value  // what a script put into the metadata of the row
+	nothing  bool           // the program that makes the whole row gave null or undefined
 	more     []script.Value // arguments of programs
 	host     host
 	inner    []byte // of a column that is the row
@@ -49,7 +50,7 @@ func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
 
 // moveTo makes row the one that values are taken from.
 func (p *projector) moveTo(r *Result, row *Row) error {
-	p.r, p.row, p.computed, p.metadata = r, row, nil, jsondoc.Value{}
+	p.r, p.row, p.computed, p.metadata, p.nothing = r, row, nil, jsondoc.Value{}, false
 	return p.load()
 }
 

@@ -76,7 +76,11 @@ func (h *host) each(args []script.Value, fn func(string)) {
 
 // load returns a document, or null. What is no id has no document, so that load(o.Company) needs no check.
 func (h *host) load(id string) (script.Value, error) {
-	doc, err := h.document(id)
+	read := h.document
+	if id != "" && h.p.r.plan.revisions { // the row has the id of a document, but is none
+		read = h.p.r.read
+	}
+	doc, err := read(id)
 	if doc == nil {
 		return script.Value{Doc: jsonNull}, err
 	}

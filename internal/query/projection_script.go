@@ -68,6 +68,9 @@ func (p *projector) run(source *program, compiled *script.Program) ([]byte, erro
 // runScript runs one of the scripts of the query. They share their steps: each run brings as many as the limits of one have, and may take what others left.
 func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Result, error) {
 	in.Limits = r.db.Limits.WithDefaults()
+	if in.Background = r.background; in.Background { // one document must not use up the steps of the next
+		return r.db.Scripts.Run(r.ctx, compiled, in)
+	}
 	r.runs++
 	in.Limits.Steps = int(min((r.runs+stepsAhead)*int64(in.Limits.Steps)-r.steps, math.MaxInt32/2))
 	result, err := r.db.Scripts.Run(r.ctx, compiled, in)
@@ -100,6 +103,7 @@ func (p *projector) appendObject(dst []byte, sel *selection) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
+	p.nothing = text == nil || string(text) == "null"
 	switch {
 	case len(text) > 0 && text[0] == '{':
 		if !bytes.Contains(text, []byte(`"`+metadataName+`":`)) {

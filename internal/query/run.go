@@ -44,6 +44,7 @@ type Result struct {
 	projector   projector
 	related     map[string]*docstore.Document // documents that rows refer to, by id as it was written; nil for missing ones
 	runs, steps int64                         // of scripts: how many there were, and what they took
+	background  bool                          // of a subscription: its scripts run behind others, each with steps of its own
 	// relatedBytes is the size of related, as far as it may be in memory of its own: what is compressed is.
 	relatedBytes int
 }

@@ -44,6 +44,9 @@ func (b *planner) bind(t *scriptText) {
 	if isName(b.alias) {
 		t.add("const ", b.alias, "=this;")
 	}
+	if b.revisions {
+		b.bindRevisions(t)
+	}
 	for i, l := range b.loads {
 		place := string(appendNumber(nil, float64(i+1)))
 		switch {

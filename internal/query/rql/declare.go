@@ -1,6 +1,10 @@
 package rql
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/javascript"
+)
 
 // declaration reads "declare function name(a, b) { … }" or "declare timeseries name(a) { from … }".
 func (p *parser) declaration() Declaration {
@@ -14,7 +18,7 @@ func (p *parser) declaration() Declaration {
 	nameAt := p.tok.pos
 	d.Name = p.ident("the name of the function")
 	p.checkDeclared(d.Name, nameAt)
-	d.Params = p.paramNames()
+	d.Params = p.paramNames(!series)
 	if !series {
 		d.Function = p.script()
 		return d
@@ -41,7 +45,8 @@ func (p *parser) isDeclared(name string) *Declaration {
 	return nil
 }
 
-func (p *parser) paramNames() []string {
+// paramNames reads the parameters of a declaration. With defaults, a name may have one behind it: "limit = 5".
+func (p *parser) paramNames(defaults bool) []string {
 	var names []string
 	p.openParen()
 	if p.accept(tokenCloseParen) {
@@ -53,10 +58,26 @@ func (p *parser) paramNames() []string {
 		} else {
 			names = append(names, p.ident("the name of a parameter"))
 		}
+		if defaults && p.tok.kind == tokenCompare && p.tok.text == "=" {
+			names[len(names)-1] += " = " + p.defaultValue()
+		}
 		if !p.accept(tokenComma) {
 			break
 		}
 	}
 	p.closeParen()
 	return names
+}
+
+// defaultValue reads the JavaScript behind the = that tok is.
+func (p *parser) defaultValue() string {
+	start := p.tok.end
+	x := readExpression(p.lex.text[start:], func(javascript.Token) bool { return false })
+	if x.msg != "" {
+		p.lex.moveTo(start + x.fault)
+		p.fail(p.lex.pos, x.msg, "")
+		return ""
+	}
+	p.skipTo(start + x.end)
+	return strings.TrimSpace(x.text[:x.end])
 }

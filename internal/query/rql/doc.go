@@ -5,6 +5,8 @@
 // value.go, the language inside timeseries(…) in timeseries.go. (*Query).String (print.go) prints canonical RQL: reading it
 // again gives an equal tree up to positions.
 //
+// ParseSubscription (subscription.go) is the same parser with fewer clauses. In its where clause, what is no RQL is JavaScript (subscription_where.go).
+//
 // The parser is a hand-written recursive descent over a lexer that hands out one token at a time. The first error sticks: from
 // then on the parser sees only the end of the text, so that loops end and the first complaint is the one reported.
 //

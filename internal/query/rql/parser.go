@@ -10,19 +10,47 @@ import (
 // The error is a *SyntaxError (the first fault, with its place and a hint), or a *LimitError when the text is longer than
 // TextBytesMax or nests deeper than DepthMax. The tree shares memory with text.
 func Parse(text string) (*Query, error) {
-	if len(text) > TextBytesMax {
-		return nil, &LimitError{Pos{0, 1, 1}, "query text in bytes", TextBytesMax}
+	p, err := newParser(text, TextBytesMax)
+	if err != nil {
+		return nil, err
 	}
-	if !utf8.ValidString(text) {
-		return nil, invalidUTF8(text)
-	}
-	p := parser{lex: newLexer(text)}
 	p.next()
 	q := p.query()
 	if p.err != nil {
 		return nil, p.err
 	}
 	return q, nil
+}
+
+// ParsePath reads a field path that stands alone. The errors are those of Parse.
+func ParsePath(text string) (*Path, error) {
+	p, err := newParser(text, SubscriptionBytesMax)
+	if err != nil {
+		return nil, err
+	}
+	p.next()
+	if p.tok.kind != tokenIdent && p.tok.kind != tokenString {
+		p.expected("a field")
+	}
+	at := p.tok.pos
+	path := p.pathFrom(at, p.segment()) // no clause can follow, so no word is reserved
+	if p.tok.kind != tokenEnd {
+		p.expectedHint("the end of the path", "write one path, such as ShipTo.City")
+	}
+	if p.err != nil {
+		return nil, p.err
+	}
+	return path, nil
+}
+
+func newParser(text string, bytesMax int) (parser, error) {
+	if len(text) > bytesMax {
+		return parser{}, &LimitError{Pos{0, 1, 1}, "query text in bytes", bytesMax}
+	}
+	if !utf8.ValidString(text) {
+		return parser{}, invalidUTF8(text)
+	}
+	return parser{lex: newLexer(text)}, nil
 }
 
 func invalidUTF8(text string) error {
@@ -45,6 +73,12 @@ type parser struct {
 	inSeries bool // inside a time-series query, where Values[n] is a path
 	declared []Declaration
 	err      error
+
+	subscription bool
+	mixed        bool         // inside the where clause of a subscription, which may have JavaScript
+	foreign      *SyntaxError // what the lexer says of a tokenForeign
+	scripts      int          // JavaScript conditions so far
+	settled      bool         // err stands, whether the text is read as RQL or as JavaScript
 }
 
 func (p *parser) next() {
@@ -53,8 +87,14 @@ func (p *parser) next() {
 	}
 	p.last = p.tok
 	p.tok = p.lex.next()
-	if p.lex.err != nil {
+	switch {
+	case p.lex.err != nil && p.mixed && p.tok.pos.Off < len(p.lex.text):
+		p.tok.kind, p.foreign, p.lex.err = tokenForeign, p.lex.err, nil
+	case p.lex.err != nil:
 		p.stop(p.lex.err)
+	case p.subscription && p.tok.kind == tokenParam:
+		p.refuseParameter(p.tok.pos)
+		p.settled = true
 	}
 }
 
@@ -80,6 +120,10 @@ func (p *parser) expected(what string) { p.expectedHint(what, "") }
 
 func (p *parser) expectedHint(what, hint string) {
 	if p.err != nil {
+		return
+	}
+	if p.tok.kind == tokenForeign {
+		p.stop(p.foreign)
 		return
 	}
 	after := ""

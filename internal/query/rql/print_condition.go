@@ -26,6 +26,8 @@ func (p *printer) condition(c Condition) {
 		p.in(c)
 	case *Test:
 		p.call(c.Call)
+	case *ScriptTest:
+		p.text(c.Text)
 	default:
 		p.function(c)
 	}

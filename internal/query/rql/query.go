@@ -76,6 +76,9 @@ func (p *parser) clauses(q *Query) {
 		if c == noClause {
 			return
 		}
+		if p.subscription {
+			p.refuseClause(c)
+		}
 		p.checkClause(c, &seen)
 		seen[c] = p.tok.pos
 		p.clause(c, q)
@@ -101,6 +104,7 @@ func (p *parser) checkClause(c clauseKind, seen *[clauseCount]Pos) {
 
 func (p *parser) clause(c clauseKind, q *Query) {
 	at := p.tok.pos
+	p.mixed = p.subscription && c == clauseWhere
 	p.next()
 	switch c {
 	case clauseGroupBy:

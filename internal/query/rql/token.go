@@ -21,6 +21,7 @@ const (
 	tokenCloseBrace
 	tokenSemicolon
 	tokenStar
+	tokenForeign // no token of RQL, where JavaScript may stand
 )
 
 // token is one word or sign of the text, from pos.Off up to end.

@@ -20,7 +20,7 @@ type Query struct {
 type Declaration struct {
 	Pos
 	Name       string
-	Params     []string
+	Params     []string // names; those of a function with their default value, if they have one: "limit = 5"
 	Function   *Script
 	TimeSeries *TimeSeries
 }

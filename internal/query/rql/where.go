@@ -51,6 +51,13 @@ func (p *parser) operatorFollows() bool {
 }
 
 func (p *parser) primary() Condition {
+	if p.mixed {
+		return p.mixedPrimary()
+	}
+	return p.rqlPrimary()
+}
+
+func (p *parser) rqlPrimary() Condition {
 	if p.accept(tokenOpenParen) {
 		c := p.condition()
 		p.closeParen()

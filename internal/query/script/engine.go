@@ -20,10 +20,12 @@ type Options struct {
 
 // Engine compiles scripts and runs them on a pool of runtimes. Safe for any number of goroutines.
 type Engine struct {
-	now     func() time.Time
-	slots   chan struct{} // one token for each runtime that may be at work
-	urgent  chan struct{} // the same for runs that others wait for
-	prelude []byte        // bytecode; written by the first compilation, before there is a program to run
+	now    func() time.Time
+	slots  chan struct{} // one token for each runtime that may be at work
+	urgent chan struct{} // the same for runs that others wait for
+	// background has a token for each background run that has a slot or waits for one; freed wakes those that wait.
+	background, freed chan struct{}
+	prelude           []byte // bytecode; written by the first compilation, before there is a program to run
 
 	mu       sync.Mutex
 	idle     []*runtime // newest last, which is the one used next: its memory is warm
@@ -61,8 +63,10 @@ func New(o Options) *Engine {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	half := max(1, o.RuntimesMax/2)
 	return &Engine{
 		now: o.Now, slots: make(chan struct{}, o.RuntimesMax), urgent: make(chan struct{}, goruntime.GOMAXPROCS(0)),
+		background: make(chan struct{}, half), freed: make(chan struct{}, half),
 		programs: map[programKey]*Program{}, programsMax: o.ProgramsMax,
 	}
 }
@@ -166,16 +170,10 @@ func (e *Engine) Run(ctx context.Context, p *Program, in Input) (Result, error) 
 	if result, ok := p.quick(&in); ok {
 		return result, nil
 	}
-	slots := e.slots
-	if in.Urgent {
-		slots = e.urgent
+	if err := e.acquire(ctx, &in); err != nil {
+		return Result{}, err
 	}
-	select {
-	case slots <- struct{}{}:
-	case <-ctx.Done():
-		return Result{}, context.Cause(ctx)
-	}
-	defer func() { <-slots }()
+	defer e.release(&in)
 	r, err := e.take()
 	if err != nil {
 		return Result{}, err

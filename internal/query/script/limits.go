@@ -67,6 +67,9 @@ const (
 	// nudgeInterval is how often a run that is past its time is told so, until it notices.
 	nudgeInterval = 5 * time.Millisecond
 
+	// backgroundPatience is how long a background run lets others go first. Its caller may hold a snapshot meanwhile.
+	backgroundPatience = 10 * time.Millisecond
+
 	// garbageBytesMax is how much more memory than at its start a runtime may hold after a run, before the garbage is
 	// collected; if it still holds more then, it is thrown away.
 	garbageBytesMax = 2 << 20

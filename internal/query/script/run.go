@@ -26,6 +26,8 @@ type Input struct {
 	// Urgent says that others wait for the caller, who holds what they need. Such runs do not queue up behind the common ones. Give them
 	// a short time.
 	Urgent bool
+	// Background says that no request waits for the run. Such runs have at most half of the runtimes, and let others go first.
+	Background bool
 	// Nulls says that properties of the returned value that are undefined are null, not left out.
 	Nulls bool
 }

@@ -166,37 +166,15 @@ func (l *counterList) comma() {
 	l.some = true
 }
 
-// find appends the counters with these names, each once and called as it is here, null for a missing one; without names all there are. Clients look for the names they asked for.
-func (l *counterList) find(tx storage.Tx, store *bundle.Store, id string, names []string) error {
-	if len(names) == 0 {
-		for c, err := range store.Counters(tx, id) {
-			if err != nil {
-				return err
-			}
-			l.counter(id, &c)
-		}
-		return nil
+// find appends the counters with these names, null for a missing one; without names all there are.
+func (l *counterList) find(tx storage.Tx, store *bundle.Store, id string, names []string) (err error) {
+	before, some := len(l.body), l.some
+	l.comma()
+	start := len(l.body)
+	if l.body, err = store.AppendCounters(l.body, tx, id, names, l.full); len(l.body) == start {
+		l.body, l.some = l.body[:before], some
 	}
-	seen := make(map[string]bool, len(names))
-	for _, name := range names {
-		key := strings.ToLower(name)
-		if seen[key] {
-			continue
-		}
-		seen[key] = true
-		c, ok, err := store.Counter(tx, id, name)
-		if err != nil {
-			return err
-		}
-		if !ok {
-			l.comma()
-			l.str(`null`)
-			continue
-		}
-		c.Name = name
-		l.counter(id, &c)
-	}
-	return nil
+	return err
 }
 
 // outcomes appends what each operation of a command left, in their order. Deletes leave nothing to tell.
@@ -223,30 +201,7 @@ func (l *counterList) outcome(c *database.ChangeCounters, i int) {
 
 func (l *counterList) counter(id string, c *counter.Counter) {
 	l.comma()
-	l.str(`{"DocumentId":`)
-	l.quote(id)
-	l.str(`,"CounterName":`)
-	l.quote(c.Name)
-	l.member(`,"TotalValue":`, c.Total)
-	l.member(`,"Etag":`, c.Etag)
-	l.str(`,"ChangeVector":`)
-	l.quote(c.ChangeVector)
-	l.str(`,"CounterValues":`)
-	if l.full {
-		l.str(`{`)
-		first := true
-		for copyID, value := range c.Parts.Of {
-			if !first {
-				l.str(`,`)
-			}
-			first = false
-			l.quote(copyID)
-			l.member(`:`, value)
-		}
-		l.str(`}}`)
-	} else {
-		l.str(`null}`) // clients read it without looking whether it is there
-	}
+	l.body = bundle.AppendCounter(l.body, id, c, l.full)
 }
 
 // decodeCounters reads a Counters command of a batch.

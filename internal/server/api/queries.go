@@ -249,7 +249,7 @@ func (h *handler) queryResult(r *request, tx *storage.ReadTx, result *query.Resu
 		r.quote(name)
 	}
 	r.str(`],`)
-	return h.queryIncludes(r, tx, result)
+	return h.queryIncludes(r, result)
 }
 
 // indexTime appends a time as clients read it of an index: in UTC, without saying so.

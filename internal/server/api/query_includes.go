@@ -1,15 +1,12 @@
 package api
 
 import (
-	"math"
-
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/query"
-	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // queryIncludes appends what comes with the rows of a query, as members of which the first is Includes. All rows must have been read.
-func (h *handler) queryIncludes(r *request, tx *storage.ReadTx, result *query.Result) error {
+func (h *handler) queryIncludes(r *request, result *query.Result) error {
 	related, err := result.Includes()
 	if err != nil {
 		return err
@@ -24,12 +21,13 @@ func (h *handler) queryIncludes(r *request, tx *storage.ReadTx, result *query.Re
 	}
 	in := result.Included()
 	if in.Counters != nil {
-		if err := r.queriedCounters(tx, in.Counters); err != nil {
+		if err := r.queriedCounters(result); err != nil {
 			return err
 		}
 	}
 	if in.Series != nil {
-		if err := r.queriedSeries(tx, in.Series); err != nil {
+		r.str(`,"TimeSeriesIncludes":`)
+		if r.body, err = result.AppendSeries(r.body, r.spillBody); err != nil {
 			return err
 		}
 	}
@@ -48,63 +46,22 @@ func (h *handler) queryIncludes(r *request, tx *storage.ReadTx, result *query.Re
 	return nil
 }
 
-// queriedCounters appends counters by document, null for those that are missing, and the names that were asked for, none for all.
-func (r *request) queriedCounters(tx *storage.ReadTx, list []query.IncludedCounters) error {
-	r.str(`,"CounterIncludes":{`)
-	for i, in := range list {
-		if i > 0 {
-			r.str(`,`)
-		}
-		r.quote(in.ID)
-		r.str(`:[`)
-		counters := counterList{reply: r.reply}
-		if err := counters.find(tx, r.db.Store(), in.ID, in.Names); err != nil {
-			return err
-		}
-		r.str(`]`)
+// queriedCounters appends counters by document, and the names that were asked for.
+func (r *request) queriedCounters(result *query.Result) (err error) {
+	r.str(`,"CounterIncludes":`)
+	if r.body, err = result.AppendCounters(r.body, r.spillBody); err != nil {
+		return err
 	}
-	r.str(`},"IncludedCounterNames":{`)
-	for i, in := range list {
-		if i > 0 {
-			r.str(`,`)
-		}
-		r.quote(in.ID)
-		r.str(`:[`)
-		for j, name := range in.Names {
-			if j > 0 {
-				r.str(`,`)
-			}
-			r.quote(name)
-		}
-		r.str(`]`)
-	}
-	r.str(`}`)
+	r.str(`,"IncludedCounterNames":`)
+	r.body = result.AppendCounterNames(r.body)
 	return nil
 }
 
-// queriedSeries appends parts of time series by document and name.
-func (r *request) queriedSeries(tx *storage.ReadTx, list []query.IncludedSeries) error {
-	var ids []string
-	wanted := map[string][]seriesWant{}
-	for _, in := range list {
-		if wanted[in.ID] == nil {
-			ids = append(ids, in.ID)
-		}
-		wanted[in.ID] = append(wanted[in.ID], seriesWant{name: in.Name, from: in.From, to: in.To})
-	}
-	r.str(`,"TimeSeriesIncludes":{`)
-	for i, id := range ids {
-		if i > 0 {
-			r.str(`,`)
-		}
-		r.quote(id)
-		r.str(`:`)
-		if err := r.seriesGroups(tx, &seriesQuery{id: id, left: math.MaxInt}, groupByName(wanted[id])); err != nil {
-			return err
-		}
-	}
-	r.str(`}`)
-	return nil
+// spillBody is spill for those who append to the body themselves.
+func (r *reply) spillBody(body []byte) ([]byte, error) {
+	r.body = body
+	err := r.spill()
+	return r.body, err
 }
 
 // queriedValues appends compare-exchange values by key; one that is missing has no value, so that clients know.

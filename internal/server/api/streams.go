@@ -167,7 +167,7 @@ func (h *handler) describedRows(r *request, v executor.View, result *query.Resul
 	}
 	if result.HasIncludes() { // clients that ask for none take nothing behind the rows
 		r.str(`,`)
-		if err := h.queryIncludes(r, v.Tx, result); err != nil {
+		if err := h.queryIncludes(r, result); err != nil {
 			return err
 		}
 	}
@@ -185,7 +185,7 @@ func (h *handler) describedLines(r *request, v executor.View, result *query.Resu
 		return err
 	}
 	r.str(`{`)
-	err := h.queryIncludes(r, v.Tx, result)
+	err := h.queryIncludes(r, result)
 	r.str("}\n")
 	return err
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"math"
-	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -65,9 +64,7 @@ func (r *request) seriesRange(tx *storage.ReadTx, q *seriesQuery, want seriesWan
 	}
 	q.start -= skipped
 	q.left -= w.count
-	r.instantOrNull(`,"From":`, want.from, timeseries.InstantMin)
-	r.instantOrNull(`,"To":`, want.to, timeseries.InstantMax)
-	r.member(`,"TotalResults":`, int64(total))
+	r.body = bundle.AppendSeriesRange(r.body, want.from, want.to, total)
 	if q.withDocument || q.withTags {
 		r.str(`,"Includes":`)
 		if err := w.includes(tx); err != nil {
@@ -161,20 +158,11 @@ func (w *seriesWriter) entry(e timeseries.Entry, nodes map[string][]float64) {
 	}
 	w.count++
 	w.last = e.At
-	w.instant(`{"Timestamp":`, e.At)
-	w.str(`,"Tag":`)
-	if e.Tag == "" {
-		w.str(`null`)
-	} else {
-		w.quote(e.Tag)
-		if w.q.withTags {
-			w.tags[e.Tag] = true
-		}
+	if e.Tag != "" && w.q.withTags {
+		w.tags[e.Tag] = true
 	}
-	w.str(`,"Values":`)
-	w.numbers(e.Values)
-	w.str(`,"IsRollup":`)
-	w.bool(w.isRollup)
+	w.str(`{`)
+	w.body = bundle.AppendSeriesEntry(w.body, e, w.isRollup)
 	if nodes != nil {
 		w.nodeValues(nodes)
 	}
@@ -191,7 +179,7 @@ func (w *seriesWriter) nodeValues(nodes map[string][]float64) {
 		first = false
 		w.quote(node + "-" + w.db.ID())
 		w.str(`:`)
-		w.numbers(values)
+		w.body = bundle.AppendSeriesValues(w.body, values)
 	}
 	w.str(`}`)
 }
@@ -218,45 +206,9 @@ func (w *seriesWriter) includes(tx *storage.ReadTx) error {
 	return w.request.includes(found)
 }
 
-// numbers appends a list of values. JSON has no number for some: those are strings that arithmetic of clients reads as what they are.
-func (r *reply) numbers(values []float64) {
-	r.str(`[`)
-	for i, v := range values {
-		if i > 0 {
-			r.str(`,`)
-		}
-		if math.IsNaN(v) || math.IsInf(v, 0) {
-			r.quote(nonFinite(v))
-			continue
-		}
-		r.body = strconv.AppendFloat(r.body, v, 'g', -1, 64)
-	}
-	r.str(`]`)
-}
-
-func nonFinite(v float64) string {
-	switch {
-	case math.IsInf(v, 1):
-		return "Infinity"
-	case math.IsInf(v, -1):
-		return "-Infinity"
-	}
-	return "NaN"
-}
-
 func (r *reply) instant(name string, at timeseries.Instant) {
 	r.str(name)
 	r.quote(at.String())
-}
-
-// instantOrNull appends at, or null where it is the open end of a range.
-func (r *reply) instantOrNull(name string, at, open timeseries.Instant) {
-	if at == open {
-		r.str(name)
-		r.str(`null`)
-		return
-	}
-	r.instant(name, at)
 }
 
 // decodeSeriesChange reads what is to be done with one series, as a request of its own and a batch have it.
@@ -353,7 +305,7 @@ func seriesNumber(v jsondoc.Value) (float64, bool) {
 		return math.NaN(), true
 	case jsondoc.String:
 		for _, f := range [...]float64{math.NaN(), math.Inf(1), math.Inf(-1)} {
-			if v.Str() == nonFinite(f) {
+			if v.Str() == bundle.NonFinite(f) {
 				return f, true
 			}
 		}

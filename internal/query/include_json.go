@@ -1,0 +1,109 @@
+package query
+
+import (
+	"math"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+)
+
+// Drain is given what has been appended so far, again and again, and returns what to go on appending to: so a long text can be sent in parts, or given up.
+type Drain func(text []byte) ([]byte, error)
+
+// AppendCounters appends the counters that come with the rows: an object from document to counters, null for those that are missing.
+func (r *Result) AppendCounters(dst []byte, drain Drain) (_ []byte, err error) {
+	dst = append(dst, '{')
+	for i, in := range r.included.counters {
+		dst = append(appendLabel(dst, i, in.ID), '[')
+		if dst, err = r.db.Store.AppendCounters(dst, r.tx, in.ID, in.Names, false); err != nil {
+			return dst, err
+		}
+		if dst, err = drain(append(dst, ']')); err != nil {
+			return dst, err
+		}
+	}
+	return append(dst, '}'), nil
+}
+
+// AppendCounterNames appends an object from document to the names of the counters that were asked for, none for all.
+func (r *Result) AppendCounterNames(dst []byte) []byte {
+	dst = append(dst, '{')
+	for i, in := range r.included.counters {
+		dst = append(appendLabel(dst, i, in.ID), '[')
+		for j, name := range in.Names {
+			dst = jsondoc.AppendString(appendComma(dst, j), name)
+		}
+		dst = append(dst, ']')
+	}
+	return append(dst, '}')
+}
+
+// AppendSeries appends the parts of time series that come with the rows: an object from document to name to ranges.
+func (r *Result) AppendSeries(dst []byte, drain Drain) (_ []byte, err error) {
+	dst = append(dst, '{')
+	for i, ofDocument := range groupSeries(r.included.series, func(s IncludedSeries) string { return s.ID }) {
+		dst = append(appendLabel(dst, i, ofDocument[0].ID), '{')
+		for j, ranges := range groupSeries(ofDocument, func(s IncludedSeries) string { return timeseries.Identity(s.Name) }) {
+			dst = append(appendLabel(dst, j, ranges[0].Name), '[')
+			for k, part := range ranges {
+				if dst, err = r.appendIncludedRange(appendComma(dst, k), part, drain); err != nil {
+					return dst, err
+				}
+			}
+			dst = append(dst, ']')
+		}
+		dst = append(dst, '}')
+	}
+	return append(dst, '}'), nil
+}
+
+func (r *Result) appendIncludedRange(dst []byte, part IncludedSeries, drain Drain) ([]byte, error) {
+	view, _, ok, err := r.db.Store.Series(r.tx, part.ID, part.Name)
+	if err != nil {
+		return dst, err
+	}
+	dst = append(dst, `{"Entries":[`...)
+	count, isRollup := 0, timeseries.IsRollup(part.Name)
+	if ok {
+		for e, err := range view.Page(part.From, part.To, 0, math.MaxInt) {
+			if err != nil {
+				return dst, err
+			}
+			dst = bundle.AppendSeriesEntry(append(appendComma(dst, count), '{'), e, isRollup)
+			if dst, err = drain(append(dst, '}')); err != nil {
+				return dst, err
+			}
+			count++
+		}
+	}
+	return append(bundle.AppendSeriesRange(append(dst, ']'), part.From, part.To, count), '}'), nil
+}
+
+// groupSeries puts the parts with one key together, in the order of their first one.
+func groupSeries(list []IncludedSeries, keyOf func(IncludedSeries) string) (groups [][]IncludedSeries) {
+	places := map[string]int{}
+	for _, part := range list {
+		key := keyOf(part)
+		at, there := places[key]
+		if !there {
+			at = len(groups)
+			places[key], groups = at, append(groups, nil)
+		}
+		groups[at] = append(groups[at], part)
+	}
+	return groups
+}
+
+// appendComma appends what stands before the i-th item of a list.
+func appendComma(dst []byte, i int) []byte {
+	if i > 0 {
+		return append(dst, ',')
+	}
+	return dst
+}
+
+// appendLabel appends what stands before the value of the i-th member of an object.
+func appendLabel(dst []byte, i int, name string) []byte {
+	return append(jsondoc.AppendString(appendComma(dst, i), name), ':')
+}

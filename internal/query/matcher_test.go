@@ -1,0 +1,514 @@
+package query_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	gocmp "github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+var subscribed = []string{"users/1", "users/2", "users/3", "orders/1", "orders/2", "orders/3", "people/1", "people/2", "Raven/Hilo/users"}
+
+func newSubscribed(t testing.TB) *database {
+	t.Helper()
+	d := hearts(t)
+	d.putText(t, "users/1", `{"Name":"Ann","Age":31,"Done":true,"Tags":["a","b"],"Boss":"users/2","@metadata":{"@collection":"Users","seen":1}}`)
+	d.putText(t, "users/2", `{"Name":"Al 🐦","Age":17,"Done":false,"Tags":[],"Boss":null,"@metadata":{"@collection":"Users"}}`)
+	d.putText(t, "users/3", `{"Name":"Bob","Age":45,"@metadata":{"@collection":"Users"}}`)
+	d.putText(t, "Raven/Hilo/users", `{"Max":32,"@metadata":{"@collection":"@hilo"}}`)
+	return d
+}
+
+// batch is what a subscription made of the documents in subscribed.
+type batch struct {
+	ids, items, exceptions []string
+	includes               query.BatchIncludes
+}
+
+func (b *batch) add(t testing.TB, id string, item []byte, m query.Match) {
+	t.Helper()
+	text, ok := strings.CutPrefix(string(item), "before")
+	if !ok || m.OK != (text != "") {
+		t.Fatalf("%s: %+v with %s", id, m, item)
+	}
+	if !m.OK {
+		return
+	}
+	doc, err := jsondoc.Parse([]byte(text))
+	if err != nil {
+		t.Fatalf("%v in %s", err, text)
+	}
+	meta, _ := doc.Root().Field("@metadata")
+	named, _ := meta.Field("@id")
+	if vector, _ := meta.Field("@change-vector"); named.Str() != id || vector.Str() == "" {
+		t.Errorf("the item of %s lacks its ID or change vector: %s", id, text)
+	}
+	b.ids, b.items, b.exceptions = append(b.ids, id), append(b.items, text), append(b.exceptions, m.Exception)
+}
+
+func (d *database) matcher(t testing.TB, text string) *query.Matcher {
+	t.Helper()
+	m, err := query.NewMatcher(text, query.MatcherOptions{Scripts: d.scripts})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+func (d *database) inView(t testing.TB, fn func(tx *storage.ReadTx) error) {
+	t.Helper()
+	if err := d.env.View(fn); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// match gives each document to m in a snapshot of its own.
+func (d *database) match(t testing.TB, m *query.Matcher) (b batch) {
+	t.Helper()
+	var matches *query.Matches
+	for _, id := range subscribed {
+		d.inView(t, func(tx *storage.ReadTx) error {
+			if matches == nil {
+				matches = m.Begin(t.Context(), tx, d.world())
+			}
+			matches.Resume(tx)
+			doc, _, err := d.store.Get(tx, id)
+			if err != nil {
+				return err
+			}
+			item, match, err := matches.Append([]byte("before"), &doc)
+			b.add(t, id, item, match)
+			return err
+		})
+	}
+	d.inView(t, func(tx *storage.ReadTx) (err error) {
+		matches.Resume(tx)
+		b.includes, err = matches.Includes()
+		return err
+	})
+	return b
+}
+
+// conditions are queries, and the users that they match.
+var conditions = [][2]string{
+	{"from 'Users' as doc", "123"},
+	{"from users", "123"},
+	{"from Users (Revisions = false);", "123"},
+	{"from Users where Age < 31", "2"},
+	{"from Users as u where u.Name == 'ann' or Age in (45, 46)", "13"},
+	{"from Users where exact(Name = 'ann')", ""},
+	{"from Users where not (Age between 18 and 40) and startsWith(Name, 'b')", "3"},
+	{"from Users as u where id(u) = 'USERS/2' or exists(@metadata.seen)", "12"},
+	// a missing field is null
+	{"from Users where Done != true", "23"},
+	{"from Users where Boss = null", "23"},
+	{"from Users where Boss != null", "1"},
+	{"from Users as u where u.Boss == undefined", "23"},
+	{"from Users where Name != Nickname", "123"},
+	// JavaScript
+	{"from Users as u where u.Name.startsWith('A') && u.Age >= 18", "1"},
+	{"from Users as u where u.Done", "1"},
+	{"from Users as u where !u.Done", "23"},
+	{"from Users as u where u.Name === 'ann'", ""},
+	{"from Users as u where u.Tags.length > 1", "1"},
+	{"from Users as u where 18 < u.Age", "13"},
+	{"from Users as u where (u.Age + 1) * 2 > 64", "3"},
+	{"from Users as u where u.Name.endsWith('🐦')", "2"},
+	{"from Users as u where u.No.Such.Field > 1 || /^B/.test(u.Name)", "3"},
+	{"from Users as u where u.Tags.some(t => { const order = t; return order == 'b' })", "1"},
+	{"from Users as u where u.Age = 17 && !u.Done", "2"},
+	{"from Users as u where id(u).endsWith('3') || getMetadata(u).seen", "13"},
+	{"from Users as u where load(u.Boss).Age < 18 && new Date() > new Date(0)", "1"},
+	{"from Users as u where `${u.Age} and ${u.Name}` == '17 and Al 🐦' // select\n", "2"},
+	{"from Users where this.Age > 40", "3"},
+	{"from Users where Name.startsWith('A') && Math.abs(Age) < 18", "2"},
+	{"from Users where Done", "1"},
+	// both in one
+	{"from Users as u where u.Name.startsWith('A') and not u.Done", "2"},
+	{"from Users as u where Age in (17, 45) and (!u.Tags or u.Age % 2 == 0)", "3"},
+	{"from Users as u where u.Done OR name = 'x'\r\ninclude u.Boss", "1"},
+	{"from Users as u load u.Boss as b where b.Age = 17", "1"},
+	{"from Users as u where b.Name.length > 1 load u.Boss as b", "1"},
+	// declared functions
+	{"declare function isBig(d) { return d.Tags.length; } from Users as d where isBig(d)", "1"},
+	{"declare function age(d) { return d.Age } from Users as d where age(d) = 45 or age(d) + 1 == 18", "23"},
+	{"declare function over(d, n = Math.max(1, 40), s = ')') {\n return d.Age > n\n}\nfrom Users where over(this)", "3"},
+}
+
+func TestMatcher_Conditions(t *testing.T) {
+	d := newSubscribed(t)
+	for _, c := range conditions {
+		b := d.match(t, d.matcher(t, c[0]))
+		got := strings.ReplaceAll(strings.Join(b.ids, ""), "users/", "")
+		if failed := strings.Join(b.exceptions, ""); got != c[1] || failed != "" {
+			t.Errorf("%s: matches %q, want %q %s", c[0], got, c[1], failed)
+		}
+	}
+}
+
+func TestMatcher_NeedsNoEngineForRQL(t *testing.T) {
+	d := newSubscribed(t)
+	d.scripts = nil
+	b := d.match(t, d.matcher(t, "from Users as u where u.Age > 20 and Done != true select { Who: u.Name } include Boss"))
+	if len(b.items) != 1 || bare(t, b.items[0]) != `{"Who":"Bob"}` {
+		t.Errorf("items %q", b.items)
+	}
+}
+
+func TestMatcher_AllDocumentsButHiLo(t *testing.T) {
+	d := newSubscribed(t)
+	m := d.matcher(t, "from @all_docs")
+	if diff := gocmp.Diff(d.match(t, m).ids, subscribed[:len(subscribed)-1]); diff != "" || m.Collection() != "" {
+		t.Errorf("collection %q\n%s", m.Collection(), diff)
+	}
+	if got := d.match(t, d.matcher(t, "from @hilo")).ids; len(got) != 1 {
+		t.Errorf("by name: %q", got)
+	}
+}
+
+func TestMatcher_Projections(t *testing.T) {
+	d := newSubscribed(t)
+	f := func(text string, want ...string) {
+		t.Helper()
+		var got []string
+		for _, item := range d.match(t, d.matcher(t, text)).items {
+			if !strings.Contains(item, `"@projection":true`) || !strings.Contains(item, `"@collection":"`) {
+				t.Errorf("%s: metadata of %s", text, item)
+			}
+			got = append(got, bare(t, item))
+		}
+		if diff := gocmp.Diff(got, want); diff != "" {
+			t.Errorf("%s\n%s", text, diff)
+		}
+	}
+	f("from Users as u where u.Done select { Name: u.Name, Id: id(u) }", `{"Name":"Ann","Id":"users/1"}`)
+	f("from Users where Age > 40 select Name, Age as Years", `{"Name":"Bob","Years":45}`)
+	f("from Orders as o where o.Number load o.Company as c select { City: c.City.toUpperCase() }", `{"City":"LONDON"}`)
+	f("declare function project(d) { if (d.Age > 40) return { Age: d.Age, Older: true }; return { Age: d.Age }; }\n from Users as d where d.Age > 20 select project(d)",
+		`{"Age":31}`, `{"Age":45,"Older":true}`)
+	// null and undefined skip the document
+	f("declare function f(d) { if (d.Age == 17) return { a: 1 }; if (d.Done) return null } from Users as d select f(d)", `{"a":1}`)
+}
+
+func TestMatcher_ScriptErrorIsOneDocuments(t *testing.T) {
+	d := newSubscribed(t)
+	f := func(body, want string) {
+		t.Helper()
+		declared := "declare function f(d) {\n if (d.Age == 17) { " + body + " }\n for (let i = 0; i < 4000; i++); return { a: 1 } } from Users as d "
+		for _, text := range []string{declared + "where f(d) include Boss", declared + "select f(d)"} {
+			b := d.match(t, d.matcher(t, text))
+			if len(b.ids) != 3 || b.exceptions[0] != "" || !strings.Contains(b.exceptions[1], want) || b.exceptions[2] != "" || bare(t, b.items[1]) != "{}" {
+				t.Errorf("%s: items %q, exceptions %q", text, b.items, b.exceptions)
+			}
+		}
+	}
+	f("throw new Error('boom')", "line 2, column 36: Error: boom")
+	f("for (let i = 0; i < 6000; i++);", "10000 steps") // what others left is not its own
+	f("put('a', {})", "put() is not offered")
+}
+
+func TestMatcher_EndedContextIsNoDocumentsFault(t *testing.T) {
+	d := newSubscribed(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	d.inView(t, func(tx *storage.ReadTx) error {
+		doc, _, err := d.store.Get(tx, "users/1")
+		item, m, failed := d.matcher(t, "from Users where Age + 1").Begin(ctx, tx, d.world()).Append(nil, &doc)
+		if !errors.Is(failed, context.Canceled) || m.OK || item != nil {
+			t.Errorf("got %s, %+v, %v", item, m, failed)
+		}
+		return err
+	})
+}
+
+func includedIDs(t testing.TB, text []byte) (ids []string) {
+	t.Helper()
+	if text == nil {
+		return nil
+	}
+	doc, err := jsondoc.Parse(text)
+	if err != nil {
+		t.Fatalf("%v in %s", err, text)
+	}
+	for id := range doc.Root().Fields() {
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+func TestMatcher_IncludesDocuments(t *testing.T) {
+	d := newSubscribed(t)
+	f := func(text string, want ...string) {
+		t.Helper()
+		if diff := gocmp.Diff(includedIDs(t, d.match(t, d.matcher(t, text)).includes.Documents), want); diff != "" {
+			t.Errorf("%s\n%s", text, diff)
+		}
+	}
+	f("from Orders as doc\ninclude doc.Company,doc.Lines[].Product", "companies/1", "products/1", "products/2", "companies/2")
+	f("from Orders where Freight < 20 include Company", "companies/2")
+	f("from Orders include Nothing")
+	f("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
+	f("declare function f(o) { include(o.Company); return o.Number ? null : {} } from Orders as o select f(o) include Lines[].Product", "companies/2")
+}
+
+func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
+	d := newSubscribed(t)
+	var likes string
+	d.update(t, func(tx *storage.WriteTx) error {
+		if _, err := d.store.ChangeCounters(tx, "people/1", []counter.Op{{Name: "likes", Act: counter.Increment, Value: 3}}); err != nil {
+			return err
+		}
+		c, _, err := d.store.Counter(tx, "people/1", "likes")
+		likes = fmt.Sprintf(`{"DocumentId":"people/1","CounterName":"likes","TotalValue":3,"Etag":%d,"ChangeVector":%q,"CounterValues":null}`, c.Etag, c.ChangeVector)
+		return err
+	})
+	f := func(include, counters, names, series string) {
+		t.Helper()
+		in := d.match(t, d.matcher(t, "from People as doc include "+include)).includes
+		if diff := gocmp.Diff([]string{string(in.Counters), string(in.CounterNames), string(in.TimeSeries)}, []string{counters, names, series}); diff != "" {
+			t.Errorf("%s\n%s", include, diff)
+		}
+	}
+	f("counters('likes'),counters('dislikes')", `{"people/1":[`+likes+`,null],"people/2":[null,null]}`, `{"people/1":["likes","dislikes"],"people/2":["likes","dislikes"]}`, "")
+	f("counters()", `{"people/1":[`+likes+`],"people/2":[]}`, `{"people/1":[],"people/2":[]}`, "")
+	f("counters(doc.Doctor, 'likes')", `{"people/2":[null]}`, `{"people/2":["likes"]}`, "")
+
+	const entry = `{"Entries":[{"Timestamp":"2024-03-01T12:10:00.0000000Z","Tag":"watches/b","Values":[67,7],"IsRollup":false}],`
+	last := func(from string) string {
+		return `{"people/1":{"HeartRate":[` + entry + `"From":"2024-03-01T` + from + `:00.0000000Z","To":null,"TotalResults":1}]}`
+	}
+	f("timeseries('@all_timeseries', last(1))", "", "", last("12:10")+"}")
+	f("timeseries('HeartRate', last(600, 'Second'))", "", "", last("12:00")+`,"people/2":{"HeartRate":[{"Entries":[],"From":null,"To":null,"TotalResults":0}]}}`)
+	f("timeseries('@all_timeseries', '2024-03-01T12:01:00.0000000Z', null)", "", "", last("12:01")+"}")
+}
+
+func TestMatcher_LeavesOutTooManyIncludes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes 200,000 entries")
+	}
+	d := newSubscribed(t)
+	entries := make([]timeseries.Entry, 200_000)
+	for i := range entries {
+		entries[i] = timeseries.Entry{At: timeseries.Instant(i), Values: []float64{1}, Tag: "a tag that takes room"}
+	}
+	d.update(t, func(tx *storage.WriteTx) error {
+		_, err := d.store.ChangeSeries(tx, bundle.SeriesChange{ID: "people/2", Name: "Long", Appends: entries})
+		return err
+	})
+	if b := d.match(t, d.matcher(t, "from People include Doctor, timeseries('Long', null, null)")); b.includes.TimeSeries != nil || b.includes.Documents == nil {
+		t.Errorf("%d bytes of time series, %d of documents", len(b.includes.TimeSeries), len(b.includes.Documents))
+	}
+}
+
+func revision(t testing.TB, n int, members string, flags docstore.Flags) *docstore.Document {
+	t.Helper()
+	data, err := jsondoc.Parse([]byte(`{` + members + `"@metadata":{"@collection":"Users"}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &docstore.Document{ID: "users/1", Collection: "Users", ChangeVector: fmt.Sprintf("A:%d-x", n), Data: data, Flags: flags}
+}
+
+func TestMatcher_Revisions(t *testing.T) {
+	d := newSubscribed(t)
+	history := []*docstore.Document{
+		nil, revision(t, 1, `"Age":1,"Boss":"users/2",`, 0), revision(t, 2, `"Age":2,"Boss":"users/3",`, 0), revision(t, 3, `"Age":2,`, 0),
+		revision(t, 4, ``, docstore.DeleteRevision), revision(t, 5, `"Age":5,`, 0),
+	}
+	run := func(rest string) (b batch) {
+		t.Helper()
+		m := d.matcher(t, "from 'Users' (Revisions = true) "+rest)
+		d.inView(t, func(tx *storage.ReadTx) (err error) {
+			matches := m.Begin(t.Context(), tx, d.world())
+			for i := 1; i < len(history) && err == nil; i++ {
+				item, match, failed := matches.AppendRevision([]byte("before"), history[i-1], history[i])
+				b.add(t, "users/1", item, match)
+				err = failed
+			}
+			if err == nil {
+				b.includes, err = matches.Includes()
+			}
+			return err
+		})
+		if !m.Revisions() || strings.Join(b.exceptions, "") != "" {
+			t.Errorf("%s: revisions %v, exceptions %q", rest, m.Revisions(), b.exceptions)
+		}
+		return b
+	}
+	all := run("as doc").items
+	text := func(i int) string { return string(history[i].AppendJSON(nil)) }
+	for i, want := range []string{text(1) + `,"Previous":null`, text(2) + `,"Previous":` + text(1), text(3) + `,"Previous":` + text(2), `null,"Previous":` + text(3), text(5) + `,"Previous":null`} {
+		if got := bare(t, all[i]); got != `{"Current":`+want+`}` {
+			t.Errorf("item %d is %s", i, got)
+		}
+	}
+	f := func(rest string, want ...string) {
+		t.Helper()
+		if diff := gocmp.Diff(run(rest).items, want); diff != "" {
+			t.Errorf("%s\n%s", rest, diff)
+		}
+	}
+	f("where true", all...)
+	f("as d where d.Previous != null && d.Current.Age > d.Previous.Age", all[1])
+	f("where Previous.Age != Current.Age", all[0], all[1], all[3], all[4])
+	f("where Current = null", all[3])
+	f("as d where id(d.Previous) == id(d) && getMetadata(d.Previous)['@change-vector'] < getMetadata(d)['@change-vector'] && load(id(d)).Age == 31", all[1:4]...)
+	if got := bare(t, run("as d select { From: d.Previous.Age, To: d.Current.Age }").items[1]); got != `{"From":1,"To":2}` {
+		t.Errorf("projected %s", got)
+	}
+	if got := includedIDs(t, run("as d where d.Current.Boss = 'users/3' include d.Current.Boss, d.Previous.Boss").includes.Documents); len(got) != 2 {
+		t.Errorf("included %q", got)
+	}
+}
+
+func TestAppendDeleted(t *testing.T) {
+	got := query.AppendDeleted(nil, &docstore.Tombstone{ID: `a"b`, Collection: "Users", ChangeVector: "A:1-x", DeletedAt: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)})
+	const want = `{"@metadata":{"@collection":"Users","@change-vector":"A:1-x","@id":"a\"b","@last-modified":"2030-01-02T03:04:05.0000000Z","@deleted":true}}`
+	if string(got) != want {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestMatcher_Key(t *testing.T) {
+	doc := revision(t, 1, `"Customer":"Companies/1","Order":7.0,"To":{"City":"Oslo"},"None":null,"Tags":["A",1],`, 0)
+	for path, want := range map[string]string{
+		"": "", "Customer": "companies/1", "u.To.City": "oslo", "Order": "7", "None": "", "Missing.Too": "", "Tags": `["a",1]`, "@metadata.@id": "users/1",
+	} {
+		m, err := query.NewMatcher("from Users as u", query.MatcherOptions{OrderBy: path})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := m.Key(doc); got != want {
+			t.Errorf("key %q is %q, want %q", path, got, want)
+		}
+	}
+	for _, path := range []string{"u", "b.Name", "a, b", "a.", "1", "a && b"} {
+		_, err := query.NewMatcher("from Users as u load Boss as b", query.MatcherOptions{OrderBy: path})
+		if fault.Of(err) != fault.Invalid || !strings.HasPrefix(err.Error(), "option OrderBy: line 1, column") {
+			t.Errorf("key %q: %v", path, err)
+		}
+	}
+}
+
+// refusals are queries with a ‸ where they are wrong, and a part of what is said.
+var refusals = [][2]string{
+	{"from Users ‸order by Name", "set the option OrderBy"},
+	{"from Users as u where !u.Done ‸order by Name", "cannot use order by"},
+	{"from Users ‸group by Name", "map-reduce"},
+	{"from Users where Age > 1 ‸limit 5", "batch size"},
+	{"from Users ‸filter Age > 1", "after where"},
+	{"from Users ‸update { this.a = 1 }", "in the worker"},
+	{"from index ‸'Users/ByName'", "name a collection"},
+	{"from Users (‸Age = 1)", "(Revisions = true)"},
+	{"from Users where Age > ‸$age", "cannot use parameters"},
+	{"from Users as u where (!u.Done && u.Age > ‸$age)", "cannot use parameters"},
+	{"from Users include counters(‸$names)", "cannot use parameters"},
+	{"from Users where Age > 1 and (‸search(Name, 'a'))", "cannot use search()"},
+	{"from Users where ‸lucene(Name, 'a*')", "cannot use lucene()"},
+	{"from Users where ‸boost(Age > 1, 2)", "no score"},
+	{"from Users where ‸spatial.within(Place, spatial.circle(1, 2, 3))", "spatial.distance"},
+	{"from Users ‸select distinct Name", "one by one"},
+	{"from Users select ‸facet(Name)", "one by one"},
+	{"from Users select ‸count()", "one by one"},
+	{"from Users include ‸timings()", "counters() and timeseries()"},
+	{"from Users include ‸cmpxchg(Name)", "counters() and timeseries()"},
+	{"from Users where‸", "expected a condition"},
+	{"from Users where ‸select Name", "expected a condition"},
+	{"from Users where Age >‸", "expected a value"},
+	{"from Users where Age ‸betwen 1 and 2", "between"},
+	{"from Users where Age > 1 ‸selct Name", "select"},
+	{"from Users where Name = ‸'open", "not closed"},
+	{"from Users as u where u.Tags.some‸(t => t", "not closed"},
+	{"from Users as u where u.Done‸]", "closes no bracket"},
+	{"from Users as u where u.Name.trim() ‸in ('a')", "includes(value)"},
+	{"from Users as u where !(u.Done ‸and u.Old)", "write &&"},
+	{"from Users as u where u.Age +‸* 2", "unexpected token"},
+	{"from Users as u where u.Done && ‸isBig(u)", "unknown function 'isBig'"},
+	{"declare function f(d, n = ‸) { } from Users", "expected a value"},
+	{"from Users as u select { a: ‸; }", "unexpected token"},
+}
+
+func TestNewMatcher_Refuses(t *testing.T) {
+	d := newShop(t)
+	for _, c := range refusals {
+		before, after, _ := strings.Cut(c[0], "‸")
+		_, err := query.NewMatcher(before+after, query.MatcherOptions{Scripts: d.scripts})
+		place := fmt.Sprintf("line 1, column %d:", len(before)+1)
+		if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), c[1]) || !strings.Contains(err.Error(), place) {
+			t.Errorf("%s: want %q at %s, got %v", c[0], c[1], place, err)
+		}
+	}
+	for _, text := range []string{
+		"from Users where " + strings.Repeat("Done or ", 65) + "true", "from Users where " + strings.Repeat("(", 200), "from Users" + strings.Repeat(" ", 256<<10),
+	} {
+		if _, err := query.NewMatcher(text, query.MatcherOptions{}); fault.Of(err) != fault.TooLarge {
+			t.Errorf("%.40s: %v", text, err)
+		}
+	}
+}
+
+func TestMatches_PlainDocumentAllocatesNothing(t *testing.T) {
+	d := newSubscribed(t)
+	d.inView(t, func(tx *storage.ReadTx) error {
+		doc, _, err := d.store.Get(tx, "users/1")
+		matches, buf := d.matcher(t, "from users").Begin(t.Context(), tx, d.world()), make([]byte, 0, 1024)
+		if n := testing.AllocsPerRun(10, func() { _, _, _ = matches.Append(buf, &doc) }); n > 0 {
+			t.Errorf("%v allocations", n)
+		}
+		return err
+	})
+}
+
+// FuzzMatcher: a query is refused as the user's fault, or it makes valid items of any document without an error.
+func FuzzMatcher(f *testing.F) {
+	for i, c := range append(conditions[:len(conditions):len(conditions)], refusals...) {
+		if !testing.Short() || i%8 == 0 {
+			f.Add(strings.ReplaceAll(c[0], "‸", ""))
+		}
+	}
+	d := newSubscribed(f)
+	f.Fuzz(func(t *testing.T, text string) {
+		m, err := query.NewMatcher(text, query.MatcherOptions{Scripts: d.scripts})
+		if err != nil {
+			if kind := fault.Of(err); kind != fault.Invalid && kind != fault.TooLarge || err.Error() == "" {
+				t.Fatal(err)
+			}
+			return
+		}
+		in := d.match(t, m).includes
+		for _, text := range [][]byte{in.Documents, in.Counters, in.CounterNames, in.TimeSeries} {
+			includedIDs(t, text)
+		}
+	})
+}
+
+func BenchmarkMatches(b *testing.B) {
+	d := newSubscribed(b)
+	doc := revision(b, 1, `"Name":"Ann","Age":31,"Text":"`+strings.Repeat("x", 1000)+`",`, 0)
+	for _, c := range [][2]string{{"plain", ""}, {"rql", "where Age > 1"}, {"script", "where u.Name.startsWith('A')"}, {"projection", "select { N: u.Name }"}} {
+		b.Run(c[0], func(b *testing.B) {
+			d.inView(b, func(tx *storage.ReadTx) (err error) {
+				matches := d.matcher(b, "from Users as u "+c[1]).Begin(b.Context(), tx, d.world())
+				var buf []byte
+				b.ReportAllocs()
+				for b.Loop() {
+					buf, _, err = matches.Append(buf[:0], doc)
+				}
+				return err
+			})
+		})
+	}
+}

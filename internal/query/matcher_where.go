@@ -1,0 +1,135 @@
+package query
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/javascript"
+	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/script"
+)
+
+// missingAsNull returns c with = and != taking a missing field for null, as JavaScript does. Workers count on it: "where Done != true" must bring documents
+// that nobody has marked yet.
+func missingAsNull(c rql.Condition) rql.Condition {
+	switch c := c.(type) {
+	case *rql.And:
+		return &rql.And{Pos: c.Pos, Terms: termsMissingAsNull(c.Terms)}
+	case *rql.Or:
+		return &rql.Or{Pos: c.Pos, Terms: termsMissingAsNull(c.Terms)}
+	case *rql.Not:
+		return &rql.Not{Pos: c.Pos, Term: missingAsNull(c.Term)}
+	case *rql.Exact:
+		return &rql.Exact{Pos: c.Pos, Term: missingAsNull(c.Term)}
+	case *rql.Compare:
+		left, isPath := c.Left.(*rql.Path)
+		switch {
+		case isPath && c.Op == rql.Equal:
+			return equalOrMissing(left, c.Right)
+		case isPath && c.Op == rql.NotEqual:
+			return &rql.Not{Pos: c.Pos, Term: equalOrMissing(left, c.Right)}
+		}
+	}
+	return c
+}
+
+func termsMissingAsNull(terms []rql.Condition) []rql.Condition {
+	list := make([]rql.Condition, len(terms))
+	for i, t := range terms {
+		list[i] = missingAsNull(t)
+	}
+	return list
+}
+
+func equalOrMissing(left *rql.Path, right rql.Value) rql.Condition {
+	at := left.Pos
+	equal := &rql.Compare{Pos: at, Left: left, Op: rql.Equal, Right: right}
+	switch right := right.(type) {
+	case *rql.NullLit:
+		return &rql.Or{Pos: at, Terms: []rql.Condition{equal, &rql.Not{Pos: at, Term: &rql.Exists{Pos: at, Field: left}}}}
+	case *rql.Path:
+		null := &rql.NullLit{Pos: at}
+		return &rql.Or{Pos: at, Terms: []rql.Condition{equal, &rql.And{Pos: at, Terms: []rql.Condition{equalOrMissing(left, null), equalOrMissing(right, null)}}}}
+	}
+	return equal
+}
+
+// scriptTest returns the program of a JavaScript condition. As in the conditions around it, a field needs no alias in front: a name that JavaScript does not know is one.
+func (b *planner) scriptTest(s *rql.Script) *program {
+	fields := b.freeNames(s)
+	return b.program(func(t *scriptText, tolerant bool) {
+		for _, name := range fields {
+			t.add("const ", name, "=globalThis.", name, "??this.", name, ";")
+		}
+		t.add("\nreturn !!(")
+		t.addScript(s, tolerant)
+		t.add("\n)")
+	})
+}
+
+// freeNames returns the names in s that the query has not given to anything, and notes those that are called. Names that s binds itself may be among them: they hide ours.
+func (b *planner) freeNames(s *rql.Script) (names []string) {
+	tokens := javascript.Tokens(s.Text)
+	seen := map[string]bool{}
+	bindsFunctions := slices.ContainsFunc(tokens, func(t javascript.Token) bool { return t.Is("{") || t.Is("=>") })
+	for i, t := range tokens {
+		member := i > 0 && (tokens[i-1].Is(".") || tokens[i-1].Is("?."))
+		if t.Kind != javascript.Name || !t.EndsValue || member || seen[t.Text] || !isName(t.Text) || b.isBound(t.Text) {
+			continue
+		}
+		seen[t.Text] = true
+		switch called := i+1 < len(tokens) && tokens[i+1].Is("("); {
+		case !called:
+			names = append(names, t.Text)
+		case !bindsFunctions && len(b.called) < calledMax:
+			b.called = append(b.called, rql.Script{Pos: advance(s.Pos, s.Text[:t.Off]), Text: t.Text})
+		}
+	}
+	return names
+}
+
+// takenNames cannot be variables, or are some in each program. Words behind which a value begins are missing: the scanner knows them.
+var takenNames = strings.Fields(`args arguments async break continue debugger enum eval export false finally getMetadata globalThis id implements import interface
+	load null package private protected public static super this true try undefined`)
+
+func (b *planner) isBound(name string) bool {
+	return slices.Contains(takenNames, name) || b.isGiven(name)
+}
+
+// isGiven reports whether the query gives the name to a document or a function.
+func (b *planner) isGiven(name string) bool {
+	return name == b.alias || slices.ContainsFunc(b.loads, func(l loadItem) bool { return l.alias == name }) ||
+		slices.ContainsFunc(b.declarations, func(d rql.Declaration) bool { return d.Name == name })
+}
+
+// bindRevisions lets id() and getMetadata() take Previous and Current, which to the engine are members like others.
+func (b *planner) bindRevisions(t *scriptText) {
+	if !b.isGiven("id") {
+		t.add(`const id=d=>globalThis.id(d)??d?.["@metadata"]?.["@id"]??null;`)
+	}
+	if !b.isGiven("getMetadata") {
+		t.add(`const getMetadata=d=>typeof d=="string"||globalThis.id(d)?globalThis.getMetadata(d):d?.["@metadata"];`)
+	}
+}
+
+// checkCalled refuses the first of the names that is no function of JavaScript: each document would fail on it.
+func checkCalled(engine *script.Engine, called []rql.Script) error {
+	for _, name := range called {
+		p, err := engine.Compile("typeof globalThis."+name.Text, script.Expression)
+		if err != nil {
+			return err
+		}
+		result, err := engine.Run(context.Background(), p, script.Input{})
+		if err != nil {
+			return err
+		}
+		if string(result.Returned) != `"function"` {
+			return &InvalidError{
+				Pos: name.Pos, What: "unknown function '" + name.Text + "'",
+				Instead: "declare it before from: declare function " + name.Text + "(doc) { … }",
+			}
+		}
+	}
+	return nil
+}

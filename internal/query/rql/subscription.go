@@ -1,0 +1,130 @@
+package rql
+
+// Subscription is the query of a subscription. Of its Query only Declarations, From, Where, Load, Select and Include are set, and Where may hold a ScriptTest.
+type Subscription struct {
+	*Query
+	Revisions bool // (Revisions = true) stands behind the collection; From.Filter is nil
+}
+
+// ParseSubscription reads the query of a subscription: RQL without what needs an index, a set of results or parameters, and with JavaScript among its conditions.
+//
+// The errors are those of Parse; the text has at most SubscriptionBytesMax bytes.
+func ParseSubscription(text string) (*Subscription, error) {
+	p, err := newParser(text, SubscriptionBytesMax)
+	if err != nil {
+		return nil, err
+	}
+	p.subscription = true
+	p.next()
+	s := &Subscription{Query: p.query()}
+	if p.err == nil {
+		s.Revisions = p.subscriptionSource(&s.From)
+		p.checkSelected(s.Select)
+		p.checkIncluded(s.Include)
+	}
+	if p.err != nil {
+		return nil, p.err
+	}
+	return s, nil
+}
+
+// refuse reports what queries have and subscriptions do not.
+func (p *parser) refuse(at Pos, what, hint string) {
+	p.fail(at, "a subscription cannot use "+what, hint)
+}
+
+func (p *parser) refuseParameter(at Pos) {
+	p.refuse(at, "parameters", "write the value in the query")
+}
+
+// refuseClause refuses the clause at tok, unless subscriptions have it.
+func (p *parser) refuseClause(c clauseKind) {
+	at := p.tok.pos
+	switch c {
+	case clauseGroupBy:
+		p.refuse(at, "group by", "it sends documents one by one; to aggregate them, use a map-reduce index")
+	case clauseOrderBy:
+		p.refuse(at, "order by", "documents arrive in the order of their last change; to keep related ones in order, set the option OrderBy")
+	case clauseFilter:
+		p.refuse(at, "filter", "write the condition after where")
+	case clauseLimit, clauseOffset, clauseFilterLimit:
+		p.refuse(at, clauseWords[c], "it sends all matching documents; the worker sets the batch size")
+	case clauseUpdate:
+		p.refuse(at, "update", "change documents in the worker")
+	}
+}
+
+// subscriptionSource checks the from clause, and reports whether it asks for revisions.
+func (p *parser) subscriptionSource(f *From) bool {
+	if f.Kind == Index {
+		p.refuse(f.NameAt, "an index", "name a collection: from Orders")
+	}
+	option := f.Filter
+	if f.Filter = nil; option == nil {
+		return false
+	}
+	if c, ok := option.(*Compare); ok && c.Op == Equal {
+		name, isPath := c.Left.(*Path)
+		value, isBool := c.Right.(*BoolLit)
+		if isPath && isBool && foldEqual(name.Text(), "revisions") {
+			return value.Value
+		}
+	}
+	p.fail(option.Position(), "only (Revisions = true) can follow the collection", "write conditions after where")
+	return false
+}
+
+// checkCondition refuses a condition that only an index can answer, or that only ranks results.
+func (p *parser) checkCondition(c Condition) {
+	const byText = "compare fields with =, startsWith(), endsWith() or regex(), or use JavaScript: o.Name.includes('text')"
+	switch c := c.(type) {
+	case *Search:
+		p.refuse(c.Pos, "search()", byText)
+	case *Fuzzy:
+		p.refuse(c.Pos, "fuzzy()", byText)
+	case *Proximity:
+		p.refuse(c.Pos, "proximity()", byText)
+	case *MoreLikeThis:
+		p.refuse(c.Pos, "moreLikeThis()", byText)
+	case *Match:
+		if c.Func == Lucene {
+			p.refuse(c.Pos, "lucene()", byText)
+		}
+	case *Boost:
+		p.refuse(c.Pos, "boost()", "documents have no score here; write the condition without it")
+	case *Intersect:
+		p.refuse(c.Pos, "intersect()", "join the conditions with and")
+	case *Spatial:
+		p.refuse(c.Pos, c.Func.String()+"()", "use JavaScript: spatial.distance(o.Lat, o.Lng, 52.5, 13.4) < 10")
+	}
+}
+
+func (p *parser) checkSelected(s *Select) {
+	const oneByOne = "it sends documents one by one; use a query for results over many documents"
+	if s == nil {
+		return
+	}
+	if s.Distinct {
+		p.refuse(s.Pos, "select distinct", oneByOne)
+	}
+	for _, item := range s.Items {
+		switch v := item.Value.(type) {
+		case *Facet:
+			p.refuse(v.Pos, "facet()", oneByOne)
+		case *Call:
+			if p.isDeclared(v.Name) == nil && (v.Name == "suggest" || v.Name == "count" || v.Name == "sum" || v.Name == "key") {
+				p.refuse(v.Pos, v.Name+"()", oneByOne)
+			}
+		}
+	}
+}
+
+func (p *parser) checkIncluded(items []Include) {
+	for _, item := range items {
+		switch item.(type) {
+		case *IncludePath, *IncludeCounters, *IncludeTimeSeries:
+		default:
+			p.refuse(item.Position(), "this include", "it can include documents, counters() and timeseries()")
+		}
+	}
+}

@@ -1,0 +1,73 @@
+package script
+
+import (
+	"context"
+	"time"
+)
+
+// acquire waits until the run may have a runtime. After nil, release must follow.
+func (e *Engine) acquire(ctx context.Context, in *Input) error {
+	switch {
+	case in.Urgent:
+		return enter(ctx, e.urgent)
+	case !in.Background:
+		return enter(ctx, e.slots)
+	}
+	if err := enter(ctx, e.background); err != nil {
+		return err
+	}
+	err := e.enterBehind(ctx)
+	if err != nil {
+		<-e.background
+	}
+	return err
+}
+
+func enter(ctx context.Context, slots chan<- struct{}) error {
+	select {
+	case slots <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// enterBehind takes a slot that nobody else waits for: a channel hands a free place to those who are blocked on it first. After backgroundPatience it queues up
+// like them, so that a busy server still gets on with its background work.
+func (e *Engine) enterBehind(ctx context.Context) error {
+	var patience <-chan time.Time
+	for {
+		select {
+		case e.slots <- struct{}{}:
+			return nil
+		default:
+		}
+		if patience == nil {
+			patience = time.After(backgroundPatience)
+		}
+		select {
+		case <-e.freed:
+		case <-patience:
+			return enter(ctx, e.slots)
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func (e *Engine) release(in *Input) {
+	if in.Urgent {
+		<-e.urgent
+		return
+	}
+	<-e.slots
+	if in.Background {
+		<-e.background
+	}
+	if len(e.background) > 0 {
+		select {
+		case e.freed <- struct{}{}:
+		default: // each background run has a wake-up waiting already
+		}
+	}
+}
