@@ -167,7 +167,7 @@ func TestShortSequences_SurvivePowerCut(t *testing.T) {
 	images, replayed := 0, 0
 	for n := 1; n <= length; n++ {
 		for number := range power(len(acts), n) {
-			if testing.Short() && n > 1 && number%7 != 0 {
+			if testing.Short() && n > 1 && number%17 != 0 {
 				continue
 			}
 			i, r := playBrief(t, start, digits(number, n)).cutEverywhere(sequenceName(digits(number, n)))

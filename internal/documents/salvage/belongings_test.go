@@ -72,7 +72,7 @@ func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
 		}
 		return ""
 	}
-	for seed := uint64(0); seed < uint64(count(t, 16, 6)) || unseen() != "" && seed < 100; seed++ { // where pages lie, and so which are wrecked, is another each time
+	for seed := uint64(0); seed < uint64(count(t, 16, 4)) || unseen() != "" && seed < 100; seed++ { // where pages lie, and so which are wrecked, is another each time
 		shape := estateShapes(seed%4, 250)
 		e := salvagetest.BuildEstate(t, shape)
 		wrecked := salvagetest.Wreck(e.Disk, seed, []float64{0.2, 0.02, 0.002}[seed%3])

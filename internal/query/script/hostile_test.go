@@ -39,6 +39,8 @@ func TestRun_ContainsHostileScripts(t *testing.T) {
 			in := script.Input{Document: parse(t, `{"a":1.0,"big":{"b":[{"c":2}]}}`), Limits: hostileLimits}
 			if !strings.Contains(want, "time") && !strings.Contains(want, "any") {
 				in.Limits.Time = hostilePatience
+			} else if testing.Short() {
+				in.Limits.Time /= 8
 			}
 			_, err = patch(t, e, source, in)
 			if got := ending(err); !strings.Contains(want, got) && !strings.Contains(want, "any") {

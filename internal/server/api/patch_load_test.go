@@ -17,11 +17,15 @@ func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
 		`for (;;) {}`, `const a = []; for (;;) a.push('x'.repeat(1e6) + a.length)`, `const f = () => f(); f()`, `/(a+)+$/.test('a'.repeat(40) + 'b')`,
 		`/(a*)*\\1b/.test('a'.repeat(40))`, `'x'.repeat(2 ** 28)`, `this.l = new Array(1e9)`, `try { for (;;) {} } finally { for (;;) {} }`,
 	}
+	rounds := 2
+	if testing.Short() {
+		rounds = 1
+	}
 	done := make(chan struct{})
 	var attackers, clients sync.WaitGroup
 	for i, script := range hostile {
 		attackers.Go(func() {
-			for range 2 {
+			for range rounds {
 				// alone, where it runs ahead; and behind a put, where the writer has to run it
 				n.want(http.StatusInternalServerError, "PATCH", docs+"?id=victim", `{"Patch":{"Script":"`+script+`"}}`)
 				n.want(http.StatusInternalServerError, "POST", bulkDocs, fmt.Sprintf(

@@ -87,6 +87,9 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 // A client that takes its time must not stop writes: the export goes on with a newer state, and an import of the file has every document.
 func TestExport_GivesWayToWrites(t *testing.T) {
 	for _, o := range []database.StorageOptions{{MaxUnflushedBytes: 8 << 20}, {MaxUnflushedBytes: 8 << 20, NoMapping: true}} {
+		if testing.Short() && o.NoMapping {
+			continue
+		}
 		db := open(t, memfs.New(memfs.WithoutCrashes()), "db1", o)
 		chance := rand.NewChaCha8([32]byte{1})
 		noise := make([]byte, 15_000) // so that nothing can be compressed
