@@ -56,6 +56,7 @@ LONG_REPLICATION := TestSet_Random|LongBehind|NothingCrossesTwice|ArriveWhole
 QUICKLY := -gcflags='all=-l $(NO_DEBUGGER)' $(foreach code,runtime internal/... sync/... time,-gcflags='$(code)=$(NO_DEBUGGER)')
 # Code without goroutines that computes a lot, so that the race detector would only slow it down.
 UNWATCHED := $(foreach code,modernc.org/... github.com/klauspost/... github.com/rookerydb/rookery/internal/storage/compression/zdict,-gcflags='$(code)=-race=false -l $(NO_DEBUGGER)')
+RACED := -race $(TAGS) $(QUICKLY) $(UNWATCHED)
 # Tests that go on for as long as one likes, and the packages in which "make crash" and "make answers" run them.
 DEEP := Crash|PowerCut|SameAnswer
 CRASHED := ./internal/storage/... ./internal/database/...
@@ -73,24 +74,34 @@ commit: check fast ## format, vet, lint, layers, fast tests: before every commit
 # Model tests repeat the same histories here, so that a failure is that of a change; "make" and "make sim" try new ones.
 test: export RAPID_SEED := $(or $(RAPID_SEED),20261223)
 
-# Two lanes side by side: what compiles and computes, and what mostly waits for downloads, a browser, a disk or a client.
 .PHONY: test
-test: ## the tests for every change, in about twelve minutes from nothing; installs what they need
-	$(MAKE) -j2 --output-sync=line checked test-setup
-	$(MAKE) -j2 --output-sync=line test-go test-program BUILT=checked BIN=$(CURDIR)/bin/checked/rookery
+test: ## the tests for every change, within twelve minutes from nothing; installs what they need
+	$(MAKE) -j3 --output-sync=line test-plain test-ahead
+	$(MAKE) -j2 --output-sync=line test-race simulation SEEDS=120
+
+# Two lanes side by side: what compiles and computes, and what mostly waits for downloads, a browser, a disk or a client.
+.PHONY: test-plain
+test-plain:
+	$(MAKE) checked test-setup
+	$(MAKE) test-go test-program BUILT=checked BIN=$(CURDIR)/bin/checked/rookery
+
+# The race detector and the simulation each need everything compiled once more. At the lowest priority, that takes the moments in which the other lanes wait.
+.PHONY: test-ahead
+test-ahead:
+	nice -n 19 $(MAKE) bin/simulation.test
+	if command -v $$(go env CC) >/dev/null; then CGO_ENABLED=1 nice -n 19 go list -export -test -deps $(RACED) $(RACE) >/dev/null; fi
 
 .PHONY: test-setup
 test-setup:
 	$(MAKE) studio-check
 	$(MAKE) test/e2e/node_modules/.package-lock.json
 	tools/browser.sh
+	$(LINT) version
 
 .PHONY: test-go
 test-go:
 	$(MAKE) check
 	$(MAKE) fast
-	$(MAKE) test-race
-	$(MAKE) simulation SEEDS=120
 
 .PHONY: test-program
 test-program:
@@ -160,7 +171,7 @@ race: ## the tests of all packages with the race detector and invariants; long o
 .PHONY: test-race
 test-race:
 	if command -v $$(go env CC) >/dev/null; then \
-		CGO_ENABLED=1 go test -race -short -vet=off $(TAGS) -p $(AT_ONCE) -timeout 15m $(QUICKLY) $(UNWATCHED) -skip '$(DEEP)|$(ALONE)|$(LONG_REPLICATION)' $(RACE); \
+		CGO_ENABLED=1 go test $(RACED) -short -vet=off -p $(AT_ONCE) -timeout 15m -skip '$(DEEP)|$(ALONE)|$(LONG_REPLICATION)' $(RACE); \
 	else \
 		echo "race detector left out: it needs a C compiler, and there is no $$(go env CC)"; \
 	fi
@@ -252,10 +263,13 @@ chaos: checked ## kill, pause and cut off three real nodes for MINUTES (such as 
 failover-times: ## measure the time until a leader with a hanging disk is replaced, and the longest gap of clients when a host vanishes
 	go test -count=1 -vet=off $(TAGS) -v -run TestFailoverTimes ./test/chaos -times 5
 
-.PHONY: simulation
-simulation: ## whole nodes in virtual time, with all that can happen to them: SEEDS of them, from FIRST on; PLANTED names a fault to look for
+.PHONY: bin/simulation.test
+bin/simulation.test:
 	go run ./test/simulation/repeatable bin/repeatable
-	CGO_ENABLED=0 go test -vet=off $(QUICKLY) -overlay=bin/repeatable/overlay.json $(if $(PLANTED),-tags planted) -c -o bin/simulation.test ./test/simulation
+	CGO_ENABLED=0 go test -vet=off $(QUICKLY) -overlay=bin/repeatable/overlay.json $(if $(PLANTED),-tags planted) -c -o $@ ./test/simulation
+
+.PHONY: simulation
+simulation: bin/simulation.test ## whole nodes in virtual time, with all that can happen to them: SEEDS of them, from FIRST on; PLANTED names a fault to look for
 	ROOKERY_PLANTED=$(PLANTED) bin/simulation.test -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST)
 
 .PHONY: released-data

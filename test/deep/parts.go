@@ -105,6 +105,6 @@ var parts = []part{
 	{
 		name: "peers", proves: "the benchmarks run, of Rookery and of its peers",
 		packages: []string{"./cmd/..."}, folders: []string{"bench/peers"},
-		run: []string{"make", "peers", "bench-smoke"},
+		run: []string{"make", "peers", "bench-smoke"}, compiles: 3 * time.Minute,
 	},
 }
