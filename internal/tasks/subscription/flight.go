@@ -1,0 +1,221 @@
+package subscription
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+// flight is a batch from when it is filled until it is confirmed or given back.
+type flight struct {
+	batch     *Batch
+	buffer    []byte   // that has its items
+	entries   []*entry // the dispatcher's
+	worker    *Worker
+	confirmed chan struct{}
+
+	// What follows is guarded by Hub.mu, and stays as it is once there is an outcome.
+	sentAt   time.Time   // by the monotonic clock; zero until Next returns it
+	deadline time.Time   // likewise
+	timer    *time.Timer // nil: there is no visibility timeout
+	result
+}
+
+// timeout returns how long a batch of w may be in flight; 0: without end.
+func (w *Worker) timeout() time.Duration {
+	switch w.kind {
+	case polling:
+		return cmp.Or(w.run.def.VisibilityTimeout, PollVisibilityDefault)
+	case posting:
+		return 0
+	default:
+		return w.run.def.VisibilityTimeout
+	}
+}
+
+// send notes that a batch leaves. False: it was taken back meanwhile.
+func (r *run) send(f *flight) bool {
+	r.hub.mu.Lock()
+	defer r.hub.mu.Unlock()
+	if f.outcome != inFlight {
+		return false
+	}
+	f.sentAt = time.Now()
+	if timeout := f.worker.timeout(); timeout > 0 {
+		f.deadline, f.timer = f.sentAt.Add(timeout), time.AfterFunc(timeout, func() { r.expire(f) })
+	}
+	return true
+}
+
+func (r *run) expire(f *flight) {
+	r.hub.mu.Lock()
+	defer r.hub.mu.Unlock()
+	if f.outcome != inFlight || time.Now().Before(f.deadline) { // extended just as the timer fired
+		return
+	}
+	w := f.worker
+	w.overdue, w.pace = true, max(len(f.batch.Items)/2, 1)
+	r.settle(f, result{outcome: timedOut, reason: w.describe() + " did not acknowledge within the visibility timeout"})
+}
+
+func (r *run) extend(batchID string, by time.Duration) error {
+	if by < 0 || by > ExtendMax {
+		return &InvalidError{Name: r.def.Name, Reason: fmt.Sprintf("a batch can be extended by 0 to %v, not by %v", ExtendMax, by)}
+	}
+	r.hub.mu.Lock()
+	defer r.hub.mu.Unlock()
+	f := r.flights[batchID]
+	if f == nil {
+		return &BatchExpiredError{Name: r.def.Name, Batch: batchID}
+	}
+	if f.timer != nil && f.outcome == inFlight {
+		by = cmp.Or(by, f.worker.timeout())
+		f.deadline = time.Now().Add(by)
+		f.timer.Reset(by)
+	}
+	return nil
+}
+
+// ack acknowledges a batch of w, or of any worker if that is nil, and waits for the confirmation.
+func (r *run) ack(ctx context.Context, w *Worker, batchID string, failed []Failure) error {
+	f, err := r.acknowledge(w, batchID, failed)
+	if f == nil {
+		return err
+	}
+	select {
+	case <-f.confirmed:
+	case <-r.ended:
+		if !isClosed(f.confirmed) {
+			return r.err
+		}
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return nil
+}
+
+// acknowledge returns the flight whose confirmation is to be waited for. Nil without an error: it has been confirmed before.
+func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*flight, error) {
+	r.hub.mu.Lock()
+	defer r.hub.mu.Unlock()
+	f := r.flights[batchID]
+	if f == nil || f.sentAt.IsZero() || w != nil && f.worker != w {
+		switch {
+		case slices.Contains(r.confirmed, batchID):
+			return nil, nil
+		case w != nil && w.err != nil:
+			return nil, w.err
+		}
+		return nil, &BatchExpiredError{Name: r.def.Name, Batch: batchID}
+	}
+	byID, err := r.failuresOf(f.batch, failed)
+	if err != nil {
+		return nil, err
+	}
+	r.settle(f, result{outcome: acknowledged, failed: byID})
+	return f, nil
+}
+
+// failuresOf returns the failures by their folded IDs, all of which have to be in the batch: a mistyped one would else count as a success.
+func (r *run) failuresOf(b *Batch, failed []Failure) (map[string]Failure, error) {
+	if len(failed) == 0 {
+		return nil, nil
+	}
+	has := make(map[string]bool, len(b.Items))
+	for i := range b.Items {
+		has[folded(b.Items[i].ID)] = true
+	}
+	byID := map[string]Failure{}
+	for _, f := range failed {
+		id := folded(f.ID)
+		switch {
+		case !has[id]:
+			return nil, &InvalidError{Name: r.def.Name, Reason: fmt.Sprintf("the failed document %.600q is not in batch %s", f.ID, b.ID)}
+		case f.RetryAfter < 0 || f.RetryAfter > retryAfterMax:
+			return nil, &InvalidError{Name: r.def.Name, Reason: fmt.Sprintf("RetryAfter of %q is %v, and must be between 0 and %v", f.ID, f.RetryAfter, retryAfterMax)}
+		}
+		f.Error = shortened(cmp.Or(f.Error, "the worker reported a failure"))
+		byID[id] = f
+	}
+	return byID, nil
+}
+
+// settle gives a batch its outcome, unless it has one, and tells the dispatcher.
+func (r *run) settle(f *flight, how result) {
+	if f.outcome != inFlight {
+		return
+	}
+	f.result = how
+	if f.timer != nil {
+		f.timer.Stop()
+	}
+	r.settled = append(r.settled, f)
+	r.ring()
+	w := f.worker
+	if how.outcome != timedOut { // else the batch may still be on its way to the worker
+		w.hold(0)
+	}
+	if how.outcome == acknowledged {
+		w.spare, w.pace = f.buffer, nextPace(w.pace, len(f.batch.Items), time.Since(f.sentAt), w.timeout())
+		return
+	}
+	if how.reason != "" {
+		r.noteError("", fmt.Sprintf("batch %s: %s", f.batch.ID, how.reason))
+	}
+	r.finish(f)
+}
+
+// confirm tells the worker of an acknowledged batch that the position is saved.
+func (r *run) confirm(f *flight, delivered int64) {
+	r.delivered += delivered
+	r.history.delivered += delivered
+	f.worker.delivered += delivered
+	if len(r.confirmed) == confirmedKept {
+		r.confirmed = slices.Delete(r.confirmed, 0, 1)
+	}
+	r.confirmed = append(r.confirmed, f.batch.ID)
+	close(f.confirmed)
+	r.finish(f)
+	r.ring() // somebody may wait for nothing to be left
+}
+
+// finish frees the worker of a batch for the next one.
+func (r *run) finish(f *flight) {
+	w := f.worker
+	delete(r.flights, f.batch.ID)
+	w.flight = nil
+	ring(w.bell)
+	if w.kind == polling {
+		w.end(&ClosedError{Name: r.def.Name, Reason: "the poll has ended"})
+	}
+	r.moveLine()
+}
+
+// nextPace returns the size of a concurrent worker's next batch, after it took so long for so many documents.
+func nextPace(pace, docs int, took, timeout time.Duration) int {
+	each := max(took/time.Duration(docs), time.Microsecond)
+	next := int(paceTarget / each)
+	if docs < pace && took < paceTarget { // a batch that was not full says little: most of its time may be the round trip
+		next = max(next, pace)
+	}
+	// A handler may cost the same for any batch, so time alone never makes batches tiny.
+	next = min(max(next, paceDocsFirst), 4*pace, BatchDocsMax)
+	if timeout > 0 {
+		next = int(min(int64(next), max(int64(timeout/2/each), 1)))
+	}
+	return next
+}
+
+// folded returns an ID as IDs are compared.
+func folded(id string) string {
+	for i := range len(id) {
+		if c := id[i]; c >= 0x80 || 'A' <= c && c <= 'Z' {
+			return string(docstore.Folded(id))
+		}
+	}
+	return id
+}

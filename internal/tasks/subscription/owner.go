@@ -1,0 +1,153 @@
+package subscription
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// database returns the record of the hub's database in s. False: it was deleted.
+func (h *Hub) database(s *state.State) (*state.Database, bool) {
+	d, ok := s.Database(h.o.DB.Name())
+	return d, ok && d.ID == h.o.DatabaseID
+}
+
+// definition returns the subscription with a name, as this node knows it now.
+func (h *Hub) definition(name string) (state.Subscription, bool) {
+	s, _ := h.o.Cluster.Changed()
+	if d, ok := h.database(s); ok {
+		return d.Subscription(name)
+	}
+	return state.Subscription{}, false
+}
+
+// served returns the subscription with a name if s says that this node is to serve it, and else why not.
+func (h *Hub) served(s *state.State, name string) (state.Subscription, error) {
+	d, ok := h.database(s)
+	if !ok {
+		return state.Subscription{}, closing(name)
+	}
+	def, ok := d.Subscription(name)
+	if !ok {
+		return def, &MissingError{Name: name}
+	}
+	task := d.Task(def.Task())
+	if task.Paused {
+		return def, &ClosedError{Name: def.Name, Reason: "it is disabled"}
+	}
+	if owner := s.TaskOwner(d, task); owner.Tag != h.o.Cluster.Tag() {
+		return def, &ElsewhereError{Name: def.Name, Tag: owner.Tag, Why: owner.Why}
+	}
+	return def, nil
+}
+
+func closing(name string) error {
+	return &ClosedError{Name: name, Reason: "the database is closing", CanReconnect: true}
+}
+
+// awaitRun returns the run of a subscription, for which it waits if this node is about to begin it.
+func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
+	patience := time.NewTimer(claimWait)
+	defer patience.Stop()
+	for asked := false; ; {
+		s, changed := h.o.Cluster.Changed()
+		def, err := h.served(s, name)
+		if _, elsewhere := errors.AsType[*ElsewhereError](err); err != nil && !elsewhere && !asked {
+			// Workers give up for good when they hear this, and the subscription may have been created or enabled on another node a moment ago.
+			if err := h.catchUp(ctx, name); err != nil {
+				return nil, err
+			}
+			asked = true
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		h.mu.Lock()
+		r, closed, begun := h.runs[def.ID], h.closed, h.changed
+		h.mu.Unlock()
+		switch {
+		case closed:
+			return nil, closing(def.Name)
+		case r != nil && r.def.Etag == def.Etag && !isClosed(r.ending):
+			return r, nil
+		}
+		select {
+		case <-changed:
+		case <-begun:
+		case <-patience.C:
+			return nil, &ElsewhereError{Name: def.Name, Why: "node " + h.o.Cluster.Tag() + " has not been able to start it"}
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// catchUp returns when this node knows all that the cluster has decided.
+func (h *Hub) catchUp(ctx context.Context, name string) error {
+	bounded, cancel := context.WithTimeout(ctx, claimWait)
+	defer cancel()
+	if h.o.Cluster.Barrier(bounded) == nil || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return h.withoutLeader(name)
+}
+
+func (h *Hub) withoutLeader(name string) error {
+	return &ElsewhereError{Name: name, Why: "node " + h.o.Cluster.Tag() + " has no contact with the leader"}
+}
+
+// runOfBatch returns the run that may have a batch in flight. One that has yet to begin has none.
+func (h *Hub) runOfBatch(name, batchID string) (*run, error) {
+	s, _ := h.o.Cluster.Changed()
+	def, err := h.served(s, name)
+	if err != nil {
+		return nil, err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if r := h.runs[def.ID]; r != nil {
+		return r, nil
+	}
+	return nil, &BatchExpiredError{Name: def.Name, Batch: batchID}
+}
+
+// whyEnded returns what the workers of def are told when its run cannot go on. cause is what has failed, if anything.
+func (h *Hub) whyEnded(def state.Subscription, cause error) error {
+	again := func(reason string) error { return &ClosedError{Name: def.Name, Reason: reason, CanReconnect: true} }
+	s, _ := h.o.Cluster.Changed()
+	now, err := h.served(s, def.Name)
+	hasLeader, _ := h.o.Cluster.HasLeader()
+	_, invalid := errors.AsType[*InvalidError](cause)
+	switch {
+	case now.ID != 0 && now.ID != def.ID: // another one has its name
+		return &MissingError{Name: def.Name}
+	case err != nil:
+		return err
+	case now.Etag != def.Etag:
+		return again("its definition has changed")
+	case invalid:
+		return cause
+	case !hasLeader && len(s.Nodes) > 1:
+		return h.withoutLeader(def.Name)
+	case cause != nil:
+		return again(cause.Error())
+	}
+	return again("it is restarting, or its database is closing")
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+func isNoDocsLeft(err error) bool {
+	closed, ok := errors.AsType[*ClosedError](err)
+	return ok && closed.NoDocsLeft
+}
