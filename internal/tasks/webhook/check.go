@@ -1,0 +1,30 @@
+package webhook
+
+import (
+	"net/url"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// Check refuses a definition that could never work, or that has a secret in it. nil passes. The error is a *state.InvalidCommandError, and quotes no value.
+//
+// Whether the address is allowed and the secret exists depends on the node and the moment: the subscription's status tells.
+func Check(w *state.Webhook) error {
+	if w == nil {
+		return nil
+	}
+	u, err := url.Parse(w.URL)
+	const value = "is a secret, not the name of one: store the secret first, and give its name here"
+	switch {
+	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+		return &state.InvalidCommandError{Field: "Webhook.Url", Why: "is not an http or https URL: give one such as \"https://example.com/hooks/orders\""}
+	case u.User != nil:
+		return &state.InvalidCommandError{Field: "Webhook.Url", Why: "contains a user name or password, which would be stored unencrypted: set SecretName and verify the signature instead"}
+	case strings.HasPrefix(w.SecretName, secretPrefix):
+		return &state.InvalidCommandError{Field: "Webhook.SecretName", Why: value}
+	case strings.HasPrefix(w.PreviousSecretName, secretPrefix):
+		return &state.InvalidCommandError{Field: "Webhook.PreviousSecretName", Why: value}
+	}
+	return nil
+}

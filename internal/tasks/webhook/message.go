@@ -1,0 +1,59 @@
+package webhook
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// message is what one request carries, however often it is sent.
+type message struct {
+	id    string
+	body  []byte
+	items []subscription.Item
+}
+
+// message has some items of a batch, and all of its includes.
+func (s *sender) message(batch *subscription.Batch, items []subscription.Item) *message {
+	// The ID depends on nothing that a failover changes. It has no dot, which separates the parts of what is signed.
+	sum, size := sha256.New(), 256+len(batch.Includes)
+	fmt.Fprintf(sum, "%q%d", s.DatabaseID, s.def.ID)
+	for i := range items {
+		fmt.Fprintf(sum, "%q%q", items[i].ID, items[i].ChangeVector)
+		size += len(items[i].Data) + 32
+	}
+	body := instant.Append(append(make([]byte, 0, size), `{"type":"rookery.documents","timestamp":"`...), time.Now())
+	body = jsondoc.AppendString(append(body, `","data":{"Subscription":`...), s.def.Name)
+	body = jsondoc.AppendString(append(body, `,"Database":`...), s.Database)
+	body = append(body, `,"Items":[`...)
+	for i := range items {
+		if i > 0 {
+			body = append(body, ',')
+		}
+		body = items[i].AppendJSON(body)
+	}
+	body = append(batch.AppendIncludes(append(body, ']')), `}}`...)
+	return &message{id: "msg_" + hex.EncodeToString(sum.Sum(nil)[:16]), body: body, items: items}
+}
+
+// subject names the documents of m for people.
+func (m *message) subject() string {
+	if len(m.items) == 1 {
+		return fmt.Sprintf("document %q", m.items[0].ID)
+	}
+	return fmt.Sprintf("%d documents, starting with %q", len(m.items), m.items[0].ID)
+}
+
+// failures fails each document of m.
+func (m *message) failures(why error) []subscription.Failure {
+	list := make([]subscription.Failure, len(m.items))
+	for i := range list {
+		list[i] = subscription.Failure{ID: m.items[i].ID, Error: why.Error()}
+	}
+	return list
+}

@@ -1,0 +1,76 @@
+package webhook
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// failuresIn reads the member Failed of a confirmation. Receivers that have never heard of it may answer what they like, but a list that cannot be understood is an error: to pass over it would
+// confirm documents that have failed.
+func failuresIn(body []byte, sent []subscription.Item) ([]subscription.Failure, error) {
+	body = bytes.TrimSpace(body)
+	if !bytes.HasPrefix(body, []byte("{")) || !bytes.Contains(body, []byte(`"Failed"`)) {
+		return nil, nil
+	}
+	doc, err := jsondoc.Parse(body)
+	if err != nil {
+		return nil, fmt.Errorf("the response mentions Failed, but is not JSON of at most %d bytes", responseBytesMax)
+	}
+	list, ok := doc.Root().Field("Failed")
+	if !ok || list.Kind() != jsondoc.Array {
+		return nil, nil
+	}
+	known := make(map[string]string, len(sent))
+	for i := range sent {
+		known[string(docstore.Folded(sent[i].ID))] = sent[i].ID
+	}
+	var failed []subscription.Failure
+	for item := range list.Items() {
+		id, ok := known[string(docstore.Folded(textIn(item, "Id")))]
+		if !ok {
+			return nil, errors.New(`each entry of Failed must be {"Id": …, "Error": …} with the ID of a document in the request`)
+		}
+		after := min(max(docstore.ParseTimeSpan(textIn(item, "RetryAfter")), 0), documentRetryAfterMax)
+		failed = append(failed, subscription.Failure{ID: id, Error: cmp.Or(textIn(item, "Error"), "the receiver reported a failure"), RetryAfter: after})
+	}
+	return failed, nil
+}
+
+// reasonIn returns the member Error of a response; empty for any other body.
+func reasonIn(body []byte) string {
+	if !bytes.Contains(body, []byte(`"Error"`)) {
+		return ""
+	}
+	doc, err := jsondoc.Parse(body)
+	if err != nil {
+		return ""
+	}
+	return textIn(doc.Root(), "Error")
+}
+
+func textIn(object jsondoc.Value, name string) string {
+	if v, ok := object.Field(name); ok && v.Kind() == jsondoc.String {
+		return v.Str()
+	}
+	return ""
+}
+
+// retryAfter reads the header of that name: seconds or a date (RFC 9110, section 10.2.3). Anything else is 0.
+func retryAfter(header string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(header, 10, 64); err == nil {
+		return time.Duration(min(seconds, uint64(retryAfterMax/time.Second))) * time.Second
+	}
+	if at, err := http.ParseTime(header); err == nil {
+		return min(max(at.Sub(now), 0), retryAfterMax)
+	}
+	return 0
+}

@@ -1,0 +1,110 @@
+package webhook
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// sender delivers batches, one request at a time.
+type sender struct {
+	Options
+	def       state.Subscription
+	address   *url.URL
+	transport *http.Transport
+	timeout   time.Duration
+
+	worker  Worker
+	backoff time.Duration // the last pause, without jitter; 0 after a confirmation
+}
+
+// deliver posts some items of a batch until the receiver has decided about each. Errors are those of ctx and of the worker.
+func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items []subscription.Item) ([]subscription.Failure, error) {
+	m, serverErrors := s.message(batch, items), 0
+	for {
+		if err := s.worker.Confirm(ctx); err != nil { // another node may have taken over during a pause
+			return nil, err
+		}
+		o := s.post(ctx, m)
+		if o.verdict == broken {
+			serverErrors++
+		}
+		switch {
+		case o.verdict == confirmed:
+			s.backoff = 0
+			s.worker.Report(nil)
+			return o.failed, nil
+		case ctx.Err() != nil:
+			return nil, ctx.Err()
+		case o.verdict == gone:
+			s.worker.Report(o.err)
+			if err := s.Disable(ctx, o.err.Error()); err != nil {
+				o.err = fmt.Errorf("%w, and the subscription could not be disabled: %w", o.err, err)
+			} else if err := pause(ctx, recheckEvery); err != nil { // it may have been enabled again at once
+				return nil, err
+			}
+		case o.verdict == refused, o.verdict == broken && s.suspects(items, serverErrors):
+			s.worker.Report(nil) // the documents tell of it from here on
+			if len(items) == 1 || refusesSender(o.status) {
+				return m.failures(o.err), nil
+			}
+			return s.deliverEach(ctx, batch, items)
+		}
+		if err := s.wait(ctx, o); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// deliverEach finds out which documents are at fault, so that the others lose no try.
+func (s *sender) deliverEach(ctx context.Context, batch *subscription.Batch, items []subscription.Item) (failed []subscription.Failure, err error) {
+	for one := range slices.Chunk(items, 1) {
+		more, err := s.deliver(ctx, batch, one)
+		if err != nil {
+			return nil, err
+		}
+		failed = append(failed, more...)
+	}
+	return failed, nil
+}
+
+// suspects tells whether status 500 is put down to the documents. Nobody can tell a bad document from a bad day without sending another, so the pauses do the work: they only start over after a
+// confirmation, and a receiver that fails everything gets to fewer and fewer documents. One that has failed before does not hold up the others a second time.
+func (s *sender) suspects(items []subscription.Item, serverErrors int) bool {
+	return s.def.Retries > 0 && (serverErrors >= serverErrorsMax || slices.ContainsFunc(items, func(item subscription.Item) bool { return item.Try > 1 }))
+}
+
+// refusesSender tells the refusals that are the same for every document.
+func refusesSender(status int) bool {
+	return status == http.StatusUnauthorized || status == http.StatusMethodNotAllowed
+}
+
+// wait tells of the trouble, and pauses before the next request.
+func (s *sender) wait(ctx context.Context, o outcome) error {
+	length, trouble := recheckEvery, o.err
+	if o.verdict != unsent {
+		first, longest := s.def.Backoff()
+		s.backoff = min(max(2*s.backoff, first), longest)
+		length = max(time.Duration(float64(s.backoff)*(1-jitter*s.Jitter())), o.retryAfter)
+		trouble = fmt.Errorf("%w; next try at %s", o.err, time.Now().Add(length).UTC().Format(time.RFC3339))
+	}
+	s.worker.Report(trouble)
+	return pause(ctx, length)
+}
+
+func pause(ctx context.Context, length time.Duration) error {
+	timer := time.NewTimer(length)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -1,0 +1,46 @@
+package webhook
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+)
+
+// secretPrefix marks a secret as made for webhooks. No other is used as a key: a signature would let the receiver guess a password at leisure.
+const secretPrefix = "whsec_"
+
+// keysOf returns the keys of the secrets that have a name. They are read for each request, so that a new value needs no restart.
+func keysOf(secrets hidden.Source, names ...string) (keys [][]byte, err error) {
+	for _, name := range names {
+		if name == "" {
+			continue
+		}
+		secret, err := secrets.Secret(name)
+		if err != nil {
+			return nil, fmt.Errorf("cannot sign the webhook: %w", err)
+		}
+		text, marked := strings.CutPrefix(strings.TrimSpace(secret.Reveal()), secretPrefix)
+		key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
+		if !marked || err != nil || len(key) < keyBytesMin {
+			return nil, fmt.Errorf("cannot sign the webhook: secret %q is not %s followed by %d or more bytes in base64: create one with echo \"%[2]s$(openssl rand -base64 32)\"", name, secretPrefix, keyBytesMin)
+		}
+		keys = append(keys, key)
+	}
+	return keys, nil
+}
+
+// signature returns the header webhook-signature: one signature for each key.
+func signature(keys [][]byte, id, timestamp string, body []byte) string {
+	signatures := make([]string, len(keys))
+	for i, key := range keys {
+		mac := hmac.New(sha256.New, key)
+		mac.Write([]byte(id + "." + timestamp + "."))
+		mac.Write(body)
+		signatures[i] = "v1," + base64.StdEncoding.EncodeToString(mac.Sum(nil))
+	}
+	return strings.Join(signatures, " ")
+}

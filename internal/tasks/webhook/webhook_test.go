@@ -1,0 +1,362 @@
+package webhook_test
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+	"github.com/rookerydb/rookery/internal/tasks/webhook"
+)
+
+// The example of the Standard Webhooks libraries.
+const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
+
+type secrets map[string]string
+
+func (s secrets) Secret(name string) (hidden.Value, error) {
+	if value, ok := s[name]; ok {
+		return hidden.New(value), nil
+	}
+	return hidden.Value{}, fmt.Errorf("secret %q does not exist", name)
+}
+
+// bench is a webhook with its worker and its receiver, in a bubble and without a network. It writes down what happens.
+type bench struct {
+	def     state.Subscription
+	options webhook.Options
+	batches [][]string // of IDs; one that ends with "!" has failed before
+	respond func(w http.ResponseWriter, r *http.Request, ids string)
+	fenced  time.Duration // from when on another node has the subscription; 0: never
+
+	conns    chan net.Conn
+	begun    time.Time
+	mu       sync.Mutex // guards what follows
+	story    []string
+	trouble  []string
+	requests []*http.Request
+	bodies   []string
+}
+
+func newBench(batches ...[]string) *bench {
+	b := &bench{batches: batches}
+	b.def = state.Subscription{ID: 7, Name: `"orders"`}
+	b.def.Webhook = &state.Webhook{URL: "http://receiver.test/hooks/path-token?key=query-token", SecretName: "new"}
+	b.options = webhook.Options{
+		Database: "Shop", DatabaseID: "id", Jitter: func() float64 { return 0 },
+		Secrets: secrets{"new": secret + "\n", "old": "whsec_" + base64.StdEncoding.EncodeToString(make([]byte, 32)), "password": secret[len("whsec_"):], "short": "whsec_c2hvcnQ="},
+		Policy: outgoing.Policy{
+			Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
+				return []netip.Addr{netip.MustParseAddr(cmp.Or(map[string]string{"local.test": "127.0.0.1", "link.test": "169.254.7.7"}[host], "192.0.2.1"))}, nil
+			},
+			Connect: func(context.Context, string, string) (net.Conn, error) {
+				ours, theirs := net.Pipe()
+				b.conns <- theirs
+				return ours, nil
+			},
+		},
+	}
+	return b
+}
+
+// run returns the story of at most an hour.
+func (b *bench) run(t *testing.T) string {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		b.conns, b.begun = make(chan net.Conn), time.Now()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		b.options.Disable = func(_ context.Context, reason string) error {
+			b.tell("disabled: " + reason)
+			cancel()
+			return nil
+		}
+		receiver := &http.Server{Handler: b}
+		go func() { _ = receiver.Serve(b) }()
+		_ = webhook.Run(ctx, b.def, b, b.options)
+		receiver.Close()
+	})
+	all := strings.Join(append(b.trouble, b.story...), " ")
+	if strings.Contains(all, "-token") || strings.Contains(all, secret[len("whsec_"):]) || strings.Contains(all, "private") {
+		t.Errorf("something leaks: %s", all)
+	}
+	return strings.Join(b.story, ", ")
+}
+
+func (b *bench) want(t *testing.T, story, trouble string) {
+	t.Helper()
+	if got := b.run(t); got != story {
+		t.Errorf("got  %s\nwant %s", got, story)
+	}
+	if got := strings.Join(b.trouble, "\n"); !strings.Contains(got, trouble) || trouble == "" && got != "" {
+		t.Errorf("reported %.300q, want %q", got, trouble)
+	}
+}
+
+func (b *bench) tell(event string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.story = append(b.story, event)
+}
+
+func (b *bench) Accept() (net.Conn, error) {
+	if conn, ok := <-b.conns; ok {
+		return conn, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (b *bench) Close() error   { close(b.conns); return nil }
+func (b *bench) Addr() net.Addr { return &net.TCPAddr{} }
+
+func (b *bench) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	var message struct {
+		Data struct {
+			Items []struct{ Item struct{ Name string } }
+		}
+	}
+	_ = json.Unmarshal(body, &message)
+	ids := ""
+	for _, entry := range message.Data.Items {
+		ids += entry.Item.Name
+	}
+	b.tell(fmt.Sprintf("%s@%v", ids, time.Since(b.begun).Seconds()))
+	b.mu.Lock()
+	b.requests, b.bodies = append(b.requests, r), append(b.bodies, string(body))
+	b.mu.Unlock()
+	if b.respond != nil {
+		b.respond(w, r, ids)
+	}
+}
+
+func (b *bench) Next(context.Context) (*subscription.Batch, error) {
+	if len(b.batches) == 0 {
+		return nil, io.EOF
+	}
+	batch := &subscription.Batch{ID: strconv.Itoa(len(b.batches)), Includes: []byte(`{"c/1":{}}`)}
+	for _, id := range b.batches[0] {
+		item := subscription.Item{ID: id[:1], ChangeVector: "A:1", Data: fmt.Appendf(nil, `{"Name":%q}`, id[:1]), Try: len(id)}
+		batch.Items = append(batch.Items, item)
+	}
+	b.batches = b.batches[1:]
+	return batch, nil
+}
+
+func (b *bench) Ack(_ context.Context, _ string, failed []subscription.Failure) error {
+	event := "ack"
+	for _, f := range failed {
+		event += " -" + f.ID
+		b.trouble = append(b.trouble, fmt.Sprint(f.Error, " ", f.RetryAfter))
+	}
+	b.tell(event)
+	return nil
+}
+
+func (b *bench) Confirm(context.Context) error {
+	if b.fenced > 0 && time.Since(b.begun) >= b.fenced {
+		return errors.New("fenced")
+	}
+	return nil
+}
+
+func (b *bench) Report(err error) {
+	if err != nil {
+		b.trouble = append(b.trouble, err.Error())
+	}
+}
+
+// answers has the receiver give these, as "status body", and 200 after them.
+func (b *bench) answers(list ...string) *bench {
+	var mu sync.Mutex
+	b.respond = func(w http.ResponseWriter, r *http.Request, _ string) {
+		mu.Lock()
+		answer := "200"
+		if len(list) > 0 {
+			answer, list = list[0], list[1:]
+		}
+		mu.Unlock()
+		first, body, _ := strings.Cut(answer, " ")
+		first, after, _ := strings.Cut(first, "/")
+		status, err := strconv.Atoi(first)
+		switch {
+		case first == "hang":
+			<-r.Context().Done()
+		case err != nil:
+			conn, _, _ := http.NewResponseController(w).Hijack()
+			_, _ = io.WriteString(conn, body)
+			conn.Close()
+		default:
+			w.Header().Set("Retry-After", after)
+			w.Header().Set("Location", "http://receiver.test/elsewhere")
+			w.WriteHeader(status)
+			_, _ = io.WriteString(w, body)
+		}
+	}
+	return b
+}
+
+func ids(list ...string) []string { return list }
+
+func TestSignature_IsThatOfTheStandard(t *testing.T) {
+	got, err := webhook.Sign(secrets{"s": secret}, "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", `{"test": 2432232314}`, "s")
+	if want := "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="; got != want || err != nil {
+		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+}
+
+func TestRun_SignsEachTryUnderOneID(t *testing.T) {
+	b := newBench(ids("a"), ids("a!"), ids("b")).answers("503")
+	b.def.Webhook.PreviousSecretName = "old"
+	b.want(t, "a@0, a@1, ack, a@1, ack, b@1, ack", "503 Service Unavailable")
+	id := func(i int) string { return b.requests[i].Header.Get("Webhook-Id") }
+	if id(0) != id(1) || id(0) != id(2) || id(0) == id(3) || strings.Contains(id(0), ".") {
+		t.Errorf("IDs %s, %s, %s and %s", id(0), id(1), id(2), id(3))
+	}
+	for i, r := range b.requests {
+		timestamp := strconv.FormatInt(b.begun.Unix()+int64(min(i, 1)), 10)
+		want, _ := webhook.Sign(b.options.Secrets, id(i), timestamp, b.bodies[i], "new", "old")
+		if got := r.Header.Get("Webhook-Signature"); got != want || strings.Count(got, "v1,") != 2 || r.Header.Get("Webhook-Timestamp") != timestamp {
+			t.Errorf("request %d has %v, want the signature %s", i, r.Header, want)
+		}
+	}
+	const want = `{"type":"rookery.documents","timestamp":"2000-01-01T00:00:00.0000000Z","data":{"Subscription":"\"orders\"","Database":"Shop","Items":[{"Item":{"Name":"a"},"Try":1}],"Includes":{"c/1":{}}}}`
+	if b.bodies[0] != want || b.bodies[1] != want {
+		t.Errorf("bodies %q", b.bodies)
+	}
+}
+
+func TestRun_ActsOnResponses(t *testing.T) {
+	f := func(story, trouble string, answers ...string) {
+		t.Helper()
+		b := newBench(ids("a", "b")).answers(answers...)
+		b.def.Retries = 2
+		b.want(t, story, trouble)
+	}
+	large := strings.Repeat(" x", 600_000)
+	f("ab@0, ack", "", "204")
+	f("ab@0, ack", "", `200 {"Failed":0}`)
+	f("ab@0, ack", "", "200 "+large)
+	f("ab@0, ack -b", "no stock 1m0s", `200 {"Failed":[{"Id":"B","Error":"no stock","RetryAfter":"00:01:00"}]}`)
+	// A list that cannot be understood confirms nothing.
+	f("ab@0, ab@1, ack", "each entry of Failed", `200 {"Failed":[{"id":"b"}]}`)
+	f("ab@0, ab@1, ack", "is not JSON of at most", `200 {"Failed":[{"Id":"b","Error":"`+large+`"}]}`)
+	f("ab@0, ab@1, ack", "unexpected EOF", "raw HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n{")
+	// A refusal only fails the documents that are refused alone, unless it is about the sender.
+	f("ab@0, a@0, b@0, ack -b", `receiver.test responded with 422 Unprocessable Entity for document "b": no ***, no ***`, "413", "200", `422 {"Error":"no /hooks/path-token, no query-token"}`)
+	f("ab@0, ack -a -b", "401 Unauthorized", "401 private")
+	f(`ab@0, disabled: receiver.test responded with 410 Gone for 2 documents, starting with "a"`, "410", "410")
+	// None of these costs a try.
+	f("ab@0, ab@1, ab@3, ab@7, ab@15, ab@31, ack", "next try at 2000-01-01T00:00:31Z", "502 private", "503", "504", "408", "429")
+	f("ab@0, ab@90, ab@92, ack", "429", "429/90", "503/1")
+	f("ab@0, ab@1, ack", "redirects are not followed", "307")
+	f("ab@0, ab@31, ack", "timed out after 30s", "hang")
+	f("ab@0, ab@1, ack", "no response from receiver.test", "raw private banner\r\n")
+}
+
+func TestRun_GetsPastADocumentThatAlwaysGets500(t *testing.T) {
+	poisoned := func(retries int, batches ...[]string) *bench {
+		b := newBench(batches...)
+		b.def.Retries, b.def.RetryAfterMax = retries, 20*time.Minute
+		b.respond = func(w http.ResponseWriter, _ *http.Request, ids string) {
+			if strings.Contains(ids, "x") {
+				w.WriteHeader(http.StatusInternalServerError)
+			}
+		}
+		return b
+	}
+	poisoned(3, ids("x"), ids("a"), ids("x!"), ids("b")).want(t, "x@0, x@1, x@3, ack -x, a@3, ack, x@3, ack -x, b@3, ack", "500")
+	poisoned(3, ids("a", "x", "b")).want(t, "axb@0, axb@1, axb@3, a@3, x@3, x@4, x@6, b@6, ack -x", "500")
+	if got := poisoned(0, ids("x")).run(t); strings.Contains(got, "ack") {
+		t.Errorf("without Retries: %s", got)
+	}
+	var many [][]string
+	for range 100 {
+		many = append(many, ids("x"))
+	}
+	if got := poisoned(3, many...).run(t); strings.Count(got, "ack") != 6 {
+		t.Errorf("an hour in which all fails: %s", got)
+	}
+}
+
+func TestRun_PausesWithJitterWhileItHoldsTheSubscription(t *testing.T) {
+	b := newBench(ids("a")).answers("503", "503", "503", "503", "503")
+	b.def.RetryAfter, b.def.RetryAfterMax, b.fenced = 10*time.Second, 20*time.Second, time.Minute
+	b.options.Jitter = func() float64 { return 0.5 }
+	b.want(t, "a@0, a@9, a@27, a@45", "503")
+}
+
+func TestRun_SendsNothingThatItMayNot(t *testing.T) {
+	f := func(w state.Webhook, trouble string) {
+		t.Helper()
+		b := newBench(ids("a"))
+		w.URL = cmp.Or(w.URL, b.def.Webhook.URL)
+		b.def.Webhook, b.def.Retries, b.fenced = &w, 1, 10*time.Second
+		b.want(t, "", trouble)
+	}
+	f(state.Webhook{URL: "http://local.test/path-token"}, "Outgoing.AllowLoopback=true")
+	f(state.Webhook{URL: "http://link.test/path-token"}, "link-local")
+	f(state.Webhook{SecretName: "missing"}, `secret "missing" does not exist`)
+	f(state.Webhook{SecretName: "new", PreviousSecretName: "missing"}, `secret "missing" does not exist`)
+	f(state.Webhook{SecretName: "password"}, "is not whsec_ followed by")
+	f(state.Webhook{SecretName: "short"}, "24 or more bytes")
+}
+
+func TestCheck_RefusesWithoutQuoting(t *testing.T) {
+	for _, w := range []state.Webhook{
+		{URL: "private.test/hook"},
+		{URL: "ftp://private.test"},
+		{URL: "http:///private"},
+		{URL: "http://a.test/%private"},
+		{URL: "https://me:private@a.test"},
+		{URL: "http://a.test", SecretName: "whsec_private"},
+		{URL: "http://a.test", SecretName: "a", PreviousSecretName: "whsec_private"},
+	} {
+		if err := webhook.Check(&w); err == nil || strings.Contains(err.Error(), "private") {
+			t.Errorf("%+v: %v", w, err)
+		}
+	}
+}
+
+func TestRetryAfter_IsSecondsOrADate(t *testing.T) {
+	now := time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
+	for header, want := range map[string]time.Duration{
+		"7": 7 * time.Second, "18446744073709551615": time.Hour, "-1": 0, "soon": 0, "Wed, 02 Jan 2030 12:01:00 GMT": time.Minute, "Wed, 02 Jan 2030 11:00:00 GMT": 0,
+	} {
+		if got := webhook.RetryAfter(header, now); got != want {
+			t.Errorf("%q is %v, want %v", header, got, want)
+		}
+	}
+}
+
+// FuzzResponse: whatever a receiver says, the failures are such that the subscription takes them.
+func FuzzResponse(f *testing.F) {
+	for _, seed := range []string{`{"Failed":[{"Id":"A","Error":"e","RetryAfter":"999.00:00:00"}]}`, `{"Failed":[1,null]}`, `{"Failed":`, `["Error"]`, `"Error"`, `{"Error":"x"}`} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, body []byte) {
+		webhook.ReasonIn(body)
+		failed, _ := webhook.FailuresIn(body, []subscription.Item{{ID: "a"}})
+		for _, one := range failed {
+			if one.ID != "a" || one.RetryAfter < 0 || one.RetryAfter > 30*24*time.Hour {
+				t.Errorf("%+v", one)
+			}
+		}
+	})
+}
