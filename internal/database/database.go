@@ -132,6 +132,7 @@ type DB struct {
 
 	refused   atomic.Pointer[refusal] // nil when the last write was taken
 	awaited   awaited
+	written   awaitedCollections
 	consumers consumers
 
 	changes  changes.Hub

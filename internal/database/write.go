@@ -87,6 +87,7 @@ func (db *DB) commitBatch() {
 	}
 	if err == nil {
 		db.indexes.Ring(b.touched)
+		db.written.wake(b.touched)
 	}
 	db.awaited.wake()
 	b.settle(err)

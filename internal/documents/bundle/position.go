@@ -40,3 +40,9 @@ func (s *Store) SetPosition(tx *storage.WriteTx, replica string, p Position) err
 	}
 	return tree.Put([]byte(replica), binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(p.Own)), uint64(p.Relayed)))
 }
+
+// HasReceived tells whether another copy has ever sent anything to this one.
+func (s *Store) HasReceived(tx storage.Tx) bool {
+	_, ok := tx.Tree(positionsTree)
+	return ok
+}

@@ -150,6 +150,7 @@ func (w *write) addRevision(r revision) {
 			return
 		}
 	}
+	w.store.touched.note(collectionKey) // one from another copy may come without its document
 	w.countRevisions(collectionKey, 1, sumLengths(fields[:]))
 }
 

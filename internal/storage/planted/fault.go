@@ -83,6 +83,18 @@ const (
 	StaleLoad Fault = "stale-load" // a cluster-wide session loads without asking a majority
 )
 
+// Those of the position of a task that follows documents. The model test of tasks/feed finds them.
+const (
+	ForeignEtag   Fault = "foreign-etag"   // a new owner goes on at the etag of the old one
+	MergeSent     Fault = "merge-sent"     // the position is the merge of the vectors of what was sent
+	ClaimKnown    Fault = "claim-known"    // the position is all that the replica has, also what it has not read
+	MergeCuts     Fault = "merge-cuts"     // what two owners have handled is merged, which covers results of conflicts
+	ClaimUncopied Fault = "claim-uncopied" // a version is passed over for a newer one that no other replica has
+	ForgetBeyond  Fault = "forget-beyond"  // what was handled out of order is not listed
+	ForgetOwed    Fault = "forget-owed"    // what waits under an old vector is not listed
+	TrustDropped  Fault = "trust-dropped"  // a version that was never delivered is listed as handled
+)
+
 // Those of what nodes tell each other of themselves.
 const (
 	TakeOlder   Fault = "take-older"    // an older text of a node replaces a newer one

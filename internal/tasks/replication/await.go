@@ -46,10 +46,5 @@ func (l *link) has(at changevector.Entry) bool {
 func (l *link) confirm(theirs changevector.Vector) {
 	tag, id := l.set.o.DB.Store().Owner()
 	l.note(func(s *LinkState) { s.Durable, l.known = max(s.Durable, theirs.Etag(tag, id)), theirs })
-	l.set.mu.Lock()
-	defer l.set.mu.Unlock()
-	if l.set.confirmed != nil {
-		close(l.set.confirmed)
-		l.set.confirmed = nil
-	}
+	l.set.ringConfirmed()
 }

@@ -26,9 +26,10 @@ type link struct {
 
 	mentoring Mentoring // as last seen; only for the goroutine of run
 
-	mu    sync.Mutex // guards what follows
-	state LinkState
-	known changevector.Vector // what the other side has confirmed last
+	mu      sync.Mutex // guards what follows
+	state   LinkState
+	known   changevector.Vector // what the other side has confirmed last
+	drained int64               // see drain
 }
 
 // LinkState says how a link is.
@@ -82,6 +83,7 @@ func (l *link) run(ctx context.Context) {
 		}
 		feed.Stand(err.Error())
 		l.note(func(s *LinkState) { s.Connected, s.Err = false, err })
+		l.set.ringConfirmed()
 		l.holdBack(ctx, feed)
 		var arrival <-chan struct{}
 		if away, ok := errors.AsType[*awayError](err); ok {
@@ -259,6 +261,7 @@ func (s *session) run(ctx context.Context) error {
 			if s.underway == 0 { // what it has passed over the other side has, too
 				s.durable = min(s.reader.at.Own, s.reader.at.Relayed)
 				s.note(func(st *LinkState) { st.Confirmed, st.Whole = s.reader.at.Own, s.reader.whole })
+				s.drain(s.reader.at.Own)
 			}
 			if err := s.idle(ctx); err != nil {
 				return err

@@ -1,0 +1,287 @@
+package docstore
+
+import (
+	"bytes"
+	"encoding/binary"
+	"iter"
+	"math"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/table"
+)
+
+// Whoever follows a collection sees one step for each document: the last thing that has happened to it there. Steps are not decoded, so passing over one costs little.
+
+// StepKind says what has happened.
+type StepKind uint8
+
+// The kinds.
+const (
+	StepWritten StepKind = iota // the row is the document, or a revision
+	StepDeleted                 // the row is its tombstone
+	StepLeft                    // it is in another collection now. The row is the document or tombstone there; one in conflict has none
+)
+
+// Step is the last change of a document in a collection. It lies in a page.
+type Step struct {
+	Kind StepKind
+	Etag int64
+
+	id     string // where there is no row
+	row    table.Row
+	hasRow bool
+}
+
+// Vector returns the text of the change vector; nil if there is no row.
+func (s *Step) Vector() []byte { return s.field(fieldVector) }
+
+// Flags returns those of the row.
+func (s *Step) Flags() Flags { return docrow.AllFlags(s.field(fieldFlags)) }
+
+// Time returns when the row was written; zero if there is none.
+func (s *Step) Time() time.Time {
+	if !s.hasRow {
+		return time.Time{}
+	}
+	return timeOf(int64(binary.BigEndian.Uint64(s.row.Field(fieldTime))))
+}
+
+// IsIn tells whether the row is in a collection, whose name is given in lower case.
+func (s *Step) IsIn(folded string) bool {
+	key := s.field(fieldCollectionKey)
+	return len(key) == len(folded)+1 && string(key[:len(folded)]) == folded
+}
+
+func (s *Step) field(i int) []byte {
+	if !s.hasRow {
+		return nil
+	}
+	return s.row.Field(i)
+}
+
+// take makes it the step of a row.
+func (s *Step) take(kind StepKind, where string, row *table.Row) error {
+	if err := checkLengths(where, row); err != nil {
+		return err
+	}
+	s.Kind, s.Etag, s.row, s.hasRow = kind, docrow.Etag(row), *row, true
+	return nil
+}
+
+// goneAtOnce is how many deletes Steps looks ahead.
+const goneAtOnce = 64
+
+// Steps yields the steps of a collection after an etag, in the order of etags; without a collection those of all. Deletes and departures come only withGone. The Step is used again for
+// the next one. The sequence ends at its first error.
+func (s *Store) Steps(tx storage.Tx, collection string, withGone bool, after int64) iter.Seq2[*Step, error] {
+	return func(yield func(*Step, error) bool) {
+		gone := goneSteps{store: s, tx: tx, collection: collection, after: after, more: withGone}
+		var step Step
+		for row, err := range s.rowsIn(tx, collection, after) {
+			if err == nil {
+				err = step.take(StepWritten, documentsTable, &row)
+			}
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if !gone.yieldBefore(step.Etag, yield) || !yield(&step, nil) {
+				return
+			}
+		}
+		gone.yieldBefore(math.MaxInt64, yield)
+	}
+}
+
+// goneSteps are the deletes and departures that Steps has not yielded yet.
+type goneSteps struct {
+	store      *Store
+	tx         storage.Tx
+	collection string
+	next       []Gone
+	after      int64 // etag of the last one of next
+	more       bool  // there may be some after that
+}
+
+// yieldBefore yields those below an etag. It is false when the sequence has ended.
+func (g *goneSteps) yieldBefore(etag int64, yield func(*Step, error) bool) bool {
+	for {
+		if len(g.next) == 0 && g.more {
+			if err := g.fill(); err != nil {
+				yield(nil, err)
+				return false
+			}
+		}
+		if len(g.next) == 0 || g.next[0].Etag >= etag {
+			return true
+		}
+		gone := g.next[0]
+		g.next = g.next[1:]
+		step, ok, err := g.store.StepOf(g.tx, g.collection, gone.ID)
+		if err != nil {
+			yield(nil, err)
+			return false
+		}
+		if ok && step.Kind != StepWritten && step.Etag == gone.Etag && !yield(&step, nil) { // else it has come back since
+			return false
+		}
+	}
+}
+
+func (g *goneSteps) fill() error {
+	for gone, err := range g.store.Gone(g.tx, g.collection, g.after) {
+		if err != nil {
+			return err
+		}
+		if g.next, g.after = append(g.next, gone), gone.Etag; len(g.next) == goneAtOnce {
+			return nil
+		}
+	}
+	g.more = false
+	return nil
+}
+
+// StepOf returns the step of one document. There is none while all its versions in conflict are in the collection.
+func (s *Store) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
+	key, in := appendFolded(nil, id), collectionKey(collection)
+	kind, where := StepWritten, documentsTable
+	row, found, err := s.documents.Get(tx, key)
+	if err == nil && !found {
+		kind, where = StepDeleted, tombstonesTable
+		row, found, err = s.tombstones.Get(tx, key)
+	}
+	if err == nil && found {
+		err = step.take(kind, where, &row)
+	}
+	if here := found && bytes.Equal(step.field(fieldCollectionKey), in); err != nil || here || collection == "" {
+		return step, found && err == nil, err
+	}
+	step.Kind, step.id = StepLeft, id
+	if step.Etag, err = countOf(tx, lastDeparturesTree, append(bytes.Clone(in), key...)); err != nil || step.Etag == 0 || found {
+		return step, step.Etag != 0, err
+	}
+	ok = true
+	for row, err := range s.conflicts.AscendPrefix(tx, "", append(key, 0)) {
+		if ok = err == nil && !bytes.Equal(row.Field(fieldCollectionKey), in); ok || err != nil {
+			return step, ok, err
+		}
+	}
+	return step, ok, nil
+}
+
+// RevisionSteps is Steps of revisions: each is one.
+func (s *Store) RevisionSteps(tx storage.Tx, collection string, after int64) iter.Seq2[*Step, error] {
+	return func(yield func(*Step, error) bool) {
+		rows := s.revisions.Ascend(tx, etagIndex, etagKey(nil, after+1))
+		if collection != "" {
+			rows = inCollection(s.revisions, tx, collection, after)
+		}
+		var step Step
+		for row, err := range rows {
+			if err == nil {
+				err = step.take(StepWritten, revisionsTable, &row)
+			}
+			if !yield(&step, err) || err != nil {
+				return
+			}
+		}
+	}
+}
+
+// RevisionStep returns the step of the revision of a document that has an etag, or else a change vector.
+func (s *Store) RevisionStep(tx storage.Tx, id string, etag int64, changeVector string) (step Step, ok bool, err error) {
+	row := new(table.Row)
+	if etag > 0 {
+		*row, ok, err = s.revisions.Get(tx, etagKey(revisionKey(id), etag))
+	} else {
+		row, ok, err = s.savedAs(tx, appendFolded(nil, id), []byte(changeVector))
+	}
+	if err == nil && ok {
+		err = step.take(StepWritten, revisionsTable, row)
+	}
+	return step, ok && err == nil, err
+}
+
+// DocumentOfStep decodes a step. Only what was written has a body, which may lie in a page.
+func (s *Store) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
+	switch {
+	case step.Kind == StepWritten:
+		return s.decodeDocument(tx, &step.row, "")
+	case !step.hasRow:
+		return Document{ID: step.id, Etag: step.Etag, ChangeVector: changevector.Vector{}.With(s.tag, step.Etag, s.databaseID).String()}, nil
+	}
+	return Document{
+		ID: string(step.field(fieldID)), Etag: step.Etag, ChangeVector: string(step.Vector()), LastModified: step.Time(), Collection: s.names.of(step.field(fieldCollection)),
+	}, nil
+}
+
+// concurrentRevisionsMax is how many revisions PreviousRevision passes over that were written without knowing of the one in question.
+const concurrentRevisionsMax = 64
+
+// PreviousRevision returns the last revision that was stored before r, of a state that r has replaced.
+func (s *Store) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, error) {
+	vector, err := changevector.Parse(r.ChangeVector)
+	if err != nil {
+		return Document{}, false, err
+	}
+	key, passed := revisionKey(r.ID), 0
+	for row, err := range s.revisions.Descend(tx, "", etagKey(bytes.Clone(key), r.Etag-1)) {
+		if passed++; err != nil || passed > concurrentRevisionsMax || !bytes.Equal(row.Field(fieldKey), key) {
+			return Document{}, false, err
+		}
+		before, err := changevector.Parse(string(row.Field(fieldVector)))
+		if err != nil {
+			return Document{}, false, err
+		}
+		if changevector.Compare(before, vector) == changevector.Before {
+			d, err := s.decodeDocument(tx, &row, "")
+			return d, err == nil, err
+		}
+	}
+	return Document{}, false, nil
+}
+
+// CountSteps counts the documents after an etag, withGone the tombstones too, or else the revisions. It reads no row, and stops at about most.
+func (s *Store) CountSteps(tx storage.Tx, collection string, withGone, revisions bool, after, most int64) (total int64, err error) {
+	tables := []*table.Table{s.documents}
+	if revisions {
+		tables[0] = s.revisions
+	} else if withGone {
+		tables = append(tables, s.tombstones)
+	}
+	key := collectionKey(collection)
+	for _, t := range tables {
+		var n int64
+		if collection == "" {
+			n, err = t.CountFrom(tx, etagIndex, uint64(after)+1)
+		} else {
+			n, err = t.CountPrefix(tx, collectionIndex, key, etagKey(bytes.Clone(key), after+1), most)
+		}
+		if err != nil {
+			return 0, err
+		}
+		total += n
+	}
+	return total, nil
+}
+
+// Decided returns a vector that contains the entries of all decisions whose documents are in the store; nil if there was none.
+func (s *Store) Decided(tx storage.Tx) (changevector.Vector, error) {
+	tree, ok := tx.Tree(storeTree)
+	if !ok {
+		return nil, nil
+	}
+	value, ok, err := tree.Get(decisionKey())
+	if err != nil || !ok {
+		return nil, err
+	}
+	id := string(value[min(8, len(value)):])
+	index, err := s.LastDecision(tx, id)
+	if err != nil {
+		return nil, err
+	}
+	return changevector.Vector{}.With(DecisionTag, index, id).With(OrderTag, (index+1)*DecidedWritesMax-1, id), nil
+}

@@ -1,0 +1,35 @@
+package table
+
+import (
+	"bytes"
+
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// countStride is how many entries CountPrefix passes over at once: some leaves.
+const countStride = 1024
+
+// CountPrefix counts the rows whose keys in an index begin with prefix and are not below from. It reads no row, and stops at about most.
+func (t *Table) CountPrefix(tx storage.Tx, index string, prefix, from []byte, most int64) (int64, error) {
+	tree, ok := tx.Tree(t.mustFind(index).tree)
+	if !ok {
+		return 0, nil
+	}
+	c := tree.Cursor()
+	if !c.Seek(from) || !bytes.HasPrefix(c.Key(), prefix) {
+		return 0, c.Err()
+	}
+	n := int64(1)
+	for stride := countStride; stride > 0 && n < most; {
+		ahead := c
+		if ahead.Skip(stride, 1) && bytes.HasPrefix(ahead.Key(), prefix) {
+			c, n = ahead, n+int64(stride)
+			continue
+		}
+		if err := ahead.Err(); err != nil {
+			return 0, err
+		}
+		stride /= 2
+	}
+	return n, nil
+}

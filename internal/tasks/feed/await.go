@@ -1,0 +1,110 @@
+package feed
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Replicas are the other replicas of a database, as *replication.Set knows them.
+type Replicas interface {
+	// Copied returns an etag such that one of them has all that was written here in the snapshot that ends there; math.MaxInt64 if there are none. live says whether more can be
+	// expected soon. changed is closed when either may be different.
+	Copied() (etag int64, live bool, changed <-chan struct{})
+}
+
+type alone struct{}
+
+func (alone) Copied() (int64, bool, <-chan struct{}) { return math.MaxInt64, true, nil }
+
+// Await returns when Read may have more, or Position has something better to say. Writes to other collections do not wake it. Errors: that of ctx, *database.ClosedError, storage's.
+func (c *Cursor) Await(ctx context.Context) error {
+	written := c.db.Written(c.source.Collection)
+	if more, err := c.hasMore(); more || err != nil {
+		return err
+	}
+	var relayed <-chan time.Time
+	for {
+		copied, _, changed := c.replicas.Copied()
+		c.mu.Lock()
+		isRipe := len(c.offered) > 0 && c.offered[0].needs <= copied
+		c.accept(copied)
+		if len(c.offered) == 0 {
+			changed = nil
+			if len(c.beyond) > 0 && !c.lookedAgain && relayed == nil {
+				relayed = time.After(relayedAfter)
+			}
+		}
+		c.mu.Unlock()
+		if isRipe {
+			return nil
+		}
+		select {
+		case <-changed:
+			continue
+		case <-relayed:
+			c.mu.Lock()
+			c.changed, c.lookedAgain = true, true
+			c.mu.Unlock()
+		case <-written:
+		case <-c.better:
+		case <-c.db.Closing():
+			return &database.ClosedError{Name: c.db.Name()}
+		case <-ctx.Done():
+		}
+		return ctx.Err()
+	}
+}
+
+// hasMore tells whether Read would look at anything.
+func (c *Cursor) hasMore() (more bool, err error) {
+	c.mu.Lock()
+	at, isRewound := c.at, c.at < c.upto
+	c.mu.Unlock()
+	err = c.db.View(func(tx *storage.ReadTx) error {
+		for _, err := range c.source.steps(tx, c.db.Store(), at) {
+			more = true
+			return err
+		}
+		return nil
+	})
+	return more || isRewound, err
+}
+
+// AwaitCopy returns when another replica has what was written here so far. So what a consumer is told is confirmed does not die with this node, and positions stay short. It does not
+// wait if no other replica is live, and only once for one that is connected and does not answer: positions are safe without it. Errors: that of ctx, storage's.
+func (c *Cursor) AwaitCopy(ctx context.Context) error {
+	var last int64
+	if err := c.db.View(func(tx *storage.ReadTx) (err error) {
+		last, err = c.db.Store().LastEtag(tx)
+		return err
+	}); err != nil {
+		return err
+	}
+	var patience <-chan time.Time
+	for {
+		copied, live, changed := c.replicas.Copied()
+		c.mu.Lock()
+		isStalled := copied < c.stalled
+		c.mu.Unlock()
+		if copied >= last || !live || isStalled {
+			return nil
+		}
+		if patience == nil {
+			patience = time.After(copyWaitMax)
+		}
+		select {
+		case <-changed:
+		case <-patience:
+			c.mu.Lock()
+			c.stalled = last
+			c.mu.Unlock()
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}

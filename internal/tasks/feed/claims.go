@@ -1,0 +1,155 @@
+package feed
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage/planted"
+)
+
+// claims are what a cursor's next position is made of.
+type claims struct {
+	cuts      []cut
+	inherited int       // how many of them, at the beginning, were taken over
+	offered   []offered // the oldest, so that one gets through under load, and the newest
+	beyond    []handled // the oldest first
+	known     vector    // to the replica, at the last survey
+
+	changed     bool          // rows were closed since the last survey
+	lookedAgain bool          // there was one for what others have passed on since
+	inSurvey    bool          // the goroutine runs
+	better      chan struct{} // capacity 1: Await is to return
+	live        bool          // another replica was, when last asked
+	stalled     int64         // the etag that AwaitCopy has last waited for in vain
+	isClosed    bool
+}
+
+// offered is a cut that holds when another replica has the writes of the snapshot that ends at an etag.
+type offered struct {
+	cut
+	needs int64
+}
+
+// handled is a row that is done, and covered by no cut.
+type handled struct {
+	version
+	etag int64 // 0 if it was taken over
+	at   time.Time
+}
+
+// Position returns what has been handled so far. It may be saved at once: whatever is lost with this replica, the position hides nothing that the others have. The text is the same if
+// nothing has changed. It may read for some milliseconds.
+func (c *Cursor) Position() (string, error) {
+	if err := c.surveyIfDue(); err != nil {
+		return "", err
+	}
+	copied, live, _ := c.replicas.Copied()
+	tag, id := c.db.Store().Owner()
+	c.mu.Lock()
+	c.live = live
+	c.sweep()
+	front := c.front()
+	c.accept(copied)
+	c.prune(front)
+	p := position{epoch: c.taken.epoch, since: c.taken.since, cuts: slices.Clone(c.cuts)}
+	beyond := make([]vector, len(c.beyond))
+	for i := range c.beyond {
+		beyond[i] = c.beyond[i].vector
+	}
+	c.mu.Unlock()
+	if planted.Is(planted.ForgetBeyond) {
+		beyond = nil
+	}
+	replaced := func(e changevector.Entry) bool { return e.Tag == tag }
+	p.read = withoutZeros(slices.DeleteFunc(slices.Clone(c.taken.read), replaced).With(tag, front, id))
+	return encode(p, beyond), nil
+}
+
+// surveyIfDue makes a survey if rows were closed. A long one goes on in the background: until it ends, what is done is listed row by row.
+func (c *Cursor) surveyIfDue() error {
+	c.mu.Lock()
+	due := c.changed && !c.inSurvey
+	c.mu.Unlock()
+	if !due {
+		return nil
+	}
+	ended, err := c.survey()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.changed = c.changed || err != nil; err == nil && !ended && !c.inSurvey && !c.isClosed {
+		c.inSurvey = true
+		c.surveyor.Go(c.surveyOn)
+	}
+	return err
+}
+
+func (c *Cursor) surveyOn() {
+	for goOn := true; goOn; {
+		ended, err := c.survey()
+		c.mu.Lock()
+		if goOn = !ended && err == nil && !c.isClosed; !goOn {
+			c.inSurvey, c.changed = false, c.changed || !ended // the next Position meets the error
+			c.ring()
+		}
+		c.mu.Unlock()
+	}
+}
+
+func (c *claims) ring() {
+	select {
+	case c.better <- struct{}{}:
+	default:
+	}
+}
+
+func (c *Cursor) offer(found cut, known vector, needs int64) {
+	copied, _, _ := c.replicas.Copied()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if planted.Is(planted.MergeSent) {
+		found = cut{done: slices.Clone(c.limiter.top), departures: true}
+	}
+	c.accept(copied)
+	c.offered, c.known = append(c.offered[:min(len(c.offered), 1)], offered{cut: found, needs: needs}), known
+}
+
+// accept takes the cuts whose snapshots another replica has.
+func (c *claims) accept(copied int64) {
+	for len(c.offered) > 0 && (c.offered[0].needs <= copied || planted.Is(planted.ClaimUncopied)) {
+		next := c.offered[0].cut
+		c.offered = c.offered[1:]
+		for i := len(c.cuts) - 1; i >= 0; i-- {
+			if planted.Is(planted.MergeCuts) {
+				next.done = changevector.Merge(next.done, c.cuts[i].done)
+			}
+			if next.replaces(&c.cuts[i]) {
+				c.removeCut(i)
+			}
+		}
+		if len(c.cuts) == cutsMax && c.inherited < cutsMax-1 {
+			c.removeCut(c.inherited) // an early one of this cursor says least that the others do not
+		} else if len(c.cuts) == cutsMax {
+			c.removeCut(0)
+		}
+		c.cuts = append(c.cuts, next)
+	}
+}
+
+func (c *claims) removeCut(i int) {
+	if c.cuts = slices.Delete(c.cuts, i, i+1); i < c.inherited {
+		c.inherited--
+	}
+}
+
+// prune removes from beyond what is said otherwise, and what has found no place in a cut for long.
+func (c *claims) prune(front int64) {
+	long := time.Now().Add(-strayAfter)
+	c.beyond = slices.DeleteFunc(c.beyond, func(h handled) bool {
+		return covered(c.cuts, h.version) || h.local && h.etag <= front || c.known != nil && h.at.Before(long) && !docstore.Contains(c.known, h.vector)
+	})
+	if len(c.beyond) == 0 && cap(c.beyond) > beyondAloneMax {
+		c.beyond = nil
+	}
+}

@@ -1,0 +1,58 @@
+package feed
+
+import (
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Lag is what a task has not handled yet, whether or not it wants it.
+type Lag struct {
+	Documents int64
+	AtLeast   bool      // counting has stopped
+	Oldest    time.Time // when the next one was last modified; zero if there is none
+}
+
+// LagOf returns the lag of a position on any replica, in some milliseconds at most. Of a long backlog it reads the beginning, and counts the rest. Errors are those of Open.
+func LagOf(db *database.DB, source Source, text string) (lag Lag, err error) {
+	p, err := decode(text)
+	if err != nil {
+		return lag, err
+	}
+	err = db.View(func(tx *storage.ReadTx) error {
+		store := db.Store()
+		from, err := p.resume(tx, store, source)
+		if err != nil {
+			return err
+		}
+		var with parser
+		passed := 0
+		for step, err := range source.steps(tx, store, from) {
+			waits := false
+			if err == nil {
+				_, waits, err = p.waits(source, step, &with)
+			}
+			if err != nil {
+				return err
+			}
+			if !waits {
+				if passed++; passed == 4*visitRows {
+					lag.AtLeast = true
+					return nil
+				}
+				continue
+			}
+			if lag.Documents++; lag.Oldest.IsZero() {
+				lag.Oldest = step.Time()
+			}
+			if lag.Documents == lagRows {
+				rest, err := store.CountSteps(tx, source.Collection, source.Deletes, source.Revisions, step.Etag, lagDocumentsMax)
+				lag.Documents, lag.AtLeast = lag.Documents+rest, source.Collection != "" && rest >= lagDocumentsMax
+				return err
+			}
+		}
+		return nil
+	})
+	return lag, err
+}

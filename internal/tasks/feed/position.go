@@ -1,0 +1,122 @@
+package feed
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/planted"
+)
+
+// position says what need not be delivered again. Each part is true by itself, so leaving one out can only cause repeats.
+type position struct {
+	epoch  uint64    // drawn when the task starts or restarts; 0: it has not
+	since  time.Time // what was last modified before this is left out; zero: nothing is
+	read   vector    // for each replica: its rows up to this etag are closed. It means nothing on the others
+	cuts   []cut     // the oldest first
+	beyond versions  // handled, and covered by no cut
+}
+
+// cut is what one replica has found in one snapshot: each version inside done, but for those in owed, was handled, or was replaced by one that a second replica has.
+//
+// Cuts are never merged: the result of a conflict has no entry of its own, so it may be inside the merge of two cuts though no owner has seen it.
+type cut struct {
+	done       vector
+	owed       versions
+	departures bool // it also speaks for documents that have left the collection
+}
+
+// version is a row as positions see it.
+type version struct {
+	vector    vector
+	departure bool // the vector is that of the document in its new collection, which may have changed since
+	local     bool // other replicas do not have it under this vector, so no cut covers it
+}
+
+// versionOf returns a version that is valid until p is used again.
+func versionOf(step *docstore.Step, p *parser) (version, error) {
+	v, err := p.parse(step.Vector())
+	isEmpty := !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Etag > 0 })
+	return version{vector: v, departure: step.Kind == docstore.StepLeft, local: isEmpty || step.Flags()&docstore.Artificial != 0}, err
+}
+
+func (c *cut) covers(v version) bool {
+	return !v.local && (c.departures || !v.departure) && docstore.Contains(c.done, v.vector) && (len(c.owed) == 0 || !c.owed.has(v.vector))
+}
+
+// replaces tells whether little is lost when old goes.
+func (c *cut) replaces(old *cut) bool {
+	return (c.departures || !old.departures) && docstore.Contains(c.done, old.done)
+}
+
+func covered(cuts []cut, v version) bool {
+	for i := range cuts {
+		if cuts[i].covers(v) {
+			return true
+		}
+	}
+	return false
+}
+
+// waits tells whether a step of a source is still to be handled.
+func (p *position) waits(s Source, step *docstore.Step, with *parser) (v version, ok bool, err error) {
+	if !s.has(step) || !p.since.IsZero() && step.Vector() != nil && step.Time().Before(p.since) {
+		return v, false, nil
+	}
+	if v, err = versionOf(step, with); err != nil {
+		return v, false, err
+	}
+	return v, !covered(p.cuts, v) && (len(p.beyond) == 0 || !p.beyond.has(v.vector)), nil
+}
+
+// resume fits a position to a replica, and returns the etag there up to which nothing waits.
+func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (int64, error) {
+	last, err := store.LastEtag(tx)
+	if err != nil {
+		return 0, err
+	}
+	tag, id := store.Owner()
+	isAhead := func(v vector) bool { return v.Etag(tag, id) > last }
+	if isAhead(p.read) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.done) }) || slices.ContainsFunc(p.beyond, isAhead) {
+		*p = position{since: p.since} // older files were put back, and etags are given a second time
+	}
+	if p.epoch == 0 {
+		return p.read.Etag(tag, id), nil
+	}
+	if planted.Is(planted.ForeignEtag) && len(p.read) > 0 {
+		return min(last, p.read[0].Etag), nil
+	}
+	bookmark, err := store.Bookmark(tx, s.bookmark(p.epoch))
+	return max(bookmark, p.read.Etag(tag, id)), err
+}
+
+// newEpoch tells a start from all others, so that no bookmark of an earlier one counts.
+func newEpoch() uint64 {
+	var b [8]byte
+	_, _ = rand.Read(b[:]) // it never fails
+	return binary.BigEndian.Uint64(b[:]) | 1
+}
+
+// ChangeVector returns a vector that contains only what a position has handled, so that another task can start from it. It is empty at the beginning, and for what is no position.
+func ChangeVector(text string) string {
+	p, err := decode(text)
+	if err != nil || len(p.cuts) == 0 {
+		return ""
+	}
+	newest := p.cuts[len(p.cuts)-1]
+	l := limiter{top: slices.Clone(newest.done)}
+	for _, v := range newest.owed {
+		limit, _ := l.limit(v)
+		lower(newest.done, limit)
+	}
+	return withoutZeros(newest.done).String()
+}
+
+func withoutZeros(v vector) vector {
+	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Etag == 0 })
+}

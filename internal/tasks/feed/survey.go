@@ -1,0 +1,221 @@
+package feed
+
+import (
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/planted"
+)
+
+// A survey makes a cut by looking: it takes all that the replica knows in one snapshot, and lowers that until no row of the snapshot that waits is inside, or lists the row as owed.
+//
+// Take any version inside such a cut that is not owed. The replica knows its writes, so it has that version or a newer one. If it has that version, the row does not wait: it was handled.
+// If it has a newer one, nobody needs the old one, provided that the newer one is not lost; so the cut is used only when a second replica has the snapshot's writes.
+//
+// This assumes nothing about the order in which writes have arrived. The price is one look at each row that waits, of which little is kept.
+
+// ahead is what a cursor knows of the rows that it has not read yet.
+type ahead struct {
+	upto       int64 // rows up to this etag were looked at
+	parser     parser
+	limiter    limiter
+	stairs     []stairs
+	stragglers []yielded
+	departure  int64 // etag of the last one
+}
+
+// stairs are the limits that rows put on the entry of one replica. They rise, so the first that is left is the lowest.
+type stairs struct {
+	replica changevector.Entry
+	steps   []stair
+}
+
+// stair is a limit that holds until the row with an etag has been read.
+type stair struct {
+	limit, until int64
+	rows         int
+}
+
+// add notes the limit of a row. Later rows share a stair, which holds the cut back a little: n rows take some √n of them.
+func (s *stairs) add(limit, etag int64) {
+	n := len(s.steps)
+	for n > 0 && s.steps[n-1].limit >= limit {
+		n--
+	}
+	if n > 0 && n == len(s.steps) && s.steps[n-1].rows < n/4 {
+		s.steps[n-1].until = etag
+		s.steps[n-1].rows++
+		return
+	}
+	s.steps = append(s.steps[:n], stair{limit: limit, until: etag, rows: 1})
+}
+
+func (a *ahead) add(etag int64, v version) {
+	if v.departure {
+		a.departure = etag
+	}
+	if v.local || v.departure {
+		return
+	}
+	limit, gap := a.limiter.limit(v.vector)
+	if gap > stragglerGap && len(a.stragglers) < stragglersMax {
+		a.stragglers = append(a.stragglers, yielded{etag: etag, version: version{vector: slices.Clone(v.vector)}})
+		return
+	}
+	i := slices.IndexFunc(a.stairs, func(s stairs) bool { return sameReplica(s.replica, limit) })
+	if i < 0 {
+		i, a.stairs = len(a.stairs), append(a.stairs, stairs{replica: limit})
+	}
+	a.stairs[i].add(limit.Etag, etag)
+}
+
+// forget drops what it knows of rows that have been read.
+func (a *ahead) forget(upto int64) {
+	a.upto = max(a.upto, upto)
+	a.stragglers = slices.DeleteFunc(a.stragglers, func(r yielded) bool { return r.etag <= upto })
+	for i := range a.stairs {
+		for s := &a.stairs[i]; len(s.steps) > 0 && s.steps[0].until <= upto; {
+			s.steps = s.steps[1:]
+		}
+	}
+	a.stairs = slices.DeleteFunc(a.stairs, func(s stairs) bool { return len(s.steps) == 0 })
+}
+
+// waiting is what keeps a cut from being all that the replica knows.
+type waiting struct {
+	limits     vector
+	owed       []vector
+	departures bool
+}
+
+func (w *waiting) limit(e changevector.Entry) {
+	if slices.ContainsFunc(w.limits, func(l changevector.Entry) bool { return sameReplica(l, e) }) {
+		lower(w.limits, e)
+	} else {
+		w.limits = append(w.limits, e)
+	}
+}
+
+// openRows returns what the open rows say, and the etag after which rows have not been read.
+func (c *Cursor) openRows() (w waiting, upto int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.changed = false
+	for i := range c.rows {
+		switch r := &c.rows[i]; {
+		case r.state != open || r.local:
+		case r.departure:
+			w.departures = true
+		case r.far && len(w.owed) < stragglersMax:
+			w.owed = append(w.owed, r.vector)
+		default:
+			w.limit(r.limit)
+		}
+	}
+	c.ahead.limiter.top = changevector.Merge(c.ahead.limiter.top, c.limiter.top)
+	return w, c.upto
+}
+
+// survey looks at some of the rows ahead. When it has seen the last one, it offers a cut, and is true.
+func (c *Cursor) survey() (ended bool, err error) {
+	c.surveying.Lock()
+	defer c.surveying.Unlock()
+	w, upto := c.openRows() // before the snapshot, which so has whatever stands for a row that was dropped
+	c.ahead.forget(upto)
+	err = c.db.View(func(tx *storage.ReadTx) error {
+		last, err := c.db.Store().LastEtag(tx)
+		if err != nil {
+			return err
+		}
+		if ended, err = c.lookAhead(tx, &w, upto, last); err != nil || !ended {
+			return err
+		}
+		known, err := knownIn(tx, c.db.Store())
+		if err != nil {
+			return err
+		}
+		if ok, err := c.oweConflicts(tx, &w); err != nil || !ok {
+			return err
+		}
+		c.offer(w.cut(known), known, last)
+		return nil
+	})
+	return ended, err
+}
+
+// lookAhead adds the rows after upto to w. It is false if there are more than one visit takes.
+func (c *Cursor) lookAhead(tx storage.Tx, w *waiting, upto, last int64) (bool, error) {
+	a, store := &c.ahead, c.db.Store()
+	if plain, err := isPlain(tx, store); err != nil || plain && !c.source.Revisions {
+		tag, id := store.Owner()
+		w.limit(changevector.Entry{Tag: tag, Etag: upto, DatabaseID: id})
+		w.departures = w.departures || c.source.Deletes && upto < last
+		return err == nil, err
+	}
+	if planted.Is(planted.ClaimKnown) {
+		return true, nil
+	}
+	rows := 0
+	for step, err := range c.source.steps(tx, store, a.upto) {
+		if err != nil {
+			return false, err
+		}
+		v, waits, err := c.taken.waits(c.source, step, &a.parser)
+		if err != nil {
+			return false, err
+		}
+		if a.upto = step.Etag; waits {
+			a.add(step.Etag, v)
+		}
+		if rows++; rows == visitRows {
+			return false, nil
+		}
+	}
+	a.upto, w.departures = last, w.departures || a.departure > upto
+	for _, s := range a.stairs {
+		w.limit(changevector.Entry{Tag: s.replica.Tag, Etag: s.steps[0].limit, DatabaseID: s.replica.DatabaseID})
+	}
+	for _, r := range a.stragglers {
+		w.owed = append(w.owed, r.vector)
+	}
+	return true, nil
+}
+
+// oweConflicts lists what documents in conflict may become without another write: the merge of their versions, if another replica has decided. It is false if they are too many.
+func (c *Cursor) oweConflicts(tx storage.Tx, w *waiting) (bool, error) {
+	if c.source.Revisions {
+		return true, nil
+	}
+	seen := 0
+	for versions, err := range c.db.Store().InConflict(tx, "") {
+		if seen += len(versions); err != nil || seen > versionsMax {
+			return false, err
+		}
+		var merged vector
+		isHere := c.source.Collection == ""
+		for i := range versions {
+			v, err := changevector.Parse(versions[i].ChangeVector)
+			if err != nil {
+				return false, err
+			}
+			merged = changevector.Merge(merged, v)
+			isHere = isHere || slices.Equal(docstore.Folded(versions[i].Collection), docstore.Folded(c.source.Collection))
+		}
+		if isHere && len(merged) > 0 {
+			w.owed = append(w.owed, merged)
+		}
+	}
+	return true, nil
+}
+
+// cut returns as much of known as has nothing that waits.
+func (w *waiting) cut(known vector) cut {
+	done := slices.Clone(known)
+	for _, limit := range w.limits {
+		lower(done, limit)
+	}
+	owed := slices.DeleteFunc(w.owed, func(v vector) bool { return !docstore.Contains(done, v) || planted.Is(planted.ForgetOwed) })
+	return cut{done: withoutZeros(done), owed: versionsOf(owed), departures: !w.departures}
+}

@@ -1,0 +1,126 @@
+package feed
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+)
+
+type vector = changevector.Vector
+
+// parser reads the change vectors of rows. Once it has met the replicas, it allocates nothing.
+type parser struct {
+	names  vector
+	parsed vector
+}
+
+// parse returns a vector that is valid until the next call.
+func (p *parser) parse(text []byte) (vector, error) {
+	if p.parseKnown(text) {
+		return p.parsed, nil
+	}
+	v, err := changevector.Parse(string(text))
+	if err == nil && len(p.names)+len(v) <= namesMax {
+		p.names = changevector.Merge(p.names, v)
+	}
+	return v, err
+}
+
+// parseKnown reads the text that Vector.AppendText writes, if it names no new replica.
+func (p *parser) parseKnown(text []byte) bool {
+	const digitsMax = 18 // no overflow
+	p.parsed = p.parsed[:0]
+	for names := p.names; len(text) > 0; names = names[1:] {
+		colon := bytes.IndexByte(text, ':')
+		dash, etag := colon+1, int64(0)
+		for ; dash < len(text) && text[dash]-'0' <= 9; dash++ {
+			etag = 10*etag + int64(text[dash]-'0')
+		}
+		end := dash + 1 + changevector.DatabaseIDBytes
+		if digits := dash - colon - 1; colon < 0 || digits == 0 || digits > digitsMax || end > len(text) || text[dash] != '-' {
+			return false
+		}
+		for len(names) > 0 && (names[0].Tag != string(text[:colon]) || names[0].DatabaseID != string(text[dash+1:end])) {
+			names = names[1:]
+		}
+		if len(names) == 0 {
+			return false
+		}
+		p.parsed = append(p.parsed, changevector.Entry{Tag: names[0].Tag, Etag: etag, DatabaseID: names[0].DatabaseID})
+		if text = text[end:]; len(text) > 0 {
+			if len(text) <= 2 || string(text[:2]) != ", " {
+				return false
+			}
+			text = text[2:]
+		}
+	}
+	return true
+}
+
+func sameReplica(a, b changevector.Entry) bool { return a.Tag == b.Tag && a.DatabaseID == b.DatabaseID }
+
+func compareReplicas(a, b changevector.Entry) int {
+	if sameReplica(a, b) {
+		return 0
+	}
+	return cmp.Or(strings.Compare(a.Tag, b.Tag), strings.Compare(a.DatabaseID, b.DatabaseID))
+}
+
+// compareVectors is a total order in which vectors of the same replicas stand together.
+func compareVectors(a, b vector) int {
+	if c := slices.CompareFunc(a, b, compareReplicas); c != 0 {
+		return c
+	}
+	return slices.CompareFunc(a, b, func(x, y changevector.Entry) int { return cmp.Compare(x.Etag, y.Etag) })
+}
+
+// versions is a set of change vectors, sorted by compareVectors. A vector names one version of one document, on all replicas.
+type versions []vector
+
+// versionsOf sorts list in place.
+func versionsOf(list []vector) versions {
+	slices.SortFunc(list, compareVectors)
+	return slices.CompactFunc(list, slices.Equal[vector])
+}
+
+func (s versions) has(v vector) bool {
+	_, ok := slices.BinarySearchFunc(s, v, compareVectors)
+	return ok
+}
+
+// lower makes the entry of limit's replica in v no greater than limit.
+func lower(v vector, limit changevector.Entry) {
+	for i := range v {
+		if sameReplica(v[i], limit) {
+			v[i].Etag = min(v[i].Etag, limit.Etag)
+		}
+	}
+}
+
+// limiter chooses, for each row that waits, the entry that a cut must stay below. Any entry would be right. The best is the one that keeps the fewest earlier rows out of the cut: mostly
+// the row has one that is higher than all before it.
+type limiter struct {
+	top vector // the merge of the rows so far
+}
+
+// limit returns the highest entry that a cut may have. gap is how far that lies behind earlier rows.
+func (l *limiter) limit(v vector) (limit changevector.Entry, gap int64) {
+	for _, e := range v {
+		at := slices.IndexFunc(l.top, func(t changevector.Entry) bool { return sameReplica(t, e) })
+		behind := -e.Etag
+		if at >= 0 {
+			behind += l.top[at].Etag
+			l.top[at].Etag = max(l.top[at].Etag, e.Etag)
+		} else if len(l.top) < namesMax {
+			l.top = l.top.With(e.Tag, e.Etag, e.DatabaseID)
+		}
+		if e.Etag > 0 && (limit.Tag == "" || behind < gap) {
+			limit, gap = e, behind
+			limit.Etag--
+		}
+	}
+	return limit, gap
+}
