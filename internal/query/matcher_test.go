@@ -417,6 +417,7 @@ var refusals = [][2]string{
 	{"from Users as u where (!u.Done && u.Age > ‸$age)", "cannot use parameters"},
 	{"from Users include counters(‸$names)", "cannot use parameters"},
 	{"from Users where Age > 1 and (‸search(Name, 'a'))", "cannot use search()"},
+	{"from Users where Due < ‸now()", "option Delayed"},
 	{"from Users where ‸lucene(Name, 'a*')", "cannot use lucene()"},
 	{"from Users where ‸boost(Age > 1, 2)", "no score"},
 	{"from Users where ‸spatial.within(Place, spatial.circle(1, 2, 3))", "spatial.distance"},

@@ -78,6 +78,10 @@ func (p *parser) subscriptionSource(f *From) bool {
 func (p *parser) checkCondition(c Condition) {
 	const byText = "compare fields with =, startsWith(), endsWith() or regex(), or use JavaScript: o.Name.includes('text')"
 	switch c := c.(type) {
+	case *Compare:
+		if call, ok := c.Right.(*Call); ok && p.isDeclared(call.Name) == nil && (call.Name == "now" || call.Name == "today") {
+			p.refuse(call.Pos, call.Name+"()", "a document is checked when it changes, not when time passes; to deliver it later, set the option Delayed")
+		}
 	case *Search:
 		p.refuse(c.Pos, "search()", byText)
 	case *Fuzzy:
