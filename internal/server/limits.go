@@ -58,6 +58,10 @@ const (
 	keyWait = 5 * time.Second
 	// taskEventsMax is of how many tasks the same is told one by one: thousands of subscriptions would push all else out of the event log.
 	taskEventsMax = 8
+	// ownerWait is how long the owner of subscriptions may take to tell how they stand.
+	ownerWait = 2 * time.Second
+	// subscriptionTriesMax is how often a change of a subscription is tried while others change it too.
+	subscriptionTriesMax = 8
 	// infoBytesMax bounds what another node says of itself.
 	infoBytesMax = 64 << 10
 )

@@ -16,6 +16,7 @@ func (s *Server) services() map[string]transport.Service {
 		replication.ContentService: {Run: s.sendContent},
 		positionService:            {Run: s.sendPosition},
 		drainService:               {Run: s.sendDrainProgress},
+		workersService:             {Run: s.answerOfWorkers},
 		keyService:                 {Run: s.sendKey},
 	}
 }

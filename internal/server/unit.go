@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
 // unit brings one database of this node to where a record says it should be: open, closed, or gone. It does so once;
@@ -32,6 +33,7 @@ type unit struct {
 	db      *database.DB   // open, or nil
 	key     *secret.Sealed // of db; nil unless it is encrypted
 	jobs    *job.Set       // of db
+	hub     *subscription.Hub
 	links   *replication.Set
 	err     error // why callers do not get a database; never nil when db is
 
@@ -44,6 +46,8 @@ type unit struct {
 	progress  atomic.Pointer[progress] // what came of that; nil if it never has
 
 	handing atomic.Pointer[openCopy] // while a copy that is being deleted hands over
+
+	failures failureCounters
 
 	unread bool // the copy could not be opened to hand over its writes
 
@@ -148,6 +152,7 @@ func (u *unit) closeOpen() (err error) {
 		defer close(u.closed)
 		if u.db != nil {
 			u.links.Close()
+			u.hub.Close()
 			u.jobs.Close()
 			err = u.db.Close()
 		}
@@ -186,6 +191,7 @@ func (u *unit) open(ctx context.Context, s *Server) {
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: u.keysOutside(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, HeldTombstonesMax: s.config.HeldTombstonesMax, Filled: func(from replication.Member) { u.filled(s, from) },
 		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return u.mentoring(s, tag) },
 	})
+	u.hub = u.newHub(s)
 	u.jobs = u.newJobs(s)
 }
 

@@ -16,15 +16,16 @@ import (
 
 // What the audit log gets of requests. Handlers have no part in it, so none can forget it.
 
-// alsoAudited are the routes in the audit log that are no change by an administrator: they hand out data in bulk, a key or the server's insides, or define indexes.
+// alsoAudited are the routes in the audit log that are no change by an administrator: they hand out data in bulk, a key or the server's insides, define indexes or subscriptions, or end their workers.
 var alsoAudited = []string{
 	"GET /databases/{db}/smuggler/export", "POST /databases/{db}/smuggler/export", "PUT /databases/{db}/indexes",
+	"PUT /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/update", "DELETE /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/drop",
 	"GET /admin/secrets/generate", "GET /admin/debug/info-package", "GET /databases/{db}/debug/info-package", "GET /admin/logs/download",
 }
 
 // The parameters, and members of a body, that say what a request is about. Nothing else gets into the log, as it may be a secret.
 var (
-	targetParams  = strings.Fields("name thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable")
+	targetParams  = strings.Fields("name thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId disable")
 	targetMembers = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames Thumbprint Id Account SecurityClearance Permissions Role Mode")
 )
 
@@ -103,6 +104,8 @@ func (r *request) auditEntry() audit.Entry {
 		case p.value == "":
 		case containsFold(targetParams, name), name == "id" && !ofDatabase: // the IDs of documents may be encrypted
 			target = append(target, p.name+"="+p.value)
+		case (name == "id" || name == "key") && r.route != nil && isAboutTasks(r.route.path):
+			target = append(target, p.name+"="+p.value)
 		case name == "url":
 			if u, err := url.Parse(p.value); err == nil {
 				target = append(target, "url="+u.Scheme+"://"+u.Host)
@@ -111,6 +114,11 @@ func (r *request) auditEntry() audit.Entry {
 	}
 	e.Target = strings.Join(target, " ")
 	return e
+}
+
+// isAboutTasks tells whether the IDs in the parameters of a route are those of subscriptions.
+func isAboutTasks(path string) bool {
+	return strings.HasPrefix(path, "/databases/{db}/admin/tasks") || path == "/databases/{db}/subscriptions" || path == "/databases/{db}/subscriptions/drop"
 }
 
 // auditBody adds what the body of an audited request names to its target. A member that is there twice is recorded twice: handlers differ in which one counts.
@@ -136,6 +144,10 @@ func (r *request) auditBody(text []byte) {
 			add(name + "=" + string(value.Raw()))
 		case strings.EqualFold(name, "Indexes") && value.Kind() == jsondoc.Array:
 			add("Indexes=" + namesIn(value))
+		case name == "Webhook" && value.Kind() == jsondoc.Object:
+			if address, ok := value.Field("Url"); ok {
+				add("Webhook=" + originOfWebhook(address.Str()))
+			}
 		}
 	}
 }

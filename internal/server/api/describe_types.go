@@ -8,7 +8,7 @@ import (
 
 // types are those that several routes share, or that would make a long line.
 func types() []openapi.Type {
-	return append(indexTypes(), []openapi.Type{
+	return append(append(indexTypes(), subscriptionTypes()...), []openapi.Type{
 		{Name: "Failure", Means: "An error. The last segment of Type identifies the kind of error.", Is: `{Url: string, Type: string, Message: string, Error: string,
 			type: string, title: string, status: int, detail: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object}`},

@@ -62,8 +62,9 @@ var statuses = map[fault.Kind]answer{
 
 // answerTo finds the answer to err: by its type where clients have a class for it, else by its kind.
 func answerTo(err error) answer {
-	a := statuses[fault.Of(err)]
+	a, ofSubscription := answerOfSubscription(err)
 	switch {
+	case ofSubscription:
 	case is[*state.DatabaseMissingError](err):
 		a = answer{http.StatusServiceUnavailable, exceptions + "Database.DatabaseDoesNotExistException"}
 	case is[*server.DatabaseElsewhereError](err): // clients look for the nodes that have it

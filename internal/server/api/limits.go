@@ -107,3 +107,9 @@ const (
 	// windowSecondsMax bounds what may be said: a hundred years.
 	windowSecondsMax = 100 * 366 * 24 * 60 * 60
 )
+
+// How many items a try of a subscription returns.
+const (
+	trialItemsDefault = 10
+	trialItemsMax     = 1024
+)

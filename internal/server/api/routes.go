@@ -133,6 +133,20 @@ func routes() []route {
 		{"POST", "/databases/{db}/admin/tasks/resume", mayAdmin, (*handler).resumeTask},
 		{"POST", "/databases/{db}/admin/tasks/restart", mayAdmin, (*handler).restartTask},
 		{"POST", "/databases/{db}/admin/tasks/assign", mayAdmin, (*handler).assignTask},
+		{"GET", "/databases/{db}/tasks", mayRead, (*handler).getOngoingTasks},
+		{"GET", "/databases/{db}/task", mayRead, (*handler).getOngoingTask},
+		{"POST", "/databases/{db}/admin/tasks/state", mayAdmin, (*handler).switchOngoingTask},
+		{"DELETE", "/databases/{db}/admin/tasks", mayAdmin, (*handler).deleteOngoingTask},
+
+		{"PUT", "/databases/{db}/subscriptions", mayWrite, (*handler).putSubscription}, // a webhook needs mayAdmin, here and in the next two
+		{"POST", "/databases/{db}/subscriptions/update", mayWrite, (*handler).updateSubscription},
+		{"DELETE", "/databases/{db}/subscriptions", mayWrite, (*handler).deleteSubscription},
+		{"GET", "/databases/{db}/subscriptions", mayRead, (*handler).getSubscriptions},
+		{"GET", "/databases/{db}/subscriptions/state", mayRead, (*handler).getSubscriptionState},
+		{"GET", "/databases/{db}/subscriptions/status", mayRead, (*handler).getSubscriptionStatus},
+		{"GET", "/databases/{db}/subscriptions/connection-details", mayRead, (*handler).getSubscriptionConnections},
+		{"POST", "/databases/{db}/subscriptions/drop", mayWrite, (*handler).dropSubscriptionWorkers},
+		{"POST", "/databases/{db}/subscriptions/try", mayWrite, (*handler).trySubscription},
 
 		{"GET", "/databases/{db}/healthcheck", mayRead, (*handler).getHealth},
 		{"GET", "/databases/{db}/info/tcp", mayRead, (*handler).getInfoTCP},

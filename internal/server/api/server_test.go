@@ -112,12 +112,12 @@ func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
 		t.Helper()
 		n.want(http.StatusNotImplemented, method, path, "").wantError(t, "NotSupportedException", "does not support "+feature+":")
 	}
-	f("GET", "/databases/db1/subscriptions?start=0", "subscriptions")
-	f("PUT", "/databases/db1/Subscriptions", "subscriptions")
-	f("GET", "/databases/db1/subscriptions/state?name=a", "subscriptions")
-	f("GET", "/databases/db1/task?key=1&type=Backup", "ongoing tasks")
+	f("PUT", "/databases/db1/Admin/ETL?id=0", "ETL")
+	f("POST", "/databases/db1/admin/etl/raven/test", "ETL")
+	f("DELETE", "/databases/db1/admin/tasks?id=1&type=RavenEtl", "ongoing tasks other than subscriptions")
+	f("GET", "/databases/db1/task?key=1&type=Backup", "ongoing tasks other than subscriptions")
 	f("POST", "/databases/db1/admin/tasks/external-replication", "external replication")
-	n.want(http.StatusBadRequest, "GET", "/databases/db1/subscriptionsx", "").wantError(t, "RouteNotFoundException", "")
+	n.want(http.StatusBadRequest, "GET", "/databases/db1/etlx", "").wantError(t, "RouteNotFoundException", "")
 	for _, path := range api.MissingFeaturePaths() {
 		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
 			if at := api.FindRoute(method, strings.Replace(path, "{db}", "/databases/db1", 1)); at != "" {

@@ -40,7 +40,7 @@ func figuresOfTask(database string, s job.TaskStatus) taskFigures {
 	t, p := s.Task, s.Progress
 	told := taskFigures{
 		Database: database, Name: t.Name, Kind: t.Kind, Key: t.Key(), State: s.State, Owner: optional(s.Owner.Tag), Why: s.Owner.Why, Holder: optional(t.Holder), Term: t.Term,
-		PreferredNode: optional(t.Mentor), Pinned: t.Pinned, Paused: t.Paused, Position: optional(p.Position), Seekable: s.Seekable, Processed: p.Processed, LastProgress: moment(p.At),
+		PreferredNode: optional(t.Mentor), Pinned: t.Pinned, Paused: t.Paused, Position: optional(s.ShownPosition()), Seekable: s.Seekable, Processed: p.Processed, LastProgress: moment(p.At),
 	}
 	if s.Lag != nil {
 		told.Lag = &taskLag{Items: s.Lag.Items, More: s.Lag.More, Since: moment(s.Lag.Since)}

@@ -40,7 +40,7 @@ func (h *handler) export(r *request, options []byte) (err error) {
 	if r.w == nil {
 		return &unsupportedError{what: "an export inside multi_get"}
 	}
-	o := transfer.ExportOptions{Now: h.now()}
+	o := transfer.ExportOptions{Now: h.now(), Subscriptions: transferredSubscriptions{h.server, r}}
 	if o.Options, err = r.transferOptions(options); err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 
 // importOptions puts together what the form and the parameters say.
 func (h *handler) importOptions(r *request, text []byte) (o transfer.ImportOptions, err error) {
-	o.Now = h.now()
+	o.Now, o.Subscriptions = h.now(), transferredSubscriptions{h.server, r}
 	if o.Options, err = r.transferOptions(text); err != nil {
 		return o, err
 	}

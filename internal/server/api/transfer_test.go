@@ -290,7 +290,7 @@ func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
 	f(400, "not a 64-bit integer", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"a","Counters":{"x":1.5}}]}`)
 	f(400, "does not exist", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"missing","Counters":{"x":1}}]}`)
 	f(200, `"ErroredCount":2`, "import?maxErrors=2", `{"BuildVersion":1,"TimeSeries":[{"Id":"missing","Name":"x","Entries":[]},{"Id":"a","Name":"","Entries":[[1]]}]}`)
-	f(200, `this version does not support them`, "import", `{"BuildVersion":1,"Subscriptions":[{"Name":"x"}],"Later":[]}`)
+	f(200, `this version does not support them`, "import", `{"BuildVersion":1,"ReplicationHubCertificates":[{"Name":"x"}],"Later":[]}`)
 	f(200, `index \"x\" was skipped: map 1 of 1`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x","Maps":["from"]}],"Docs":[]}`)
 	f(200, `index \"x\" was skipped: cannot create index \"x\": it has no map`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x"}]}`)
 }

@@ -7,6 +7,9 @@ const (
 	saveEvery = 5 * time.Second
 	// saveGrace is how long the progress of a subscription waits for the Save that mostly follows, before it is saved unasked.
 	saveGrace = 200 * time.Millisecond
+	// servePauseMin and servePauseMax bound the pause after a subscription has failed, which doubles while it keeps failing.
+	servePauseMin = 250 * time.Millisecond
+	servePauseMax = 30 * time.Second
 	// entryBytesMax ends an entry of claims or saves; the next one takes the rest.
 	entryBytesMax = 512 << 10
 	// othersMax bounds the tasks that an error names.

@@ -204,7 +204,7 @@ func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 		return nil, &TaskMissingError{Name: t.Task.Name}
 	}
 	switch p.Position, p.Failing = "", false; {
-	case from == Beginning:
+	case from == Beginning && w.job.Serve == nil:
 	case w.job.Seek == nil:
 		return nil, &PointError{From: from, Want: Beginning + ", as it has no other position to go back to"}
 	default:

@@ -27,6 +27,7 @@ var jobs = []Job{
 	deadLetterCleanup,
 	autoIndexCleanup,
 	conflictResolution,
+	subscriptions,
 }
 
 // Job is a row of the table.
@@ -146,6 +147,9 @@ type Options struct {
 	// Keys returns keys that seal progress, for one use, and Random is fit for their nonces. Nil: the database is not encrypted.
 	Keys   func() *crypt.Outside
 	Random io.Reader
+
+	// Serve is the pass of a subscription: it serves its workers until ctx ends.
+	Serve func(ctx context.Context, def state.Subscription, hold *Task) error
 
 	ElectionTimeout      time.Duration // of the cluster
 	CleanTombstonesEvery time.Duration // longer than snapshots are held

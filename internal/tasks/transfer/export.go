@@ -22,6 +22,8 @@ type ExportOptions struct {
 	Columns   []string // of CSV, as its header has them; empty: all that the documents have
 	Delimiter byte     // of CSV; 0 is a comma
 	Now       time.Time
+
+	Subscriptions Subscriptions // nil: there are none
 }
 
 // Export writes a database to w, as it is now. report is called now and then.
@@ -87,6 +89,7 @@ func (e *exporter) sources() []source {
 		{dump.Identities, e.identities},
 		{dump.CompareExchange, e.exchanges},
 		{dump.Indexes, e.indexes},
+		{dump.Subscriptions, e.subscriptions},
 	}
 }
 

@@ -20,6 +20,8 @@ type ImportOptions struct {
 	ProblemsMax int64
 	Now         time.Time
 
+	Subscriptions Subscriptions // nil: those of the file are skipped
+
 	// What follows is for files of documents alone.
 
 	Collection string // of documents that name none

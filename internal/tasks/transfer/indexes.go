@@ -53,7 +53,7 @@ func (m *importer) takeIndex(ctx context.Context, definition jsondoc.Doc, e *ent
 	d, err := index.ParseDefinition(definition.Root().Raw())
 	e.act = func() error {
 		if err != nil {
-			return &leftOutError{e.id, err}
+			return &leftOutError{"index", e.id, err}
 		}
 		return m.putIndex(ctx, d)
 	}
@@ -63,11 +63,11 @@ func (m *importer) takeIndex(ctx context.Context, definition jsondoc.Doc, e *ent
 func (m *importer) putIndex(ctx context.Context, d *index.Definition) error {
 	set := m.db.Indexes()
 	if err := set.Check(d); err != nil {
-		return &leftOutError{d.Name, err}
+		return &leftOutError{"index", d.Name, err}
 	}
 	changed, err := set.Changes([]*index.Definition{d})
 	if err != nil {
-		return &leftOutError{d.Name, err}
+		return &leftOutError{"index", d.Name, err}
 	}
 	if len(changed) == 0 {
 		return nil
@@ -75,12 +75,12 @@ func (m *importer) putIndex(ctx context.Context, d *index.Definition) error {
 	return m.cluster.Propose(ctx, state.PutIndexes{Name: m.db.Name(), Static: index.Members(changed)})
 }
 
-// leftOutError reports an index that cannot be had here. It is no problem of the file.
+// leftOutError reports an index or a subscription that cannot be had here. It is no problem of the file.
 type leftOutError struct {
-	index string
-	cause error
+	what, name string
+	cause      error
 }
 
 func (e *leftOutError) Error() string {
-	return fmt.Sprintf("index %q was skipped: %v", e.index, e.cause)
+	return fmt.Sprintf("%s %q was skipped: %v", e.what, e.name, e.cause)
 }

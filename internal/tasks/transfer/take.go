@@ -30,6 +30,9 @@ func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 		counts.SkippedCount++
 		return nil
 	}
+	if item.Kind == dump.Subscriptions && m.options.Subscriptions != nil {
+		return m.takeSubscription(ctx, item.Doc, e)
+	}
 	root := item.Doc.Root()
 	switch item.Kind {
 	case dump.Documents:

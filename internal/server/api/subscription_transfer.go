@@ -1,0 +1,87 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// transferredSubscriptions implements transfer.Subscriptions with the rights of a request.
+type transferredSubscriptions struct {
+	server  *server.Server
+	request *request
+}
+
+// All implements transfer.Subscriptions.
+func (t transferredSubscriptions) All(ctx context.Context) iter.Seq2[[]byte, error] {
+	return func(yield func([]byte, error) bool) {
+		list, err := t.server.FindSubscriptions(ctx, t.request.dbName, server.SubscriptionRef{})
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		for _, s := range list {
+			if !yield(json.Marshal(t.request.stateOf(s))) {
+				return
+			}
+		}
+	}
+}
+
+// Put implements transfer.Subscriptions. One that exists gets the definition, and keeps its position. Preferred nodes are those of another cluster, and are left out.
+func (t transferredSubscriptions) Put(ctx context.Context, item jsondoc.Value) (notes []string, err error) {
+	var name, from string
+	var disabled bool
+	m := givenMembers{object: item}
+	m.text("SubscriptionName", &name)
+	m.text("ChangeVectorForNextBatchStartingPoint", &from)
+	m.flag("Disabled", &disabled)
+	if m.err != nil {
+		return nil, m.err
+	}
+	def, err := defineSubscription(item, state.Subscription{})
+	if err != nil {
+		return nil, err
+	}
+	if def.Webhook != nil && !disabled { // a copy of a database must not call the receivers of the original by itself
+		notes, disabled = append(notes, "has a webhook and was disabled: check its address and secret, then enable it"), true
+	}
+	c := server.SubscriptionChange{SubscriptionRef: server.SubscriptionRef{Name: name}, Disabled: &disabled}
+	c.Define = func(old state.Subscription) (state.Subscription, error) {
+		def.ID, def.Etag, def.Name = old.ID, old.Etag, old.Name
+		return def, t.request.mayChange(old, def)
+	}
+	if _, err = t.server.UpdateSubscription(ctx, "", t.request.dbName, c, false); is[*state.SubscriptionMissingError](err) {
+		if t.isOwn(from) {
+			c.From = &from
+		} else if from != "" {
+			notes = append(notes, "starts from the beginning, as its position belongs to another database")
+		}
+		_, err = t.server.CreateSubscription(ctx, "", t.request.dbName, c)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return notes, nil
+}
+
+// isOwn tells whether a change vector speaks of writes that this database has.
+func (t transferredSubscriptions) isOwn(text string) bool {
+	position, err := changevector.Parse(text)
+	if err != nil || len(position) == 0 {
+		return false
+	}
+	var known changevector.Vector
+	db := t.request.db
+	if db.View(func(tx *storage.ReadTx) (err error) { known, err = db.Store().Known(tx); return err }) != nil {
+		return false // the import finds that out with its next write
+	}
+	order := changevector.Compare(position, known)
+	return order == changevector.Equal || order == changevector.Before
+}

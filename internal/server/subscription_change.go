@@ -1,0 +1,249 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/webhook"
+)
+
+// SubscriptionRef selects a subscription: by its ID, or without one by its name.
+type SubscriptionRef struct {
+	ID   uint64
+	Name string
+}
+
+func (ref SubscriptionRef) find(d *state.Database) (state.Subscription, error) {
+	def, ok := d.Subscription(ref.Name)
+	if ref.ID != 0 {
+		def, ok = d.SubscriptionByID(ref.ID)
+	}
+	if !ok {
+		return def, &state.SubscriptionMissingError{Name: ref.Name, ID: ref.ID}
+	}
+	return def, nil
+}
+
+// SubscriptionChange is what somebody asks of a subscription. What is nil stays, or has its default in a new one.
+type SubscriptionChange struct {
+	SubscriptionRef // with an ID, Name is the new name
+
+	// Define returns the definition that is wanted in the place of old, or refuses the change. It is called again when old was changed meanwhile.
+	Define           func(old state.Subscription) (state.Subscription, error)
+	From             *string // where it starts, as feed.Start takes it
+	Disabled, Pinned *bool
+	Mentor           *string
+}
+
+// ChangedSubscription says what came of a SubscriptionChange.
+type ChangedSubscription struct {
+	SubscriptionRef
+	Index    uint64 // of the log: a node that has come so far has the subscription as it was asked for
+	Modified bool
+}
+
+// InvalidSubscriptionError reports a query, an ordering key or a starting point that no subscription can have.
+type InvalidSubscriptionError struct{ Cause error }
+
+// Kind implements the fault package's contract.
+func (e *InvalidSubscriptionError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *InvalidSubscriptionError) Error() string { return e.Cause.Error() }
+
+func (e *InvalidSubscriptionError) Unwrap() error { return e.Cause }
+
+// CreateSubscription defines a subscription. If the name has that definition already, nothing changes. Errors: those of Database, Propose and state.CreateSubscription,
+// *InvalidSubscriptionError.
+func (s *Server) CreateSubscription(ctx context.Context, requestID, database string, c SubscriptionChange) (ChangedSubscription, error) {
+	return s.decideSubscription(ctx, requestID, database, func(e *subscriptionEdit) (ChangedSubscription, error) { return e.create(ctx, c) })
+}
+
+// UpdateSubscription changes a subscription. One that does not exist is created if createNew says so; an ID that is asked for is then its name, if it has no other. Errors: those
+// of CreateSubscription and state.UpdateSubscription.
+func (s *Server) UpdateSubscription(ctx context.Context, requestID, database string, c SubscriptionChange, createNew bool) (ChangedSubscription, error) {
+	return s.decideSubscription(ctx, requestID, database, func(e *subscriptionEdit) (ChangedSubscription, error) {
+		c := c
+		old, err := c.find(e.record)
+		if err != nil && createNew {
+			if c.Name == "" && c.ID != 0 {
+				c.Name = strconv.FormatUint(c.ID, 10)
+			}
+			c.ID = 0
+			if old, err = c.find(e.record); err != nil {
+				return e.create(ctx, c)
+			}
+		}
+		if err != nil {
+			return ChangedSubscription{}, err
+		}
+		return e.update(ctx, old, c)
+	})
+}
+
+// DeleteSubscription removes a subscription, unless check refuses its definition. Errors: those of Database, Propose and state.DeleteSubscription.
+func (s *Server) DeleteSubscription(ctx context.Context, requestID, database string, ref SubscriptionRef, check func(state.Subscription) error) (ChangedSubscription, error) {
+	return s.decideSubscription(ctx, requestID, database, func(e *subscriptionEdit) (ChangedSubscription, error) {
+		def, err := ref.find(e.record)
+		if err == nil {
+			err = check(def)
+		}
+		if err != nil {
+			return ChangedSubscription{}, err
+		}
+		return e.propose(ctx, def.ID, state.DeleteSubscription{Name: e.record.Name, DatabaseID: e.record.ID, ID: def.ID})
+	})
+}
+
+// subscriptionEdit is one try to change a subscription, on one State.
+type subscriptionEdit struct {
+	subscriptionView
+	requestID string
+}
+
+// decideSubscription makes tries until one is not overtaken by another request.
+func (s *Server) decideSubscription(
+	ctx context.Context, requestID, database string, try func(*subscriptionEdit) (ChangedSubscription, error),
+) (done ChangedSubscription, err error) {
+	for range subscriptionTriesMax {
+		e := subscriptionEdit{requestID: requestID}
+		if e.subscriptionView, err = s.viewSubscriptions(ctx, database); err != nil {
+			return done, err
+		}
+		done, err = try(&e)
+		_, changed := errors.AsType[*state.SubscriptionConflictError](err)
+		exists, taken := errors.AsType[*state.SubscriptionExistsError](err)
+		if taken {
+			_, knew := e.record.Subscription(exists.Name)
+			changed = !knew
+		}
+		if !changed {
+			break
+		}
+	}
+	return done, err
+}
+
+func (e *subscriptionEdit) create(ctx context.Context, c SubscriptionChange) (ChangedSubscription, error) {
+	def, err := c.Define(state.Subscription{Name: c.Name})
+	if err != nil {
+		return ChangedSubscription{}, err
+	}
+	if old, ok := e.record.Subscription(def.Name); ok {
+		if def.Name = old.Name; old.SameDefinition(def) {
+			return e.unchanged(old), nil
+		}
+		return ChangedSubscription{}, &state.SubscriptionExistsError{Name: old.Name}
+	}
+	cmd := state.CreateSubscription{Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def, Paused: c.Disabled != nil && *c.Disabled}
+	if err := e.check(def); err != nil {
+		return ChangedSubscription{}, err
+	}
+	if cmd.Assign, err = e.assignment(state.Assignment{}, c); err != nil {
+		return ChangedSubscription{}, err
+	}
+	if c.From == nil {
+		c.From = new("")
+	}
+	if cmd.Progress, err = e.start(job.Progress{}, *c.From); err != nil {
+		return ChangedSubscription{}, err
+	}
+	return e.propose(ctx, 0, cmd)
+}
+
+func (e *subscriptionEdit) update(ctx context.Context, old state.Subscription, c SubscriptionChange) (ChangedSubscription, error) {
+	def, err := c.Define(old)
+	if err != nil {
+		return ChangedSubscription{}, err
+	}
+	if c.ID != 0 && c.Name != "" {
+		def.Name = c.Name
+	}
+	t := e.task(old)
+	cmd := state.UpdateSubscription{Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def}
+	if c.Disabled != nil && *c.Disabled != t.Task.Paused {
+		cmd.Paused = c.Disabled
+	}
+	was := state.Assignment{Mentor: t.Task.Mentor, Pinned: t.Task.Pinned}
+	assigned, err := e.assignment(was, c)
+	if assigned != was {
+		cmd.Assign = &assigned
+	}
+	if err == nil && !old.SameDefinition(def) {
+		err = e.check(def)
+	}
+	if err == nil && c.From != nil {
+		cmd.Restart, err = e.start(t.Progress, *c.From)
+	}
+	switch {
+	case err != nil:
+		return ChangedSubscription{}, err
+	case old.SameDefinition(def) && cmd.Paused == nil && cmd.Assign == nil && cmd.Restart == nil:
+		return e.unchanged(old), nil
+	}
+	return e.propose(ctx, old.ID, cmd)
+}
+
+// check refuses a definition that cannot run. Like all checks here, it comes before the proposal, which may raise the version of a node that is alone.
+func (e *subscriptionEdit) check(def state.Subscription) error {
+	if err := cmp.Or(def.Check(), webhook.Check(def.Webhook)); err != nil {
+		return err
+	}
+	scripts, _ := e.unit.db.Scripts()
+	_, err := query.NewMatcher(def.Query, query.MatcherOptions{OrderBy: def.OrderBy, Scripts: scripts})
+	return blameSubscription(err)
+}
+
+func (e *subscriptionEdit) start(p job.Progress, from string) ([]byte, error) {
+	progress, err := e.unit.jobs.StartSubscription(p, from)
+	return progress, blameSubscription(err)
+}
+
+func blameSubscription(err error) error {
+	if kind := fault.Of(err); err != nil && (kind == fault.Invalid || kind == fault.TooLarge) {
+		return &InvalidSubscriptionError{Cause: err}
+	}
+	return err
+}
+
+// assignment returns where a subscription is to run after a change.
+func (e *subscriptionEdit) assignment(was state.Assignment, c SubscriptionChange) (state.Assignment, error) {
+	to := was
+	if c.Mentor != nil {
+		to.Mentor, to.Pinned = *c.Mentor, to.Pinned && *c.Mentor != ""
+	}
+	if c.Pinned != nil {
+		to.Pinned = *c.Pinned
+	}
+	switch {
+	case to != was && to.Mentor != "" && !e.record.Topology.Has(to.Mentor):
+		return was, &state.NodeMissingError{Tag: to.Mentor, Database: e.record.Name}
+	case to.Pinned && to.Mentor == "":
+		return was, &state.InvalidCommandError{Field: "PinToMentorNode", Why: "needs a MentorNode"}
+	}
+	return to, nil
+}
+
+func (e *subscriptionEdit) unchanged(def state.Subscription) ChangedSubscription {
+	return ChangedSubscription{SubscriptionRef: SubscriptionRef{ID: def.ID, Name: def.Name}, Index: e.now.Index}
+}
+
+// propose has cmd decided, which is about the subscription with an ID; 0 for a new one.
+func (e *subscriptionEdit) propose(ctx context.Context, id uint64, cmd state.Command) (ChangedSubscription, error) {
+	result, err := e.server.Propose(ctx, e.requestID, cmd)
+	switch {
+	case err != nil:
+		return ChangedSubscription{}, err
+	case len(result.Outcomes) != 1:
+		return ChangedSubscription{}, &state.InvalidCommandError{Field: "raft-request-id", Why: fmt.Sprintf("%q was used for another request", e.requestID)}
+	case id == 0:
+		id = result.Index
+	}
+	return ChangedSubscription{SubscriptionRef: SubscriptionRef{ID: id, Name: result.Outcomes[0].Name}, Index: result.Index, Modified: true}, nil
+}
