@@ -2,23 +2,29 @@ package server
 
 import (
 	"context"
+	"errors"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
+	"github.com/rookerydb/rookery/internal/tasks/webhook"
 )
 
 // newHub returns what serves the subscriptions of the database that the unit has opened.
 func (u *unit) newHub(s *Server) *subscription.Hub {
 	return subscription.New(subscription.Options{
 		DB: u.db, DatabaseID: u.record.ID, Cluster: s.cluster, Values: executor.ValuesOf(s.cluster, u.record.Name, u.record.ID), Now: s.now, Logger: s.log,
+		Webhook: u.webhooks(s),
 	})
 }
 
 // serve is the pass of a subscription's task.
 func (u *unit) serve(ctx context.Context, def state.Subscription, hold *job.Task) error {
 	_, err := u.hub.Run(ctx, def, hold)
+	if _, gone := errors.AsType[*webhook.GoneError](err); gone {
+		return hold.Pause(ctx, err)
+	}
 	return err
 }
 

@@ -16,17 +16,18 @@ import (
 
 // What the audit log gets of requests. Handlers have no part in it, so none can forget it.
 
-// alsoAudited are the routes in the audit log that are no change by an administrator: they hand out data in bulk, a key or the server's insides, define indexes or subscriptions, or end their workers.
+// alsoAudited are the routes in the audit log that are no change by an administrator: they hand out data in bulk, a key or the server's insides, define indexes or subscriptions, end their workers, or decide about dead letters.
 var alsoAudited = []string{
 	"GET /databases/{db}/smuggler/export", "POST /databases/{db}/smuggler/export", "PUT /databases/{db}/indexes",
 	"PUT /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/update", "DELETE /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/drop",
+	"POST /databases/{db}/subscriptions/dead-letters/retry", "POST /databases/{db}/subscriptions/dead-letters/discard",
 	"GET /admin/secrets/generate", "GET /admin/debug/info-package", "GET /databases/{db}/debug/info-package", "GET /admin/logs/download",
 }
 
 // The parameters, and members of a body, that say what a request is about. Nothing else gets into the log, as it may be a secret.
 var (
 	targetParams  = strings.Fields("name thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId disable")
-	targetMembers = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames Thumbprint Id Account SecurityClearance Permissions Role Mode")
+	targetMembers = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames Thumbprint Id Account SecurityClearance Permissions Role Mode All")
 )
 
 // auditedBodyBytesMax bounds the bodies that are parsed a second time for their target.

@@ -29,7 +29,7 @@ func descriptions() []openapi.Group {
 		{Name: "Export and import", Routes: describeTransfer()},
 		{Name: "Database management", Routes: describeDatabase()},
 		{Name: "Tasks", Routes: append(describeTasks(), describeOngoingTasks()...)},
-		{Name: "Subscriptions", Routes: describeSubscriptions()},
+		{Name: "Subscriptions", Routes: append(describeSubscriptions(), describeWorkers()...)},
 		{Name: "Database diagnostics", Routes: describeInside()},
 		{Name: "Server-wide database management", Routes: describeDatabases()},
 		{Name: "Operations", Routes: describeOperations()},

@@ -10,5 +10,5 @@
 // A route may turn its connection into a WebSocket (socket.go); such a handler talks until the client goes.
 //
 // The package keeps nothing between requests but buffers. It starts no goroutine but one for each WebSocket, which listens, and one for
-// each bulk insert, which reads.
+// each bulk insert, which reads, and those that watch the connection of a subscription's worker.
 package api

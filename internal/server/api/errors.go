@@ -173,6 +173,9 @@ func (h *handler) fail(r *request, err error) {
 	if is[*server.DatabaseCompactingError](err) {
 		r.set("Retry-After", retryAfterSeconds)
 	}
+	if moved, ok := errors.AsType[*otherOwnerError](err); ok {
+		r.set("Location", moved.location)
+	}
 	if wrong, ok := errors.AsType[*routeError](err); ok && wrong.allowed != "" {
 		r.status = http.StatusMethodNotAllowed
 		r.set("Allow", wrong.allowed)
@@ -204,6 +207,9 @@ func (r *request) appendError(typ, message string, err error) {
 	url := r.path
 	if r.query != "" {
 		url += "?" + r.query
+	}
+	if moved, ok := errors.AsType[*otherOwnerError](err); ok {
+		url = moved.location
 	}
 	r.str(`{"Url":`)
 	r.quote(url)

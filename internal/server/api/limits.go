@@ -44,6 +44,14 @@ const (
 	// raftIndexWaitMax is how long a request waits for the node to know what its client has seen. A client that
 	// has seen what never was here, because the data was replaced, must get an answer.
 	raftIndexWaitMax = 15 * time.Second
+	// heartbeatEvery is the time between two empty lines to a worker. Clients count on it.
+	heartbeatEvery = time.Second
+	// lastLineWait is how long a worker whose stream has ended may take to read the rest.
+	lastLineWait = 500 * time.Millisecond
+	// pollWaitMax bounds how long a request for a batch waits: nobody notices meanwhile that its host has vanished.
+	pollWaitMax = 5 * time.Minute
+	// deadLettersPageMax bounds a page of dead letters, which is made in memory.
+	deadLettersPageMax = 10_000
 	// socketsMax bounds the WebSockets of a node: each has two goroutines, and half a megabyte when its client is behind.
 	socketsMax = 256
 	// insertBytesMax and insertCountMax bound the documents of a bulk insert that are stored together, of which there are two batches in memory: more

@@ -147,6 +147,13 @@ func routes() []route {
 		{"GET", "/databases/{db}/subscriptions/connection-details", mayRead, (*handler).getSubscriptionConnections},
 		{"POST", "/databases/{db}/subscriptions/drop", mayWrite, (*handler).dropSubscriptionWorkers},
 		{"POST", "/databases/{db}/subscriptions/try", mayWrite, (*handler).trySubscription},
+		{"POST", "/databases/{db}/subscriptions/stream", mayWrite, (*handler).streamSubscription},
+		{"POST", "/databases/{db}/subscriptions/next", mayWrite, (*handler).nextBatch},
+		{"POST", "/databases/{db}/subscriptions/ack", mayWrite, (*handler).ackBatch},
+		{"POST", "/databases/{db}/subscriptions/extend", mayWrite, (*handler).extendBatch},
+		{"GET", "/databases/{db}/subscriptions/dead-letters", mayRead, (*handler).getDeadLetters},
+		{"POST", "/databases/{db}/subscriptions/dead-letters/retry", mayWrite, (*handler).retryDeadLetters},
+		{"POST", "/databases/{db}/subscriptions/dead-letters/discard", mayWrite, (*handler).discardDeadLetters},
 
 		{"GET", "/databases/{db}/healthcheck", mayRead, (*handler).getHealth},
 		{"GET", "/databases/{db}/info/tcp", mayRead, (*handler).getInfoTCP},

@@ -25,6 +25,8 @@ func answerOfSubscription(err error) (a answer, ok bool) {
 		a.typ = subscriptionExceptions + "SubscriptionInUseException"
 	case is[*subscription.ClosedError](err):
 		a.typ = subscriptionExceptions + "SubscriptionClosedException"
+	case is[*otherOwnerError](err):
+		a = answer{http.StatusTemporaryRedirect, subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"}
 	case is[*subscription.ElsewhereError](err), is[*server.OwnerUnreachedError](err):
 		a.typ = subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"
 	case is[*subscription.BatchExpiredError](err):

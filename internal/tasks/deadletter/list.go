@@ -48,19 +48,23 @@ func (l List) Since(tx storage.Tx, after int64) iter.Seq2[Entry, error] {
 // Await returns when an entry of the task may have been written or removed after an etag of this replica. That may be at once. Errors are those of ctx, and *database.ClosedError.
 func (l List) Await(ctx context.Context, after int64) error {
 	for {
-		last, err := l.DB.Await(ctx, after)
-		if err != nil {
-			return err
-		}
-		changed := false
-		err = l.DB.View(func(tx *storage.ReadTx) (err error) {
-			changed, err = l.changed(tx, after)
+		written, changed := l.DB.Written(Collection), false
+		err := l.DB.View(func(tx *storage.ReadTx) (err error) {
+			if changed, err = l.changed(tx, after); err == nil {
+				after, err = l.DB.Store().LastEtag(tx)
+			}
 			return err
 		})
 		if changed || err != nil {
 			return err
 		}
-		after = last
+		select {
+		case <-written:
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-l.DB.Closing():
+			return &database.ClosedError{Name: l.DB.Name()}
+		}
 	}
 }
 

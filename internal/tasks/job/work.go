@@ -3,6 +3,7 @@ package job
 import (
 	"bytes"
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -155,10 +156,12 @@ func (w *work) isLeftToFirst() bool {
 func (w *work) pass(ctx context.Context, p Plan) Run {
 	start, began := w.o.Now(), time.Now()
 	done, err := p.Pass(ctx)
-	if ctx.Err() != nil {
+	switch _, paused := errors.AsType[*pausedError](err); {
+	case paused:
+		w.o.Logger.Warn("task paused itself", w.about(err)...)
+	case ctx.Err() != nil:
 		err = nil
-	}
-	if err != nil {
+	case err != nil:
 		w.o.Logger.Warn(w.job.Failed, w.about(err)...) //nolint:sloglint // a constant of the table
 	}
 	run := Run{Start: start, Duration: time.Since(began), Done: done, Err: err}

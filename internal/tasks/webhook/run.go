@@ -17,11 +17,14 @@ type Options struct {
 	DatabaseID string // the same on all nodes
 	Policy     outgoing.Policy
 	Secrets    hidden.Source
-	// Disable disables the subscription, which ends the context of Run.
-	Disable func(ctx context.Context, reason string) error
 	// Jitter returns a random number from 0 up to 1.
 	Jitter func() float64
 }
+
+// GoneError reports a receiver that has responded with 410: it wants no more, and the subscription is to be disabled.
+type GoneError struct{ Reason string }
+
+func (e *GoneError) Error() string { return e.Reason }
 
 // Worker is what Run needs of a *subscription.Worker.
 type Worker interface {
@@ -31,7 +34,7 @@ type Worker interface {
 	Report(trouble error)
 }
 
-// Run posts the batches of w to the webhook of def, until ctx or w ends. Trouble with the receiver does not end it, but is reported to w.
+// Run posts the batches of w to the webhook of def, until ctx or w ends, or with a *GoneError. Other trouble with the receiver does not end it, but is reported to w.
 func Run(ctx context.Context, def state.Subscription, w Worker, o Options) error {
 	if err := Check(def.Webhook); err != nil {
 		return err

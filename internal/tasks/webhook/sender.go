@@ -24,7 +24,7 @@ type sender struct {
 	backoff time.Duration // the last pause, without jitter; 0 after a confirmation
 }
 
-// deliver posts some items of a batch until the receiver has decided about each. Errors are those of ctx and of the worker.
+// deliver posts some items of a batch until the receiver has decided about each. Errors are those of ctx and of the worker, and *GoneError.
 func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items []subscription.Item) ([]subscription.Failure, error) {
 	m, serverErrors := s.message(batch, items), 0
 	for {
@@ -43,12 +43,7 @@ func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items [
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
 		case o.verdict == gone:
-			s.worker.Report(o.err)
-			if err := s.Disable(ctx, o.err.Error()); err != nil {
-				o.err = fmt.Errorf("%w, and the subscription could not be disabled: %w", o.err, err)
-			} else if err := pause(ctx, recheckEvery); err != nil { // it may have been enabled again at once
-				return nil, err
-			}
+			return nil, &GoneError{Reason: o.err.Error()}
 		case o.verdict == refused, o.verdict == broken && s.suspects(items, serverErrors):
 			s.worker.Report(nil) // the documents tell of it from here on
 			if len(items) == 1 || refusesSender(o.status) {

@@ -82,14 +82,11 @@ func (b *bench) run(t *testing.T) string {
 		b.conns, b.begun = make(chan net.Conn), time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 		defer cancel()
-		b.options.Disable = func(_ context.Context, reason string) error {
-			b.tell("disabled: " + reason)
-			cancel()
-			return nil
-		}
 		receiver := &http.Server{Handler: b}
 		go func() { _ = receiver.Serve(b) }()
-		_ = webhook.Run(ctx, b.def, b, b.options)
+		if gone, ok := errors.AsType[*webhook.GoneError](webhook.Run(ctx, b.def, b, b.options)); ok {
+			b.tell("disabled: " + gone.Reason)
+		}
 		receiver.Close()
 	})
 	all := strings.Join(append(b.trouble, b.story...), " ")
@@ -261,7 +258,7 @@ func TestRun_ActsOnResponses(t *testing.T) {
 	// A refusal only fails the documents that are refused alone, unless it is about the sender.
 	f("ab@0, a@0, b@0, ack -b", `receiver.test responded with 422 Unprocessable Entity for document "b": no ***, no ***`, "413", "200", `422 {"Error":"no /hooks/path-token, no query-token"}`)
 	f("ab@0, ack -a -b", "401 Unauthorized", "401 private")
-	f(`ab@0, disabled: receiver.test responded with 410 Gone for 2 documents, starting with "a"`, "410", "410")
+	f(`ab@0, disabled: receiver.test responded with 410 Gone for 2 documents, starting with "a"`, "", "410")
 	// None of these costs a try.
 	f("ab@0, ab@1, ab@3, ab@7, ab@15, ab@31, ack", "next try at 2000-01-01T00:00:31Z", "502 private", "503", "504", "408", "429")
 	f("ab@0, ab@90, ab@92, ack", "429", "429/90", "503/1")

@@ -1,0 +1,223 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/silence"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// streamSubscription makes the client a worker for as long as it reads the answer.
+func (h *handler) streamSubscription(r *request) error {
+	options, err := r.workerOptions()
+	if err != nil {
+		return err
+	}
+	explicit, err := r.acksExplicitly()
+	if err != nil {
+		return err
+	}
+	if _, err := r.readBody(); err != nil { // net/http only watches for the end of a connection after the body
+		return err
+	}
+	return h.atOwner(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
+		w, err := hub.Connect(ctx, name, options)
+		if err != nil {
+			return err
+		}
+		s := workerStream{r: r, worker: w, explicit: explicit, control: http.NewResponseController(r.w)}
+		s.conn, _ = ctx.Value(connKey{}).(net.Conn)
+		r.lastLine(h.withOwner(r, s.run(ctx)))
+		return nil
+	})
+}
+
+// workerStream sends the batches of one worker, as lines.
+type workerStream struct {
+	r         *request
+	worker    *subscription.Worker
+	explicit  bool // else a batch is acknowledged when it is written
+	control   *http.ResponseController
+	conn      net.Conn // may be nil
+	lastBatch string
+
+	writing sync.Mutex // held while lines are written, so that no heartbeat gets into one
+}
+
+// run returns why the stream has ended. The worker is closed then.
+func (s *workerStream) run(ctx context.Context) error {
+	defer s.worker.Close()
+	s.r.text = "application/x-ndjson"
+	s.r.set("Cache-Control", "no-store, no-transform") // proxies that compress or buffer would hold lines back
+	s.r.set("X-Accel-Buffering", "no")
+	s.r.start(-1)
+
+	var helpers sync.WaitGroup
+	defer helpers.Wait()
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	helpers.Go(func() { s.watch(ctx, end) })
+	err := s.heartbeat()
+	helpers.Go(func() { s.beat(ctx, end) })
+	for err == nil {
+		err = s.step(ctx)
+	}
+	if ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	if is[*subscription.ClosedError](err) {
+		s.worker.Release(s.lastBatch) // no document is to blame when the server stops
+	}
+	return err
+}
+
+func (s *workerStream) step(ctx context.Context) error {
+	batch, err := s.worker.Next(ctx) // after the last one is acknowledged
+	if err != nil {
+		return err
+	}
+	s.lastBatch = batch.ID
+	if err := s.send(batch); err != nil || s.explicit {
+		return err
+	}
+	if hungUp(s.conn) { // the first write to a closed connection succeeds
+		return errWorkerGone
+	}
+	if err := s.worker.Ack(ctx, batch.ID, nil); !is[*subscription.BatchExpiredError](err) {
+		return err
+	}
+	return nil
+}
+
+var errWorkerGone = errors.New("the worker's connection is lost")
+
+// send writes a batch, in parts if it is long, and flushes once.
+func (s *workerStream) send(batch *subscription.Batch) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	r := s.r
+	r.str(`{"Batch":`)
+	r.quote(batch.ID)
+	r.member(`,"Size":`, int64(len(batch.Items)))
+	r.str("}\n")
+	for i := range batch.Items {
+		if r.body = append(batch.Items[i].AppendJSON(r.body), '\n'); len(r.body) >= spillBytes {
+			if err := s.write(); err != nil {
+				return err
+			}
+		}
+	}
+	r.lineOf(`{"Includes":`, batch.Includes)
+	if batch.CounterIncludes != nil {
+		r.str(`{"CounterIncludes":`)
+		r.raw(batch.CounterIncludes)
+		r.str(`,"IncludedCounterNames":`)
+		r.rawOrNull(batch.IncludedCounterNames)
+		r.str("}\n")
+	}
+	r.lineOf(`{"TimeSeriesIncludes":`, batch.TimeSeriesIncludes)
+	r.str(`{"EndOfBatch":`)
+	r.quote(batch.ID)
+	r.str("}\n")
+	return s.flush()
+}
+
+// lineOf appends a line with one member, unless its value is nil.
+func (r *reply) lineOf(begin string, value []byte) {
+	if value != nil {
+		r.str(begin)
+		r.raw(value)
+		r.str("}\n")
+	}
+}
+
+func (s *workerStream) write() error {
+	r := s.r
+	n, err := r.w.Write(r.body)
+	r.sent += int64(n)
+	if r.body = r.body[:0]; cap(r.body) > keepBytesMax {
+		r.body = nil // one large document must not weigh on the stream for good
+	}
+	if err != nil {
+		return errWorkerGone
+	}
+	return nil
+}
+
+func (s *workerStream) flush() error {
+	if s.write() != nil || s.control.Flush() != nil {
+		return errWorkerGone
+	}
+	return nil
+}
+
+func (s *workerStream) heartbeat() error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	s.r.str("\n")
+	return s.flush()
+}
+
+// beat sends empty lines: the worker sees that the node lives, and a host that has vanished leaves them unanswered.
+func (s *workerStream) beat(ctx context.Context, end context.CancelCauseFunc) {
+	ticker := time.NewTicker(heartbeatEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			if err := s.heartbeat(); err != nil {
+				end(err)
+			}
+		}
+	}
+}
+
+// watch ends the stream when the worker's host is silent, and sees to it that no write outlasts the stream by much. It never writes, as a write may hang.
+func (s *workerStream) watch(ctx context.Context, end context.CancelCauseFunc) {
+	ticker := time.NewTicker(heartbeatEvery / 2)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			if !silence.Is(s.conn) {
+				continue
+			}
+			end(errWorkerGone)
+			s.r.interrupt()
+			return
+		case <-ctx.Done():
+		case <-s.worker.Done():
+		}
+		_ = s.r.out.setDeadline(time.Now().Add(lastLineWait)) // who has none does not wait either
+		return
+	}
+}
+
+// lastLine tells a worker that is still there why its stream ends.
+func (r *request) lastLine(why error) {
+	if errors.Is(why, errWorkerGone) || r.http.Context().Err() != nil {
+		return
+	}
+	closed, isClosed := errors.AsType[*subscription.ClosedError](why)
+	r.str(`{"Closed":`)
+	r.quote(why.Error())
+	r.str(`,"Type":`)
+	r.quote(answerTo(why).typ)
+	if moved, ok := errors.AsType[*otherOwnerError](why); ok {
+		r.str(`,"Url":`)
+		r.quote(moved.node)
+	}
+	r.str(`,"CanReconnect":`)
+	r.bool(!is[*subscription.MissingError](why) && !is[*subscription.InUseError](why) && !is[*subscription.InvalidError](why) && (!isClosed || closed.CanReconnect))
+	if isClosed && closed.NoDocsLeft {
+		r.str(`,"NoDocsLeft":true`)
+	}
+	r.str("}\n")
+}
