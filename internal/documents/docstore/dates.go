@@ -71,6 +71,9 @@ func HasExpired(body jsondoc.Doc, now time.Time) bool {
 	return at != 0 && at <= dateOf(now)
 }
 
+// AwaitsRefresh tells whether the document with this body is to be touched at some time.
+func AwaitsRefresh(body jsondoc.Doc) bool { return datesOf(body)[Refresh] != 0 }
+
 // moveDates puts the document to its new times. Hardly any has one.
 func (w *write) moveDates() {
 	if w.err == nil && w.dates != w.oldDates {

@@ -103,3 +103,12 @@ const (
 	ForgetAge   Fault = "forget-age"    // what another node passes on counts as said just now
 	SendInOrder Fault = "send-in-order" // with little room, the same nodes are left out each time
 )
+
+// Those of the queue of a subscription. Its model test finds them.
+const (
+	IgnoreKey     Fault = "ignore-key"     // documents with one ordering key go to several workers
+	ForgetWaiting Fault = "forget-waiting" // a document passes an older one of its key that has to wait
+	DropLost      Fault = "drop-lost"      // the batch of a lost worker counts as handled
+	PassFailed    Fault = "pass-failed"    // what follows a failed document in its batch does not wait for the retry
+	ForgetRetry   Fault = "forget-retry"   // the position passes a failed document of which nothing is stored
+)

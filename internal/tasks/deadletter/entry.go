@@ -20,6 +20,7 @@ type Entry struct {
 	ID           string // of the document
 	ChangeVector string // of the version that failed
 	Revision     bool   // the entry is about that very revision, so a document can have several
+	Deleted      bool   // what failed is the delete of the document, whose tombstone may go before the entry
 	OrderingKey  string // text in UTF-8; empty: none
 	Tries        int    // deliveries that failed
 	Error        string // of the last one
@@ -87,6 +88,9 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 	if e.Revision {
 		text = append(text, `,"Revision":true`...)
 	}
+	if e.Deleted {
+		text = append(text, `,"Deleted":true`...)
+	}
 	if e.OrderingKey != "" {
 		text = appendText(text, `,"OrderingKey":`, e.OrderingKey)
 	}
@@ -141,6 +145,8 @@ func decode(task uint64, d *docstore.Document) (Entry, bool) {
 			e.ChangeVector = v.Str()
 		case "Revision":
 			e.Revision, _ = v.Bool()
+		case "Deleted":
+			e.Deleted, _ = v.Bool()
 		case "OrderingKey":
 			e.OrderingKey = v.Str()
 		case "Tries":

@@ -1,45 +1,279 @@
 package subscription
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
 
-	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-type entry struct{}
+// dispatcher does what the queue of a run decides. It is one goroutine.
+type dispatcher struct {
+	*run
+	source
+	retries
+	cursor *feed.Cursor
+	queue  *queue
+	saver  *saver
+	term   uint64
 
-type outcome int
-
-const (
-	inFlight outcome = iota
-	acknowledged
-	released
-	lost
-	timedOut
-	rejected
-)
-
-type result struct {
-	outcome outcome
-	failed  map[string]Failure
-	reason  string
+	hasMoved   bool      // the position may be better than the one that the task has
+	advancedAt time.Time // when it was last given for that reason; by the monotonic clock
 }
 
+// dispatch serves the workers of r until ctx ends or something fails.
 func (r *run) dispatch(ctx context.Context) error {
-	<-ctx.Done()
+	select {
+	case <-r.bell: // the first worker
+	case <-ctx.Done():
+		return nil
+	}
+	d, err := r.newDispatcher(ctx)
+	if err != nil {
+		return err
+	}
+	defer d.cursor.Close()
+	ctx, stop := context.WithCancelCause(ctx)
+	var saving sync.WaitGroup
+	saving.Go(func() { stop(d.saver.keepSaving(ctx)) })
+	for ctx.Err() == nil {
+		if err := d.step(ctx); err != nil {
+			stop(err)
+		}
+	}
+	stop(nil)
+	saving.Wait()
+	return context.Cause(ctx)
+}
+
+func (r *run) newDispatcher(ctx context.Context) (*dispatcher, error) {
+	o := &r.hub.o
+	matcher, err := query.NewMatcher(r.def.Query, query.MatcherOptions{OrderBy: r.def.OrderBy})
+	if err != nil {
+		return nil, &InvalidError{Name: r.def.Name, Reason: err.Error()}
+	}
+	d := &dispatcher{run: r, source: source{options: r.def.SubscriptionOptions, matcher: matcher}}
+	if d.term, err = r.hold.Term(ctx); err != nil {
+		return nil, fmt.Errorf("claim the subscription: %w", err)
+	}
+	d.cursor, err = feed.Open(o.DB, d.feed(), r.hold.Position(), o.Replicas)
+	if _, unreadable := errors.AsType[*feed.PositionError](err); unreadable {
+		return nil, &InvalidError{Name: r.def.Name, Reason: err.Error()}
+	}
+	if err != nil {
+		return nil, err
+	}
+	first, longest := r.def.Backoff()
+	d.queue = newQueue(rules{
+		revisions: matcher.Revisions(), retries: r.def.Retries, retryAfter: first, retryAfterMax: longest,
+		aheadMax: aheadMax, retryingPause: retryingPause,
+	})
+	d.retries = retries{list: deadletter.List{DB: o.DB, Task: r.def.ID}, isPartial: true}
+	d.saver = &saver{run: r, cursor: d.cursor, bell: make(chan struct{}, 1)}
+	return d, nil
+}
+
+// step takes in what workers have answered, and then serves the one that has asked first, or waits for something to happen.
+func (d *dispatcher) step(ctx context.Context) error {
+	settled, ask := d.collect()
+	if err := d.takeIn(ctx, settled); err != nil {
+		return err
+	}
+	if d.hasMoved && time.Since(d.advancedAt) >= advanceEvery {
+		if err := d.advance(); err != nil {
+			return err
+		}
+	}
+	if ask.worker == nil {
+		return d.wait(ctx, false)
+	}
+	f, gotOn, err := d.fill(ctx, ask)
+	if f != nil {
+		d.assign(f)
+	}
+	if err := cmp.Or(err, d.flush(ctx)); err != nil || f != nil || gotOn {
+		return err
+	}
+	if err := d.closeIdle(ask.worker); err != nil {
+		return err
+	}
+	return d.wait(ctx, true)
+}
+
+// request is a worker's wish for a batch.
+type request struct {
+	worker *Worker // nil: nobody has asked
+	size   int
+	among  int // so many workers share the documents
+}
+
+func (d *dispatcher) collect() (settled []*flight, ask request) {
+	d.hub.mu.Lock()
+	defer d.hub.mu.Unlock()
+	settled, d.settled = d.settled, nil
+	if len(d.asking) == 0 {
+		return settled, ask
+	}
+	w := d.asking[0]
+	ask = request{worker: w, size: w.o.MaxDocs, among: len(d.workers)}
+	if w.isPaced() {
+		ask.size = min(ask.size, w.pace)
+	}
+	return settled, ask
+}
+
+// isPaced tells whether the size of the worker's batches follows its speed. With the largest batch for whoever comes first, several would be no faster than one.
+func (w *Worker) isPaced() bool { return w.kind == connected && w.o.Strategy == Concurrent }
+
+// takeIn tells the queue what has become of batches, and has the acknowledged ones confirmed.
+func (d *dispatcher) takeIn(ctx context.Context, settled []*flight) error {
+	now := d.hub.o.Now()
+	var acks []ack
+	for _, f := range settled {
+		handled := d.queue.settle(f.entries, f.result, now)
+		if f.outcome == acknowledged {
+			acks = append(acks, ack{flight: f, handled: handled})
+		}
+	}
+	d.queue.makeRoom(now)
+	if err := d.flush(ctx); err != nil {
+		return err
+	}
+	d.saver.add(acks)
 	return nil
 }
 
-// Trial is what Hub.Try has found. Its batch has no ID, and may be empty.
-type Trial struct {
-	Batch
-	Scanned  int64 // documents that were looked at
-	Complete bool  // there were no more to look at
+// flush carries out the effects of the queue: first the writes, as the position may pass a failed document only when it is stored.
+func (d *dispatcher) flush(ctx context.Context) error {
+	e := d.queue.takeEffects()
+	if err := d.record(ctx, e.writes); err != nil {
+		return err
+	}
+	d.cursor.Done(e.done...)
+	d.cursor.Drop(e.dropped...)
+	d.hasMoved = d.hasMoved || len(e.done)+len(e.dropped) > 0
+	return nil
 }
 
-// Try returns up to most items that a subscription would deliver: of the documents with these IDs, or if there are none, from a starting point as feed.Start takes it. It
-// works on any replica, and moves nothing.
-func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions, from string, ids []string, most int) (*Trial, error) {
-	return nil, errors.ErrUnsupported
+func (d *dispatcher) advance() error {
+	d.hasMoved, d.advancedAt = false, time.Now()
+	return d.saver.advance()
+}
+
+// assign gives a batch to its worker, or back if that has left meanwhile.
+func (d *dispatcher) assign(f *flight) {
+	w := f.worker
+	f.batch.ID = fmt.Sprintf("%d-%d", d.term, d.hub.numbers.Add(1))
+	b := f.batch
+	bytes := cap(f.buffer) + len(b.Includes) + len(b.CounterIncludes) + len(b.IncludedCounterNames) + len(b.TimeSeriesIncludes)
+	d.hub.mu.Lock()
+	defer d.hub.mu.Unlock()
+	if w.err != nil {
+		f.outcome, d.settled = released, append(d.settled, f)
+		return
+	}
+	if i := slices.IndexFunc(b.Items, func(item Item) bool { return item.Exception != "" }); i >= 0 {
+		d.noteError(b.Items[i].ID, b.Items[i].Exception)
+	}
+	d.flights[b.ID], d.asking, d.stalled = f, without(d.asking, w), ""
+	w.flight, w.asks = f, false
+	w.hold(bytes)
+	ring(w.bell)
+}
+
+// closeIdle ends the workers that do not want to wait, now that first has found nothing.
+func (d *dispatcher) closeIdle(first *Worker) error {
+	isDrained := d.queue.count == 0 && !d.isPartial && d.cursor.CaughtUp()
+	if isDrained && first.o.CloseWhenNoDocsLeft && d.hasMoved { // whoever reads the state after that sees where it has ended
+		if err := d.advance(); err != nil {
+			return err
+		}
+	}
+	d.hub.mu.Lock()
+	defer d.hub.mu.Unlock()
+	if d.stalled = ""; d.queue.isPaused() {
+		d.stalled = fmt.Sprintf("%d documents are waiting for a retry, so no new ones are read", len(d.queue.stored))
+	}
+	// Those behind it may have asked after the snapshot was taken, and so have to be looked for again.
+	i := slices.IndexFunc(d.asking, func(w *Worker) bool {
+		return w.o.CloseWhenNoDocsLeft && (w.kind == polling || isDrained && len(d.flights) == 0)
+	})
+	switch {
+	case i < 0:
+	case d.asking[i] == first:
+		first.end(&ClosedError{Name: d.def.Name, Reason: "no documents are left", NoDocsLeft: true})
+	default:
+		d.asking[0], d.asking[i] = d.asking[i], d.asking[0]
+		d.ring()
+	}
+	return nil
+}
+
+// wait returns when there may be something to do. The database is watched only if a worker has asked in vain.
+func (d *dispatcher) wait(ctx context.Context, isAsked bool) error {
+	d.queue.shrink()
+	var alarm <-chan time.Time
+	if after, ok := d.nextAlarm(isAsked); ok {
+		timer := time.NewTimer(after)
+		defer timer.Stop()
+		alarm = timer.C
+	}
+	var listWritten, sourceWritten <-chan struct{}
+	if isAsked {
+		listWritten = d.listWritten
+	}
+	if isAsked && d.hasRecords { // the cursor may not tell of deletes
+		sourceWritten = d.sourceWritten
+	}
+	watching, stop := context.WithCancel(ctx)
+	defer stop()
+	var watcher sync.WaitGroup
+	err := context.Canceled
+	if isAsked && d.queue.mayRead() {
+		watcher.Go(func() {
+			defer stop()
+			err = d.cursor.Await(watching)
+		})
+	}
+	select {
+	case <-d.bell:
+	case <-alarm:
+	case <-listWritten:
+	case <-sourceWritten:
+	case <-watching.Done():
+	}
+	stop()
+	watcher.Wait()
+	if errors.Is(err, context.Canceled) {
+		return nil
+	}
+	d.hasMoved = true
+	return err
+}
+
+// nextAlarm returns how long the dispatcher may sleep. False: until it is woken.
+func (d *dispatcher) nextAlarm(isAsked bool) (time.Duration, bool) {
+	var after []time.Duration
+	if d.hasMoved {
+		after = append(after, advanceEvery-time.Since(d.advancedAt))
+	}
+	if isAsked {
+		if due := d.queue.nextDue(d.visitedAt); !due.IsZero() {
+			after = append(after, due.Sub(d.hub.o.Now()))
+		}
+		if d.needsRecheck || d.isPartial {
+			after = append(after, recheckEvery)
+		}
+	}
+	if len(after) == 0 {
+		return 0, false
+	}
+	return slices.Min(after), true
 }

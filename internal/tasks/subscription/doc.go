@@ -9,7 +9,7 @@
 // database (retries.go). The saver (save.go) stores the position, and then confirms acknowledgements.
 //
 // Until its first worker comes, a subscription has only the goroutine of Run, which sleeps. From then on that one is the dispatcher, and the saver is a second one. While a worker
-// waits for documents, two more watch the feed and the retries.
+// waits for documents, a third one watches the feed.
 //
 // Hub.mu guards runs, workers and flights. It is never held while the database is read. The queue and the cursor's reading belong to the dispatcher alone.
 package subscription

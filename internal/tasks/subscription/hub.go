@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
 // Options says what a Hub works with. DB, DatabaseID and Cluster are needed.
@@ -18,7 +19,7 @@ type Options struct {
 	DB         *database.DB
 	DatabaseID string // in the cluster's state
 	Cluster    Cluster
-	Replicas   Replicas         // nil: there is no other replica
+	Replicas   feed.Replicas    // nil: there is no other replica
 	Values     query.Values     // for cmpxchg() in scripts; nil: there are none
 	Now        func() time.Time // nil: time.Now
 	Logger     *slog.Logger     // nil: no log
@@ -36,11 +37,6 @@ type Cluster interface {
 	Changed() (*state.State, <-chan struct{})
 	HasLeader() (bool, <-chan struct{})
 	Barrier(ctx context.Context) error
-}
-
-// Replicas tells up to which etag another live replica has the writes of this one.
-type Replicas interface {
-	Copied() (etag int64, live bool, changed <-chan struct{})
 }
 
 // Hold is this node's hold on the task of a subscription: a *job.Task.

@@ -42,8 +42,14 @@ const (
 	visitRowsMax = 2 * aheadMax
 	// advanceEvery is how often the position follows rows that no worker acknowledges.
 	advanceEvery = 250 * time.Millisecond
-	// copyWaitMax bounds the wait for another replica to have a retry or a dead letter: one that lags must not stop the subscription.
-	copyWaitMax = time.Second
+	// recheckEvery is how often at most all retries in memory are compared with the database, from which people can discard them.
+	recheckEvery = time.Second
+	// arrivalWait is how long a retry waits for a document that this replica lacks: replication may bring the two in either order.
+	arrivalWait = time.Minute
+	// writesMax bounds the retries and dead letters in one transaction, so that other writers get their turn.
+	writesMax = 1024
+	// keyBytesMax is the longest ordering key that is kept as it is. Of a longer one, a hash is.
+	keyBytesMax = 128
 
 	// takeOverWait is how long a worker that is replaced has to acknowledge its batch.
 	takeOverWait = 2 * time.Second

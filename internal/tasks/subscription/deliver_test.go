@@ -1,0 +1,260 @@
+package subscription_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a", "b", "c")
+		n.db.MustPut("other", `{"@metadata":{"@collection":"Users"}}`)
+		k := n.orders(options{})
+		w := k.connect(workerOptions{MaxDocs: 2}).want("a b").want("").ack()
+		if k.saved == "" || k.count != 2 {
+			t.Fatalf("confirmed with the position %q and the count %d", k.saved, k.count)
+		}
+		w.want("c").Close()
+
+		w = k.connect(workerOptions{}).want("c")
+		if item := w.batch.Items[0]; !json.Valid(item.Data) || !strings.Contains(string(item.Data), item.ChangeVector) || item.Try != 2 {
+			t.Errorf("got %+v with %s", item, item.Data)
+		}
+		n.put("c", "d", "a", "d") // while c is in flight
+		w.ack().want("c a d").ack().want("")
+		if err := w.Ack(t.Context(), w.batch.ID, nil); err != nil {
+			t.Errorf("an acknowledgement that is repeated: %v", err)
+		}
+		n.put("e")
+		w.want("e")
+
+		k.failOver()
+		wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "restarting")
+		k.connect(workerOptions{}).want("e").ack().want("")
+		if s := n.hub.Status("ORDERS"); !s.Running || s.Delivered != 7 || len(s.Workers) != 1 || s.Workers[0].Delivered != 1 {
+			t.Errorf("got %+v", s)
+		}
+	})
+}
+
+func TestWorker_PositionPassesWhatDoesNotMatch(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		k := n.create("ann", "from Orders where Customer = 'ann'", options{}).start()
+		w := k.connect(workerOptions{})
+		n.put("a:bob", "b:bob")
+		w.want("")
+		pass(time.Second)
+		if k.Position() == "" || k.saved != "" {
+			t.Errorf("got the position %q, and %q saved at once", k.Position(), k.saved)
+		}
+		n.put("c:ann")
+		w.want("c").Close()
+		n.put("c:bob") // it waits, and matches no more
+		k.connect(workerOptions{}).want("")
+	})
+}
+
+func TestWorker_IsNotConfirmedWithoutASave(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a")
+		k := n.orders(options{})
+		w := k.connect(workerOptions{}).want("a")
+		k.locked(func() { k.saveErr = errors.New("disk full") })
+		if closed := wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "disk full"); !closed.CanReconnect {
+			t.Error("the worker is told to stay away")
+		}
+		if err := k.stop(); err == nil || len(n.hub.Status("orders").Errors) != 1 {
+			t.Errorf("the run ends with %v and %+v", err, n.hub.Status("orders"))
+		}
+	})
+}
+
+func TestWorker_GetsNothingFromAnOwnerThatWasReplaced(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a")
+		k := n.orders(options{})
+		k.locked(func() { k.fenced = errors.New("fenced") })
+		_, err := k.connect(workerOptions{}).Next(t.Context())
+		wantError[*subscription.ClosedError](t, err, "fenced")
+	})
+}
+
+func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a", "b")
+		k := n.orders(options{})
+		other := k.concurrent(1).want("a")
+		w := k.connect(workerOptions{Strategy: subscription.Concurrent, CloseWhenNoDocsLeft: true}).want("b").ack().want("")
+		other.Close()
+		_, err := w.want("a").ack().Next(t.Context())
+		if closed := wantError[*subscription.ClosedError](t, err, "no documents"); closed.CanReconnect || !closed.NoDocsLeft {
+			t.Errorf("got %+v", closed)
+		}
+	})
+}
+
+func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a", "b")
+		with := n.create("with", "from Orders", options{Deletes: true}).start().connect(workerOptions{}).want("a b").ack()
+		without := n.orders(options{}).connect(workerOptions{}).want("a b").ack()
+		n.db.MustDo(&database.Delete{ID: "a"})
+		without.want("")
+		if data := with.want("a").batch.Items[0].Data; !strings.Contains(string(data), `"@deleted":true`) {
+			t.Errorf("got %s", data)
+		}
+		// A delete that waits for its retry outlasts its tombstone.
+		with.ack("a")
+		if _, err := n.db.CleanTombstones(t.Context(), 100); err != nil {
+			t.Fatal(err)
+		}
+		with.wantAfter(time.Second, "a").ack().want("")
+	})
+}
+
+func TestDelayed_DocumentComesOnceWhenItIsRefreshed(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.db.MustPut("later", `{"@metadata":{"@collection":"Orders","@refresh":"2100-01-01T00:00:00Z"}}`)
+		n.put("now")
+		n.orders(options{}).connect(workerOptions{}).want("later now")
+		k := n.create("delayed", "from Orders", options{Delayed: true}).start()
+		k.connect(workerOptions{}).want("now").ack().want("")
+		k.failOver()
+		n.put("later") // as the refresh does
+		k.connect(workerOptions{}).want("later")
+	})
+}
+
+func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a", "b")
+		n.orders(options{})
+		poll := func(want string) string {
+			t.Helper()
+			b, err := n.hub.Poll(t.Context(), "orders", workerOptions{MaxDocs: 1, CloseWhenNoDocsLeft: true})
+			if b == nil {
+				b = &subscription.Batch{}
+			}
+			if err != nil || idsOf(b) != want {
+				t.Fatalf("got %q and %v, want %q", idsOf(b), err, want)
+			}
+			return b.ID
+		}
+		a, b := poll("a"), poll("b")
+		poll("")
+		wantError[*subscription.InvalidError](t, n.hub.Ack(t.Context(), "orders", b, []failure{{ID: "a"}}), "not in batch")
+		if err := errors.Join(n.hub.Extend("orders", b, time.Minute), n.hub.Extend("orders", a, 0)); err != nil {
+			t.Fatal(err)
+		}
+		pass(subscription.PollVisibilityDefault)
+		wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", a, nil), a)
+		wantError[*subscription.BatchExpiredError](t, n.hub.Extend("orders", a, 0), a)
+		if err := errors.Join(n.hub.Ack(t.Context(), "orders", b, nil), n.hub.Ack(t.Context(), "orders", poll("a"), nil)); err != nil {
+			t.Fatal(err)
+		}
+		if poll(""); len(n.hub.Status("orders").Workers) > 0 {
+			t.Errorf("got %+v", n.hub.Status("orders"))
+		}
+	})
+}
+
+func TestConcurrent_KeepsDocumentsAndKeysWithOneWorker(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a:x", "b:y", "c:X", "d:y")
+		k := n.orders(options{OrderBy: "Customer"})
+		one, two, three := k.concurrent(1), k.concurrent(10), k.concurrent(10)
+		one.want("a")
+		two.want("b d")
+		n.put("a:z")
+		three.want("")
+		two.ack().Close()
+		one.ack()
+		three.want("c") // its share of the keys
+		one.want("a")
+
+		// What was confirmed ahead of the oldest batch does not come again.
+		n.put("e:w")
+		k.concurrent(10).want("e").ack()
+		k.failOver()
+		k.concurrent(10).want("c a").ack().want("")
+	})
+}
+
+func TestConcurrent_FourWorkersAreOverThreeTimesAsFastAsOne(t *testing.T) {
+	const docs, each = 2000, 5 * time.Millisecond
+	inBubble(t, func(t *testing.T, n *node) {
+		n.putMany(docs, func(i int) string { return fmt.Sprintf(`"Few":%d`, i%8) })
+		for _, key := range []string{"", "Few"} {
+			k := n.create("by "+key, "from Orders", options{OrderBy: key}).start()
+			began := time.Now()
+			var workers sync.WaitGroup
+			for range 4 {
+				w := k.connect(workerOptions{Strategy: subscription.Concurrent, CloseWhenNoDocsLeft: true})
+				workers.Go(func() {
+					for b, err := w.Next(t.Context()); err == nil; b, err = w.Next(t.Context()) {
+						<-time.After(each*time.Duration(len(b.Items)) + 2*time.Millisecond)
+						if err := w.Ack(t.Context(), b.ID, nil); err != nil {
+							t.Error(err)
+						}
+					}
+				})
+			}
+			workers.Wait()
+			speedup := float64(docs*each) / float64(time.Since(began))
+			if t.Logf("by %q: %.2f times as fast", key, speedup); speedup < 3.3 || k.count != docs {
+				t.Errorf("by %q: %d documents, %.2f times as fast", key, k.count, speedup)
+			}
+		}
+	})
+}
+
+func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		budget := subscription.NewBudget(1 << 20)
+		n := newNode(t, nil, subscription.Options{Budget: budget})
+		n.putMany(12, func(int) string { return fmt.Sprintf(`"Text":%q`, strings.Repeat("x", 100<<10)) })
+		var sizes []int
+		for i := range 10 {
+			w := n.create(fmt.Sprint("s", i), "from Orders", options{}).start().connect(workerOptions{})
+			if w.within(time.Second) == "" {
+				t.Fatalf("worker %d gets nothing", i)
+			}
+			sizes = append(sizes, len(w.batch.Items))
+		}
+		if sizes[0] != 3 || sizes[9] != 1 {
+			t.Errorf("got batches of %v documents", sizes)
+		}
+		if n.hub.Close(); budget.UsedBytes() != 0 {
+			t.Errorf("%d bytes stay taken", budget.UsedBytes())
+		}
+	})
+}
+
+func TestTry_MovesNothing(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a:ann", "b:bob", "c:ann")
+		f := func(from string, ids []string, most int, want string) {
+			t.Helper()
+			trial, err := n.hub.Try(t.Context(), "from Orders where Customer = 'ann'", options{}, from, ids, most)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := fmt.Sprintf("%s; %d %t", idsOf(&trial.Batch), trial.Scanned, trial.Complete); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		}
+		f("", nil, 10, "a c; 3 true")
+		f("", nil, 1, "a; 1 false")
+		f("LastDocument", nil, 10, "; 0 true")
+		f("", []string{"C", "b", "missing"}, 10, "c; 2 true")
+	})
+}

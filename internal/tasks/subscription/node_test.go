@@ -1,0 +1,305 @@
+package subscription_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/database/databasetest"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+const databaseID = "kR0AAAAAAAAAAAAAAAAAAA"
+
+type (
+	options       = state.SubscriptionOptions
+	workerOptions = subscription.WorkerOptions
+	failure       = subscription.Failure
+)
+
+// node is a hub on a real database, with a cluster and tasks that the test plays.
+type node struct {
+	t   testing.TB
+	db  *databasetest.DB
+	hub *subscription.Hub
+
+	mu      sync.Mutex
+	state   *state.State
+	changed chan struct{}
+}
+
+// inBubble runs a test on a node, in virtual time.
+func inBubble(t *testing.T, test func(t *testing.T, n *node)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) { test(t, newNode(t, nil, subscription.Options{})) })
+}
+
+func newNode(t testing.TB, scripts *script.Engine, o subscription.Options) *node {
+	t.Helper()
+	s, err := state.DecodeState([]byte(`{"Version":1,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A","URL":"http://a"}],"TopologyEtag":1}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := &node{t: t, db: databasetest.OpenWith(t, time.Now(), scripts), state: s, changed: make(chan struct{})}
+	n.apply(state.RaiseVersion{To: state.SubscriptionsVersion})
+	n.apply(state.AddNode{URL: "http://b", Address: "b", Instance: "b", RaftID: 101})
+	n.apply(state.ChangeRole{Tag: "B", Role: state.Member})
+	n.apply(state.CreateDatabase{Name: "db1", Record: json.RawMessage(`{"Topology":{"Members":["A","B"]}}`), DatabaseID: databaseID, TopologyID: databaseID, ClusterTransactionID: databaseID})
+	o.DB, o.DatabaseID, o.Cluster = n.db.DB, databaseID, n
+	n.hub = subscription.New(o)
+	t.Cleanup(func() {
+		n.hub.Close()
+		n.db.MustClose()
+	})
+	return n
+}
+
+func (n *node) Tag() string                        { return "A" }
+func (n *node) HasLeader() (bool, <-chan struct{}) { return true, nil }
+func (n *node) Barrier(context.Context) error      { return nil }
+
+func (n *node) Changed() (*state.State, <-chan struct{}) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.state, n.changed
+}
+
+func (n *node) apply(cmd state.Command) {
+	n.t.Helper()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	next, result := state.Apply(n.state, state.Entry{Index: n.state.Index + 1, Term: 1, Command: cmd})
+	if result.Err != nil {
+		n.t.Fatal(result.Err)
+	}
+	close(n.changed)
+	n.state, n.changed = next, make(chan struct{})
+}
+
+// put stores orders, each given as "id" or "id:customer".
+func (n *node) put(orders ...string) {
+	n.t.Helper()
+	for _, order := range orders {
+		id, customer, _ := strings.Cut(order, ":")
+		n.db.MustPut(id, fmt.Sprintf(`{"Customer":%q,"@metadata":{"@collection":"Orders"}}`, customer))
+	}
+}
+
+// putMany stores the orders o/0 and so on, with the fields that fields returns.
+func (n *node) putMany(count int, fields func(i int) string) {
+	n.t.Helper()
+	var batch database.Batch
+	for i := range count {
+		data, err := jsondoc.Parse(fmt.Appendf(nil, `{%s,"@metadata":{"@collection":"Orders"}}`, fields(i)))
+		if err != nil {
+			n.t.Fatal(err)
+		}
+		batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint("o/", i), Data: data}})
+		if len(batch.Commands) == 1000 || i == count-1 {
+			n.db.MustDo(&batch)
+			batch = database.Batch{}
+		}
+	}
+}
+
+func numbered(i int) string { return fmt.Sprintf(`"N":%d`, i) }
+
+// task is the hold on a subscription, and its run.
+type task struct {
+	*node
+	def  state.Subscription
+	stop func() error
+
+	mu              sync.Mutex
+	position, saved string
+	count           int64
+	saveErr, fenced error
+}
+
+func (k *task) locked(f func()) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	f()
+}
+
+func (k *task) Position() (p string)                 { k.locked(func() { p = k.position }); return p }
+func (k *task) Advance(p string)                     { k.locked(func() { k.position = p }) }
+func (k *task) Count(n int64)                        { k.locked(func() { k.count += n }) }
+func (k *task) Connected()                           {}
+func (k *task) Term(context.Context) (uint64, error) { return 7, nil }
+
+func (k *task) Confirm(context.Context) (err error) {
+	k.locked(func() { err = k.fenced })
+	return err
+}
+
+func (k *task) Save(context.Context) (err error) {
+	k.locked(func() {
+		if err = k.saveErr; err == nil {
+			k.saved = k.position
+		}
+	})
+	return err
+}
+
+// create defines a subscription that this node owns, and does not run it yet.
+func (n *node) create(name, query string, o options) *task {
+	n.t.Helper()
+	def := state.Subscription{Name: name, Query: query, SubscriptionOptions: o}
+	n.apply(state.CreateSubscription{Name: "db1", DatabaseID: databaseID, Subscription: def, Assign: state.Assignment{Mentor: "A"}})
+	s, _ := n.Changed()
+	d, _ := s.Database("db1")
+	def, _ = d.Subscription(name)
+	return &task{node: n, def: def}
+}
+
+// orders runs a subscription to all orders.
+func (n *node) orders(o options) *task { return n.create("orders", "from Orders", o).start() }
+
+func (k *task) start() *task {
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() {
+		_, err := k.hub.Run(ctx, k.def, k)
+		ended <- err
+	}()
+	stop := sync.OnceValue(func() error { cancel(); return <-ended })
+	k.stop = stop
+	k.t.Cleanup(func() { _ = stop() })
+	return k
+}
+
+// failOver goes on with nothing but what was saved.
+func (k *task) failOver() {
+	k.t.Helper()
+	if err := k.stop(); err != nil {
+		k.t.Fatal(err)
+	}
+	k.locked(func() { k.position = k.saved })
+	k.start()
+}
+
+// wantRecords compares the retries and dead letters, each as "id state tries".
+func (k *task) wantRecords(want ...string) {
+	k.t.Helper()
+	synctest.Wait()
+	var got []string
+	k.db.MustView(func(tx *storage.ReadTx) error {
+		for e, err := range k.list().All(tx, deadletter.AnyState) {
+			if err != nil {
+				return err
+			}
+			got = append(got, fmt.Sprint(e.ID, " ", e.State(), " ", e.Tries))
+		}
+		return nil
+	})
+	if slices.Sort(got); !slices.Equal(got, want) {
+		k.t.Fatalf("got the records %q, want %q", got, want)
+	}
+}
+
+func (k *task) list() deadletter.List { return deadletter.List{DB: k.db.DB, Task: k.def.ID} }
+
+// worker fails the test where something goes wrong.
+type worker struct {
+	*subscription.Worker
+	t     testing.TB
+	batch *subscription.Batch
+}
+
+func (k *task) connect(o workerOptions) *worker {
+	k.t.Helper()
+	w, err := k.hub.Connect(k.t.Context(), k.def.Name, o)
+	if err != nil {
+		k.t.Fatal(err)
+	}
+	return &worker{Worker: w, t: k.t}
+}
+
+func (k *task) concurrent(maxDocs int) *worker {
+	k.t.Helper()
+	return k.connect(workerOptions{Strategy: subscription.Concurrent, MaxDocs: maxDocs})
+}
+
+// within returns the IDs of the next batch; empty if none comes in time.
+func (w *worker) within(d time.Duration) string {
+	w.t.Helper()
+	ctx, cancel := context.WithTimeout(w.t.Context(), d)
+	defer cancel()
+	b, err := w.Next(ctx)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return ""
+	}
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.batch = b
+	return idsOf(b)
+}
+
+// want takes the batch that is ready now; with empty IDs, there must be none.
+func (w *worker) want(ids string) *worker {
+	w.t.Helper()
+	if got := w.within(time.Microsecond); got != ids {
+		w.t.Fatalf("got the batch %q, want %q", got, ids)
+	}
+	return w
+}
+
+// wantAfter takes a batch that comes exactly after so long.
+func (w *worker) wantAfter(d time.Duration, ids string) *worker {
+	w.t.Helper()
+	began := time.Now()
+	if got := w.within(24 * time.Hour); got != ids || time.Since(began).Round(time.Millisecond) != d {
+		w.t.Fatalf("got the batch %q after %v, want %q after %v", got, time.Since(began), ids, d)
+	}
+	return w
+}
+
+func (w *worker) ack(failed ...string) *worker {
+	w.t.Helper()
+	var failures []failure
+	for _, id := range failed {
+		failures = append(failures, failure{ID: id, Error: "no stock"})
+	}
+	if err := w.Ack(w.t.Context(), w.batch.ID, failures); err != nil {
+		w.t.Fatal(err)
+	}
+	return w
+}
+
+func idsOf(b *subscription.Batch) string {
+	var ids []string
+	for _, item := range b.Items {
+		ids = append(ids, item.ID)
+	}
+	return strings.Join(ids, " ")
+}
+
+func wantError[E error](t testing.TB, err error, text string) E {
+	t.Helper()
+	e, ok := errors.AsType[E](err)
+	if !ok || !strings.Contains(err.Error(), text) {
+		t.Fatalf("got the error %v, want a %T with %q", err, e, text)
+	}
+	return e
+}
+
+func pass(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
+}

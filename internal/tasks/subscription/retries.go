@@ -1,0 +1,264 @@
+package subscription
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// retries is how the dispatcher stands with the retries and dead letters in the database. It writes them itself before it reads again, so a difference from the queue is
+// always somebody else's doing: a person's, or a former owner's. Dead letters are not kept in memory.
+type retries struct {
+	list         deadletter.List
+	visitedAt    time.Time // when the last snapshot was taken
+	syncedTo     int64     // its last etag
+	hasRecords   bool      // the list was not empty in it
+	isPartial    bool      // the queue lacks some retries
+	needsRecheck bool      // it may have some that were discarded
+	checkedAt    time.Time // when either was last seen to; by the monotonic clock
+	clearedTo    int64     // deletes up to this etag have cleared their records
+
+	listWritten, sourceWritten <-chan struct{} // closed by the first commit to each after that snapshot
+}
+
+// sync brings the retries in the queue up to a snapshot.
+func (d *dispatcher) sync(tx storage.Tx) error {
+	store, since := d.hub.o.DB.Store(), d.syncedTo
+	isEmpty, err := d.list.IsEmpty(tx)
+	if err != nil {
+		return err
+	}
+	if d.syncedTo, err = store.LastEtag(tx); err != nil {
+		return err
+	}
+	if d.hasRecords = !isEmpty; isEmpty && len(d.queue.stored) == 0 {
+		d.isPartial, d.needsRecheck = false, false
+		return nil
+	}
+	if since > 0 {
+		changed, err := store.Documents().CollectionChanged(tx, deadletter.Collection, since)
+		if err != nil {
+			return err
+		}
+		d.needsRecheck = d.needsRecheck || changed
+		for record, err := range d.list.Since(tx, since) {
+			if err == nil {
+				err = d.adopt(tx, &record)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	if (d.needsRecheck || d.isPartial) && time.Since(d.checkedAt) >= recheckEvery {
+		return d.recheck(tx)
+	}
+	return nil
+}
+
+// recheck forgets the retries that the database does not have any more, and loads those that the queue lacks.
+func (d *dispatcher) recheck(tx storage.Tx) error {
+	defer func() { d.checkedAt = time.Now() }()
+	for key, e := range d.queue.stored {
+		_, ok, err := d.list.Get(tx, key)
+		if err != nil {
+			return err
+		}
+		if !ok {
+			d.queue.forget(e)
+		}
+	}
+	if d.needsRecheck = false; !d.isPartial || len(d.queue.stored) >= retryingPause {
+		return nil
+	}
+	d.isPartial = false
+	for record, err := range d.list.All(tx, deadletter.Retrying) {
+		if err == nil {
+			err = d.adopt(tx, &record)
+		}
+		if err != nil {
+			return err
+		}
+		if len(d.queue.stored) >= retryingMax {
+			d.isPartial = true
+			break
+		}
+	}
+	return nil
+}
+
+// adopt tells the queue of a record, or has it removed if its document has changed or gone.
+func (d *dispatcher) adopt(tx storage.Tx, record *deadletter.Entry) error {
+	q := d.queue
+	key := q.keyOf(record.ID, record.ChangeVector)
+	e := q.stored[key]
+	switch {
+	case record.Revision != q.revisions: // from before the query was changed
+		if !record.Dead {
+			q.write(record.Key(), nil)
+		}
+		return nil
+	case record.Dead:
+		if e != nil {
+			q.forget(e)
+		}
+		return nil
+	case e == nil && len(q.stored) >= retryingMax:
+		d.isPartial = true
+		return nil
+	}
+	r, ok, err := d.rowOfRecord(tx, record)
+	isRecent := d.hub.o.Replicas != nil && d.visitedAt.Sub(record.FailedAt) < arrivalWait
+	switch {
+	case err != nil:
+		return err
+	case ok && r.ChangeVector == record.ChangeVector:
+		q.adopt(d.rowOf(&r), record.Tries, record.NextTry)
+	case ok && isOlder(r.ChangeVector, record.ChangeVector), !ok && e == nil && isRecent:
+		d.isPartial = true // its document is still on its way from another replica
+	default:
+		if e != nil {
+			q.forget(e)
+		}
+		q.write(key, nil)
+	}
+	return nil
+}
+
+// rowOfRecord returns the present state of what has failed.
+//
+// The position has passed a delete that waits for a retry, so its tombstone may be gone, or its document may have changed in another collection. It is delivered as it was,
+// unless the document has come back.
+func (d *dispatcher) rowOfRecord(tx storage.Tx, record *deadletter.Entry) (feed.Row, bool, error) {
+	r, ok, err := d.cursor.GetVersion(tx, record.ID, record.ChangeVector)
+	if err != nil || !record.Deleted || record.Revision || ok && !r.Deleted {
+		return r, ok, err
+	}
+	if !ok {
+		r = feed.Row{Deleted: true}
+		r.ID, r.Collection, r.LastModified = record.ID, d.matcher.Collection(), record.FailedAt
+	}
+	r.ChangeVector = record.ChangeVector
+	return r, true, nil
+}
+
+// load returns the row of an entry that may leave. False: it has changed or was discarded, and the queue has been told.
+func (d *dispatcher) load(tx storage.Tx, e *entry) (r feed.Row, ok bool, err error) {
+	if !e.stored {
+		if r, ok, err = d.cursor.Get(tx, e.id, e.etag); err == nil && (!ok || r.Etag != e.etag) {
+			d.queue.outdate(e)
+			return r, false, nil
+		}
+		return r, ok, err
+	}
+	record, ok, err := d.list.Get(tx, d.queue.keyOf(e.id, e.vector))
+	if err != nil || !ok {
+		d.queue.forget(e)
+		return r, false, err
+	}
+	if r, ok, err = d.rowOfRecord(tx, &record); err == nil && (!ok || r.ChangeVector != e.vector) {
+		d.queue.outdate(e)
+		return r, false, nil
+	}
+	return r, ok, err
+}
+
+// clearOutdated has the record of a row's document removed, if it is about an earlier state. True: it is about this one, so the row is seen to.
+func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, err error) {
+	if !d.hasRecords {
+		return false, nil
+	}
+	key := d.queue.keyOf(r.ID, r.ChangeVector)
+	record, ok, err := d.list.Get(tx, key)
+	switch {
+	case err != nil || !ok:
+		return false, err
+	case record.ChangeVector == r.ChangeVector || isOlder(r.ChangeVector, record.ChangeVector):
+		d.queue.skip(r.Etag)
+		return true, nil
+	}
+	d.queue.write(key, nil)
+	return false, nil
+}
+
+// clearDeleted has the records of deleted documents removed, where the feed has no deletes that would do it. True: there are more deletes to look at.
+func (d *dispatcher) clearDeleted(tx storage.Tx) (more bool, err error) {
+	if d.hasRecords && !d.options.Deletes && !d.queue.revisions {
+		rows := 0
+		for gone, err := range d.hub.o.DB.Store().Gone(tx, d.matcher.Collection(), d.clearedTo) {
+			if err == nil {
+				err = d.clearIfDeleted(tx, gone.ID)
+			}
+			if rows, d.clearedTo = rows+1, gone.Etag; err != nil || rows == visitRowsMax {
+				return true, err
+			}
+		}
+	}
+	d.clearedTo = d.syncedTo
+	return false, nil
+}
+
+func (d *dispatcher) clearIfDeleted(tx storage.Tx, id string) error {
+	key := d.queue.keyOf(id, "")
+	record, ok, err := d.list.Get(tx, key)
+	if err != nil || !ok {
+		return err
+	}
+	r, ok, err := d.cursor.GetVersion(tx, id, record.ChangeVector)
+	if err == nil && (!ok || r.Deleted) {
+		d.queue.replace(id)
+		d.queue.write(key, nil)
+	}
+	return err
+}
+
+func isOlder(a, b string) bool {
+	x, errA := changevector.Parse(a)
+	y, errB := changevector.Parse(b)
+	return errA == nil && errB == nil && changevector.Compare(x, y) == changevector.Before
+}
+
+// record writes what the queue has decided about retries and dead letters.
+func (d *dispatcher) record(ctx context.Context, writes map[deadletter.Key]*deadletter.Entry) error {
+	if len(writes) == 0 {
+		return nil
+	}
+	var failed []*deadletter.Entry
+	for keys := range slices.Chunk(slices.SortedFunc(maps.Keys(writes), compareKeys), writesMax) {
+		cmd := deadletter.Record{Task: d.def.ID}
+		for _, key := range keys {
+			record := writes[key]
+			if record == nil {
+				cmd.Remove = append(cmd.Remove, key)
+				continue
+			}
+			if cmd.Put = append(cmd.Put, *record); record.Tries > 0 && len(failed) < errorsKept {
+				failed = append(failed, record)
+			}
+		}
+		if err := d.hold.Confirm(ctx); err != nil {
+			return err
+		}
+		if err := d.hub.o.DB.Do(ctx, &cmd); err != nil {
+			return fmt.Errorf("store failed deliveries: %w", err)
+		}
+	}
+	d.hub.mu.Lock()
+	defer d.hub.mu.Unlock()
+	for _, record := range failed {
+		d.noteError(record.ID, record.Error)
+	}
+	return nil
+}
+
+func compareKeys(a, b deadletter.Key) int {
+	return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Revision, b.Revision))
+}

@@ -1,0 +1,78 @@
+package subscription
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// source makes items of the rows of the feed, as a definition says.
+type source struct {
+	options state.SubscriptionOptions
+	matcher *query.Matcher
+}
+
+// feed returns what is to be read.
+func (s source) feed() feed.Source {
+	return feed.Source{Collection: s.matcher.Collection(), Revisions: s.matcher.Revisions(), Deletes: s.options.Deletes}
+}
+
+// appendItem appends the item of a row, if it is to be delivered.
+//
+// A delayed document is passed over even if its time has come. The refresh that follows is a write, which brings it: so it comes once, and takes no memory while it waits.
+func (s source) appendItem(dst []byte, matches *query.Matches, r *feed.Row) ([]byte, query.Match, error) {
+	switch {
+	case r.Deleted && (!s.options.Deletes || s.matcher.Collection() == "" && !s.matcher.Covers(r.Collection)), !r.Deleted && s.options.Delayed && docstore.AwaitsRefresh(r.Data):
+		return dst, query.Match{}, nil
+	case s.matcher.Revisions():
+		return matches.AppendRevision(dst, r.Previous, &r.Document)
+	case r.Deleted:
+		gone := docstore.Tombstone{ID: r.ID, ChangeVector: r.ChangeVector, Collection: r.Collection, DeletedAt: r.LastModified}
+		return query.AppendDeleted(dst, &gone), query.Match{OK: true}, nil
+	}
+	return matches.Append(dst, &r.Document)
+}
+
+// rowOf returns what the queue is to know of a row.
+func (s source) rowOf(r *feed.Row) row {
+	var key string
+	switch {
+	case !r.Deleted:
+		key = s.matcher.Key(&r.Document)
+	case r.Previous != nil:
+		key = s.matcher.Key(r.Previous)
+	}
+	if len(key) > keyBytesMax {
+		sum := sha256.Sum256([]byte(key))
+		key = hex.EncodeToString(sum[:])
+	}
+	return row{etag: r.Etag, id: r.ID, vector: r.ChangeVector, key: key, deleted: r.Deleted}
+}
+
+// items is a batch while it is filled. Its buffer moves as it grows, so items get their bytes at the end.
+type items struct {
+	buffer []byte
+	list   []Item
+	ends   []int // of each item in the buffer
+}
+
+// add keeps the item that buffer has after those before it.
+func (b *items) add(buffer []byte, r *feed.Row, m query.Match, try int) {
+	b.buffer, b.ends = buffer, append(b.ends, len(buffer))
+	b.list = append(b.list, Item{ID: r.ID, ChangeVector: r.ChangeVector, Exception: m.Exception, Try: try})
+}
+
+// undo forgets the item that buffer has after those before it.
+func (b *items) undo(buffer []byte) { b.buffer = buffer[:len(b.buffer)] }
+
+func (b *items) batch(in query.BatchIncludes) *Batch {
+	start := 0
+	for i, end := range b.ends {
+		b.list[i].Data, start = b.buffer[start:end:end], end
+	}
+	return &Batch{Items: b.list, Includes: in.Documents, CounterIncludes: in.Counters, IncludedCounterNames: in.CounterNames, TimeSeriesIncludes: in.TimeSeries}
+}

@@ -1,0 +1,119 @@
+package subscription
+
+import (
+	"context"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// Trial is what Hub.Try has found. Its batch has no ID, and may be empty.
+type Trial struct {
+	Batch
+	Scanned  int64 // documents that were looked at
+	Complete bool  // there were no more to look at
+}
+
+// trying is a Trial while it is made.
+type trying struct {
+	source
+	items
+	cursor   *feed.Cursor
+	matches  *query.Matches
+	most     int
+	scanned  int64
+	complete bool
+}
+
+// Try returns up to most items that a subscription would deliver: of the documents with these IDs, or if there are none, from a starting point as feed.Start takes it. It
+// works on any replica, moves nothing, and gives up after some seconds. Errors are those of query.NewMatcher and feed.Start.
+func (h *Hub) Try(ctx context.Context, text string, o state.SubscriptionOptions, from string, ids []string, most int) (*Trial, error) {
+	db := h.queryDatabase()
+	matcher, err := query.NewMatcher(text, query.MatcherOptions{OrderBy: o.OrderBy, Scripts: db.Scripts})
+	if err != nil {
+		return nil, err
+	}
+	position, err := feed.Start(h.o.DB, from)
+	if err != nil {
+		return nil, err
+	}
+	t := &trying{source: source{options: o, matcher: matcher}, most: min(max(most, 1), TryDocsMax)}
+	if t.cursor, err = feed.Open(h.o.DB, t.feed(), position, nil); err != nil {
+		return nil, err
+	}
+	defer t.cursor.Close()
+	var in query.BatchIncludes
+	byID := len(ids) > 0
+	for began, isOver := time.Now(), false; !isOver; {
+		err := h.o.DB.View(func(tx *storage.ReadTx) (err error) {
+			if t.matches == nil {
+				t.matches = matcher.Begin(ctx, tx, db)
+			}
+			if t.matches.Resume(tx); byID {
+				ids, err = t.look(tx, db, ids)
+			} else {
+				err = t.scan(tx)
+			}
+			if isOver = t.complete || t.isFull() || time.Since(began) >= tryFor; isOver && err == nil {
+				in, err = t.matches.Includes()
+			}
+			return err
+		})
+		if err == nil {
+			err = ctx.Err()
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return &Trial{Batch: *t.batch(in), Scanned: t.scanned, Complete: t.complete}, nil
+}
+
+func (t *trying) isFull() bool { return len(t.list) >= t.most || len(t.buffer) >= batchBytesMax }
+
+// scan goes on in the feed, for one visit.
+func (t *trying) scan(tx storage.Tx) error {
+	began := time.Now()
+	for r, err := range t.cursor.Read(tx) {
+		if err != nil || t.isFull() {
+			return err
+		}
+		t.cursor.Drop(r.Etag) // so that the cursor keeps nothing
+		if err := t.offer(r); err != nil || time.Since(began) >= visitMax {
+			return err
+		}
+	}
+	t.complete = t.cursor.CaughtUp()
+	return nil
+}
+
+// look goes on with the documents that were named, for one visit, and returns those that are left. Of revisions it takes the newest.
+func (t *trying) look(tx storage.Tx, db query.Database, ids []string) (rest []string, err error) {
+	for began := time.Now(); len(ids) > 0 && !t.isFull() && time.Since(began) < visitMax; ids = ids[1:] {
+		doc, _, err := db.Store.Get(tx, ids[0])
+		if err != nil {
+			return nil, err
+		}
+		r, ok, err := t.cursor.GetVersion(tx, ids[0], doc.ChangeVector)
+		if err == nil && ok {
+			err = t.offer(&r)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	t.complete = len(ids) == 0
+	return ids, nil
+}
+
+func (t *trying) offer(r *feed.Row) error {
+	t.scanned++
+	buffer, m, err := t.appendItem(t.buffer, t.matches, r)
+	if err == nil && m.OK {
+		t.add(buffer, r, m, 1)
+	}
+	return err
+}
