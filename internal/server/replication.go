@@ -17,6 +17,7 @@ func (s *Server) services() map[string]transport.Service {
 		positionService:            {Run: s.sendPosition},
 		drainService:               {Run: s.sendDrainProgress},
 		workersService:             {Run: s.answerOfWorkers},
+		workerPortService:          {Run: s.sendWorkerPort},
 		keyService:                 {Run: s.sendKey},
 	}
 }

@@ -89,6 +89,9 @@ func (c *Conn) Receive() (kind byte, body []byte, err error) {
 	}
 }
 
+// LocalAddr returns this node's end of the connection.
+func (c *Conn) LocalAddr() net.Addr { return c.conn.LocalAddr() }
+
 // Close ends the connection; who waits on it gets an error. Idempotent.
 func (c *Conn) Close() error { return c.close() }
 

@@ -22,7 +22,7 @@ func describeDatabase() []openapi.Route {
 				DocumentsSizeBeforeCompression: Size, TombstonesSize: Size, RevisionsSize: Size}}}`},
 		},
 		{At: "GET /databases/{db}/healthcheck", Does: "Checks that the database is online and accepts writes.", Gives: []string{"204"}},
-		{At: "GET /databases/{db}/info/tcp", Does: "The address for TCP connections of clients, which there is none of in this version, and that for other nodes.", Gives: []string{"200 Tcp"}},
+		{At: "GET /databases/{db}/info/tcp", Does: "Returns this node's address for TCP workers and for other nodes.", Gives: []string{"200 Tcp"}},
 		{
 			At: "GET /databases/{db}/configuration/client", Does: "Returns the client configuration of the database.", Headers: []string{"If-None-Match"},
 			Gives: []string{"200 {Etag: int, Configuration: object | null}", "304"},
@@ -352,8 +352,18 @@ func describeNode() []openapi.Route {
 		{At: "GET /debug/queries/running", Does: "Lists running queries in all databases.", Gives: []string{"200 RunningQueries"}},
 		{At: "GET /debug/queries/running/live", Does: "The same on a WebSocket, as long as any runs.", Gives: []string{"101", "400 text/plain string"}},
 		{
-			At: "GET /info/tcp", Does: "The address for TCP connections of clients, which there is none of in this version, and that for other nodes.",
+			At: "GET /info/tcp", Does: "Returns this node's address for TCP workers and for other nodes.",
 			Query: []openapi.Param{{"tcp", "string", "accepted and ignored"}}, Gives: []string{"200 Tcp"},
+		},
+		{
+			At: "GET /info/remote-task/tcp", Does: "Returns the TCP address and the certificate of the node that owns a subscription.",
+			Query: []openapi.Param{
+				{"database", "string", "the caller needs write access to it"},
+				{"remote-task", "string", "the name of the subscription"},
+				{"tag", "string", "accepted and ignored"},
+				{"verify-database", "bool", "accepted and ignored: the database must exist"},
+			},
+			Gives: []string{"200 Tcp"},
 		},
 		{
 			At: "GET /build/version", Does: "Returns the server version.",

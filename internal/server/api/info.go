@@ -94,18 +94,6 @@ func (h *handler) getHealth(r *request) error {
 	return nil
 }
 
-// getInfoTCP answers the health checks of clients, for whom there is no TCP listener yet, and tells other nodes where to connect.
-func (h *handler) getInfoTCP(r *request) error {
-	r.str(`{"Url":null,"Urls":[],"Certificate":null,"NodeAddress":`)
-	r.quote(h.server.Cluster().NodeAddress())
-	r.str(`,"NodeTag":`)
-	r.quote(h.server.NodeTag())
-	r.str(`,"ServerId":`)
-	r.quote(h.server.Cluster().NodeID())
-	r.str(`}`)
-	return nil
-}
-
 // gigabytes appends a number of bytes in the unit that clients know.
 func (r *reply) gigabytes(bytes int64) {
 	r.str(strconv.FormatFloat(float64(bytes)/(1<<30), 'f', 1, 64))

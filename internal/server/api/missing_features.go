@@ -34,7 +34,6 @@ var missingFeatures = map[string]string{
 	"{db}/admin/pull-replication":            "replication",
 	"{db}/tasks/pull-replication":            "replication",
 	"{db}/replication":                       "replication conflicts",
-	"/info/remote-task":                      "subscriptions and replication",
 	"{db}/debug/subscriptions":               "the diagnostics of RavenDB's subscriptions",
 	"{db}/admin/data-archival":               "data archival",
 	"{db}/data-archival":                     "data archival",

@@ -29,6 +29,7 @@ func routes() []route {
 		{"GET", "/debug/routes", anyone, (*handler).getRoutes},
 		{"GET", "/openapi.json", anyone, (*handler).getOpenAPI},
 		{"GET", "/info/tcp", anyUser, (*handler).getInfoTCP},
+		{"GET", "/info/remote-task/tcp", anyUser, (*handler).getRemoteTaskTCP},
 
 		{"GET", "/admin/stats", isOperator, (*handler).getNodeFigures},
 		{"GET", "/admin/stats/live", isOperator, (*handler).getLiveNodeFigures},

@@ -70,3 +70,8 @@ func (c *Config) completeTCP() error {
 	}
 	return nil
 }
+
+// SharesTLSPort tells whether the node serves other nodes and TCP workers on its https port, and has no port for them alone.
+func (c Config) SharesTLSPort() bool {
+	return c.Secured() && c.Origin("ServerUrl.Tcp").Source == Default
+}

@@ -21,7 +21,7 @@ func serverSettings() []Setting {
 		},
 		{
 			Key: "ServerUrl.Tcp", Class: Loud, Type: Endpoints,
-			Doc:   "Address for connections of other nodes. Default: the host of `ServerUrl` with a free port, which is kept as long as nobody else takes it. A secured node uses its https port. A plain number sets only the port.",
+			Doc:   "Address for connections of other nodes and of TCP subscription workers. Default: the host of `ServerUrl` with a free port, which is kept as long as nobody else takes it. A secured node uses its https port. A plain number sets only the port.",
 			store: func(c *Config, v value) { c.TCPURLs = v.endpoints },
 		},
 		{
@@ -31,7 +31,7 @@ func serverSettings() []Setting {
 		},
 		{
 			Key: "PublicServerUrl.Tcp", Class: Loud, Type: Endpoints,
-			Doc:   "The public TCP address for other nodes, if it differs from `ServerUrl.Tcp`.",
+			Doc:   "The public TCP address for other nodes and TCP subscription workers, if it differs from `ServerUrl.Tcp`.",
 			store: func(c *Config, v value) { c.PublicTCPURL = firstURL(v.endpoints) },
 		},
 		{

@@ -16,10 +16,14 @@ var (
 		"api-key-wrong-host", fault.Forbidden, "The client has reached the server through a proxy or by a name that the server does not know.",
 		"use one of the server's names, or add this one to Security.AllowedHosts if it is yours",
 	}
+	WorkerWithoutCertificate = &Mistake{
+		"worker-needs-certificate", fault.Forbidden, "A subscription worker has connected to a secured server without TLS or without a client certificate. The TCP protocol cannot carry an API key.",
+		"use the https address with a client certificate, or use an API key with HTTP streaming (POST /databases/{db}/subscriptions/stream)",
+	}
 	NoBearer      = &Mistake{"no-bearer-token", fault.Forbidden, "The http address only serves callers with an API key.", "use an API key, or a client certificate with the https address"}
 	BearerRefused = &Mistake{"bearer-token-refused", fault.Unauthenticated, "The bearer token is damaged or from another cluster, or its API key was revoked.", "log in again with a valid API key"}
 	BearerExpired = &Mistake{"bearer-token-expired", fault.Unauthenticated, "A bearer token lasts 30 minutes.", "get a new one with rookery api-key token"}
 	SessionOver   = &Mistake{"session-ended", fault.Unauthenticated, "The Studio session is 12 hours old, you signed out, or its API key was revoked.", "sign in again"}
 )
 
-var ofKeys = []*Mistake{KeyFormat, KeyRefused, KeyExpired, KeyAsToken, KeyInClear, KeyRelayed, NoBearer, BearerRefused, BearerExpired, SessionOver}
+var ofKeys = []*Mistake{KeyFormat, KeyRefused, KeyExpired, KeyAsToken, KeyInClear, KeyRelayed, WorkerWithoutCertificate, NoBearer, BearerRefused, BearerExpired, SessionOver}

@@ -22,6 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbook"
 	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/tcpapi"
 	"github.com/rookerydb/rookery/internal/server/tlsport"
 )
 
@@ -43,8 +44,8 @@ type Options struct {
 	Hosts     []string       // for the certificate of a secured node
 	Machine   *memory.Machine
 	Studio    http.Handler // serves /studio and below it; nil: the node has no user interface
-	// ListenNodes binds where other nodes connect, and returns the address that they are told. last is where that was before, if anywhere: others may look there. Nil:
-	// the node stays alone.
+	// ListenNodes binds where other nodes and TCP workers connect, and returns the address that they are told. last is where that was before, if anywhere: others may
+	// look there. Nil: the node stays alone, and serves workers over HTTP only.
 	ListenNodes func(last string) (l net.Listener, address string, err error)
 	Network     transport.Network // by which it connects to others; nil: TCP
 	FS          vfs.FS            // nil: the real one
@@ -55,13 +56,14 @@ type Options struct {
 
 // Node is a running server.
 type Node struct {
-	Server *server.Server
-	http   *http.Server
-	served chan error // capacity: one for each listener, so that none of them waits when it ends
-	failed chan error // capacity 1
-	nodes  net.Listener
-	joins  sync.WaitGroup // that serve the nodes that come with a token
-	ports  []*tlsport.Port
+	Server  *server.Server
+	http    *http.Server
+	served  chan error     // capacity: one for each listener, so that none of them waits when it ends
+	failed  chan error     // capacity 1
+	nodes   net.Listener   // the TCP port, if it has no TLS; one of ports owns it
+	joins   sync.WaitGroup // that serve workers, and the nodes that come with a token
+	ports   []*tlsport.Port
+	workers *tcpapi.Server
 	// stopJoin ends the attempts to join a cluster.
 	stopJoin func()
 	log      *slog.Logger
@@ -88,13 +90,11 @@ func Start(o Options) (*Node, error) {
 		return nil, errors.Join(err, CloseAll(o.Listeners))
 	}
 	n := &Node{Server: s, served: make(chan error, len(o.Listeners)), failed: make(chan error, 1), log: o.Logger, stopJoin: func() {}}
+	n.workers = tcpapi.New(s, o.Logger)
 	if err := n.serveNodes(o); err != nil {
 		return nil, errors.Join(err, CloseAll(o.Listeners), s.Close())
 	}
 	if err := n.guardExposure(o); err != nil {
-		if n.nodes != nil {
-			err = errors.Join(err, n.nodes.Close())
-		}
 		return nil, errors.Join(err, n.closePorts(), CloseAll(o.Listeners), s.Close())
 	}
 	n.http = &http.Server{
@@ -112,12 +112,12 @@ func Start(o Options) (*Node, error) {
 	return n, nil
 }
 
-// serveNodes lets other nodes in. A secured node serves them on its https port, and on a port of their own only if the settings name one.
+// serveNodes lets other nodes and TCP workers in. A secured node serves them on its https port, and on a port of their own only if the settings name one.
 func (n *Node) serveNodes(o Options) error {
 	switch secured := o.Config.Secured(); {
 	case o.ListenNodes == nil || !secured && security.HasAuthority(n.Server.Cluster().State()): // it is opened for repairs
 		return nil
-	case secured && o.Config.Origin("ServerUrl.Tcp").Source == config.Default:
+	case o.Config.SharesTLSPort():
 		address, err := server.TLSAddressOf(o.URL)
 		if u, bad := url.Parse(o.Config.PublicTCPURL); bad == nil && u.Host != "" {
 			address = u.Host
@@ -134,10 +134,12 @@ func (n *Node) serveNodes(o Options) error {
 	}
 	n.Server.TellAddress(o.URL, address)
 	if o.Config.Secured() {
-		return n.openPort(l, o).Close() // no HTTP here
+		return n.openPort(l, o, n.Server.WorkerCertificate).Close() // no HTTP here
 	}
-	n.nodes = l
-	go n.acceptNodes(l)
+	port := tlsport.WithoutTLS(l, o.Logger)
+	n.nodes, n.ports = l, append(n.ports, port)
+	go n.acceptNodes(port.Listener(tlsport.Nodes))
+	n.joins.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })
 	return nil
 }
 
@@ -181,6 +183,7 @@ func (n *Node) Stop() error {
 	defer cancel()
 	n.stopJoin()
 	n.Server.BeginStop()
+	n.workers.Shutdown()
 	n.Server.HandOver(ctx)
 	err := n.http.Shutdown(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -191,9 +194,6 @@ func (n *Node) Stop() error {
 			err = errors.Join(err, served)
 		}
 	}
-	if n.nodes != nil {
-		err = errors.Join(err, n.nodes.Close())
-	}
 	return errors.Join(err, n.closePorts(), n.Server.Close())
 }
 
@@ -201,9 +201,6 @@ func (n *Node) Stop() error {
 func (n *Node) Kill() error {
 	n.stopJoin()
 	err := n.http.Close()
-	if n.nodes != nil {
-		err = errors.Join(err, n.nodes.Close())
-	}
 	for range cap(n.served) {
 		if err := <-n.served; !errors.Is(err, http.ErrServerClosed) {
 			n.log.Debug("a listener ended", "err", err)

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"crypto/tls"
 	"errors"
 	"net"
 
@@ -14,26 +15,27 @@ func (n *Node) openPorts(o Options) []net.Listener {
 	listeners := make([]net.Listener, len(o.Listeners))
 	for i, l := range o.Listeners {
 		if listeners[i] = l; o.Config.ServerURLs[i].IsTLS() {
-			listeners[i] = n.openPort(l, o)
+			listeners[i] = n.openPort(l, o, n.Server.Security().ServerCertificate)
 		}
 	}
 	return listeners
 }
 
-// openPort puts TLS on l, serves other nodes there, and returns the listener for HTTP.
-func (n *Node) openPort(l net.Listener, o Options) net.Listener {
+// openPort puts TLS on l, serves other nodes and TCP workers there, and returns the listener for HTTP.
+func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) net.Listener {
 	sec := n.Server.Security()
 	options := tlsport.Options{
-		Certificate: sec.ServerCertificate, Issuers: sec.Issuers, CipherSuites: o.Config.Certificates.CipherSuites, NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger,
+		Certificate: certificate, Issuers: sec.Issuers, CipherSuites: o.Config.Certificates.CipherSuites, NoRedirect: o.Config.Security.NoRedirect, Logger: o.Logger,
 	}
 	if o.ListenNodes != nil {
-		options.Protocols = []string{security.NodeProtocol, join.Protocol}
+		options.Protocols, options.Workers = []string{security.NodeProtocol, join.Protocol}, true
 	}
 	port := tlsport.New(l, options)
 	n.ports = append(n.ports, port)
 	if o.ListenNodes != nil {
 		go n.acceptNodes(security.NodeListener(port.Listener(security.NodeProtocol)))
 		n.joins.Go(func() { n.Server.ServeJoins(port.Listener(join.Protocol)) })
+		n.joins.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })
 	}
 	return port.Listener(tlsport.HTTP)
 }
@@ -42,6 +44,7 @@ func (n *Node) closePorts() (err error) {
 	for _, port := range n.ports {
 		err = errors.Join(err, port.Close())
 	}
+	n.workers.Close()
 	n.joins.Wait()
 	return err
 }

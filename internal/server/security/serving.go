@@ -74,14 +74,20 @@ type shown struct {
 
 // ServerCertificate returns the certificate that a client is shown. Other nodes always get the node's own.
 func (s *Service) ServerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	return s.CertificateFor(hello, ""), nil
+}
+
+// CertificateFor is ServerCertificate that takes a client that names no host to mean host, if there is a certificate for that.
+func (s *Service) CertificateFor(hello *tls.ClientHelloInfo, host string) *tls.Certificate {
 	if hello != nil && !slices.ContainsFunc(hello.SupportedProtos, func(p string) bool { return strings.HasPrefix(p, nodeProtocolPrefix) }) {
 		for _, c := range s.shown().list {
-			if covers(c.Leaf, hello) && checkCurrent(c.Leaf, s.o.Now(), "") == nil {
-				return c.tls, nil
+			fits := covers(c.Leaf, hello) || hello.ServerName == "" && host != "" && c.Leaf.VerifyHostname(host) == nil
+			if fits && checkCurrent(c.Leaf, s.o.Now(), "") == nil {
+				return c.tls
 			}
 		}
 	}
-	return s.node.Load().TLS(), nil
+	return s.node.Load().TLS()
 }
 
 // Served lists the server certificates in the order of preference.

@@ -1,12 +1,10 @@
 package tlsport
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"io"
 	"log/slog"
 	"net"
 	"slices"
@@ -16,8 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// HTTP is the protocol of clients that name none.
-const HTTP = "http/1.1"
+// The protocols that a client need not name.
+const (
+	HTTP = "http/1.1"
+	// Workers is that of clients whose first byte begins a JSON object, which no HTTP request does. They come with or without TLS: whoever accepts them has to check.
+	Workers = "workers"
+	// Nodes is that of all others on a port without TLS.
+	Nodes = "nodes"
+)
 
 const (
 	handshakeTimeout = 10 * time.Second
@@ -35,6 +39,7 @@ type Options struct {
 	Issuers      func() *x509.CertPool // that clients are told, to choose their certificate; nil from it: any
 	Protocols    []string              // ALPN names besides HTTP
 	CipherSuites []uint16              // of TLS 1.2; nil: all with forward secrecy and AEAD
+	Workers      bool                  // somebody accepts the connections of Workers
 	NoRedirect   bool                  // browsers that come without TLS get an error, like other clients
 	Logger       *slog.Logger
 }
@@ -43,7 +48,7 @@ type Options struct {
 type Port struct {
 	o      Options
 	inner  net.Listener
-	config *tls.Config
+	config *tls.Config       // nil without TLS
 	queues map[string]*queue // by protocol
 	stop   context.CancelFunc
 	work   sync.WaitGroup
@@ -54,9 +59,19 @@ type Port struct {
 
 // New begins to accept connections of l, which it owns from here on.
 func New(l net.Listener, o Options) *Port {
+	config := newConfig(o)
+	return start(l, o, config, config.NextProtos...)
+}
+
+// WithoutTLS is New for the TCP port of an unsecured node. It has the listeners Nodes and Workers.
+func WithoutTLS(l net.Listener, log *slog.Logger) *Port {
+	return start(l, Options{Workers: true, Logger: log}, nil, Nodes)
+}
+
+func start(l net.Listener, o Options, config *tls.Config, protocols ...string) *Port {
 	ctx, stop := context.WithCancel(context.Background())
-	p := &Port{o: o, inner: l, config: newConfig(o), queues: map[string]*queue{}, stop: stop}
-	for _, protocol := range p.config.NextProtos {
+	p := &Port{o: o, inner: l, config: config, queues: map[string]*queue{}, stop: stop}
+	for _, protocol := range slices.Concat(protocols, []string{Workers}) {
 		open, cancel := context.WithCancel(ctx)
 		p.queues[protocol] = &queue{addr: l.Addr(), conns: make(chan net.Conn), closed: open.Done(), close: cancel}
 	}
@@ -84,7 +99,8 @@ func newConfig(o Options) *tls.Config {
 	return c
 }
 
-// Listener yields the connections of HTTP, or of one of Options.Protocols, as *tls.Conn after their handshake. Closing it leaves the others open.
+// Listener yields the connections of a protocol after their handshake. Those of Options.Protocols are *tls.Conn, and the others have its method ConnectionState if
+// they have TLS. Closing it leaves the others open.
 func (p *Port) Listener(protocol string) net.Listener { return p.queues[protocol] }
 
 // Close closes the port and its listeners. Connections that were accepted stay open.
@@ -99,7 +115,7 @@ func (p *Port) accept(ctx context.Context) {
 	defer p.stop()
 	for {
 		conn, err := p.inner.Accept()
-		if errors.Is(err, net.ErrClosed) {
+		if errors.Is(err, net.ErrClosed) || err != nil && ctx.Err() != nil {
 			return
 		}
 		if err != nil {
@@ -135,7 +151,7 @@ func (p *Port) leave(conn net.Conn) {
 
 // serve tells whether somebody has taken conn.
 func (p *Port) serve(ctx context.Context, conn net.Conn) bool {
-	secured, err := p.handshake(ctx, conn)
+	ready, protocol, err := p.handshake(ctx, conn)
 	if err != nil {
 		level := slog.LevelDebug // port scans and health checks of load balancers
 		if _, known := errors.AsType[*mistake.Error](err); known {
@@ -145,49 +161,49 @@ func (p *Port) serve(ctx context.Context, conn net.Conn) bool {
 		p.o.Logger.Log(ctx, level, "handshake failed", "from", host, "err", err)
 		return false
 	}
-	q := p.queues[cmp.Or(secured.ConnectionState().NegotiatedProtocol, HTTP)]
+	q := p.queues[protocol]
 	select {
-	case q.conns <- secured:
+	case q.conns <- ready:
 		return true
 	case <-q.closed:
 		return false
 	}
 }
 
-func (p *Port) handshake(ctx context.Context, conn net.Conn) (*tls.Conn, error) {
+// handshake finds out which protocol conn speaks, and returns it as the listener of that one is to get it.
+func (p *Port) handshake(ctx context.Context, conn net.Conn) (ready net.Conn, protocol string, err error) {
 	defer p.leave(conn)
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	in := &peeked{Conn: conn, first: make([]byte, 1)}
-	if _, err := io.ReadFull(conn, in.first); err != nil {
-		return nil, err
-	}
-	if in.first[0] != recordHandshake {
-		return nil, p.answerPlain(in)
+	in, err := peek(conn)
+	switch {
+	case err != nil:
+		return nil, "", err
+	case p.o.Workers && in.isJSON():
+		return in, Workers, nil
+	case p.config == nil:
+		return in, Nodes, nil
+	case in.first[0] != recordHandshake:
+		return nil, "", p.answerPlain(in)
 	}
 	secured := tls.Server(in, p.config)
 	if err := secured.Handshake(); err != nil {
-		return nil, mistake.OfHandshake(err)
+		return nil, "", mistake.OfHandshake(err)
 	}
-	return secured, nil
-}
-
-// peeked is a connection whose first byte was read already.
-type peeked struct {
-	net.Conn
-	first []byte
-}
-
-func (c *peeked) Read(b []byte) (int, error) {
-	if len(c.first) == 0 {
-		return c.Conn.Read(b)
+	if named := secured.ConnectionState().NegotiatedProtocol; named != "" {
+		return secured, named, nil
 	}
-	n := copy(b, c.first)
-	c.first = c.first[n:]
-	return n, nil
+	if !p.o.Workers {
+		return secured, HTTP, nil
+	}
+	// A client that says nothing in time has opened a connection for later. HTTP has its own limit for that, and meets other errors again.
+	if in, err = peek(secured); err != nil {
+		return secured, HTTP, nil
+	}
+	if in.isJSON() {
+		return peekedTLS{in, secured}, Workers, nil
+	}
+	return peekedTLS{in, secured}, HTTP, nil
 }
-
-// NetConn returns the connection below, as tls.Conn does.
-func (c *peeked) NetConn() net.Conn { return c.Conn }
 
 // queue is the listener of one protocol.
 type queue struct {

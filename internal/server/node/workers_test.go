@@ -1,0 +1,186 @@
+package node_test
+
+import (
+	"cmp"
+	"crypto/tls"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+const (
+	workerHeader = `{"DatabaseName":"Shop","Operation":"Subscription","OperationVersion":40}`
+	ownerPath    = "/info/remote-task/tcp?database=Shop&remote-task=feed"
+)
+
+// tcpWorker speaks the protocol by hand.
+type tcpWorker struct {
+	net.Conn
+	t  *testing.T
+	in *json.Decoder
+}
+
+// dialWorker connects to the Url of a response of /info/tcp, and sends text. secured may be nil.
+func dialWorker(t *testing.T, info string, secured *tls.Config, text string) *tcpWorker {
+	t.Helper()
+	var told struct{ URL, Certificate string }
+	if err := json.Unmarshal([]byte(info), &told); err != nil {
+		t.Fatal(err)
+	}
+	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", strings.TrimPrefix(told.URL, "tcp://"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.Close() })
+	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // else a missing message hangs the test
+	w := &tcpWorker{Conn: conn, t: t}
+	if secured != nil {
+		secured.ServerName, secured.MaxVersion = "127.0.0.1", tls.VersionTLS12 // the official Go client insists on that version
+		secured.VerifyConnection = func(s tls.ConnectionState) error {
+			if base64.StdEncoding.EncodeToString(s.PeerCertificates[0].Raw) != told.Certificate {
+				t.Error("the node shows another certificate than it has told")
+			}
+			return nil
+		}
+		w.Conn = tls.Client(conn, secured)
+	}
+	w.in = json.NewDecoder(w)
+	_, _ = io.WriteString(w, text) // want notices
+	return w
+}
+
+func (w *tcpWorker) want(parts ...string) {
+	w.t.Helper()
+	for _, part := range parts {
+		var got json.RawMessage
+		if err := w.in.Decode(&got); err != nil {
+			w.t.Fatalf("%v, want a message with %s", err, part)
+		}
+		wantText(w.t, string(got), part)
+	}
+}
+
+func TestSecured_WorkersFollowTheRulesOfHTTP(t *testing.T) {
+	t.Parallel()
+	n := nodetest.Start(t, t.TempDir())
+	n.Want(n.Admin, http.StatusCreated, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
+	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"feed","Query":"from Users"}`)
+	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/docs?id=users/1", `{"@metadata":{"@collection":"Users"}}`)
+	info := n.Want(n.Admin, http.StatusOK, "GET", ownerPath, "")
+	wantText(t, info, `"tcp://`+strings.TrimPrefix(n.URL, "https://"))
+	user := func(database string, a access.Level) *cert.Pair {
+		return n.Register(nodetest.Stranger(t, time.Now().Add(-time.Minute)), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{database: a}})
+	}
+	const opening = workerHeader + `{"SubscriptionName":"feed"}`
+	refused := func(secured *tls.Config, code string) {
+		t.Helper()
+		w := dialWorker(t, info, secured, opening)
+		got, err := io.ReadAll(w)
+		if err != nil || strings.Count(string(got), "\n") != 1 {
+			t.Errorf("got %s, %v, want one message", got, err)
+		}
+		wantText(t, string(got), `{"Status":"AuthorizationFailed"`)
+		wantText(t, string(got), code)
+	}
+	refused(nil, "/subscriptions/stream")
+	wantText(t, n.Want(n.Admin, http.StatusOK, "GET", "/admin/audit", ""), `"Action":"TCP Subscription","Target":"database=Shop"`)
+	refused(n.TLS(nil), "worker-needs-certificate")
+	refused(n.TLS(nodetest.Stranger(t, time.Now().Add(-time.Minute))), "unregistered-certificate")
+	reader := user("Shop", access.Read)
+	refused(n.TLS(reader), "not-permitted")
+	refused(n.TLS(user("Blog", access.Admin)), "not-permitted")
+	n.Want(reader, http.StatusForbidden, "GET", ownerPath, "")
+
+	writer := user("Shop", access.ReadWrite)
+	w := dialWorker(t, info, n.TLS(writer), opening)
+	w.want(`"Ok"`, "Accepted", "users/1", "EndOfBatch")
+	if !testing.Short() { // rights are checked once a second
+		n.Register(writer, access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Shop": access.Read}})
+		w.want("lost its access")
+	}
+}
+
+// startPlain starts an unsecured node in memory, and returns a way to ask it under a host name.
+func startPlain(t *testing.T, withPort bool, settings ...string) (n *node.Node, ask func(host, method, path, body string) string) {
+	t.Helper()
+	cfg, _, err := config.Parse(append(settings, "--RunInMemory=true", "--Security.AllowedHosts=*"), nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), URL: "http://127.0.0.1:1", Listeners: []net.Listener{node.NewPipe()}}
+	if withPort {
+		o.ListenNodes = func(string) (net.Listener, string, error) {
+			l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+			if err != nil {
+				return nil, "", err
+			}
+			return l, cmp.Or(strings.TrimPrefix(cfg.PublicTCPURL, "tcp://"), l.Addr().String()), nil
+		}
+	}
+	if n, err = node.Start(o); err != nil {
+		t.Fatal(err)
+	}
+	ask = func(host, method, path, body string) string {
+		got := httptest.NewRecorder()
+		n.Handler().ServeHTTP(got, httptest.NewRequestWithContext(t.Context(), method, "http://"+host+path, strings.NewReader(body)))
+		return got.Body.String()
+	}
+	wantText(t, ask("localhost", "GET", ownerPath, ""), "DatabaseDoesNotExistException")
+	ask("localhost", "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
+	ask("localhost", "PUT", "/databases/Shop/subscriptions", `{"Name":"feed","Query":"from Users"}`)
+	return n, ask
+}
+
+func TestUnsecured_ServesWorkersOnThePortOfNodes(t *testing.T) {
+	t.Parallel()
+	n, ask := startPlain(t, true)
+	info := ask("localhost", "GET", ownerPath, "")
+	wantText(t, info, `"Url":"tcp://127.0.0.1:`)
+	wantText(t, ask("db.test:80", "GET", ownerPath, ""), `"Url":"tcp://db.test:`)
+
+	const opening = workerHeader + `{"SubscriptionName":"feed"}`
+	fromBrowser := fmt.Sprintf("POST / HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: %d\r\n\r\n%s", len(opening), opening)
+	if got, _ := io.ReadAll(dialWorker(t, info, nil, fromBrowser)); len(got) > 0 {
+		t.Errorf("a browser gets %q", got)
+	}
+	lost := dialWorker(t, info, nil, strings.Replace(opening, "Shop", "Blog", 1))
+	lost.want(`"Ok"`, "DatabaseDoesNotExistException")
+	lost.Close()
+
+	w := dialWorker(t, info, nil, opening)
+	w.want(`"Ok"`, "Accepted")
+	stopped := make(chan error)
+	go func() { stopped <- n.Stop() }()
+	w.want("shutting down")
+	if err := cmp.Or(w.Close(), <-stopped); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestUnsecured_TellsWorkersWhereToGo(t *testing.T) {
+	t.Parallel()
+	f := func(want string, withPort bool, settings ...string) {
+		t.Helper()
+		n, ask := startPlain(t, withPort, settings...)
+		wantText(t, ask("db.test", "GET", ownerPath, ""), want)
+		if err := n.Stop(); err != nil {
+			t.Error(err)
+		}
+	}
+	f(`"Url":"tcp://localhost:7"`, true, "--PublicServerUrl.Tcp=tcp://localhost:7")
+	f("use HTTP streaming", false) // as an embedded node
+}

@@ -1,0 +1,39 @@
+package tcpapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"testing"
+	"testing/iotest"
+)
+
+// The decoder finds the same objects as encoding/json, however they are cut into packets.
+func FuzzDecoder(f *testing.F) {
+	f.Add([]byte(headerOf(53_000) + "\r\n" + `{"SubscriptionName":"a}\"{\\"}{"Type":"Acknowledge"}`))
+	f.Add([]byte(` {"a":[{}]} [1]`))
+	f.Add([]byte(`{"a":"\`))
+	f.Add([]byte(`{]}{}`))
+	f.Fuzz(func(t *testing.T, input []byte) {
+		ours, theirs := newDecoder(iotest.OneByteReader(bytes.NewReader(input))), json.NewDecoder(bytes.NewReader(input))
+		for {
+			var got, want json.RawMessage
+			err := ours.decode(&got)
+			if len(ours.text) > messageBytesMax {
+				t.Fatalf("it holds %d bytes", len(ours.text))
+			}
+			if theirs.Decode(&want) != nil || want[0] != '{' || len(want) > messageBytesMax {
+				if err == nil {
+					t.Fatalf("got %q, want an error", got)
+				}
+				return
+			}
+			if err != nil || !bytes.Equal(got, want) {
+				t.Fatalf("got %q, %v, want %q", got, err, want)
+			}
+			var h header
+			if newDecoder(bytes.NewReader(got)).decode(&h) == nil && replyTo(h).Version > max(h.OperationVersion, versionNone) {
+				t.Fatalf("%+v is offered a newer version", h)
+			}
+		}
+	})
+}

@@ -1,0 +1,134 @@
+package tcpapi
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+var errStalled = errors.New("the worker has stopped reading")
+
+// buffers are shared, so that an idle worker has none.
+var buffers = sync.Pool{New: func() any { return new(make([]byte, 0, writeBytes)) }}
+
+// encoder writes the messages of the server. Its methods may be called by any number of goroutines.
+type encoder struct {
+	conn  net.Conn
+	stall time.Duration // how long one write may take
+
+	mu  sync.Mutex // held while a message or a batch is written; guards what follows
+	buf []byte
+	err error // after it, a message may be cut off, and nothing more is written
+}
+
+// send writes one message.
+func (e *encoder) send(m any) error { return e.sendUnless(nil, m) }
+
+// sendUnless is send, except right after a batch that has set unacknowledged.
+func (e *encoder) sendUnless(unacknowledged *atomic.Bool, m any) error {
+	text, err := json.Marshal(m)
+	if err != nil {
+		panic("BUG: a message is no JSON: " + err.Error())
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if unacknowledged == nil || !unacknowledged.Load() {
+		e.write(append(text, '\n'))
+	}
+	return e.err
+}
+
+func (e *encoder) failed() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.err != nil
+}
+
+// heartbeat writes a line end, unless something else is on its way.
+func (e *encoder) heartbeat() error {
+	if !e.mu.TryLock() {
+		return nil
+	}
+	defer e.mu.Unlock()
+	e.write([]byte("\r\n"))
+	return e.err
+}
+
+// sendBatch writes the messages of a batch that a version knows, and sets unacknowledged before.
+func (e *encoder) sendBatch(b *subscription.Batch, version int, unacknowledged *atomic.Bool) error {
+	buf := buffers.Get().(*[]byte)
+	defer buffers.Put(buf)
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	unacknowledged.Store(true)
+	e.buf = *buf
+	for i := range b.Items {
+		e.add(`{"Type":"Data","Data":`, b.Items[i].Data)
+		if why := b.Items[i].Exception; why != "" {
+			e.add(`,"Exception":`, jsondoc.AppendString(nil, why))
+		}
+		e.add("}\n", nil)
+	}
+	if version >= versionIncludes && hasMembers(b.Includes) {
+		e.add(`{"Type":"Includes","Includes":`, b.Includes)
+		e.add("}\n", nil)
+	}
+	if version >= versionCounters && hasMembers(b.CounterIncludes) {
+		e.add(`{"Type":"CounterIncludes","CounterIncludes":`, b.CounterIncludes)
+		if len(b.IncludedCounterNames) > 0 {
+			e.add(`,"IncludedCounterNames":`, b.IncludedCounterNames)
+		}
+		e.add("}\n", nil)
+	}
+	if version >= versionTimeSeries && hasMembers(b.TimeSeriesIncludes) {
+		e.add(`{"Type":"TimeSeriesIncludes","TimeSeriesIncludes":`, b.TimeSeriesIncludes)
+		e.add("}\n", nil)
+	}
+	e.add(`{"Type":"EndOfBatch"}`+"\n", nil)
+	e.write(e.buf)
+	e.buf = nil
+	return e.err
+}
+
+// hasMembers keeps empty includes back, which applications would count.
+func hasMembers(object []byte) bool { return len(object) > len("{}") }
+
+// add appends a text and a value to the buffer, and writes that whenever it is full.
+func (e *encoder) add(text string, value []byte) {
+	if len(e.buf)+len(text) > cap(e.buf) {
+		e.flush()
+	}
+	e.buf = append(e.buf, text...)
+	for len(value) > 0 && e.err == nil {
+		n := min(len(value), cap(e.buf)-len(e.buf))
+		if e.buf, value = append(e.buf, value[:n]...), value[n:]; len(value) > 0 {
+			e.flush()
+		}
+	}
+}
+
+func (e *encoder) flush() {
+	e.write(e.buf)
+	e.buf = e.buf[:0]
+}
+
+func (e *encoder) write(b []byte) {
+	if e.err != nil {
+		return
+	}
+	_ = e.conn.SetWriteDeadline(time.Now().Add(e.stall)) // the write tells if it is broken
+	switch _, err := e.conn.Write(b); {
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		e.err = fmt.Errorf("%w for %v (Http.StalledClientTimeoutInSec)", errStalled, e.stall)
+	case err != nil:
+		e.err = fmt.Errorf("%w: %w", errGone, err)
+	}
+}

@@ -1,0 +1,83 @@
+package tcpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// The versions of the protocol, by what each has added.
+const (
+	versionBase        = 40
+	versionIncludes    = 41_400
+	versionCounters    = 50_000
+	versionTimeSeries  = 51_000
+	versionCompression = 53_000
+	versionNone        = -1
+)
+
+// versions has the newest first.
+var versions = []int{versionCompression, versionTimeSeries, versionCounters, versionIncludes, versionBase}
+
+// headerReply always declines compression.
+type headerReply struct {
+	Status           string
+	Message          *string
+	Version          int
+	LicensedFeatures struct{ DataCompression bool }
+}
+
+// errToldAlready ends a connection to which there is nothing more to say.
+var errToldAlready = errors.New("the handshake has failed")
+
+// negotiate agrees on a version with a client that may use its database, and returns its last header. Until done is called, the session ends when it may not any more.
+func (s *session) negotiate(ctx context.Context) (h header, done func(), err error) {
+	for range versions { // a client goes down by at least one each time
+		h = header{}
+		if err := s.read(&h); err != nil {
+			if _, invalid := errors.AsType[*protocolError](err); invalid {
+				return h, nil, s.refuse("TcpVersionMismatch", err.Error())
+			}
+			return h, nil, err
+		}
+		if h.Operation == "Drop" {
+			break
+		}
+		if done, err = s.server.node.permit(ctx, s.conn, h.DatabaseName, s.revoke); err != nil {
+			return h, nil, s.refuse("AuthorizationFailed", err.Error())
+		}
+		reply := replyTo(h)
+		if err = s.out.send(reply); err == nil && reply.Status == "Ok" {
+			return h, done, nil
+		}
+		if done(); err != nil {
+			return h, nil, err
+		}
+		if reply.Version == versionNone {
+			break
+		}
+	}
+	return h, nil, errToldAlready
+}
+
+func (s *session) refuse(status, why string) error {
+	return errors.Join(errToldAlready, s.out.send(headerReply{Status: status, Message: &why, Version: versionNone}))
+}
+
+// replyTo accepts the version of a header, or offers the newest one below it.
+func replyTo(h header) headerReply {
+	mismatch := func(offer int, why string) headerReply {
+		return headerReply{Status: "TcpVersionMismatch", Message: &why, Version: offer}
+	}
+	i := slices.IndexFunc(versions, func(v int) bool { return v <= h.OperationVersion })
+	switch {
+	case h.Operation != "Subscription":
+		return mismatch(versionNone, fmt.Sprintf("the operation %.40q is not supported: clients use this port for subscriptions only", h.Operation))
+	case i < 0:
+		return mismatch(versionNone, fmt.Sprintf("version %d is not supported: the oldest is %d", h.OperationVersion, versionBase))
+	case versions[i] != h.OperationVersion:
+		return mismatch(versions[i], fmt.Sprintf("version %d is not supported: use %d", h.OperationVersion, versions[i]))
+	}
+	return headerReply{Status: "Ok", Version: h.OperationVersion}
+}

@@ -1,0 +1,292 @@
+package tcpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/silence"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// Why a session ends, if its subscription does not end it.
+var (
+	errGone     = errors.New("the worker has disconnected")
+	errSilent   = errors.New("the host of the worker does not respond")
+	errSlow     = errors.New("the handshake has taken too long")
+	errCrowded  = errors.New("too many handshakes are in progress")
+	errStopping = errors.New("the server is shutting down")
+	errRevoked  = errors.New("the client certificate has lost its access to the database")
+)
+
+// session is one connection.
+type session struct {
+	server *Server
+	conn   net.Conn
+	socket net.Conn // below TLS: closing it never waits
+	in     *decoder
+	out    *encoder
+	end    context.CancelCauseFunc // the socket stays open for closeTimeout after it
+	work   sync.WaitGroup
+
+	database, name string // for the log
+
+	unacknowledged atomic.Bool   // a batch is out
+	acks           chan struct{} // capacity 1: only the first acknowledgment of a batch is sent
+	drained        chan struct{} // closed when there is nothing more to read; nil until listen runs
+}
+
+func newSession(s *Server, conn net.Conn, end context.CancelCauseFunc) *session {
+	socket := conn
+	for {
+		outer, ok := socket.(interface{ NetConn() net.Conn })
+		if !ok {
+			break
+		}
+		socket = outer.NetConn()
+	}
+	return &session{server: s, conn: conn, socket: socket, in: newDecoder(conn), out: &encoder{conn: conn, stall: s.stall}, end: end, acks: make(chan struct{}, 1)}
+}
+
+// abort ends the session and breaks its connection. It does not wait.
+func (s *session) abort(why error) {
+	s.end(why)
+	_ = s.socket.Close() // it may be closed already
+}
+
+func (s *session) revoke() { s.end(errRevoked) }
+
+// run is the whole life of a connection. ctx ends with s.end.
+func (s *session) run(ctx context.Context) {
+	open, closed := context.WithCancel(context.WithoutCancel(ctx))
+	s.work.Go(func() { s.watch(ctx, open, closed) })
+	err := s.serve(ctx, open)
+	if ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, errGone)) {
+		err = context.Cause(ctx)
+	}
+	s.end(err)
+	level := slog.LevelDebug
+	if errors.Is(err, errSilent) || errors.Is(err, errStalled) {
+		level = slog.LevelWarn
+	} else if isDefect(err) {
+		level = slog.LevelError
+	}
+	s.server.log.Log(open, level, "a worker's connection has ended", "db", s.database, "subscription", s.name, "from", s.conn.RemoteAddr().String(), "err", err)
+	s.sayWhy(err)
+	closed()
+	s.work.Wait()
+}
+
+// watch closes the socket when open ends, which is closeTimeout after ctx at the latest, and when the host of the worker is gone.
+func (s *session) watch(ctx, open context.Context, closed func()) {
+	defer s.abort(errGone)
+	defer closed()
+	tick := time.NewTicker(heartbeatEvery)
+	defer tick.Stop()
+	for ctx.Err() == nil {
+		select {
+		case <-tick.C:
+			if silence.Is(s.socket) {
+				s.abort(errSilent)
+			}
+		case <-ctx.Done():
+		}
+	}
+	select {
+	case <-time.After(closeTimeout):
+	case <-open.Done():
+	}
+}
+
+// serve returns why the connection is to end. open outlasts ctx for a moment, so that an acknowledgment counts although the worker has left right after it.
+func (s *session) serve(ctx, open context.Context) (err error) {
+	defer func() {
+		if v := recover(); v != nil { // as net/http does: a defect ends one connection, not the node
+			s.server.log.Error("panic while serving a worker", "panic", v, "stack", string(debug.Stack()))
+			err = fmt.Errorf("internal server error: %v", v)
+		}
+	}()
+	patience := time.AfterFunc(handshakeTimeout, func() { s.abort(errSlow) })
+	defer patience.Stop()
+	h, done, err := s.negotiate(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+	var o workerOptions
+	if err := s.read(&o); err != nil {
+		return err
+	}
+	patience.Stop()
+	s.server.admit(s)
+	s.database, s.name, s.drained = h.DatabaseName, o.SubscriptionName, make(chan struct{})
+	s.work.Go(s.listen)
+	s.work.Go(func() { s.beat(ctx) })
+	w, err := s.connect(ctx, o)
+	if err != nil {
+		return err
+	}
+	err = s.deliver(ctx, open, w, h.OperationVersion)
+	s.awaitHandler(ctx)
+	return err
+}
+
+func (s *session) connect(ctx context.Context, o workerOptions) (worker, error) {
+	options := subscription.WorkerOptions{
+		ID: o.WorkerID, Strategy: subscription.Strategy(o.Strategy), MaxDocs: o.MaxDocsPerBatch, CloseWhenNoDocsLeft: o.CloseWhenNoDocsLeft,
+		Protocol: "TCP", Address: s.conn.RemoteAddr().String(),
+	}
+	began := time.Now()
+	w, err := s.server.node.connect(ctx, s.database, s.name, options)
+	if _, inUse := errors.AsType[*subscription.InUseError](err); inUse {
+		select {
+		case <-time.After(inUseGrace):
+			w, err = s.server.node.connect(ctx, s.database, s.name, options)
+		case <-ctx.Done():
+		}
+	}
+	if err != nil {
+		return nil, &waitedError{error: err, waited: time.Since(began)}
+	}
+	return w, nil
+}
+
+// deliver sends batches until the worker or its subscription ends, and closes w.
+func (s *session) deliver(ctx, open context.Context, w worker, version int) error {
+	defer w.Close()
+	if err := s.out.send(message{Type: "ConnectionStatus", Status: "Accepted"}); err != nil {
+		return err
+	}
+	for ctx.Err() == nil {
+		b, err := w.Next(ctx)
+		if err != nil {
+			return err
+		}
+		if err = s.out.sendBatch(b, version, &s.unacknowledged); err == nil {
+			err = s.awaitAck(ctx, w)
+		}
+		if err != nil {
+			if why := context.Cause(ctx); errors.Is(why, errStopping) || errors.Is(why, errRevoked) {
+				w.Release(b.ID) // Close would count it as a failed delivery
+			}
+			return err
+		}
+		if err := w.Ack(open, b.ID, nil); err != nil {
+			return cmp.Or(w.Err(), err) // a worker that was replaced must hear that, not only that its batch has expired
+		}
+		if err := s.out.send(message{Type: "Confirm"}); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (s *session) awaitAck(ctx context.Context, w worker) error {
+	select {
+	case <-s.acks:
+		return nil
+	case <-w.Done():
+		return w.Err()
+	case <-ctx.Done():
+	}
+	if errors.Is(context.Cause(ctx), errStopping) {
+		select {
+		case <-s.acks:
+			return nil
+		case <-s.drained:
+		case <-time.After(stopGrace):
+		}
+	}
+	if len(s.acks) > 0 && !errors.Is(context.Cause(ctx), errRevoked) { // it came right before the end
+		<-s.acks
+		return nil
+	}
+	return ctx.Err()
+}
+
+// awaitHandler holds back the end of the connection while the worker handles a batch. The Node.js client cannot react before that anyway, and an end that comes earlier
+// is an unhandled rejection there, which ends its process.
+func (s *session) awaitHandler(ctx context.Context) {
+	if !s.unacknowledged.Load() || s.out.failed() {
+		return
+	}
+	select {
+	case <-s.acks:
+	case <-ctx.Done():
+	case <-time.After(handlerTimeout):
+	}
+}
+
+// read decodes the next message. What is wrong with the connection is errGone.
+func (s *session) read(v any) error {
+	err := s.in.decode(v)
+	if _, invalid := errors.AsType[*protocolError](err); err == nil || invalid {
+		return err
+	}
+	return fmt.Errorf("%w: %w", errGone, err)
+}
+
+// listen reads what the worker sends after its options.
+func (s *session) listen() {
+	defer close(s.drained)
+	var err error
+	for err == nil {
+		var m workerMessage
+		switch err = s.read(&m); {
+		case err != nil, m.Type == "None":
+		case m.Type == "DisposedNotification":
+			err = errGone
+		case m.Type != "Acknowledge":
+			err = &protocolError{fmt.Sprintf("Type is %.40q: expected Acknowledge", m.Type)}
+		case s.unacknowledged.CompareAndSwap(true, false):
+			s.acks <- struct{}{}
+		default: // of a batch that the client has taken for empty
+			err = s.out.sendUnless(&s.unacknowledged, message{Type: "Confirm"})
+		}
+	}
+	s.end(err)
+	s.drain()
+}
+
+func (s *session) drain() { _, _ = io.Copy(io.Discard, s.in.in) } // it ends with the connection
+
+func (s *session) beat(ctx context.Context) {
+	tick := time.NewTicker(heartbeatEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			if err := s.out.heartbeat(); err != nil {
+				s.end(err)
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// sayWhy sends the last message, and waits until the client closes. Closing with unread data would reset the connection, and the message might be lost.
+func (s *session) sayWhy(why error) {
+	if m, ok := lastMessage(why, s.server.node.NodeTag()); ok && s.out.send(m) != nil || s.out.failed() {
+		return
+	}
+	for _, conn := range []net.Conn{s.conn, s.socket} {
+		if half, ok := conn.(interface{ CloseWrite() error }); ok {
+			_ = half.CloseWrite() // then the client notices the end later
+			break
+		}
+	}
+	if s.drained == nil {
+		s.drain()
+		return
+	}
+	<-s.drained
+}

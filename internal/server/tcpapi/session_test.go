@@ -1,0 +1,380 @@
+package tcpapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+const testStall = time.Minute
+
+// stage is a node with one worker, whose batches and end a test decides.
+type stage struct {
+	t      *testing.T
+	server *Server
+
+	batches          chan *subscription.Batch
+	acked            chan string
+	ended            chan struct{}
+	why              error // set before ended is closed
+	closed, released atomic.Bool
+
+	mu       sync.Mutex
+	refusals []error // of the next connections
+	options  subscription.WorkerOptions
+	revoke   func()
+}
+
+func newStage(t *testing.T, refusals ...error) *stage {
+	t.Helper()
+	s := &stage{t: t, batches: make(chan *subscription.Batch, 1), acked: make(chan string, 10), ended: make(chan struct{}), refusals: refusals}
+	s.server = newServer(s, testStall, slog.New(slog.DiscardHandler))
+	t.Cleanup(s.server.Close)
+	return s
+}
+
+func (s *stage) NodeTag() string { return "A" }
+
+func (s *stage) permit(_ context.Context, _ net.Conn, database string, revoke func()) (func(), error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.revoke = revoke; database == "Secret" {
+		return nil, errors.New("no access")
+	}
+	return func() {}, nil
+}
+
+func (s *stage) connect(_ context.Context, _, _ string, o subscription.WorkerOptions) (_ worker, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.options = o; len(s.refusals) > 0 {
+		err, s.refusals = s.refusals[0], s.refusals[1:]
+	}
+	return s, err
+}
+
+func (s *stage) Next(ctx context.Context) (*subscription.Batch, error) {
+	select {
+	case b := <-s.batches:
+		return b, nil
+	case <-s.ended:
+		return nil, s.why
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func (s *stage) Ack(ctx context.Context, id string, _ []subscription.Failure) error {
+	err := ctx.Err()
+	if err == nil {
+		s.acked <- id
+	}
+	return err
+}
+
+func (s *stage) Done() <-chan struct{} { return s.ended }
+func (s *stage) Err() error            { return s.why }
+func (s *stage) Release(string)        { s.released.Store(true) }
+func (s *stage) Close()                { s.closed.Store(true) }
+
+func (s *stage) end(why error) {
+	s.why = why
+	close(s.ended)
+}
+
+func (s *stage) wantClosed(want bool) {
+	s.t.Helper()
+	if synctest.Wait(); s.closed.Load() != want {
+		s.t.Fatalf("the worker is closed: %t, want %t", !want, want)
+	}
+}
+
+type client struct {
+	net.Conn
+	t  *testing.T
+	in *json.Decoder
+}
+
+func (s *stage) dial() *client {
+	ours, theirs := net.Pipe()
+	s.server.start(theirs)
+	return &client{Conn: ours, t: s.t, in: json.NewDecoder(ours)}
+}
+
+func headerOf(version int) string {
+	return fmt.Sprintf(`{"DatabaseName":"Shop","Operation":"Subscription","SourceNodeTag":null,"OperationVersion":%d,"AuthorizeInfo":null,"LicensedFeatures":{"dataCompression":true}}`, version)
+}
+
+// open sends the header and the options.
+func (s *stage) open(version int) *client {
+	s.t.Helper()
+	c := s.dial()
+	c.say(headerOf(version))
+	c.want(fmt.Sprintf(`{"Status":"Ok","Message":null,"Version":%d,"LicensedFeatures":{"DataCompression":false}}`, version))
+	c.say(`{"SubscriptionName":"feed","TimeToWaitBeforeConnectionRetry":"00:00:05.0000000","Strategy":"TakeOver","MaxDocsPerBatch":7,"CloseWhenNoDocsLeft":true,"WorkerId":"w1"}` + "\n")
+	return c
+}
+
+// busy returns a client that has read a batch.
+func (s *stage) busy() *client {
+	s.t.Helper()
+	c := s.open(versionBase)
+	s.batches <- &subscription.Batch{ID: "1", Items: []subscription.Item{{Data: []byte(`{}`)}}}
+	c.want("Accepted", `"Data"`, "EndOfBatch")
+	return c
+}
+
+func (c *client) say(text string) {
+	c.t.Helper()
+	if _, err := io.WriteString(c, text); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *client) ack() {
+	c.t.Helper()
+	c.say(`{"ChangeVector":"A:9-kR0","Type":"Acknowledge"}`)
+}
+
+// want reads a message for each part, which it must contain.
+func (c *client) want(parts ...string) (last string) {
+	c.t.Helper()
+	for _, part := range parts {
+		var got json.RawMessage
+		if err := c.in.Decode(&got); err != nil || !strings.Contains(string(got), part) {
+			c.t.Fatalf("got %.300s, %v, want a message with %.300s", got, err, part)
+		}
+		last = string(got)
+	}
+	return last
+}
+
+func (c *client) wantEnd() {
+	c.t.Helper()
+	var got json.RawMessage
+	if err := c.in.Decode(&got); !errors.Is(err, io.EOF) {
+		c.t.Fatalf("got %s, %v, want the end", got, err)
+	}
+}
+
+// each runs a case in virtual time.
+func each(t *testing.T, name string, run func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { synctest.Test(t, run) })
+}
+
+func TestSession_SendsWhatAVersionKnows(t *testing.T) {
+	extras := []string{
+		`{"Type":"Includes","Includes":{"a/1":null}}`,
+		`{"Type":"CounterIncludes","CounterIncludes":{"u/1":[null]},"IncludedCounterNames":{"u/1":["likes"]}}`,
+		`{"Type":"TimeSeriesIncludes","TimeSeriesIncludes":{"u/1":{}}}`,
+	}
+	large := `{"Text":"` + strings.Repeat("0123456789", writeBytes/4) + `"}`
+	for version, known := range map[int]int{40: 0, 41_400: 1, 50_000: 2, 51_000: 3, 53_000: 3} {
+		each(t, fmt.Sprint(version), func(t *testing.T) {
+			s := newStage(t)
+			c := s.open(version)
+			c.want(`{"Type":"ConnectionStatus","Status":"Accepted"}`)
+			if want := (subscription.WorkerOptions{ID: "w1", Strategy: "TakeOver", MaxDocs: 7, CloseWhenNoDocsLeft: true, Protocol: "TCP", Address: "pipe"}); s.options != want {
+				t.Errorf("got %+v, want %+v", s.options, want)
+			}
+			s.batches <- &subscription.Batch{
+				ID: "1", Items: []subscription.Item{{Data: []byte(`{"N":1}`)}, {Data: []byte(`{}`), Exception: `"boom"`}},
+				Includes: []byte(`{"a/1":null}`), CounterIncludes: []byte(`{"u/1":[null]}`), IncludedCounterNames: []byte(`{"u/1":["likes"]}`), TimeSeriesIncludes: []byte(`{"u/1":{}}`),
+			}
+			c.want(`{"Type":"Data","Data":{"N":1}}`, `{"Type":"Data","Data":{},"Exception":"\"boom\""}`)
+			c.want(extras[:known]...)
+			c.want(`{"Type":"EndOfBatch"}`)
+			s.batches <- &subscription.Batch{ID: "2", Items: []subscription.Item{{Data: []byte(large)}}, Includes: []byte(`{}`)}
+			c.ack()
+			c.want(`{"Type":"Confirm"}`, `{"Type":"Data","Data":`+large+`}`, "EndOfBatch")
+			if got := <-s.acked; got != "1" || len(s.acked) > 0 {
+				t.Errorf("acknowledged %q and %d more, want only the first batch", got, len(s.acked))
+			}
+		})
+	}
+}
+
+func TestSession_Negotiates(t *testing.T) {
+	f := func(name, sent, want string) {
+		each(t, name, func(t *testing.T) {
+			c := newStage(t).dial()
+			go func() { _, _ = io.WriteString(c, sent) }()
+			if want != "" {
+				c.want(want)
+			}
+			c.wantEnd()
+		})
+	}
+	f("too old", headerOf(39), `the oldest is 40","Version":-1`)
+	f("replication", `{"Operation":"Replication","OperationVersion":53000}`, `"Version":-1`)
+	f("drop", `{"Operation":"Drop"}`, "")
+	f("no access", strings.Replace(headerOf(53_000), "Shop", "Secret", 1), `{"Status":"AuthorizationFailed","Message":"no access"`)
+	f("syntax", `{"Operation" 1}`, "invalid JSON at byte 14")
+	f("type", `{"OperationVersion":"40"}`, "OperationVersion must be of type int")
+	f("too long", `{"Info":"`+strings.Repeat("x", messageBytesMax)+`"}`, "longer than 65536 bytes")
+	f("cut off", `{"Operation":`, "")
+
+	each(t, "newer", func(t *testing.T) {
+		c := newStage(t).dial()
+		c.say(headerOf(62_000))
+		c.want(`use 53000","Version":53000`)
+		c.say(headerOf(52_000))
+		c.want(`{"Status":"TcpVersionMismatch","Message":"version 52000 is not supported: use 51000","Version":51000`)
+		c.say(headerOf(51_000))
+		c.want(`"Ok"`)
+	})
+}
+
+func TestSession_TellsWhyItEnds(t *testing.T) {
+	f := func(why error, parts ...string) {
+		check := func(c *client) {
+			got := c.want("")
+			for _, part := range parts {
+				if !strings.Contains(got, part) {
+					c.t.Errorf("got %s, want %s in it", got, part)
+				}
+			}
+			c.wantEnd()
+		}
+		each(t, fmt.Sprintf("%T at first", why), func(t *testing.T) { check(newStage(t, why, why).open(versionBase)) })
+		each(t, fmt.Sprintf("%T later", why), func(t *testing.T) {
+			s := newStage(t)
+			c := s.open(versionBase)
+			c.want("Accepted")
+			s.end(why)
+			check(c)
+			s.wantClosed(true)
+		})
+	}
+	f(&subscription.InUseError{}, `"Status":"InUse"`)
+	f(&subscription.MissingError{}, `"Status":"NotFound"`)
+	f(&subscription.InvalidError{}, `"Status":"Invalid"`)
+	f(&subscription.BatchExpiredError{}, `"Status":"ConcurrencyReconnect"`)
+	f(&subscription.ClosedError{Reason: "dropped"}, `"Status":"Closed"`, `"Data":{"CanReconnect":false}`, "dropped")
+	f(&subscription.ClosedError{CanReconnect: true}, `"Status":"Closed"`, `"Data":{"CanReconnect":true}`)
+	f(&subscription.ElsewhereError{Tag: "B"}, `"Status":"Redirect"`, `"RedirectedTag":"B"`, `"redirectedTag":"B"`, `"CurrentTag":"A"`, `"currentTag":"A"`, "InTicks")
+	f(&subscription.ElsewhereError{}, `"RedirectedTag":null`, `"redirectedTag":null`)
+	f(&state.DatabaseMissingError{Name: "Shop"}, `"Type":"Error"`, "DatabaseDoesNotExistException")
+	f(errors.New("disk"), `"Type":"Error"`, "disk")
+}
+
+func TestSession_Ends(t *testing.T) {
+	each(t, "an acknowledgment right before the end counts", func(t *testing.T) {
+		for range 20 { // select chooses at random
+			s := newStage(t)
+			c := s.busy()
+			c.ack()
+			c.Close()
+			if s.wantClosed(true); len(s.acked) != 1 {
+				t.Fatal("it is lost")
+			}
+		}
+	})
+	each(t, "the reason waits for the handler, the subscription does not", func(t *testing.T) {
+		s := newStage(t)
+		c := s.busy()
+		s.end(&subscription.ClosedError{CanReconnect: true})
+		s.wantClosed(true)
+		began := time.Now()
+		time.AfterFunc(time.Minute, c.ack)
+		if c.want("Closed"); time.Since(began) != time.Minute || len(s.acked) > 0 {
+			t.Errorf("told after %v, with %d acknowledgments", time.Since(began), len(s.acked))
+		}
+	})
+	each(t, "a worker that stops reading", func(t *testing.T) {
+		s := newStage(t)
+		s.open(versionBase).want("Accepted")
+		s.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`{}`)}}}
+		<-time.After(testStall - time.Second)
+		s.wantClosed(false)
+		<-time.After(time.Second)
+		s.wantClosed(true)
+	})
+	each(t, "a lost permission", func(t *testing.T) {
+		s := newStage(t)
+		c := s.busy()
+		s.revoke()
+		c.want("lost its access")
+		s.wantClosed(true)
+	})
+	each(t, "an unknown message", func(t *testing.T) {
+		c := newStage(t).busy()
+		c.say(`{"Type":"None"} {"Type":"Hello"}`)
+		c.want("expected Acknowledge")
+		c.wantEnd()
+	})
+	each(t, "a shutdown takes a last acknowledgment", func(t *testing.T) {
+		s := newStage(t)
+		c := s.busy()
+		go s.server.Shutdown()
+		<-time.After(stopGrace / 2)
+		c.ack()
+		c.want("Confirm", `"Redirect"`)
+		s.dial().wantEnd()
+	})
+	each(t, "a shutdown does not wait for a worker that hangs", func(t *testing.T) {
+		s := newStage(t)
+		s.busy()
+		s.dial()
+		began := time.Now()
+		if s.server.Shutdown(); time.Since(began) > closeTimeout {
+			t.Errorf("took %v", time.Since(began))
+		}
+		if s.wantClosed(true); !s.released.Load() {
+			t.Error("the batch counts as failed")
+		}
+	})
+}
+
+func TestSession_WaitsAMomentForTheLastWorker(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) { newStage(t, &subscription.InUseError{}).open(versionBase).want("Accepted") })
+}
+
+func TestSession_StaysOpenWhileIdle(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		c := s.open(versionBase)
+		c.want("Accepted")
+		began, beats := time.Now(), make([]byte, 2*30)
+		if _, err := io.ReadFull(c, beats); err != nil || string(beats) != strings.Repeat("\r\n", 30) || time.Since(began) != 30*time.Second {
+			t.Fatalf("got %q, %v after %v", beats, err, time.Since(began))
+		}
+		c.say(`{"Type":"Acknowledge"}`)
+		if c.want("Confirm"); len(s.acked) > 0 {
+			t.Error("an acknowledgment without a batch has counted")
+		}
+	})
+}
+
+func TestServer_BoundsHandshakes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		working, began := s.busy(), time.Now()
+		oldest, second := s.dial(), s.dial()
+		for range handshakesMax - 1 {
+			s.dial()
+		}
+		if oldest.wantEnd(); time.Since(began) != 0 {
+			t.Errorf("the oldest has stayed for %v", time.Since(began))
+		}
+		if second.wantEnd(); time.Since(began) != handshakeTimeout {
+			t.Errorf("the second has stayed for %v", time.Since(began))
+		}
+		working.ack()
+		working.want("Confirm")
+	})
+}

@@ -1,0 +1,66 @@
+package tcpapi
+
+import (
+	"encoding/json"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// connectBySocket returns an accepted worker on a loopback socket.
+func connectBySocket(t *testing.T) (*stage, *client) {
+	t.Helper()
+	s := newStage(t)
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	go s.server.Serve(l)
+	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.Close() })
+	c := &client{Conn: conn, t: t, in: json.NewDecoder(conn)}
+	c.say(headerOf(versionBase) + "{}")
+	c.want("Ok", "Accepted")
+	return s, c
+}
+
+func TestSession_TellsAVanishedHostFromABusyOne(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits for the kernel")
+	}
+	busy, reading := connectBySocket(t)
+	busy.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`"` + strings.Repeat("x", 32<<20) + `"`)}}} // more than the buffers of both sides
+
+	vanished, c := connectBySocket(t)
+	raw, err := c.Conn.(*net.TCPConn).SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dropAll := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}} // the test's own socket sees no more packets, and so answers none
+	if failed := raw.Control(func(fd uintptr) {
+		err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &dropAll)
+	}); failed != nil || err != nil {
+		t.Skip("no socket filters:", failed, err)
+	}
+	began := time.Now()
+	for tick := time.Tick(10 * time.Millisecond); !vanished.closed.Load(); <-tick {
+		if time.Since(began) > testStall/2 {
+			t.Fatal("the vanished host is not noticed")
+		}
+	}
+	t.Log("noticed after", time.Since(began))
+
+	<-time.After(2 * heartbeatEvery)
+	reading.want(`"Data"`, "EndOfBatch")
+	reading.ack()
+	reading.want("Confirm")
+}

@@ -1,0 +1,159 @@
+// What the query and the starting point of a subscription make a worker see.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { forEachClient, Order, save, User } from "./clients.mjs";
+import { users, Worker } from "./workers.mjs";
+
+forEachClient((client, fresh) => {
+  // drain returns a worker that has handled all that a new subscription has.
+  const drain = async (t, store, definition, options) => {
+    const worker = new Worker(t, store, await store.subscriptions.create(definition), { closeWhenNoDocsLeft: true, ...options });
+    if (await worker.ends() !== "SubscriptionClosedException") throw worker.error;
+    assert.deepEqual(worker.retries, []);
+    return worker;
+  };
+  const fields = ({ rawResult: { "@metadata": _, id, ...rest } }) => rest;
+
+  test("filters in RQL and in JavaScript", async (t) => {
+    const store = await fresh(t);
+    await save(store, {
+      "users/1": new User({ name: "Ada", age: 36, address: { city: "London" }, tags: ["a", "b"] }),
+      "users/2": new User({ name: "Alan", age: 12, address: { city: "Bath" }, tags: [] }),
+      "users/3": new User({ name: "Eve", age: 50, address: { city: "London" }, tags: ["c"] }),
+      "orders/1": new Order({ name: "Ada" }),
+    });
+    for (const [query, want] of [
+      ["from 'users' as doc", "1 2 3"],
+      ["from Users where age < 31", "2"],
+      ["from Users where address.city = 'London' and name in ('Eve', 'Alan')", "3"],
+      ["from Users where missing = 1", ""],
+      ["from Users as u where u.name.startsWith('A') && u.age >= 18", "1"],
+      ["from Users as u where u.address.city.toLowerCase().includes('ba')", "2"],
+      ["from Users as u where id(u) == 'users/3'", "3"],
+      ["declare function many(d, least = 2) {\n  const n = d.tags.length;\n  return n >= least;\n}\nfrom Users as d where many(d)", "1"],
+      ["from @all_docs where name = 'Ada'", "1 orders/1"],
+    ]) {
+      assert.equal((await drain(t, store, { query })).ids.join(" ").replaceAll("users/", ""), want, query);
+    }
+    for (const query of ["from Users order by age", "from index 'Users'", "from Users where", "from Users limit 3"]) {
+      await assert.rejects(store.subscriptions.create({ query }), query);
+    }
+  });
+
+  test("projections, and a script that throws for one document", async (t) => {
+    const store = await fresh(t);
+    await save(store, users(1, 4));
+    const plain = await drain(t, store, { query: "from Users as u where u.age == 1 select { years: u.age, key: id(u) }" });
+    assert.deepEqual(plain.items.map(fields), [{ years: 1, key: "users/1" }]);
+    assert.ok(plain.items[0].projection);
+
+    const query = `declare function view(d) {
+      if (d.age == 2) throw new Error("boom");
+      return d.age == 3 ? null : { older: d.age > 1 };
+    }
+    from Users as d select view(d)`;
+    const { items, ids, confirmed } = await drain(t, store, { query });
+    assert.deepEqual(ids, ["users/1", "users/2", "users/4"]);
+    assert.equal(confirmed, 3);
+    assert.throws(() => items[1].result, /boom/);
+    assert.deepEqual(fields(items[2]), { older: true });
+  });
+
+  test("starting points", async (t) => {
+    const store = await fresh(t);
+    await save(store, users(1, 3));
+    const all = await drain(t, store, { name: "all", query: "from Users" });
+    const state = await store.subscriptions.getSubscriptionState("all");
+    const late = await store.subscriptions.create({ query: "from Users", changeVector: "LastDocument" });
+    await save(store, users(4, 4));
+    assert.deepEqual((await new Worker(t, store, late).confirms(1)).ids, ["users/4"]);
+    assert.deepEqual((await drain(t, store, { query: "from Users", changeVector: all.items[1].changeVector })).ids, ["users/3", "users/4"]);
+    assert.deepEqual((await drain(t, store, { query: "from Users", changeVector: state.changeVectorForNextBatchStartingPoint })).ids, ["users/4"]);
+    await store.subscriptions.delete("all");
+    assert.equal((await drain(t, store, { name: "all", query: "from Users" })).ids.length, 4);
+  });
+
+  test("a document appears once in its latest state, and not after its delete", async (t) => {
+    const store = await fresh(t);
+    await save(store, users(1, 3));
+    await save(store, users(1, 1, () => ({ age: 99 })));
+    const session = store.openSession();
+    await session.delete("users/2");
+    await session.saveChanges();
+    assert.deepEqual((await drain(t, store, { documentType: User })).items.map((item) => item.result.age), [3, 99]);
+    const { items } = await drain(t, store, { query: "from Users", deletes: true });
+    assert.deepEqual(items.filter((item) => item.rawMetadata["@deleted"]).map((item) => item.id), ["users/2"]);
+  });
+
+  test("includes of documents, counters and time series need no request", async (t) => {
+    const store = await fresh(t);
+    const session = store.openSession();
+    await session.store(new User({ name: "Ada" }), "users/1");
+    await session.store(new User({ name: "Eve" }), "users/2");
+    await session.store(new Order({ by: "users/1", copies: ["users/2"] }), "orders/1");
+    await session.store(new Order({ by: null }), "orders/2");
+    session.countersFor("orders/1").increment("likes", 5);
+    session.countersFor("orders/1").increment("views", 7);
+    const yesterday = new Date(Date.now() - 86_400_000);
+    session.timeSeriesFor("orders/1", "Price").append(yesterday, 1.5, "tag");
+    await session.saveChanges();
+
+    const check = async (includes, look) => {
+      const handle = async (batch) => {
+        const s = batch.openSession();
+        await look(s, batch);
+        assert.equal(s.advanced.numberOfRequests, 0);
+      };
+      assert.equal((await drain(t, store, { documentType: Order, includes }, { handle, documentType: Order })).confirmed, 2);
+    };
+    await check(undefined, (_, batch) => assert.equal(batch.getNumberOfIncludes(), 0));
+    await check((b) => b.includeDocuments("by").includeDocuments("copies"), async (s, batch) => {
+      assert.equal(batch.getNumberOfIncludes(), 1);
+      assert.deepEqual([(await s.load("users/1")).name, (await s.load("users/2")).name], ["Ada", "Eve"]);
+    });
+    await check((b) => b.includeCounters(["likes", "dislikes"]), async (s) => {
+      assert.equal(await s.countersFor("orders/1").get("likes"), 5);
+      assert.equal(await s.countersFor("orders/1").get("dislikes"), null);
+      assert.equal(await s.countersFor("orders/2").get("likes"), null);
+    });
+    await check((b) => b.includeAllCounters(), async (s) => assert.deepEqual(await s.countersFor("orders/1").getAll(), { likes: 5, views: 7 }));
+    const price = async (s) => {
+      const entries = await s.timeSeriesFor("orders/1", "Price").get(yesterday, null);
+      assert.deepEqual(entries.map((e) => [e.value, e.tag]), [[1.5, "tag"]]);
+    };
+    await check((b) => b.includeTimeSeries("Price", "Last", client.TimeValue.ofMonths(1)), price);
+    await check((b) => b.includeTimeSeries("Price", "Last", 10), price);
+    await check((b) => b.includeAllTimeSeries("Last", client.TimeValue.ofDays(7)), price);
+  });
+
+  test("revisions come as pairs in their order, with includes of both", async (t) => {
+    const store = await fresh(t);
+    const name = await store.subscriptions.createForRevisions({ documentType: Order }); // before revisions are configured
+    const configuration = new client.RevisionsConfiguration();
+    configuration.collections = new Map([["Orders", new client.RevisionsCollectionConfiguration()]]);
+    await store.maintenance.send(new client.ConfigureRevisionsOperation(configuration));
+    await save(store, users(1, 3));
+    const worker = new Worker(t, store, name, { revisions: true, documentType: Order });
+    for (const n of [1, 3, 2]) await save(store, { "orders/1": new Order({ total: n, by: `users/${n}` }) });
+    const pairs = ({ items }) => items.map(({ result }) => [result.previous?.total ?? null, result.current.total]);
+    assert.deepEqual(pairs(await worker.confirms(3)), [[null, 1], [1, 3], [3, 2]]);
+
+    const handle = async (batch) => {
+      const session = batch.openSession();
+      assert.deepEqual([(await session.load("users/1")).age, (await session.load("users/3")).age, session.advanced.numberOfRequests], [1, 3, 0]);
+    };
+    const query = "from Orders (Revisions = true) as d where d.Previous != null && d.Current.total > d.Previous.total include d.Current.by, d.Previous.by";
+    const rising = new Worker(t, store, await store.subscriptions.create({ query }), { revisions: true, handle });
+    assert.deepEqual(pairs(await rising.confirms(1)), [[1, 3]]);
+  });
+
+  test("large batches", async (t) => {
+    const store = await fresh(t);
+    await save(store, users(1, 5000, (n) => ({ text: "é".repeat(n === 7 ? 400_000 : 50) })));
+    const worker = await drain(t, store, { documentType: User });
+    assert.deepEqual(worker.ids, Object.keys(users(1, 5000)));
+    assert.equal(worker.items[6].result.text, "é".repeat(400_000));
+  });
+});
