@@ -268,20 +268,25 @@ func (s *Store) CountSteps(tx storage.Tx, collection string, withGone, revisions
 	return total, nil
 }
 
-// Decided returns a vector that contains the entries of all decisions whose documents are in the store; nil if there was none.
-func (s *Store) Decided(tx storage.Tx) (changevector.Vector, error) {
+// Made returns a vector of all that was written in these files, also under an earlier ID, and of the decisions whose documents they have.
+func (s *Store) Made(tx storage.Tx) (changevector.Vector, error) {
+	st, err := readState(tx)
+	if err != nil {
+		return nil, err
+	}
+	made, err := changevector.Parse(string(st.vector))
 	tree, ok := tx.Tree(storeTree)
-	if !ok {
-		return nil, nil
+	if err != nil || !ok {
+		return nil, err
 	}
 	value, ok, err := tree.Get(decisionKey())
 	if err != nil || !ok {
-		return nil, err
+		return made, err
 	}
 	id := string(value[min(8, len(value)):])
 	index, err := s.LastDecision(tx, id)
 	if err != nil {
 		return nil, err
 	}
-	return changevector.Vector{}.With(DecisionTag, index, id).With(OrderTag, (index+1)*DecidedWritesMax-1, id), nil
+	return made.With(DecisionTag, index, id).With(OrderTag, (index+1)*DecidedWritesMax-1, id), nil
 }

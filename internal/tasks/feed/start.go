@@ -8,7 +8,6 @@ import (
 	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -57,9 +56,6 @@ func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 	p.cuts = []cut{{done: known, departures: true}}
 	tag, id := store.Owner()
 	for _, e := range known {
-		if e.Tag == docstore.DecisionTag || e.Tag == docstore.OrderTag {
-			continue
-		}
 		if e.Tag != tag || e.DatabaseID != id { // up to where it has sent all, so that it need not look for that place
 			sent, err := store.PositionOf(tx, e.DatabaseID)
 			if err != nil {
@@ -101,12 +97,14 @@ func knownIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	decided, err := store.Decided(tx)
-	return changevector.Merge(known, decided), err
+	made, err := store.Made(tx)
+	return changevector.Merge(known, made), err
 }
 
-// isPlain tells whether each document and tombstone has its own etag in its vector: nothing has ever come from another replica, or from a cluster-wide transaction.
+// isPlain tells whether each document and tombstone has its own etag in its vector: nothing has ever come from another replica or a cluster-wide transaction, and the files
+// have always had this ID.
 func isPlain(tx storage.Tx, store *bundle.Store) (bool, error) {
-	decided, err := store.Decided(tx)
-	return err == nil && decided == nil && !store.HasReceived(tx), err
+	made, err := store.Made(tx)
+	tag, id := store.Owner()
+	return err == nil && (len(made) == 0 || len(made) == 1 && made.Etag(tag, id) > 0) && !store.HasReceived(tx), err
 }

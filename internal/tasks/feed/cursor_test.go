@@ -1,0 +1,324 @@
+package feed_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+var (
+	items       = feed.Source{Collection: "Items"}
+	withDeletes = feed.Source{Collection: "Items", Deletes: true}
+)
+
+func TestCursor_Sources(t *testing.T) {
+	a := newGroup(t, 1).replicas[0]
+	a.put("Items", "kept", "deleted", "moved", "back")
+	a.put("Others", "other")
+	a.put(docstore.HiLoCollection, "Raven/Hilo/items")
+	a.put(docstore.FailedDeliveriesCollection, "failed")
+	for _, id := range []string{"deleted", "moved", "back"} {
+		a.delete(id)
+	}
+	a.put("Others", "moved", "back")
+	a.delete("back")
+	a.put("Items", "back")
+	a.cursor(feed.Source{Collection: "ITEMS"}, "").want("kept", "back")
+	a.cursor(withDeletes, "").want("kept", "-deleted", "-moved", "back")
+	a.cursor(feed.Source{}, "").want("kept", "other", "moved", "back")
+	a.cursor(feed.Source{Deletes: true}, "").want("kept", "other", "-deleted", "moved", "back")
+	a.cursor(feed.Source{Collection: docstore.FailedDeliveriesCollection}, "").want("failed")
+}
+
+func TestCursor_Revisions(t *testing.T) {
+	a := newGroup(t, 1).replicas[0]
+	a.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	a.put("Items", "a", "b", "a")
+	a.delete("a")
+	a.put("Items", "a")
+	c := a.cursor(feed.Source{Collection: "Items", Revisions: true}, "")
+	rows := c.read(all)
+	var got []string
+	for _, row := range rows {
+		previous := slices.IndexFunc(rows, func(r feed.Row) bool { return row.Previous != nil && r.ChangeVector == row.Previous.ChangeVector })
+		got = append(got, fmt.Sprint(row.ID, " ", row.Deleted, " ", previous))
+	}
+	if want := []string{"a false -1", "b false -1", "a false 0", "a true 2", "a false -1"}; !slices.Equal(got, want) {
+		t.Fatalf("got %q, want %q", got, want)
+	}
+	a.view(func(tx *storage.ReadTx) {
+		row, ok, err := c.GetVersion(tx, "A", rows[2].ChangeVector)
+		if err != nil || !ok || row.Etag != rows[2].Etag || row.Previous == nil {
+			t.Errorf("GetVersion() = %+v, %t, %v", row, ok, err)
+		}
+	})
+}
+
+func TestCursor_Rewind(t *testing.T) {
+	a := newGroup(t, 1).replicas[0]
+	a.put("Items", "a", "b", "c", "d")
+	c := a.cursor(items, "")
+	c.Done(c.read(3)[1].Etag)
+	a.put("Items", "a")
+	c.Rewind()
+	c.want("c", "d", "a")
+	a.cursor(items, c.position()).want()
+}
+
+func TestStart(t *testing.T) {
+	g := newGroup(t, 2)
+	a, b := g.replicas[0], g.replicas[1]
+	a.put("Items", "1")
+	b.put("Items", "2")
+	g.sync()
+	c := a.cursor(items, "")
+	c.want("1", "2")
+	g.sync()
+	g.now = g.now.Add(time.Hour)
+	afterTwo := feed.ChangeVector(c.position())
+	a.put("Items", "3")
+	g.sync()
+	starts := map[string]string{}
+	wants := map[string]string{"": "1 2 3 4", "beginningOfTime": "1 2 3 4", "LastDocument": "4", afterTwo: "3 4", "2030-01-01T00:30:00Z": "3 4", "2030-01-02": "", "1800-01-01": "1 2 3 4"}
+	for from := range wants {
+		var err error
+		starts[from], err = feed.Start(a.DB, from)
+		must(t, err)
+	}
+	b.put("Items", "4")
+	g.sync()
+	for from, want := range wants {
+		for _, r := range g.replicas {
+			if got := r.cursor(items, starts[from]).take(all); strings.Join(slices.Sorted(slices.Values(got)), " ") != want {
+				t.Errorf("from %q, %s yields %q, want %s", from, r.tag, got, want)
+			}
+		}
+	}
+	for _, from := range []string{"yesterday", "A:12", "2030-13-01"} {
+		if _, err := feed.Start(a.DB, from); !errors.As(err, new(*feed.StartError)) {
+			t.Errorf("Start(%q): %v", from, err)
+		}
+	}
+}
+
+// The old version is passed over only when the new one cannot be lost with the owner.
+func TestPosition_HidesNothingThatDiesWithTheOwner(t *testing.T) {
+	g := newGroup(t, 2)
+	a, b := g.replicas[0], g.replicas[1]
+	a.put("Items", "changed", "other")
+	g.sync()
+	a.put("Items", "changed")
+	c := a.cursor(items, "")
+	c.take(1)
+	b.cursor(items, c.position()).want("changed")
+	g.sync()
+	b.cursor(items, c.position()).want("changed")
+	c.want("changed")
+	b.cursor(items, c.position()).want()
+}
+
+// Each owner has handled one side of a conflict; what has won is still to come.
+func TestPosition_ResultOfAConflict(t *testing.T) {
+	g := newGroup(t, 3)
+	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+	a.put("Items", "torn")
+	b.put("Items", "torn", "other")
+	a.send(c, all, false)
+	first := a.cursor(items, "")
+	first.want("torn")
+	position := first.position()
+	g.sync()
+	second := b.cursor(items, position)
+	second.take(1)
+	c.cursor(items, second.position()).want("torn")
+}
+
+// Older files give etags a second time, under the same ID or another one.
+func TestPosition_FilesThatWerePutBack(t *testing.T) {
+	a := newGroup(t, 1).replicas[0]
+	a.put("Items", "1", "2", "3")
+	c := a.cursor(items, "")
+	c.take(all)
+	position, id := c.position(), a.ID()
+	must(t, a.Close())
+	a.disk = memfs.New()
+	a.open(id)
+	a.put("Items", "1", "new")
+	c = a.cursor(items, position)
+	c.take(1)
+	position = c.position()
+	must(t, a.Close())
+	a.open("another000000000000000")
+	a.put("Items", "newer")
+	c = a.cursor(items, position)
+	if got := c.take(1); got[0] != "new" {
+		t.Errorf("the first document is %s", got)
+	}
+	a.cursor(items, c.position()).want("newer")
+}
+
+// In a long backlog that another replica has written, the position stays short, and the next owner begins where it is, without reading what is before.
+func TestPosition_InALongBacklog(t *testing.T) {
+	const n = 17_500 // more than one visit
+	g := newGroup(t, 2)
+	a, b := g.replicas[0], g.replicas[1]
+	b.fill(0, n, "")
+	g.sync()
+	c := a.cursor(items, "")
+	c.take(100)
+	if got := b.cursor(items, c.position()).take(1); got[0] != "items/100" {
+		t.Errorf("while the owner looks ahead, the next one begins with %s", got)
+	}
+	c.AwaitSurvey()
+	c.take(9900)
+	position := c.position()
+	if len(position) > 250 {
+		t.Errorf("the position has %d bytes", len(position))
+	}
+	must(t, feed.FollowOnce(t.Context(), b.DB, feed.Task{Source: items, Position: position}))
+	next := b.cursor(items, position)
+	if after, got := next.StartsAfter(), next.take(1); after != 10_000 || got[0] != "items/10000" {
+		t.Errorf("the next owner starts after %d, with %s", after, got)
+	}
+	for _, r := range g.replicas {
+		if lag, err := feed.LagOf(r.DB, items, position); err != nil || lag.Documents != n-10_000 || lag.AtLeast || lag.Oldest.Before(began) {
+			t.Errorf("the lag on %s is %+v, %v", r.tag, lag, err)
+		}
+	}
+	restarted, err := feed.Start(a.DB, "")
+	must(t, err)
+	if got := b.cursor(items, a.cursor(items, restarted).position()).take(1); got[0] != "items/0" {
+		t.Errorf("after a restart the first document is %s", got)
+	}
+}
+
+// returns tells whether f does so now, or after what follows it.
+func returns(t *testing.T, f func(context.Context) error) func() bool {
+	t.Helper()
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		_ = f(t.Context())
+	}()
+	return func() bool {
+		synctest.Wait()
+		select {
+		case <-ended:
+			return true
+		default:
+			return false
+		}
+	}
+}
+
+func TestCursor_Await(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newGroup(t, 1).replicas[0]
+		c := a.cursor(withDeletes, "")
+		for _, write := range []func(){func() { a.put("ITEMS", "a") }, func() { a.delete("a") }, func() { a.put("Others", "a") }} {
+			c.take(all)
+			woken := returns(t, c.Await)
+			if a.put("Others", "other"); woken() {
+				t.Fatal("a write to another collection wakes the cursor")
+			}
+			if write(); !woken() || !returns(t, c.Await)() {
+				t.Fatal("a write does not wake the cursor")
+			}
+		}
+		c.take(all)
+		a.Close()
+		if err := c.Await(t.Context()); err == nil {
+			t.Error("Await of a closed database succeeds")
+		}
+	})
+}
+
+// gate is the other replicas, of which the test says how far they are.
+type gate struct {
+	state chan gateState
+}
+
+type gateState struct {
+	etag    int64
+	live    bool
+	changed chan struct{}
+}
+
+func (g gate) Copied() (int64, bool, <-chan struct{}) {
+	s := <-g.state
+	g.state <- s
+	return s.etag, s.live, s.changed
+}
+
+func (g gate) set(etag int64, live bool) {
+	before := <-g.state
+	g.state <- gateState{etag, live, make(chan struct{})}
+	close(before.changed)
+}
+
+func TestCursor_AwaitCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, others := newGroup(t, 1).replicas[0], gate{make(chan gateState, 1)}
+		others.state <- gateState{live: true, changed: make(chan struct{})}
+		opened, err := feed.Open(a.DB, items, "", others)
+		must(t, err)
+		c := cursor{opened, a}
+		a.put("Items", "a")
+		c.want("a")
+		early := feed.ChangeVector(c.position())
+		copied, better := returns(t, c.AwaitCopy), returns(t, c.Await)
+		if early != "" || copied() || better() {
+			t.Error("nobody waits for the other replica")
+		}
+		if others.set(1, true); !copied() || !better() || feed.ChangeVector(c.position()) == "" {
+			t.Error("the other replica has it, and that changes nothing")
+		}
+		a.put("Items", "b")
+		copied = returns(t, c.AwaitCopy)
+		if others.set(1, false); !copied() {
+			t.Error("it waits though no other replica is live")
+		}
+		others.set(1, true)
+		must(t, c.AwaitCopy(t.Context()))
+		if a.put("Items", "c"); !returns(t, c.AwaitCopy)() {
+			t.Error("it waits a second time for a replica that does not answer")
+		}
+	})
+}
+
+func BenchmarkCursor(b *testing.B) {
+	const n = 50_000
+	g := newGroup(b, 2)
+	g.replicas[0].fill(0, n, strings.Repeat("x", 1000))
+	g.sync()
+	// Rows of 1 KB that another replica has written, with the look ahead, and a position after each 4,096.
+	for b.Loop() {
+		c := g.replicas[1].cursor(items, "")
+		for etags := make([]int64, 0, 4096); !c.CaughtUp(); etags = etags[:0] {
+			c.r.view(func(tx *storage.ReadTx) {
+				for row, err := range c.Read(tx) {
+					if err != nil {
+						b.Fatal(err)
+					}
+					if etags = append(etags, row.Etag); len(etags) == cap(etags) {
+						break
+					}
+				}
+			})
+			c.Done(etags...)
+			c.position()
+		}
+		c.Close()
+	}
+	b.ReportMetric(float64(b.N)*n/b.Elapsed().Seconds(), "rows/s")
+}

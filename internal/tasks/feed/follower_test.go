@@ -1,0 +1,85 @@
+package feed_test
+
+import (
+	"fmt"
+	"log/slog"
+	"math"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+func TestFollower_HoldsTombstones(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, 2)
+		a, b := g.replicas[0], g.replicas[1]
+		b.Store().SetGrouped(false) // nothing else holds them
+		var tasks atomic.Pointer[[]feed.Task]
+		tasks.Store(&[]feed.Task{})
+		start := func() *feed.Follower {
+			return feed.NewFollower(feed.FollowerOptions{
+				DB: b.DB, Logger: slog.New(slog.DiscardHandler), Prefix: "tasks/", HeldTombstonesMax: 4,
+				Tasks: func() ([]feed.Task, <-chan struct{}, bool) { return *tasks.Load(), nil, true },
+			})
+		}
+		f := start()
+		defer func() { f.Close() }()
+		follow := func(list ...feed.Task) {
+			tasks.Store(&list)
+			f.Wake()
+		}
+		want := func(consumers string, tombstones int64) {
+			t.Helper()
+			<-time.After(3 * time.Second)
+			_, err := b.CleanTombstones(t.Context(), math.MaxInt64)
+			must(t, err)
+			list, err := b.Consumers()
+			must(t, err)
+			got := ""
+			for _, c := range list {
+				got += fmt.Sprintf("%s %d %t", c.Name, c.HeldBack, c.Overdue)
+			}
+			if stats, err := b.Stats(); err != nil || got != consumers || stats.Documents.Tombstones != tombstones {
+				t.Errorf("%d tombstones and %q (%v), want %d and %q", stats.Documents.Tombstones, got, err, tombstones, consumers)
+			}
+		}
+		remove := func(ids ...string) {
+			a.put("Items", ids...)
+			for _, id := range ids {
+				a.delete(id)
+			}
+			g.sync()
+		}
+
+		follow(feed.Task{Name: "d", Source: withDeletes}, feed.Task{Name: "plain", Source: items})
+		synctest.Wait()
+		remove("1", "2", "3")
+		want("tasks/d 3 false", 3)
+		c := a.cursor(withDeletes, "")
+		c.take(1)
+		follow(feed.Task{Name: "d", Source: withDeletes, Position: c.position()})
+		want("tasks/d 2 false", 2)
+		b.cursor(withDeletes, c.position()).want("-2", "-3")
+
+		f.Close()
+		want("tasks/d 2 false", 2)
+		f = start()
+		remove("4", "5", "6")
+		want("tasks/d 0 true", 0) // beyond the limit
+		follow(feed.Task{Name: "d", Source: withDeletes})
+		remove("7")
+		want("tasks/d 1 false", 1)
+
+		follow()
+		want("", 0)
+		b.view(func(tx *storage.ReadTx) {
+			if keys, err := b.Store().Bookmarks(tx); err != nil || len(keys) > 0 {
+				t.Errorf("%d bookmarks are left, %v", len(keys), err)
+			}
+		})
+	})
+}

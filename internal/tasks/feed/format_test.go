@@ -1,0 +1,87 @@
+package feed
+
+import (
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+)
+
+const idA, idB = "AAAAAAAAAAAAAAAAAAAAAA", "BBBBBBBBBBBBBBBBBBBBBB"
+
+func vectorOf(a, b int64) vector {
+	return withoutZeros(vector{}.With("A", a, idA).With("B", b, idB))
+}
+
+func sample() position {
+	return position{
+		epoch: 7, since: time.Date(2030, 1, 2, 3, 4, 5, 600, time.UTC), read: vectorOf(100, 0),
+		cuts:   []cut{{done: vectorOf(50, 70), owed: versions{vectorOf(3, 4)}}, {done: vectorOf(99, 60), departures: true}},
+		beyond: versionsOf([]vector{vectorOf(101, 0), vectorOf(103, 0), vectorOf(105, 0), vectorOf(107, 0), vectorOf(109, 0), vectorOf(0, 80), vectorOf(120, 71), vectorOf(121, 2)}),
+	}
+}
+
+// sampleText is in the logs of clusters: later versions must read it.
+const sampleText = "AQAAAAAAAAAHh4GZ5Mq40SE2QTowLUFBQUFBQUFBQUFBQUFBQUFBQUFBQUEsIEI6MC1CQkJCQkJCQkJCQkJCQkJCQkJCQkJCAQEAAcgBAgABAgABAWSMAQECAAEBBggBAQIAAQHGAXgAAwEABcoBBAADAgABAvABjgECiQEBAQGgAQ"
+
+func TestFormat(t *testing.T) {
+	want := sample()
+	if got := encode(want, want.beyond); got != sampleText {
+		t.Errorf("encode() = %s", got)
+	}
+	if got, err := decode(sampleText); err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("decode() = %+v, %v, want %+v", got, err, want)
+	}
+	for n := 1; n < len(sampleText); n++ {
+		if _, err := decode(sampleText[:n]); err == nil {
+			t.Errorf("the first %d bytes are read as a position", n)
+		}
+	}
+}
+
+// What does not fit is left out, the newest first.
+func TestFormat_IsBounded(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 1))
+	var beyond []vector
+	for range beyondMax / 4 {
+		beyond = append(beyond, vectorOf(1+r.Int64N(1<<50), 1+r.Int64N(1<<50)))
+	}
+	text := encode(sample(), beyond)
+	p, err := decode(text)
+	if err != nil || len(text) > PositionBytesMax || len(p.cuts) != 2 || len(p.beyond) < 1000 || !slices.EqualFunc(p.beyond, versionsOf(beyond[:len(p.beyond)]), slices.Equal[vector]) {
+		t.Errorf("%d bytes have %d cuts and %d versions: %v", len(text), len(p.cuts), len(p.beyond), err)
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	data, _ := textEncoding.DecodeString(sampleText)
+	f.Add(data)
+	f.Fuzz(func(t *testing.T, data []byte) {
+		text := textEncoding.EncodeToString(data)
+		p, err := decode(text)
+		if err != nil {
+			return
+		}
+		if again, err := decode(encode(p, p.beyond)); err != nil || !reflect.DeepEqual(again, p) {
+			t.Errorf("%+v became %+v, %v", p, again, err)
+		}
+		if _, err := changevector.Parse(ChangeVector(text)); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+func FuzzParser(f *testing.F) {
+	f.Add(vectorOf(1, 22).String())
+	f.Add("B:1-" + idB + ", A:2-" + idA)
+	f.Fuzz(func(t *testing.T, text string) {
+		p := parser{names: vectorOf(1, 1)}
+		got, err := p.parse([]byte(text))
+		if want, wantErr := changevector.Parse(text); (err == nil) != (wantErr == nil) || !slices.Equal(got, want) {
+			t.Errorf("parse(%q) = %v, %v, want %v, %v", text, got, err, want, wantErr)
+		}
+	})
+}

@@ -1,0 +1,333 @@
+package feed_test
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+var seedsFlag = flag.Uint64("seeds", 150, "how many seeds TestModel runs")
+
+// Three replicas take writes, exchange them in pieces and by detours, and are lost for good. The owner of a task changes among them, and its consumer handles rows in any order. In the end
+// the consumer has handled the last state of each document, and was never given again what a saved position had.
+func TestModel(t *testing.T) {
+	seeds := *seedsFlag
+	if testing.Short() {
+		seeds = 6
+	}
+	for seed := range seeds {
+		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { newModel(t, seed).run() }) {
+			return
+		}
+	}
+}
+
+type model struct {
+	*group
+	rand   *rand.Rand
+	source feed.Source
+	docs   int
+
+	cursor  cursor
+	open    []feed.Row
+	unsaved []feed.Row // done
+	saved   string
+
+	decisions []*database.Decided
+	fragile   bool // a replica was lost, and the others may not have evened that out
+
+	written   map[string]bool // the vectors of puts
+	handled   map[state]bool
+	confirmed map[state]*feed.Cursor // by whom
+	story     []string
+}
+
+// state is a version of a document.
+type state struct {
+	id, vector string
+	deleted    bool
+}
+
+func stateOf(row feed.Row) state { return state{row.ID, row.ChangeVector, row.Deleted} }
+
+func newModel(t *testing.T, seed uint64) *model {
+	t.Helper()
+	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docs: []int{6, 40}[seed%2], written: map[string]bool{}, handled: map[state]bool{}, confirmed: map[state]*feed.Cursor{}}
+	m.source = []feed.Source{{Collection: "items"}, {Collection: "Items", Deletes: true}, {Deletes: true}, {Collection: "Items"}, {Collection: "Items", Revisions: true}}[seed%5]
+	for _, r := range m.replicas {
+		m.configure(r)
+	}
+	m.cursor = m.replicas[0].cursor(m.source, "")
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("%+v\n%s", m.source, strings.Join(m.story, "\n"))
+		}
+	})
+	return m
+}
+
+func (m *model) configure(r *replica) {
+	if m.source.Revisions {
+		r.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	}
+}
+
+func (m *model) note(format string, args ...any) {
+	m.story = append(m.story, fmt.Sprintf(format, args...))
+}
+
+func (m *model) any() *replica { return m.replicas[m.rand.IntN(len(m.replicas))] }
+
+func (m *model) anyID() string { return fmt.Sprint("docs/", m.rand.IntN(m.docs)) }
+
+func (m *model) run() {
+	acts := []struct {
+		weight int
+		run    func()
+	}{
+		{24, m.put},
+		{5, m.delete},
+		{4, m.increment},
+		{2, m.decide},
+		{4, m.applyDecision},
+		{2, m.skipEtags},
+		{1, m.keepConflicts},
+		{30, m.send},
+		{12, m.read},
+		{14, m.handle},
+		{10, m.save},
+		{1, m.rewind},
+		{3, m.follow},
+		{4, m.move},
+		{1, m.even},
+	}
+	var choices []func()
+	for _, act := range acts {
+		choices = append(choices, slices.Repeat([]func(){act.run}, act.weight)...)
+	}
+	for range 400 {
+		choices[m.rand.IntN(len(choices))]()
+	}
+	m.move()
+	m.finish()
+}
+
+func (m *model) put() {
+	r, id, collection := m.any(), m.anyID(), []string{"Items", "Items", "Items", "Others"}[m.rand.IntN(4)]
+	cmd := &database.Put{In: docstore.Put{ID: id, Data: body(collection, len(m.story))}}
+	err := r.Do(m.t.Context(), cmd)
+	if other, ok := errors.AsType[*docstore.CollectionMismatchError](err); ok {
+		collection = other.Existing
+		cmd.In.Data = body(collection, len(m.story))
+		r.do(cmd)
+	} else {
+		must(m.t, err)
+	}
+	m.written[cmd.Out.ChangeVector] = true
+	m.note("%s puts %s in %s: %s", r.tag, id, collection, cmd.Out.ChangeVector)
+}
+
+func (m *model) delete() {
+	r, id := m.any(), m.anyID()
+	r.delete(id)
+	m.note("%s deletes %s", r.tag, id)
+}
+
+// increment has other replicas write the document again under the same vector.
+func (m *model) increment() {
+	r, id := m.any(), m.anyID()
+	err := r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: fmt.Sprint("c", m.rand.IntN(4)), Value: 1}}})
+	m.note("%s increments %s: %v", r.tag, id, err)
+}
+
+func (m *model) decide() {
+	d := &database.Decided{Decision: docstore.Decision{Index: int64(len(m.decisions) + 1), ID: "decisions0000000000000", At: m.now}}
+	for i := range 1 + m.rand.IntN(2) {
+		d.Writes = append(d.Writes, database.DecidedWrite{ID: fmt.Sprint("decided/", 2*m.rand.IntN(3)+i), Data: body("Items", len(m.story))})
+	}
+	m.decisions = append(m.decisions, d)
+}
+
+func (m *model) applyDecision() { m.applyOn(m.any()) }
+
+func (m *model) applyOn(r *replica) bool {
+	last, err := r.LastDecision("decisions0000000000000")
+	if must(m.t, err); int(last) < len(m.decisions) {
+		r.do(m.decisions[last])
+		m.note("%s applies decision %d", r.tag, last+1)
+	}
+	return int(last) < len(m.decisions)
+}
+
+// skipEtags lets a replica count on as after thousands of writes: it hears of a predecessor.
+func (m *model) skipEtags() {
+	r := m.any()
+	stats, err := r.Stats()
+	must(m.t, err)
+	r.do(&database.Replicated{Source: "none", Known: changevector.Vector{}.With(r.tag, stats.Documents.LastEtag+2000, "predecessor00000000000")})
+}
+
+func (m *model) keepConflicts() {
+	r, keeps := m.any(), m.rand.IntN(2) == 0
+	r.Store().SetKeptConflicts(&docstore.KeptConflicts{All: keeps})
+	m.note("%s keeps conflicts: %t", r.tag, keeps)
+}
+
+func (m *model) send() {
+	if from, to := m.any(), m.any(); from != to {
+		most, relay := []int{1, 3, all}[m.rand.IntN(3)], m.rand.IntN(3) == 0
+		if from.send(to, most, relay) {
+			m.note("%s sends %d to %s, relays: %t", from.tag, most, to.tag, relay)
+		}
+	}
+}
+
+func (m *model) even() {
+	m.sync()
+	m.fragile = false
+	m.note("all are even")
+}
+
+func (m *model) read() { m.readSome([]int{1, 2, 5, 100}[m.rand.IntN(4)]) }
+
+func (m *model) readSome(most int) {
+	for _, row := range m.cursor.read(most) {
+		m.note("read %d %v", row.Etag, stateOf(row))
+		// What a replica writes again under the same vector comes again while the cursor lives. So may a departure, whose vector is that of a document elsewhere.
+		isRewritten := row.Flags&(docstore.HasCounters|docstore.HasRevisions) != 0 && !m.source.Revisions || m.source.Revisions && row.Flags&docstore.Conflicted != 0
+		if by := m.confirmed[stateOf(row)]; by != nil && !(by == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
+			m.t.Fatalf("%v was confirmed, and comes again", stateOf(row))
+		}
+		m.open = append(m.open, row)
+	}
+}
+
+func (m *model) hasLeft(row feed.Row) (left bool) {
+	m.cursor.r.view(func(tx *storage.ReadTx) {
+		step, _, err := m.cursor.r.Store().StepOf(tx, m.source.Collection, row.ID)
+		must(m.t, err)
+		left = row.Deleted && step.Kind == docstore.StepLeft
+	})
+	return left
+}
+
+// handle closes some rows, mostly the oldest. Those that have changed may be dropped.
+func (m *model) handle() {
+	for n := 1 + m.rand.IntN(6); n > 0 && len(m.open) > 0; n-- {
+		i := m.rand.IntN(len(m.open)) * m.rand.IntN(2)
+		row := m.open[i]
+		m.open = slices.Delete(m.open, i, i+1)
+		m.cursor.r.view(func(tx *storage.ReadTx) {
+			now, ok, err := m.cursor.Get(tx, row.ID, row.Etag)
+			if must(m.t, err); (!ok || now.Etag != row.Etag) && m.rand.IntN(4) > 0 {
+				m.cursor.Drop(row.Etag)
+				m.note("drop %d", row.Etag)
+				return
+			}
+			m.cursor.Done(row.Etag)
+			m.handled[stateOf(row)], m.unsaved = true, append(m.unsaved, row)
+			m.note("done %d", row.Etag)
+		})
+	}
+}
+
+func (m *model) save() {
+	m.saved = m.cursor.position()
+	for _, row := range m.unsaved {
+		m.confirmed[stateOf(row)] = m.cursor.Cursor
+	}
+	m.unsaved = nil
+	m.note("saved %s", feed.ChangeVector(m.saved))
+}
+
+func (m *model) rewind() {
+	m.cursor.Rewind()
+	m.open = nil
+	m.note("rewind")
+}
+
+func (m *model) follow() {
+	r := m.any()
+	must(m.t, feed.FollowOnce(m.t.Context(), r.DB, feed.Task{Name: "task", Source: m.source, Position: m.saved}))
+	m.note("%s follows", r.tag)
+}
+
+// move gives the task to any replica. Often the one before is lost, and an empty one takes its place.
+func (m *model) move() {
+	if old := m.cursor.r; !m.fragile && m.rand.IntN(2) == 0 {
+		m.fragile = true
+		i := slices.Index(m.replicas, old)
+		m.replicas[i] = m.newReplica(old.tag, memfs.New())
+		m.configure(m.replicas[i])
+		m.replicas[(i+1)%3].send(m.replicas[i], all, true)
+		m.note("%s is lost", old.tag)
+	}
+	m.cursor, m.open, m.unsaved = m.any().cursor(m.source, m.saved), nil, nil
+	m.note("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
+}
+
+// finish lets everything arrive, and compares what the owner has with what was handled.
+func (m *model) finish() {
+	for _, r := range m.replicas {
+		for more := true; more; {
+			more = m.applyOn(r)
+		}
+	}
+	m.even()
+	for m.readSome(all); len(m.open) > 0; {
+		m.handle()
+	}
+	for _, row := range m.cursor.r.cursor(m.source, "").read(all) {
+		if !m.handled[stateOf(row)] && !(m.hasLeft(row) && m.knowsItIsGone(row.ID)) && !m.isKeptLate(row) {
+			m.t.Errorf("%v was missed", stateOf(row))
+		}
+	}
+	m.sync()
+	m.save()
+	for _, r := range m.replicas {
+		for _, row := range r.cursor(m.source, m.saved).read(all) {
+			if m.cursor.r = r; m.handled[stateOf(row)] && !m.hasLeft(row) {
+				m.t.Errorf("in the end %s repeats %v", r.tag, stateOf(row))
+			}
+		}
+	}
+}
+
+// knowsItIsGone tells whether each version that the consumer has of a document was followed by a delete. The vector of a departure changes with the document.
+func (m *model) knowsItIsGone(id string) bool {
+	for put := range m.handled {
+		followed := put.id != id || put.deleted
+		for gone := range m.handled {
+			a, _ := changevector.Parse(put.vector)
+			b, _ := changevector.Parse(gone.vector)
+			followed = followed || gone.id == id && gone.deleted && changevector.Compare(b, a) != changevector.Before
+		}
+		if !followed {
+			return false
+		}
+	}
+	return true
+}
+
+// isKeptLate tells whether a revision was made afterwards, of what a conflict has become. It counts as of the writes in it, so a position may have passed it before it was there.
+func (m *model) isKeptLate(row feed.Row) (late bool) {
+	m.cursor.r.view(func(tx *storage.ReadTx) {
+		step, ok, err := m.cursor.r.Store().RevisionStep(tx, row.ID, row.Etag, "")
+		must(m.t, err)
+		late = m.source.Revisions && ok && step.Flags()&docrow.Late != 0 && !m.written[row.ChangeVector]
+	})
+	return late
+}

@@ -1,0 +1,256 @@
+package feed_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+var began = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// group is real databases, between which the test carries batches by the rules of replication.
+type group struct {
+	t        testing.TB
+	replicas []*replica
+	made     int // replicas so far
+	now      time.Time
+}
+
+type replica struct {
+	*database.DB
+	g       *group
+	tag     string
+	disk    *memfs.FS
+	copied  map[*replica]int64 // up to which snapshot another one has the writes of this one
+	changed chan struct{}
+	isAlone bool // no other replica is live
+}
+
+func newGroup(t testing.TB, size int) *group {
+	t.Helper()
+	g := &group{t: t, now: began}
+	for i := range size {
+		g.replicas = append(g.replicas, g.newReplica(string(rune('A'+i)), memfs.New()))
+	}
+	return g
+}
+
+func (g *group) newReplica(tag string, disk *memfs.FS) *replica {
+	g.made++
+	r := &replica{g: g, tag: tag, disk: disk, copied: map[*replica]int64{}, changed: make(chan struct{})}
+	r.open(fmt.Sprintf("replica%015d", g.made))
+	g.t.Cleanup(func() { r.Close() })
+	return r
+}
+
+func (r *replica) open(id string) {
+	var err error
+	r.DB, err = database.Open(database.Options{
+		Name: "db", Dir: "db", FS: r.disk, NodeTag: r.tag, DatabaseID: id, Now: func() time.Time { return r.g.now }, Rand: rand.New(rand.NewPCG(1, 2)),
+		Storage: database.StorageOptions{ManualFlush: true, JournalBytesMin: 64 << 10, JournalBytesMax: 1 << 20},
+	})
+	must(r.g.t, err)
+	must(r.g.t, r.Indexes().Follow(nil, nil))
+	r.Store().SetGrouped(true)
+}
+
+// Copied implements feed.Replicas.
+func (r *replica) Copied() (etag int64, live bool, changed <-chan struct{}) {
+	for _, other := range r.g.replicas {
+		etag = max(etag, r.copied[other])
+	}
+	return etag, !r.isAlone, r.changed
+}
+
+func (r *replica) do(cmd database.Command) {
+	r.g.t.Helper()
+	r.g.now = r.g.now.Add(time.Millisecond)
+	must(r.g.t, r.Do(r.g.t.Context(), cmd))
+}
+
+func (r *replica) view(fn func(tx *storage.ReadTx)) {
+	r.g.t.Helper()
+	must(r.g.t, r.View(func(tx *storage.ReadTx) error {
+		fn(tx)
+		return nil
+	}))
+}
+
+func body(collection string, value any) jsondoc.Doc {
+	doc, err := jsondoc.Parse(fmt.Appendf(nil, `{"v":"%v","@metadata":{"@collection":%q}}`, value, collection))
+	if err != nil {
+		panic(err)
+	}
+	return doc
+}
+
+func (r *replica) put(collection string, ids ...string) {
+	r.g.t.Helper()
+	for _, id := range ids {
+		r.do(&database.Put{In: docstore.Put{ID: id, Data: body(collection, r.g.now.Sub(began))}})
+	}
+}
+
+func (r *replica) delete(id string) { r.do(&database.Delete{ID: id}) }
+
+// fill writes the documents items/from up to, and without, items/to.
+func (r *replica) fill(from, to int, value string) {
+	r.g.t.Helper()
+	data := body("Items", value)
+	for from < to {
+		batch := &database.Batch{Failed: -1}
+		for ; from < to && len(batch.Commands) < 2000; from++ {
+			batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint("items/", from), Data: data}})
+		}
+		r.do(batch)
+	}
+}
+
+// send carries at most so many changes to another replica: those written here, and with relay those of others. It is true if there were any.
+func (r *replica) send(to *replica, most int, relay bool) bool {
+	t, store := r.g.t, r.Store()
+	cmd := &database.Replicated{Source: r.ID()}
+	var theirs changevector.Vector
+	var err error
+	to.view(func(tx *storage.ReadTx) {
+		cmd.From, err = to.Store().PositionOf(tx, r.ID())
+		must(t, err)
+		theirs, err = to.Store().Known(tx)
+		must(t, err)
+	})
+	cmd.To = cmd.From
+	r.view(func(tx *storage.ReadTx) {
+		last, err := store.LastEtag(tx)
+		must(t, err)
+		collect := func(at *int64, wanted func(bundle.Change, changevector.Vector) bool) (ended bool) {
+			for c, err := range store.Feed(tx, *at, bundle.Replicated) {
+				if must(t, err); len(cmd.Items) == most {
+					return false
+				}
+				v, err := changevector.Parse(string(c.VectorText()))
+				if must(t, err); wanted(c, v) {
+					item, ok, err := store.ItemOf(tx, c)
+					if must(t, err); ok {
+						cmd.Items = append(cmd.Items, item)
+					}
+				}
+				*at = c.Etag
+			}
+			*at = last
+			return true
+		}
+		isOwn := func(_ bundle.Change, v changevector.Vector) bool {
+			return v.Etag(r.tag, r.ID()) > theirs.Etag(r.tag, r.ID())
+		}
+		if !collect(&cmd.To.Own, isOwn) {
+			return
+		}
+		r.copied[to], cmd.Known = last, changevector.Vector{}.With(r.tag, last, r.ID())
+		if relay && collect(&cmd.To.Relayed, func(c bundle.Change, v changevector.Vector) bool {
+			return c.IsLate() || !isOwn(c, v) && !docstore.Contains(theirs, v)
+		}) {
+			cmd.Known, err = store.Known(tx)
+			must(t, err)
+		}
+	})
+	if cmd.To != cmd.From || !docstore.Contains(theirs, cmd.Known) {
+		to.do(cmd)
+	}
+	close(r.changed)
+	r.changed = make(chan struct{})
+	return len(cmd.Items) > cmd.Repeated
+}
+
+// sync carries everything everywhere.
+func (g *group) sync() {
+	for more := true; more; {
+		more = false
+		for _, from := range g.replicas {
+			for _, to := range g.replicas {
+				more = from != to && from.send(to, 1<<30, true) || more
+			}
+		}
+	}
+}
+
+// cursor is a feed.Cursor with short ways to use it.
+type cursor struct {
+	*feed.Cursor
+	r *replica
+}
+
+func (r *replica) cursor(source feed.Source, position string) cursor {
+	r.g.t.Helper()
+	var others feed.Replicas
+	if len(r.g.replicas) > 1 {
+		others = r
+	}
+	c, err := feed.Open(r.DB, source, position, others)
+	must(r.g.t, err)
+	r.g.t.Cleanup(c.Close)
+	return cursor{c, r}
+}
+
+// read returns the next rows, without what lies in pages.
+func (c cursor) read(most int) (rows []feed.Row) {
+	for first := true; len(rows) < most && (first || !c.CaughtUp()); first = false {
+		c.r.view(func(tx *storage.ReadTx) {
+			for row, err := range c.Read(tx) {
+				must(c.r.g.t, err)
+				kept := *row
+				if kept.Data, kept.Extensions = nil, (docstore.Extensions{}); row.Previous != nil {
+					kept.Previous = &docstore.Document{ChangeVector: row.Previous.ChangeVector}
+				}
+				if rows = append(rows, kept); len(rows) == most {
+					break
+				}
+			}
+		})
+	}
+	return rows
+}
+
+// take reads rows and is done with them. It returns their IDs, those of deletes with a minus before.
+func (c cursor) take(most int) (ids []string) {
+	for _, row := range c.read(most) {
+		if c.Done(row.Etag); row.Deleted {
+			row.ID = "-" + row.ID
+		}
+		ids = append(ids, row.ID)
+	}
+	return ids
+}
+
+const all = 1 << 30
+
+func (c cursor) want(ids ...string) {
+	c.r.g.t.Helper()
+	if got := c.take(all); !slices.Equal(got, ids) {
+		c.r.g.t.Errorf("the cursor on %s yields %.20q, want %q", c.r.tag, got, ids)
+	}
+}
+
+func (c cursor) position() string {
+	c.r.g.t.Helper()
+	p, err := c.Position()
+	must(c.r.g.t, err)
+	return p
+}
