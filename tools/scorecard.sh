@@ -28,7 +28,7 @@ packages() {
 	reuse-id | repeat-uncertain | trust-change) echo "./internal/cluster" ;;
 	promise-early | reuse-context | stale-read) echo "./internal/cluster/raft" ;;
 	take-older | keep-removed | keep-life | forget-age | send-in-order) echo "./internal/cluster/peers" ;;
-	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-dropped) echo "./internal/tasks/feed" ;;
+	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "./internal/tasks/feed" ;;
 	none) echo "./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./internal/tasks/transfer ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
 	*) echo "./internal/storage" ;;
 	esac
@@ -73,7 +73,7 @@ selection() {
 	forget-early) echo "-run TestFollow_" ;;
 	skip-table) echo "-run TestFeed_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
 	add-entry | keep-round) echo "-run TestReplicas_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
-	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-dropped) echo "-run TestModel -short=false" ;;
+	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "-run TestModel -short=false" ;;
 	clean-under-reader) echo "-run TestContent_" ;;
 	keep-counters | hold-nothing | release-nothing | stale-record | skip-read-set | keep-refused | decide-twice | lease-moves | keep-old-date | \
 		forget-version | miss-conflict | roll-up-rest | restore-anew)

@@ -92,6 +92,7 @@ const (
 	ClaimUncopied Fault = "claim-uncopied" // a version is passed over for a newer one that no other replica has
 	ForgetBeyond  Fault = "forget-beyond"  // what was handled out of order is not listed
 	ForgetOwed    Fault = "forget-owed"    // what waits under an old vector is not listed
+	TrustBehind   Fault = "trust-behind"   // a new owner delivers an old version, and passes over the newer one when it arrives
 	TrustDropped  Fault = "trust-dropped"  // a version that was never delivered is listed as handled
 )
 

@@ -14,11 +14,15 @@ type Replicas interface {
 	// Copied returns an etag such that one of them has all that was written here in the snapshot that ends there; math.MaxInt64 if there are none. live says whether more can be
 	// expected soon. changed is closed when either may be different.
 	Copied() (etag int64, live bool, changed <-chan struct{})
+	// CopiedByAll is the etag of Copied for all of them that are live.
+	CopiedByAll() int64
 }
 
 type alone struct{}
 
 func (alone) Copied() (int64, bool, <-chan struct{}) { return math.MaxInt64, true, nil }
+
+func (alone) CopiedByAll() int64 { return math.MaxInt64 }
 
 // Await returns when Read may have more, or Position has something better to say. Writes to other collections do not wake it. Errors: that of ctx, *database.ClosedError, storage's.
 func (c *Cursor) Await(ctx context.Context) error {
@@ -74,8 +78,9 @@ func (c *Cursor) hasMore() (more bool, err error) {
 	return more || isRewound, err
 }
 
-// AwaitCopy returns when another replica has what was written here so far. So what a consumer is told is confirmed does not die with this node, and positions stay short. It does not
-// wait if no other replica is live, and only once for one that is connected and does not answer: positions are safe without it. Errors: that of ctx, storage's.
+// AwaitCopy returns when another replica has what was written here so far, and the other live ones have it, too, or have had a moment for it. So what a consumer is told is confirmed does not
+// die with this node, and the next owner has it. It does not wait if no other replica is live, and only once for one that is connected and does not answer: nothing is missed without
+// it. Errors: that of ctx, storage's.
 func (c *Cursor) AwaitCopy(ctx context.Context) error {
 	var last int64
 	if err := c.db.View(func(tx *storage.ReadTx) (err error) {
@@ -84,23 +89,33 @@ func (c *Cursor) AwaitCopy(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
+	if err := c.awaitCopies(ctx, last, false, copyWaitMax, &c.stalled[0]); err != nil {
+		return err
+	}
+	return c.awaitCopies(ctx, last, true, copiesWaitMax, &c.stalled[1])
+}
+
+func (c *Cursor) awaitCopies(ctx context.Context, last int64, ofAll bool, most time.Duration, stalled *int64) error {
 	var patience <-chan time.Time
 	for {
 		copied, live, changed := c.replicas.Copied()
+		if ofAll {
+			copied = c.replicas.CopiedByAll()
+		}
 		c.mu.Lock()
-		isStalled := copied < c.stalled
+		isStalled := copied < *stalled
 		c.mu.Unlock()
 		if copied >= last || !live || isStalled {
 			return nil
 		}
 		if patience == nil {
-			patience = time.After(copyWaitMax)
+			patience = time.After(most)
 		}
 		select {
 		case <-changed:
 		case <-patience:
 			c.mu.Lock()
-			c.stalled = last
+			*stalled = last
 			c.mu.Unlock()
 			return nil
 		case <-ctx.Done():

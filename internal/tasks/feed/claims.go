@@ -15,14 +15,16 @@ type claims struct {
 	inherited int       // how many of them, at the beginning, were taken over
 	offered   []offered // the oldest, so that one gets through under load, and the newest
 	beyond    []handled // the oldest first
+	unlisted  vector    // contains those that are not in it
 	known     vector    // to the replica, at the last survey
+	writers   vector    // likewise; see writersIn
 
 	changed     bool          // rows were closed since the last survey
 	lookedAgain bool          // there was one for what others have passed on since
 	inSurvey    bool          // the goroutine runs
 	better      chan struct{} // capacity 1: Await is to return
 	live        bool          // another replica was, when last asked
-	stalled     int64         // the etag that AwaitCopy has last waited for in vain
+	stalled     [2]int64      // the etags that AwaitCopy has last waited for in vain: of one replica, and of all
 	isClosed    bool
 }
 
@@ -35,8 +37,9 @@ type offered struct {
 // handled is a row that is done, and covered by no cut.
 type handled struct {
 	version
-	etag int64 // 0 if it was taken over
-	at   time.Time
+	etag    int64 // 0 if it was taken over
+	at      time.Time
+	isStray bool // no cut will cover it. It stays for a while, outside of reach, so that bookmarks pass it
 }
 
 // Position returns what has been handled so far. It may be saved at once: whatever is lost with this replica, the position hides nothing that the others have. The text is the same if
@@ -55,9 +58,13 @@ func (c *Cursor) Position() (string, error) {
 	c.prune(front)
 	p := position{epoch: c.taken.epoch, since: c.taken.since, cuts: slices.Clone(c.cuts)}
 	beyond := make([]vector, len(c.beyond))
+	p.reach = slices.Clone(c.unlisted)
 	for i := range c.beyond {
-		beyond[i] = c.beyond[i].vector
+		if beyond[i] = c.beyond[i].vector; !c.beyond[i].isStray {
+			p.reach = raise(p.reach, beyond[i])
+		}
 	}
+	p.reach = withoutZeros(only(p.reach, c.writers))
 	c.mu.Unlock()
 	if planted.Is(planted.ForgetBeyond) {
 		beyond = nil
@@ -104,7 +111,7 @@ func (c *claims) ring() {
 	}
 }
 
-func (c *Cursor) offer(found cut, known vector, needs int64) {
+func (c *Cursor) offer(found cut, known, writers vector, needs int64) {
 	copied, _, _ := c.replicas.Copied()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,6 +119,7 @@ func (c *Cursor) offer(found cut, known vector, needs int64) {
 		found = cut{done: slices.Clone(c.limiter.top), departures: true}
 	}
 	c.accept(copied)
+	c.writers = changevector.Merge(c.writers, writers)
 	c.offered, c.known = append(c.offered[:min(len(c.offered), 1)], offered{cut: found, needs: needs}), known
 }
 
@@ -145,10 +153,23 @@ func (c *claims) removeCut(i int) {
 
 // prune removes from beyond what is said otherwise, and what has found no place in a cut for long.
 func (c *claims) prune(front int64) {
-	long := time.Now().Add(-strayAfter)
-	c.beyond = slices.DeleteFunc(c.beyond, func(h handled) bool {
-		return covered(c.cuts, h.version) || h.local && h.etag <= front || c.known != nil && h.at.Before(long) && !docstore.Contains(c.known, h.vector)
-	})
+	now := time.Now()
+	kept := c.beyond[:0]
+	for _, h := range c.beyond {
+		isOld := c.known != nil && h.at.Before(now.Add(-strayAfter)) && !docstore.Contains(c.known, h.vector)
+		if covered(c.cuts, h.version) || h.local && h.etag <= front || isOld && h.isStray {
+			continue
+		}
+		if isOld {
+			h.isStray, h.at = true, now
+		}
+		kept = append(kept, h)
+	}
+	clear(c.beyond[len(kept):])
+	c.beyond = kept
+	if c.unlisted != nil && covered(c.cuts, version{vector: only(c.unlisted, c.writers)}) {
+		c.unlisted = nil
+	}
 	if len(c.beyond) == 0 && cap(c.beyond) > beyondAloneMax {
 		c.beyond = nil
 	}

@@ -56,7 +56,8 @@ const (
 	dropped
 )
 
-// Open takes over a position of any replica; the empty one is the beginning. replicas is nil if there are no others. Errors: *PositionError, and storage's.
+// Open takes over a position of any replica; the empty one is the beginning. replicas is nil if there are no others. If this replica lacks versions that were
+// handled last, it waits for them while they arrive, for 2 s at most. Errors: *PositionError, and storage's.
 func Open(db *database.DB, source Source, text string, replicas Replicas) (*Cursor, error) {
 	p, err := decode(text)
 	if err != nil {
@@ -66,17 +67,24 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 		replicas = alone{}
 	}
 	c := &Cursor{db: db, source: source, replicas: replicas}
-	if err := db.View(func(tx *storage.ReadTx) (err error) {
-		c.upto, err = p.resume(tx, db.Store(), source)
+	var writers vector
+	if err := db.View(func(tx *storage.ReadTx) error {
+		bookmark, read, err := p.resume(tx, db.Store(), source)
+		if c.upto = max(bookmark, read); err == nil {
+			writers, err = writersIn(tx, db.Store())
+		}
 		return err
 	}); err != nil {
+		return nil, err
+	}
+	if err := p.catchUp(db); err != nil {
 		return nil, err
 	}
 	if p.epoch == 0 {
 		p.epoch = newEpoch()
 	}
 	c.taken, c.at = p, c.upto
-	c.claims = claims{cuts: slices.Clone(p.cuts), inherited: len(p.cuts), changed: true, live: true, better: make(chan struct{}, 1)}
+	c.claims = claims{cuts: slices.Clone(p.cuts), inherited: len(p.cuts), unlisted: slices.Clone(p.reach), writers: changevector.Merge(writers, p.reach), changed: true, live: true, better: make(chan struct{}, 1)}
 	for _, cut := range p.cuts {
 		c.limiter.top = changevector.Merge(c.limiter.top, cut.done)
 	}
@@ -264,8 +272,11 @@ func (c *Cursor) sweep() {
 		switch r := &c.rows[i]; {
 		case r.state == open:
 			kept = append(kept, *r)
-		case (r.state == done || planted.Is(planted.TrustDropped)) && len(c.beyond) < most && len(r.vector) > 0:
+		case r.state == dropped && !planted.Is(planted.TrustDropped), len(r.vector) == 0:
+		case len(c.beyond) < most:
 			c.beyond = append(c.beyond, handled{version: r.version, etag: r.etag, at: now})
+		default:
+			c.unlisted = raise(c.unlisted, r.vector)
 		}
 	}
 	clear(c.rows[len(kept):])

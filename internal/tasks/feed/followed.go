@@ -75,22 +75,24 @@ func (t *followed) moveOn(ctx context.Context, marks setBookmarks) (more bool, e
 
 func (t *followed) visit(tx storage.Tx) (more bool, err error) {
 	store, source := t.o.DB.Store(), t.task.Source
-	from, err := t.position.resume(tx, store, source)
+	bookmark, read, err := t.position.resume(tx, store, source)
 	if err != nil {
 		return false, err
 	}
 	if key := source.bookmark(t.position.epoch); key != t.key {
 		t.key, t.at, t.passed = key, 0, 0
 	}
-	t.at = max(t.at, from)
+	if t.at = max(t.at, bookmark); len(t.position.reach) == 0 && read > t.at { // no owner could take anything back
+		t.at, t.passed = read, t.passed+int(min(read-t.at, bookmarkRows))
+	}
 	rows := 0
 	for step, err := range source.steps(tx, store, t.at) {
 		if err != nil {
 			return false, err
 		}
-		if _, waits, err := t.position.waits(source, step, &t.parser); err != nil {
+		if isFinal, err := t.position.isFinal(source, step, &t.parser, read); err != nil {
 			return false, err
-		} else if waits {
+		} else if !isFinal {
 			t.at = step.Etag - 1
 			return false, nil
 		}

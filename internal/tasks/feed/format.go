@@ -16,6 +16,7 @@ import (
 //	since     ticks + 1; 0: none
 //	replicas  length and text of a change vector with all replicas that are named below
 //	read      a set of at most one vector
+//	reach     likewise
 //	cuts      their number, then for each: 1 if it covers departures, else 0; done as such a set; owed
 //	beyond    a set
 //
@@ -38,14 +39,14 @@ func encode(p position, beyond []vector) string {
 		case len(p.cuts) > 0:
 			p.cuts = p.cuts[1:]
 		default:
-			p.read = nil
+			p.read, p.reach = nil, nil
 		}
 	}
 }
 
 // append is false if decode would refuse so many entries.
 func (p *position) append(dst []byte) (_ []byte, ok bool) {
-	sets := []versions{setOf(p.read), p.beyond}
+	sets := []versions{setOf(p.read), setOf(p.reach), p.beyond}
 	for _, c := range p.cuts {
 		sets = append(sets, setOf(c.done), c.owed)
 	}
@@ -71,7 +72,8 @@ func (p *position) append(dst []byte) (_ []byte, ok bool) {
 	}
 	names := replicas.String()
 	dst = append(binary.AppendUvarint(binary.AppendUvarint(dst, since), uint64(len(names))), names...)
-	dst = binary.AppendUvarint(appendSet(dst, setOf(p.read), replicas), uint64(len(p.cuts)))
+	dst = appendSet(appendSet(dst, setOf(p.read), replicas), setOf(p.reach), replicas)
+	dst = binary.AppendUvarint(dst, uint64(len(p.cuts)))
 	for _, c := range p.cuts {
 		if dst = append(dst, 0); c.departures {
 			dst[len(dst)-1] = 1
@@ -167,7 +169,7 @@ func decode(text string) (p position, err error) {
 	n = min(n, int64(len(d.data)))
 	d.replicas, err = changevector.Parse(string(d.data[:n]))
 	d.data, d.failed = d.data[n:], d.failed || err != nil
-	p.read = d.vector()
+	p.read, p.reach = d.vector(), d.vector()
 	for range d.number(cutsMax) {
 		p.cuts = append(p.cuts, cut{departures: d.number(1) == 1, done: d.vector(), owed: d.set()})
 	}

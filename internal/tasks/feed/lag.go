@@ -22,13 +22,13 @@ func LagOf(db *database.DB, source Source, text string) (lag Lag, err error) {
 	}
 	err = db.View(func(tx *storage.ReadTx) error {
 		store := db.Store()
-		from, err := p.resume(tx, store, source)
+		bookmark, read, err := p.resume(tx, store, source)
 		if err != nil {
 			return err
 		}
 		var with parser
 		passed := 0
-		for step, err := range source.steps(tx, store, from) {
+		for step, err := range source.steps(tx, store, max(bookmark, read)) {
 			waits := false
 			if err == nil {
 				_, waits, err = p.waits(source, step, &with)

@@ -19,12 +19,17 @@ const (
 	stragglerGap = 1024
 	// versionsMax is how many versions of documents in conflict are looked at for a cut. With more, there is no new one.
 	versionsMax = 8192
-	// strayAfter is when a listed version goes that the replica still cannot claim: its writer is lost, or it was imported.
-	strayAfter = time.Minute
+	// strayAfter is when a listed version is given up that the replica still cannot claim: its writer is lost, or it was imported. It goes after twice that.
+	strayAfter = 30 * time.Second
 	// relayedAfter is when a replica has learned what others have passed on to it: twice the delay of replication, and some.
 	relayedAfter = 3 * time.Second
 	// copyWaitMax is how long an acknowledgement waits for a replica that is connected and does not answer.
 	copyWaitMax = time.Second
+	// copiesWaitMax is how long it waits for the other live replicas after the first, so that whichever takes over has what was confirmed.
+	copiesWaitMax = 250 * time.Millisecond
+	// behindPatience is how long a new owner waits for versions that were handled while none arrive, and behindWaitMax how long in all.
+	behindPatience = 100 * time.Millisecond
+	behindWaitMax  = 2 * time.Second
 )
 
 const (

@@ -4,10 +4,12 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -29,7 +31,7 @@ func TestModel(t *testing.T) {
 		seeds = 6
 	}
 	for seed := range seeds {
-		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { newModel(t, seed).run() }) {
+		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { newModel(t, seed).run() }) }) {
 			return
 		}
 	}
@@ -52,6 +54,8 @@ type model struct {
 	written   map[string]bool // the vectors of puts
 	handled   map[state]bool
 	confirmed map[state]*feed.Cursor // by whom
+	readAt    map[int64]int          // the line of the story at which a row of the cursor was read
+	latest    map[string]delivery    // of each document, of those that are confirmed
 	story     []string
 }
 
@@ -61,11 +65,16 @@ type state struct {
 	deleted    bool
 }
 
+type delivery struct {
+	vector string
+	at     int
+}
+
 func stateOf(row feed.Row) state { return state{row.ID, row.ChangeVector, row.Deleted} }
 
 func newModel(t *testing.T, seed uint64) *model {
 	t.Helper()
-	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docs: []int{6, 40}[seed%2], written: map[string]bool{}, handled: map[state]bool{}, confirmed: map[state]*feed.Cursor{}}
+	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 0)), docs: []int{6, 40}[seed%2], readAt: map[int64]int{}, latest: map[string]delivery{}, written: map[string]bool{}, handled: map[state]bool{}, confirmed: map[state]*feed.Cursor{}}
 	m.source = []feed.Source{{Collection: "items"}, {Collection: "Items", Deletes: true}, {Deletes: true}, {Collection: "Items"}, {Collection: "Items", Revisions: true}}[seed%5]
 	for _, r := range m.replicas {
 		m.configure(r)
@@ -211,7 +220,7 @@ func (m *model) readSome(most int) {
 		if by := m.confirmed[stateOf(row)]; by != nil && !(by == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
 			m.t.Fatalf("%v was confirmed, and comes again", stateOf(row))
 		}
-		m.open = append(m.open, row)
+		m.open, m.readAt[row.Etag] = append(m.open, row), len(m.story)
 	}
 }
 
@@ -248,6 +257,9 @@ func (m *model) save() {
 	m.saved = m.cursor.position()
 	for _, row := range m.unsaved {
 		m.confirmed[stateOf(row)] = m.cursor.Cursor
+		if at := m.readAt[row.Etag]; at > m.latest[row.ID].at {
+			m.latest[row.ID] = delivery{row.ChangeVector, at}
+		}
 	}
 	m.unsaved = nil
 	m.note("saved %s", feed.ChangeVector(m.saved))
@@ -277,6 +289,19 @@ func (m *model) move() {
 	}
 	m.cursor, m.open, m.unsaved = m.any().cursor(m.source, m.saved), nil, nil
 	m.note("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
+	known := m.cursor.r.known() // a real acknowledgement waits until the live replicas have it
+	maps.DeleteFunc(m.confirmed, func(s state, _ *feed.Cursor) bool { return !docstore.Contains(known, parse(s.vector)) })
+}
+
+func (r *replica) known() (v changevector.Vector) {
+	r.view(func(tx *storage.ReadTx) {
+		known, err := r.Store().Known(tx)
+		must(r.g.t, err)
+		made, err := r.Store().Made(tx)
+		must(r.g.t, err)
+		v = changevector.Merge(known, made)
+	})
+	return v
 }
 
 // finish lets everything arrive, and compares what the owner has with what was handled.
@@ -290,7 +315,11 @@ func (m *model) finish() {
 	for m.readSome(all); len(m.open) > 0; {
 		m.handle()
 	}
+	m.save()
 	for _, row := range m.cursor.r.cursor(m.source, "").read(all) {
+		if last := m.latest[row.ID].vector; last != "" && !m.source.Revisions && !m.hasLeft(row) && changevector.Compare(parse(last), parse(row.ChangeVector)) == changevector.Before {
+			m.t.Errorf("the consumer is left with %s in the place of %v", last, stateOf(row))
+		}
 		if !m.handled[stateOf(row)] && !(m.hasLeft(row) && m.knowsItIsGone(row.ID)) && !m.isKeptLate(row) {
 			m.t.Errorf("%v was missed", stateOf(row))
 		}
@@ -299,7 +328,7 @@ func (m *model) finish() {
 	m.save()
 	for _, r := range m.replicas {
 		for _, row := range r.cursor(m.source, m.saved).read(all) {
-			if m.cursor.r = r; m.handled[stateOf(row)] && !m.hasLeft(row) {
+			if m.cursor.r = r; m.handled[stateOf(row)] && !m.hasLeft(row) && docstore.Contains(r.known(), parse(row.ChangeVector)) {
 				m.t.Errorf("in the end %s repeats %v", r.tag, stateOf(row))
 			}
 		}
@@ -311,9 +340,7 @@ func (m *model) knowsItIsGone(id string) bool {
 	for put := range m.handled {
 		followed := put.id != id || put.deleted
 		for gone := range m.handled {
-			a, _ := changevector.Parse(put.vector)
-			b, _ := changevector.Parse(gone.vector)
-			followed = followed || gone.id == id && gone.deleted && changevector.Compare(b, a) != changevector.Before
+			followed = followed || gone.id == id && gone.deleted && changevector.Compare(parse(gone.vector), parse(put.vector)) != changevector.Before
 		}
 		if !followed {
 			return false
@@ -330,4 +357,9 @@ func (m *model) isKeptLate(row feed.Row) (late bool) {
 		late = m.source.Revisions && ok && step.Flags()&docrow.Late != 0 && !m.written[row.ChangeVector]
 	})
 	return late
+}
+
+func parse(text string) changevector.Vector {
+	v, _ := changevector.Parse(text) // of a row
+	return v
 }

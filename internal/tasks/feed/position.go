@@ -13,13 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// position says what need not be delivered again. Each part is true by itself, so leaving one out can only cause repeats.
+// position says what need not be delivered again. Each cut and each listed version is true by itself, so leaving one out can only cause repeats.
 type position struct {
 	epoch  uint64    // drawn when the task starts or restarts; 0: it has not
 	since  time.Time // what was last modified before this is left out; zero: nothing is
 	read   vector    // for each replica: its rows up to this etag are closed. It means nothing on the others
 	cuts   []cut     // the oldest first
 	beyond versions  // handled, and covered by no cut
+	reach  vector    // contains all such versions, also those for which beyond has no room; see behind.go
 }
 
 // cut is what one replica has found in one snapshot: each version inside done, but for those in owed, was handled, or was replaced by one that a second replica has.
@@ -74,25 +75,24 @@ func (p *position) waits(s Source, step *docstore.Step, with *parser) (v version
 	return v, !covered(p.cuts, v) && (len(p.beyond) == 0 || !p.beyond.has(v.vector)), nil
 }
 
-// resume fits a position to a replica, and returns the etag there up to which nothing waits.
-func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (int64, error) {
+// resume fits a position to a replica, and returns two etags there up to which nothing waits: that of its bookmark, and that up to which it has read as the owner.
+func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmark, read int64, err error) {
 	last, err := store.LastEtag(tx)
 	if err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 	tag, id := store.Owner()
 	isAhead := func(v vector) bool { return v.Etag(tag, id) > last }
-	if isAhead(p.read) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.done) }) || slices.ContainsFunc(p.beyond, isAhead) {
+	if isAhead(p.read) || isAhead(p.reach) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.done) }) {
 		*p = position{since: p.since} // older files were put back, and etags are given a second time
 	}
-	if p.epoch == 0 {
-		return p.read.Etag(tag, id), nil
+	if read = p.read.Etag(tag, id); planted.Is(planted.ForeignEtag) && len(p.read) > 0 {
+		read = min(last, p.read[0].Etag)
 	}
-	if planted.Is(planted.ForeignEtag) && len(p.read) > 0 {
-		return min(last, p.read[0].Etag), nil
+	if p.epoch != 0 {
+		bookmark, err = store.Bookmark(tx, s.bookmark(p.epoch))
 	}
-	bookmark, err := store.Bookmark(tx, s.bookmark(p.epoch))
-	return max(bookmark, p.read.Etag(tag, id)), err
+	return bookmark, read, err
 }
 
 // newEpoch tells a start from all others, so that no bookmark of an earlier one counts.

@@ -41,7 +41,6 @@ type replica struct {
 	disk    *memfs.FS
 	copied  map[*replica]int64 // up to which snapshot another one has the writes of this one
 	changed chan struct{}
-	isAlone bool // no other replica is live
 }
 
 func newGroup(t testing.TB, size int) *group {
@@ -77,8 +76,11 @@ func (r *replica) Copied() (etag int64, live bool, changed <-chan struct{}) {
 	for _, other := range r.g.replicas {
 		etag = max(etag, r.copied[other])
 	}
-	return etag, !r.isAlone, r.changed
+	return etag, true, r.changed
 }
+
+// CopiedByAll implements feed.Replicas.
+func (r *replica) CopiedByAll() int64 { return 0 }
 
 func (r *replica) do(cmd database.Command) {
 	r.g.t.Helper()

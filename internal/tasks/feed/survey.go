@@ -139,8 +139,11 @@ func (c *Cursor) survey() (ended bool, err error) {
 		if ok, err := c.oweConflicts(tx, &w); err != nil || !ok {
 			return err
 		}
-		c.offer(w.cut(known), known, last)
-		return nil
+		writers, err := writersIn(tx, c.db.Store())
+		if err == nil {
+			c.offer(w.cut(known), known, writers, last)
+		}
+		return err
 	})
 	return ended, err
 }

@@ -23,6 +23,21 @@ func (s *Set) Copied() (etag int64, live bool, changed <-chan struct{}) {
 	return etag, live, s.confirmed
 }
 
+// CopiedByAll is the etag of Copied for all copies that are live.
+func (s *Set) CopiedByAll() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	etag := int64(math.MaxInt64)
+	for _, l := range s.links {
+		l.mu.Lock()
+		if l.state.Connected && !l.leaves && !l.state.Feeding && !l.state.Standby {
+			etag = min(etag, max(l.state.Durable, l.drained))
+		}
+		l.mu.Unlock()
+	}
+	return etag
+}
+
 // drain notes that all of a snapshot that was written here has been sent and confirmed. Durable stays behind that when the last changes have come from other copies.
 func (l *link) drain(etag int64) {
 	l.mu.Lock()
