@@ -73,5 +73,6 @@ func (u *unit) tell(s *Server) {
 		s.log.Error("failed to apply index definitions", "db", record.Name, "err", err)
 	}
 	u.link(s, record)
+	u.feeds.Wake()
 	u.jobs.Follow(record.Field, record.Subscriptions...)
 }

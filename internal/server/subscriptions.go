@@ -14,7 +14,7 @@ import (
 // newHub returns what serves the subscriptions of the database that the unit has opened.
 func (u *unit) newHub(s *Server) *subscription.Hub {
 	return subscription.New(subscription.Options{
-		DB: u.db, DatabaseID: u.record.ID, Cluster: s.cluster, Values: executor.ValuesOf(s.cluster, u.record.Name, u.record.ID), Now: s.now, Logger: s.log,
+		DB: u.db, DatabaseID: u.record.ID, Cluster: s.cluster, Replicas: u.links, Values: executor.ValuesOf(s.cluster, u.record.Name, u.record.ID), Now: s.now, Logger: s.log,
 		Webhook: u.webhooks(s),
 	})
 }

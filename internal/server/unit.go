@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
@@ -34,6 +35,7 @@ type unit struct {
 	key     *secret.Sealed // of db; nil unless it is encrypted
 	jobs    *job.Set       // of db
 	hub     *subscription.Hub
+	feeds   *feed.Follower
 	links   *replication.Set
 	err     error // why callers do not get a database; never nil when db is
 
@@ -152,6 +154,7 @@ func (u *unit) closeOpen() (err error) {
 		defer close(u.closed)
 		if u.db != nil {
 			u.links.Close()
+			u.feeds.Close()
 			u.hub.Close()
 			u.jobs.Close()
 			err = u.db.Close()
@@ -193,6 +196,7 @@ func (u *unit) open(ctx context.Context, s *Server) {
 	})
 	u.hub = u.newHub(s)
 	u.jobs = u.newJobs(s)
+	u.feeds = u.newFollower(s)
 }
 
 // openDatabase opens the database with its key, if it is encrypted.

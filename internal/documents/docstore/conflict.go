@@ -254,10 +254,21 @@ func (w *write) settleConflict() {
 			w.keepVersion(found)
 		}
 		w.dropVersion(etagKey(nil, found.Etag))
+		if was := collectionKey(found.Collection); !bytes.Equal(was, w.settledCollectionKey()) {
+			w.leave(was, w.stamped) // only now is it sure that it does not come back
+		}
 	}
 	if w.policy == nil && !policy.Disabled && w.collectionPolicy() == nil {
 		w.purge(policy)
 	}
+}
+
+// settledCollectionKey returns the collection of the document or tombstone that the write stores.
+func (w *write) settledCollectionKey() []byte {
+	if len(w.collectionKey) == 0 {
+		return w.oldCollectionKey
+	}
+	return w.collectionKey
 }
 
 // extensionsOf returns the lists of a version, which only that one has that was here. They lie in memory of the write.

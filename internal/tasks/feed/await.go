@@ -78,17 +78,13 @@ func (c *Cursor) hasMore() (more bool, err error) {
 	return more || isRewound, err
 }
 
-// AwaitCopy returns when another replica has what was written here so far, and the other live ones have it, too, or have had a moment for it. So what a consumer is told is confirmed does not
+// AwaitCopy returns when another replica has the rows that are closed, and the other live ones have it, too, or have had a moment for it. So what a consumer is told is confirmed does not
 // die with this node, and the next owner has it. It does not wait if no other replica is live, and only once for one that is connected and does not answer: nothing is missed without
-// it. Errors: that of ctx, storage's.
+// it. The error is that of ctx.
 func (c *Cursor) AwaitCopy(ctx context.Context) error {
-	var last int64
-	if err := c.db.View(func(tx *storage.ReadTx) (err error) {
-		last, err = c.db.Store().LastEtag(tx)
-		return err
-	}); err != nil {
-		return err
-	}
+	c.mu.Lock()
+	last := c.newest
+	c.mu.Unlock()
 	if err := c.awaitCopies(ctx, last, false, copyWaitMax, &c.stalled[0]); err != nil {
 		return err
 	}

@@ -35,6 +35,7 @@ type Cursor struct {
 	limiter  limiter
 	rows     []yielded // by etag
 	closed   int       // how many of them are not open
+	newest   int64     // etag of the last row that is closed
 	memory   vector    // for their vectors
 	claims
 }
@@ -254,7 +255,7 @@ func (c *Cursor) close(etags []int64, as rowState) {
 func (c *Cursor) closeRow(i int, as rowState) {
 	if c.rows[i].state == open {
 		c.rows[i].state, c.changed, c.lookedAgain = as, true, false
-		c.closed++
+		c.closed, c.newest = c.closed+1, max(c.newest, c.rows[i].etag)
 	}
 }
 

@@ -306,13 +306,15 @@ func TestCursor_AwaitCopy(t *testing.T) {
 			t.Error("the other replica has it, and that changes nothing")
 		}
 		a.put("Items", "b")
+		c.want("b")
 		copied = returns(t, c.AwaitCopy)
 		if others.set(1, false); !copied() {
 			t.Error("it waits though no other replica is live")
 		}
 		others.set(1, true)
 		must(t, c.AwaitCopy(t.Context()))
-		if a.put("Items", "c"); !returns(t, c.AwaitCopy)() {
+		a.put("Items", "c")
+		if c.want("c"); !returns(t, c.AwaitCopy)() {
 			t.Error("it waits a second time for a replica that does not answer")
 		}
 	})
