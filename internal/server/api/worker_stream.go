@@ -30,7 +30,7 @@ func (h *handler) streamSubscription(r *request) error {
 		if err != nil {
 			return err
 		}
-		s := workerStream{r: r, worker: w, explicit: explicit, control: http.NewResponseController(r.w)}
+		s := workerStream{r: r, worker: w, explicit: explicit, control: http.NewResponseController(r.w), writing: make(chan struct{}, 1)}
 		s.conn, _ = ctx.Value(connKey{}).(net.Conn)
 		r.lastLine(h.withOwner(r, s.run(ctx)))
 		return nil
@@ -46,7 +46,8 @@ type workerStream struct {
 	conn      net.Conn // may be nil
 	lastBatch string
 
-	writing sync.Mutex // held while lines are written, so that no heartbeat gets into one
+	// writing has an element while lines are written, so that no heartbeat gets into one. It is no mutex, as a write may wait for long.
+	writing chan struct{}
 }
 
 // run returns why the stream has ended. The worker is closed then.
@@ -98,8 +99,8 @@ var errWorkerGone = errors.New("the worker's connection is lost")
 
 // send writes a batch, in parts if it is long, and flushes once.
 func (s *workerStream) send(batch *subscription.Batch) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writing <- struct{}{}
+	defer func() { <-s.writing }()
 	r := s.r
 	r.str(`{"Batch":`)
 	r.quote(batch.ID)
@@ -157,8 +158,8 @@ func (s *workerStream) flush() error {
 }
 
 func (s *workerStream) heartbeat() error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writing <- struct{}{}
+	defer func() { <-s.writing }()
 	s.r.str("\n")
 	return s.flush()
 }

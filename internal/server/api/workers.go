@@ -152,11 +152,15 @@ func (h *handler) withOwner(r *request, err error) error {
 }
 
 func (r *request) workerOptions() (o subscription.WorkerOptions, err error) {
-	o = subscription.WorkerOptions{ID: r.params.get("workerId"), Strategy: subscription.Strategy(r.params.get("strategy")), Protocol: "HTTP", Address: r.http.RemoteAddr}
+	o = subscription.WorkerOptions{ID: r.params.get("workerId"), Protocol: "HTTP", Address: r.http.RemoteAddr}
+	strategy := r.params.get("strategy")
 	for _, known := range []subscription.Strategy{subscription.OpenIfFree, subscription.TakeOver, subscription.WaitForFree, subscription.Concurrent} {
-		if strings.EqualFold(string(o.Strategy), string(known)) {
+		if strings.EqualFold(strategy, string(known)) {
 			o.Strategy = known
 		}
+	}
+	if strategy != "" && o.Strategy == "" {
+		return o, &invalidError{what: "parameter strategy", value: clip(strategy), want: "OpenIfFree, TakeOver, WaitForFree or Concurrent"}
 	}
 	if o.MaxDocs, err = r.intParam("maxDocs", 0); err != nil {
 		return o, err

@@ -1,0 +1,83 @@
+package api_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api"
+)
+
+// What takes time is tested in package node, in a bubble.
+
+const ofWorkers = "/databases/db1/subscriptions/"
+
+func TestWorkers_FailRetryAndDiscard(t *testing.T) {
+	n := startNode(t)
+	n.want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"a/ %","Query":"from Orders","Retries":1}`)
+	const name = "?name=A%2F+%25"
+	for _, id := range []string{"a", "b", "c"} {
+		n.want(http.StatusCreated, "PUT", docs+"?id="+id, `{"@metadata":{"@collection":"Orders"}}`)
+	}
+	batch, _ := n.want(http.StatusOK, "POST", ofWorkers+"next"+name+"&wait=60", "").get(t, "Batch").(string)
+	n.want(http.StatusNoContent, "POST", ofWorkers+"extend"+name+"&by=600&batch="+batch, "")
+	n.want(http.StatusNoContent, "POST", ofWorkers+"ack"+name+"&batch="+batch, `{"Failed":[{"Id":"a","Error":"<no>"},{"Id":"B"}]}`)
+	page := n.want(http.StatusOK, "GET", ofWorkers+"dead-letters"+name+"&start=1&pageSize=1", "")
+	page.wantMember(t, 2.0, "TotalResults")
+	page.wantMember(t, "<no>", "Results", 0, "Error")
+	n.want(http.StatusOK, "POST", ofWorkers+"dead-letters/discard"+name, `{"Ids":["a","c"]}`).wantMember(t, 1.0, "Count")
+	n.want(http.StatusOK, "POST", ofWorkers+"dead-letters/retry"+name, `{"All":true}`).wantMember(t, 1.0, "Count")
+	n.want(http.StatusOK, "POST", ofWorkers+"next"+name+"&wait=60", "").wantMember(t, "b", "Items", 0, "Item", "@metadata", "@id")
+
+	f := func(method, path, body, want string) {
+		t.Helper()
+		n.want(http.StatusBadRequest, method, ofWorkers+path, body).wantError(t, "BadRequestException", want)
+	}
+	f("POST", "stream", "", "parameter name is missing")
+	f("POST", "stream"+name+"&ack=never", "", "sent or explicit")
+	f("POST", "stream"+name+"&strategy=Mine", "", "OpenIfFree")
+	f("POST", "stream"+name+"&maxDocs=-1", "", "non-negative")
+	f("POST", "next"+name+"&wait=soon", "", "seconds, or a time span")
+	f("POST", "next"+name, `{"Failed":[{"Id":"a"}]}`, "parameter ack is missing")
+	f("POST", "ack"+name, "", "parameter batch is missing")
+	f("POST", "ack"+name+"&batch=1", `{"Failed":{}}`, "an array")
+	f("POST", "ack"+name+"&batch=1", `{"Failed":["a"]}`, "entry 0 of Failed")
+	f("POST", "ack"+name+"&batch=1", `{"Failed":[{"Id":"a"},{}]}`, "entry 1 of Failed: property Id is missing")
+	f("POST", "ack"+name+"&batch=1", `{"Failed":[{"Id":"a","RetryAfter":"1m"}]}`, "a time span")
+	f("GET", "dead-letters"+name+"&state=All", "", "Dead or Retrying")
+	for _, body := range []string{"", `{}`, `{"All":false}`, `{"All":true,"Ids":[]}`} {
+		f("POST", "dead-letters/discard"+name, body, `{"All":true}`)
+	}
+	f("POST", "dead-letters/retry"+name, `{"Ids":[1]}`, "document IDs")
+	n.want(http.StatusBadRequest, "GET", ofWorkers+"dead-letters?name=none", "").wantError(t, "SubscriptionDoesNotExistException", "none")
+}
+
+func TestWebhook_IsDisabledByItsReceiver(t *testing.T) {
+	var requests atomic.Int64
+	again := make(chan struct{})
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		switch requests.Add(1) {
+		case 1:
+			w.WriteHeader(http.StatusGone)
+		case 2:
+			close(again)
+		}
+	}))
+	defer receiver.Close()
+	n := startNodeWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--Outgoing.AllowLoopback=true")
+	n.want(http.StatusBadRequest, "PUT", "/databases/db1/subscriptions", `{"Query":"from Orders","Webhook":{"Url":"example.com"}}`)
+	n.want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"s","Query":"from Orders","Webhook":{"Url":"`+receiver.URL+`/token"}}`)
+	n.want(http.StatusCreated, "PUT", docs+"?id=a", `{"@metadata":{"@collection":"Orders"}}`)
+	for {
+		_, changed := n.server.Cluster().Changed()
+		if status := n.want(http.StatusOK, "GET", ofWorkers+"status", ""); status.get(t, "Results", 0, "State") == "Disabled" {
+			status.wantMember(t, receiver.Listener.Addr().String()+` responded with 410 Gone for document "a"`, "Results", 0, "Reason")
+			break
+		}
+		<-changed
+	}
+	n.want(http.StatusOK, "POST", "/databases/db1/admin/tasks/resume?name=s", "")
+	<-again
+}

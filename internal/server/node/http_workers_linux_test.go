@@ -1,0 +1,47 @@
+package node_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+// The worker's own socket drops all that arrives, as a host does that has lost power.
+func TestStream_NoticesAVanishedHost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the kernel's time is real")
+	}
+	n := nodetest.Start(t, t.TempDir())
+	standby := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
+	standby.create(1, "")
+	standby.put("a", "")
+	var conn *net.TCPConn
+	vanishing := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin), DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+		c, err := new(net.Dialer).DialContext(ctx, network, address)
+		conn, _ = c.(*net.TCPConn)
+		return c, err
+	}})
+	vanishing.stream("&ack=explicit").want(`"@id":"a"`)
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var refused error
+	err = raw.Control(func(fd uintptr) {
+		refused = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}})
+	})
+	if err := errors.Join(err, refused); err != nil {
+		t.Skipf("this kernel filters no sockets: %v", err)
+	}
+	begun := time.Now()
+	standby.http.Timeout = time.Minute // TCP alone takes a quarter of an hour
+	standby.stream("&strategy=WaitForFree").want(`"@id":"a"`)
+	t.Logf("the standby has the batch after %v", time.Since(begun))
+}

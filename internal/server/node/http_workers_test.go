@@ -1,0 +1,287 @@
+package node_test
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+// shop is a database with the subscription s, as an HTTP client sees it.
+type shop struct {
+	t    *testing.T
+	url  string // of the node
+	http *http.Client
+	stop func() error
+}
+
+// inBubble runs a test with a node in memory, whose time only passes when everybody waits. options are members of the subscription.
+func inBubble(t *testing.T, options string, test func(*testing.T, *shop)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		cfg, _, err := config.Parse([]string{"--RunInMemory=true"}, nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pipe := node.NewPipe()
+		n, err := node.Start(node.Options{Config: cfg, Logger: slog.New(slog.DiscardHandler), Listeners: []net.Listener{pipe}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := &shop{t: t, url: "http://127.0.0.1", http: pipe.HTTPClient(), stop: sync.OnceValue(n.Stop)}
+		defer func() { _ = s.stop() }()
+		s.create(1, options)
+		test(t, s)
+	})
+}
+
+func (s *shop) create(replicas int, options string) {
+	s.t.Helper()
+	s.want(http.StatusCreated, "PUT", fmt.Sprint("/admin/databases?name=Shop&replicationFactor=", replicas), `{"DatabaseName":"Shop"}`)
+	s.want(http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"s","Query":"from Orders include Company"`+options+`}`)
+}
+
+// send takes a path, or one that is relative to the routes of subscriptions.
+func (s *shop) send(method, path, body string) *http.Response {
+	s.t.Helper()
+	if !strings.HasPrefix(path, "/") {
+		path = "/databases/Shop/subscriptions/" + path
+	}
+	request, err := http.NewRequestWithContext(s.t.Context(), method, s.url+path, strings.NewReader(body))
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	response, err := s.http.Do(request)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return response
+}
+
+func (s *shop) want(status int, method, path, body string, parts ...string) string {
+	s.t.Helper()
+	response := s.send(method, path, body)
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != status {
+		s.t.Fatalf("%s %s: status %d (%v), want %d: %s", method, path, response.StatusCode, err, status, text)
+	}
+	wantParts(s.t, string(text), parts...)
+	return string(text)
+}
+
+func wantParts(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%s is missing in %.2000s", part, text)
+		}
+	}
+}
+
+func (s *shop) put(id, members string) {
+	s.t.Helper()
+	s.want(http.StatusCreated, "PUT", "/databases/Shop/docs?id="+id, `{`+members+`"@metadata":{"@collection":"Orders"}}`)
+}
+
+type lines struct {
+	t *testing.T
+	*bufio.Reader
+	io.Closer
+}
+
+func (s *shop) stream(query string) *lines {
+	s.t.Helper()
+	response := s.send("POST", "stream?name=s"+query, "") //nolint:bodyclose // when the test ends
+	s.t.Cleanup(func() { response.Body.Close() })
+	if response.StatusCode != http.StatusOK || response.Header.Get("Content-Type") != "application/x-ndjson" {
+		s.t.Fatalf("stream: %s %v", response.Status, response.Header)
+	}
+	return &lines{s.t, bufio.NewReader(response.Body), response.Body}
+}
+
+// want reads up to the end of a batch or of the stream, and returns the ID of the batch.
+func (l *lines) want(parts ...string) (batch string) {
+	l.t.Helper()
+	text := ""
+	for heartbeats := 0; heartbeats < 100; {
+		line, err := l.ReadString('\n')
+		if line == "\n" {
+			heartbeats++
+			continue
+		}
+		var end struct{ EndOfBatch, Closed string }
+		if err != nil || json.Unmarshal([]byte(line), &end) != nil {
+			l.t.Fatalf("after %q came %q, %v", text, line, err)
+		}
+		if text += line; end.EndOfBatch+end.Closed != "" {
+			wantParts(l.t, text, parts...)
+			return end.EndOfBatch
+		}
+	}
+	l.t.Fatalf("only heartbeats after %q", text)
+	return ""
+}
+
+func pass(d time.Duration) {
+	time.Sleep(d) //nolint:forbidigo // of the bubble: no time passes
+	synctest.Wait()
+}
+
+func TestStream_AcknowledgesWhatItHasSent(t *testing.T) {
+	inBubble(t, "", func(t *testing.T, s *shop) {
+		s.want(http.StatusCreated, "PUT", "/databases/Shop/docs?id=c", `{"Name":"Acme"}`)
+		s.put("a", "\n"+`"Company":"c","Text":"two\nlines",`)
+		s.put("large", `"Text":"`+strings.Repeat("x", 300_000)+`",`)
+		first := s.stream("&closeWhenNoDocsLeft=true")
+		first.want(`"Size":2}`, `{"Item":{"Company":"c","Text":"two\nlines",`, `"Try":1}`, `{"Includes":{"c":{"Name":"Acme"`)
+		first.want(`SubscriptionClosedException"`, `"CanReconnect":false,"NoDocsLeft":true}`)
+
+		second, begun := s.stream(""), time.Now()
+		for range 4 {
+			if line, err := second.ReadString('\n'); line != "\n" {
+				t.Fatalf("got %q, %v", line, err)
+			}
+		}
+		if took := time.Since(begun); took != 3*time.Second {
+			t.Errorf("four heartbeats took %v", took)
+		}
+		s.want(http.StatusConflict, "POST", "stream?name=s", "", "SubscriptionInUseException")
+		s.put("b", "")
+		second.want(`"Size":1}`, `"@id":"b"`)
+		third := s.stream("&strategy=takeover")
+		second.want("SubscriptionInUseException", `"CanReconnect":false`)
+		s.want(http.StatusNoContent, "DELETE", "/databases/Shop/subscriptions?taskName=s", "")
+		third.want("SubscriptionDoesNotExistException", `"CanReconnect":false`)
+	})
+}
+
+func TestStream_WaitsForAcknowledgements(t *testing.T) {
+	inBubble(t, `,"Retries":2,"VisibilityTimeout":"00:00:10"`, func(t *testing.T, s *shop) {
+		s.put("a", "")
+		lost := s.stream("&ack=explicit")
+		batch := lost.want(`"@id":"a"`)
+		lost.Close()
+		synctest.Wait()
+		s.want(http.StatusConflict, "POST", "ack?name=s&batch="+batch, "", "BatchExpiredException")
+
+		w := s.stream("&ack=explicit")
+		batch = w.want(`"@id":"a"`)
+		s.want(http.StatusNoContent, "POST", "extend?name=s&batch="+batch+"&by=00:00:20", "")
+		pass(15 * time.Second)
+		s.want(http.StatusBadRequest, "POST", "ack?name=s&batch="+batch, `{"failed":[{"Id":"a"}]}`, "expected Failed")
+		s.want(http.StatusNoContent, "POST", "ack?name=s&batch="+batch, "")
+
+		s.put("b", "")
+		for _, try := range []string{`"Try":1`, `"Try":2`} {
+			s.want(http.StatusNoContent, "POST", "ack?name=s&batch="+w.want(`"@id":"b"`, try), `{"Failed":[{"Id":"b","Error":"no stock"}]}`)
+		}
+		s.want(http.StatusOK, "GET", "dead-letters?name=s", "", `"TotalResults":1`, `"Tries":2,"Error":"no stock"`)
+		s.want(http.StatusOK, "POST", "dead-letters/retry?name=s", `{"All":true}`, `{"Count":1}`)
+		s.want(http.StatusNoContent, "POST", "ack?name=s&batch="+w.want(`"@id":"b"`, `"Try":1`), "")
+		s.want(http.StatusOK, "GET", "dead-letters?name=s&state=Retrying", "", `"TotalResults":0`)
+	})
+}
+
+func TestStop_EndsWorkersAtOnce(t *testing.T) {
+	inBubble(t, "", func(t *testing.T, s *shop) {
+		s.put("large", `"Text":"`+strings.Repeat("x", 100_000)+`",`)
+		s.stream("&strategy=Concurrent") // it reads nothing, so the write hangs
+		synctest.Wait()
+		idle := s.stream("&strategy=Concurrent")
+		var workers sync.WaitGroup
+		workers.Go(func() { idle.want("the server is stopping", `"CanReconnect":true`); _, _ = io.Copy(io.Discard, idle) })
+		workers.Go(func() {
+			s.want(http.StatusServiceUnavailable, "POST", "stream?name=s&strategy=WaitForFree", "", "the server is stopping")
+		})
+		synctest.Wait()
+		begun := time.Now()
+		if err := s.stop(); err != nil || time.Since(begun) > 2*time.Second {
+			t.Errorf("stopped after %v: %v", time.Since(begun), err)
+		}
+		workers.Wait()
+	})
+}
+
+func TestNext_WaitsAndExpires(t *testing.T) {
+	inBubble(t, "", func(t *testing.T, s *shop) {
+		next := func(query string, parts ...string) string {
+			t.Helper()
+			var got struct{ Batch string }
+			if err := json.Unmarshal([]byte(s.want(http.StatusOK, "POST", "next?name=s"+query, "", parts...)), &got); err != nil {
+				t.Fatal(err)
+			}
+			return got.Batch
+		}
+		begun := time.Now()
+		s.want(http.StatusNoContent, "POST", "next?name=s", "")
+		s.want(http.StatusNoContent, "POST", "next?name=s&wait=7", "")
+		if took := time.Since(begun).Truncate(time.Second); took != 7*time.Second {
+			t.Errorf("waited for %v", took)
+		}
+		s.put("a", "")
+		s.put("b", "")
+		forgotten := next("&maxDocs=1", `"@id":"a"`)
+		s.want(http.StatusNoContent, "POST", "next?name=s&ack="+next("", `"@id":"b"`), "")
+		next("&wait=00:01:00", `"@id":"a"`)
+		s.want(http.StatusConflict, "POST", "next?name=s&ack="+forgotten, "", "BatchExpiredException")
+	})
+}
+
+func securedShop(t *testing.T, n *nodetest.Node, transport *http.Transport) *shop {
+	t.Helper()
+	t.Cleanup(transport.CloseIdleConnections)
+	return &shop{t: t, url: n.URL, http: &http.Client{Transport: transport}}
+}
+
+func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a secured node")
+	}
+	n := nodetest.Start(t, t.TempDir())
+	admin := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(n.Admin)})
+	admin.create(1, "")
+	grant := func(level access.Level) access.Grant {
+		return access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"Shop": level}}
+	}
+	who := n.Register(nodetest.Stranger(t, time.Now().Add(-time.Minute)), grant(access.ReadWrite))
+	user := securedShop(t, n, &http.Transport{TLSClientConfig: n.TLS(who)})
+	w := user.stream("")
+	n.Register(who, grant(access.Read))
+	if rest, err := io.ReadAll(io.LimitReader(w, 30)); err == nil { // a heartbeat for each second
+		t.Errorf("the stream went on with %q", rest)
+	}
+	user.want(http.StatusForbidden, "POST", "stream?name=s", "")
+}
+
+func TestStream_LeadsToTheOwner(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a cluster in real time")
+	}
+	nodes := nodetest.Start(t, t.TempDir()).Grow(1)
+	first, owner := nodes[0], nodes[1]
+	s := securedShop(t, first, &http.Transport{TLSClientConfig: first.TLS(first.Admin)})
+	s.create(2, `,"MentorNode":"`+owner.Server.NodeTag()+`"`)
+	owner.CatchUp(first)
+	s.put("a", "")
+	w := s.stream("&ack=explicit")
+	s.want(http.StatusNoContent, "POST", "ack?name=s&batch="+w.want(`"@id":"a"`), `{"Failed":[]}`)
+
+	s.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	s.want(http.StatusTemporaryRedirect, "POST", "next?name=s", "", `{"Url":"`+owner.URL+`/databases/Shop/subscriptions/next?name=s"`)
+	s.want(http.StatusOK, "POST", "/databases/Shop/admin/tasks/assign?name=s&node="+first.Server.NodeTag(), "")
+	w.want(`"Url":"` + first.URL + `","CanReconnect":true`)
+}
