@@ -22,7 +22,7 @@ func newTaskCommand() *cobra.Command {
   rookery task assign http://127.0.0.1:8080/shop Expiration B --pin`,
 	}
 	restart := onTask("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position", "restart", "restarted", 2)
-	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to")
+	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to; for a subscription now, a time or a change vector")
 	assign := onTask("assign URL/DATABASE TASK NODE", "Set the preferred node of a task", "assign", "assigned", 3)
 	assign.Flags().Bool("pin", false, "never run the task on another node")
 	cmd.AddCommand(
@@ -82,7 +82,7 @@ func newTaskListCommand() *cobra.Command {
 				fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has no leader: this list may be out of date.\n", got.NodeTag)
 			}
 			if len(got.Tasks) == 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), "No tasks. Configure expiration, refresh, time series policies or conflict resolution to get one.")
+				fmt.Fprintln(cmd.ErrOrStderr(), "No tasks. Create a subscription, or configure expiration, refresh, time series policies or conflict resolution to get one.")
 			}
 			return showTasks(cmd, got.Tasks)
 		},

@@ -30,7 +30,7 @@ type Proposal struct {
 const (
 	plainVersion   = 1
 	sealedVersion  = 2
-	commandVersion = sealedVersion
+	commandVersion = 3 // of the switch to cluster version 3. A build of version 2 must stop there: it would refuse the command, and go on with another State
 )
 
 // envelope is a proposal as it stands in the log; docs/format/raft.md says the same.
@@ -54,6 +54,9 @@ func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 	h := heading{Type: p.Command.Type(), Version: plainVersion, RequestID: p.RequestID, At: p.At.UTC(), Ticket: p.Ticket, SealedFor: p.SealedFor}
 	if p.SealedFor != "" {
 		h.Version = sealedVersion
+	}
+	if raise, ok := p.Command.(state.RaiseVersion); ok && raise.To >= state.SubscriptionsVersion {
+		h.Version = commandVersion
 	}
 	text, err := state.Marshal(envelope[state.Command]{h, p.Command})
 	if err != nil {

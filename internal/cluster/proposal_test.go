@@ -25,6 +25,11 @@ const (
 
 var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
+var everyOption = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "from Orders where a < 1", SubscriptionOptions: state.SubscriptionOptions{
+	Deletes: true, OrderBy: "Key", VisibilityTimeout: time.Second, Retries: 3, RetryAfter: time.Minute, RetryAfterMax: time.Hour, Delayed: true,
+	Webhook: &state.Webhook{URL: "https://example.com", SecretName: "new", PreviousSecretName: "old", MaxDocs: 2, Timeout: time.Second},
+}}
+
 // allCommands has every command with no member zero.
 var allCommands = []state.Command{
 	state.CreateDatabase{Name: "a", Record: json.RawMessage(`{"x":"<"}`), ReplicationFactor: 1, Encrypted: true, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3},
@@ -39,6 +44,9 @@ var allCommands = []state.Command{
 	state.PutIndexes{Name: "a", Static: json.RawMessage(`{"I":{"Name":"I"}}`), Automatic: json.RawMessage(`{"Auto/U/Byn":{}}`), Remove: []string{"J"}},
 	state.PutCode{Name: "a", Kind: state.Analyzers, Put: json.RawMessage(`{"N":{"Code":"{}"}}`), Remove: []string{"M"}},
 	state.SetNodeURL{Tag: "A", URL: "http://x"},
+	state.CreateSubscription{Name: "a", DatabaseID: id1, Subscription: everyOption, Paused: true, Assign: state.Assignment{Mentor: "A", Pinned: true}, Progress: []byte("p")},
+	state.UpdateSubscription{Name: "a", DatabaseID: id1, Subscription: everyOption, Paused: new(false), Assign: &state.Assignment{}, Restart: []byte("p")},
+	state.DeleteSubscription{Name: "a", DatabaseID: id1, ID: 7},
 	values.PutCompareExchange{Name: "a", Key: "k", Index: 7, Value: json.RawMessage(`{"Object":1.50}`), Expires: noon},
 	values.DeleteCompareExchange{Name: "a", Key: "k", Index: 7},
 	values.ExpireCompareExchange{Name: "a"},
@@ -50,6 +58,19 @@ var allCommands = []state.Command{
 		Documents: []values.DocumentWrite{{ID: "users/1", Document: json.RawMessage(`{"n":1.50}`), Guard: 3, AnyGuard: true, SaveBefore: true}},
 	},
 	values.ConfirmTransactions{Name: "a", DatabaseID: id1, Tag: "A", Index: 9},
+}
+
+// A build stops at the switch to a cluster version that it does not know, because it cannot read the entry. One that knows the version can.
+func TestProposal_ToRaiseTheVersionStopsOlderBuilds(t *testing.T) {
+	for to, want := range map[int]string{state.ObserverVersion: `"Version":1,`, state.NewestVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion)} {
+		text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: state.RaiseVersion{To: to}})
+		if err == nil {
+			_, err = cluster.DecodeProposal(text)
+		}
+		if err != nil || !bytes.Contains(text, []byte(want)) {
+			t.Errorf("got %s and %v, want %s", text, err, want)
+		}
+	}
 }
 
 func TestProposal_RoundTrip(t *testing.T) {
@@ -101,7 +122,7 @@ func TestDecodeProposal_Refuses(t *testing.T) {
 	proposal(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable) // by a newer version, which says so
 	proposal(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
 	proposal(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
-	proposal(`{"Type":"SetDisabled","Version":3,"Command":{}}`, fault.Unavailable)
+	proposal(`{"Type":"SetDisabled","Version":4,"Command":{}}`, fault.Unavailable)
 }
 
 // entryOf is p as the log hands it over.

@@ -27,7 +27,7 @@ var ofDatabase = []string{
 	"/stats/detailed", "/collections/stats", "/admin/record", "/configuration/client", "/revisions/config",
 	"/revisions/conflicts/config", "/expiration/config", "/refresh/config", "/documents-compression/config", "/timeseries/config",
 	"/analyzers", "/sorters", "/debug/identities", "/cmpxchg?startsWith=", "/revisions/bin?pageSize=1000", "/indexes?pageSize=100",
-	"/indexes/stats", "/indexes/errors",
+	"/indexes/stats", "/indexes/errors", "/subscriptions",
 }
 
 // afterwards is what is asked of a database at the end, in this order: the data is not only there, it can be worked with.

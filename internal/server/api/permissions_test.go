@@ -102,6 +102,27 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		}
 	})
 
+	t.Run("webhooks are for administrators", func(t *testing.T) {
+		hook := `"Webhook":{"Url":"` + n.url + `/canary"}`
+		as(t, "read-write", 403, "PUT", managed, `{"Name":"hook","Query":"from Nothing",`+hook+`}`)
+		as(t, "read-write", 201, "PUT", managed, `{"Name":"hook","Query":"from Nothing","Disabled":true}`)
+		as(t, "read-write", 403, "POST", managed+"/update", `{"Name":"hook",`+hook+`}`)
+		as(t, "admin", 200, "POST", managed+"/update", `{"Name":"hook",`+hook+`}`)
+		for _, change := range []string{`"Query":"from Cats"`, `"Disabled":false`, `"ChangeVector":""`, `"Webhook":{}`} {
+			as(t, "read-write", 403, "POST", managed+"/update", `{"Name":"hook",`+change+`}`)
+		}
+		as(t, "read-write", 403, "DELETE", managed+"?taskName=hook", "")
+		for _, path := range []string{managed, managed + "/status", "/databases/db1/tasks", "/databases/db1/smuggler/export?compression=none"} {
+			if a := as(t, "read-write", 200, "GET", path, ""); strings.Contains(a.body, "/canary") || !strings.Contains(a.body, n.url+"/***") {
+				t.Errorf("%s: %s", path, a.body)
+			}
+		}
+		if log := n.want(http.StatusOK, "GET", "/admin/audit", "").body; strings.Contains(log, "/canary") || !strings.Contains(log, "Webhook="+n.url) || !strings.Contains(log, "taskName=hook") {
+			t.Errorf("audit log: %s", log)
+		}
+		as(t, "admin", 204, "DELETE", managed+"?taskName=hook", "")
+	})
+
 	t.Run("operations are for those who may begin them", func(t *testing.T) {
 		const at = "/databases/db1/operations"
 		f := func(a answer, sees, blind string) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,6 +44,8 @@ type member struct {
 	seen          *state.State
 	cut, noLeader bool // it hears nothing; it has noticed
 	changed       chan struct{}
+	leaderChanged chan struct{}
+	looks         atomic.Int64 // at the state
 }
 
 func newGroup(t *testing.T, version int, tags ...string) *group {
@@ -56,7 +59,7 @@ func newGroup(t *testing.T, version int, tags ...string) *group {
 	}
 	g := &group{t: t, decided: first, nodes: map[string]*member{}}
 	for _, tag := range tags {
-		g.nodes[tag] = &member{g: g, tag: tag, seen: first, changed: make(chan struct{})}
+		g.nodes[tag] = &member{g: g, tag: tag, seen: first, changed: make(chan struct{}), leaderChanged: make(chan struct{})}
 	}
 	g.decide(state.RaiseVersion{To: version})
 	g.decide(state.CreateDatabase{Name: "db1", ReplicationFactor: len(tags), DatabaseID: groupID, TopologyID: groupID, ClusterTransactionID: groupID})
@@ -155,6 +158,8 @@ func (m *member) connect(hears, hasLeader bool) {
 		m.seen = m.g.decided
 	}
 	m.ring()
+	close(m.leaderChanged)
+	m.leaderChanged = make(chan struct{})
 	m.g.mu.Unlock()
 	synctest.Wait()
 }
@@ -169,13 +174,14 @@ func (m *member) Tag() string { return m.tag }
 func (m *member) Changed() (*state.State, <-chan struct{}) {
 	m.g.mu.Lock()
 	defer m.g.mu.Unlock()
+	m.looks.Add(1)
 	return m.seen, m.changed
 }
 
 func (m *member) HasLeader() (bool, <-chan struct{}) {
 	m.g.mu.Lock()
 	defer m.g.mu.Unlock()
-	return !m.noLeader, m.changed
+	return !m.noLeader, m.leaderChanged
 }
 
 func (m *member) Barrier(ctx context.Context) error {

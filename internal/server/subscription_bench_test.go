@@ -1,0 +1,54 @@
+package server_test
+
+import (
+	"fmt"
+	"sync"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// BenchmarkAcknowledge shows what a batch of one document costs, from Next to the confirmation of its Ack, and that subscriptions and databases which have nothing to do with it
+// add little. The disk is in memory, so that it shows the processor.
+func BenchmarkAcknowledge(b *testing.B) {
+	for _, c := range []struct{ active, idle, databases int }{{1, 0, 1}, {1, 1000, 1}, {1, 0, 50}, {200, 0, 1}, {200, 1000, 1}} {
+		b.Run(fmt.Sprintf("active=%d/idle=%d/databases=%d", c.active, c.idle, c.databases), func(b *testing.B) {
+			s := open(b, options(memfs.New(memfs.WithoutCrashes())))
+			for i := 1; i < c.databases; i++ {
+				create(b, s, fmt.Sprint("other", i))
+			}
+			each := (b.N + c.active - 1) / c.active
+			fill(b, create(b, s, "db"), "Orders", each)
+			for i := range c.idle {
+				mustSubscribe(b, s, definedAs(fmt.Sprint("idle", i), "Orders"))
+			}
+			workers := make([]*subscription.Worker, c.active)
+			for i := range workers {
+				workers[i] = mustConnect(b, s, mustSubscribe(b, s, definedAs("", "Orders")).Name, subscription.WorkerOptions{MaxDocs: 1})
+			}
+			first := s.Cluster().State().Index
+			var working sync.WaitGroup
+			b.ReportAllocs()
+			b.ResetTimer()
+			for _, w := range workers {
+				working.Go(func() {
+					for range each {
+						batch, err := w.Next(b.Context())
+						if err == nil {
+							err = w.Ack(b.Context(), batch.ID, nil)
+						}
+						if err != nil {
+							b.Error(err)
+							return
+						}
+					}
+				})
+			}
+			working.Wait()
+			acks := float64(each * c.active)
+			b.ReportMetric(acks/b.Elapsed().Seconds(), "acks/s")
+			b.ReportMetric(float64(s.Cluster().State().Index-first)/acks, "entries/ack")
+		})
+	}
+}

@@ -1,0 +1,181 @@
+package server_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// definedAs asks for a subscription to a collection.
+func definedAs(name, collection string) server.SubscriptionChange {
+	return server.SubscriptionChange{SubscriptionRef: server.SubscriptionRef{Name: name}, Define: func(def state.Subscription) (state.Subscription, error) {
+		def.Query = "from " + collection
+		return def, nil
+	}}
+}
+
+func mustSubscribe(t testing.TB, s *server.Server, c server.SubscriptionChange) server.ChangedSubscription {
+	t.Helper()
+	done, err := s.CreateSubscription(t.Context(), "", "db", c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return done
+}
+
+func mustConnect(t testing.TB, s *server.Server, name string, o subscription.WorkerOptions) *subscription.Worker {
+	t.Helper()
+	hub, err := s.Subscriptions(t.Context(), "db")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w, err := hub.Connect(t.Context(), name, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(w.Close)
+	return w
+}
+
+// fill stores documents in a collection.
+func fill(t testing.TB, db *database.DB, collection string, count int) {
+	t.Helper()
+	var batch database.Batch
+	for i := range count {
+		doc, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"` + collection + `"}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint(collection, "/", i), Data: doc}})
+	}
+	if err := db.Do(t.Context(), &batch); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func statusOf(t *testing.T, s *server.Server, name string) server.LiveSubscription {
+	t.Helper()
+	list, err := s.SubscriptionStatus(t.Context(), "db", server.SubscriptionRef{Name: name})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list[0]
+}
+
+func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := threeConfigured(t)
+		a, b, c := all[0], all[1], all[2]
+		if _, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", ReplicationFactor: 3}); err != nil {
+			t.Fatal(err)
+		}
+		onC := definedAs("s0", "Orders")
+		onC.Mentor = new("C")
+		mustSubscribe(t, a.Server, onC)
+		<-time.After(time.Second)
+		fill(t, mustFind(t, c.Server, "db"), "Orders", 3)
+		w := mustConnect(t, c.Server, "s0", subscription.WorkerOptions{ID: "w", MaxDocs: 2})
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second) // a cluster never stands still, so the bubble would not notice
+		defer cancel()
+		batch, err := w.Next(ctx)
+		if err == nil {
+			err = w.Ack(ctx, batch.ID, nil)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := statusOf(t, b.Server, "S0")
+		if len(got.Served.Workers) != 1 || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 || got.Status.ShownPosition() == "" || got.Status.Progress.ConnectedAt.IsZero() {
+			t.Errorf("node B tells %+v with the lag %+v", got, got.Status.Lag)
+		}
+		if err := b.DropWorkers(t.Context(), "db", server.SubscriptionRef{Name: "s0"}, "w"); err != nil {
+			t.Fatal(err)
+		}
+		<-w.Done()
+		if closed, ok := errors.AsType[*subscription.ClosedError](w.Err()); !ok || closed.CanReconnect {
+			t.Errorf("the dropped worker is told %v", w.Err())
+		}
+
+		<-time.After(3 * time.Second)
+		c.stop()
+		if got := statusOf(t, a.Server, "s0"); got.Unreached == nil && got.Status.Owner.Tag == "C" || got.Status.Lag == nil {
+			t.Errorf("without the owner: %+v", got)
+		}
+		<-time.After(5 * time.Second)
+		if got := statusOf(t, a.Server, "s0"); !got.Served.Running || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 {
+			t.Errorf("after the failover: %+v", got)
+		}
+	})
+}
+
+func TestSubscriptions_ThatMoveTogetherAreOneEvent(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes a cluster of its own")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		all := threeConfigured(t)
+		a := all[0]
+		if _, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", Record: []byte(`{"Topology":{"Members":["A","C"]}}`)}); err != nil {
+			t.Fatal(err)
+		}
+		for i := range 40 {
+			onC := definedAs(fmt.Sprint("s", i), "Orders")
+			onC.Mentor = new("C")
+			mustSubscribe(t, a.Server, onC)
+		}
+		<-time.After(3 * time.Second)
+		all[2].stop()
+		<-time.After(5 * time.Second)
+		events, _ := a.Events(eventlog.Query{Limit: 1000})
+		var moves []string
+		for _, e := range events {
+			if strings.Contains(e.Text, "moved from node C to node A") {
+				moves = append(moves, e.Text)
+			}
+		}
+		if len(moves) == 0 || len(moves) > 20 {
+			t.Errorf("40 subscriptions have moved, with these events: %q", moves)
+		}
+	})
+}
+
+func TestSubscriptions_NeedClusterVersion3(t *testing.T) {
+	s := open(t, options(memfs.New(), "--Cluster.MaximalAllowedClusterVersion=2"))
+	create(t, s, "db")
+	_, err := s.CreateSubscription(t.Context(), "", "db", definedAs("a", "Orders"))
+	wantError[*state.VersionError](t, err, fault.Conflict)
+}
+
+// The position of an encrypted database is sealed, and still opens under another name and after a restart.
+func TestSubscription_KeepsASealedPosition(t *testing.T) {
+	disk := memfs.New()
+	s := open(t, options(disk, allowed...))
+	db := mustCreateEncrypted(t, s, "db")
+	fill(t, db, "Orders", 3)
+	c := definedAs("a", "Orders")
+	c.From = new("LastDocument")
+	c.ID = mustSubscribe(t, s, c).ID
+	c.Name, c.From = "b", nil
+	if _, err := s.UpdateSubscription(t.Context(), "", "db", c, false); err != nil {
+		t.Fatal(err)
+	}
+	mustClose(t, s)
+	got := statusOf(t, open(t, options(disk, allowed...)), "b")
+	if got.Status.ShownPosition() == "" || got.Status.Lag.Items != 0 || strings.Contains(string(got.Status.Task.Progress), "Position") {
+		t.Errorf("got %+v with the lag %+v", got, got.Status.Lag)
+	}
+}

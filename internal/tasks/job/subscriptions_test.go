@@ -1,0 +1,174 @@
+package job_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// served is a group whose node A serves subscriptions by doing nothing, so that a test can act on their holds.
+type served struct {
+	*group
+	a      *member
+	linger time.Duration // how long a pass takes to end
+
+	mu     sync.Mutex // guards what follows
+	holds  map[string]*job.Task
+	passes []string
+}
+
+func startServed(t *testing.T, names ...string) *served {
+	t.Helper()
+	s := &served{group: newGroup(t, state.SubscriptionsVersion, "A", "B"), holds: map[string]*job.Task{}}
+	s.a = s.nodes["A"]
+	for _, name := range names {
+		s.create(name)
+	}
+	s.start([]job.Job{{Name: state.SubscriptionKind, Place: job.OneNode, Serve: func(o job.Options, def state.Subscription) job.Plan {
+		return job.Plan{Pass: func(ctx context.Context) (int64, error) {
+			s.note(def, o.Task, "begins at "+o.Task.Position())
+			<-ctx.Done()
+			<-time.After(s.linger)
+			s.note(def, nil, "ends")
+			return 0, nil
+		}}
+	}}}, `{}`)
+	s.passes = nil
+	return s
+}
+
+func (s *served) create(name string) {
+	s.decide(state.CreateSubscription{Name: "db1", DatabaseID: groupID, Subscription: state.Subscription{Name: name, Query: "q1"}, Assign: state.Assignment{Mentor: "A"}})
+}
+
+func (s *served) note(def state.Subscription, hold *job.Task, what string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.holds[def.Name], s.passes = hold, append(s.passes, def.Name+" "+def.Query+" "+what)
+}
+
+func (s *served) definition(name string) state.Subscription {
+	d, _ := s.state().Database("db1")
+	def, _ := d.Subscription(name)
+	return def
+}
+
+func (s *served) follow() {
+	d, _ := s.state().Database("db1")
+	s.a.Follow(d.Field, d.Subscriptions...)
+}
+
+func (s *served) wantPasses(want ...string) {
+	s.t.Helper()
+	s.pass(time.Minute)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if fmt.Sprintf("%q", s.passes) != fmt.Sprintf("%q", want) {
+		s.t.Errorf("got %q, want %q", s.passes, want)
+	}
+	s.passes = nil
+}
+
+func (s *served) acknowledge(ctx context.Context, name, position string) error {
+	s.holds[name].Count(1)
+	s.holds[name].Advance(position)
+	return s.holds[name].Save(ctx)
+}
+
+// Passes of one subscription never overlap, none has an old query with a new position, and Follow waits for none.
+func TestSubscriptions_FollowTheirDefinitions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startServed(t, "a")
+		s.linger = 5 * time.Second
+		update := func(name, query, restart string) {
+			def := s.definition("a")
+			def.Name, def.Query = name, query
+			s.decide(state.UpdateSubscription{Name: "db1", DatabaseID: groupID, Subscription: def, Restart: []byte(restart)})
+		}
+		update("a", "q2", `{"Position":"7"}`)
+		s.wantPasses("a q1 ends")
+		s.follow()
+		s.wantPasses("a q2 begins at 7")
+
+		began := time.Now()
+		update("b", "q3", "")
+		if s.follow(); !time.Now().Equal(began) {
+			t.Error("Follow has waited")
+		}
+		s.wantPasses("a q2 ends", "b q3 begins at 7")
+
+		s.decide(state.DeleteSubscription{Name: "db1", DatabaseID: groupID, ID: s.definition("b").ID})
+		s.follow()
+		s.create("b")
+		s.follow()
+		s.wantPasses("b q3 ends", "b q1 begins at ")
+	})
+}
+
+// An acknowledgement is one entry, and no other task hears of it.
+func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const acks = 12
+		var names []string
+		for i := range 50 {
+			names = append(names, strconv.Itoa(i))
+		}
+		s := startServed(t, names...)
+		index, looks := s.state().Index, s.a.looks.Load()
+		for i := range acks {
+			if err := errors.Join(s.acknowledge(t.Context(), "0", strconv.Itoa(i)), s.holds["0"].Save(t.Context())); err != nil {
+				t.Fatal(err)
+			}
+			s.pass(time.Duration(i) * time.Second)
+		}
+		if entries := s.state().Index - index; entries != acks {
+			t.Errorf("%d acknowledgements took %d entries", acks, entries)
+		}
+		s.change(state.SubscriptionKind+"x", state.ChangeTask{Paused: new(true)})
+		if got := s.a.looks.Load() - looks; got > 4*acks {
+			t.Errorf("the node has looked at the state %d times", got)
+		}
+
+		s.holds["1"].Advance("unasked")
+		s.pass(time.Second)
+		d, _ := s.state().Database("db1")
+		if got := s.nodes["B"].Tasks(s.state(), d); got[0].Progress.Processed != acks || got[1].Progress.Position != "unasked" {
+			t.Errorf("another node tells %+v and %+v", got[0].Progress, got[1].Progress)
+		}
+		s.decide(state.ChangeTask{Name: "db1", DatabaseID: groupID, Task: s.definition("7").Task(), Paused: new(true)})
+		s.wantPasses("7 q1 ends")
+	})
+}
+
+func TestSubscriptions_AreSavedBesideOneWhoGivesUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startServed(t, "a", "b", "c")
+		s.a.connect(false, true)
+		leaving, leave := context.WithCancel(t.Context())
+		results := map[string]chan error{}
+		for _, name := range []string{"a", "b", "c"} {
+			ctx, result := leaving, make(chan error, 1)
+			if results[name] = result; name == "c" {
+				ctx = t.Context()
+			}
+			go func() { result <- s.acknowledge(ctx, name, "1") }()
+			synctest.Wait()
+		}
+		leave()
+		if err := errors.Join(<-results["a"], <-results["b"]); !errors.Is(err, context.Canceled) {
+			t.Errorf("those who gave up got %v", err)
+		}
+		s.a.connect(true, true)
+		if err := <-results["c"]; err != nil {
+			t.Error(err)
+		}
+	})
+}
