@@ -22,7 +22,8 @@ type goal struct {
 	zero       bool    // must be zero
 }
 
-// goals are the lines that the table shows, in its order. E1 to E8 are those of the storage engine, H1 to H13 those of a server, C1 to C7 those of a cluster.
+// goals are the lines that the table shows, in its order. E1 to E8 are those of the storage engine, H1 to H13 those of a server, C1 to C7 those of a cluster,
+// S1 to S4 those of subscriptions.
 var goals = []goal{
 	{label: "E1", kind: "engine", name: workload.Put1, peer: "limit", atLeast: 0.85},
 	{label: "E1", kind: "engine", name: workload.Put1, peer: "bbolt", atLeast: 2.2},
@@ -95,6 +96,16 @@ var goals = []goal{
 	{label: "C5", kind: "cluster", name: workload.LagP99, other: workload.FloorP99, atMost: 1},
 	{label: "C6", kind: "cluster", name: workload.CatchUp, other: workload.BulkAlone, atLeast: 0.8},
 	{label: "C7", kind: "cluster", name: workload.PutSlowMember, other: workload.PutMajority, atLeast: 0.95},
+	{label: "S1", kind: "subscriptions", name: workload.CommitMedian, atMost: 5},
+	{label: "S1", kind: "subscriptions", name: workload.CommitP99, atMost: 25},
+	{label: "S1", kind: "subscriptions", name: workload.WriteMedian, atMost: 5},
+	{label: "S1", kind: "subscriptions", name: workload.WriteP99, atMost: 25},
+	{label: "S2", kind: "subscriptions", name: workload.ReadRaw, peer: "mongodb", atLeast: 2},
+	{label: "S2", kind: "subscriptions", name: workload.ReadDecoded, peer: "mongodb", atLeast: 2},
+	{label: "S3", kind: "subscriptions", name: workload.Workers4, other: workload.Workers1, atLeast: 3},
+	{label: "S4", kind: "subscriptions", name: workload.BacklogSteady, atLeast: 0.7},
+	{kind: "subscriptions", name: workload.PutMany, other: workload.PutWithout},
+	{kind: "subscriptions", name: workload.PutManyWorkers, other: workload.PutWithout},
 }
 
 // absent are peers that this program cannot run: libraries that would have to be linked from C, and a server that only one goal names.

@@ -2,7 +2,7 @@
 //
 //	peers engine  -subject bbolt|pebble|limit [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
-//	peers bleve|etcd|mongodb [the same]
+//	peers bleve|etcd|mongodb|change-stream [the same]
 //	peers serve   [--durable]     a bare net/http server, started by "rookery-bench http -subject nethttp -bin peers"
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
 //	              [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]     beside the ratios of earlier runs
@@ -51,7 +51,7 @@ func (e *missingError) Error() string { return strings.TrimSpace(e.notes) }
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("say what to do: engine, postgres, bleve, etcd, mongodb, serve or compare")
+		return fmt.Errorf("say what to do: engine, postgres, bleve, etcd, mongodb, change-stream, serve or compare")
 	}
 	switch args[0] {
 	case "engine":
@@ -64,12 +64,16 @@ func run(args []string) error {
 		return runCluster("etcd", "etcd", openEtcd, args[1:])
 	case "mongodb":
 		return runCluster("mongodb", "mongod", openMongoDB, args[1:])
+	case "change-stream":
+		return runInstalled("mongodb", "mongod", args[1:], func(c *workload.Config) ([]workload.Result, error) {
+			return workload.RunFeed(c, "mongodb", openChangeStream)
+		})
 	case "serve":
 		return serve(args[1:])
 	case "compare":
 		return compare(args[1:])
 	}
-	return fmt.Errorf("there is no %q; there are engine, postgres, bleve, etcd, mongodb, serve and compare", args[0])
+	return fmt.Errorf("there is no %q; there are engine, postgres, bleve, etcd, mongodb, change-stream, serve and compare", args[0])
 }
 
 func runEngine(args []string) error {

@@ -10,8 +10,13 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// runCluster measures three processes of a peer, whose program has to be on PATH.
+// runCluster measures three processes of a peer.
 func runCluster(subject, program string, open func(string, workload.Orders) (workload.Cluster, error), args []string) error {
+	return runInstalled(subject, program, args, func(c *workload.Config) ([]workload.Result, error) { return workload.RunCluster(c, subject, open) })
+}
+
+// runInstalled measures a peer whose program has to be on PATH.
+func runInstalled(subject, program string, args []string, measure func(*workload.Config) ([]workload.Result, error)) error {
 	flags := flag.NewFlagSet("peers "+subject, flag.ExitOnError)
 	config := workload.Flags(flags)
 	if err := flags.Parse(args); err != nil {
@@ -20,7 +25,7 @@ func runCluster(subject, program string, open func(string, workload.Orders) (wor
 	if _, err := exec.LookPath(program); err != nil {
 		return &missingError{notes: fmt.Sprintf("%s is not on PATH: install it, for example the package %s of conda-forge", program, subject)}
 	}
-	list, err := workload.RunCluster(config, subject, open)
+	list, err := measure(config)
 	if err != nil {
 		return err
 	}

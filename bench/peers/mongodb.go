@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// replicaSet is three mongod processes. Every write waits for the journal, as Rookery's do.
+// replicaSet is some mongod processes. Every write waits for the journal, as Rookery's do.
 type replicaSet struct {
 	members
 	client *mongo.Client
@@ -30,14 +30,14 @@ func openMongoDB(dir string, orders workload.Orders) (workload.Cluster, error) {
 			return nil, err
 		}
 	}
-	if err := s.open(dir); err != nil {
+	if err := s.open(dir, 3); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	return s, nil
 }
 
-func (s *replicaSet) open(dir string) error {
-	at, err := freeAddresses(3)
+func (s *replicaSet) open(dir string, count int) error {
+	at, err := freeAddresses(count)
 	if err != nil {
 		return err
 	}
@@ -77,15 +77,19 @@ func (s *replicaSet) Writer(name string) (func(uint64) error, error) {
 	}
 	orders := s.collection(w)
 	return func(number uint64) error {
-		order := s.orders[number%uint64(len(s.orders))]
-		id := bsoncore.AppendStringElement(nil, "_id", "orders/"+strconv.FormatUint(number, 10))
-		_, err := orders.InsertOne(context.Background(), bson.Raw(bsoncore.BuildDocument(nil, id, order[4:len(order)-1]))) // its elements, without length and end
+		_, err := orders.InsertOne(context.Background(), withID(s.orders[number%uint64(len(s.orders))], number))
 		return err
 	}, nil
 }
 
+// withID returns an order with the ID that its number gives it.
+func withID(order bson.Raw, number uint64) bson.Raw {
+	id := bsoncore.AppendStringElement(nil, "_id", "orders/"+strconv.FormatUint(number, 10))
+	return bsoncore.BuildDocument(nil, id, order[4:len(order)-1]) // its elements, without length and end
+}
+
 func (s *replicaSet) Settle() error {
-	_, err := s.collection(3).InsertOne(context.Background(), bson.M{})
+	_, err := s.collection(len(s.members)).InsertOne(context.Background(), bson.M{})
 	return err
 }
 

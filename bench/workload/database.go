@@ -128,7 +128,7 @@ func databaseWorkloads() []string {
 	}
 }
 
-// IsWorkload tells whether name is a workload on engines, servers ("http") or texts.
+// IsWorkload tells whether name is a workload on engines, servers ("http"), clusters, subscriptions or texts.
 func IsWorkload(kind, name string) bool {
 	switch kind {
 	case "engine":
@@ -137,6 +137,8 @@ func IsWorkload(kind, name string) bool {
 		return slices.Contains(databaseWorkloads(), name)
 	case "cluster":
 		return slices.Contains(clusterWorkloads(), name)
+	case "subscriptions":
+		return slices.Contains(subscriptionWorkloads(), name)
 	case "text":
 		return slices.Contains(textWorkloads(), name)
 	}

@@ -1,0 +1,114 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"runtime"
+	"strconv"
+	"sync"
+	"time"
+
+	"go.mongodb.org/mongo-driver/v2/bson"
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/rookerydb/rookery/bench/workload"
+)
+
+// changeStream is one mongod, as a replica set because change streams need one.
+type changeStream struct {
+	replicaSet
+	texts workload.Orders
+	start bson.Raw // resume token from before the first order
+}
+
+const changeStreamTime = 5 * time.Minute // for a load or a read
+
+func openChangeStream(dir string, orders workload.Orders) (workload.Feed, error) {
+	s := &changeStream{texts: orders}
+	if err := s.open(dir, 1); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return s, nil
+}
+
+func (s *changeStream) Load(count uint64) error {
+	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTime)
+	defer cancel()
+	orders := s.collection("majority")
+	stream, err := orders.Watch(ctx, mongo.Pipeline{})
+	if err != nil {
+		return err
+	}
+	s.start = stream.ResumeToken()
+	if err := stream.Close(ctx); err != nil {
+		return err
+	}
+	var batch []bson.Raw
+	for i := uint64(1); i <= count; i++ {
+		var order bson.Raw
+		if err := bson.UnmarshalExtJSON(s.texts(nil, i), false, &order); err != nil {
+			return err
+		}
+		if batch = append(batch, withID(order, i)); len(batch) < 1000 && i < count {
+			continue
+		}
+		if _, err := orders.InsertMany(ctx, batch); err != nil {
+			return err
+		}
+		batch = batch[:0]
+	}
+	return nil
+}
+
+// Read takes events batch by batch. It saves no position, which a worker of Rookery does after each batch.
+func (s *changeStream) Read(count uint64, decode bool, each func(no string)) error {
+	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTime)
+	defer cancel()
+	stream, err := s.collection("majority").Watch(ctx, mongo.Pipeline{}, options.ChangeStream().SetResumeAfter(s.start).SetBatchSize(workload.FeedBatch))
+	if err != nil {
+		return err
+	}
+	defer stream.Close(ctx)
+	var batch []bson.Raw // they lie in the driver's buffer, which stays until the next batch is fetched
+	for got := uint64(0); got < count; got++ {
+		if !stream.Next(ctx) {
+			return errors.Join(errors.New("the change stream ended after "+strconv.FormatUint(got, 10)+" orders"), stream.Err())
+		}
+		order, ok := stream.Current.Lookup("fullDocument").DocumentOK()
+		if !ok {
+			return fmt.Errorf("an event without a document: %s", stream.Current)
+		}
+		if !decode {
+			each(order.Lookup("No").StringValue())
+			continue
+		}
+		if batch = append(batch, order); stream.RemainingBatchLength() == 0 {
+			if err := decodeOrders(batch, each); err != nil {
+				return err
+			}
+			batch = batch[:0]
+		}
+	}
+	return nil
+}
+
+// decodeOrders decodes a batch on all processors, as Rookery's client does.
+func decodeOrders(batch []bson.Raw, each func(no string)) error {
+	orders, parts := make([]workload.Order, len(batch)), runtime.GOMAXPROCS(0)
+	failures := make([]error, parts)
+	var all sync.WaitGroup
+	for part := range parts {
+		all.Go(func() {
+			for i := len(batch) * part / parts; i < len(batch)*(part+1)/parts && failures[part] == nil; i++ {
+				failures[part] = bson.Unmarshal(batch[i], &orders[i])
+			}
+		})
+	}
+	all.Wait()
+	for i := range orders {
+		each(orders[i].No)
+	}
+	return errors.Join(failures...)
+}

@@ -1,0 +1,30 @@
+package workload
+
+import (
+	"fmt"
+	"testing"
+)
+
+// listFeed delivers the orders that it is.
+type listFeed []uint64
+
+func (listFeed) Load(uint64) error { return nil }
+func (listFeed) Close() error      { return nil }
+
+func (f listFeed) Read(_ uint64, _ bool, each func(string)) error {
+	for _, n := range f {
+		each(fmt.Sprintf("%016x", n))
+	}
+	return nil
+}
+
+func TestReadTenths_WantsEachOrderOnceInItsPlace(t *testing.T) {
+	if marks, err := readTenths(listFeed{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, 10, false); err != nil || marks[10].Before(marks[0]) {
+		t.Errorf("all orders: %v, %v", marks, err)
+	}
+	for _, feed := range []listFeed{{1, 2, 3, 4, 5, 6, 7, 8, 9}, {1, 2, 3, 4, 5, 6, 7, 8, 10, 9}, {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11}} {
+		if _, err := readTenths(feed, 10, false); err == nil {
+			t.Errorf("%v passes", feed)
+		}
+	}
+}

@@ -1,0 +1,164 @@
+package workload
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	goclient "github.com/rookerydb/rookery/client"
+)
+
+// subscriber is a server with one database, and a store of the Go client for its workers. It is a Feed.
+type subscriber struct {
+	config *Config
+	all    *results
+	db     *localHTTPDatabase
+	store  *goclient.Store
+	made   int // subscriptions so far
+}
+
+// rawOrder is an item that is not decoded.
+type rawOrder = *goclient.Item[json.RawMessage]
+
+// noOf returns the field No, with which each order begins.
+func noOf(o rawOrder) string {
+	if len(o.JSON) < markOff+markBytes {
+		return ""
+	}
+	return string(o.JSON[markOff : markOff+markBytes])
+}
+
+func startSubscriber(c *Config, server Server, dir string, all *results) (*subscriber, error) {
+	db, err := startHTTPDatabase(server, dir, newDocuments(orderBytes).appendTo)
+	if err != nil {
+		return nil, err
+	}
+	store, err := goclient.Open(context.Background(), goclient.Config{URLs: []string{db.process.url}, Database: db.name})
+	if err != nil {
+		db.process.kill()
+		return nil, err
+	}
+	return &subscriber{config: c, all: all, db: db, store: store}, nil
+}
+
+func (s *subscriber) Close() error {
+	err := s.store.Close(context.Background())
+	s.db.process.kill()
+	return errors.Join(err, os.RemoveAll(s.db.dir))
+}
+
+func (s *subscriber) withConn(fn func(Conn) error) error {
+	c, err := s.db.Connect()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return fn(c)
+}
+
+func (s *subscriber) Load(count uint64) error {
+	return s.withConn(func(c Conn) error { return c.Load(1, count) })
+}
+
+// subscribe creates a subscription to the orders, from the beginning.
+func (s *subscriber) subscribe(where string) (string, error) {
+	ctx, cancel := inTime()
+	defer cancel()
+	s.made++
+	return s.store.Subscriptions().Create(ctx, goclient.Subscription{Name: "orders-" + strconv.Itoa(s.made), Query: "from Orders" + where})
+}
+
+func (s *subscriber) Read(_ uint64, decode bool, each func(no string)) error {
+	name, err := s.subscribe("")
+	if err != nil {
+		return err
+	}
+	if decode {
+		return readAll(s.store, name, func(o *goclient.Item[Order]) { each(o.Doc.No) })
+	}
+	return readAll(s.store, name, func(o rawOrder) { each(noOf(o)) })
+}
+
+func readAll[T any](store *goclient.Store, name string, each func(*goclient.Item[T])) error {
+	ctx, cancel := inTime()
+	defer cancel()
+	return goclient.Consume(ctx, store, name, goclient.WorkerOptions{MaxDocs: FeedBatch, CloseWhenNoDocsLeft: true}, func(_ context.Context, b *goclient.Batch[T]) error {
+		for _, item := range b.Items {
+			if item.Err != nil {
+				return item.Err
+			}
+			each(item)
+		}
+		return nil
+	})
+}
+
+// workers run until finish.
+type workers struct {
+	running sync.WaitGroup
+	stop    context.CancelCauseFunc
+	ended   <-chan struct{} // closed when one has failed
+	cause   func() error
+}
+
+// startWorkers starts a worker for each name and returns when all are connected. Where a name comes twice, they are concurrent ones.
+func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*workers, error) {
+	ctx, stop := context.WithCancelCause(context.Background())
+	w := &workers{stop: stop, ended: ctx.Done(), cause: func() error { return context.Cause(ctx) }}
+	var connected atomic.Uint64
+	o := goclient.WorkerOptions{
+		MaxDocs:   FeedBatch,
+		OnConnect: func(string) { connected.Add(1) },
+		OnRetry:   stop, // a figure with a lost connection in it would not say what it seems to
+	}
+	if len(names) > 1 && names[0] == names[1] {
+		o.Strategy = goclient.Concurrent
+	}
+	for _, name := range names {
+		w.running.Go(func() {
+			stop(goclient.Consume(ctx, s.store, name, o, func(_ context.Context, b *goclient.Batch[json.RawMessage]) error {
+				handle(b.Items)
+				return nil
+			}))
+		})
+	}
+	if err := w.await(&connected, uint64(len(names))); err != nil {
+		return nil, w.finish(err, nil, 0)
+	}
+	return w, nil
+}
+
+// await waits until a count has reached want.
+func (w *workers) await(count *atomic.Uint64, want uint64) error {
+	tick, late := time.NewTicker(pollTime), time.After(answerTime)
+	defer tick.Stop()
+	for count.Load() < want {
+		select {
+		case <-tick.C:
+		case <-w.ended:
+			return fmt.Errorf("a worker failed: %w", w.cause())
+		case <-late:
+			return fmt.Errorf("waited in vain for the workers, at %d of %d", count.Load(), want)
+		}
+	}
+	return nil
+}
+
+// finish ends the workers; unless something has failed, after they got as many orders as they should, and no more.
+func (w *workers) finish(failed error, got *atomic.Uint64, want uint64) error {
+	if failed == nil {
+		failed = w.await(got, want)
+	}
+	w.stop(nil)
+	w.running.Wait()
+	if failed == nil && got.Load() != want {
+		return fmt.Errorf("the workers got %d orders, want %d", got.Load(), want)
+	}
+	return failed
+}

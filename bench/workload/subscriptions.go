@@ -1,0 +1,198 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// Names of the workloads of subscriptions, beside ReadRaw, ReadDecoded and those of many subscriptions.
+const (
+	CommitMedian = "commit/p50" // milliseconds from the response to a put until the worker's handler has the order; 0 if it had it before
+	CommitP99    = "commit/p99"
+	WriteMedian  = "write/p50" // the same from before the put is sent
+	WriteP99     = "write/p99"
+
+	Workers1 = "workers/1" // orders per second of one worker whose handler waits 5 ms for each
+	Workers4 = "workers/4" // of four concurrent ones
+
+	Backlog       = "backlog"        // orders per second of one worker that catches up with a million; backlog/01 to backlog/10 are its tenths
+	BacklogSteady = "backlog/steady" // the slowest tenth, divided by the median one
+)
+
+const (
+	handlerWait    = 5 * time.Millisecond
+	latencyPutRate = 200 // per second: far below what one client can do, so that most puts find the worker waiting
+)
+
+// subscriptionPart is some workloads that share a server of their own.
+type subscriptionPart struct {
+	names []string
+	run   func(*subscriber) error
+}
+
+var subscriptionParts = []subscriptionPart{
+	{[]string{CommitMedian, CommitP99, WriteMedian, WriteP99}, (*subscriber).latency},
+	{[]string{ReadRaw, ReadDecoded}, func(s *subscriber) error { return measureReads(s.config, s, s.all) }},
+	{[]string{Workers1, Workers4}, (*subscriber).competing},
+	{[]string{PutWithout, MemoryWithout, MemoryWithoutBusy}, (*subscriber).without},
+	{[]string{PutMany, MemoryMany}, (*subscriber).manyWithoutWorkers},
+	{[]string{PutManyWorkers, MemoryManyWorkers, MemoryManyBusy, BehindMany}, (*subscriber).manyWithWorkers},
+	{[]string{FanOut}, (*subscriber).fanOut},
+	{[]string{Backlog, BacklogSteady}, (*subscriber).backlog},
+}
+
+func subscriptionWorkloads() (names []string) {
+	for _, part := range subscriptionParts {
+		names = append(names, part.names...)
+	}
+	return names
+}
+
+// RunSubscriptions measures subscriptions on one node of s.Bin, with workers of the Go client.
+func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
+	if s.Bin == "" {
+		return nil, errors.New("give -bin of the program to start")
+	}
+	dir, err := c.begin(subscriptionWorkloads())
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	all := results{subject: subject}
+	for range c.Rounds {
+		for _, part := range subscriptionParts {
+			if !c.wants(part.names...) {
+				continue
+			}
+			one, err := startSubscriber(c, s, dir+"/data", &all)
+			if err == nil {
+				err = errors.Join(part.run(one), one.Close())
+			}
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", part.names[0], err)
+			}
+		}
+	}
+	return all.list, nil
+}
+
+// latency has one client put orders at a steady rate while one worker waits for them.
+func (s *subscriber) latency() error {
+	warm := uint64(s.config.warmUp().Seconds() * latencyPutRate)
+	count := warm + uint64(max(1, 2*s.config.span().Seconds()*latencyPutRate))
+	sent, answered, handled := make([]time.Time, count+1), make([]time.Time, count+1), make([]time.Time, count+1)
+	name, err := s.subscribe("")
+	if err != nil {
+		return err
+	}
+	var got atomic.Uint64
+	workers, err := s.startWorkers([]string{name}, func(orders []rawOrder) {
+		now := time.Now()
+		for _, o := range orders {
+			handled[min(numberOf(noOf(o)), count)] = now
+		}
+		got.Add(uint64(len(orders)))
+	})
+	if err != nil {
+		return err
+	}
+	err = s.withConn(func(c Conn) (err error) {
+		tick := time.NewTicker(time.Second / latencyPutRate)
+		defer tick.Stop()
+		for i := uint64(1); i <= count && err == nil; i++ {
+			<-tick.C
+			sent[i] = time.Now()
+			err = c.Put(i)
+			answered[i] = time.Now()
+		}
+		return err
+	})
+	if err := workers.finish(err, &got, count); err != nil {
+		return err
+	}
+	s.addDelays(CommitMedian, CommitP99, answered[warm+1:], handled[warm+1:])
+	s.addDelays(WriteMedian, WriteP99, sent[warm+1:], handled[warm+1:])
+	return nil
+}
+
+func (s *subscriber) addDelays(median, p99 string, from, until []time.Time) {
+	delays := latencies{of: make([][]time.Duration, 1)}
+	for i := range from {
+		delays.add(0, max(0, until[i].Sub(from[i])))
+	}
+	s.all.add(median, "ms", milliseconds(delays.percentile(50)))
+	s.all.add(p99, "ms", milliseconds(delays.percentile(99)))
+}
+
+// competing gives the same orders to one slow worker, and to four.
+func (s *subscriber) competing() error {
+	count := max(10, uint64(s.config.span()/handlerWait)*3/2)
+	if err := s.Load(count); err != nil {
+		return err
+	}
+	for _, w := range []struct {
+		name    string
+		workers int
+	}{{Workers1, 1}, {Workers4, 4}} {
+		name, err := s.subscribe("")
+		if err != nil {
+			return err
+		}
+		rate, err := s.drain(slices.Repeat([]string{name}, w.workers), count, func(orders []rawOrder) {
+			for range orders {
+				<-time.After(handlerWait)
+			}
+		})
+		if err != nil {
+			return err
+		}
+		s.all.add(w.name, "1/s", rate)
+	}
+	return nil
+}
+
+// drain starts a worker for each name, and returns how many orders per second they handle until they have had count.
+func (s *subscriber) drain(names []string, count uint64, handle func([]rawOrder)) (float64, error) {
+	var got atomic.Uint64
+	var took atomic.Int64
+	began := time.Now()
+	workers, err := s.startWorkers(names, func(orders []rawOrder) {
+		if handle(orders); got.Add(uint64(len(orders))) == count {
+			took.Store(int64(time.Since(began)))
+		}
+	})
+	if err == nil {
+		err = workers.finish(nil, &got, count)
+	}
+	return float64(count) / time.Duration(took.Load()).Seconds(), err
+}
+
+// backlog shows whether the last of many orders costs more than the first.
+func (s *subscriber) backlog() error {
+	count := s.config.bulkCount()
+	if err := s.Load(count); err != nil {
+		return err
+	}
+	marks, err := readTenths(s, count, false)
+	if err != nil {
+		return err
+	}
+	s.all.add(Backlog, "1/s", float64(count)/marks[10].Sub(marks[0]).Seconds())
+	rates := make([]float64, 10)
+	for i := range rates {
+		rates[i] = float64(count/10) / marks[i+1].Sub(marks[i]).Seconds()
+		s.all.add(fmt.Sprintf("%s/%02d", Backlog, i+1), "1/s", rates[i])
+	}
+	s.all.add(BacklogSteady, "times", slices.Min(rates)/Median(rates))
+	return nil
+}
+
+// inTime returns a context for what has to end within answerTime.
+func inTime() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.Background(), answerTime)
+}

@@ -1,0 +1,119 @@
+package workload
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+)
+
+// Names of the workloads with many subscriptions on one collection. Each has a server of its own, and so has what it is compared with.
+const (
+	PutWithout     = "put/0"           // new orders per second by 32 clients, without subscriptions
+	PutMany        = "put/200"         // with 200 subscriptions that have no workers
+	PutManyWorkers = "put/200-workers" // with a worker on each; all look at each order, and two match it
+	BehindMany     = "behind/200"      // milliseconds from the last of these puts until the workers have all their orders
+
+	MemoryWithout     = "memory/0" // megabytes of the server before the puts
+	MemoryMany        = "memory/200"
+	MemoryManyWorkers = "memory/200-workers"
+	MemoryWithoutBusy = "memory/0-busy" // at the end of the puts
+	MemoryManyBusy    = "memory/200-busy"
+
+	FanOut = "fan-out/200" // orders per second that 200 workers get together, when each of them gets every order
+)
+
+const (
+	manySubscriptions = 200
+	manyClients       = 32
+	employeeCount     = 100 // see newTemplate
+)
+
+func (s *subscriber) without() error {
+	s.addMemory(MemoryWithout)
+	_, err := s.puts(PutWithout)
+	s.addMemory(MemoryWithoutBusy)
+	return err
+}
+
+func (s *subscriber) manyWithoutWorkers() error {
+	if _, err := s.subscribeMany(byEmployee); err != nil {
+		return err
+	}
+	s.addMemory(MemoryMany)
+	_, err := s.puts(PutMany)
+	return err
+}
+
+func (s *subscriber) manyWithWorkers() error {
+	names, err := s.subscribeMany(byEmployee)
+	if err != nil {
+		return err
+	}
+	var got atomic.Uint64
+	workers, err := s.startWorkers(names, func(orders []rawOrder) { got.Add(uint64(len(orders))) })
+	if err != nil {
+		return err
+	}
+	s.addMemory(MemoryManyWorkers)
+	count, err := s.puts(PutManyWorkers)
+	ended := time.Now()
+	s.addMemory(MemoryManyBusy)
+	want := count * manySubscriptions / employeeCount
+	if err == nil {
+		err = workers.await(&got, want)
+	}
+	s.all.add(BehindMany, "ms", milliseconds(time.Since(ended)))
+	return workers.finish(err, &got, want)
+}
+
+func (s *subscriber) fanOut() error {
+	count := s.config.bulkCount() / 500
+	if err := s.Load(count); err != nil {
+		return err
+	}
+	names, err := s.subscribeMany(func(int) string { return "" })
+	if err != nil {
+		return err
+	}
+	rate, err := s.drain(names, count*manySubscriptions, func([]rawOrder) {})
+	s.all.add(FanOut, "1/s", rate)
+	return err
+}
+
+func byEmployee(i int) string {
+	return fmt.Sprintf(" where Employee = 'employees/%d-A'", i%employeeCount)
+}
+
+func (s *subscriber) subscribeMany(where func(i int) string) (names []string, err error) {
+	names = make([]string, manySubscriptions)
+	for i := range names {
+		if names[i], err = s.subscribe(where(i)); err != nil {
+			return nil, err
+		}
+	}
+	return names, nil
+}
+
+// puts records the rate of puts as name, and returns how many orders there are then.
+func (s *subscriber) puts(name string) (uint64, error) {
+	conns := make([]Conn, manyClients)
+	for i := range conns {
+		var err error
+		if conns[i], err = s.db.Connect(); err != nil {
+			return 0, err
+		}
+		defer conns[i].Close()
+	}
+	var last atomic.Uint64
+	rate, err := measure(s.config, len(conns), func(g int) (func() error, int) {
+		return func() error { return conns[g].Put(last.Add(1)) }, 1
+	}, nil)
+	s.all.add(name, "1/s", rate)
+	return last.Load(), err
+}
+
+func (s *subscriber) addMemory(name string) {
+	if bytes, ok := s.db.Memory(); ok {
+		s.all.add(name, "MB", float64(bytes)/1e6)
+	}
+}
