@@ -60,6 +60,8 @@ const (
 	taskEventsMax = 8
 	// ownerWait is how long the owner of subscriptions may take to tell how they stand.
 	ownerWait = 2 * time.Second
+	// lagTimeMax is how long a node counts lag for one list of tasks; well below ownerWait.
+	lagTimeMax = time.Second
 	// subscriptionTriesMax is how often a change of a subscription is tried while others change it too.
 	subscriptionTriesMax = 8
 	// infoBytesMax bounds what another node says of itself.

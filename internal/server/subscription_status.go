@@ -53,10 +53,10 @@ func (s *Server) SubscriptionStatus(ctx context.Context, database string, ref Su
 		return nil, err
 	}
 	answers, errs := v.askOwners(ctx, found, workersQuestion{})
-	list := make([]LiveSubscription, len(found))
+	list, withLag := make([]LiveSubscription, len(found)), v.unit.lagCounter(s)
 	for i, one := range found {
-		if one.Status.Lag = answers[i].Lag; one.Status.Lag == nil {
-			one.Status = v.unit.jobs.WithLag(one.Status)
+		if one.Status.Lag = answers[i].Lag; errs[i] != nil || one.Status.Owner.Tag == "" {
+			one.Status = withLag(one.Status)
 		}
 		list[i] = LiveSubscription{Subscription: one, Served: answers[i].Status, Unreached: errs[i]}
 		if list[i].Failed, err = v.unit.failures.of(v.record, one.ID).Count(deadletter.List{DB: v.unit.db, Task: one.ID}); err != nil {
@@ -156,14 +156,14 @@ func (s *Server) answerOfWorkers(_ context.Context, conn *transport.Conn) {
 }
 
 func (v *subscriptionView) answer(q workersQuestion) []served {
-	told := make([]served, len(q.Names))
+	told, withLag := make([]served, len(q.Names)), v.unit.lagCounter(v.server)
 	for i, name := range q.Names {
 		switch def, ok := v.record.Subscription(name); {
 		case !ok: // the node that asks is ahead, or behind
 		case q.Drop:
 			v.unit.hub.Drop(def.Name, q.WorkerID)
 		default:
-			told[i] = served{Status: v.unit.hub.Status(def.Name), Lag: v.unit.jobs.WithLag(v.task(def)).Lag}
+			told[i] = served{Status: v.unit.hub.Status(def.Name), Lag: withLag(v.task(def)).Lag}
 		}
 	}
 	return told

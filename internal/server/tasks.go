@@ -38,11 +38,22 @@ func (s *Server) Tasks(now *state.State, d *state.Database) []job.TaskStatus {
 	if u == nil {
 		return job.Tasks(now, d)
 	}
-	list := u.jobs.Tasks(now, d)
+	list, withLag := u.jobs.Tasks(now, d), u.lagCounter(s)
 	for i := range list {
-		list[i] = u.jobs.WithLag(list[i])
+		list[i] = withLag(list[i])
 	}
 	return list
+}
+
+// lagCounter returns job.Set.WithLag for the tasks of one list. After lagTimeMax it counts no more: thousands of subscriptions may each have a long backlog.
+func (u *unit) lagCounter(s *Server) func(job.TaskStatus) job.TaskStatus {
+	until := s.now().Add(lagTimeMax)
+	return func(t job.TaskStatus) job.TaskStatus {
+		if s.now().After(until) {
+			return t
+		}
+		return u.jobs.WithLag(t)
+	}
 }
 
 // openUnit returns the unit that has a database open on this node, or nil. It never waits.
