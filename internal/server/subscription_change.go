@@ -7,9 +7,12 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/webhook"
 )
@@ -61,14 +64,14 @@ func (e *InvalidSubscriptionError) Unwrap() error { return e.Cause }
 
 // CreateSubscription defines a subscription. If the name has that definition already, nothing changes. Errors: those of Database, Propose and state.CreateSubscription,
 // *InvalidSubscriptionError.
-func (s *Server) CreateSubscription(ctx context.Context, requestID, database string, c SubscriptionChange) (ChangedSubscription, error) {
-	return s.decideSubscription(ctx, requestID, database, func(e *subscriptionEdit) (ChangedSubscription, error) { return e.create(ctx, c) })
+func (s *Server) CreateSubscription(ctx context.Context, requestID, dbName string, c SubscriptionChange) (ChangedSubscription, error) {
+	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (ChangedSubscription, error) { return e.create(ctx, c) })
 }
 
 // UpdateSubscription changes a subscription. One that does not exist is created if createNew says so; an ID that is asked for is then its name, if it has no other. Errors: those
 // of CreateSubscription and state.UpdateSubscription.
-func (s *Server) UpdateSubscription(ctx context.Context, requestID, database string, c SubscriptionChange, createNew bool) (ChangedSubscription, error) {
-	return s.decideSubscription(ctx, requestID, database, func(e *subscriptionEdit) (ChangedSubscription, error) {
+func (s *Server) UpdateSubscription(ctx context.Context, requestID, dbName string, c SubscriptionChange, createNew bool) (ChangedSubscription, error) {
+	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (ChangedSubscription, error) {
 		c := c
 		old, err := c.find(e.record)
 		if err != nil && createNew {
@@ -88,8 +91,8 @@ func (s *Server) UpdateSubscription(ctx context.Context, requestID, database str
 }
 
 // DeleteSubscription removes a subscription, unless check refuses its definition. Errors: those of Database, Propose and state.DeleteSubscription.
-func (s *Server) DeleteSubscription(ctx context.Context, requestID, database string, ref SubscriptionRef, check func(state.Subscription) error) (ChangedSubscription, error) {
-	return s.decideSubscription(ctx, requestID, database, func(e *subscriptionEdit) (ChangedSubscription, error) {
+func (s *Server) DeleteSubscription(ctx context.Context, requestID, dbName string, ref SubscriptionRef, check func(state.Subscription) error) (ChangedSubscription, error) {
+	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (ChangedSubscription, error) {
 		def, err := ref.find(e.record)
 		if err == nil {
 			err = check(def)
@@ -109,11 +112,11 @@ type subscriptionEdit struct {
 
 // decideSubscription makes tries until one is not overtaken by another request.
 func (s *Server) decideSubscription(
-	ctx context.Context, requestID, database string, try func(*subscriptionEdit) (ChangedSubscription, error),
+	ctx context.Context, requestID, dbName string, try func(*subscriptionEdit) (ChangedSubscription, error),
 ) (done ChangedSubscription, err error) {
 	for range subscriptionTriesMax {
 		e := subscriptionEdit{requestID: requestID}
-		if e.subscriptionView, err = s.viewSubscriptions(ctx, database); err != nil {
+		if e.subscriptionView, err = s.viewSubscriptions(ctx, dbName); err != nil {
 			return done, err
 		}
 		done, err = try(&e)
@@ -246,4 +249,18 @@ func (e *subscriptionEdit) propose(ctx context.Context, id uint64, cmd state.Com
 		id = result.Index
 	}
 	return ChangedSubscription{SubscriptionRef: SubscriptionRef{ID: id, Name: result.Outcomes[0].Name}, Index: result.Index, Modified: true}, nil
+}
+
+// HasWritesOf tells whether a change vector speaks of writes that a database has, so that a subscription can start from it.
+func HasWritesOf(db *database.DB, text string) bool {
+	position, err := changevector.Parse(text)
+	if err != nil || len(position) == 0 {
+		return false
+	}
+	var known changevector.Vector
+	if db.View(func(tx *storage.ReadTx) (err error) { known, err = db.Store().Known(tx); return err }) != nil {
+		return false // the caller finds that out with its next write
+	}
+	order := changevector.Compare(position, known)
+	return order == changevector.Equal || order == changevector.Before
 }

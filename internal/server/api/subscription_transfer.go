@@ -5,11 +5,9 @@ import (
 	"encoding/json"
 	"iter"
 
-	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server"
-	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // transferredSubscriptions implements transfer.Subscriptions with the rights of a request.
@@ -58,7 +56,7 @@ func (t transferredSubscriptions) Put(ctx context.Context, item jsondoc.Value) (
 		return def, t.request.mayChange(old, def)
 	}
 	if _, err = t.server.UpdateSubscription(ctx, "", t.request.dbName, c, false); is[*state.SubscriptionMissingError](err) {
-		if t.isOwn(from) {
+		if server.HasWritesOf(t.request.db, from) {
 			c.From = &from
 		} else if from != "" {
 			notes = append(notes, "starts from the beginning, as its position belongs to another database")
@@ -69,19 +67,4 @@ func (t transferredSubscriptions) Put(ctx context.Context, item jsondoc.Value) (
 		return nil, err
 	}
 	return notes, nil
-}
-
-// isOwn tells whether a change vector speaks of writes that this database has.
-func (t transferredSubscriptions) isOwn(text string) bool {
-	position, err := changevector.Parse(text)
-	if err != nil || len(position) == 0 {
-		return false
-	}
-	var known changevector.Vector
-	db := t.request.db
-	if db.View(func(tx *storage.ReadTx) (err error) { known, err = db.Store().Known(tx); return err }) != nil {
-		return false // the import finds that out with its next write
-	}
-	order := changevector.Compare(position, known)
-	return order == changevector.Equal || order == changevector.Before
 }
