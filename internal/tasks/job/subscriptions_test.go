@@ -148,6 +148,22 @@ func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
 	})
 }
 
+func TestSubscriptions_TellAllNodesOfTrouble(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startServed(t, "a")
+		for _, c := range []struct {
+			trouble error
+			want    job.TaskState
+		}{{errors.New("receiver down"), job.Failing}, {nil, job.Active}} {
+			s.holds["a"].Report(c.trouble)
+			s.pass(10 * time.Second)
+			if got := s.nodes["B"].status(); got.State != c.want || got.Progress.LastError.Message != "receiver down" {
+				t.Errorf("after the report of %v: %+v", c.trouble, got)
+			}
+		}
+	})
+}
+
 func TestSubscriptions_AreSavedBesideOneWhoGivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startServed(t, "a", "b", "c")

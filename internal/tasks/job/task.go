@@ -77,6 +77,12 @@ func (t *Task) Connected() {
 	})
 }
 
+// Report says that a pass which goes on is failing, and why. Nil takes that back.
+func (t *Task) Report(err error) {
+	run, tag := Run{Start: t.o.Now(), Err: err}, t.o.Cluster.Tag()
+	t.change(func(p Progress) Progress { return p.after(run, tag) })
+}
+
 func (t *Task) change(to func(Progress) Progress) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

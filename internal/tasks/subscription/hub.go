@@ -45,6 +45,7 @@ type Hold interface {
 	Advance(position string)
 	Count(acknowledged int64)
 	Connected()
+	Report(trouble error)
 	Save(ctx context.Context) error
 	Confirm(ctx context.Context) error
 	Term(ctx context.Context) (uint64, error)

@@ -139,6 +139,7 @@ func (k *task) locked(f func()) {
 func (k *task) Position() (p string)                 { k.locked(func() { p = k.position }); return p }
 func (k *task) Advance(p string)                     { k.locked(func() { k.position = p }) }
 func (k *task) Count(n int64)                        { k.locked(func() { k.count += n }) }
+func (k *task) Report(error)                         {}
 func (k *task) Connected()                           {}
 func (k *task) Term(context.Context) (uint64, error) { return 7, nil }
 

@@ -135,6 +135,7 @@ func (w *Worker) giveBack(batchID string, how result) {
 
 // Report shows in the status why the worker does not get on, such as a target that is down, and counts against no document. Nil takes that back.
 func (w *Worker) Report(err error) {
+	w.run.hold.Report(err)
 	w.run.hub.mu.Lock()
 	defer w.run.hub.mu.Unlock()
 	if w.trouble = ""; err != nil {
