@@ -24,12 +24,13 @@ packages() {
 	skip-table | add-entry | keep-round) echo "./internal/documents/bundle" ;;
 	keep-counters | hold-nothing | release-nothing | stale-record | skip-read-set | trust-plan | tell-early | keep-refused | clean-under-reader | \
 		decide-twice | lease-moves | keep-old-date | forget-version | miss-conflict | roll-up-rest | restore-anew | forget-waiter | forget-early) echo "./internal/database" ;;
+	ignore-key | forget-waiting | drop-lost | pass-failed | forget-retry) echo "./internal/tasks/subscription" ;;
 	mark-early) echo "./internal/tasks/transfer" ;;
 	reuse-id | repeat-uncertain | trust-change) echo "./internal/cluster" ;;
 	promise-early | reuse-context | stale-read) echo "./internal/cluster/raft" ;;
 	take-older | keep-removed | keep-life | forget-age | send-in-order) echo "./internal/cluster/peers" ;;
 	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "./internal/tasks/feed" ;;
-	none) echo "./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./internal/tasks/transfer ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
+	none) echo "./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./internal/tasks/transfer ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
 	*) echo "./internal/storage" ;;
 	esac
 }

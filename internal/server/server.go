@@ -31,6 +31,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
 // Options says what to open. Config, FS, Now, Rand and Logger are required.
@@ -76,6 +77,7 @@ type Server struct {
 	startedAt time.Time
 	layout    layout
 	profile   memory.Profile
+	batches   *subscription.Budget // shared by the hubs of all databases
 	sizes     Sizes
 	machine   *memory.Machine
 	memory    memory.Board
@@ -127,6 +129,7 @@ func Open(o Options) (*Server, error) {
 		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), moments: tail.New[Moment](momentsMax),
 	}
 	s.news = make(chan struct{}, 1)
+	s.batches = subscription.NewBudget(s.profile.DeliveryBytes)
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashes())
 	}

@@ -16,6 +16,7 @@ func (u *unit) newHub(s *Server) *subscription.Hub {
 	return subscription.New(subscription.Options{
 		DB: u.db, DatabaseID: u.record.ID, Cluster: s.cluster, Replicas: u.links, Values: executor.ValuesOf(s.cluster, u.record.Name, u.record.ID), Now: s.now, Logger: s.log,
 		Webhook: u.webhooks(s),
+		Budget:  s.batches, ConnectionsMax: s.config.WorkersMax,
 	})
 }
 

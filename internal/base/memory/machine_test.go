@@ -168,16 +168,16 @@ func TestProfileOf_GrowsWithTheMachine(t *testing.T) {
 			t.Errorf("%d MiB, %d bits:\n got %+v\nwant %+v", bytes/mib, wordBits, got, want)
 		}
 	}
-	f(128*mib, 64, memory.Profile{4 * mib, 32 * mib, 2 * mib, 16 * mib, 16 * mib, 2 * mib, 128 * mib / 10})
-	f(512*mib, 64, memory.Profile{16 * mib, 64 * mib, 8 * mib, 32 * mib, 16 * mib, 8 * mib, 512 * mib / 10})
-	f(2*gib, 64, memory.Profile{64 * mib, 256 * mib, 32 * mib, 128 * mib, 32 * mib, 16 * mib, 2 * gib / 10})
-	f(8*gib, 64, memory.Profile{128 * mib, gib, 64 * mib, 256 * mib, 64 * mib, 16 * mib, 8 * gib / 10})
-	large := memory.Profile{256 * mib, gib, 64 * mib, 256 * mib, 128 * mib, 16 * mib, 2 * gib}
+	f(128*mib, 64, memory.Profile{4 * mib, 32 * mib, 2 * mib, 16 * mib, 16 * mib, 2 * mib, 8 * mib, 128 * mib / 10})
+	f(512*mib, 64, memory.Profile{16 * mib, 64 * mib, 8 * mib, 32 * mib, 16 * mib, 8 * mib, 32 * mib, 512 * mib / 10})
+	f(2*gib, 64, memory.Profile{64 * mib, 256 * mib, 32 * mib, 128 * mib, 32 * mib, 16 * mib, 128 * mib, 2 * gib / 10})
+	f(8*gib, 64, memory.Profile{128 * mib, gib, 64 * mib, 256 * mib, 64 * mib, 16 * mib, 512 * mib, 8 * gib / 10})
+	large := memory.Profile{256 * mib, gib, 64 * mib, 256 * mib, 128 * mib, 16 * mib, gib, 2 * gib}
 	f(32*gib, 64, large)
 	f(0, 64, large) // nothing is known: no reason to be small
 	large.PulseBytes = 256 * mib
 	f(512*gib, 64, large)
-	f(32*gib, 32, memory.Profile{(gib - 1) / 32, (gib - 1) / 8, (gib - 1) / 64, (gib - 1) / 16, 16 * mib, (gib - 1) / 64, 2 * gib})
+	f(32*gib, 32, memory.Profile{(gib - 1) / 32, (gib - 1) / 8, (gib - 1) / 64, (gib - 1) / 16, 16 * mib, (gib - 1) / 64, (gib - 1) / 16, 2 * gib})
 	before := memory.ProfileOf(1)
 	for bytes := int64(1 * mib); bytes < 1<<40; bytes += bytes / 3 {
 		p := memory.ProfileOf(bytes)

@@ -10,6 +10,7 @@ type Profile struct {
 	TxPageBytesMax    int64 // pages that a transaction holds where files are not mapped
 	PulseBytes        int64 // read by a long read before it goes on in a new snapshot
 	BatchBytesMax     int64 // documents in one merged transaction
+	DeliveryBytes     int64 // batches that are with the workers of subscriptions, of all databases together
 	LowBytes          int64 // available memory below which memory is low
 }
 
@@ -32,6 +33,7 @@ func profileOf(bytes int64, wordBits int) Profile {
 		TxPageBytesMax:    within(bytes/16, 16<<20, 256<<20),
 		PulseBytes:        pulseBytes(bytes),
 		BatchBytesMax:     within(bytes/64, 2<<20, 16<<20),
+		DeliveryBytes:     within(bytes/16, 8<<20, 1<<30),
 		LowBytes:          low,
 	}
 }

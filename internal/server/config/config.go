@@ -23,6 +23,7 @@ type Config struct {
 	CleanTombstonesEvery time.Duration // above 0
 	HeldTombstonesMax    int64         // for a replica that is away; 0 and up
 	ParentProcessID      int           // 0: watch nobody
+	WorkersMax           int           // of the subscriptions of one database
 	StalledClientAfter   time.Duration // above 0
 	Storage              Storage
 	Encryption           Encryption

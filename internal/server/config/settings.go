@@ -55,6 +55,11 @@ func serverSettings() []Setting {
 			store: func(c *Config, v value) { c.ConcurrentLoads = int(v.number) },
 		},
 		{
+			Key: "Subscriptions.MaxNumberOfConcurrentConnections", Class: Local, Type: Int, Default: "1000", Min: 1, Max: math.MaxInt32,
+			Doc:   "Maximum number of [subscription workers](subscriptions.md#workers) of one database on this node, including those that wait in line.",
+			store: func(c *Config, v value) { c.WorkersMax = int(v.number) },
+		},
+		{
 			Key: "Tombstones.CleanupIntervalInMin", Class: Local, Type: Int, Unit: Minutes, Default: "5", Min: 1, Max: 525_600,
 			Doc:   "Interval of the tombstone cleanup. Tombstones are removed once all indexes and other consumers of the change feed have processed them.",
 			store: func(c *Config, v value) { c.CleanTombstonesEvery = v.duration() },

@@ -1,7 +1,5 @@
 package config
 
-import "math"
-
 func securitySettings() []Setting {
 	return []Setting{
 		{
@@ -52,10 +50,6 @@ func acceptedSettings() []Setting {
 		{
 			Key: "ThrowIfAnyIndexCannotBeOpened", Type: Bool, Default: "false",
 			Doc: "Refuse to open a database with a broken index.", Effect: Inactive,
-		},
-		{
-			Key: "Subscriptions.MaxNumberOfConcurrentConnections", Type: Int, Default: "1000", Min: 1, Max: math.MaxInt32,
-			Doc: "Maximum number of subscription workers.", Effect: Inactive,
 		},
 		{
 			Key: "TrafficWatch.Mode", Type: Choice, Default: "Off", Choices: []string{"Off", "ToLogFile"},

@@ -18,6 +18,11 @@ const (
 	handOverTimeouts = 10
 	// proposeTimeouts is how many election timeouts a claim or a save may take before it is tried again.
 	proposeTimeouts = 10
+	// onTimeRest is the least time between two looks for documents to refresh on time. So busy databases pay for few looks, and a document is at most so late.
+	onTimeRest = 25 * time.Millisecond
+	// onTimeSleepMax is the most, as the clock may be set meanwhile; onTimeRestart is the pause after a failure.
+	onTimeSleepMax = 10 * time.Second
+	onTimeRestart  = 5 * time.Second
 	// lagItemsMax bounds what is counted to tell the lag of a task: some milliseconds of reading.
 	lagItemsMax = 10_000
 	// errorBytesMax bounds the text of an error in the saved progress.

@@ -36,6 +36,8 @@ type Job struct {
 	Place Place
 	// Member is the one of the database's record that configures the job. Empty: nothing there does.
 	Member string
+	// Amend returns the text that Plan gets in the place of that member's, where subscriptions need something of the job. Nil: they do not.
+	Amend func(text []byte, subscriptions []state.Subscription) []byte
 	// Split is for a kind of which a database has any number of tasks: it returns their configurations in that member, by their names. Nil: there is one, named as the job.
 	Split func(text []byte) map[string][]byte
 	// Plan reads the text of one, a JSON object; empty and null are no configuration. A Plan without Pass is nothing to do. That of a task is also asked for
@@ -92,6 +94,9 @@ func (j *Job) definitions(member func(name string) []byte, subscriptions []state
 		var text []byte
 		if j.Member != "" {
 			text = member(j.Member)
+		}
+		if j.Amend != nil {
+			text = j.Amend(text, subscriptions)
 		}
 		named := map[string][]byte{j.Name: text}
 		if j.Split != nil {

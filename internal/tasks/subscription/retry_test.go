@@ -1,0 +1,246 @@
+package subscription_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+func (k *task) requeue() {
+	k.t.Helper()
+	if _, err := k.list().Retry(k.t.Context(), deadletter.Selection{All: true}, time.Now()); err != nil {
+		k.t.Fatal(err)
+	}
+}
+
+func TestRetries_BackOffUntilTheDocumentIsDead(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a", "b")
+		k := n.orders(options{Retries: 4, RetryAfterMax: 3 * time.Second})
+		w := k.connect(workerOptions{}).want("a b").ack("A")
+		k.wantRecords("a Retrying 1")
+		w.wantAfter(time.Second, "a").ack("a").wantAfter(2*time.Second, "a").ack("a")
+		k.failOver()
+		w = k.connect(workerOptions{}).wantAfter(3*time.Second, "a")
+		if try := w.batch.Items[0].Try; try != 4 {
+			t.Errorf("got try %d", try)
+		}
+		w.ack("a")
+		k.wantRecords("a Dead 4")
+		if got := w.within(time.Hour); got != "" || n.hub.Status("orders").Errors[0].Message != "no stock" {
+			t.Errorf("got %q and %+v", got, n.hub.Status("orders"))
+		}
+		k.requeue()
+		w.want("a").ack().want("")
+		k.wantRecords()
+	})
+}
+
+func TestRetries_WithoutTheOptionNeverEnd(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a")
+		k := n.orders(options{})
+		w := k.connect(workerOptions{}).want("a")
+		for i := range 12 {
+			w.ack("a").wantAfter(min(time.Second<<i, 15*time.Minute), "a")
+		}
+		if err := w.Ack(t.Context(), w.batch.ID, []failure{{ID: "a", RetryAfter: time.Hour}}); err != nil {
+			t.Fatal(err)
+		}
+		w.wantAfter(time.Hour, "a")
+	})
+}
+
+func TestRetries_EndWhenTheDocumentChangesOrGoes(t *testing.T) {
+	for retries := 1; retries <= 2; retries++ { // dead letters, then retries
+		inBubble(t, func(t *testing.T, n *node) {
+			n.put("changed", "deleted")
+			k := n.orders(options{Retries: retries})
+			w := k.connect(workerOptions{}).want("changed deleted").ack("changed", "deleted").want("")
+			n.put("changed")
+			w.want("changed").ack().want("")
+			n.db.MustDo(&database.Delete{ID: "deleted"})
+			k.wantRecords()
+		})
+	}
+}
+
+func TestRetries_HoldTheirKey(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a:x", "b:x", "c:y")
+		k := n.orders(options{OrderBy: "Customer", Retries: 2, RetryAfter: time.Minute})
+		k.connect(workerOptions{}).want("a b c").ack("a", "b")
+		k.wantRecords("a Retrying 1")
+		n.put("d:x", "e:y")
+		k.failOver()
+		w := k.connect(workerOptions{}).want("e").ack().wantAfter(time.Minute, "a b d").ack("a")
+		k.wantRecords("a Dead 2")
+
+		// A retry that somebody discards frees its key too.
+		w.want("b d").ack("b").want("")
+		if _, err := k.list().Discard(t.Context(), deadletter.Selection{IDs: []string{"b"}}); err != nil {
+			t.Fatal(err)
+		}
+		if got := w.within(2 * time.Second); got != "d" {
+			t.Errorf("got %q", got)
+		}
+	})
+}
+
+// The position cannot wait for a retry, however much follows it.
+func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("stores 20,000 documents; the model has the same in small")
+	}
+	inBubble(t, func(t *testing.T, n *node) {
+		const docs = 20_000
+		n.putMany(docs, func(i int) string { return fmt.Sprintf(`"Key":%d`, i%100) })
+		k := n.orders(options{OrderBy: "Key", Retries: 2, RetryAfter: time.Hour})
+		w := k.connect(workerOptions{MaxDocs: 1000})
+		w.within(time.Second)
+		for w.ack("o/0"); w.within(time.Second) != ""; w.ack() {
+			continue
+		}
+		if k.count != docs-docs/100 {
+			t.Fatalf("%d documents were handled", k.count)
+		}
+		k.failOver()
+		var want []string
+		for i := 0; i < docs; i += 100 {
+			want = append(want, fmt.Sprint("o/", i))
+		}
+		w = k.connect(workerOptions{})
+		if got := w.within(time.Hour); got != strings.Join(want, " ") {
+			t.Fatalf("got %s", got)
+		}
+		w.ack()
+		k.wantRecords()
+	})
+}
+
+// More dead letters are sent again than are kept in memory at once.
+func TestRetries_OfManyDeadLettersAreLoadedBitByBit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("stores 40,000 documents")
+	}
+	inBubble(t, func(t *testing.T, n *node) {
+		const docs = 40_000
+		n.putMany(docs, numbered)
+		k := n.orders(options{Retries: 1})
+		w := k.connect(workerOptions{})
+		for ids := w.within(time.Second); ids != ""; ids = w.within(time.Second) {
+			w.ack(strings.Fields(ids)...)
+		}
+		for k.requeue(); w.within(time.Minute) != ""; w.ack() {
+			continue
+		}
+		if k.wantRecords(); k.count != docs {
+			t.Errorf("%d documents were handled", k.count)
+		}
+	})
+}
+
+// A worker of the official client can do no more than disconnect.
+func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.putMany(100, numbered)
+		k := n.orders(options{Retries: 2})
+		crashes := 0
+		for w := k.connect(workerOptions{}); w.within(time.Minute) != ""; {
+			if !slices.Contains(strings.Fields(idsOf(w.batch)), "o/41") {
+				w.ack()
+				continue
+			}
+			w.Close()
+			w, crashes = k.connect(workerOptions{}), crashes+1
+		}
+		if k.wantRecords("o/41 Dead 2"); k.count != 99 || crashes > 10 {
+			t.Errorf("%d documents were handled, after %d crashes", k.count, crashes)
+		}
+
+		// One restart makes no dead letter; without retries, none do.
+		n.put("a")
+		once := n.create("once", "from Orders where id() = 'a'", options{Retries: 1}).start()
+		once.connect(workerOptions{}).want("a").Close()
+		once.connect(workerOptions{}).want("a")
+		n.put("b")
+		plain := n.create("plain", "from Orders where id() in ('a', 'b')", options{}).start()
+		for range 5 {
+			plain.connect(workerOptions{}).want("a b").Close()
+		}
+	})
+}
+
+func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.put("a", "b")
+		k := n.orders(options{VisibilityTimeout: 10 * time.Second})
+		slow, other := k.concurrent(0), k.concurrent(0)
+		slow.want("a")
+		other.want("b").ack()
+		pass(9 * time.Second)
+		if err := n.hub.Extend("orders", slow.batch.ID, 0); err != nil {
+			t.Fatal(err)
+		}
+		other.wantAfter(10*time.Second, "a").ack()
+		wantError[*subscription.BatchExpiredError](t, slow.Ack(t.Context(), slow.batch.ID, nil), "not in flight")
+		n.hub.Drop("orders", "")
+
+		// A worker that hangs makes way for its standby. A batch that is too large for anybody is split.
+		n.put("c", "d")
+		hung := k.connect(workerOptions{}).want("c d")
+		standby := k.arrive(t.Context(), subscription.WaitForFree)
+		pass(10 * time.Second)
+		wantArrivals(t, "accepted", standby)
+		wantError[*subscription.ClosedError](t, hung.Err(), "visibility timeout")
+		standby.worker.want("c d").wantAfter(10*time.Second, "c").ack().want("d")
+	})
+}
+
+func TestRevisions_ComeInOrderAndFailOneByOne(t *testing.T) {
+	inBubble(t, func(t *testing.T, n *node) {
+		n.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+		n.put("a", "a:x", "b")
+		k := n.create("steps", "from Orders (Revisions = true)", options{Retries: 2}).start()
+		w := k.connect(workerOptions{}).want("a a b")
+		first := w.batch.Items[0].ChangeVector
+		w.ack("a")
+		n.put("a:y")
+		k.failOver()
+		w = k.connect(workerOptions{}).wantAfter(time.Second, "a a a")
+		if got := w.batch.Items[0].ChangeVector; got != first {
+			t.Errorf("got %s first, want %s", got, first)
+		}
+		w.ack("a").want("a a").ack()
+		k.wantRecords("a Dead 2")
+	})
+}
+
+func TestScriptErrors_AreFailuresWithRetries(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts the script engine")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		scripts := script.New(script.Options{RuntimesMax: 2})
+		t.Cleanup(scripts.Close)
+		n := newNode(t, scripts, subscription.Options{})
+		n.put("a:bad", "b:good")
+		const query = `declare function f(o) { if (o.Customer == 'bad') throw new Error('boom'); return o; } from Orders as o select f(o)`
+		w := n.create("plain", query, options{}).start().connect(workerOptions{}).want("a b")
+		if got := w.batch.Items[0].Exception; !strings.Contains(got, "boom") {
+			t.Errorf("got the exception %q", got)
+		}
+		k := n.create("retried", query, options{Retries: 2}).start()
+		k.connect(workerOptions{}).want("b").ack().within(time.Minute)
+		k.wantRecords("a Dead 2")
+	})
+}
