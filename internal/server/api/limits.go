@@ -47,7 +47,7 @@ const (
 	// heartbeatEvery is the time between two empty lines to a worker. Clients count on it.
 	heartbeatEvery = time.Second
 	// lastLineWait is how long a worker whose stream has ended may take to read the rest.
-	lastLineWait = 500 * time.Millisecond
+	lastLineWait = time.Second
 	// pollWaitMax bounds how long a request for a batch waits: nobody notices meanwhile that its host has vanished.
 	pollWaitMax = 5 * time.Minute
 	// deadLettersPageMax bounds a page of dead letters, which is made in memory.

@@ -58,13 +58,18 @@ func (s *workerStream) run(ctx context.Context) error {
 	s.r.set("X-Accel-Buffering", "no")
 	s.r.start(-1)
 
-	var helpers sync.WaitGroup
-	defer helpers.Wait()
 	ctx, end := context.WithCancelCause(ctx)
-	defer end(nil)
-	helpers.Go(func() { s.watch(ctx, end) })
+	var watching, beating sync.WaitGroup
+	written := make(chan struct{})
+	defer func() {
+		end(nil)
+		beating.Wait()
+		close(written)
+		watching.Wait()
+	}()
+	watching.Go(func() { s.watch(ctx, end, written) })
 	err := s.heartbeat()
-	helpers.Go(func() { s.beat(ctx, end) })
+	beating.Go(func() { s.beat(ctx, end) })
 	for err == nil {
 		err = s.step(ctx)
 	}
@@ -180,8 +185,8 @@ func (s *workerStream) beat(ctx context.Context, end context.CancelCauseFunc) {
 	}
 }
 
-// watch ends the stream when the worker's host is silent, and sees to it that no write outlasts the stream by much. It never writes, as a write may hang.
-func (s *workerStream) watch(ctx context.Context, end context.CancelCauseFunc) {
+// watch ends the stream when the worker's host is silent, and breaks off a write that outlasts the stream, unless written is closed in time. It never writes, as a write may hang.
+func (s *workerStream) watch(ctx context.Context, end context.CancelCauseFunc, written <-chan struct{}) {
 	ticker := time.NewTicker(heartbeatEvery / 2)
 	defer ticker.Stop()
 	for {
@@ -196,7 +201,11 @@ func (s *workerStream) watch(ctx context.Context, end context.CancelCauseFunc) {
 		case <-ctx.Done():
 		case <-s.worker.Done():
 		}
-		_ = s.r.out.setDeadline(time.Now().Add(lastLineWait)) // who has none does not wait either
+		select {
+		case <-written:
+		case <-time.After(lastLineWait):
+			s.r.interrupt()
+		}
 		return
 	}
 }
@@ -206,6 +215,7 @@ func (r *request) lastLine(why error) {
 	if errors.Is(why, errWorkerGone) || r.http.Context().Err() != nil {
 		return
 	}
+	_ = r.out.setDeadline(time.Now().Add(lastLineWait)) // who has none does not wait either
 	closed, isClosed := errors.AsType[*subscription.ClosedError](why)
 	r.str(`{"Closed":`)
 	r.quote(why.Error())

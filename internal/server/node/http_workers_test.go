@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -29,7 +31,7 @@ type shop struct {
 }
 
 // inBubble runs a test with a node in memory, whose time only passes when everybody waits. options are members of the subscription.
-func inBubble(t *testing.T, options string, test func(*testing.T, *shop)) {
+func inBubble(t *testing.T, options string, test func(*shop)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		cfg, _, err := config.Parse([]string{"--RunInMemory=true"}, nil, nil)
@@ -44,7 +46,7 @@ func inBubble(t *testing.T, options string, test func(*testing.T, *shop)) {
 		s := &shop{t: t, url: "http://127.0.0.1", http: pipe.HTTPClient(), stop: sync.OnceValue(n.Stop)}
 		defer func() { _ = s.stop() }()
 		s.create(1, options)
-		test(t, s)
+		test(s)
 	})
 }
 
@@ -142,7 +144,7 @@ func pass(d time.Duration) {
 }
 
 func TestStream_AcknowledgesWhatItHasSent(t *testing.T) {
-	inBubble(t, "", func(t *testing.T, s *shop) {
+	inBubble(t, "", func(s *shop) {
 		s.want(http.StatusCreated, "PUT", "/databases/Shop/docs?id=c", `{"Name":"Acme"}`)
 		s.put("a", "\n"+`"Company":"c","Text":"two\nlines",`)
 		s.put("large", `"Text":"`+strings.Repeat("x", 300_000)+`",`)
@@ -153,11 +155,11 @@ func TestStream_AcknowledgesWhatItHasSent(t *testing.T) {
 		second, begun := s.stream(""), time.Now()
 		for range 4 {
 			if line, err := second.ReadString('\n'); line != "\n" {
-				t.Fatalf("got %q, %v", line, err)
+				s.t.Fatalf("got %q, %v", line, err)
 			}
 		}
 		if took := time.Since(begun); took != 3*time.Second {
-			t.Errorf("four heartbeats took %v", took)
+			s.t.Errorf("four heartbeats took %v", took)
 		}
 		s.want(http.StatusConflict, "POST", "stream?name=s", "", "SubscriptionInUseException")
 		s.put("b", "")
@@ -170,7 +172,7 @@ func TestStream_AcknowledgesWhatItHasSent(t *testing.T) {
 }
 
 func TestStream_WaitsForAcknowledgements(t *testing.T) {
-	inBubble(t, `,"Retries":2,"VisibilityTimeout":"00:00:10"`, func(t *testing.T, s *shop) {
+	inBubble(t, `,"Retries":2,"VisibilityTimeout":"00:00:10"`, func(s *shop) {
 		s.put("a", "")
 		lost := s.stream("&ack=explicit")
 		batch := lost.want(`"@id":"a"`)
@@ -197,7 +199,7 @@ func TestStream_WaitsForAcknowledgements(t *testing.T) {
 }
 
 func TestStop_EndsWorkersAtOnce(t *testing.T) {
-	inBubble(t, "", func(t *testing.T, s *shop) {
+	inBubble(t, "", func(s *shop) {
 		s.put("large", `"Text":"`+strings.Repeat("x", 100_000)+`",`)
 		s.stream("&strategy=Concurrent") // it reads nothing, so the write hangs
 		synctest.Wait()
@@ -209,20 +211,20 @@ func TestStop_EndsWorkersAtOnce(t *testing.T) {
 		})
 		synctest.Wait()
 		begun := time.Now()
-		if err := s.stop(); err != nil || time.Since(begun) > 2*time.Second {
-			t.Errorf("stopped after %v: %v", time.Since(begun), err)
+		if err := s.stop(); err != nil || time.Since(begun) > 3*time.Second {
+			s.t.Errorf("stopped after %v: %v", time.Since(begun), err)
 		}
 		workers.Wait()
 	})
 }
 
 func TestNext_WaitsAndExpires(t *testing.T) {
-	inBubble(t, "", func(t *testing.T, s *shop) {
+	inBubble(t, "", func(s *shop) {
 		next := func(query string, parts ...string) string {
-			t.Helper()
+			s.t.Helper()
 			var got struct{ Batch string }
 			if err := json.Unmarshal([]byte(s.want(http.StatusOK, "POST", "next?name=s"+query, "", parts...)), &got); err != nil {
-				t.Fatal(err)
+				s.t.Fatal(err)
 			}
 			return got.Batch
 		}
@@ -230,7 +232,7 @@ func TestNext_WaitsAndExpires(t *testing.T) {
 		s.want(http.StatusNoContent, "POST", "next?name=s", "")
 		s.want(http.StatusNoContent, "POST", "next?name=s&wait=7", "")
 		if took := time.Since(begun).Truncate(time.Second); took != 7*time.Second {
-			t.Errorf("waited for %v", took)
+			s.t.Errorf("waited for %v", took)
 		}
 		s.put("a", "")
 		s.put("b", "")
@@ -284,4 +286,23 @@ func TestStream_LeadsToTheOwner(t *testing.T) {
 	s.want(http.StatusTemporaryRedirect, "POST", "next?name=s", "", `{"Url":"`+owner.URL+`/databases/Shop/subscriptions/next?name=s"`)
 	s.want(http.StatusOK, "POST", "/databases/Shop/admin/tasks/assign?name=s&node="+first.Server.NodeTag(), "")
 	w.want(`"Url":"` + first.URL + `","CanReconnect":true`)
+}
+
+func TestSecret_ComesFromTheStoreBeforeTheDirectory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("a secured node")
+	}
+	dir := t.TempDir()
+	for _, name := range []string{"both", "file"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("of the file"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	n := nodetest.Start(t, t.TempDir(), "--Security.SecretsDirectory="+dir)
+	n.Want(n.Admin, http.StatusNoContent, "PUT", "/admin/secret-store?name=both", "of the store")
+	for name, want := range map[string]string{"both": "of the store", "file": "of the file"} {
+		if got, err := n.Server.Secret(name); got.Reveal() != want || err != nil {
+			t.Errorf("%s is %q (%v), want %q", name, got.Reveal(), err, want)
+		}
+	}
 }

@@ -247,3 +247,27 @@ func BenchmarkList(b *testing.B) {
 		})
 	}
 }
+
+// FuzzEntry: whatever somebody stores in the place of an entry, it can be listed, retried and discarded.
+func FuzzEntry(f *testing.F) {
+	f.Add(`"Id":"a","State":"Dead","Tries":-1,"FailedAt":7`)
+	f.Add(`"Id":"A","State":"Retrying","Tries":1e99,"NextTry":"0000-01-01T00:00:00+14:00","Error":{},"Revision":1`)
+	f.Fuzz(func(t *testing.T, members string) {
+		data, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"@failed-deliveries"},` + members + `}`))
+		if err != nil {
+			return
+		}
+		db, l := open(t)
+		record(db, 7, dead("a"))
+		id, _ := stored(db)
+		if db.Do(t.Context(), &database.Put{In: docstore.Put{ID: id, Data: data}}) != nil {
+			return
+		}
+		one := deadletter.Selection{IDs: []string{"a"}}
+		retried, err := l.Retry(t.Context(), one, noon)
+		discarded, discardErr := l.Discard(t.Context(), one)
+		if retried != discarded || err != nil || discardErr != nil {
+			t.Errorf("retried %d (%v), discarded %d (%v)", retried, err, discarded, discardErr)
+		}
+	})
+}
