@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -21,7 +22,7 @@ type Item[T any] struct {
 	// Err is a *ScriptError if the subscription's query failed on the document, or a *DecodeError if the document does not fit T. The item is acknowledged
 	// like any other unless you call Fail.
 	Err error
-	// Try counts the deliveries, from 1. It grows with failures if the subscription has Retries.
+	// Try counts the deliveries, from 1.
 	Try int
 	// JSON is the item as it came, with its @metadata.
 	JSON json.RawMessage
@@ -98,8 +99,8 @@ func (r *rawItem) scan(s *jsonedit.Scanner, line []byte) {
 		case metaKey:
 			r.scanMetadata(s)
 			r.metaBegin, r.metaEnd = before-begin, s.Off()-begin
-			if members == 0 && s.Off() < len(line) && line[s.Off()] == ',' {
-				r.metaEnd++
+			if rest := bytes.TrimLeft(line[s.Off():], " \t\r\n"); before == begin+1 && len(rest) > 0 && rest[0] == ',' { // the first member has its comma behind it
+				r.metaEnd = len(line) - len(rest) + 1 - begin
 			}
 			continue
 		case "Previous", "Current":

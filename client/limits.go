@@ -94,7 +94,7 @@ const (
 	workerPauseMin = 25 * time.Millisecond
 	workerPauseMax = 2 * time.Second
 	// workerConnectTimeout bounds how long one node may hold a worker that does not wait for another one.
-	workerConnectTimeout = 10 * time.Second
+	workerConnectTimeout = 15 * time.Second
 	// Servers send a heartbeat each second. After heartbeatLate without one, the node is probed.
 	heartbeatLate = 1250 * time.Millisecond
 	// silentSkip is how long a worker does not try a node that was silent: other nodes name it as the owner until they notice too.

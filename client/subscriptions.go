@@ -39,7 +39,7 @@ const (
 )
 
 // FromTime is the value for Subscription.From that skips the documents last written before t.
-func FromTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.0000000Z") }
+func FromTime(t time.Time) string { return t.UTC().Format(dateFormat) }
 
 // Webhook is an address that receives the batches of a subscription. The secrets that sign them are named as in the cluster's secret store.
 type Webhook struct {

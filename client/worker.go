@@ -87,6 +87,7 @@ type worker struct {
 	handle  func(context.Context, *connection, *rawBatch) (acknowledgement []byte, err error)
 
 	owner  string               // URL of the node to ask first
+	last   string               // URL of the node of the last connection, until it is asked again
 	lostAt time.Time            // of the last connection; zero before the first
 	silent map[string]time.Time // when nodes were found silent, by URL
 }
@@ -110,7 +111,7 @@ func (w *worker) run(ctx context.Context) error {
 		}
 		err = w.serve(ctx, c)
 		c.close()
-		if failed, ok := errors.AsType[*handlerError](err); ok {
+		if failed, ok := errors.AsType[*handlerError](err); ok && (ctx.Err() == nil || !errors.Is(failed.err, ctx.Err())) {
 			return failed.err
 		}
 		switch {
@@ -121,7 +122,7 @@ func (w *worker) run(ctx context.Context) error {
 		case endsWorker(err):
 			return err
 		}
-		w.lostAt = time.Now()
+		w.last, w.lostAt = c.node.url, time.Now()
 		w.noteFailure(c.node, err)
 		w.report(fmt.Errorf("connection to %s: %w", c.node.url, err))
 		if time.Since(connectedAt) > workerPauseMax { // else connections keep failing, and are made less often

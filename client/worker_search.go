@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"math"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -79,7 +80,9 @@ func (w *worker) noteFailure(n node, err error) {
 	if errors.Is(err, errSilent) {
 		w.silent[n.url] = time.Now()
 	}
-	if e, ok := errors.AsType[*ServerError](err); !ok {
+	if errors.Is(err, errConnectTimeout) { // the node may have accepted the worker in that moment
+		w.lostAt = time.Now()
+	} else if e, ok := errors.AsType[*ServerError](err); !ok {
 		w.store.nodeFailed(n)
 	} else if e.Status == http.StatusGone {
 		w.store.refreshInBackground()
@@ -104,12 +107,14 @@ func (w *worker) follow(address string) {
 func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 	streaming, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	patience := time.Duration(0)
-	if w.options.Strategy == WaitForFree { // it may wait for days: probe less often
-		patience = silentSkip
-	} else {
-		defer time.AfterFunc(workerConnectTimeout, func() { cancel(errConnectTimeout) }).Stop()
+	patience, timeout := time.Duration(0), workerConnectTimeout
+	if w.options.Strategy == WaitForFree { // it may wait for days: no timeout, and fewer probes
+		patience, timeout = silentSkip, math.MaxInt64
 	}
+	if n.url == w.last && w.store.failsOver() { // if it is cut off from the others, it holds workers in the hope of coming back
+		w.last, timeout = "", w.store.config.FailoverTimeout
+	}
+	defer time.AfterFunc(timeout, func() { cancel(errConnectTimeout) }).Stop()
 	defer w.store.watchOwner(n, patience, cancel)()
 	a, err := w.store.attempt(streaming, n, &call{
 		method: http.MethodPost, path: "/subscriptions/stream", query: w.query(), effect: repeatable, stream: true, noRedirect: true,

@@ -1,0 +1,42 @@
+package jsonedit_test
+
+import (
+	"encoding/json"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/client/internal/jsonedit"
+)
+
+// Whatever encoding/json takes for an object, the scanner finds the same values in it. It survives everything else.
+func FuzzScanner(f *testing.F) {
+	for _, seed := range []string{
+		`{}`, `{"a":1,"b":"x","c":null}`, ` { "a" : [1, {"b":"]}"}] , "c" : {"d":[]} } `, `{"a\"":"\\","b":"\\\"","c":"\u00e4\n"}`, `{"":""}`,
+		`{"a":`, `{"a":"\`, `{"a":[}`, `{"a"}`, `{,}`, `[]`, ``, `{"`,
+	} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		var values, texts []string
+		s := jsonedit.Scan(text)
+		s.Enter()
+		for _, ok := s.Next(); ok; _, ok = s.Next() {
+			again := s
+			values, texts = append(values, string(s.Value())), append(texts, again.Text())
+		}
+		want, err := jsonedit.ParseObject(text)
+		if err != nil || !json.Valid(text) || !utf8.Valid(text) {
+			return
+		}
+		if s.Err() != nil || len(values) != len(want) {
+			t.Fatalf("got %q and %v, want %d members", values, s.Err(), len(want))
+		}
+		for i, m := range want {
+			var wantText string
+			_ = json.Unmarshal(m.Value, &wantText) // what is no string has none
+			if values[i] != string(m.Value) || texts[i] != wantText {
+				t.Errorf("member %d: got %s and %q, want %s", i, values[i], texts[i], m.Value)
+			}
+		}
+	})
+}

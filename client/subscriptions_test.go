@@ -1,0 +1,213 @@
+package client_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/rookerytest"
+)
+
+func storeMembers(t *testing.T, store *client.Store, names ...string) {
+	t.Helper()
+	s := store.Session()
+	for _, name := range names {
+		must(t, s.Store(t.Context(), &member{Name: name}, "members/"+name, client.Overwrite(), client.InCollection("Members")))
+	}
+	must(t, s.SaveChanges(t.Context()))
+}
+
+// catchUp returns the items that a subscription has now. see may be nil.
+func catchUp[T any](t *testing.T, store *client.Store, name string, see func(*client.Batch[T])) (items []*client.Item[T]) {
+	t.Helper()
+	must(t, client.Consume(t.Context(), store, name, client.WorkerOptions{CloseWhenNoDocsLeft: true}, func(_ context.Context, b *client.Batch[T]) error {
+		if items = append(items, b.Items...); see != nil {
+			see(b)
+		}
+		return nil
+	}))
+	return items
+}
+
+func wantItems[T any](t *testing.T, items []*client.Item[T], want ...string) {
+	t.Helper()
+	var got []string
+	for _, item := range items {
+		got = append(got, item.ID)
+	}
+	if diff := cmp.Diff(got, want); diff != "" {
+		t.Errorf("items (-got +want):\n%s", diff)
+	}
+}
+
+func TestSubscriptions_AreManaged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store, ctx := rookerytest.New(t), t.Context()
+		subs := store.Subscriptions()
+		d := client.Subscription{
+			Name: "a/b 100% 🐦", Query: "from Members", MentorNode: "A", Pinned: true, Deletes: true, OrderBy: "Name", Delayed: true,
+			VisibilityTimeout: 1500 * time.Millisecond, Retries: 4, RetryAfter: time.Minute, RetryAfterMax: 24 * time.Hour,
+		}
+		wantState := func() {
+			t.Helper()
+			list, err := subs.List(ctx)
+			must(t, err)
+			got, err := subs.State(ctx, d.Name)
+			must(t, err)
+			if diff := cmp.Diff(got.Subscription, d); diff != "" || got.ID == 0 || len(list) != 1 || list[0] != got {
+				t.Errorf("got %+v (-got +want):\n%s", list, diff)
+			}
+		}
+		_, err := subs.State(ctx, d.Name)
+		wantAs[*client.SubscriptionMissingError](t, err)
+		wantAs[*client.SubscriptionMissingError](t, subs.Update(ctx, d))
+		must(t, subs.CreateOrUpdate(ctx, d))
+		must(t, subs.CreateOrUpdate(ctx, d))
+		wantState()
+		d = client.Subscription{Name: d.Name, Query: "from Members where Name != 'bo'"}
+		must(t, subs.Update(ctx, d))
+		wantState()
+
+		storeMembers(t, store, "ann", "bo", "cy")
+		wantItems(t, catchUp[member](t, store, d.Name, nil), "members/ann", "members/cy")
+		must(t, subs.CreateOrUpdate(ctx, d))
+		wantItems(t, catchUp[member](t, store, d.Name, nil))
+		state, err := subs.State(ctx, d.Name)
+		must(t, err)
+		storeMembers(t, store, "di")
+		second, err := subs.Create(ctx, client.Subscription{Query: "from Members", From: state.Position})
+		must(t, err)
+		wantItems(t, catchUp[member](t, store, second, nil), "members/di")
+		must(t, errors.Join(subs.Delete(ctx, second), subs.Delete(ctx, second)))
+
+		must(t, subs.Disable(ctx, d.Name))
+		wantAs[*client.SubscriptionClosedError](t, client.Consume(ctx, store, d.Name, client.WorkerOptions{}, acceptAll))
+		must(t, subs.Enable(ctx, d.Name))
+		d.From = client.FromBeginning
+		must(t, subs.Update(ctx, d))
+		wantItems(t, catchUp[member](t, store, d.Name, nil), "members/ann", "members/cy", "members/di")
+
+		const query = `declare function f(m) { if (m.Name == 'bo') throw new Error('no'); return m.Name == 'ann'; } from Members as m where f(m)`
+		trial, err := client.TrySubscription[member](ctx, store, client.Subscription{Query: query}, 10)
+		must(t, err)
+		if wantItems(t, trial.Items, "members/ann", "members/bo"); trial.Items[0].Doc.Name != "ann" || !trial.Complete || trial.Scanned != 4 {
+			t.Errorf("got %+v", trial)
+		}
+		wantAs[*client.ScriptError](t, trial.Items[1].Err)
+	})
+}
+
+func TestConsume_IsEndedByOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store, ctx := rookerytest.New(t), t.Context()
+		subs := store.Subscriptions()
+		name, err := subs.Create(ctx, client.Subscription{Query: "from Members"})
+		must(t, err)
+		start := func(strategy client.Strategy) <-chan error {
+			ended := make(chan error, 1)
+			go func() {
+				ended <- client.Consume(ctx, store, name, client.WorkerOptions{Strategy: strategy, ID: string(strategy)}, acceptAll)
+			}()
+			<-time.After(time.Second)
+			return ended
+		}
+		first := start(client.OpenIfFree)
+		wantAs[*client.SubscriptionInUseError](t, <-start(client.Concurrent))
+		second := start(client.TakeOver)
+		wantAs[*client.SubscriptionInUseError](t, <-first)
+		standby := start(client.WaitForFree)
+		must(t, subs.Update(ctx, client.Subscription{Name: name, Query: "from Members where Name != ''"}))
+		<-time.After(30 * time.Second)
+		storeMembers(t, store, "ann")
+		<-time.After(time.Second)
+		status, err := subs.Status(ctx, name)
+		if err != nil || status.Name != name || status.Owner != "A" || status.Delivered != 1 || len(status.Workers) != 2 || len(second)+len(standby) > 0 {
+			t.Fatalf("got %+v, %v", status, err)
+		}
+		must(t, subs.Drop(ctx, name, "TakeOver"))
+		wantAs[*client.SubscriptionClosedError](t, <-second)
+		must(t, subs.Delete(ctx, name))
+		wantAs[*client.SubscriptionMissingError](t, <-standby)
+		wantAs[*client.SubscriptionMissingError](t, <-start(client.OpenIfFree))
+	})
+}
+
+func TestConsume_FailsItemsAndExtends(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store := rookerytest.New(t)
+		subs := store.Subscriptions()
+		name, err := subs.Create(t.Context(), client.Subscription{Query: "from Members", Retries: 2, VisibilityTimeout: 5 * time.Second})
+		must(t, err)
+		storeMembers(t, store, "ann", "bo")
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		var got []string
+		begun := time.Now()
+		err = client.Consume(ctx, store, name, client.WorkerOptions{}, func(ctx context.Context, b *client.Batch[member]) error {
+			for _, item := range b.Items {
+				if got = append(got, fmt.Sprint(item.ID, " ", item.Try, " ", time.Since(begun).Truncate(10*time.Second))); item.Doc.Name == "bo" {
+					item.RetryAfter(20*time.Second, errors.New("no stock"))
+				}
+			}
+			must(t, b.Extend(ctx, 15*time.Second))
+			<-time.After(10 * time.Second)
+			return nil
+		})
+		if diff := cmp.Diff(got, []string{"members/ann 1 0s", "members/bo 1 0s", "members/bo 2 30s"}); diff != "" || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("%v, deliveries (-got +want):\n%s", err, diff)
+		}
+		dead, total, err := subs.DeadLetters(t.Context(), name, client.DeadLetterQuery{})
+		if err != nil || total != 1 || dead[0].ID != "members/bo" || dead[0].Error != "no stock" || dead[0].Tries != 2 {
+			t.Errorf("got %+v, %v", dead, err)
+		}
+		for _, want := range []int64{1, 0} {
+			if n, err := subs.Discard(t.Context(), name, "members/bo"); n != want || err != nil {
+				t.Errorf("discarded %d, %v; want %d", n, err, want)
+			}
+		}
+	})
+}
+
+func TestConsume_SeesIncludesDeletesAndRevisions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		store, ctx := rookerytest.New(t), t.Context()
+		must(t, store.ConfigureRevisions(ctx, &client.RevisionsPolicy{}, nil))
+		for _, d := range []client.Subscription{
+			{Name: "all", Query: "from Members as m include m.Name, counters(), timeseries('Pulse', last(1))", Deletes: true},
+			{Name: "revisions", Query: "from Members (Revisions = true)"},
+		} {
+			must(t, store.Subscriptions().CreateOrUpdate(ctx, d))
+		}
+		s, ann := store.Session(), &member{Name: "ann"}
+		must(t, errors.Join(s.Store(ctx, ann, "members/ann", client.InCollection("Members")), s.SaveChanges(ctx)))
+		ann.Name = "names/ann"
+		must(t, errors.Join(s.Store(ctx, &member{Name: "Anna"}, ann.Name, client.InCollection("Names")), s.SaveChanges(ctx)))
+		pairs := catchUp[client.RevisionPair[member]](t, store, "revisions", nil)
+		if len(pairs) != 2 || pairs[0].Doc.Previous != nil || *pairs[1].Doc.Previous != (member{"members/ann", "ann"}) || *pairs[1].Doc.Current != *ann {
+			t.Errorf("got the revisions %+v", pairs)
+		}
+
+		must(t, errors.Join(s.Counters(ann.ID).Increment("Likes", 3), s.TimeSeries(ann.ID, "Pulse").Append(time.Now(), 72), s.SaveChanges(ctx)))
+		wantItems(t, catchUp(t, store, "all", func(b *client.Batch[member]) {
+			if b.Items[0].Deleted {
+				return
+			}
+			s, err := b.Session()
+			must(t, err)
+			name, _, err1 := client.Load[member](ctx, s, "names/ann")
+			counters, err2 := b.Counters(ann.ID)
+			pulse, err3 := b.TimeSeries(ann.ID, "pulse")
+			must(t, errors.Join(err1, err2, err3))
+			if name.Name != "Anna" || s.Requests() != 0 || counters["likes"] != 3 || len(pulse) != 1 || pulse[0].Values[0] != 72 {
+				t.Errorf("got %v, %v and %v with %d requests", name, counters, pulse, s.Requests())
+			}
+			must(t, errors.Join(s.Delete(b.Items[0].Doc), s.SaveChanges(ctx)))
+		}), "members/ann", "members/ann")
+	})
+}

@@ -1,0 +1,28 @@
+package client
+
+import (
+	"bytes"
+	"encoding/json"
+	"sync/atomic"
+	"testing"
+)
+
+// No stream makes a worker panic, and a valid item stays valid without its metadata.
+func FuzzBatchParser(f *testing.F) {
+	f.Add([]byte("{\"Batch\":\"1\",\"Size\":2}\n{\"Item\":{\"a\":1,\"@metadata\":{\"@id\":\"x\"}},\"Try\":1}\n\n{\"Item\":{\"@metadata\":{\"@id\":\"y\"},\"b\":[]}}\n{\"EndOfBatch\":\"1\"}\n"))
+	f.Add([]byte("{\"Batch\":\"1\",\"Size\":-1}\n{\"Item\": { \"@metadata\" : {\"@id\":\"y\"} , \"b\":2 } }\n{\"Includes\":{}}\n{\"EndOfBatch\":\"1\"}\n{\"Closed\":\"x\"}\n"))
+	f.Fuzz(func(t *testing.T, stream []byte) {
+		c := &connection{batches: make(chan *rawBatch, 1)}
+		if err := c.read(&lineReader{in: bytes.NewReader(stream), reads: &atomic.Int64{}}); err == nil {
+			t.Fatal("a stream has ended without a reason")
+		}
+		if len(c.batches) == 0 {
+			return
+		}
+		for _, item := range (<-c.batches).items {
+			if content := item.appendContent(nil); json.Valid(item.text) && !json.Valid(content) {
+				t.Errorf("%s became %s", item.text, content)
+			}
+		}
+	})
+}

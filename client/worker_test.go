@@ -1,0 +1,434 @@
+package client_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"path"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/iotest"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/client"
+)
+
+// feedNodes plays the nodes a, b and c of a subscription. Its HTTP client follows redirects, as Go's default one does.
+type feedNodes struct {
+	// stream answers the nth request for a stream, counted from 1.
+	stream func(n int, req *http.Request) (*http.Response, error)
+	ack    func(batch string) *http.Response // nil: confirmed
+
+	mu      sync.Mutex // guards what follows
+	silent  string     // this host never responds
+	streams int
+	log     []string
+}
+
+func (f *feedNodes) open(tb testing.TB) *client.Store {
+	tb.Helper()
+	store, err := client.Open(tb.Context(), client.Config{URLs: []string{"http://a"}, Database: "shop", HTTPClient: &http.Client{Transport: f}})
+	must(tb, err)
+	tb.Cleanup(func() { _ = store.Close(context.WithoutCancel(tb.Context())) })
+	return store
+}
+
+func (f *feedNodes) RoundTrip(req *http.Request) (*http.Response, error) {
+	route, body := path.Base(req.URL.Path), []byte{}
+	if req.Body != nil {
+		body, _ = io.ReadAll(req.Body)
+	}
+	f.mu.Lock()
+	if route == "stream" {
+		f.streams++
+	}
+	if req.Method == http.MethodPost || route == "docs" {
+		f.log = append(f.log, strings.Join(strings.Fields(fmt.Sprint(req.URL.Host, " ", route, " ", req.URL.Query().Get("batch"), " ", string(body))), " "))
+	}
+	n, silent := f.streams, f.silent == req.URL.Host
+	f.mu.Unlock()
+	switch {
+	case silent:
+		<-req.Context().Done()
+		return nil, req.Context().Err()
+	case route == "stream":
+		return f.stream(n, req)
+	case route == "topology":
+		node := func(host string) string {
+			return fmt.Sprintf(`{"Url":"http://%s","ClusterTag":%q,"Database":"shop","ServerRole":"Member"}`, host, strings.ToUpper(host))
+		}
+		return reply(200, `{"Etag":1,"Nodes":[`+node("a")+","+node("b")+","+node("c")+`]}`), nil
+	case route == "bulk_docs":
+		return reply(201, `{"Results":[{}]}`), nil
+	case (route == "ack" || route == "extend") && f.ack != nil:
+		return f.ack(req.URL.Query().Get("batch")), nil
+	}
+	return reply(204, ""), nil
+}
+
+func (f *feedNodes) wantLog(t *testing.T, want ...string) {
+	t.Helper()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if diff := cmp.Diff(f.log, want); diff != "" {
+		t.Errorf("requests (-got +want):\n%s", diff)
+	}
+}
+
+// streamOf sends the parts a second after each other, and then nothing. An empty part breaks the connection.
+func streamOf(req *http.Request, parts ...string) (*http.Response, error) {
+	in, out := io.Pipe()
+	context.AfterFunc(req.Context(), func() { out.CloseWithError(req.Context().Err()) })
+	go func() {
+		for _, part := range parts {
+			if part == "" {
+				out.CloseWithError(syscall.ECONNRESET)
+				return
+			}
+			_, _ = io.WriteString(out, part)
+			select {
+			case <-time.After(time.Second):
+			case <-req.Context().Done():
+				return
+			}
+		}
+	}()
+	resp := reply(200, "")
+	resp.Body = struct {
+		io.Reader
+		io.Closer
+	}{iotest.HalfReader(in), in}
+	return resp, nil
+}
+
+func redirectTo(host string) (*http.Response, error) {
+	resp := reply(307, `{"Message":"not the owner"}`)
+	resp.Header.Set("Location", "http://"+host+"/databases/shop/subscriptions/stream?name=s")
+	return resp, nil
+}
+
+func refusal(status int, class string) *http.Response {
+	return reply(status, `{"Type":"Raven.`+class+`","Message":"no"}`)
+}
+
+func batchOf(id string, lines ...string) string {
+	return fmt.Sprintf("{\"Batch\":%q,\"Size\":%d}\n%s\n{\"EndOfBatch\":%[1]q}\n", id, len(lines), strings.Join(lines, "\n"))
+}
+
+func itemOf(id string) string {
+	return `{"Item":{"Name":"Ann","@metadata":{"@id":"` + id + `","@change-vector":"A:1-x","@collection":"Members"}},"Try":1}`
+}
+
+const (
+	heartbeat  = "\n"
+	noDocsLeft = `{"Closed":"done","Type":"Raven.SubscriptionClosedException","NoDocsLeft":true}` + "\n"
+)
+
+type member struct {
+	ID   string `json:"-" rookery:"id"`
+	Name string
+}
+
+func acceptAll(context.Context, *client.Batch[member]) error { return nil }
+
+func TestConsume_DecodesItemsAndFailsSome(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		long := strings.Repeat("x", 300<<10)
+		f := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
+			return streamOf(req, heartbeat, batchOf("1",
+				itemOf("m/1"),
+				`{"Try":3,"New":[1],"Item":{"@metadata":{"@id":"m/\"2\u00e4"},"Name":"`+long+`","In":{"@metadata":{"@id":"other"}}}}`,
+				`{"Item":{"@metadata":{"@id":"m/3","@deleted":true}}}`,
+				`{"Item":{"@metadata":{"@id":"m/4"}},"Exception":"boom"}`,
+				`{"Item":{"Name":5,"@metadata":{"@id":"m/5"}}}`,
+			), noDocsLeft)
+		}}
+		var got []string
+		must(t, client.Consume(t.Context(), f.open(t), "s", client.WorkerOptions{}, func(_ context.Context, b *client.Batch[member]) error {
+			for _, i := range b.Items {
+				line := fmt.Sprintf("%s %d %t %T", i.ID, i.Try, i.Deleted, i.Err)
+				if i.Doc != nil {
+					line += fmt.Sprint(" ", i.Doc.ID, " ", len(i.Doc.Name))
+				}
+				got = append(got, line)
+			}
+			b.Items[0].RetryAfter(90*time.Second, errors.New("later"))
+			b.Items[3].Fail(b.Items[3].Err)
+			b.Items = nil
+			return nil
+		}))
+		want := []string{"m/1 1 false <nil> m/1 3", `m/"2ä 3 false <nil> m/"2ä 307200`, "m/3 1 true <nil>", "m/4 1 false *client.ScriptError", "m/5 1 false *client.DecodeError"}
+		if diff := cmp.Diff(got, want); diff != "" {
+			t.Errorf("items (-got +want):\n%s", diff)
+		}
+		f.wantLog(t, "a stream", `a ack 1 {"Failed":[{"Id":"m/1","Error":"later","RetryAfter":"0.00:01:30.0000000"},{"Id":"m/4","Error":"boom"}]}`)
+	})
+}
+
+// A large batch is decoded in parts, and its items outlast the buffers that later batches fill.
+func TestConsume_KeepsItemsValid(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var lines []string
+		for i := range 600 {
+			lines = append(lines, fmt.Sprintf(`{"Item":{"N":%d,"@metadata":{"@id":"m/%[1]d"},"After":1}}`, i))
+		}
+		f := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
+			return streamOf(req, batchOf("1", lines[:301]...), batchOf("2", lines[301:]...), noDocsLeft)
+		}}
+		var items []*client.Item[json.RawMessage]
+		must(t, client.Consume(t.Context(), f.open(t), "s", client.WorkerOptions{}, func(_ context.Context, b *client.Batch[json.RawMessage]) error {
+			items = append(items, b.Items...)
+			return nil
+		}))
+		for i, line := range lines {
+			if got := items[i]; `{"Item":`+string(got.JSON)+`}` != line || string(*got.Doc) != fmt.Sprintf(`{"N":%d,"After":1}`, i) {
+				t.Fatalf("item %d: got %s and %s", i, got.JSON, *got.Doc)
+			}
+		}
+	})
+}
+
+func TestConsume_EndsWithTypedErrors(t *testing.T) {
+	f := func(want string, stream func(*http.Request) (*http.Response, error)) {
+		t.Helper()
+		synctest.Test(t, func(t *testing.T) {
+			nodes := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) { return stream(req) }}
+			err := client.Consume(t.Context(), nodes.open(t), "s", client.WorkerOptions{GiveUpAfter: time.Minute}, acceptAll)
+			if got := fmt.Sprintf("%T", err); got != "*client."+want || nodes.streams > 1 != (want == "NodesDownError") {
+				t.Errorf("got %s (%v) after %d requests, want %s", got, err, nodes.streams, want)
+			}
+		})
+	}
+	refused := func(status int, class string) func(*http.Request) (*http.Response, error) {
+		return func(*http.Request) (*http.Response, error) { return refusal(status, class), nil }
+	}
+	sends := func(line string) func(*http.Request) (*http.Response, error) {
+		return func(req *http.Request) (*http.Response, error) { return streamOf(req, line+"\n") }
+	}
+	f("SubscriptionMissingError", refused(500, "SubscriptionDoesNotExistException"))
+	f("SubscriptionInUseError", refused(409, "SubscriptionInUseException"))
+	f("SubscriptionClosedError", refused(409, "SubscriptionClosedException"))
+	f("SubscriptionInvalidError", refused(400, "SubscriptionInvalidStateException"))
+	f("AuthorizationError", refused(403, "AuthorizationException"))
+	f("DatabaseMissingError", refused(503, "DatabaseDoesNotExistException"))
+	f("UnsupportedError", refused(404, "RouteNotFoundException"))
+	f("NodesDownError", refused(503, "DatabaseDisabledException"))
+	f("SubscriptionInUseError", sends(`{"Closed":"taken over","Type":"Raven.SubscriptionInUseException"}`))
+	f("SubscriptionClosedError", sends(`{"Closed":"dropped"}`))
+	f("AnswerError", sends(`<html>`))
+	f("AnswerError", sends(`{"Item":{"Name":"no metadata"}}`))
+	f("AnswerError", sends(`{"EndOfBatch":"1"}`))
+}
+
+func TestConsume_FollowsTheOwnerWithinTheTopology(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &feedNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
+			switch n {
+			case 1:
+				return redirectTo("c")
+			case 2:
+				return streamOf(req, batchOf("1", itemOf("m/1")), `{"Closed":"moved","Url":"http://b","CanReconnect":true}`+"\n")
+			case 3:
+				return redirectTo("c.example")
+			case 4:
+				return streamOf(req, `{"Closed":"moved","Url":"http://elsewhere.example","CanReconnect":true}`+"\n")
+			}
+			return streamOf(req, noDocsLeft)
+		}}
+		must(t, client.Consume(t.Context(), f.open(t), "s", client.WorkerOptions{}, acceptAll))
+		f.wantLog(t, "a stream", "c stream", "c ack 1", "b stream", "a stream", "a stream")
+	})
+}
+
+// The other nodes name the lost owner for 600 ms.
+func TestConsume_FindsTheNewOwnerSoon(t *testing.T) {
+	f := func(vanishes bool, within time.Duration, parts ...string) {
+		t.Helper()
+		synctest.Test(t, func(t *testing.T) {
+			var lost time.Time
+			nodes := &feedNodes{}
+			nodes.stream = func(n int, req *http.Request) (*http.Response, error) {
+				switch {
+				case n == 1:
+					return streamOf(req, parts...)
+				case req.URL.Host == "a":
+					return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+				case time.Since(lost) < 600*time.Millisecond:
+					return redirectTo("a")
+				}
+				return streamOf(req, noDocsLeft)
+			}
+			connected := func(node string) {
+				nodes.mu.Lock()
+				defer nodes.mu.Unlock()
+				if node == "A" {
+					lost = time.Now()
+					nodes.silent = map[bool]string{true: "a"}[vanishes]
+				}
+			}
+			must(t, client.Consume(t.Context(), nodes.open(t), "s", client.WorkerOptions{OnConnect: connected}, acceptAll))
+			if took := time.Since(lost); took > within {
+				t.Errorf("%q: took %v, want %v at most", parts, took, within)
+			}
+		})
+	}
+	f(false, 700*time.Millisecond, "")                         // killed
+	f(true, 700*time.Millisecond, batchOf("1", itemOf("m/1"))) // vanished before the acknowledgement
+	f(true, 2*time.Second, heartbeat)                          // vanished while idle
+}
+
+func TestConsume_LosesItsConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &feedNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
+			switch {
+			case n == 1:
+				return streamOf(req, batchOf("1", itemOf("m/1")), "")
+			case n == 2:
+				return streamOf(req) // half open: the node responds, and the stream has no heartbeats
+			case n < 10:
+				return refusal(409, "SubscriptionInUseException"), nil // by the connection before
+			}
+			return streamOf(req, noDocsLeft)
+		}}
+		retries := 0
+		o := client.WorkerOptions{OnRetry: func(error) { retries++ }, OnAcknowledge: func(int) { t.Error("a lost batch was acknowledged") }}
+		must(t, client.Consume(t.Context(), f.open(t), "s", o, func(ctx context.Context, _ *client.Batch[member]) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}))
+		if retries != 2 {
+			t.Errorf("got %d reports, want 2", retries)
+		}
+	})
+}
+
+func TestConsume_GoesOnAfterAnExpiredBatch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &feedNodes{ack: func(string) *http.Response { return refusal(409, "BatchExpiredException") }}
+		f.stream = func(_ int, req *http.Request) (*http.Response, error) {
+			return streamOf(req, batchOf("1", itemOf("m/1")), batchOf("2", itemOf("m/2")), noDocsLeft)
+		}
+		expired := 0
+		o := client.WorkerOptions{OnRetry: func(err error) { wantAs[*client.BatchExpiredError](t, err); expired++ }}
+		must(t, client.Consume(t.Context(), f.open(t), "s", o, func(ctx context.Context, b *client.Batch[member]) error {
+			if b.Items[0].ID == "m/1" {
+				return b.Extend(ctx, time.Minute)
+			}
+			return nil
+		}))
+		if f.wantLog(t, "a stream", "a extend 1", "a ack 2"); expired != 2 {
+			t.Errorf("got %d reports, want 2", expired)
+		}
+	})
+}
+
+func TestConsume_Ends(t *testing.T) {
+	f := func(handle func(ctx context.Context, store *client.Store, cancel func()) error, want error, wantLog ...string) {
+		t.Helper()
+		synctest.Test(t, func(t *testing.T) {
+			nodes := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
+				return streamOf(req, batchOf("1", itemOf("m/1")))
+			}}
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			store := nodes.open(t)
+			err := client.Consume(ctx, store, "s", client.WorkerOptions{}, func(ctx context.Context, _ *client.Batch[member]) error { return handle(ctx, store, cancel) })
+			if !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
+			nodes.wantLog(t, wantLog...)
+		})
+	}
+	f(func(_ context.Context, _ *client.Store, cancel func()) error { cancel(); return nil }, context.Canceled, "a stream", "a ack 1")
+	f(func(context.Context, *client.Store, func()) error { return io.ErrUnexpectedEOF }, io.ErrUnexpectedEOF, "a stream")
+	f(func(ctx context.Context, s *client.Store, _ func()) error { return s.Close(ctx) }, client.ErrClosed, "a stream", "a ack 1")
+}
+
+func TestBatch_OpensSessionsThatHoldItsDocuments(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &feedNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
+			if n == 1 {
+				return redirectTo("b")
+			}
+			return streamOf(req, batchOf("1", itemOf("m/1"), itemOf("m/2"),
+				`{"Item":{"Name":"part","@metadata":{"@id":"m/3","@projection":true}}}`,
+				`{"Item":{"Current":{},"Previous":null,"@metadata":{"@id":"m/4"}}}`,
+				`{"Includes":{"M/9":{"Name":"Bo","@metadata":{"@id":"M/9","@change-vector":"A:9-x"}},"m/8":null}}`,
+			), noDocsLeft)
+		}}
+		must(t, client.Consume(t.Context(), f.open(t), "s", client.WorkerOptions{}, func(ctx context.Context, b *client.Batch[member]) error {
+			b.Items[0].Doc.Name = "Anna"
+			s, err := b.Session()
+			must(t, err)
+			got, err := client.LoadMany[member](ctx, s, []string{"m/2", "m/8", "m/9"})
+			if err != nil || got["m/2"] != b.Items[1].Doc || got["m/8"] != nil || got["m/9"].Name != "Bo" || s.Requests() != 0 {
+				t.Errorf("got %v and %v after %d requests", got, err, s.Requests())
+			}
+			wantAs[*client.UsageError](t, s.Delete(b.Items[2].Doc))
+			wantAs[*client.UsageError](t, s.Delete(b.Items[3].Doc))
+			must(t, s.SaveChanges(ctx))
+
+			s, err = b.SessionWith(client.SessionOptions{}, b.Items[1])
+			must(t, err)
+			wantAs[*client.UsageError](t, s.Delete(b.Items[0].Doc))
+			must(t, s.Delete(b.Items[1].Doc))
+			return s.SaveChanges(ctx)
+		}))
+		f.wantLog(t, "a stream", "b stream",
+			`b bulk_docs {"Commands":[{"Type":"PUT","Id":"m/1","ChangeVector":"A:1-x","Document":{"Name":"Anna","@metadata":{"@collection":"Members"}}}]}`,
+			`b bulk_docs {"Commands":[{"Type":"DELETE","Id":"m/2","ChangeVector":"A:1-x"}]}`, "b ack 1")
+	})
+}
+
+// The client alone, on documents of 1 KB with 20 fields.
+func BenchmarkConsume(b *testing.B) {
+	type order struct {
+		Company, Note string
+		Lines         []struct {
+			Product  string
+			Quantity int
+			Price    float64
+		}
+	}
+	line := `{"Product":"products/77-A","Quantity":12,"Price":14.5}`
+	item := `{"Item":{"Company":"companies/85-A","Note":"` + strings.Repeat("n", 500) + `","Lines":[` + strings.Repeat(line+",", 5) + line +
+		`],"@metadata":{"@id":"orders/1","@change-vector":"A:1-kR0AAAAAAAAAAAAAAAAAAA","@collection":"Orders","@last-modified":"2030-01-01T00:00:00.0000000Z"}},"Try":1}`
+	const count = 4096
+	batch := batchOf("1", strings.Repeat(item+"\n", count-1)+item)
+	b.Run("as=RawMessage", func(b *testing.B) { benchmarkConsume[json.RawMessage](b, batch, count) })
+	b.Run("as=struct", func(b *testing.B) { benchmarkConsume[order](b, batch, count) })
+}
+
+func benchmarkConsume[T any](b *testing.B, batch string, count int) {
+	b.Helper()
+	in, out := io.Pipe()
+	text, stop := []byte(batch), errors.New("enough")
+	send := func() { go func() { _, _ = out.Write(text) }() }
+	f := &feedNodes{stream: func(_ int, req *http.Request) (*http.Response, error) {
+		context.AfterFunc(req.Context(), func() { _ = out.Close() })
+		return &http.Response{StatusCode: 200, Body: in}, nil
+	}}
+	b.SetBytes(int64(len(text)))
+	b.ReportAllocs()
+	done := 0
+	o := client.WorkerOptions{OnConnect: func(string) { send() }, OnAcknowledge: func(int) { send() }}
+	err := client.Consume(b.Context(), f.open(b), "s", o, func(context.Context, *client.Batch[T]) error {
+		if done++; done == b.N {
+			return stop
+		}
+		return nil
+	})
+	if !errors.Is(err, stop) {
+		b.Fatal(err)
+	}
+	b.ReportMetric(float64(b.N*count)/b.Elapsed().Seconds(), "docs/s")
+}

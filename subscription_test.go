@@ -1,0 +1,47 @@
+package rookery_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/rookerydb/rookery"
+	"github.com/rookerydb/rookery/client"
+)
+
+// A worker needs no socket, ends with its node, and continues after a restart with what it has not acknowledged.
+func TestOpen_RunsWorkers(t *testing.T) {
+	o := rookery.Options{Dir: t.TempDir()}
+	for _, want := range [][2]string{{"teas/1", "teas/2"}, {"teas/2", "teas/3"}} {
+		node := open(t, o)
+		store, err := node.Store(t.Context(), "shop")
+		must(t, err)
+		must(t, store.Subscriptions().CreateOrUpdate(t.Context(), client.Subscription{Name: "teas", Query: "from @all_docs"}))
+		got, ended := make(chan string), make(chan error, 1)
+		go func() {
+			ended <- client.Consume(t.Context(), store, "teas", client.WorkerOptions{MaxDocs: 1}, func(ctx context.Context, b *client.Batch[tea]) error {
+				if got <- b.Items[0].Doc.ID; b.Items[0].ID == want[1] {
+					<-ctx.Done()
+				}
+				return ctx.Err()
+			})
+		}()
+		for i, id := range want {
+			if i > 0 || id == "teas/1" {
+				save(t, store, id, "Assam")
+			}
+			select {
+			case delivered := <-got:
+				if delivered != id {
+					t.Errorf("got %s, want %s", delivered, id)
+				}
+			case err := <-ended:
+				t.Fatal(err)
+			}
+		}
+		must(t, node.Close())
+		if err := <-ended; !errors.Is(err, client.ErrClosed) {
+			t.Errorf("got %v, want ErrClosed", err)
+		}
+	}
+}
