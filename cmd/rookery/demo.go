@@ -81,8 +81,8 @@ func demo(cmd *cobra.Command, address string, once bool) error {
 	if once {
 		return n.Stop()
 	}
-	fmt.Fprintf(out, "\nThe server keeps running until you stop it; its data is then deleted. Open the Studio:\n\n  %s/studio/#/db/%s/documents\n\nor try:\n\n  %s shell %s/%s\n  curl '%s/databases/%s/docs?id=orders/1-A'\n\nStop with Ctrl-C.\n",
-		n.url, demoDatabase, os.Args[0], n.url, demoDatabase, n.url, demoDatabase)
+	fmt.Fprintf(out, "\nThe server keeps running until you stop it; its data is then deleted. Open the Studio:\n\n  %s/studio/#/db/%s/documents\n\nor try:\n\n  %s shell %s/%s\n  %s subscribe %s/%s 'from Orders' --from now    # prints each order that you save\n  curl '%s/databases/%s/docs?id=orders/1-A'\n\nStop with Ctrl-C.\n",
+		n.url, demoDatabase, os.Args[0], n.url, demoDatabase, os.Args[0], n.url, demoDatabase, n.url, demoDatabase)
 	if _, err := stopper.wait(n); err != nil {
 		return errors.Join(err, n.Server.Close())
 	}

@@ -73,6 +73,30 @@ func showWith(cmd *cobra.Command, rows []any, table string) error {
 	return printRows(cmd.OutOrStdout(), form, texts)
 }
 
+// showResults prints all properties of results in the formats json and ndjson, and their rows in the others.
+func showResults[T any](cmd *cobra.Command, results []json.RawMessage, row func(*T) any, table string) error {
+	terminal := isTerminal(cmd.OutOrStdout())
+	form, err := outputForm(cmd.Flag("output").Value.String(), terminal)
+	if err != nil {
+		return err
+	}
+	if form == "json" || form == "ndjson" {
+		for i := 0; terminal && i < len(results); i++ {
+			results[i] = escapeControls(results[i])
+		}
+		return printRows(cmd.OutOrStdout(), form, results)
+	}
+	rows := make([]any, len(results))
+	for i, text := range results {
+		var result T
+		if err := json.Unmarshal(text, &result); err != nil {
+			return err
+		}
+		rows[i] = row(&result)
+	}
+	return showWith(cmd, rows, table)
+}
+
 func newIndexListCommand() *cobra.Command {
 	type index struct {
 		Name, Type, State, Status, Priority string

@@ -81,6 +81,8 @@ func newRootCommand() *cobra.Command {
 		newShellCommand(),
 		newIndexCommand(),
 		newTaskCommand(),
+		newSubscribeCommand(),
+		newSubscriptionCommand(),
 		newExportCommand(),
 		newImportCommand(),
 		newHealthcheckCommand(),

@@ -35,6 +35,7 @@ func parseDatabaseURL(text string) (remoteDatabase, error) {
 type remoteError struct {
 	Message string
 	Import  *importReport // what an import did before it stopped
+	status  int
 }
 
 func (e *remoteError) Error() string { return e.Message }
@@ -58,7 +59,7 @@ func (d remoteDatabase) send(ctx context.Context, method, path string, params ur
 	defer func() { _ = resp.Body.Close() }()
 	const errorBytesMax = 16 << 20 // reports have a bound far below
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, errorBytesMax))
-	failed := &remoteError{}
+	failed := &remoteError{status: resp.StatusCode}
 	if json.Unmarshal(text, failed) != nil || failed.Message == "" {
 		failed.Message = fmt.Sprintf("%s returned %s: %.200s", d.base, resp.Status, text)
 	}

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"unicode"
+	"unicode/utf8"
 )
 
 // idColumn is the column of documents' ids.
@@ -167,11 +169,27 @@ func printTable(w io.Writer, rows []row, whole bool) error {
 // oneLine returns a text without signs that would break the table.
 func oneLine(text string) string {
 	return strings.Map(func(r rune) rune {
-		if r < ' ' || r == 0x7f {
+		if isControl(r) {
 			return ' '
 		}
 		return r
 	}, text)
+}
+
+// isControl tells the characters that a terminal takes for commands, or that reorder what it shows.
+func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
+
+// escapeControls returns the same JSON for a terminal: JSON itself escapes only the control characters below the space.
+func escapeControls(text []byte) []byte {
+	out := make([]byte, 0, len(text))
+	for _, r := range string(text) {
+		if r > ' ' && isControl(r) {
+			out = fmt.Appendf(out, `\u%04x`, r)
+		} else {
+			out = utf8.AppendRune(out, r)
+		}
+	}
+	return out
 }
 
 // cut leaves of a text what fits into a cell.

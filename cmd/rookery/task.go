@@ -84,7 +84,7 @@ func newTaskListCommand() *cobra.Command {
 			if len(got.Tasks) == 0 {
 				fmt.Fprintln(cmd.ErrOrStderr(), "No tasks. Create a subscription, or configure expiration, refresh, time series policies or conflict resolution to get one.")
 			}
-			return showTasks(cmd, got.Tasks)
+			return showResults(cmd, got.Tasks, (*remoteTask).row, "table")
 		},
 	})
 }
@@ -96,25 +96,6 @@ func taskListAt(text string) (remoteDatabase, string, error) {
 	}
 	db, err := parseDatabaseURL(text)
 	return db, "/tasks/status", err
-}
-
-func showTasks(cmd *cobra.Command, tasks []json.RawMessage) error {
-	form, err := outputForm(cmd.Flag("output").Value.String(), isTerminal(cmd.OutOrStdout()))
-	if err != nil {
-		return err
-	}
-	if form == "json" || form == "ndjson" {
-		return printRows(cmd.OutOrStdout(), form, tasks)
-	}
-	rows := make([]any, len(tasks))
-	for i, text := range tasks {
-		var t remoteTask
-		if err := json.Unmarshal(text, &t); err != nil {
-			return err
-		}
-		rows[i] = t.row()
-	}
-	return show(cmd, rows)
 }
 
 // onTask returns a command that posts to a route of a task. Its arguments are the database, the task and, if there are three, a node.

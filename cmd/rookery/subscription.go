@@ -1,0 +1,181 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+)
+
+func newSubscriptionCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "subscription",
+		Short: "Manage subscriptions and their dead letters",
+		Example: `  rookery subscription create http://127.0.0.1:8080/shop mail "from Orders" --retries 5 --order-by Company
+  rookery subscription list http://127.0.0.1:8080/shop
+  rookery subscription dead-letters http://127.0.0.1:8080/shop mail
+  rookery subscription retry http://127.0.0.1:8080/shop mail --all`,
+	}
+	cmd.AddCommand(
+		newSubscriptionListCommand(), newSubscriptionShowCommand(), newSubscriptionCreateCommand(), newSubscriptionUpdateCommand(), newSubscriptionDeleteCommand(),
+		newSubscriptionSwitchCommand("enable", "Enable a disabled subscription", false),
+		newSubscriptionSwitchCommand("disable", "Disable a subscription: end its workers and keep its position", true),
+		newSubscriptionDropCommand(), newDeadLettersCommand(),
+		onDeadLetters("retry", "Deliver dead letters again", "Dead letters to deliver again"),
+		onDeadLetters("discard", "Remove dead letters; their documents stay", "Dead letters discarded"),
+	)
+	return cmd
+}
+
+// remoteSubscription is what a node tells of a subscription.
+type remoteSubscription struct {
+	SubscriptionName, State, Owner, Reason string
+	Workers                                []json.RawMessage
+	Lag                                    struct {
+		Documents int64
+		AtLeast   bool
+		Seconds   float64
+	}
+	InFlight, Retrying, DeadLetters int64
+}
+
+// row returns the columns of the table.
+func (s *remoteSubscription) row() any {
+	lag := strconv.FormatInt(s.Lag.Documents, 10)
+	if s.Lag.AtLeast {
+		lag += "+"
+	}
+	return struct {
+		Name, State, Owner              string
+		Workers                         int
+		Lag, LagSeconds                 string
+		InFlight, Retrying, DeadLetters int64
+		Reason                          string
+	}{s.SubscriptionName, s.State, s.Owner, len(s.Workers), lag, strconv.FormatFloat(s.Lag.Seconds, 'f', 1, 64), s.InFlight, s.Retrying, s.DeadLetters, s.Reason}
+}
+
+func newSubscriptionListCommand() *cobra.Command {
+	return withOutput(onIndexes("list URL/DATABASE", "List subscriptions with their owners, workers and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+		var got struct{ Results []json.RawMessage }
+		if err := db.get(cmd.Context(), "/subscriptions/status", nil, &got); err != nil {
+			return err
+		}
+		if len(got.Results) == 0 {
+			fmt.Fprintln(cmd.ErrOrStderr(), "No subscriptions. Create one with rookery subscription create.")
+		}
+		return showResults(cmd, got.Results, (*remoteSubscription).row, wholeTable)
+	}))
+}
+
+func newSubscriptionShowCommand() *cobra.Command {
+	return onSubscription("show", "Print the definition, workers and recent errors of a subscription", func(cmd *cobra.Command, db remoteDatabase, name string) error {
+		var got struct{ Results []json.RawMessage }
+		if err := db.get(cmd.Context(), "/subscriptions/status", url.Values{"name": {name}}, &got); err != nil {
+			return err
+		}
+		if len(got.Results) != 1 {
+			return fmt.Errorf("there is no subscription %q", name)
+		}
+		var b bytes.Buffer
+		if err := json.Indent(&b, escapeControls(withPlainSigns(got.Results[0])), "", "  "); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintln(cmd.OutOrStdout(), b.String())
+		return err
+	})
+}
+
+func newSubscriptionDeleteCommand() *cobra.Command {
+	return onSubscription("delete", "Delete a subscription with its dead letters", func(cmd *cobra.Command, db remoteDatabase, name string) error {
+		if err := db.get(cmd.Context(), "/subscriptions/state", url.Values{"name": {name}}, &struct{}{}); err != nil { // a delete takes a typo for success
+			return err
+		}
+		return said(cmd, db.exchange(cmd.Context(), http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil, nil), "Subscription %q deleted.", name)
+	})
+}
+
+func newSubscriptionSwitchCommand(verb, short string, disable bool) *cobra.Command {
+	return onSubscription(verb, short, func(cmd *cobra.Command, db remoteDatabase, name string) error {
+		params := url.Values{"type": {"Subscription"}, "taskName": {name}, "disable": {strconv.FormatBool(disable)}}
+		return said(cmd, db.exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil), "Subscription %q %sd.", name, verb)
+	})
+}
+
+func newSubscriptionDropCommand() *cobra.Command {
+	var worker string
+	cmd := onSubscription("drop", "Disconnect the workers of a subscription", func(cmd *cobra.Command, db remoteDatabase, name string) error {
+		params, whom := url.Values{"name": {name}}, "Workers"
+		if worker != "" {
+			if err := db.needWorker(cmd.Context(), name, worker); err != nil {
+				return err
+			}
+			params["workerId"], whom = []string{worker}, fmt.Sprintf("Worker %q", worker)
+		}
+		return said(cmd, db.exchange(cmd.Context(), http.MethodPost, "/subscriptions/drop", params, nil, nil), "%s of subscription %q disconnected.", whom, name)
+	})
+	cmd.Flags().StringVar(&worker, "worker", "", "disconnect only the worker with this `ID`")
+	return cmd
+}
+
+// needWorker refuses the ID of a worker that is not connected: a drop takes a typo for success.
+func (d remoteDatabase) needWorker(ctx context.Context, name, id string) error {
+	type worker struct{ ID string }
+	var got struct{ Results []struct{ Workers []worker } }
+	if err := d.get(ctx, "/subscriptions/status", url.Values{"name": {name}}, &got); err != nil {
+		return err
+	}
+	if len(got.Results) != 1 || !slices.Contains(got.Results[0].Workers, worker{id}) {
+		return fmt.Errorf("subscription %q has no worker %q: rookery subscription show lists the IDs", name, id)
+	}
+	return nil
+}
+
+var errNoSubscriptionName = errors.New("the name of the subscription is empty: rookery subscription list shows the names")
+
+// onSubscription returns a command whose arguments are a database and the name of a subscription.
+func onSubscription(verb, short string, do func(cmd *cobra.Command, db remoteDatabase, name string) error) *cobra.Command {
+	return onIndexes(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+		if args[0] == "" { // some routes would take it for all
+			return errNoSubscriptionName
+		}
+		return do(cmd, db, args[0])
+	})
+}
+
+// said prints a line unless there is an error.
+func said(cmd *cobra.Command, err error, format string, args ...any) error {
+	if err == nil {
+		_, err = fmt.Fprintln(cmd.OutOrStdout(), fmt.Sprintf(format, args...))
+	}
+	return err
+}
+
+// exchange sends body as JSON, and decodes the response. Both may be nil.
+func (d remoteDatabase) exchange(ctx context.Context, method, path string, params url.Values, body, into any) error {
+	var content io.Reader
+	contentType := ""
+	if body != nil {
+		text, err := json.Marshal(body)
+		if err != nil {
+			return err
+		}
+		content, contentType = bytes.NewReader(text), "application/json"
+	}
+	resp, err := d.send(ctx, method, path, params, content, contentType)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if into == nil {
+		return nil
+	}
+	return json.NewDecoder(resp.Body).Decode(into)
+}

@@ -1,0 +1,50 @@
+//go:build unix
+
+package e2e_test
+
+import (
+	"bufio"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// However rookery subscribe is ended, it exits cleanly and leaves no temporary subscription.
+func TestSubscribe_EndsCleanly(t *testing.T) {
+	s := startServer(t, t.TempDir())
+	s.createDatabase(t, "shop")
+	s.must(t, "PUT", "/databases/shop/docs?id=notes/1", `{"@metadata":{"@collection":"Notes"}}`)
+	s.must(t, "PUT", "/databases/shop/docs?id=books/1", `{"@metadata":{"@collection":"Books"}}`)
+	s.must(t, "PUT", "/databases/shop/docs?id=books/2", `{"Text":"`+strings.Repeat("more than a pipe holds ", 100_000)+`","@metadata":{"@collection":"Books"}}`)
+	for _, query := range []string{"from Notes", "from Books"} { // the command is idle, or blocked in a write
+		for _, interrupt := range []bool{true, false} {
+			t.Run(fmt.Sprintf("%s, Ctrl-C: %t", query, interrupt), func(t *testing.T) {
+				cmd := command(t, "subscribe", s.url+"/shop", query)
+				var notes strings.Builder
+				cmd.Stderr = &notes
+				out, err := cmd.StdoutPipe()
+				if err == nil {
+					err = cmd.Start()
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer time.AfterFunc(startTime, func() { _ = cmd.Process.Kill() }).Stop()
+				line, _ := bufio.NewReader(out).ReadString('\n')
+				if interrupt {
+					_ = cmd.Process.Signal(os.Interrupt)
+				} else {
+					out.Close()
+				}
+				if err := cmd.Wait(); err != nil || notes.Len() > 0 || !strings.Contains(line, `s/1"`) {
+					t.Errorf("got %q, then %v: %s", line, err, &notes)
+				}
+				if _, list := runToEnd(t, "subscription", "list", s.url+"/shop"); !strings.HasPrefix(list, "No subscriptions") {
+					t.Errorf("left: %s", list)
+				}
+			})
+		}
+	}
+}
