@@ -232,8 +232,8 @@ func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 		if s := n.hub.Status("orders"); s.Trouble != "target is down" || len(s.Errors) != 1 || n.hub.Drop("orders", "") != 0 {
 			t.Errorf("got %+v", s)
 		}
-		w.want("a b").Reject(w.batch.ID, "400")
-		w.want("a").ack().want("b").Reject(w.batch.ID, "400")
+		wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", w.want("a b").batch.ID, nil), "not in flight")
+		w.ack("b")
 		k.wantRecords("b Dead 1")
 
 		gone <- errors.New("410")

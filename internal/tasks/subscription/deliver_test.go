@@ -114,8 +114,10 @@ func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
 		}
 		// A delete that waits for its retry outlasts its tombstone.
 		with.ack("a")
-		if _, err := n.db.CleanTombstones(t.Context(), 100); err != nil {
-			t.Fatal(err)
+		forget := database.Forget{Most: 10}
+		forget.Upto.Tombstones = 100
+		if n.db.MustDo(&forget); forget.Out.Tombstones != 1 {
+			t.Fatalf("got %+v", forget.Out)
 		}
 		with.wantAfter(time.Second, "a").ack().want("")
 	})

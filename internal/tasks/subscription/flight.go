@@ -103,7 +103,8 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*flight,
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	f := r.flights[batchID]
-	if f == nil || f.sentAt.IsZero() || w != nil && f.worker != w {
+	// A webhook's batch is its own: those who may acknowledge need not be allowed to change what a webhook gets.
+	if f == nil || f.sentAt.IsZero() || f.worker != w && (w != nil || f.worker.kind == posting) {
 		switch {
 		case slices.Contains(r.confirmed, batchID):
 			return nil, nil

@@ -251,6 +251,9 @@ func (d *dispatcher) record(ctx context.Context, writes map[deadletter.Key]*dead
 			return fmt.Errorf("store failed deliveries: %w", err)
 		}
 	}
+	if err := d.cursor.NoteWrite(); err != nil {
+		return err
+	}
 	d.hub.mu.Lock()
 	defer d.hub.mu.Unlock()
 	for _, record := range failed {

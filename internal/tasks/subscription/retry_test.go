@@ -2,16 +2,20 @@ package subscription_test
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -42,6 +46,42 @@ func TestRetries_BackOffUntilTheDocumentIsDead(t *testing.T) {
 		k.requeue()
 		w.want("a").ack().want("")
 		k.wantRecords()
+	})
+}
+
+// replica has the writes of the node as far as a test says.
+type replica struct {
+	copied   atomic.Int64
+	caughtUp chan struct{}
+}
+
+func (r *replica) Copied() (int64, bool, <-chan struct{}) {
+	if etag := r.copied.Load(); etag == math.MaxInt64 {
+		return etag, true, nil
+	}
+	return r.copied.Load(), true, r.caughtUp
+}
+
+func (r *replica) CopiedByAll() int64 { return r.copied.Load() }
+
+func TestRetries_AreConfirmedWhenAnotherReplicaHasThem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		other := &replica{caughtUp: make(chan struct{})}
+		n := newNode(t, nil, subscription.Options{Replicas: other})
+		n.put("a")
+		other.copied.Store(1)
+		k := n.orders(options{Retries: 1})
+		w := k.connect(workerOptions{}).want("a")
+		began := time.Now()
+		time.AfterFunc(10*time.Millisecond, func() {
+			other.copied.Store(math.MaxInt64)
+			close(other.caughtUp)
+		})
+		w.ack("a")
+		saved, _ := changevector.Parse(feed.ChangeVector(k.saved))
+		if len(saved) != 1 || saved[0].Etag < 1 || time.Since(began) != 10*time.Millisecond {
+			t.Errorf("confirmed after %v, with %q saved for other replicas", time.Since(began), saved)
+		}
 	})
 }
 

@@ -17,7 +17,7 @@ const (
 	released                    // given back, and no document is to blame
 	lost                        // its worker has disconnected
 	timedOut                    // its visibility timeout has passed
-	rejected                    // given back because of some document in it
+	rejected                    // it cannot be sent because of some document in it
 )
 
 // result is an outcome with its details.

@@ -118,18 +118,11 @@ func (w *Worker) Ack(ctx context.Context, batchID string, failed []Failure) erro
 }
 
 // Release gives a batch back, and counts against none of its documents.
-func (w *Worker) Release(batchID string) { w.giveBack(batchID, result{outcome: released}) }
-
-// Reject gives a batch back because of some document in it. It comes again in halves, and a document that is rejected alone has failed.
-func (w *Worker) Reject(batchID, reason string) {
-	w.giveBack(batchID, result{outcome: rejected, reason: reason})
-}
-
-func (w *Worker) giveBack(batchID string, how result) {
+func (w *Worker) Release(batchID string) {
 	w.run.hub.mu.Lock()
 	defer w.run.hub.mu.Unlock()
 	if f := w.flight; f != nil && f.batch.ID == batchID {
-		w.run.settle(f, how)
+		w.run.settle(f, result{outcome: released})
 	}
 }
 
