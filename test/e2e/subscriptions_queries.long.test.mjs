@@ -139,6 +139,8 @@ forEachClient((client, fresh) => {
     for (const n of [1, 3, 2]) await save(store, { "orders/1": new Order({ total: n, by: `users/${n}` }) });
     const pairs = ({ items }) => items.map(({ result }) => [result.previous?.total ?? null, result.current.total]);
     assert.deepEqual(pairs(await worker.confirms(3)), [[null, 1], [1, 3], [3, 2]]);
+    await store.subscriptions.update({ name, query: "from Orders (Revisions = true)" });
+    await worker.until("a new connection", () => worker.retries.length > 0);
 
     const handle = async (batch) => {
       const session = batch.openSession();

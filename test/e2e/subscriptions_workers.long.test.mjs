@@ -137,7 +137,7 @@ forEachClient((client, fresh) => {
   test("a handler that throws ends its worker, unless errors are ignored", async (t) => {
     const store = await feed(t, 2);
     const handle = () => { throw new Error("boom"); };
-    assert.equal(await new Worker(t, store, "feed", { handle }).ends(), "SubscriberErrorException");
+    assert.equal(await new Worker(t, store, "feed", { handle, throws: true }).ends(), "SubscriberErrorException");
     const ignoring = await new Worker(t, store, "feed", { handle, ignoreSubscriberErrors: true }).confirms(2);
     ignoring.close();
     await save(store, users(3, 3));
@@ -154,7 +154,7 @@ forEachClient((client, fresh) => {
     };
     let worker; // a supervisor starts the next one
     const supervised = (what, holds) => until(what, () => {
-      if (!worker || worker.error) worker = new Worker(t, store, "feed", { handle });
+      if (!worker || worker.error) worker = new Worker(t, store, "feed", { handle, throws: true });
       return holds();
     });
     const dead = async () => (await api(store, "dead-letters?name=feed&state=Dead")).Results.map((r) => r.Id);

@@ -12,6 +12,16 @@ export function users(from, to, fields = (n) => ({ age: n })) {
   return Object.fromEntries(Array.from({ length: to - from + 1 }, (_, i) => [`users/${from + i}`, new User(fields(from + i))]));
 }
 
+// After an error of the handler, client 7 abandons its read of the next batch, whatever the server does. The test runner would report that rejection.
+function ignoreAbandonedRead(worker) {
+  const read = worker._readSingleSubscriptionBatchFromServer.bind(worker);
+  worker._readSingleSubscriptionBatchFromServer = (batch) => {
+    const reading = read(batch);
+    reading.catch(() => {});
+    return reading;
+  };
+}
+
 export class Worker {
   items = [];
   sizes = []; // of the batches
@@ -20,11 +30,12 @@ export class Worker {
   error; // that has ended it
   #changes = new EventEmitter();
 
-  // options are those of the client, and: revisions, and handle, which gets each batch before it is acknowledged.
-  constructor(t, store, name, { revisions, handle, ...options } = {}) {
+  // options are those of the client, and: revisions, handle, which gets each batch before it is acknowledged, and throws, if that is meant to.
+  constructor(t, store, name, { revisions, handle, throws, ...options } = {}) {
     const all = { subscriptionName: name, timeToWaitBeforeConnectionRetry: 20, ...options };
     this.official = revisions ? store.subscriptions.getSubscriptionWorkerForRevisions(all) : store.subscriptions.getSubscriptionWorker(all);
     t.after(() => this.close());
+    if (throws) ignoreAbandonedRead(this.official);
     const on = (event, note) => this.official.on(event, (...args) => { note(...args); this.#changes.emit("change"); });
     on("error", (error) => { this.error ??= error; });
     on("connectionRetry", (error) => this.retries.push(error));

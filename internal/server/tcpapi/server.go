@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
@@ -19,6 +20,7 @@ type node interface {
 	NodeTag() string
 	permit(ctx context.Context, conn net.Conn, database string, revoke func()) (done func(), err error)
 	connect(ctx context.Context, database, name string, o subscription.WorkerOptions) (worker, error)
+	isOfRevisions(database, name string) bool
 }
 
 // worker is a *subscription.Worker.
@@ -48,6 +50,16 @@ func (n serving) connect(ctx context.Context, database, name string, o subscript
 		return nil, err
 	}
 	return w, nil
+}
+
+func (n serving) isOfRevisions(database, name string) bool {
+	d, ok := n.Cluster().State().Database(database)
+	if !ok {
+		return false
+	}
+	def, _ := d.Subscription(name)
+	q, err := rql.ParseSubscription(def.Query)
+	return err == nil && q.Revisions
 }
 
 // Server serves the TCP workers of one node. Its methods may be called by any number of goroutines.

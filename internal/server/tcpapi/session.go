@@ -37,7 +37,7 @@ type session struct {
 	end    context.CancelCauseFunc // the socket stays open for closeTimeout after it
 	work   sync.WaitGroup
 
-	database, name string // for the log
+	database, name string // known after the handshake
 
 	unacknowledged atomic.Bool   // a batch is out
 	acks           chan struct{} // capacity 1: only the first acknowledgment of a batch is sent
@@ -275,7 +275,11 @@ func (s *session) beat(ctx context.Context) {
 
 // sayWhy sends the last message, and waits until the client closes. Closing with unread data would reset the connection, and the message might be lost.
 func (s *session) sayWhy(why error) {
-	if m, ok := lastMessage(why, s.server.node.NodeTag()); ok && s.out.send(m) != nil || s.out.failed() {
+	m, ok := lastMessage(why, s.server.node.NodeTag())
+	if again, _ := m.Data["CanReconnect"].(bool); again && s.server.node.isOfRevisions(s.database, s.name) {
+		m.Status = "ConcurrencyReconnect" // a Node.js worker for revisions takes every Data for a pair of them, misses CanReconnect, and would end for good
+	}
+	if ok && s.out.send(m) != nil || s.out.failed() {
 		return
 	}
 	for _, conn := range []net.Conn{s.conn, s.socket} {

@@ -48,6 +48,8 @@ func newStage(t *testing.T, refusals ...error) *stage {
 
 func (s *stage) NodeTag() string { return "A" }
 
+func (s *stage) isOfRevisions(_, _ string) bool { return false }
+
 func (s *stage) permit(_ context.Context, _ net.Conn, database string, revoke func()) (func(), error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

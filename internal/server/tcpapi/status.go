@@ -30,7 +30,7 @@ type waitedError struct {
 
 func (e *waitedError) Unwrap() error { return e.error }
 
-// lastMessage returns what a client is told about the end of its connection, if anything. No other place chooses a status.
+// lastMessage returns what a client is told about the end of its connection, if anything.
 func lastMessage(err error, tag string) (m message, ok bool) {
 	status := func(name string, data map[string]any) (message, bool) {
 		return message{Type: "ConnectionStatus", Status: name, Message: err.Error(), Exception: err.Error(), Data: data}, true
