@@ -76,7 +76,7 @@ func (w *tcpWorker) want(parts ...string) {
 
 func TestSecured_WorkersFollowTheRulesOfHTTP(t *testing.T) {
 	t.Parallel()
-	n := nodetest.Start(t, t.TempDir())
+	n := nodetest.Start(t, t.TempDir(), "--Security.UnsecuredAccessAllowed=Local") // which opens http addresses only
 	n.Want(n.Admin, http.StatusCreated, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/subscriptions", `{"Name":"feed","Query":"from Users"}`)
 	n.Want(n.Admin, http.StatusCreated, "PUT", "/databases/Shop/docs?id=users/1", `{"@metadata":{"@collection":"Users"}}`)
@@ -97,9 +97,19 @@ func TestSecured_WorkersFollowTheRulesOfHTTP(t *testing.T) {
 		wantText(t, string(got), code)
 	}
 	refused(nil, "/subscriptions/stream")
+	plain := httptest.NewRecorder()
+	n.Handler().ServeHTTP(plain, httptest.NewRequestWithContext(t.Context(), "GET", "http://localhost"+ownerPath, nil))
+	wantText(t, plain.Body.String(), "/subscriptions/stream")
 	wantText(t, n.Want(n.Admin, http.StatusOK, "GET", "/admin/audit", ""), `"Action":"TCP Subscription","Target":"database=Shop"`)
 	refused(n.TLS(nil), "worker-needs-certificate")
-	refused(n.TLS(nodetest.Stranger(t, time.Now().Add(-time.Minute))), "unregistered-certificate")
+	stranger := nodetest.Stranger(t, time.Now().Add(-time.Minute))
+	for range 6 {
+		refused(n.TLS(stranger), "unregistered-certificate")
+	}
+	began := time.Now()
+	if refused(n.TLS(stranger), "unregistered-certificate"); time.Since(began) < 100*time.Millisecond {
+		t.Error("repeated refusals are not slowed")
+	}
 	reader := user("Shop", access.Read)
 	refused(n.TLS(reader), "not-permitted")
 	refused(n.TLS(user("Blog", access.Admin)), "not-permitted")

@@ -173,9 +173,9 @@ func (c *client) wantEnd() {
 }
 
 // each runs a case in virtual time.
-func each(t *testing.T, name string, run func(*testing.T)) {
+func each(t *testing.T, name string, run func(*stage)) {
 	t.Helper()
-	t.Run(name, func(t *testing.T) { synctest.Test(t, run) })
+	t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { run(newStage(t)) }) })
 }
 
 func TestSession_SendsWhatAVersionKnows(t *testing.T) {
@@ -186,12 +186,11 @@ func TestSession_SendsWhatAVersionKnows(t *testing.T) {
 	}
 	large := `{"Text":"` + strings.Repeat("0123456789", writeBytes/4) + `"}`
 	for version, known := range map[int]int{40: 0, 41_400: 1, 50_000: 2, 51_000: 3, 53_000: 3} {
-		each(t, fmt.Sprint(version), func(t *testing.T) {
-			s := newStage(t)
+		each(t, fmt.Sprint(version), func(s *stage) {
 			c := s.open(version)
 			c.want(`{"Type":"ConnectionStatus","Status":"Accepted"}`)
 			if want := (subscription.WorkerOptions{ID: "w1", Strategy: "TakeOver", MaxDocs: 7, CloseWhenNoDocsLeft: true, Protocol: "TCP", Address: "pipe"}); s.options != want {
-				t.Errorf("got %+v, want %+v", s.options, want)
+				s.t.Errorf("got %+v, want %+v", s.options, want)
 			}
 			s.batches <- &subscription.Batch{
 				ID: "1", Items: []subscription.Item{{Data: []byte(`{"N":1}`)}, {Data: []byte(`{}`), Exception: `"boom"`}},
@@ -204,7 +203,7 @@ func TestSession_SendsWhatAVersionKnows(t *testing.T) {
 			c.ack()
 			c.want(`{"Type":"Confirm"}`, `{"Type":"Data","Data":`+large+`}`, "EndOfBatch")
 			if got := <-s.acked; got != "1" || len(s.acked) > 0 {
-				t.Errorf("acknowledged %q and %d more, want only the first batch", got, len(s.acked))
+				s.t.Errorf("acknowledged %q and %d more, want only the first batch", got, len(s.acked))
 			}
 		})
 	}
@@ -212,8 +211,8 @@ func TestSession_SendsWhatAVersionKnows(t *testing.T) {
 
 func TestSession_Negotiates(t *testing.T) {
 	f := func(name, sent, want string) {
-		each(t, name, func(t *testing.T) {
-			c := newStage(t).dial()
+		each(t, name, func(s *stage) {
+			c := s.dial()
 			go func() { _, _ = io.WriteString(c, sent) }()
 			if want != "" {
 				c.want(want)
@@ -230,8 +229,8 @@ func TestSession_Negotiates(t *testing.T) {
 	f("too long", `{"Info":"`+strings.Repeat("x", messageBytesMax)+`"}`, "longer than 65536 bytes")
 	f("cut off", `{"Operation":`, "")
 
-	each(t, "newer", func(t *testing.T) {
-		c := newStage(t).dial()
+	each(t, "newer", func(s *stage) {
+		c := s.dial()
 		c.say(headerOf(62_000))
 		c.want(`use 53000","Version":53000`)
 		c.say(headerOf(52_000))
@@ -252,9 +251,11 @@ func TestSession_TellsWhyItEnds(t *testing.T) {
 			}
 			c.wantEnd()
 		}
-		each(t, fmt.Sprintf("%T at first", why), func(t *testing.T) { check(newStage(t, why, why).open(versionBase)) })
-		each(t, fmt.Sprintf("%T later", why), func(t *testing.T) {
-			s := newStage(t)
+		each(t, fmt.Sprintf("%T at first", why), func(s *stage) {
+			s.refusals = []error{why, why}
+			check(s.open(versionBase))
+		})
+		each(t, fmt.Sprintf("%T later", why), func(s *stage) {
 			c := s.open(versionBase)
 			c.want("Accepted")
 			s.end(why)
@@ -275,30 +276,28 @@ func TestSession_TellsWhyItEnds(t *testing.T) {
 }
 
 func TestSession_Ends(t *testing.T) {
-	each(t, "an acknowledgment right before the end counts", func(t *testing.T) {
+	each(t, "an acknowledgment right before the end counts", func(s *stage) {
 		for range 20 { // select chooses at random
-			s := newStage(t)
+			s = newStage(s.t)
 			c := s.busy()
 			c.ack()
 			c.Close()
 			if s.wantClosed(true); len(s.acked) != 1 {
-				t.Fatal("it is lost")
+				s.t.Fatal("it is lost")
 			}
 		}
 	})
-	each(t, "the reason waits for the handler, the subscription does not", func(t *testing.T) {
-		s := newStage(t)
+	each(t, "the reason waits for the handler, the subscription does not", func(s *stage) {
 		c := s.busy()
 		s.end(&subscription.ClosedError{CanReconnect: true})
 		s.wantClosed(true)
 		began := time.Now()
 		time.AfterFunc(time.Minute, c.ack)
 		if c.want("Closed"); time.Since(began) != time.Minute || len(s.acked) > 0 {
-			t.Errorf("told after %v, with %d acknowledgments", time.Since(began), len(s.acked))
+			s.t.Errorf("told after %v, with %d acknowledgments", time.Since(began), len(s.acked))
 		}
 	})
-	each(t, "a worker that stops reading", func(t *testing.T) {
-		s := newStage(t)
+	each(t, "a worker that stops reading", func(s *stage) {
 		s.open(versionBase).want("Accepted")
 		s.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`{}`)}}}
 		<-time.After(testStall - time.Second)
@@ -306,21 +305,19 @@ func TestSession_Ends(t *testing.T) {
 		<-time.After(time.Second)
 		s.wantClosed(true)
 	})
-	each(t, "a lost permission", func(t *testing.T) {
-		s := newStage(t)
+	each(t, "a lost permission", func(s *stage) {
 		c := s.busy()
 		s.revoke()
 		c.want("lost its access")
 		s.wantClosed(true)
 	})
-	each(t, "an unknown message", func(t *testing.T) {
-		c := newStage(t).busy()
+	each(t, "an unknown message", func(s *stage) {
+		c := s.busy()
 		c.say(`{"Type":"None"} {"Type":"Hello"}`)
 		c.want("expected Acknowledge")
 		c.wantEnd()
 	})
-	each(t, "a shutdown takes a last acknowledgment", func(t *testing.T) {
-		s := newStage(t)
+	each(t, "a shutdown takes a last acknowledgment", func(s *stage) {
 		c := s.busy()
 		go s.server.Shutdown()
 		<-time.After(stopGrace / 2)
@@ -328,16 +325,15 @@ func TestSession_Ends(t *testing.T) {
 		c.want("Confirm", `"Redirect"`)
 		s.dial().wantEnd()
 	})
-	each(t, "a shutdown does not wait for a worker that hangs", func(t *testing.T) {
-		s := newStage(t)
+	each(t, "a shutdown does not wait for a worker that hangs", func(s *stage) {
 		s.busy()
 		s.dial()
 		began := time.Now()
 		if s.server.Shutdown(); time.Since(began) > closeTimeout {
-			t.Errorf("took %v", time.Since(began))
+			s.t.Errorf("took %v", time.Since(began))
 		}
 		if s.wantClosed(true); !s.released.Load() {
-			t.Error("the batch counts as failed")
+			s.t.Error("the batch counts as failed")
 		}
 	})
 }
