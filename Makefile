@@ -272,6 +272,10 @@ bin/simulation.test:
 simulation: bin/simulation.test ## whole nodes in virtual time, with all that can happen to them: SEEDS of them, from FIRST on; PLANTED names a fault to look for
 	ROOKERY_PLANTED=$(PLANTED) bin/simulation.test -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST)
 
+.PHONY: subscription-failovers
+subscription-failovers: bin/simulation.test ## lose the owner of a subscription FAILOVERS times in virtual time: nothing is missed; prints the gaps
+	bin/simulation.test -test.v -test.timeout 1h -test.run 'TestFailovers$$' -failovers $(or $(FAILOVERS),2000) -first $(FIRST)
+
 .PHONY: released-data
 released-data: $(BUILT) ## that data of earlier releases opens whole
 	ROOKERY_BIN=$(BIN) go test -count=1 -vet=off -run Data ./test/released

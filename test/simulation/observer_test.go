@@ -15,6 +15,9 @@ const regroupWithin = 30 * time.Second
 
 // observerTimes are so short that most faults outlast them.
 func (w *world) observerTimes() []string {
+	if w.isPatient {
+		return []string{"--Cluster.StatsStabilizationTimeInSec=0"}
+	}
 	r := rand.New(rand.NewPCG(w.seed, 6))
 	return []string{
 		fmt.Sprint("--Cluster.StatsStabilizationTimeInSec=", r.IntN(3)), fmt.Sprint("--Cluster.TimeBeforeRotatingPreferredNodeInSec=", r.IntN(2)),

@@ -44,7 +44,7 @@ type plan struct {
 	events  []event
 }
 
-var acts = slices.Concat(documentActs, taskActs, decisionActs)
+var acts = slices.Concat(documentActs, taskActs, subscriptionActs, decisionActs)
 
 // draw makes the plan of a seed. Each kind of fault is on or off, and frequent or rare: runs in which everything happens at once find less.
 func draw(seed uint64) plan {

@@ -32,9 +32,27 @@ func TestSeed(t *testing.T) {
 	if *seedFlag == 0 {
 		t.Skip("no -seed")
 	}
+	simulate(t, func(w *world) {
+		p := draw(w.seed)
+		w.note("%v", p)
+		w.form(p.size)
+		w.addNode().start() // somebody who may join
+		w.prepare()
+		c := w.subscribe()
+		defer c.stop()
+		w.run(p)
+		w.heal()
+		w.checkGroups()
+		w.check(p.size)
+		w.checkSubscription(c, p.size)
+	})
+}
+
+// simulate runs a story in a world of the seed, and prints what runSeed reads.
+func simulate(t *testing.T, story func(*world)) {
+	t.Helper()
 	cryptotest.SetGlobalRandom(t, *seedFlag)
 	synctest.Test(t, func(t *testing.T) {
-		p := draw(*seedFlag)
 		w := newWorld(t, *seedFlag)
 		defer func() {
 			w.end()
@@ -46,14 +64,7 @@ func TestSeed(t *testing.T) {
 				t.Log("took part: ", name)
 			}
 		}()
-		w.note("%v", p)
-		w.form(p.size)
-		w.addNode().start() // somebody who may join
-		w.prepare()
-		w.run(p)
-		w.heal()
-		w.checkGroups()
-		w.check(p.size)
+		story(w)
 	})
 }
 
@@ -69,9 +80,9 @@ type outcome struct {
 var printed = regexp.MustCompile(`result: virtual=(\S+) trace=(\S+)`)
 
 // runSeed runs a seed in a process of its own: what the last one has left in memory would change the next one.
-func runSeed(t *testing.T, seed uint64) (o outcome) {
+func runSeed(t *testing.T, test string, seed uint64) (o outcome) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestSeed$", "-test.v", "-test.timeout=1m", "-seed="+strconv.FormatUint(seed, 10))
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=1m", "-seed="+strconv.FormatUint(seed, 10))
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB", "GODEBUG=memprofilerate=0")
 	var text bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &text, &text
@@ -114,7 +125,7 @@ func TestSimulation(t *testing.T) {
 		}
 		work.Go(func() {
 			defer func() { <-places }()
-			o := runSeed(t, seed)
+			o := runSeed(t, "TestSeed", seed)
 			mu.Lock()
 			defer mu.Unlock()
 			virtual, real = virtual+o.virtual, real+o.real
@@ -139,7 +150,7 @@ func TestSimulation(t *testing.T) {
 func TestRepeats(t *testing.T) {
 	for i := range uint64(*seedsFlag) {
 		if seed := *firstFlag + i; seed%40 == 0 {
-			if one, other := runSeed(t, seed), runSeed(t, seed); one.trace != other.trace {
+			if one, other := runSeed(t, "TestSeed", seed), runSeed(t, "TestSeed", seed); one.trace != other.trace {
 				t.Errorf("seed %d ends with %s and with %s: something depends on the clock, or on the order of a map whose keys are pointers", seed, one.trace, other.trace)
 			}
 		}

@@ -43,6 +43,9 @@ type world struct {
 	trace   trace
 	model   model
 	log     log
+
+	isPatient bool // the observer demotes and replaces nothing
+	orders    int  // how many writeOrders has written
 }
 
 // trace has what happened, in its order: two runs of one seed have the same.

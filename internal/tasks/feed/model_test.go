@@ -216,7 +216,7 @@ func (m *model) readSome(most int) {
 	for _, row := range m.cursor.read(most) {
 		m.note("read %d %v", row.Etag, stateOf(row))
 		// What a replica writes again under the same vector comes again while the cursor lives. So may a departure, whose vector is that of a document elsewhere.
-		isRewritten := row.Flags&(docstore.HasCounters|docstore.HasRevisions) != 0 && !m.source.Revisions || m.source.Revisions && row.Flags&docstore.Conflicted != 0
+		isRewritten := row.Flags&(docstore.HasCounters|docstore.HasRevisions) != 0
 		if by := m.confirmed[stateOf(row)]; by != nil && !(by == m.cursor.Cursor && isRewritten) && !m.hasLeft(row) {
 			m.t.Fatalf("%v was confirmed, and comes again", stateOf(row))
 		}

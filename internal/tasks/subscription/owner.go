@@ -51,6 +51,7 @@ func closing(name string) error {
 func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 	patience := time.NewTimer(claimWait)
 	defer patience.Stop()
+	var leaderless <-chan time.Time
 	for asked := false; ; {
 		s, changed := h.o.Cluster.Changed()
 		def, err := h.served(s, name)
@@ -74,7 +75,16 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 		case r != nil && r.def.Etag == def.Etag && !isClosed(r.ending):
 			return r, nil
 		}
+		hasLeader, leaderChanged := h.o.Cluster.HasLeader()
+		if hasLeader || len(s.Nodes) == 1 {
+			leaderless = nil
+		} else if leaderless == nil {
+			leaderless = time.After(leaderWait)
+		}
 		select {
+		case <-leaderless: // it may be cut off, and another node may have taken over
+			return nil, h.withoutLeader(def.Name)
+		case <-leaderChanged:
 		case <-changed:
 		case <-begun:
 		case <-patience.C:

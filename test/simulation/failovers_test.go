@@ -1,0 +1,199 @@
+package simulation_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+var failoversFlag = flag.Int("failovers", 0, "how often TestFailovers loses the owner of a subscription")
+
+const (
+	failoversPerSeed = 20
+	// gapMax is the time from the loss of the owner to the next batch.
+	gapMax = time.Second
+)
+
+// TestFailoverSeed runs one seed of TestFailovers in this process: go test ./test/simulation -run TestFailoverSeed -v -args -seed 7 -tell
+func TestFailoverSeed(t *testing.T) {
+	if *seedFlag == 0 {
+		t.Skip("no -seed")
+	}
+	simulate(t, func(w *world) {
+		w.isPatient = true
+		w.form(3)
+		w.define("from Orders")
+		w.network.SetWeather(clustertest.Weather{DelayMax: time.Duration(1+w.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(w.seed, 4)))
+		c := w.consume(checked, 1+2*int(w.seed%2), 25*time.Millisecond, true)
+		defer c.stop()
+		for range failoversPerSeed {
+			w.t.Logf("gap: %v", w.failOver(c))
+		}
+		w.until("all members have the same", agreeWithin, func() string { return w.difference(3) })
+		w.until("the workers have all", agreeWithin, func() string { return c.missed(w.nodes[0].now(), "Orders") })
+		c.stop()
+		w.t.Logf("delivered: %d %d", c.items, c.repeats)
+	})
+}
+
+// writeOrders puts, overwrites and deletes documents on all nodes.
+func (w *world) writeOrders(ctx context.Context) {
+	r := rand.New(rand.NewPCG(w.seed, uint64(w.orders)<<8|8))
+	for ; ctx.Err() == nil; w.orders++ {
+		pause(time.Duration(r.IntN(60)) * time.Millisecond)
+		c := &client{w: w, l: w.nodes[r.IntN(len(w.nodes))].now(), ctx: ctx}
+		if c.db = c.l.db(ctx); c.db == nil {
+			continue
+		}
+		id := fmt.Sprint("orders/", 20+w.orders-r.IntN(2)*r.IntN(20))
+		var cmd database.Command = &database.Put{In: docstore.Put{ID: id, Data: c.text(`{"v":%d,"@metadata":{"@collection":"Orders"}}`, w.orders)}}
+		if r.IntN(10) == 0 {
+			cmd = &database.Delete{ID: id}
+		}
+		_ = c.do(cmd) // what has been written is compared in the end
+	}
+}
+
+// next waits for a batch, and returns who has sent it.
+func (c *consumer) next() *life {
+	c.mu.Lock()
+	arrived := c.arrived
+	c.mu.Unlock()
+	select {
+	case <-arrived:
+	case <-time.After(agreeWithin):
+		c.w.t.Fatalf("no batch has come for %v", agreeWithin)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.lastFrom
+}
+
+// failOver cuts the power or the network of the owner at any moment, and returns the time until another node has sent a batch. Then the node comes back.
+func (w *world) failOver(c *consumer) time.Duration {
+	writing, stop := context.WithCancel(w.t.Context())
+	defer w.clients.Wait()
+	defer stop()
+	w.clients.Go(func() { w.writeOrders(writing) })
+	pause(time.Duration(w.rand.IntN(300)) * time.Millisecond)
+	owner := c.next()
+	pause(time.Duration(w.rand.IntN(30_000)) * time.Microsecond)
+	n, isCut, lost := owner.node, w.rand.IntN(3) == 0, time.Now()
+	w.note("the owner %s is lost; the leader is %s", n.address, owner.Cluster().Leadership().Leader)
+	if isCut {
+		w.network.Cut(n.address)
+	} else {
+		n.kill(memfs.CrashModes()[w.rand.IntN(len(memfs.CrashModes()))], w.rand.Uint64())
+	}
+	for from := owner; from == owner; {
+		from = c.next()
+	}
+	gap := time.Since(lost)
+	if gap > gapMax {
+		w.t.Errorf("at %v the next batch comes after %v", lost.Sub(w.began), gap)
+	}
+	if isCut {
+		w.network.Heal(n.address)
+	} else {
+		n.start()
+	}
+	pause(time.Duration(w.rand.IntN(2)*w.rand.IntN(800)) * time.Millisecond) // the subscription may move back meanwhile
+	stop()
+	w.until("the node is back", regroupWithin, w.notWhole)
+	return gap
+}
+
+// notWhole says why another node must not fail yet, or nothing.
+func (w *world) notWhole() string {
+	for _, n := range w.nodes {
+		l := n.now()
+		now := l.Cluster().State()
+		d, _ := now.Database(dbName)
+		if slices.ContainsFunc(now.Nodes, func(n state.Node) bool { return n.IsAway() }) || len(d.Topology.Members) < len(w.nodes) || l.Cluster().Leadership().Leader == "" {
+			return n.address + " misses a member"
+		}
+	}
+	for _, n := range w.nodes { // a connection that was cut may look alive for seconds
+		ctx, cancel := context.WithTimeout(w.t.Context(), regroupWithin)
+		defer cancel()
+		c := &client{w: w, l: n.now(), ctx: ctx, db: n.now().db(ctx)}
+		err := c.do(&database.Put{In: docstore.Put{ID: "probes/" + n.address, Data: c.text(`{"v":%d}`, w.orders)}})
+		if err == nil {
+			_, err = c.l.AwaitMembers(ctx, dbName, changevector.Entry{}, len(w.nodes)-1)
+		}
+		if err != nil {
+			return fmt.Sprintf("a write on %s does not reach the others: %v", n.address, err)
+		}
+	}
+	return ""
+}
+
+var (
+	printedGap       = regexp.MustCompile(`gap: (\S+)`)
+	printedDelivered = regexp.MustCompile(`delivered: (\d+) (\d+)`)
+)
+
+// The owner of a subscription is lost again and again under load. One worker or three miss nothing, get nothing again that was confirmed, get the versions of each document in order, and
+// have the next batch within gapMax.
+func TestFailovers(t *testing.T) {
+	if *failoversFlag == 0 {
+		t.Skip("no -failovers: see make subscription-failovers")
+	}
+	var mu sync.Mutex
+	var gaps []time.Duration
+	var items, repeats int
+	places := make(chan struct{}, runtime.GOMAXPROCS(0))
+	var work sync.WaitGroup
+	for i := range uint64((*failoversFlag + failoversPerSeed - 1) / failoversPerSeed) {
+		seed := *firstFlag + i
+		places <- struct{}{}
+		work.Go(func() {
+			defer func() { <-places }()
+			o := runSeed(t, "TestFailoverSeed", seed)
+			mu.Lock()
+			defer mu.Unlock()
+			for _, found := range printedGap.FindAllStringSubmatch(o.text, -1) {
+				gap, _ := time.ParseDuration(found[1])
+				gaps = append(gaps, gap)
+			}
+			if found := printedDelivered.FindStringSubmatch(o.text); found != nil {
+				n, _ := strconv.Atoi(found[1])
+				again, _ := strconv.Atoi(found[2])
+				items, repeats = items+n, repeats+again
+			}
+			if o.failed {
+				t.Errorf("seed %d fails: run TestFailoverSeed with -seed %d\n%s", seed, seed, complaints(o.text))
+			}
+		})
+	}
+	work.Wait()
+	if slices.Sort(gaps); len(gaps) > 0 {
+		at := func(share float64) time.Duration {
+			return gaps[int(share*float64(len(gaps)-1))].Round(time.Millisecond)
+		}
+		t.Logf("%d failovers: the next batch after %v (p50), %v (p99), %v (worst); %d documents delivered, %d of them again as they were not confirmed", len(gaps), at(0.5), at(0.99), at(1), items, repeats)
+	}
+}
+
+// complaints returns what a seed has printed before its trace.
+func complaints(text string) string {
+	text = regexp.MustCompile(`(?m)^.*gap: .*\n`).ReplaceAllString(text, "")
+	text, _, _ = strings.Cut(text, " a starts\n")
+	return tail(text)
+}

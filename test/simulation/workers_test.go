@@ -1,0 +1,227 @@
+package simulation_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// consumer is the workers of one subscription, with what they were given.
+type consumer struct {
+	w       *world
+	name    string
+	options subscription.WorkerOptions
+	retry   time.Duration // between two tries to connect
+	trusts  bool          // one node fails at a time, so whatever is confirmed stays so. Else only what all replicas had then
+	stop    func()
+
+	mu        sync.Mutex            // guards what follows
+	documents map[string]*delivered // by ID
+	lastFrom  *life                 // that sent the last batch
+	arrived   chan struct{}         // closed at the next batch
+	items     int
+	repeats   int // of what was not confirmed
+}
+
+// delivered is what a consumer knows of a document.
+type delivered struct {
+	given     map[string]bool     // by vector
+	confirmed map[string]bool     // by item: a replica may write a version again with other flags
+	newest    changevector.Vector // of these
+	last      changevector.Vector // that was given
+	isGone    bool                // a delete was given
+}
+
+type version struct {
+	id, item string
+	vector   changevector.Vector
+	deleted  bool
+}
+
+// consume starts workers that follow the owner of a subscription until stop is called.
+func (w *world) consume(name string, workers int, retry time.Duration, trusts bool) *consumer {
+	ctx, cancel := context.WithCancel(w.t.Context())
+	c := &consumer{w: w, name: name, retry: retry, trusts: trusts, documents: map[string]*delivered{}, arrived: make(chan struct{})}
+	c.options = subscription.WorkerOptions{Strategy: subscription.WaitForFree, MaxDocs: []int{2, 8, 100}[w.rand.IntN(3)]}
+	if workers > 1 {
+		c.options.Strategy = subscription.Concurrent
+	}
+	var running sync.WaitGroup
+	c.stop = func() { cancel(); running.Wait() }
+	for i := range workers {
+		r := rand.New(rand.NewPCG(w.seed, uint64(i)<<8|7))
+		running.Go(func() { c.follow(ctx, r) })
+	}
+	return c
+}
+
+// follow asks one node after the other, and goes where it is sent.
+func (c *consumer) follow(ctx context.Context, r *rand.Rand) {
+	for i := 0; ctx.Err() == nil; i++ {
+		l := c.w.nodes[i%len(c.w.nodes)].now()
+		if elsewhere, ok := errors.AsType[*subscription.ElsewhereError](c.work(ctx, l, r)); ok && elsewhere.Tag != "" {
+			for _, n := range c.w.nodes {
+				if tagsOf(l)[n.address] == elsewhere.Tag {
+					_ = c.work(ctx, n.now(), r) // it is in the trace
+				}
+			}
+		}
+		pause(c.retry)
+	}
+}
+
+// work takes batches from a node for as long as that goes.
+func (c *consumer) work(ctx context.Context, l *life, r *rand.Rand) error {
+	if l == nil || l.Server == nil || l.over.Load() {
+		return errSkipped
+	}
+	connecting, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	hub, err := l.Subscriptions(connecting, dbName)
+	if err != nil {
+		return err
+	}
+	worker, err := hub.Connect(connecting, c.name, c.options)
+	if err != nil {
+		return err
+	}
+	defer worker.Close()
+	for err == nil {
+		var batch *subscription.Batch
+		if batch, err = worker.Next(ctx); l.live(err) != nil {
+			break
+		}
+		versions := c.receive(l, batch)
+		pause(time.Duration(r.IntN(20)) * time.Millisecond)
+		if err = l.live(worker.Ack(ctx, batch.ID, nil)); err == nil {
+			c.confirm(versions)
+		}
+	}
+	c.w.note("a worker of %s leaves %s: %v", c.name, l.node.address, l.live(err))
+	return l.live(err)
+}
+
+// receive checks a batch against what was confirmed before it came.
+func (c *consumer) receive(l *life, batch *subscription.Batch) (versions []version) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var told []string
+	for _, item := range batch.Items {
+		vector, err := changevector.Parse(item.ChangeVector)
+		if err != nil {
+			c.w.t.Error(err)
+		}
+		v := version{id: item.ID, item: string(item.Data), vector: vector, deleted: bytes.Contains(item.Data, []byte(`"@deleted":true`))}
+		d := c.documents[v.id]
+		if d == nil {
+			d = &delivered{given: map[string]bool{}, confirmed: map[string]bool{}}
+			c.documents[v.id] = d
+		}
+		switch {
+		case d.confirmed[v.item]:
+			c.w.t.Errorf("%s: %s %s was confirmed, and comes again from %s", c.name, v.id, vector, l.node.address)
+		case changevector.Compare(vector, d.newest) == changevector.Before:
+			c.w.t.Errorf("%s: %s %s comes from %s after %s was confirmed", c.name, v.id, vector, l.node.address, d.newest)
+		case d.given[item.ChangeVector]:
+			c.repeats++
+		}
+		d.given[item.ChangeVector], d.last, d.isGone = true, vector, d.isGone || v.deleted
+		versions, told = append(versions, v), append(told, fmt.Sprint(v.id, " ", vector))
+	}
+	c.w.note("%s gets from %s: %s", c.name, l.node.address, strings.Join(told, "; "))
+	c.items, c.lastFrom = c.items+len(versions), l
+	close(c.arrived)
+	c.arrived = make(chan struct{})
+	return versions
+}
+
+func (c *consumer) confirm(versions []version) {
+	var everywhere changevector.Vector
+	if !c.trusts {
+		everywhere = c.w.knownEverywhere()
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, v := range versions {
+		d := c.documents[v.id]
+		if c.trusts || docstore.Contains(everywhere, v.vector) {
+			d.confirmed[v.item], d.newest = true, v.vector
+		}
+	}
+}
+
+// knownEverywhere returns the writes that all replicas have; nothing while one is down.
+func (w *world) knownEverywhere() (all changevector.Vector) {
+	ctx, cancel := context.WithTimeout(w.t.Context(), time.Millisecond)
+	defer cancel()
+	first := true
+	for _, n := range w.nodes {
+		l := n.now()
+		if l == nil || l.Server == nil || l.over.Load() {
+			return nil
+		}
+		db := l.db(ctx)
+		if db == nil {
+			if d, ok := l.Cluster().State().Database(dbName); ok && d.Topology.Has(l.NodeTag()) {
+				return nil
+			}
+			continue
+		}
+		if err := db.View(func(tx *storage.ReadTx) error {
+			known, err := db.Store().Known(tx)
+			if !first {
+				known = changevector.Least(all, known)
+			}
+			all, first = known, false
+			return err
+		}); err != nil {
+			return nil
+		}
+	}
+	return all
+}
+
+// missed names a document of a replica whose last state the consumer lacks, or nothing. collection is empty for all.
+func (c *consumer) missed(l *life, collection string) (why string) {
+	db := l.db(c.w.t.Context())
+	if db == nil {
+		return l.node.address + " has the database not open"
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err := db.View(func(tx *storage.ReadTx) error {
+		for doc, err := range db.Store().Since(tx, 0, 0) {
+			if err != nil {
+				return err
+			}
+			if collection != "" && doc.Collection != collection {
+				continue
+			}
+			vector, err := changevector.Parse(doc.ChangeVector)
+			if d := c.documents[doc.ID]; err != nil || d == nil || !d.given[doc.ChangeVector] {
+				return errors.Join(err, fmt.Errorf("%s %s was missed", doc.ID, doc.ChangeVector))
+			} else if changevector.Compare(d.last, vector) == changevector.Before {
+				return fmt.Errorf("the consumer is left with %s %s in the place of %s", doc.ID, d.last, vector)
+			}
+		}
+		for _, id := range sortedKeys(c.documents) {
+			if there, err := db.Store().Exists(tx, docstore.Folded(id)); err != nil || !there && !c.documents[id].isGone {
+				return errors.Join(err, fmt.Errorf("the delete of %s was missed", id))
+			}
+		}
+		return nil
+	}); err != nil {
+		return err.Error()
+	}
+	return ""
+}
