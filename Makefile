@@ -259,6 +259,10 @@ chaos: checked ## kill, pause and cut off three real nodes for MINUTES (such as 
 	go test -count=1 -vet=off $(TAGS) -timeout 0 -v -run TestChaos ./test/chaos \
 		-binary $(CURDIR)/bin/checked/rookery -out $(CURDIR)/bin/chaos -minutes $(MINUTES) $(if $(SEED),-seed $(SEED))
 
+.PHONY: subscription-kills
+subscription-kills: $(BUILT) ## kill the owner of a subscription KILLS times among three real nodes under load; prints gaps, and documents missed and repeated
+	go test -count=1 -vet=off $(TAGS) -timeout 20m -v -run TestSubscriptionKills ./test/chaos -binary $(BIN) -kills $(or $(KILLS),30)
+
 .PHONY: failover-times
 failover-times: ## measure the time until a leader with a hanging disk is replaced, and the longest gap of clients when a host vanishes
 	go test -count=1 -vet=off $(TAGS) -v -run TestFailoverTimes ./test/chaos -times 5

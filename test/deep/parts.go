@@ -48,6 +48,11 @@ var parts = []part{
 		run:      []string{"make", "chaos", "MINUTES=1"},
 	},
 	{
+		name: "subscriptions", proves: "workers miss nothing, and get nothing again that was confirmed, in 2,000 simulated failovers and 30 real ones",
+		packages: []string{binary, "./test/simulation/...", "./test/chaos"},
+		run:      []string{"make", "subscription-failovers", "subscription-kills"}, compiles: time.Minute,
+	},
+	{
 		name: "clients", proves: "both official Node.js clients, servers killed 30 times, and the commands work with the real binary",
 		packages: []string{binary, "./test/e2e"},
 		run:      []string{"make", "e2e", "KILL_LOOPS=30"},

@@ -28,6 +28,10 @@ const (
 	failoversPerSeed = 20
 	// gapMax is the time from the loss of the owner to the next batch.
 	gapMax = time.Second
+	// splitVoteMax is what each election adds that has no winner, if the owner was the leader: two election timeouts.
+	splitVoteMax = 600 * time.Millisecond
+	// joinedAfter is when the observer stops excusing the silence of a new node.
+	joinedAfter = 6 * time.Second
 )
 
 // TestFailoverSeed runs one seed of TestFailovers in this process: go test ./test/simulation -run TestFailoverSeed -v -args -seed 7 -tell
@@ -39,6 +43,7 @@ func TestFailoverSeed(t *testing.T) {
 		w.isPatient = true
 		w.form(3)
 		w.define("from Orders")
+		pause(joinedAfter)
 		w.network.SetWeather(clustertest.Weather{DelayMax: time.Duration(1+w.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(w.seed, 4)))
 		c := w.consume(checked, 1+2*int(w.seed%2), 25*time.Millisecond, true)
 		defer c.stop()
@@ -94,18 +99,19 @@ func (w *world) failOver(c *consumer) time.Duration {
 	pause(time.Duration(w.rand.IntN(300)) * time.Millisecond)
 	owner := c.next()
 	pause(time.Duration(w.rand.IntN(30_000)) * time.Microsecond)
-	n, isCut, lost := owner.node, w.rand.IntN(3) == 0, time.Now()
+	n, isCut, lost, term := owner.node, w.rand.IntN(3) == 0, time.Now(), owner.Cluster().Leadership().Term
 	w.note("the owner %s is lost; the leader is %s", n.address, owner.Cluster().Leadership().Leader)
 	if isCut {
 		w.network.Cut(n.address)
 	} else {
 		n.kill(memfs.CrashModes()[w.rand.IntN(len(memfs.CrashModes()))], w.rand.Uint64())
 	}
-	for from := owner; from == owner; {
+	from := owner
+	for from == owner {
 		from = c.next()
 	}
-	gap := time.Since(lost)
-	if gap > gapMax {
+	gap, splitVotes := time.Since(lost), max(from.Cluster().Leadership().Term-term, 1)-1
+	if gap > gapMax+time.Duration(splitVotes)*splitVoteMax {
 		w.t.Errorf("at %v the next batch comes after %v", lost.Sub(w.began), gap)
 	}
 	if isCut {
@@ -150,7 +156,7 @@ var (
 )
 
 // The owner of a subscription is lost again and again under load. One worker or three miss nothing, get nothing again that was confirmed, get the versions of each document in order, and
-// have the next batch within gapMax.
+// have the next batch within gapMax, unless an election has to be repeated.
 func TestFailovers(t *testing.T) {
 	if *failoversFlag == 0 {
 		t.Skip("no -failovers: see make subscription-failovers")
@@ -187,7 +193,9 @@ func TestFailovers(t *testing.T) {
 		at := func(share float64) time.Duration {
 			return gaps[int(share*float64(len(gaps)-1))].Round(time.Millisecond)
 		}
-		t.Logf("%d failovers: the next batch after %v (p50), %v (p99), %v (worst); %d documents delivered, %d of them again as they were not confirmed", len(gaps), at(0.5), at(0.99), at(1), items, repeats)
+		inTime, _ := slices.BinarySearch(gaps, gapMax+1)
+		t.Logf("%d failovers: the next batch after %v (p50), %v (p99), %v (worst), %d times after more than %v", len(gaps), at(0.5), at(0.99), at(1), len(gaps)-inTime, gapMax)
+		t.Logf("%d documents delivered, %d of them again as they were not confirmed", items, repeats)
 	}
 }
 

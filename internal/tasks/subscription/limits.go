@@ -56,7 +56,7 @@ const (
 	// claimWait is how long a worker waits for this node to claim a subscription that it owns.
 	claimWait = 10 * time.Second
 	// leaderWait is how much of that it waits while this node has no leader: enough for an election that succeeds.
-	leaderWait = 100 * time.Millisecond
+	leaderWait = 50 * time.Millisecond
 
 	// tryFor bounds how long Hub.Try looks for matches.
 	tryFor = 5 * time.Second

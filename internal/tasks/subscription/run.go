@@ -11,13 +11,14 @@ import (
 
 // run is one subscription, for as long as this node holds its task and its definition stays.
 type run struct {
-	hub    *Hub
-	def    state.Subscription
-	hold   Hold
-	bell   chan struct{} // capacity 1: the dispatcher has something to look at
-	ending <-chan struct{}
-	cancel context.CancelFunc
-	ended  chan struct{} // closed when err is set
+	hub      *Hub
+	def      state.Subscription
+	hold     Hold
+	bell     chan struct{} // capacity 1: the dispatcher has something to look at
+	ending   <-chan struct{}
+	afterEnd func(func()) (stop func() bool) // as context.AfterFunc, when ending is closed
+	cancel   context.CancelFunc
+	ended    chan struct{} // closed when err is set
 
 	// What follows is guarded by Hub.mu.
 	err       error // what its workers were told
@@ -39,7 +40,7 @@ func (h *Hub) Run(ctx context.Context, def state.Subscription, hold Hold) (deliv
 	defer cancel()
 	r := &run{
 		hub: h, def: def, hold: hold, bell: make(chan struct{}, 1), ending: serving.Done(), cancel: cancel, ended: make(chan struct{}),
-		flights: map[string]*flight{},
+		flights: map[string]*flight{}, afterEnd: func(f func()) func() bool { return context.AfterFunc(serving, f) },
 	}
 	if !h.begin(r) {
 		<-ctx.Done() // the task is about to end; to return now would only have it begin another pass

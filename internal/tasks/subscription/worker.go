@@ -100,7 +100,10 @@ func (w *Worker) ask() (*flight, error) {
 // Confirm returns nil if this node still holds the subscription, and else ends the worker. Next does it for each batch; whoever sends a batch again later does it before.
 func (w *Worker) Confirm(ctx context.Context) error {
 	r := w.run
-	err := r.hold.Confirm(ctx)
+	asking, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer r.afterEnd(cancel)() // a node that is cut off would ask for as long as that lasts
+	err := r.hold.Confirm(asking)
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
 	}

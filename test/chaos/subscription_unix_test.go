@@ -1,0 +1,187 @@
+//go:build unix
+
+package chaos_test
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/test/nodes"
+)
+
+var killsFlag = flag.Int("kills", 0, "how often TestSubscriptionKills kills the owner")
+
+// A worker of the Go client follows a subscription while clients write to all three nodes, and its owner is killed again and again. It misses nothing, and gets nothing again that was
+// confirmed. The gaps are printed, not judged: they depend on the machine.
+func TestSubscriptionKills(t *testing.T) {
+	if *killsFlag == 0 {
+		t.Skip("no -kills: see make subscription-kills")
+	}
+	c := nodes.Start(t, nodes.Options{Binary: *binaryFlag, LogDir: *outFlag, Settings: []string{"--Cluster.StatsStabilizationTimeInSec=0"}})
+	joined := time.After(6 * time.Second) // until then the observer excuses the silence of a new node
+	store, err := client.Open(t.Context(), client.Config{URLs: c.PublicURLs(), Database: nodes.Database})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	name, err := store.Subscriptions().Create(t.Context(), client.Subscription{Name: "orders", Query: "from Orders"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	<-joined
+
+	l := &ledger{written: map[string]bool{}, given: map[string]bool{}, confirmed: map[string]bool{}}
+	ctx, cancel := context.WithCancel(t.Context())
+	writing, stopWriting := context.WithCancel(ctx)
+	var writers, worker sync.WaitGroup
+	defer func() { cancel(); writers.Wait(); worker.Wait() }()
+	defer stopWriting()
+	for node := range nodes.Count {
+		writers.Go(func() { l.write(writing, c, node) })
+	}
+	worker.Go(func() {
+		if err := client.Consume(ctx, store, name, client.WorkerOptions{Strategy: client.WaitForFree, OnAcknowledge: l.confirm}, l.handle); ctx.Err() == nil {
+			t.Errorf("the worker has ended: %v", err)
+		}
+	})
+
+	var gaps []time.Duration
+	for range *killsFlag {
+		gaps = append(gaps, l.killOwner(t, c))
+	}
+	stopWriting()
+	writers.Wait()
+	defer func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		slices.Sort(gaps)
+		t.Logf("%d kills: the next batch after %v (p50), %v (p90), %v (worst)", len(gaps), gaps[len(gaps)/2], gaps[len(gaps)*9/10], gaps[len(gaps)-1])
+		t.Logf("%d documents written, %d missed, %d repeated as they were not confirmed, %d repeated though they were", len(l.written), len(l.missed()), l.repeated, len(l.wrong))
+		if len(l.wrong) > 0 {
+			t.Errorf("confirmed documents have come again: %q", l.wrong[:min(len(l.wrong), 20)])
+		}
+	}()
+	c.Until("the worker has all documents", func() error {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if missed := l.missed(); len(missed) > 0 {
+			return fmt.Errorf("it lacks %d, such as %s", len(missed), missed[0])
+		}
+		return nil
+	})
+}
+
+// ledger compares what was written with what a worker gets. Each document is written once.
+type ledger struct {
+	mu        sync.Mutex // guards what follows
+	written   map[string]bool
+	given     map[string]bool
+	confirmed map[string]bool
+	batch     []string // the last one
+	arrivals  []arrival
+	repeated  int
+	wrong     []string // repeated after they were confirmed
+}
+
+type arrival struct {
+	node string
+	at   time.Time
+}
+
+// write writes up to 500 documents a second to a node.
+func (l *ledger) write(ctx context.Context, c *nodes.Cluster, node int) {
+	tick := time.NewTicker(20 * time.Millisecond)
+	defer tick.Stop()
+	for n := 0; ctx.Err() == nil; <-tick.C {
+		var ids []string
+		var commands []nodes.Object
+		for ; len(ids) < 10; n++ {
+			ids = append(ids, fmt.Sprintf("orders/%d-%s", n, nodes.Tag(node)))
+			commands = append(commands, nodes.Put(ids[len(ids)-1], nodes.Object{"N": n, "@metadata": nodes.Object{"@collection": "Orders"}}))
+		}
+		if c.Do(ctx, node, "POST bulk_docs", nodes.Batch(commands...), nil) != nil {
+			continue
+		}
+		l.mu.Lock()
+		for _, id := range ids {
+			l.written[id] = true
+		}
+		l.mu.Unlock()
+	}
+}
+
+func (l *ledger) handle(_ context.Context, b *client.Batch[json.RawMessage]) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.batch, l.arrivals = nil, append(l.arrivals, arrival{b.Node, time.Now()})
+	for _, item := range b.Items {
+		if l.confirmed[item.ID] {
+			l.wrong = append(l.wrong, item.ID+" from "+b.Node)
+		} else if l.given[item.ID] {
+			l.repeated++
+		}
+		l.given[item.ID], l.batch = true, append(l.batch, item.ID)
+	}
+	return nil
+}
+
+func (l *ledger) confirm(int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, id := range l.batch {
+		l.confirmed[id] = true
+	}
+}
+
+func (l *ledger) missed() (ids []string) {
+	for id := range l.written {
+		if !l.given[id] {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// next returns the first batch after a moment that is not from a node.
+func (l *ledger) next(c *nodes.Cluster, after time.Time, notFrom string) (found arrival) {
+	c.Until("a batch comes", func() error {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		i := slices.IndexFunc(l.arrivals, func(a arrival) bool { return a.at.After(after) && a.node != notFrom })
+		if i < 0 {
+			return fmt.Errorf("none has for %v", time.Since(after))
+		}
+		found, l.arrivals = l.arrivals[i], nil
+		return nil
+	})
+	return found
+}
+
+// killOwner returns the time from the kill to the next batch, once the node is back.
+func (l *ledger) killOwner(t *testing.T, c *nodes.Cluster) time.Duration {
+	t.Helper()
+	<-time.After(time.Duration(rand.IntN(300)) * time.Millisecond)
+	owner := l.next(c, time.Now(), "").node
+	node, leader, killed := int(owner[0]-'A'), nodes.Tag(c.Leader()), time.Now()
+	c.Kill(node)
+	next := l.next(c, killed, owner)
+	gap := next.at.Sub(killed).Round(time.Millisecond)
+	t.Logf("%s killed (the leader was %s): %s goes on after %v", owner, leader, next.node, gap)
+	c.Restart(node)
+	l.next(c, time.Now(), next.node) // it moves back
+	for node := range nodes.Count {
+		c.Until("all replicas are connected", func() error {
+			probe := nodes.Batch(nodes.Put("probes/"+nodes.Tag(node), nodes.Object{}))
+			return c.Do(t.Context(), node, "POST bulk_docs?numberOfReplicasToWaitFor=2&waitForReplicasTimeout=00:00:05&throwOnTimeoutInWaitForReplicas=true", probe, nil)
+		})
+	}
+	return gap
+}
