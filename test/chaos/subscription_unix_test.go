@@ -31,7 +31,7 @@ func TestSubscriptionKills(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer store.Close()
+	defer store.Close(context.Background())
 	name, err := store.Subscriptions().Create(t.Context(), client.Subscription{Name: "orders", Query: "from Orders"})
 	if err != nil {
 		t.Fatal(err)

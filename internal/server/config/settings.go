@@ -66,7 +66,7 @@ func serverSettings() []Setting {
 		},
 		{
 			Key: "Replication.MaxHeldTombstones", Class: Silent, Type: Int, Default: "1000000", Min: 0, Max: math.MaxInt64,
-			Doc: "Maximum number of tombstones that a replica keeps for another replica that is disconnected. A replica that is away longer is compared with the others when " +
+			Doc: "Maximum number of tombstones that a replica keeps for another replica that is disconnected, and for a subscription that delivers deletes. A replica that is away longer is compared with the others when " +
 				"it returns: it loses the documents that were deleted in the meantime and keeps its own changes.",
 			store: func(c *Config, v value) { c.HeldTombstonesMax = v.number },
 		},

@@ -50,6 +50,7 @@ func (r *run) dispatch(ctx context.Context) error {
 	}
 	stop(nil)
 	saving.Wait()
+	_ = d.saver.advance() // for a planned move: by now the last rows need no list, which the next owner would wait for. The one before is as safe
 	return context.Cause(ctx)
 }
 
