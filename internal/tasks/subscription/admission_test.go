@@ -55,7 +55,8 @@ func wantArrivals(t *testing.T, want string, arrivals ...*arrival) {
 }
 
 func TestConnect_FollowsTheStrategies(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		k := n.orders(options{})
 		strategies := []subscription.Strategy{subscription.OpenIfFree, subscription.WaitForFree, subscription.TakeOver, subscription.Concurrent}
 		f := func(newcomer subscription.Strategy, want ...string) {
@@ -82,7 +83,8 @@ func TestConnect_FollowsTheStrategies(t *testing.T) {
 }
 
 func TestConnect_LineIsFirstComeFirstServed(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a")
 		k := n.orders(options{})
 		w := k.connect(workerOptions{}).want("a")
@@ -105,7 +107,8 @@ func TestConnect_LineIsFirstComeFirstServed(t *testing.T) {
 }
 
 func TestConnect_TakeOverWaitsForTheBatch(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a", "b")
 		k := n.orders(options{})
 		old := k.connect(workerOptions{MaxDocs: 1}).want("a")
@@ -140,7 +143,8 @@ func TestConnect_RefusesWorkersBeyondTheLimit(t *testing.T) {
 }
 
 func TestConnect_WaitsForTheClaim(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		k := n.create("orders", "from Orders", options{})
 		_, err := n.hub.Connect(t.Context(), "orders", workerOptions{})
 		wantError[*subscription.ElsewhereError](t, err, "not been able to start")
@@ -152,7 +156,8 @@ func TestConnect_WaitsForTheClaim(t *testing.T) {
 }
 
 func TestRun_TellsWorkersWhyItHasEnded(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		// f returns what a worker is told, which one in line is told too.
 		f := func(name string, change func(def state.Subscription)) error {
 			t.Helper()

@@ -14,7 +14,7 @@ import (
 // BenchmarkCatchUp has workers that do nothing take a backlog, without a socket and a cluster.
 func BenchmarkCatchUp(b *testing.B) {
 	const docs = 50_000
-	n := newNode(b, nil, subscription.Options{})
+	n := plainNode(b)
 	fields := strings.Repeat(`"F%d":"`+strings.Repeat("x", 90)+`",`, 10)
 	n.putMany(docs, func(i int) string { return fmt.Sprintf(fields+`"Key":%d`, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, i%1000) })
 	made := 0
@@ -50,7 +50,7 @@ func BenchmarkCatchUp(b *testing.B) {
 
 // BenchmarkCommitToWorker measures from the start of a write to memory until Next returns it.
 func BenchmarkCommitToWorker(b *testing.B) {
-	n := newNode(b, nil, subscription.Options{})
+	n := plainNode(b)
 	w := n.orders(options{}).connect(workerOptions{})
 	var took []time.Duration
 	for b.Loop() {

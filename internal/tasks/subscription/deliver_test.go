@@ -15,7 +15,8 @@ import (
 )
 
 func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a", "b", "c")
 		n.db.MustPut("other", `{"@metadata":{"@collection":"Users"}}`)
 		k := n.orders(options{})
@@ -47,7 +48,8 @@ func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 }
 
 func TestWorker_PositionPassesWhatDoesNotMatch(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		k := n.create("ann", "from Orders where Customer = 'ann'", options{}).start()
 		w := k.connect(workerOptions{})
 		n.put("a:bob", "b:bob")
@@ -64,7 +66,8 @@ func TestWorker_PositionPassesWhatDoesNotMatch(t *testing.T) {
 }
 
 func TestWorker_IsNotConfirmedWithoutASave(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a")
 		k := n.orders(options{})
 		w := k.connect(workerOptions{}).want("a")
@@ -79,7 +82,8 @@ func TestWorker_IsNotConfirmedWithoutASave(t *testing.T) {
 }
 
 func TestWorker_GetsNothingFromAnOwnerThatWasReplaced(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a")
 		k := n.orders(options{})
 		k.locked(func() { k.fenced = errors.New("fenced") })
@@ -89,7 +93,8 @@ func TestWorker_GetsNothingFromAnOwnerThatWasReplaced(t *testing.T) {
 }
 
 func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a", "b")
 		k := n.orders(options{})
 		other := k.concurrent(1).want("a")
@@ -103,7 +108,8 @@ func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
 }
 
 func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a", "b")
 		with := n.create("with", "from Orders", options{Deletes: true}).start().connect(workerOptions{}).want("a b").ack()
 		without := n.orders(options{}).connect(workerOptions{}).want("a b").ack()
@@ -124,7 +130,8 @@ func TestDeletes_AreDeliveredOnRequest(t *testing.T) {
 }
 
 func TestDelayed_DocumentComesOnceWhenItIsRefreshed(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.db.MustPut("later", `{"@metadata":{"@collection":"Orders","@refresh":"2100-01-01T00:00:00Z"}}`)
 		n.put("now")
 		n.orders(options{}).connect(workerOptions{}).want("later now")
@@ -137,7 +144,8 @@ func TestDelayed_DocumentComesOnceWhenItIsRefreshed(t *testing.T) {
 }
 
 func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a", "b")
 		n.orders(options{})
 		poll := func(want string) string {
@@ -170,7 +178,8 @@ func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 }
 
 func TestConcurrent_KeepsDocumentsAndKeysWithOneWorker(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a:x", "b:y", "c:X", "d:y")
 		k := n.orders(options{OrderBy: "Customer"})
 		one, two, three := k.concurrent(1), k.concurrent(10), k.concurrent(10)
@@ -191,9 +200,28 @@ func TestConcurrent_KeepsDocumentsAndKeysWithOneWorker(t *testing.T) {
 	})
 }
 
+// However many documents do not match meanwhile, the position has room for what was confirmed ahead of the oldest batch.
+func TestConcurrent_ConfirmedAheadSurvivesASparseFilter(t *testing.T) {
+	if testing.Short() {
+		t.Skip("stores 40,000 documents")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
+		k := n.create("ann", "from Orders where Customer = 'ann'", options{}).start()
+		n.put("first:ann")
+		k.concurrent(1).want("first")
+		n.putMany(40_000, numbered)
+		n.put("last:ann")
+		k.concurrent(1).want("last").ack()
+		k.failOver()
+		k.concurrent(10).want("first").ack().want("")
+	})
+}
+
 func TestConcurrent_FourWorkersAreOverThreeTimesAsFastAsOne(t *testing.T) {
 	const docs, each = 2000, 5 * time.Millisecond
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.putMany(docs, func(i int) string { return fmt.Sprintf(`"Few":%d`, i%8) })
 		for _, key := range []string{"", "Few"} {
 			k := n.create("by "+key, "from Orders", options{OrderBy: key}).start()
@@ -242,7 +270,8 @@ func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 }
 
 func TestTry_MovesNothing(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a:ann", "b:bob", "c:ann")
 		f := func(from string, ids []string, most int, want string) {
 			t.Helper()

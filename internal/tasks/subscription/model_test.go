@@ -209,7 +209,7 @@ func (w *world) note(what string, happened bool) {
 	}
 }
 
-func shareLane(a, b row) bool { return a.id == b.id || a.key != "" && a.key == b.key }
+func shareGroup(a, b row) bool { return a.id == b.id || a.key != "" && a.key == b.key }
 
 func (w *world) checkBatch(batch []*entry, size int) {
 	if len(batch) > size || w.q.count-len(w.q.stored) > w.rules.aheadMax+4*10 { // stale ones in flight may have been retries
@@ -218,7 +218,7 @@ func (w *world) checkBatch(batch []*entry, size int) {
 	for i, e := range batch {
 		v := w.versions[e.etag-1]
 		for _, other := range slices.Concat(w.flights...) {
-			if shareLane(e.row, other.row) {
+			if shareGroup(e.row, other.row) {
 				w.failf("%v and %v are with two workers", e.row, other.row)
 			}
 		}
@@ -228,7 +228,7 @@ func (w *world) checkBatch(batch []*entry, size int) {
 		}
 		for _, older := range w.versions[:e.etag-1] {
 			isBefore := func(b *entry) bool { return b.etag == older.etag }
-			if shareLane(older.row, v.row) && w.exists(older) && older.matches && !older.handled && !older.isFreed && !slices.ContainsFunc(batch[:i], isBefore) {
+			if shareGroup(older.row, v.row) && w.exists(older) && older.matches && !older.handled && !older.isFreed && !slices.ContainsFunc(batch[:i], isBefore) {
 				w.failf("%v passes %v", v.row, older.row)
 			}
 		}
@@ -249,7 +249,7 @@ func (w *world) settle(i int, how outcome, oneIn int) {
 	}
 	var held []row // what follows these is not handled
 	for _, e := range batch {
-		if _, failed := r.failed[e.id]; how != acknowledged || failed || slices.ContainsFunc(held, func(h row) bool { return shareLane(h, e.row) }) {
+		if _, failed := r.failed[e.id]; how != acknowledged || failed || slices.ContainsFunc(held, func(h row) bool { return shareGroup(h, e.row) }) {
 			held = append(held, e.row)
 		} else {
 			w.versions[e.etag-1].handled = true

@@ -42,10 +42,9 @@ type node struct {
 	changed chan struct{}
 }
 
-// inBubble runs a test on a node, in virtual time.
-func inBubble(t *testing.T, test func(t *testing.T, n *node)) {
+func plainNode(t testing.TB) *node {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) { test(t, newNode(t, nil, subscription.Options{})) })
+	return newNode(t, nil, subscription.Options{})
 }
 
 func newNode(t testing.TB, scripts *script.Engine, o subscription.Options) *node {

@@ -53,7 +53,7 @@ func (p *pick) waiting() iter.Seq[*entry] {
 	}
 }
 
-// admits tells whether e may be in the batch. If not, neither may what comes after it in its lanes.
+// admits tells whether e may be in the batch. If not, neither may what comes after it in its groups.
 func (p *pick) admits(e *entry) bool {
 	ok := !e.isBlocked(p.round) && (e.limit == 0 || len(p.entries) < e.limit)
 	// A retry waits until the feed has come to it: an older row of its key may have to be repeated first.

@@ -25,8 +25,8 @@ type queue struct {
 
 	entries  []*entry // by etag, once tidy has run
 	unsorted bool
-	docs     map[string]*lane          // by folded ID
-	keys     map[string]*lane          // by ordering key
+	docs     map[string]*group         // by folded ID
+	keys     map[string]*group         // by ordering key
 	stored   map[deadletter.Key]*entry // those that the database has as retries
 	count    int                       // of the entries that are not gone
 	flying   int                       // of these, in flight
@@ -34,7 +34,7 @@ type queue struct {
 	added  int   // how many rows have become entries
 	oldest int   // the number of the oldest entry that holds the position, as of the last tidy; added if there is none
 	readTo int64 // the feed has given all rows up to this etag
-	rounds int64 // numbers each walk over the entries, so that marks on lanes need no clearing
+	rounds int64 // numbers each walk over the entries, so that marks on groups need no clearing
 }
 
 // row is what a queue knows of a document, a delete or a revision.
@@ -48,7 +48,7 @@ type row struct {
 type entry struct {
 	row
 	number int
-	lanes  [2]*lane // of its document, and of its ordering key if it has one
+	groups [2]*group // of its document, and of its ordering key if it has one
 
 	open   bool // it holds the position
 	stored bool // it is among the retries in the database, and so need not
@@ -63,8 +63,8 @@ type entry struct {
 	limit  int       // the largest batch that it may be in, while it is suspected; 0: any
 }
 
-// lane is a document or an ordering key: what is in it leaves in order, and is with one worker at a time.
-type lane struct {
+// group is a document or an ordering key: what is in it leaves in order, and is with one worker at a time.
+type group struct {
 	name    string
 	users   int    // entries
 	busy    int    // of these, in flight
@@ -81,7 +81,7 @@ type effects struct {
 }
 
 func newQueue(r rules) *queue {
-	return &queue{rules: r, docs: map[string]*lane{}, keys: map[string]*lane{}, stored: map[deadletter.Key]*entry{}}
+	return &queue{rules: r, docs: map[string]*group{}, keys: map[string]*group{}, stored: map[deadletter.Key]*entry{}}
 }
 
 // takeEffects returns the effects so far, and begins anew.
@@ -120,12 +120,17 @@ func (q *queue) add(r row) *entry {
 }
 
 // pass takes a row of the feed that is not to be delivered. It still outdates an older state of its document.
+//
+// Beyond an entry that holds the position, what is done takes room in that, which is better kept for what workers have handled: this row costs the next owner only another look.
 func (q *queue) pass(etag int64, id string) {
-	q.replace(id)
+	if q.replace(id); q.oldest < q.added {
+		q.skip(etag)
+		return
+	}
 	q.readTo, q.done = etag, append(q.done, etag)
 }
 
-// skip takes a row of the feed that is a retry or a dead letter already.
+// skip takes a row of the feed that the position need not name, such as one that is a retry or a dead letter already.
 func (q *queue) skip(etag int64) {
 	q.readTo, q.dropped = etag, append(q.dropped, etag)
 }
@@ -200,10 +205,10 @@ func (q *queue) forget(e *entry) {
 
 func (q *queue) insert(r row) *entry {
 	e := &entry{row: r}
-	e.lanes[0] = join(q.docs, folded(r.id))
-	e.lanes[0].newest = e
+	e.groups[0] = join(q.docs, folded(r.id))
+	e.groups[0].newest = e
 	if r.key != "" && !planted.Is(planted.IgnoreKey) {
-		e.lanes[1] = join(q.keys, r.key)
+		e.groups[1] = join(q.keys, r.key)
 	}
 	if n := len(q.entries); n > 0 && q.entries[n-1].etag > r.etag {
 		q.unsorted = true
@@ -216,40 +221,40 @@ func (q *queue) insert(r row) *entry {
 func (q *queue) remove(e *entry) {
 	e.gone, e.open = true, false
 	q.count--
-	if e.lanes[0].newest == e {
-		e.lanes[0].newest = nil
+	if e.groups[0].newest == e {
+		e.groups[0].newest = nil
 	}
-	leave(q.docs, e.lanes[0])
-	if e.lanes[1] != nil {
-		leave(q.keys, e.lanes[1])
+	leave(q.docs, e.groups[0])
+	if e.groups[1] != nil {
+		leave(q.keys, e.groups[1])
 	}
 }
 
-func join(lanes map[string]*lane, name string) *lane {
-	l := lanes[name]
+func join(groups map[string]*group, name string) *group {
+	l := groups[name]
 	if l == nil {
-		l = &lane{name: name}
-		lanes[name] = l
+		l = &group{name: name}
+		groups[name] = l
 	}
 	l.users++
 	return l
 }
 
-func leave(lanes map[string]*lane, l *lane) {
+func leave(groups map[string]*group, l *group) {
 	if l.users--; l.users == 0 {
-		delete(lanes, l.name)
+		delete(groups, l.name)
 	}
 }
 
-// used returns the lanes that e has.
-func (e *entry) used() []*lane {
-	if e.lanes[1] == nil {
-		return e.lanes[:1]
+// used returns the groups that e has.
+func (e *entry) used() []*group {
+	if e.groups[1] == nil {
+		return e.groups[:1]
 	}
-	return e.lanes[:]
+	return e.groups[:]
 }
 
-// block keeps what comes after e in its lanes from leaving in a round.
+// block keeps what comes after e in its groups from leaving in a round.
 func (e *entry) block(round int64) {
 	for _, l := range e.used() {
 		l.blocked = round
@@ -257,7 +262,7 @@ func (e *entry) block(round int64) {
 }
 
 func (e *entry) isBlocked(round int64) bool {
-	return e.lanes[0].blocked == round || e.lanes[1] != nil && e.lanes[1].blocked == round
+	return e.groups[0].blocked == round || e.groups[1] != nil && e.groups[1].blocked == round
 }
 
 // tidy takes out what is gone, and puts the rest in order.
@@ -278,7 +283,7 @@ func (q *queue) tidy() {
 // shrink gives back the memory of an empty queue, which maps keep otherwise.
 func (q *queue) shrink() {
 	if q.count == 0 && cap(q.entries) > paceDocsFirst {
-		q.entries, q.docs, q.keys, q.stored = nil, map[string]*lane{}, map[string]*lane{}, map[deadletter.Key]*entry{}
+		q.entries, q.docs, q.keys, q.stored = nil, map[string]*group{}, map[string]*group{}, map[deadletter.Key]*entry{}
 	}
 }
 

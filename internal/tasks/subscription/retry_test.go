@@ -27,7 +27,8 @@ func (k *task) requeue() {
 }
 
 func TestRetries_BackOffUntilTheDocumentIsDead(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a", "b")
 		k := n.orders(options{Retries: 4, RetryAfterMax: 3 * time.Second})
 		w := k.connect(workerOptions{}).want("a b").ack("A")
@@ -86,7 +87,8 @@ func TestRetries_AreConfirmedWhenAnotherReplicaHasThem(t *testing.T) {
 }
 
 func TestRetries_WithoutTheOptionNeverEnd(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a")
 		k := n.orders(options{})
 		w := k.connect(workerOptions{}).want("a")
@@ -102,7 +104,8 @@ func TestRetries_WithoutTheOptionNeverEnd(t *testing.T) {
 
 func TestRetries_EndWhenTheDocumentChangesOrGoes(t *testing.T) {
 	for retries := 1; retries <= 2; retries++ { // dead letters, then retries
-		inBubble(t, func(t *testing.T, n *node) {
+		synctest.Test(t, func(t *testing.T) {
+			n := plainNode(t)
 			n.put("changed", "deleted")
 			k := n.orders(options{Retries: retries})
 			w := k.connect(workerOptions{}).want("changed deleted").ack("changed", "deleted").want("")
@@ -115,7 +118,8 @@ func TestRetries_EndWhenTheDocumentChangesOrGoes(t *testing.T) {
 }
 
 func TestRetries_HoldTheirKey(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a:x", "b:x", "c:y")
 		k := n.orders(options{OrderBy: "Customer", Retries: 2, RetryAfter: time.Minute})
 		k.connect(workerOptions{}).want("a b c").ack("a", "b")
@@ -141,7 +145,8 @@ func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores 20,000 documents; the model has the same in small")
 	}
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		const docs = 20_000
 		n.putMany(docs, func(i int) string { return fmt.Sprintf(`"Key":%d`, i%100) })
 		k := n.orders(options{OrderBy: "Key", Retries: 2, RetryAfter: time.Hour})
@@ -172,7 +177,8 @@ func TestRetries_OfManyDeadLettersAreLoadedBitByBit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores 40,000 documents")
 	}
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		const docs = 40_000
 		n.putMany(docs, numbered)
 		k := n.orders(options{Retries: 1})
@@ -191,7 +197,8 @@ func TestRetries_OfManyDeadLettersAreLoadedBitByBit(t *testing.T) {
 
 // A worker of the official client can do no more than disconnect.
 func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.putMany(100, numbered)
 		k := n.orders(options{Retries: 2})
 		crashes := 0
@@ -221,7 +228,8 @@ func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
 }
 
 func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.put("a", "b")
 		k := n.orders(options{VisibilityTimeout: 10 * time.Second})
 		slow, other := k.concurrent(0), k.concurrent(0)
@@ -247,7 +255,8 @@ func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
 }
 
 func TestRevisions_ComeInOrderAndFailOneByOne(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *node) {
+	synctest.Test(t, func(t *testing.T) {
+		n := plainNode(t)
 		n.db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 		n.put("a", "a:x", "b")
 		k := n.create("steps", "from Orders (Revisions = true)", options{Retries: 2}).start()

@@ -55,11 +55,11 @@ func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) 
 	return 0
 }
 
-// acknowledge completes a batch. What follows a failed document in one of its lanes comes again after it, whatever the worker has done with it, and is not blamed.
+// acknowledge completes a batch. What follows a failed document in one of its groups comes again after it, whatever the worker has done with it, and is not blamed.
 func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.Time) (handled int64) {
 	q.rounds++
 	for _, e := range batch {
-		f, hasFailed := failed[e.lanes[0].name]
+		f, hasFailed := failed[e.groups[0].name]
 		follows := e.isBlocked(q.rounds) && !planted.Is(planted.PassFailed)
 		if !hasFailed && !follows {
 			q.complete(e)
