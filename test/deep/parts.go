@@ -69,7 +69,7 @@ var parts = []part{
 	},
 	{
 		name: "whole", proves: "unit tests at their whole size",
-		packages: []string{"./internal/...", "./client/...", "./cmd/...", ".", "./test/failover"},
+		packages: []string{"./internal/...", "./client/...", "./cmd/...", ".", "./examples/...", "./test/failover"},
 		run:      []string{"make", "unit"},
 	},
 	{
@@ -99,7 +99,7 @@ var parts = []part{
 	},
 	{
 		name: "fuzz", proves: "decoders and parsers withstand 5 s of random input each",
-		packages: []string{"./internal/..."},
+		packages: []string{"./internal/...", "./client/..."},
 		run:      []string{"make", "fuzz", "FUZZTIME=5s"},
 	},
 	{

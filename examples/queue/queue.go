@@ -1,0 +1,115 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+)
+
+// Name is that of the subscription.
+const Name = "payments"
+
+// Payment is a message. It is in the queue as long as its document exists.
+type Payment struct {
+	ID      string `json:"-" rookery:"id"`
+	Account string
+	Amount  int
+}
+
+// Account is what payments have an effect on.
+type Account struct {
+	Balance  int
+	Payments []string // IDs, in the order of booking
+}
+
+// Queue is one process's access to the queue.
+type Queue struct {
+	Store *client.Store
+	// Session has ClusterWide set if payments must be booked once across a failover too.
+	Session client.SessionOptions
+}
+
+// Create creates the queue, or brings its definition up to date.
+func (q Queue) Create(ctx context.Context) error {
+	return q.Store.Subscriptions().CreateOrUpdate(ctx, client.Subscription{
+		Name:              Name,
+		Query:             "from Payments",
+		OrderBy:           "Account",
+		VisibilityTimeout: 30 * time.Second,
+		Retries:           3,
+		RetryAfter:        100 * time.Millisecond,
+		Delayed:           true,
+	})
+}
+
+// Send adds a payment to the queue. It is not delivered before notBefore, which may be zero.
+func (q Queue) Send(ctx context.Context, p *Payment, notBefore time.Time) error {
+	s := q.Store.SessionWith(q.Session)
+	if err := s.Store(ctx, p, ""); err != nil {
+		return err
+	}
+	if !notBefore.IsZero() {
+		metadata, err := s.Metadata(p)
+		if err != nil {
+			return err
+		}
+		metadata["@refresh"] = notBefore.UTC().Format(time.RFC3339Nano)
+	}
+	return s.SaveChanges(ctx)
+}
+
+// Work books payments until ctx ends. Run it in as many processes as you like.
+func (q Queue) Work(ctx context.Context) error {
+	options := client.WorkerOptions{Strategy: client.Concurrent, MaxDocs: 20}
+	return client.Consume(ctx, q.Store, Name, options, func(ctx context.Context, b *client.Batch[Payment]) error {
+		failed := map[string]bool{} // accounts
+		for _, item := range b.Items {
+			if item.Err != nil {
+				item.Fail(item.Err) // the document is not a Payment
+				continue
+			}
+			if failed[item.Doc.Account] {
+				continue // it comes again, after the one that failed
+			}
+			err := q.Book(ctx, b, item)
+			if ctx.Err() != nil {
+				return ctx.Err() // not the payment's fault: the batch comes again
+			}
+			if err != nil {
+				item.Fail(err)
+				failed[item.Doc.Account] = true
+			}
+		}
+		return nil
+	})
+}
+
+// Book changes the account and deletes the payment in one transaction.
+func (q Queue) Book(ctx context.Context, b *client.Batch[Payment], item *client.Item[Payment]) error {
+	s, err := b.SessionWith(q.Session, item)
+	if err != nil {
+		return err
+	}
+	account, ok, err := client.Load[Account](ctx, s, item.Doc.Account)
+	if err != nil {
+		return err
+	}
+	if !ok {
+		return fmt.Errorf("there is no account %q", item.Doc.Account)
+	}
+	account.Balance += item.Doc.Amount
+	account.Payments = append(account.Payments, item.ID)
+	if err := s.Delete(item.Doc); err != nil { // expects the change vector that was delivered
+		return err
+	}
+	err = s.SaveChanges(ctx)
+	if _, refused := errors.AsType[*client.ConcurrencyError](err); refused {
+		if waiting, err := s.Exists(ctx, item.ID); err == nil && !waiting {
+			return nil // another worker has booked it
+		}
+	}
+	return err
+}

@@ -1,0 +1,258 @@
+package queue_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/examples/queue"
+	"github.com/rookerydb/rookery/rookerytest"
+)
+
+var errKilled = errors.New("killed")
+
+// mortal is the network of a worker that is killed at one of its saves: before the server gets it, or before the worker learns that it is done.
+type mortal struct {
+	next      http.RoundTripper
+	saves     int // left
+	afterSave bool
+	blamed    *sync.Map // payments that have seen a worker die: one that does so again and again becomes a dead letter
+
+	life context.Context //nolint:containedctx // it stands for the process
+	kill context.CancelFunc
+}
+
+func (m *mortal) RoundTrip(req *http.Request) (*http.Response, error) {
+	fatal := false
+	if strings.HasSuffix(req.URL.Path, "/bulk_docs") {
+		if m.saves--; m.saves <= 0 {
+			body, _ := req.GetBody()
+			text, _ := io.ReadAll(body)
+			_, again := m.blamed.LoadOrStore(regexp.MustCompile(`payments/[\d-]+`).FindString(string(text)), true) // the delete comes first
+			fatal = !again
+		}
+	}
+	if fatal && !m.afterSave {
+		m.kill()
+	}
+	if m.life.Err() != nil {
+		return nil, errKilled
+	}
+	ctx, cut := context.WithCancel(req.Context())
+	context.AfterFunc(m.life, cut)
+	resp, err := m.next.RoundTrip(req.WithContext(ctx))
+	if fatal && err == nil {
+		m.kill()
+		return nil, errors.Join(errKilled, resp.Body.Close())
+	}
+	return resp, err
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func inBothModes(t *testing.T, test func(*testing.T, client.SessionOptions)) {
+	t.Helper()
+	for _, clusterWide := range []bool{false, true} {
+		if clusterWide && testing.Short() {
+			return
+		}
+		t.Run(fmt.Sprint("ClusterWide=", clusterWide), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) { test(t, client.SessionOptions{ClusterWide: clusterWide}) })
+		})
+	}
+}
+
+func openAccounts(t *testing.T, q queue.Queue, n int) (ids []string) {
+	t.Helper()
+	must(t, q.Create(t.Context()))
+	s := q.Store.SessionWith(q.Session)
+	for i := range n {
+		ids = append(ids, fmt.Sprint("accounts/", i))
+		must(t, s.Store(t.Context(), &queue.Account{}, ids[i]))
+	}
+	must(t, s.SaveChanges(t.Context()))
+	return ids
+}
+
+func accountOf(t *testing.T, q queue.Queue, id string) *queue.Account {
+	t.Helper()
+	account, _, err := client.Load[queue.Account](t.Context(), q.Store.Session(), id)
+	must(t, err)
+	return account
+}
+
+func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
+	seed, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
+	if err != nil {
+		seed = rand.Uint64()
+	}
+	t.Logf("SEED=%d", seed)
+	const producers, workers = 3, 4
+	each := 200
+	if testing.Short() {
+		each = 15
+	}
+	inBothModes(t, func(t *testing.T, session client.SessionOptions) {
+		t.Helper()
+		node := rookerytest.Node(t)
+		q := queue.Queue{Store: rookerytest.Open(t, node, client.Config{}), Session: session}
+		accounts := openAccounts(t, q, 5)
+
+		ctx, stop := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		var kills atomic.Int64
+		var blamed sync.Map
+		for w := range workers {
+			running.Go(func() {
+				for random := rand.New(rand.NewPCG(seed, uint64(w))); ctx.Err() == nil; kills.Add(1) {
+					m := &mortal{next: node.HTTPClient().Transport, saves: 2 + random.IntN(9), afterSave: random.IntN(2) == 0, blamed: &blamed}
+					m.life, m.kill = context.WithCancel(ctx)
+					store, err := client.Open(ctx, client.Config{URLs: []string{"http://node"}, Database: rookerytest.Database, HTTPClient: &http.Client{Transport: m}})
+					if err == nil {
+						err = errors.Join(queue.Queue{Store: store, Session: session}.Work(m.life), store.Close(ctx))
+					}
+					if m.life.Err() == nil {
+						t.Errorf("a worker has ended: %v", err)
+						return
+					}
+				}
+			})
+		}
+		for p := range producers {
+			running.Go(func() {
+				for i := range each {
+					payment := &queue.Payment{ID: fmt.Sprintf("payments/%d-%04d", p, i), Account: accounts[i%len(accounts)], Amount: i}
+					if err := q.Send(ctx, payment, time.Time{}); err != nil {
+						t.Error(err)
+					}
+				}
+			})
+		}
+		<-time.After(20 * time.Second)
+		killed := kills.Load()
+		stop()
+		running.Wait()
+
+		t.Logf("%d workers were killed", killed)
+		if killed < producers*int64(each)/20 {
+			t.Error("too few workers were killed")
+		}
+		for a, id := range accounts {
+			account, sum := accountOf(t, q, id), 0
+			for p := range producers {
+				var want []string
+				for i := a; i < each; i += len(accounts) {
+					want, sum = append(want, fmt.Sprintf("payments/%d-%04d", p, i)), sum+i
+				}
+				got := slices.DeleteFunc(slices.Clone(account.Payments), func(id string) bool { return !strings.HasPrefix(id, fmt.Sprintf("payments/%d-", p)) })
+				if !slices.Equal(got, want) {
+					t.Errorf("%s has of producer %d\n%v, want\n%v", id, p, got, want)
+				}
+			}
+			if account.Balance != sum {
+				t.Errorf("%s has %d, want %d", id, account.Balance, sum)
+			}
+		}
+	})
+}
+
+// A worker freezes with a payment in hand, loses it to another one, and continues.
+func TestQueue_RefusesTheLateWorker(t *testing.T) {
+	inBothModes(t, func(t *testing.T, session client.SessionOptions) {
+		t.Helper()
+		q := queue.Queue{Store: rookerytest.New(t), Session: session}
+		id := openAccounts(t, q, 1)[0]
+		must(t, q.Send(t.Context(), &queue.Payment{Account: id, Amount: 5}, time.Time{}))
+		var late *client.Batch[queue.Payment]
+		err := client.Consume(t.Context(), q.Store, queue.Name, client.WorkerOptions{}, func(_ context.Context, b *client.Batch[queue.Payment]) error {
+			late = b
+			return errKilled
+		})
+		if !errors.Is(err, errKilled) {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		workFor(t, q, 5*time.Second)
+		before := accountOf(t, q, id).Balance
+		must(t, q.Book(t.Context(), late, late.Items[0]))
+		if after := accountOf(t, q, id).Balance; before != 5 || after != 5 {
+			t.Errorf("the balance was %d and is %d, want 5", before, after)
+		}
+	})
+}
+
+func TestQueue_DelaysAPayment(t *testing.T) {
+	inBothModes(t, func(t *testing.T, session client.SessionOptions) {
+		t.Helper()
+		q := queue.Queue{Store: rookerytest.New(t), Session: session}
+		id := openAccounts(t, q, 1)[0]
+		must(t, q.Send(t.Context(), &queue.Payment{Account: id, Amount: 10}, time.Now().Add(10*time.Second)))
+		must(t, q.Send(t.Context(), &queue.Payment{Account: id, Amount: 1}, time.Time{}))
+		for _, step := range []struct {
+			work time.Duration
+			want int
+		}{{9 * time.Second, 1}, {2 * time.Second, 11}} {
+			workFor(t, q, step.work)
+			if got := accountOf(t, q, id).Balance; got != step.want {
+				t.Errorf("the balance is %d, want %d", got, step.want)
+			}
+		}
+	})
+}
+
+// refusesOnce is a network on which the first save fails.
+type refusesOnce struct {
+	next    http.RoundTripper
+	refused atomic.Bool
+}
+
+func (r *refusesOnce) RoundTrip(req *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(req.URL.Path, "/bulk_docs") && !r.refused.Swap(true) {
+		return nil, errors.New("refused")
+	}
+	return r.next.RoundTrip(req)
+}
+
+func TestQueue_KeepsTheOrderAcrossARetry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := rookerytest.Node(t)
+		q := queue.Queue{Store: rookerytest.Open(t, node, client.Config{})}
+		id, want := openAccounts(t, q, 1)[0], []string{"payments/1", "payments/2", "payments/3"}
+		for _, payment := range want {
+			must(t, q.Send(t.Context(), &queue.Payment{ID: payment, Account: id}, time.Time{}))
+		}
+		network := &http.Client{Transport: &refusesOnce{next: node.HTTPClient().Transport}}
+		workFor(t, queue.Queue{Store: rookerytest.Open(t, node, client.Config{URLs: []string{"http://node"}, HTTPClient: network})}, 5*time.Second)
+		if got := accountOf(t, q, id).Payments; !slices.Equal(got, want) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	})
+}
+
+func workFor(t *testing.T, q queue.Queue, d time.Duration) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), d)
+	defer cancel()
+	if err := q.Work(ctx); !errors.Is(err, context.DeadlineExceeded) {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,214 @@
+package failover_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/examples/queue"
+	"github.com/rookerydb/rookery/internal/server/node"
+)
+
+// wires connects a client to the nodes by real HTTP in memory, so that responses stream.
+type wires struct {
+	*nodes
+	pipes map[string]*node.Pipe
+
+	connsMu sync.Mutex // guards conns
+	conns   map[string][]net.Conn
+}
+
+// wire is a connection that carries nothing while its node is silent.
+type wire struct {
+	net.Conn
+	lost   func() bool
+	closed chan struct{}
+	close  func()
+}
+
+func (w *wire) Read(p []byte) (int, error) {
+	n, err := w.Conn.Read(p)
+	if w.lost() {
+		<-w.closed
+		return 0, net.ErrClosed
+	}
+	return n, err
+}
+
+func (w *wire) Write(p []byte) (int, error) {
+	if w.lost() {
+		return len(p), nil
+	}
+	return w.Conn.Write(p)
+}
+
+func (w *wire) Close() error {
+	w.close()
+	return w.Conn.Close()
+}
+
+func (c *nodes) connect() (*wires, *client.Store) {
+	w := &wires{nodes: c, pipes: map[string]*node.Pipe{}, conns: map[string][]net.Conn{}}
+	for _, host := range hosts {
+		pipe, web := node.NewPipe(), &http.Server{Handler: c.handlers[host]}
+		w.pipes[host] = pipe
+		go func() { _ = web.Serve(pipe) }()
+		c.t.Cleanup(func() { w.hangUp(host); web.Close() })
+	}
+	store, err := client.Open(c.t.Context(), client.Config{URLs: []string{"http://c"}, Database: "shop", HTTPClient: &http.Client{Transport: &http.Transport{DialContext: w.dial}}})
+	must(c.t, err)
+	c.t.Cleanup(func() { _ = store.Close(c.t.Context()) })
+	return w, store
+}
+
+func (w *wires) has(host string, f fault) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.faults[host] == f
+}
+
+func (w *wires) dial(ctx context.Context, _, address string) (net.Conn, error) {
+	host := strings.TrimSuffix(address, ":80")
+	if w.has(host, down) {
+		return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+	}
+	conn, err := w.pipes[host].Dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	closed := make(chan struct{})
+	conn = &wire{Conn: conn, lost: func() bool { return w.has(host, silent) }, closed: closed, close: sync.OnceFunc(func() { close(closed) })}
+	w.connsMu.Lock()
+	defer w.connsMu.Unlock()
+	w.conns[host] = append(w.conns[host], conn)
+	return conn, nil
+}
+
+func (w *wires) hangUp(host string) {
+	w.connsMu.Lock()
+	defer w.connsMu.Unlock()
+	for _, conn := range w.conns[host] {
+		conn.Close()
+	}
+}
+
+// lose takes a node from the others, and treats the client as f says.
+func (w *wires) lose(host string, f fault) {
+	w.links.Cut(host)
+	if w.set(host, f); f == down {
+		w.hangUp(host)
+	}
+}
+
+// With -v, it tells how long the worker has had no batch.
+func TestWorker_FollowsALostOwner(t *testing.T) {
+	for _, test := range []struct {
+		what, owner string // a leads
+		fault       fault
+		within      time.Duration
+	}{
+		{"killed", "c", down, time.Second},
+		{"killed", "a", down, time.Second},
+		{"vanished", "c", silent, 2500 * time.Millisecond},
+		{"cut off from the other nodes", "c", healthy, 1500 * time.Millisecond},
+	} {
+		if testing.Short() && (test.owner != "c" || test.fault != down) {
+			continue
+		}
+		synctest.Test(t, func(t *testing.T) {
+			w, store := newCluster(t).connect()
+			name, err := store.Subscriptions().Create(t.Context(), client.Subscription{Query: "from Accounts", MentorNode: strings.ToUpper(test.owner)})
+			must(t, err)
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			defer cancel()
+			var lost time.Time
+			var got []string
+			options := client.WorkerOptions{OnAcknowledge: func(int) {
+				if lost.IsZero() {
+					lost = time.Now()
+					w.lose(test.owner, test.fault)
+					w.ask("b", "PUT", shop+"/docs?id=accounts/2", `{"@metadata":{"@collection":"Accounts"}}`)
+				}
+			}}
+			err = client.Consume(ctx, store, name, options, func(_ context.Context, b *client.Batch[account]) error {
+				for _, item := range b.Items {
+					got = append(got, fmt.Sprint(item.ID, " ", strings.EqualFold(b.Node, test.owner)))
+				}
+				if took := time.Since(lost); !lost.IsZero() {
+					t.Logf("%s %s: the next batch came after %v", test.owner, test.what, took)
+					if took > test.within {
+						t.Errorf("want %v at most", test.within)
+					}
+				}
+				return nil
+			})
+			if want := "[accounts/1 true accounts/2 false]"; fmt.Sprint(got) != want || !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("%s: got %v and %v, want %s", test.what, got, err, want)
+			}
+		})
+	}
+}
+
+// What docs/guides/queues.md says of a failover: the owner is cut off while a worker books a payment, and the next owner delivers that again.
+func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs four clusters")
+	}
+	for _, test := range []struct {
+		session client.SessionOptions
+		delayed bool // its refresh is an ordinary write
+		want    int  // nodes on which a transaction has booked the payment
+	}{
+		{client.SessionOptions{}, false, 2},
+		{client.SessionOptions{Replicas: client.Majority, ReplicasTimeout: time.Second}, false, 2},
+		{client.SessionOptions{ClusterWide: true}, false, 1},
+		{client.SessionOptions{ClusterWide: true}, true, 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, store := newCluster(t).connect()
+			q := queue.Queue{Store: store, Session: test.session}
+			must(t, q.Create(t.Context()))
+			w.ask("a", "POST", shop+"/subscriptions/update", `{"Name":"payments","MentorNode":"C"}`)
+			s := store.SessionWith(test.session)
+			must(t, errors.Join(s.Store(t.Context(), &queue.Account{}, "accounts/ann"), s.SaveChanges(t.Context())))
+			must(t, q.Send(t.Context(), &queue.Payment{ID: "payments/1", Account: "accounts/ann", Amount: 5}, map[bool]time.Time{true: time.Now().Add(time.Second)}[test.delayed]))
+			w.settle()
+
+			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			defer cancel()
+			var deliveries []string
+			err := client.Consume(ctx, store, queue.Name, client.WorkerOptions{}, func(_ context.Context, b *client.Batch[queue.Payment]) error {
+				if deliveries = append(deliveries, b.Node); b.Node == "C" {
+					w.lose("c", healthy)
+				}
+				if err := q.Book(ctx, b, b.Items[0]); err != nil {
+					t.Logf("booking of a batch from %s: %v", b.Node, err)
+				}
+				return nil
+			})
+			if !errors.Is(err, context.DeadlineExceeded) || deliveries[0] != "C" {
+				t.Fatalf("got batches from %v, and %v", deliveries, err)
+			}
+			booked := 0
+			for _, host := range []string{"b", "c"} { // one of each side
+				booked += strings.Count(w.ask(host, "GET", shop+"/docs?id=accounts/ann", ""), "payments/1")
+			}
+			if booked != test.want {
+				t.Errorf("%+v: booked %d times, want %d", test.session, booked, test.want)
+			}
+			if test.session.ClusterWide {
+				w.wantEverywhere("/docs?id=accounts/ann", `"Balance":5,`)
+				w.wantEverywhere("/docs?startsWith=payments/", `"Results":[]`)
+			}
+		})
+	}
+}
