@@ -197,6 +197,7 @@ func TestConsume_KeepsItemsValid(t *testing.T) {
 	})
 }
 
+//nolint:bodyclose // the worker closes what the scripted nodes answer
 func TestConsume_EndsWithTypedErrors(t *testing.T) {
 	f := func(want string, stream func(*http.Request) (*http.Response, error)) {
 		t.Helper()

@@ -125,7 +125,7 @@ func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 			running.Go(func() {
 				for random := rand.New(rand.NewPCG(seed, uint64(w))); ctx.Err() == nil; kills.Add(1) {
 					m := &mortal{next: node.HTTPClient().Transport, saves: 2 + random.IntN(9), afterSave: random.IntN(2) == 0, blamed: &blamed}
-					m.life, m.kill = context.WithCancel(ctx)
+					m.life, m.kill = context.WithCancel(ctx) //nolint:fatcontext // each worker gets a life of its own
 					store, err := client.Open(ctx, client.Config{URLs: []string{"http://node"}, Database: rookerytest.Database, HTTPClient: &http.Client{Transport: m}})
 					if err == nil {
 						err = errors.Join(queue.Queue{Store: store, Session: session}.Work(m.life), store.Close(ctx))

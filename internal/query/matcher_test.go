@@ -429,7 +429,7 @@ var refusals = [][2]string{
 	{"from Users where‸", "expected a condition"},
 	{"from Users where ‸select Name", "expected a condition"},
 	{"from Users where Age >‸", "expected a value"},
-	{"from Users where Age ‸betwen 1 and 2", "between"},
+	{"from Users where Age ‸betwen 1 and 2", "between"}, //nolint:misspell // the mistake under test
 	{"from Users where Age > 1 ‸selct Name", "select"},
 	{"from Users where Name = ‸'open", "not closed"},
 	{"from Users as u where u.Tags.some‸(t => t", "not closed"},

@@ -107,7 +107,7 @@ type lines struct {
 
 func (s *shop) stream(query string) *lines {
 	s.t.Helper()
-	response := s.send("POST", "stream?name=s"+query, "") //nolint:bodyclose // when the test ends
+	response := s.send("POST", "stream?name=s"+query, "")
 	s.t.Cleanup(func() { response.Body.Close() })
 	if response.StatusCode != http.StatusOK || response.Header.Get("Content-Type") != "application/x-ndjson" {
 		s.t.Fatalf("stream: %s %v", response.Status, response.Header)

@@ -78,7 +78,7 @@ func TestConnect_FollowsTheStrategies(t *testing.T) {
 		f(subscription.TakeOver, "accepted instead", "accepted instead", "in use", "in use")
 		f(subscription.Concurrent, "in use", "in use", "in use", "accepted")
 		_, err := n.hub.Connect(t.Context(), "orders", workerOptions{Strategy: "Force"})
-		wantError[*subscription.InvalidError](t, err, "unknown strategy")
+		_ = wantError[*subscription.InvalidError](t, err, "unknown strategy")
 	})
 }
 
@@ -117,7 +117,7 @@ func TestConnect_TakeOverWaitsForTheBatch(t *testing.T) {
 		wantArrivals(t, "in use", k.arrive(t.Context(), subscription.TakeOver))
 		old.ack()
 		wantArrivals(t, "accepted", next)
-		wantError[*subscription.InUseError](t, old.Err(), "taken it over")
+		_ = wantError[*subscription.InUseError](t, old.Err(), "taken it over")
 		next.worker.Close()
 
 		k.connect(workerOptions{}).want("b") // and hangs
@@ -135,7 +135,7 @@ func TestConnect_RefusesWorkersBeyondTheLimit(t *testing.T) {
 		w := one.concurrent(0)
 		other.concurrent(0)
 		_, err := n.hub.Connect(t.Context(), "other", workerOptions{Strategy: subscription.Concurrent})
-		wantError[*subscription.ClosedError](t, err, "MaxNumberOfConcurrentConnections")
+		_ = wantError[*subscription.ClosedError](t, err, "MaxNumberOfConcurrentConnections")
 		w.Close()
 		w.Close()
 		other.concurrent(0)
@@ -147,7 +147,7 @@ func TestConnect_WaitsForTheClaim(t *testing.T) {
 		n := plainNode(t)
 		k := n.create("orders", "from Orders", options{})
 		_, err := n.hub.Connect(t.Context(), "orders", workerOptions{})
-		wantError[*subscription.ElsewhereError](t, err, "not been able to start")
+		_ = wantError[*subscription.ElsewhereError](t, err, "not been able to start")
 		a := k.arrive(t.Context(), subscription.OpenIfFree)
 		wantArrivals(t, "waits", a)
 		k.start()
@@ -184,8 +184,8 @@ func TestRun_TellsWorkersWhyItHasEnded(t *testing.T) {
 		err := f("deleted", func(def state.Subscription) {
 			n.apply(state.DeleteSubscription{Name: "db1", DatabaseID: databaseID, ID: def.ID})
 		})
-		wantError[*subscription.MissingError](t, err, "deleted")
-		wantError[*subscription.MissingError](t, refusal("deleted"), "deleted")
+		_ = wantError[*subscription.MissingError](t, err, "deleted")
+		_ = wantError[*subscription.MissingError](t, refusal("deleted"), "deleted")
 
 		wantClosed(f("off", func(def state.Subscription) {
 			n.apply(state.ChangeTask{Name: "db1", DatabaseID: databaseID, Task: def.Task(), Paused: new(true)})
@@ -200,11 +200,11 @@ func TestRun_TellsWorkersWhyItHasEnded(t *testing.T) {
 		err = f("moved", func(def state.Subscription) {
 			n.apply(state.ChangeTask{Name: "db1", DatabaseID: databaseID, Task: def.Task(), Assign: &state.Assignment{Mentor: "B"}})
 		})
-		wantError[*subscription.ElsewhereError](t, err, "node B")
-		wantError[*subscription.ElsewhereError](t, n.hub.Ack(t.Context(), "moved", "7-1", nil), "node B")
+		_ = wantError[*subscription.ElsewhereError](t, err, "node B")
+		_ = wantError[*subscription.ElsewhereError](t, n.hub.Ack(t.Context(), "moved", "7-1", nil), "node B")
 
 		_, err = n.create("broken", "from Orders order by Name", options{}).start().hub.Poll(t.Context(), "broken", workerOptions{})
-		wantError[*subscription.InvalidError](t, err, "order by")
+		_ = wantError[*subscription.InvalidError](t, err, "order by")
 
 		wantClosed(f("closing", func(state.Subscription) { n.hub.Close() }), "closing", true)
 		wantClosed(refusal("closing"), "closing", true)
@@ -237,7 +237,7 @@ func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 		if s := n.hub.Status("orders"); s.Trouble != "target is down" || len(s.Errors) != 1 || n.hub.Drop("orders", "") != 0 {
 			t.Errorf("got %+v", s)
 		}
-		wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", w.want("a b").batch.ID, nil), "not in flight")
+		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", w.want("a b").batch.ID, nil), "not in flight")
 		w.ack("b")
 		k.wantRecords("b Dead 1")
 

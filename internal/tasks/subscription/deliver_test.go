@@ -39,7 +39,7 @@ func TestWorker_GetsEachDocumentUntilItIsAcknowledged(t *testing.T) {
 		w.want("e")
 
 		k.failOver()
-		wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "restarting")
+		_ = wantError[*subscription.ClosedError](t, w.Ack(t.Context(), w.batch.ID, nil), "restarting")
 		k.connect(workerOptions{}).want("e").ack().want("")
 		if s := n.hub.Status("ORDERS"); !s.Running || s.Delivered != 7 || len(s.Workers) != 1 || s.Workers[0].Delivered != 1 {
 			t.Errorf("got %+v", s)
@@ -88,7 +88,7 @@ func TestWorker_GetsNothingFromAnOwnerThatWasReplaced(t *testing.T) {
 		k := n.orders(options{})
 		k.locked(func() { k.fenced = errors.New("fenced") })
 		_, err := k.connect(workerOptions{}).Next(t.Context())
-		wantError[*subscription.ClosedError](t, err, "fenced")
+		_ = wantError[*subscription.ClosedError](t, err, "fenced")
 	})
 }
 
@@ -161,13 +161,13 @@ func TestPoll_KeepsABatchInFlightWithoutAConnection(t *testing.T) {
 		}
 		a, b := poll("a"), poll("b")
 		poll("")
-		wantError[*subscription.InvalidError](t, n.hub.Ack(t.Context(), "orders", b, []failure{{ID: "a"}}), "not in batch")
+		_ = wantError[*subscription.InvalidError](t, n.hub.Ack(t.Context(), "orders", b, []failure{{ID: "a"}}), "not in batch")
 		if err := errors.Join(n.hub.Extend("orders", b, time.Minute), n.hub.Extend("orders", a, 0)); err != nil {
 			t.Fatal(err)
 		}
 		pass(subscription.PollVisibilityDefault)
-		wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", a, nil), a)
-		wantError[*subscription.BatchExpiredError](t, n.hub.Extend("orders", a, 0), a)
+		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Ack(t.Context(), "orders", a, nil), a)
+		_ = wantError[*subscription.BatchExpiredError](t, n.hub.Extend("orders", a, 0), a)
 		if err := errors.Join(n.hub.Ack(t.Context(), "orders", b, nil), n.hub.Ack(t.Context(), "orders", poll("a"), nil)); err != nil {
 			t.Fatal(err)
 		}

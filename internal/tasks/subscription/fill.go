@@ -38,7 +38,7 @@ func (d *dispatcher) fill(ctx context.Context, ask request) (f *flight, gotOn bo
 		in, err = v.choose(ctx, ask)
 		return err
 	})
-	if err != nil || len(v.items.list) == 0 {
+	if err != nil || len(v.list) == 0 {
 		budget.recycle(v.buffer)
 		return nil, v.gotOn, err
 	}
@@ -76,12 +76,12 @@ func (v *visit) choose(ctx context.Context, ask request) (in query.BatchIncludes
 	if err := v.takeWaiting(); err != nil {
 		return in, err
 	}
-	if err := v.read(v.pick.isFull); err != nil || len(v.items.list) == 0 {
+	if err := v.read(v.pick.isFull); err != nil || len(v.list) == 0 {
 		return in, err
 	}
 	if in, err = v.matches.Includes(); fault.Of(err) == fault.TooLarge {
 		v.queue.settle(v.pick.entries, result{outcome: rejected, reason: err.Error()}, v.visitedAt)
-		v.items.list, err = nil, nil
+		v.list, err = nil, nil
 	}
 	return in, err
 }

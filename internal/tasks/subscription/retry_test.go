@@ -240,7 +240,7 @@ func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
 			t.Fatal(err)
 		}
 		other.wantAfter(10*time.Second, "a").ack()
-		wantError[*subscription.BatchExpiredError](t, slow.Ack(t.Context(), slow.batch.ID, nil), "not in flight")
+		_ = wantError[*subscription.BatchExpiredError](t, slow.Ack(t.Context(), slow.batch.ID, nil), "not in flight")
 		n.hub.Drop("orders", "")
 
 		// A worker that hangs makes way for its standby. A batch that is too large for anybody is split.
@@ -249,7 +249,7 @@ func TestVisibilityTimeout_GivesTheBatchToAnother(t *testing.T) {
 		standby := k.arrive(t.Context(), subscription.WaitForFree)
 		pass(10 * time.Second)
 		wantArrivals(t, "accepted", standby)
-		wantError[*subscription.ClosedError](t, hung.Err(), "visibility timeout")
+		_ = wantError[*subscription.ClosedError](t, hung.Err(), "visibility timeout")
 		standby.worker.want("c d").wantAfter(10*time.Second, "c").ack().want("d")
 	})
 }
