@@ -407,6 +407,8 @@
     align-items: center;
     gap: 18px;
     padding: 0 12px;
+    overflow: auto hidden; /* in a narrow window it scrolls, and not the page */
+    scrollbar-width: none;
     border-top: 1px solid var(--line);
     background: var(--surface);
     color: var(--soft);

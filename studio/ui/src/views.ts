@@ -30,6 +30,7 @@ import ScrollText from "@lucide/svelte/icons/scroll-text";
 import Timer from "@lucide/svelte/icons/timer";
 import Copy from "@lucide/svelte/icons/copy";
 import Workflow from "@lucide/svelte/icons/workflow";
+import Rss from "@lucide/svelte/icons/rss";
 import KeyRound from "@lucide/svelte/icons/key-round";
 
 import { may, type Permission } from "./lib/session.svelte";
@@ -221,6 +222,32 @@ export const views: View[] = [
     icon: Download,
     words: "dump csv json lines file download",
     load: () => import("./views/transfer/Export.svelte"),
+  },
+  {
+    path: "subscriptions",
+    title: "Subscriptions",
+    of: "database",
+    needs: "read",
+    group: "Data",
+    icon: Rss,
+    words: "workers queues webhooks dead letters retries lag feed consumers",
+    load: () => import("./views/subscriptions/Subscriptions.svelte"),
+  },
+  {
+    path: "subscription",
+    title: "Subscription",
+    of: "database",
+    needs: "read",
+    under: "subscriptions",
+    load: () => import("./views/subscriptions/Subscription.svelte"),
+  },
+  {
+    path: "subscription-editor",
+    title: "Subscription editor",
+    of: "database",
+    needs: "write",
+    under: "subscriptions",
+    load: () => besideEditor(import("./views/subscriptions/Edit.svelte")),
   },
   {
     path: "tasks",

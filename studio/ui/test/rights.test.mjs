@@ -8,6 +8,7 @@ const READER = [
   ...[
     "Map-reduce",
     "Export",
+    "Subscriptions",
     "Tasks",
     "Operations",
     "Statistics",
@@ -50,6 +51,17 @@ const CONTROLS = [
   ["db/Northwind/keeping", "Expiration and refresh", { Save: 2 }],
   ["db/Northwind/overview", "Pending writes", {}],
   ["db/Northwind/tasks", "Expiration", { "Pause Expiration": 2, "Restart Expiration": 2, "Choose owner of Expiration": 2 }],
+  ["db/Northwind/subscriptions", "needs attention", { "New subscription": 1, "Disable Notes": 1, "Delete Notes": 1 }],
+  [
+    "db/Northwind/subscription?name=Notes",
+    "1 try",
+    { Edit: 1, Disable: 1, Delete: 1, "Retry all": 1, "Discard all": 1, "Select all on this page": 1, "Copy code": 1 },
+  ],
+  [
+    "db/Northwind/subscription-editor?name=Notes",
+    /Ordering key|don't have access/,
+    { Save: 1, Test: 1, "Send the documents to a URL instead of workers": 2 },
+  ],
   ["db/Northwind/replicas", /has one replica|don't have access/, { "Add replica": 3 }],
   ["observer", /The observer runs|don't have access/, { "Suspend observer": 4 }],
   ["databases", "Online", { "New database": 3, Compact: 3, Disable: 3, Delete: 3 }],
@@ -67,6 +79,10 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
   const Appends = [{ Timestamp: "2026-01-01T00:00:00Z", Values: [1] }];
   await studio.call("POST", "/databases/Northwind/timeseries?docId=notes/1", { Name: "Pulse", Appends });
   await studio.call("POST", "/databases/Northwind/admin/expiration/config", { Disabled: false });
+  await studio.call("PUT", "/databases/Northwind/subscriptions", { Name: "Notes", Query: "from Shippers", Retries: 1 });
+  const { Batch, Items } = await studio.call("POST", "/databases/Northwind/subscriptions/next?name=Notes&maxDocs=1&wait=30");
+  const Failed = [{ Id: Items[0].Item["@metadata"]["@id"], Error: "no" }];
+  await studio.call("POST", `/databases/Northwind/subscriptions/ack?${new URLSearchParams({ name: "Notes", batch: Batch })}`, { Failed });
 
   for (const [rank, [name, rights, menu]] of CALLERS.entries()) {
     await t.test(name, async () => {

@@ -1,4 +1,4 @@
-<!-- Go to anything: views, databases, collections, indexes, and documents by the begin of their id. -->
+<!-- Go to anything: views, databases, collections, indexes, subscriptions, and documents by the begin of their id. -->
 <script lang="ts">
   import { get, isAborted, of } from "../lib/api";
   import { modal } from "../lib/modal";
@@ -21,6 +21,7 @@
   let typed = $state("");
   let chosen = $state(0);
   let documents = $state<Found[]>([]);
+  let subscriptions = $state.raw<string[]>([]); // their names
 
   const all = $derived<Found[]>([
     ...views
@@ -29,6 +30,7 @@
     ...(server.databases ?? []).map((d) => ({ kind: "Database", text: d.Name, to: link("documents", {}, d.Name) })),
     ...Object.keys(current.collections).map((name) => ({ kind: "Collection", text: name, to: link("documents", { collection: name }) })),
     ...(current.stats?.Indexes ?? []).map((i) => ({ kind: "Index", text: i.Name, to: link("index", { name: i.Name }) })),
+    ...subscriptions.map((name) => ({ kind: "Subscription", text: name, to: link("subscription", { name }) })),
   ]);
 
   const things = $derived(databases ? all.filter((thing) => thing.kind === "Database") : all);
@@ -50,6 +52,16 @@
         .map((x) => x.thing),
       ...documents,
     ];
+  });
+
+  $effect(() => {
+    if (!place.database || databases || !may("read")) return;
+    const stop = new AbortController();
+    get<{ Results: { SubscriptionName: string }[] }>(of(place.database, "subscriptions"), { signal: stop.signal }).then(
+      ({ Results }) => (subscriptions = Results.map((s) => s.SubscriptionName)),
+      () => {}, // the rest of the search still works
+    );
+    return () => stop.abort();
   });
 
   $effect(() => {
@@ -111,7 +123,7 @@
     placeholder={databases
       ? "Search databases"
       : place.database
-        ? "Search views, databases, collections, indexes, document IDs"
+        ? "Search views, databases, collections, indexes, subscriptions, IDs"
         : "Search views and databases"}
     bind:value={typed}
     onkeydown={press}

@@ -168,3 +168,17 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
     ...(at === "from" ? [] : [clause("null"), clause("true"), clause("false")]),
   ]);
 }
+
+// What a subscription can't have: it reads a collection in the order of its changes, without an index.
+const NOT_IN_SUBSCRIPTIONS = new Set([
+  ...["order by", "group by", "filter", "limit", "update", "index", "from index"],
+  ...["desc", "asc", "as long", "as double", "as alphaNumeric", "distinct"],
+]);
+const FUNCTIONS_OF_SUBSCRIPTIONS = new Set(["startsWith", "endsWith", "exists", "regex", "exact", "id", "counters", "timeseries"]);
+
+export async function completeSubscription(context: CompletionContext): Promise<CompletionResult | null> {
+  const result = await completeQuery(context);
+  const fits = (c: Completion) =>
+    c.type === "function" ? FUNCTIONS_OF_SUBSCRIPTIONS.has(c.label) : c.type !== "keyword" || !NOT_IN_SUBSCRIPTIONS.has(c.label);
+  return result && { ...result, options: result.options.filter(fits) };
+}

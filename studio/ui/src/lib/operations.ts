@@ -39,6 +39,7 @@ export const kinds: Record<string, [one: string, more: string]> = {
   RevisionDocuments: ["revision", "revisions"],
   Conflicts: ["conflict", "conflicts"],
   Indexes: ["index", "indexes"],
+  Subscriptions: ["subscription", "subscriptions"],
   Identities: ["identity", "identities"],
   CompareExchange: ["compare-exchange value", "compare-exchange values"],
   DatabaseRecord: ["configuration", "configuration, analyzers, sorters"],

@@ -10,14 +10,14 @@ export class Polled<T> {
   seenAt = $state(0); // when value came, in milliseconds since 1970
 
   #path: string;
-  #pause: number;
+  #pause: number | ((last: T | null) => number);
   #query: () => Query;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #looking: AbortController | undefined;
   #over = false;
 
-  // It asks again at once when query returns something else.
-  constructor(path: string, query: () => Query = () => ({}), pause = PAUSE_MS) {
+  // It asks again at once when query returns something else. The pause may depend on the last answer.
+  constructor(path: string, query: () => Query = () => ({}), pause: number | ((last: T | null) => number) = PAUSE_MS) {
     [this.#path, this.#query, this.#pause] = [path, query, pause];
     $effect(() => {
       this.#over = false;
@@ -49,6 +49,7 @@ export class Polled<T> {
   };
 
   #later() {
-    this.#timer = setTimeout(() => (document.hidden ? this.#later() : this.refresh()), this.#pause);
+    const pause = typeof this.#pause === "number" ? this.#pause : this.#pause(this.value);
+    this.#timer = setTimeout(() => (document.hidden ? this.#later() : this.refresh()), pause);
   }
 }

@@ -162,7 +162,7 @@
         title="{c.task.Name} of {c.task.Database}: {c.task.State}"
         style:translate={at(c)}
       >
-        {c.task.Name[0]}
+        {[...c.task.Name][0]}
       </span>
     {/each}
     <span class="placed crown" class:vacant={!leader} data-leader={status.Leader ?? ""} style:translate={at(crown)}>

@@ -4,7 +4,7 @@
   import { clock } from "../../lib/format";
   import type { Polled } from "../../lib/polled.svelte";
 
-  let { of }: { of: Polled<unknown> } = $props();
+  let { of }: { of: Pick<Polled<unknown>, "seenAt" | "failure"> } = $props();
 
   const STALE_MS = 4000;
 

@@ -1,17 +1,20 @@
 <!-- The tasks of a database, or of all: how far they are, who owns them, and why. -->
 <script lang="ts">
   import Form from "../../components/Form.svelte";
+  import Pager, { startWithin } from "../../components/Pager.svelte";
   import Problem from "../../components/Problem.svelte";
   import Verdict from "../../components/Verdict.svelte";
   import { get, of, post, type Query } from "../../lib/api";
   import { ago, count, many, time } from "../../lib/format";
   import { done, problem } from "../../lib/notices.svelte";
   import { Polled } from "../../lib/polled.svelte";
-  import { link, place } from "../../lib/router.svelte";
+  import { link, place, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import Letter from "./Letter.svelte";
   import Live from "./Live.svelte";
-  import { judgeTasks, keyOf, needsAttention, TONES, type Task, type TaskList } from "./tasks";
+  import { isSubscription, judgeTasks, keyOf, nameOf, needsAttention, TONES, type Task, type TaskList } from "./tasks";
+
+  const PAGE = 50;
 
   const database = place.database;
   const list = new Polled<TaskList>(database ? of(database, "tasks/status") : "admin/cluster/tasks", undefined, 1000);
@@ -20,9 +23,10 @@
   let assigning = $state<{ task: Task; tags: string[]; node: string; pin: boolean } | null>(null);
 
   const tasks = $derived(list.value?.Tasks.toSorted((a, b) => +needsAttention(b) - +needsAttention(a)) ?? []);
+  const start = $derived(startWithin(Number(place.query.start), PAGE, tasks.length));
 
   async function change(task: Task, what: string, result: string, query: Query = {}) {
-    await post(of(task.Database, `admin/tasks/${what}`), { query: { name: task.Name, ...query } });
+    await post(of(task.Database, `admin/tasks/${what}`), { query: { name: nameOf(task), ...query } });
     done(`${task.Name} ${result}.`);
     restarting = assigning = null;
     await list.refresh();
@@ -55,6 +59,7 @@
   <div class="view">
     <div class="bar">
       <span class="soft">{many(tasks.length, "task")} {database ? `of ${database}` : "in all databases"}</span>
+      {#if database}<a href={link("subscriptions")}>View subscriptions</a>{/if}
       <span class="push soft">Seen from node {list.value.NodeTag}</span>
       <Live of={list} />
     </div>
@@ -63,7 +68,8 @@
         <h2>No tasks yet</h2>
         <p class="soft">
           A task is work that one node does for all replicas of a database. To get one, turn on
-          {#if database}<a href={link("keeping")}>expiration or refresh</a>{:else}expiration or refresh in a database{/if}.
+          {#if database}<a href={link("keeping")}>expiration or refresh</a>, or create a
+            <a href={link("subscriptions")}>subscription</a>{:else}expiration or refresh in a database, or create a subscription{/if}.
         </p>
       {:else}
         <Verdict {...judgeTasks(list.value)} />
@@ -75,11 +81,14 @@
               </tr>
             </thead>
             <tbody>
-              {#each tasks as t (keyOf(t))}
+              {#each tasks.slice(start, start + PAGE) as t (keyOf(t))}
                 {@const called = database ? t.Name : `${t.Name} of ${t.Database}`}
                 <tr>
                   <td>
-                    <b>{t.Name}</b>{#if !database}<div class="soft small">{t.Database}</div>{/if}
+                    {#if isSubscription(t)}
+                      <a href={link("subscription", { name: t.Name }, t.Database)}><b>{t.Name}</b></a> <span class="tag">Subscription</span>
+                    {:else}<b>{t.Name}</b>{/if}
+                    {#if !database}<div class="soft small">{t.Database}</div>{/if}
                   </td>
                   <td><span class="tag {TONES[t.State]}">{t.State}</span></td>
                   <td>
@@ -90,7 +99,7 @@
                     {#if t.State === "Moving" && t.Holder}<div class="soft small">Taking over from {t.Holder}</div>{/if}
                   </td>
                   <td class="figure">
-                    {positionOf(t)}
+                    <div class="position" title={t.Position}>{positionOf(t)}</div>
                     <div class="soft small">{count(t.Processed)} processed{t.LastProgress ? `, last ${ago(t.LastProgress)}` : ""}</div>
                   </td>
                   <td class="figure">
@@ -123,6 +132,7 @@
               {/each}
             </tbody>
           </table>
+          <Pager label="tasks" {start} size={PAGE} total={tasks.length} move={(to) => setQuery({ start: to || null })} />
         </section>
       {/if}
     </div>
@@ -137,6 +147,7 @@
         <span>Position</span>
         <input class="input" bind:value={restarting.from} placeholder="beginning" autocomplete="off" />
       </label>
+      {#if isSubscription(restarting.task)}<p class="soft">Enter <code>now</code>, a time in ISO 8601, or a change vector.</p>{/if}
       {#if restarting.task.Position}<p class="soft">It is now at <code>{restarting.task.Position}</code>.</p>{/if}
     {/if}
   </Form>
@@ -160,6 +171,14 @@
   .figure {
     font-variant-numeric: tabular-nums;
     white-space: nowrap;
+  }
+  .position {
+    max-width: 170px; /* a change vector grows with the cluster */
+    overflow: hidden;
+    text-overflow: ellipsis;
+  }
+  p code {
+    overflow-wrap: anywhere;
   }
   .button {
     padding-inline: 6px;

@@ -11,6 +11,7 @@ export interface TaskList {
 
 export interface Task {
   Database: string;
+  Kind: string;
   Name: string;
   State: "Active" | "Failing" | "Starting" | "Moving" | "Paused" | "Stopped";
   Owner: string | null;
@@ -36,7 +37,12 @@ export const TONES: Record<Task["State"], Tone> = {
   Paused: "",
 };
 
-export const keyOf = (t: Task) => `${t.Database}/${t.Name}`;
+export const isSubscription = (t: Task) => t.Kind === "Subscription";
+
+// nameOf is what routes know a task by: a subscription may have the name of another task.
+export const nameOf = (t: Task) => (isSubscription(t) ? `${t.Kind}/${t.Name}` : t.Name);
+
+export const keyOf = (t: Task) => `${t.Database}/${nameOf(t)}`;
 
 export const needsAttention = (t: Task) => TONES[t.State] === "bad";
 

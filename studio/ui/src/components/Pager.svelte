@@ -1,0 +1,48 @@
+<!-- Moves through a list a page at a time. It shows nothing while the list fits on one. -->
+<script lang="ts" module>
+  // startWithin is where the page begins that has row start, or the last page if the list has become shorter.
+  export const startWithin = (start: number, size: number, total: number) =>
+    Math.max(0, Math.floor(Math.min(start || 0, total - 1) / size)) * size;
+</script>
+
+<script lang="ts">
+  import { count } from "../lib/format";
+
+  let { label, start, size, total, move }: { label: string; start: number; size: number; total: number; move: (start: number) => void } =
+    $props();
+
+  const last = $derived(startWithin(total, size, total));
+  const steps = $derived([
+    { name: "First", to: 0 },
+    { name: "Previous", to: Math.max(0, start - size) },
+    { name: "Next", to: Math.min(last, start + size) },
+    { name: "Last", to: last },
+  ]);
+</script>
+
+{#if total > size}
+  <nav aria-label="Pages of {label}">
+    <span class="soft">{count(start + 1)}–{count(Math.min(start + size, total))} of {count(total)}</span>
+    <!-- Not disabled: a button that is would lose the focus at the end of the list. -->
+    {#each steps as { name, to } (name)}
+      <button class="button bare" aria-disabled={to === start} onclick={() => move(to)}>{name}</button>
+    {/each}
+  </nav>
+{/if}
+
+<style>
+  nav {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    padding: 8px 0 0 12px;
+  }
+  span {
+    margin-right: auto;
+    font-variant-numeric: tabular-nums;
+  }
+  .button[aria-disabled="true"] {
+    color: var(--soft);
+    cursor: default;
+  }
+</style>

@@ -1,0 +1,59 @@
+<!-- A part of a subscription's page, with its buttons beside the title. -->
+<script lang="ts">
+  import type { Snippet } from "svelte";
+
+  let { title, tools, children }: { title: string; tools?: Snippet; children: Snippet } = $props();
+
+  let section: HTMLElement;
+
+  // keepFocus is for an action that removes its own button: the keyboard goes on here, not at the top of the page.
+  export function keepFocus() {
+    if (document.activeElement === document.body || document.activeElement?.matches(":disabled")) section.focus({ preventScroll: true });
+  }
+</script>
+
+<section class="card" aria-label={title} tabindex="-1" bind:this={section}>
+  <header>
+    <h2>{title}</h2>
+    {@render tools?.()}
+  </header>
+  {@render children()}
+</section>
+
+<style>
+  section {
+    padding: 10px 14px 12px;
+    outline: none;
+  }
+  header {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 4px 8px;
+    min-height: 30px;
+    margin-bottom: 4px;
+  }
+  h2 {
+    margin-right: auto;
+  }
+  section :global(table.plain :is(th, td):first-child) {
+    padding-left: 2px;
+  }
+  section :global(table.plain :is(th, td):last-child) {
+    padding-right: 2px;
+  }
+  section :global(table.plain tbody tr:last-child > td) {
+    border-bottom: 0;
+  }
+  @media (max-width: 560px) {
+    section :global(table.plain :is(th, td)) {
+      padding-inline: 4px;
+    }
+    section :global(table.plain .button) {
+      padding-inline: 4px;
+    }
+    section :global(table.plain .optional) {
+      display: none;
+    }
+  }
+</style>

@@ -1,0 +1,47 @@
+<!-- A duration as a number and a unit. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  let {
+    label,
+    value = $bindable(),
+    empty,
+  }: {
+    label: string;
+    value: number | null; // milliseconds
+    empty: string; // what holds without a number
+  } = $props();
+
+  const UNITS = { h: 3_600_000, min: 60_000, s: 1000, ms: 1 };
+
+  const first = untrack(() => value);
+  const fitting =
+    Object.values(UNITS).find((ms) => first && first % ms === 0) ?? (untrack(() => empty).endsWith(" min") ? UNITS.min : UNITS.s);
+  let unit = $state(fitting);
+  let amount = $state(first && first / fitting);
+
+  $effect(() => {
+    value = amount && amount > 0 ? Math.ceil(amount * unit) : null;
+  });
+</script>
+
+<div class="field">
+  <span aria-hidden="true">{label}</span>
+  <div>
+    <input class="input" type="number" min="0" max="1000000" step="any" aria-label={label} placeholder={empty} bind:value={amount} />
+    <select class="input" aria-label="Unit of {label.toLowerCase()}" bind:value={unit}>
+      {#each Object.entries(UNITS).reverse() as [name, ms] (name)}<option value={ms}>{name}</option>{/each}
+    </select>
+  </div>
+</div>
+
+<style>
+  .field > div {
+    display: flex;
+    gap: 4px;
+  }
+  input {
+    flex: 1;
+    width: 0;
+  }
+</style>

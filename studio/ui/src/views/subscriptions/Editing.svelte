@@ -1,0 +1,166 @@
+<!-- The query and the options of a subscription, beside what workers would get. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  import Editor, { type Mark } from "../../components/Editor.svelte";
+  import Problem from "../../components/Problem.svelte";
+  import { completeSubscription } from "../../editor/rql-complete";
+  import { post, put } from "../../lib/api";
+  import { shortcuts } from "../../lib/keys";
+  import { done } from "../../lib/notices.svelte";
+  import { go, guard, link } from "../../lib/router.svelte";
+  import Card from "./Card.svelte";
+  import Options from "./Options.svelte";
+  import Test from "./Test.svelte";
+  import { changesOf, draftOf } from "./draft";
+  import { mayChange, route, type Definition } from "./subscriptions";
+
+  let { saved }: { saved?: Definition } = $props();
+
+  const before = draftOf(untrack(() => saved));
+  let draft = $state(structuredClone(before));
+  let failure = $state.raw<unknown>(null); // of the last attempt to save
+  let wrong = $state.raw({ query: "", messages: [] as string[] }); // what the server last said, and of which text
+  let busy = $state(false);
+  let form: HTMLFormElement;
+  let test: Test;
+
+  const changes = $derived(changesOf(draft, before));
+  const isChanged = $derived(Object.keys(changes).length > 0);
+  const ready = $derived(mayChange(saved) && isChanged && draft.Query.trim() !== "");
+
+  const marks = $derived.by((): Mark[] => {
+    if (wrong.query !== draft.Query) return [];
+    const places = wrong.messages.map((text) => /line (\d+), column (\d+):? *(.*)/.exec(text)).filter((found) => found !== null);
+    return [
+      ...new Map(places.map(([all, line, column, message]) => [all, { line: +line!, column: +column!, message: message || all }])).values(),
+    ];
+  });
+
+  guard(() => mayChange(saved) && isChanged);
+  $effect(() =>
+    mayChange(saved) ? shortcuts({ keys: "mod+s", does: "Save the subscription", run: () => form.requestSubmit() }) : undefined,
+  );
+
+  async function save() {
+    if (busy || !ready) return;
+    const { Name, Query } = draft;
+    busy = true;
+    failure = null;
+    try {
+      if (saved) await post(route("update"), { body: { ...changes, Id: saved.SubscriptionId } });
+      else await put(route(), { body: changes });
+      done(`${Name} saved.`);
+      guard(undefined);
+      go(link("subscription", { name: Name }));
+    } catch (e) {
+      failure = e;
+      wrong = { query: Query, messages: [(e as Error).message] };
+    }
+    busy = false;
+  }
+</script>
+
+<div class="view">
+  <div class="bar">
+    <span class="path">
+      <a href={link("subscriptions")}>Subscriptions</a> <span class="soft">/</span>
+      {#if saved}<a href={link("subscription", { name: saved.SubscriptionName })}>{saved.SubscriptionName}</a>{:else}<b>
+          New subscription
+        </b>{/if}
+    </span>
+    {#if mayChange(saved)}
+      <span class="push soft small">{saved && isChanged ? "Connected workers reconnect when you save" : ""}</span>
+      <button class="button main" form="subscription" disabled={busy || !ready}>Save</button>
+    {:else}<span class="push tag" title="You can test changes, but not save them">Read-only</span>{/if}
+  </div>
+  {#if failure}<Problem error={failure} />{/if}
+  <div class="body">
+    <div class="columns">
+      <div class="stack">
+        <Card title="Query">
+          <div class="code">
+            <Editor
+              label="Query"
+              language="rql"
+              bind:value={draft.Query}
+              {marks}
+              complete={completeSubscription}
+              submit={() => test.run()}
+              hint="from Orders as o where o.Freight > 100 select {'{'} Company: o.Company {'}'}"
+            />
+          </div>
+          <p class="soft small">
+            Use <code>from</code>, <code>where</code>, <code>select</code>, <code>include</code> and <code>declare function</code>.
+            Conditions are RQL or JavaScript. For revisions, write <code>from Orders (Revisions = true)</code>.
+          </p>
+        </Card>
+        <Test
+          {draft}
+          position={saved?.ChangeVectorForNextBatchStartingPoint}
+          told={(query, messages) => {
+            wrong = { query, messages };
+            failure = null;
+          }}
+          bind:this={test}
+        />
+      </div>
+      <form id="subscription" bind:this={form} onsubmit={(e) => (e.preventDefault(), save())}>
+        <fieldset class="stack" disabled={!mayChange(saved)}>
+          <section class="card">
+            <label class="field">
+              <span>Name</span><input
+                class="input"
+                required
+                pattern=".*\S.*"
+                placeholder="New orders"
+                autocomplete="off"
+                bind:value={draft.Name}
+              />
+            </label>
+            {#if saved && draft.Name !== before.Name}<p class="warn small">Workers connect by name. Give them the new one.</p>{/if}
+          </section>
+          <Options bind:draft isNew={!saved} />
+        </fieldset>
+      </form>
+    </div>
+  </div>
+</div>
+
+<style>
+  .path {
+    min-width: 0;
+    overflow-wrap: anywhere;
+  }
+  .columns {
+    display: grid;
+    grid-template-columns: repeat(2, minmax(0, 1fr));
+    gap: 12px;
+    align-items: start;
+  }
+  .stack {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 12px;
+    min-width: 0;
+    margin: 0;
+    padding: 0;
+    border: 0;
+  }
+  .code {
+    height: 220px;
+    min-height: 60px;
+    overflow: hidden;
+    border: 1px solid var(--line);
+    border-radius: var(--radius);
+    resize: vertical;
+  }
+  p {
+    margin-top: 8px;
+  }
+  @media (max-width: 1000px) {
+    .columns {
+      grid-template-columns: minmax(0, 1fr);
+    }
+  }
+</style>

@@ -1,0 +1,34 @@
+<!-- The error of a worker or a script. One with a stack trace shows its beginning until it is opened. -->
+<script lang="ts">
+  let { text }: { text: string } = $props();
+
+  const LENGTH = 160;
+
+  const brief = $derived([...text.trim().split("\n", 1)[0]!].slice(0, LENGTH).join(""));
+</script>
+
+{#if brief === text.trim()}
+  <div>{brief}</div>
+{:else}
+  <details>
+    <summary>{brief}…</summary>
+    <pre>{text}</pre>
+  </details>
+{/if}
+
+<style>
+  div,
+  summary {
+    overflow-wrap: anywhere;
+  }
+  summary {
+    min-height: 24px;
+    cursor: pointer;
+  }
+  pre {
+    margin: 4px 0;
+    padding: 8px 10px;
+    border-radius: var(--radius);
+    background: var(--page);
+  }
+</style>

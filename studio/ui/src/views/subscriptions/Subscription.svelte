@@ -1,0 +1,9 @@
+<!-- The subscription that the address names. Another name starts over, with an empty history. -->
+<script lang="ts">
+  import { place } from "../../lib/router.svelte";
+  import Page from "./Page.svelte";
+
+  const name = $derived(place.query.name ?? "");
+</script>
+
+{#key name}<Page {name} />{/key}

@@ -1,0 +1,197 @@
+<!-- The subscriptions of a database: whether their workers keep up, and which ones need attention. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+  import Plus from "@lucide/svelte/icons/plus";
+
+  import Pager, { startWithin } from "../../components/Pager.svelte";
+  import Problem from "../../components/Problem.svelte";
+  import Verdict from "../../components/Verdict.svelte";
+  import { count, many } from "../../lib/format";
+  import { link, place, setQuery } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+  import Letter from "../cluster/Letter.svelte";
+  import Live from "../cluster/Live.svelte";
+  import Delete from "./Delete.svelte";
+  import Empty from "./Empty.svelte";
+  import { switchLabel, switchState } from "./actions";
+  import { extended, RATE_SECONDS, type Sample } from "./history";
+  import { judgeAll, lagDocuments, mayChange, rateText, seconds, STATES, urgency, watchAll, type Subscription } from "./subscriptions";
+
+  const PAGE = 50;
+  const ORDERS: Record<string, (s: Subscription) => number> = { "": urgency, name: () => 0, lag: (s) => s.Lag?.Seconds ?? 0 };
+  const names = new Intl.Collator(undefined, { numeric: true });
+
+  const list = watchAll();
+  let samples = $state.raw(new Map<number, Sample[]>());
+  let deleting = $state.raw<Subscription | null>(null);
+
+  const all = $derived(list.value?.Results ?? []);
+  const filter = $derived(place.query.filter ?? "");
+  const found = $derived.by(() => {
+    const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
+    const weight = ORDERS[place.query.sort ?? ""] ?? urgency;
+    return all
+      .filter((s) => words.every((word) => `${s.SubscriptionName} ${STATES[s.State].label} ${s.Query}`.toLowerCase().includes(word)))
+      .sort((a, b) => weight(b) - weight(a) || names.compare(a.SubscriptionName, b.SubscriptionName));
+  });
+  const start = $derived(startWithin(Number(place.query.start), PAGE, found.length));
+
+  $effect(() => {
+    const [before, at] = [untrack(() => samples), list.seenAt / 1000];
+    samples = new Map(all.map((s) => [s.SubscriptionId, extended(before.get(s.SubscriptionId) ?? [], s, at, RATE_SECONDS)]));
+  });
+</script>
+
+{#if list.value}
+  <div class="view">
+    <div class="bar">
+      {#if all.length}
+        <input
+          class="input filter"
+          type="search"
+          aria-label="Filter by name, state or query"
+          placeholder="Filter by name, state or query"
+          value={filter}
+          oninput={(e) => setQuery({ filter: e.currentTarget.value, start: null })}
+        />
+        <select
+          class="input"
+          aria-label="Order"
+          value={place.query.sort ?? ""}
+          onchange={(e) => setQuery({ sort: e.currentTarget.value, start: null })}
+        >
+          <option value="">Problems first</option>
+          <option value="name">By name</option>
+          <option value="lag">Longest lag first</option>
+        </select>
+      {/if}
+      <span class="soft">{found.length < all.length ? `${count(found.length)} of ` : ""}{many(all.length, "subscription")}</span>
+      <span class="push"><Live of={list} /></span>
+      {#if may("write")}<a class="button main" href={link("subscription-editor")}><Plus size={14} /> New subscription</a>{/if}
+    </div>
+    <div class="body">
+      {#if all.length === 0}
+        <Empty />
+      {:else}
+        <Verdict {...judgeAll(all)} />
+        <section class="card sideways">
+          {#if found.length === 0}
+            <p class="soft">No subscriptions match “{filter}”.</p>
+          {:else}
+            <table class="plain">
+              <thead>
+                <tr>
+                  <th>Subscription</th><th>State</th><th>Owner</th><th class="number">Workers</th><th class="number">Lag</th>
+                  <th class="number">Per second</th><th class="number">Dead letters</th><th><span class="hidden-text">Actions</span></th>
+                </tr>
+              </thead>
+              <tbody>
+                {#each found.slice(start, start + PAGE) as s (s.SubscriptionId)}
+                  {@const name = s.SubscriptionName}
+                  {@const rate = samples.get(s.SubscriptionId)?.at(-1)?.rate ?? null}
+                  {@const waiting = s.Workers.filter((w) => w.Waiting).length}
+                  <tr>
+                    <td class="name">
+                      <a href={link("subscription", { name })}><b>{name}</b></a>
+                      {#if s.Webhook}<span class="tag">Webhook</span>{/if}
+                      {#if s.Reason && urgency(s)}<div class="small reason {STATES[s.State].tone}" title={s.Reason}>{s.Reason}</div>{/if}
+                    </td>
+                    <td class="state"><span class="tag {STATES[s.State].tone}">{STATES[s.State].label}</span></td>
+                    <td data-label="Owner">
+                      {#if s.Owner}<Letter tag={s.Owner} />{/if}<span class="soft small">{s.OwnerReason}</span>
+                    </td>
+                    <td class="number" data-label="Workers">
+                      <span class:soft={!s.Workers.length}>{count(s.Workers.length - waiting)}</span>
+                      {#if waiting}<div class="soft small">{count(waiting)} waiting</div>{/if}
+                    </td>
+                    <td class="number lag" data-label="Lag">
+                      {#if !s.Lag}<span class="soft">Unknown</span>
+                      {:else if s.Lag.Documents === 0}<span class="soft">None</span>
+                      {:else}{seconds(s.Lag.Seconds)}
+                        <div class="soft small">{lagDocuments(s.Lag)}</div>{/if}
+                    </td>
+                    <td class="number" data-label="Per second"><span class:soft={!rate}>{rate === null ? "–" : rateText(rate)}</span></td>
+                    <td class="number" data-label="Dead letters">
+                      <span class={s.DeadLetters ? "tag bad" : "soft"}>{count(s.DeadLetters)}</span>
+                      {#if s.Retrying}<div class="soft small">{count(s.Retrying)} retrying</div>{/if}
+                    </td>
+                    <td class="buttons">
+                      {#if mayChange(s)}
+                        <button class="button bare" aria-label="{switchLabel(s)} {name}" onclick={() => switchState(s).then(list.refresh)}>
+                          {switchLabel(s)}
+                        </button>
+                        <button class="button bare" aria-label="Delete {name}" onclick={() => (deleting = s)}>Delete</button>
+                      {/if}
+                    </td>
+                  </tr>
+                {/each}
+              </tbody>
+            </table>
+            <Pager label="subscriptions" {start} size={PAGE} total={found.length} move={(to) => setQuery({ start: to || null })} />
+          {/if}
+        </section>
+      {/if}
+    </div>
+  </div>
+{:else if list.failure}<Problem error={list.failure} />{/if}
+
+{#if deleting}<Delete subscription={deleting} deleted={list.refresh} close={() => (deleting = null)} />{/if}
+
+<style>
+  .filter {
+    width: 240px;
+  }
+  .buttons .button {
+    padding-inline: 6px;
+  }
+  .reason {
+    display: -webkit-box;
+    overflow: hidden;
+    overflow-wrap: anywhere;
+    -webkit-box-orient: vertical;
+    -webkit-line-clamp: 1;
+    line-clamp: 1;
+  }
+  /* Room for the longest text, so that rows and columns stay in place while figures change. */
+  @media (min-width: 761px) {
+    td {
+      height: 52px;
+    }
+    .name {
+      width: 30%;
+    }
+    .state {
+      width: 104px;
+    }
+    .lag {
+      width: 146px;
+    }
+  }
+  @media (max-width: 760px) {
+    thead {
+      display: none;
+    }
+    tr {
+      display: grid;
+      grid-template-columns: repeat(3, minmax(0, 1fr));
+      gap: 6px 10px;
+      padding: 10px 0;
+      border-bottom: 1px solid var(--line);
+    }
+    table.plain tr > td {
+      padding: 0;
+      border: 0;
+      text-align: left;
+      white-space: normal;
+    }
+    .name {
+      grid-column: span 2;
+    }
+    td[data-label]::before {
+      display: block;
+      color: var(--soft);
+      font-size: var(--small);
+      content: attr(data-label);
+    }
+  }
+</style>

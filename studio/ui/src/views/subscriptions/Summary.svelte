@@ -1,0 +1,57 @@
+<!-- The query of a subscription, and the options that are on. -->
+<script lang="ts">
+  import { many } from "../../lib/format";
+  import Card from "./Card.svelte";
+  import { millisecondsOf } from "./draft";
+  import { seconds, type Definition } from "./subscriptions";
+
+  let { definition: d }: { definition: Definition } = $props();
+
+  const span = (text?: string | null) => {
+    const ms = millisecondsOf(text);
+    return ms ? seconds(ms / 1000) : "";
+  };
+
+  const options = $derived(
+    [
+      ["Webhook", d.Webhook?.Url],
+      ["Signed with", d.Webhook?.SecretName],
+      ["Deletes", d.Deletes && "Included"],
+      ["Ordering key", d.OrderBy],
+      ["Visibility timeout", span(d.VisibilityTimeout)],
+      ["Dead letter after", d.Retries && many(d.Retries, "failed delivery", "failed deliveries")],
+      ["Retry delay", d.Retries && `${span(d.RetryAfter) || "1 s"}, doubled up to ${span(d.RetryAfterMax) || "15 min"}`],
+      ["Delayed delivery", d.Delayed && "Until @refresh"],
+      ["Preferred node", d.MentorNode && d.MentorNode + (d.PinToMentorNode ? ", pinned" : "")],
+      ["Position", d.ChangeVectorForNextBatchStartingPoint || "Beginning"],
+    ].filter(([, value]) => value),
+  );
+</script>
+
+<Card title="Definition">
+  <pre>{d.Query}</pre>
+  <dl>
+    {#each options as [name, value] (name)}
+      <dt class="soft">{name}</dt>
+      <dd>{value}</dd>
+    {/each}
+  </dl>
+</Card>
+
+<style>
+  pre {
+    padding: 8px 10px;
+    border-radius: var(--radius);
+    background: var(--page);
+  }
+  dl {
+    display: grid;
+    grid-template-columns: auto minmax(0, 1fr);
+    gap: 3px 16px;
+    margin: 10px 0 0;
+  }
+  dd {
+    margin: 0;
+    overflow-wrap: anywhere;
+  }
+</style>
