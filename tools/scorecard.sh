@@ -74,7 +74,7 @@ selection() {
 	forget-early) echo "-run TestFollow_" ;;
 	skip-table) echo "-run TestFeed_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
 	add-entry | keep-round) echo "-run TestReplicas_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
-	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "-run TestModel -short=false" ;;
+	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "-run TestModel|TestPosition_ -short=false" ;;
 	clean-under-reader) echo "-run TestContent_" ;;
 	keep-counters | hold-nothing | release-nothing | stale-record | skip-read-set | keep-refused | decide-twice | lease-moves | keep-old-date | \
 		forget-version | miss-conflict | roll-up-rest | restore-anew)

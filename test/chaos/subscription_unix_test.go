@@ -54,8 +54,12 @@ func TestSubscriptionKills(t *testing.T) {
 	})
 
 	var gaps []time.Duration
-	for range *killsFlag {
-		gaps = append(gaps, l.killOwner(t, c))
+	for i := range *killsFlag {
+		owner := nodes.Tag((c.Leader() + i) % nodes.Count) // every third time it is the leader
+		c.Until("the subscription is assigned", func() error {
+			return store.Subscriptions().Update(ctx, client.Subscription{Name: name, Query: "from Orders", MentorNode: owner})
+		})
+		gaps = append(gaps, l.killOwner(t, c, owner))
 	}
 	stopWriting()
 	writers.Wait()
@@ -150,12 +154,12 @@ func (l *ledger) missed() (ids []string) {
 	return ids
 }
 
-// next returns the first batch after a moment that is not from a node.
-func (l *ledger) next(c *nodes.Cluster, after time.Time, notFrom string) (found arrival) {
+// next returns the first batch after a moment from certain nodes.
+func (l *ledger) next(c *nodes.Cluster, after time.Time, isFrom func(node string) bool) (found arrival) {
 	c.Until("a batch comes", func() error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		i := slices.IndexFunc(l.arrivals, func(a arrival) bool { return a.at.After(after) && a.node != notFrom })
+		i := slices.IndexFunc(l.arrivals, func(a arrival) bool { return a.at.After(after) && isFrom(a.node) })
 		if i < 0 {
 			return fmt.Errorf("none has for %v", time.Since(after))
 		}
@@ -166,17 +170,17 @@ func (l *ledger) next(c *nodes.Cluster, after time.Time, notFrom string) (found 
 }
 
 // killOwner returns the time from the kill to the next batch, once the node is back.
-func (l *ledger) killOwner(t *testing.T, c *nodes.Cluster) time.Duration {
+func (l *ledger) killOwner(t *testing.T, c *nodes.Cluster, owner string) time.Duration {
 	t.Helper()
+	l.next(c, time.Now(), func(node string) bool { return node == owner })
 	<-time.After(time.Duration(rand.IntN(300)) * time.Millisecond)
-	owner := l.next(c, time.Now(), "").node
 	node, leader, killed := int(owner[0]-'A'), nodes.Tag(c.Leader()), time.Now()
 	c.Kill(node)
-	next := l.next(c, killed, owner)
+	next := l.next(c, killed, func(node string) bool { return node != owner })
 	gap := next.at.Sub(killed).Round(time.Millisecond)
 	t.Logf("%s killed (the leader was %s): %s goes on after %v", owner, leader, next.node, gap)
 	c.Restart(node)
-	l.next(c, time.Now(), next.node) // it moves back
+	l.next(c, time.Now(), func(node string) bool { return node == owner }) // it moves back
 	for node := range nodes.Count {
 		c.Until("all replicas are connected", func() error {
 			probe := nodes.Batch(nodes.Put("probes/"+nodes.Tag(node), nodes.Object{}))
