@@ -1,0 +1,36 @@
+package replication_test
+
+import (
+	"testing"
+	"time"
+)
+
+// A snapshot counts as copied at once when its last changes have come from others, and never while its own writes have reached nobody.
+func TestSet_Copied(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		t, a := g.t, g.copies[0]
+		want := func(byOne, byAll bool) {
+			t.Helper()
+			<-time.After(200 * time.Millisecond) // less than anything takes to be passed on
+			stats, err := a.db.Stats()
+			must(t, err)
+			one, _, _ := a.set.Copied()
+			if last, all := stats.Documents.LastEtag, a.set.CopiedByAll(); one >= last != byOne || all >= last != byAll {
+				t.Errorf("of %d etags, one copy has %d, and all have %d", last, one, all)
+			}
+		}
+		a.put(t, "docs/1", `{}`)
+		g.wantSame()
+		g.copies[1].put(t, "docs/2", `{}`)
+		want(true, true)
+		g.network.Cut("B")
+		a.put(t, "docs/3", `{}`)
+		want(true, false)
+		g.network.Cut("C")
+		a.put(t, "docs/4", `{}`)
+		want(false, false)
+		g.network.Heal("B")
+		g.network.Heal("C")
+		g.wantSame()
+	})
+}
