@@ -184,9 +184,11 @@ func TestRotation_WaitsForANodeThatIsAway(t *testing.T) {
 		all := c.Server.Security().Authorities()
 		return len(all) == 2 && all[1].State == "Retired"
 	})
-	if got := c.Want(a.Admin, 200, "POST", rotate, ""); strings.Contains(got, "Trusted") { // by a client that knows only the first authority
-		t.Errorf("all nodes are there, and the rotation has not ended: %s", got)
-	}
+	c.Want(a.Admin, 200, "POST", rotate, "") // by a client that knows only the first authority
+	c.Await("the second authority is retired", func() bool {
+		all := c.Server.Security().Authorities()
+		return len(all) == 3 && all[1].State == "Retired"
+	})
 	b.Invite(t.TempDir(), token, nil).AwaitVoters(4) // with a token of the first one
 }
 
