@@ -47,7 +47,7 @@ BASE ?= main
 BENCH ?= .
 ROUNDS ?= 3
 # Packages in which most goroutines meet; "make race" takes all.
-RACE ?= ./internal/database ./internal/query/index ./internal/cluster ./internal/cluster/transport ./internal/documents/changes ./internal/server/operation ./internal/tasks/job ./internal/tasks/replication
+RACE ?= ./internal/database ./internal/query/index ./internal/cluster ./internal/cluster/transport ./internal/documents/changes ./internal/server/operation ./internal/tasks/job ./internal/tasks/replication ./internal/tasks/subscription
 # Long tests there in which one thing happens after the other.
 ALONE := KeepsItsPromises|HundredNodes|Model|Compact|Replay|OverParts|MakesRoom|MoreThanOneRun
 # Tests of replication that the race detector makes ten times as long; "make race" has them.

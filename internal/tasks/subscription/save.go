@@ -73,26 +73,19 @@ func (s *saver) keepSaving(ctx context.Context) error {
 	}
 }
 
+// save waits for the copy first: only then does the position have a change vector to show, and pass a failed document for other replicas. Replication has had
+// the worker's time for that, so it seldom waits.
 func (s *saver) save(ctx context.Context, acks []ack) error {
-	var handled int64
-	hasFailed := false
-	for _, a := range acks {
-		handled, hasFailed = handled+a.handled, hasFailed || len(a.flight.failed) > 0
-	}
-	if hasFailed { // for other replicas, the position passes a failed document only when one of them has its record
-		if err := s.cursor.AwaitCopy(ctx); err != nil {
-			return err
-		}
+	if err := s.cursor.AwaitCopy(ctx); err != nil {
+		return err
 	}
 	if err := s.advance(); err != nil {
 		return err
 	}
+	var handled int64
+	for _, a := range acks {
+		handled += a.handled
+	}
 	s.run.hold.Count(handled)
-	if err := s.run.hold.Save(ctx); err != nil {
-		return err
-	}
-	if err := s.cursor.AwaitCopy(ctx); err != nil {
-		return err
-	}
-	return s.advance() // the copy may have made it better, and if no worker asks again, nobody else would look
+	return s.run.hold.Save(ctx)
 }
