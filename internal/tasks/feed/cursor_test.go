@@ -84,7 +84,7 @@ func TestStart(t *testing.T) {
 	c := a.cursor(items, "")
 	c.want("1", "2")
 	g.sync()
-	g.now = g.now.Add(time.Hour)
+	g.elapsed.Add(int64(time.Hour))
 	afterTwo := feed.ChangeVector(c.position())
 	a.put("Items", "3")
 	g.sync()

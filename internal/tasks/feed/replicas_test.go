@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,9 +31,11 @@ var began = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 type group struct {
 	t        testing.TB
 	replicas []*replica
-	made     int // replicas so far
-	now      time.Time
+	made     int          // replicas so far
+	elapsed  atomic.Int64 // since began; followers read the clock, too
 }
+
+func (g *group) now() time.Time { return began.Add(time.Duration(g.elapsed.Load())) }
 
 type replica struct {
 	*database.DB
@@ -45,7 +48,7 @@ type replica struct {
 
 func newGroup(t testing.TB, size int) *group {
 	t.Helper()
-	g := &group{t: t, now: began}
+	g := &group{t: t}
 	for i := range size {
 		g.replicas = append(g.replicas, g.newReplica(string(rune('A'+i)), memfs.New()))
 	}
@@ -63,7 +66,7 @@ func (g *group) newReplica(tag string, disk *memfs.FS) *replica {
 func (r *replica) open(id string) {
 	var err error
 	r.DB, err = database.Open(database.Options{
-		Name: "db", Dir: "db", FS: r.disk, NodeTag: r.tag, DatabaseID: id, Now: func() time.Time { return r.g.now }, Rand: rand.New(rand.NewPCG(1, 2)),
+		Name: "db", Dir: "db", FS: r.disk, NodeTag: r.tag, DatabaseID: id, Now: r.g.now, Rand: rand.New(rand.NewPCG(1, 2)),
 		Storage: database.StorageOptions{ManualFlush: true, JournalBytesMin: 64 << 10, JournalBytesMax: 1 << 20},
 	})
 	must(r.g.t, err)
@@ -84,7 +87,7 @@ func (r *replica) CopiedByAll() int64 { return 0 }
 
 func (r *replica) do(cmd database.Command) {
 	r.g.t.Helper()
-	r.g.now = r.g.now.Add(time.Millisecond)
+	r.g.elapsed.Add(int64(time.Millisecond))
 	must(r.g.t, r.Do(r.g.t.Context(), cmd))
 }
 
@@ -107,7 +110,7 @@ func body(collection string, value any) jsondoc.Doc {
 func (r *replica) put(collection string, ids ...string) {
 	r.g.t.Helper()
 	for _, id := range ids {
-		r.do(&database.Put{In: docstore.Put{ID: id, Data: body(collection, r.g.now.Sub(began))}})
+		r.do(&database.Put{In: docstore.Put{ID: id, Data: body(collection, r.g.now().Sub(began))}})
 	}
 }
 
