@@ -163,7 +163,7 @@ func (m *model) increment() {
 }
 
 func (m *model) decide() {
-	d := &database.Decided{Decision: docstore.Decision{Index: int64(len(m.decisions) + 1), ID: "decisions0000000000000", At: m.now}}
+	d := &database.Decided{Decision: docstore.Decision{Index: int64(len(m.decisions) + 1), ID: "decisions0000000000000", At: m.now()}}
 	for i := range 1 + m.rand.IntN(2) {
 		d.Writes = append(d.Writes, database.DecidedWrite{ID: fmt.Sprint("decided/", 2*m.rand.IntN(3)+i), Data: body("Items", len(m.story))})
 	}
