@@ -86,10 +86,11 @@ type worker struct {
 	options WorkerOptions
 	handle  func(context.Context, *connection, *rawBatch) (acknowledgement []byte, err error)
 
-	owner  string               // URL of the node to ask first
-	last   string               // URL of the node of the last connection, until it is asked again
-	lostAt time.Time            // of the last connection; zero before the first
-	silent map[string]time.Time // when nodes were found silent, by URL
+	owner       string               // URL of the node to ask first
+	last        string               // URL of the node of the last connection, until it is asked again
+	lostAt      time.Time            // of the last connection; zero before the first
+	confirmedAt time.Time            // of the last batch
+	silent      map[string]time.Time // when nodes were found silent, by URL
 }
 
 // handlerError marks an error of the handler, which may wrap any of this package.
@@ -125,7 +126,7 @@ func (w *worker) run(ctx context.Context) error {
 		w.last, w.lostAt = c.node.url, time.Now()
 		w.noteFailure(c.node, err)
 		w.report(fmt.Errorf("connection to %s: %w", c.node.url, err))
-		if time.Since(connectedAt) > workerPauseMax { // else connections keep failing, and are made less often
+		if time.Since(connectedAt) > workerPauseMax || !w.confirmedAt.Before(connectedAt) { // else connections keep failing, and are made less often
 			pause = 0
 		}
 		if sleep(ctx, pause) != nil {
@@ -179,8 +180,10 @@ func (w *worker) deliver(ctx context.Context, c *connection, raw *rawBatch) erro
 		w.report(err)
 	case err != nil:
 		return err
-	case w.options.OnAcknowledge != nil:
-		w.options.OnAcknowledge(len(raw.items))
+	default:
+		if w.confirmedAt = time.Now(); w.options.OnAcknowledge != nil {
+			w.options.OnAcknowledge(len(raw.items))
+		}
 	}
 	return nil
 }
