@@ -35,9 +35,9 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 		want := func(consumers string, tombstones int64) {
 			t.Helper()
 			<-time.After(3 * time.Second)
-			_, err := b.CleanTombstones(t.Context(), math.MaxInt64)
+			list, err := b.Consumers() // before the cleanup, after which nobody is beyond the limit
 			must(t, err)
-			list, err := b.Consumers()
+			_, err = b.CleanTombstones(t.Context(), math.MaxInt64)
 			must(t, err)
 			got := ""
 			for _, c := range list {
