@@ -99,8 +99,9 @@ linters:
       fuzz: { first: true, name: false, begin: true }
       tb: { first: true, name: false, begin: true }
 
-    staticcheck:
-      checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1001, -QF1002]
+    staticcheck: # those in the first line are slow, and left to tools/lint/deep.yml
+      checks: [all, -SA4017, -SA4018, -SA4023, -SA5012, -S1011,
+        -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1001, -QF1002]
 
     forbidigo:
       analyze-types: true
@@ -125,7 +126,7 @@ linters:
       require-explanation: true
       require-specific: true
 
-    revive:
+    revive: # rules that check types once more are in tools/lint/deep.yml
       rules:
         - name: blank-imports
         - name: context-as-argument
@@ -134,7 +135,6 @@ linters:
         - name: error-naming
         - name: error-return
         - name: error-strings
-        - name: errorf
         - name: exported
         - name: increment-decrement
         - name: indent-error-flow
@@ -142,10 +142,7 @@ linters:
         - name: range
         - name: receiver-naming
         - name: superfluous-else
-        - name: time-naming
-        - name: unexported-return
         - name: unreachable-code
-        - name: var-declaration
         - name: var-naming
           arguments: [[], [], [{skip-package-name-checks: true}]]
 

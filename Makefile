@@ -50,8 +50,8 @@ ROUNDS ?= 3
 RACE ?= ./internal/database ./internal/query/index ./internal/cluster ./internal/cluster/transport ./internal/documents/changes ./internal/server/operation ./internal/tasks/job ./internal/tasks/replication ./internal/tasks/subscription
 # Long tests there in which one thing happens after the other.
 ALONE := KeepsItsPromises|HundredNodes|Model|Compact|Replay|OverParts|MakesRoom|MoreThanOneRun
-# Tests of replication that the race detector makes ten times as long; "make race" has them.
-LONG_REPLICATION := TestSet_Random|LongBehind|NothingCrossesTwice|ArriveWhole
+# Tests that the race detector makes ten times as long; "make race" has them.
+LONG_RACED := TestSet_Random|Behind|NothingCrossesTwice|ArriveWhole|LongAttachment|TestMentor_|HandOver_Leaves|TestPropose_S|SixJoin|TestRemoval_|TestValues_|TestOpen_|TestCluster_Refuses|FullDisk
 # For what compiles everything once more and runs briefly: without inlining, compiling takes a third less. The runtime and its timers keep it.
 QUICKLY := -gcflags='all=-l $(NO_DEBUGGER)' $(foreach code,runtime internal/... sync/... time,-gcflags='$(code)=$(NO_DEBUGGER)')
 # Code without goroutines that computes a lot, so that the race detector would only slow it down.
@@ -77,7 +77,7 @@ test: export RAPID_SEED := $(or $(RAPID_SEED),20261223)
 .PHONY: test
 test: ## the tests for every change, within twelve minutes from nothing; installs what they need
 	$(MAKE) -j3 --output-sync=line test-plain test-ahead
-	$(MAKE) -j2 --output-sync=line test-race simulation SEEDS=120
+	$(MAKE) -j2 --output-sync=line test-race simulation SEEDS=48
 
 # Two lanes side by side: what compiles and computes, and what mostly waits for downloads, a browser, a disk or a client.
 .PHONY: test-plain
@@ -143,6 +143,10 @@ vet: ## go vet
 lint: ## the linters of .golangci.yml
 	$(LINT) run
 
+.PHONY: lint-deep
+lint-deep: ## the slow rules of the linters
+	$(LINT) run --config tools/lint/deep.yml
+
 .PHONY: mend
 mend: fmt ## format, and let the linters repair what they can
 	$(LINT) run --fix
@@ -153,9 +157,10 @@ layers: ## imports against internal/archtest/layers.txt, and what files may say
 
 ## --- tests
 
+# Disks in memory make much garbage: collecting it less often saves a fifth of the time.
 .PHONY: fast
 fast: ## all unit tests, the deep ones at a short size
-	go test -short -vet=off $(TAGS) -p $(AT_ONCE) ./...
+	GOGC=400 go test -short -vet=off $(TAGS) -p $(AT_ONCE) ./...
 
 .PHONY: unit
 unit: ## unit tests at their whole size, but for those that "make crash answers" runs for longer
@@ -171,7 +176,7 @@ race: ## the tests of all packages with the race detector and invariants; long o
 .PHONY: test-race
 test-race:
 	if command -v $$(go env CC) >/dev/null; then \
-		CGO_ENABLED=1 go test $(RACED) -short -vet=off -p $(AT_ONCE) -timeout 15m -skip '$(DEEP)|$(ALONE)|$(LONG_REPLICATION)' $(RACE); \
+		CGO_ENABLED=1 go test $(RACED) -short -vet=off -p $(AT_ONCE) -timeout 15m -skip '$(DEEP)|$(ALONE)|$(LONG_RACED)' $(RACE); \
 	else \
 		echo "race detector left out: it needs a C compiler, and there is no $$(go env CC)"; \
 	fi

@@ -7,8 +7,8 @@ version=$(sed -n 's|.*golangci-lint/v2 v\([0-9.]*\).*|\1|p' "$module")
 home=${XDG_CACHE_HOME:-$HOME/.cache}/rookery/golangci-lint-$version
 built=$home/bin/golangci-lint
 
-# The linters keep much in memory: collecting garbage half as often saves a tenth of their time.
-export GOGC=200
+# The linters keep much in memory: collecting garbage half as often, and keeping freed pages, saves a tenth of their time.
+export GOGC=200 GODEBUG=madvdontneed=0
 # Cached findings carry absolute paths. In another checkout of the same sources they would match none of the exclusions, so each checkout has its own cache.
 GOLANGCI_LINT_CACHE=$(cd "$(dirname "$0")/.." && pwd)/bin/lint-cache
 export GOLANGCI_LINT_CACHE

@@ -15,8 +15,13 @@ type part struct {
 // binary is what tests of the whole program cover, besides themselves.
 const binary = "./cmd/rookery"
 
-// parts are in the order in which they are run: where time is short, those that have found most come first.
+// parts are in the order in which they are run: where time is short, those that have found most come first. "lint" is before them, as every change concerns it.
 var parts = []part{
+	{
+		name: "lint", proves: "the slow rules of the linters find nothing",
+		packages: []string{"./..."}, folders: []string{"tools/lint"},
+		run: []string{"make", "lint-deep"}, compiles: time.Minute,
+	},
 	{
 		name: "crash", proves: "nothing acknowledged is lost in 100,000 power cuts; histories end alike under every option",
 		packages: []string{"./internal/storage/...", "./internal/database/..."},

@@ -26,7 +26,7 @@ type workerOptions struct {
 	CloseWhenNoDocsLeft bool
 }
 
-// workerMessage is all that comes later. An acknowledgment also has a change vector, which says nothing new: only one batch is out at a time.
+// workerMessage is all that comes later. An acknowledgement also has a change vector, which says nothing new: only one batch is out at a time.
 type workerMessage struct{ Type string }
 
 // decoder reads JSON objects that follow each other, with or without white space between them.

@@ -13,7 +13,7 @@ const (
 	heartbeatEvery = time.Second
 	// writeBytes is where a batch is cut into several writes. Each has the whole of Http.StalledClientTimeoutInSec, and no worker needs a second copy of a large batch.
 	writeBytes = 256 << 10
-	// closeTimeout is how long a connection that ends may take to finish a write, to have an acknowledgment saved, and to tell why.
+	// closeTimeout is how long a connection that ends may take to finish a write, to have an acknowledgement saved, and to tell why.
 	closeTimeout = 2 * time.Second
 	// stopGrace is the part of closeTimeout that a handler has to finish its batch when the node stops.
 	stopGrace = time.Second

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-// permit refuses a connection that may not write to a database: acknowledgments change a subscription for all of its workers. Until done is called, revoke is
+// permit refuses a connection that may not write to a database: acknowledgements change a subscription for all of its workers. Until done is called, revoke is
 // called when it may not any more.
 //
 // An unsecured node asks nobody for credentials. A secured one always wants a certificate, also if it has an http address that is open to all.

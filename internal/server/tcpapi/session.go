@@ -40,7 +40,7 @@ type session struct {
 	database, name string // known after the handshake
 
 	unacknowledged atomic.Bool   // a batch is out
-	acks           chan struct{} // capacity 1: only the first acknowledgment of a batch is sent
+	acks           chan struct{} // capacity 1: only the first acknowledgement of a batch is sent
 	drained        chan struct{} // closed when there is nothing more to read; nil until listen runs
 }
 
@@ -106,7 +106,7 @@ func (s *session) watch(ctx, open context.Context, closed func()) {
 	}
 }
 
-// serve returns why the connection is to end. open outlasts ctx for a moment, so that an acknowledgment counts although the worker has left right after it.
+// serve returns why the connection is to end. open outlasts ctx for a moment, so that an acknowledgement counts although the worker has left right after it.
 func (s *session) serve(ctx, open context.Context) (err error) {
 	defer func() {
 		if v := recover(); v != nil { // as net/http does: a defect ends one connection, not the node

@@ -276,7 +276,7 @@ func TestSession_TellsWhyItEnds(t *testing.T) {
 }
 
 func TestSession_Ends(t *testing.T) {
-	each(t, "an acknowledgment right before the end counts", func(s *stage) {
+	each(t, "an acknowledgement right before the end counts", func(s *stage) {
 		for range 20 { // select chooses at random
 			s = newStage(s.t)
 			c := s.busy()
@@ -294,7 +294,7 @@ func TestSession_Ends(t *testing.T) {
 		began := time.Now()
 		time.AfterFunc(time.Minute, c.ack)
 		if c.want("Closed"); time.Since(began) != time.Minute || len(s.acked) > 0 {
-			s.t.Errorf("told after %v, with %d acknowledgments", time.Since(began), len(s.acked))
+			s.t.Errorf("told after %v, with %d acknowledgements", time.Since(began), len(s.acked))
 		}
 	})
 	each(t, "a worker that stops reading", func(s *stage) {
@@ -317,7 +317,7 @@ func TestSession_Ends(t *testing.T) {
 		c.want("expected Acknowledge")
 		c.wantEnd()
 	})
-	each(t, "a shutdown takes a last acknowledgment", func(s *stage) {
+	each(t, "a shutdown takes a last acknowledgement", func(s *stage) {
 		c := s.busy()
 		go s.server.Shutdown()
 		<-time.After(stopGrace / 2)
@@ -353,7 +353,7 @@ func TestSession_StaysOpenWhileIdle(t *testing.T) {
 		}
 		c.say(`{"Type":"Acknowledge"}`)
 		if c.want("Confirm"); len(s.acked) > 0 {
-			t.Error("an acknowledgment without a batch has counted")
+			t.Error("an acknowledgement without a batch has counted")
 		}
 	})
 }

@@ -169,3 +169,6 @@ export async function picture(page, name) {
   mkdirSync(PICTURES, { recursive: true });
   await page.screenshot({ path: path.join(PICTURES, `${name}.png`) });
 }
+
+/** Options for a test that "npm run test:main" leaves to "npm test". */
+export const notMain = { skip: process.env.npm_lifecycle_event === "test:main" && "not one of the main paths" };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { accessible, Studio } from "./browser.mjs";
+import { accessible, notMain, Studio } from "./browser.mjs";
 
 const documents = (collection) => `#/db/Northwind/documents${collection ? `?collection=${collection}` : ""}`;
 
@@ -38,7 +38,7 @@ test("documents", async (t) => {
     await grid.getByRole("link", { name: "orders/1-A", exact: true }).waitFor();
   });
 
-  await t.test("columns are chosen, and remembered", async (t) => {
+  await t.test("columns are chosen, and remembered", notMain, async (t) => {
     const page = await studio.page(documents("Orders"), { theme: "dark" });
     await page.getByRole("button", { name: "Columns" }).click();
     await page.getByRole("checkbox", { name: "Company" }).uncheck();

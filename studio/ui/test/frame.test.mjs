@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
-import { accessible, Studio, tempDir } from "./browser.mjs";
+import { accessible, notMain, Studio, tempDir } from "./browser.mjs";
 
 suite("the first minute", () => {
   test("an empty server greets with two buttons", async (t) => {
@@ -81,7 +81,7 @@ suite("the frame", () => {
     await page.getByRole("alert").getByText("this server has no TLS").waitFor();
   });
 
-  test("the search finds views, databases and documents by keyboard; the theme is remembered", async (t) => {
+  test("the search finds views, databases and documents by keyboard; the theme is remembered", notMain, async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/databases?filter=south", { theme: "dark" });
     await page.getByText("No databases match “south”.").waitFor();

@@ -1,6 +1,6 @@
 import { suite, test } from "node:test";
 
-import { accessible, Studio, write } from "./browser.mjs";
+import { accessible, notMain, Studio, write } from "./browser.mjs";
 
 suite("indexes", () => {
   test("are written, corrected, watched, looked into, paused and deleted", async (t) => {
@@ -51,7 +51,7 @@ suite("indexes", () => {
     await row.waitFor({ state: "detached" });
   });
 
-  test("have options, and terms that lead to what has them", async (t) => {
+  test("have options, and terms that lead to what has them", notMain, async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/index");
     await page.getByLabel("Name").fill("Orders/Totals");

@@ -5,7 +5,7 @@ import { suite, test } from "node:test";
 
 import { createServer } from "vite";
 
-import { accessible, accessibleInBoth, picture, Studio, write } from "./browser.mjs";
+import { accessible, accessibleInBoth, notMain, picture, Studio, write } from "./browser.mjs";
 
 const CORPUS = fileURLToPath(new URL("../../../internal/query/rql/testdata/", import.meta.url));
 
@@ -149,7 +149,7 @@ suite("queries", () => {
     await page.getByRole("link", { name: "parcels/2" }).waitFor();
   });
 
-  test("draw time series", async (t) => {
+  test("draw time series", notMain, async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const begin = Date.UTC(2026, 0, 5, 8);
     for (const [i, id] of ["employees/1-A", "employees/2-A"].entries()) {

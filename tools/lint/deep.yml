@@ -1,0 +1,20 @@
+# Rules that analyze all dependencies, or check types once more. They seldom find anything, and would make "make lint" a third longer.
+version: "2"
+
+run:
+  build-tags: [invariants]
+  timeout: 10m
+  relative-path-mode: gomod
+
+linters:
+  default: none
+  enable: [revive, staticcheck]
+  settings:
+    staticcheck:
+      checks: [SA4017, SA4018, SA4023, SA5012, S1011]
+    revive:
+      rules:
+        - name: errorf
+        - name: time-naming
+        - name: unexported-return
+        - name: var-declaration
