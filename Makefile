@@ -77,7 +77,7 @@ test: export RAPID_SEED := $(or $(RAPID_SEED),20261223)
 .PHONY: test
 test: ## the tests for every change, within twelve minutes from nothing; installs what they need
 	$(MAKE) -j3 --output-sync=line test-plain test-ahead
-	$(MAKE) -j2 --output-sync=line test-race simulation SEEDS=48
+	$(MAKE) -j2 --output-sync=line test-race simulation SEEDS=48 BRIEF=yes
 
 # Two lanes side by side: what compiles and computes, and what mostly waits for downloads, a browser, a disk or a client.
 .PHONY: test-plain
@@ -88,7 +88,7 @@ test-plain:
 # The race detector and the simulation each need everything compiled once more. At the lowest priority, that takes the moments in which the other lanes wait.
 .PHONY: test-ahead
 test-ahead:
-	nice -n 19 $(MAKE) bin/simulation.test
+	nice -n 19 $(MAKE) bin/simulation.test BRIEF=yes
 	if command -v $$(go env CC) >/dev/null; then CGO_ENABLED=1 nice -n 19 go list -export -test -deps $(RACED) $(RACE) >/dev/null; fi
 
 .PHONY: test-setup
@@ -272,10 +272,11 @@ subscription-kills: $(BUILT) ## kill the owner of a subscription KILLS times amo
 failover-times: ## measure the time until a leader with a hanging disk is replaced, and the longest gap of clients when a host vanishes
 	go test -count=1 -vet=off $(TAGS) -v -run TestFailoverTimes ./test/chaos -times 5
 
+# BRIEF says that it will run for less time than inlining takes.
 .PHONY: bin/simulation.test
 bin/simulation.test:
 	go run ./test/simulation/repeatable bin/repeatable
-	CGO_ENABLED=0 go test -vet=off $(QUICKLY) -overlay=bin/repeatable/overlay.json $(if $(PLANTED),-tags planted) -c -o $@ ./test/simulation
+	CGO_ENABLED=0 go test -vet=off $(if $(BRIEF),$(QUICKLY)) -overlay=bin/repeatable/overlay.json $(if $(PLANTED),-tags planted) -c -o $@ ./test/simulation
 
 .PHONY: simulation
 simulation: bin/simulation.test ## whole nodes in virtual time, with all that can happen to them: SEEDS of them, from FIRST on; PLANTED names a fault to look for
