@@ -39,7 +39,7 @@ export class Worker {
     const on = (event, note) => this.official.on(event, (...args) => { note(...args); this.#changes.emit("change"); });
     on("error", (error) => { this.error ??= error; });
     on("connectionRetry", (error) => this.retries.push(error));
-    on("afterAcknowledgement", () => { this.confirmed = this.items.length; });
+    on("afterAcknowledgment", () => { this.confirmed = this.items.length; });
     on("batch", (batch, done) => {
       this.items.push(...batch.items);
       this.sizes.push(batch.items.length);
