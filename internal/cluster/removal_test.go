@@ -78,7 +78,8 @@ func TestRemoval_ReadsNothingOld(t *testing.T) {
 		leader := s.leader(s.nodes...)
 		others := s.without(leader)
 		for _, n := range others {
-			time.Sleep(3 * time.Second) //nolint:forbidigo // in the bubble it is the time of the nodes
+			// The leader tells removed nodes at each tenth of a second. A removal between two of those moments is not told before the link is cut.
+			time.Sleep(time.Until(time.Now().Truncate(time.Second).Add(4007 * time.Millisecond))) //nolint:forbidigo // in the bubble it is the time of the nodes
 			if err := s.change(leader, cluster.MemberChange{Remove: n.Tag()}); err != nil {
 				t.Fatal(err)
 			}
