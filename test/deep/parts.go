@@ -45,7 +45,7 @@ var parts = []part{
 	{
 		name: "upgrade", proves: "nodes of this build and of older ones work together under load, and lose nothing in upgrades and rollbacks",
 		packages: []string{binary, "./test/upgrade"},
-		run:      []string{"make", "upgrade"},
+		run:      []string{"make", "upgrade"}, compiles: 6 * time.Minute,
 	},
 	{
 		name: "chaos", proves: "after a minute of kills, pauses and cuts, replicas are equal, no acknowledged write is lost, and each task has one owner",
