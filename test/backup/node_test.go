@@ -1,0 +1,286 @@
+package backup_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+// patience is how long a test waits for what must happen, on a machine that may be very busy.
+const patience = 90 * time.Second
+
+// object is a JSON object in a request.
+type object = map[string]any
+
+// testNode is a running node, and a client of it.
+type testNode struct {
+	*node.Node
+	t    testing.TB
+	url  string
+	dir  string // DataDir
+	http *http.Transport
+	log  func() string
+	kill func() // also called when the test ends
+}
+
+// startNode starts a node without TLS that allows encrypted databases. Settings are written as on the command line.
+func startNode(t testing.TB, settings ...string) *testNode {
+	t.Helper()
+	return startNodeOn(t, nil, t.TempDir(), settings...)
+}
+
+// startNodeOn is startNode with its data in dir, on a disk; nil is the real one.
+func startNodeOn(t testing.TB, disk vfs.FS, dir string, settings ...string) *testNode {
+	t.Helper()
+	skipIfShort(t)
+	cfg, _, err := config.Parse(append([]string{"--DataDir=" + dir, "--ServerUrl=http://127.0.0.1:0", "--Security.UnsecuredEncryption.Allowed=true"}, settings...), nil, nil)
+	must(t, err)
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	must(t, err)
+	log := &logText{}
+	n := &testNode{t: t, url: "http://" + l.Addr().String(), dir: dir, http: &http.Transport{}, log: log.String}
+	n.Node, err = node.Start(node.Options{
+		Config: cfg, Logger: slog.New(slog.NewTextHandler(log, nil)), Version: "test", URL: n.url, Listeners: []net.Listener{l}, FS: disk,
+	})
+	must(t, err)
+	n.kill = sync.OnceFunc(func() {
+		n.http.CloseIdleConnections()
+		if err := n.Kill(); err != nil && disk == nil {
+			t.Errorf("close the node: %v", err)
+		}
+	})
+	t.Cleanup(n.end)
+	return n
+}
+
+// startCluster starts secured nodes that all vote. Requests come from the first administrator.
+func startCluster(t testing.TB, count int, settings ...string) []*testNode {
+	t.Helper()
+	skipIfShort(t)
+	first := nodetest.Start(t, t.TempDir(), settings...)
+	all, token := []*nodetest.Node{first}, first.Token("{}")
+	for range count - 1 {
+		all = append(all, first.Invite(t.TempDir(), token, nil, settings...))
+	}
+	var nodes []*testNode
+	for _, one := range all {
+		one.AwaitVoters(count)
+		n := &testNode{
+			Node: one.Node, t: t, url: one.URL, dir: one.Dir, http: &http.Transport{TLSClientConfig: one.TLS(one.Admin)}, kill: one.Close,
+			log: func() string { return one.Log.Await(t, "") },
+		}
+		t.Cleanup(n.end)
+		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+func (n *testNode) end() {
+	n.http.CloseIdleConnections()
+	if n.kill(); n.t.Failed() {
+		text := n.log()
+		n.t.Logf("log of %s:\n%s", n.url, text[max(0, len(text)-4000):])
+	}
+}
+
+func skipIfShort(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("starts whole nodes")
+	}
+}
+
+// try sends a request. body is nil, a string, or anything that has a JSON form.
+func (n *testNode) try(method, path string, body any) (status int, answer string, err error) {
+	text, isText := body.(string)
+	if !isText && body != nil {
+		b, err := json.Marshal(body)
+		if err != nil {
+			return 0, "", err
+		}
+		text = string(b)
+	}
+	ctx, cancel := context.WithTimeout(n.t.Context(), patience)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, method, n.url+path, strings.NewReader(text))
+	if err != nil {
+		return 0, "", err
+	}
+	resp, err := n.http.RoundTrip(req)
+	if err != nil {
+		return 0, "", err
+	}
+	defer resp.Body.Close()
+	b, err := io.ReadAll(resp.Body)
+	return resp.StatusCode, string(b), err
+}
+
+// ok sends a request that must succeed, and returns the answer.
+func (n *testNode) ok(method, path string, body any) string {
+	n.t.Helper()
+	status, answer, err := n.try(method, path, body)
+	if err != nil || status >= 300 {
+		n.t.Fatalf("%s %s: %d %s %v", method, path, status, answer, err)
+	}
+	return answer
+}
+
+// refused sends a request that must get a status, and an answer with all parts in it.
+func (n *testNode) refused(status int, method, path string, body any, parts ...string) {
+	n.t.Helper()
+	got, answer, err := n.try(method, path, body)
+	if err != nil || got != status {
+		n.t.Fatalf("%s %s: got %d %s %v, want %d", method, path, got, answer, err, status)
+	}
+	wantParts(n.t, answer, parts...)
+}
+
+// create makes a database with more members in its record; record may be nil.
+func (n *testNode) create(name string, replicas int, record object) {
+	n.t.Helper()
+	if record == nil {
+		record = object{}
+	}
+	record["DatabaseName"] = name
+	n.ok("PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", name, replicas), record)
+}
+
+// db returns a database of the node, for package backuptest.
+func (n *testNode) db(name string) *database.DB {
+	n.t.Helper()
+	db, err := n.Server.Database(n.t.Context(), name)
+	must(n.t, err)
+	return db
+}
+
+// operationState is how an operation stands.
+type operationState struct {
+	Status           string
+	Result, Progress json.RawMessage
+}
+
+// awaitOperation returns how the operation ended that an answer has begun. database is empty for those of the server.
+func (n *testNode) awaitOperation(database, answer string) (state operationState) {
+	n.t.Helper()
+	path := fmt.Sprint("/operations/state?id=", decode[struct{ OperationID int64 }](n.t, answer).OperationID)
+	if database != "" {
+		path = "/databases/" + database + path
+	}
+	await(n.t, "the operation has ended", func() bool {
+		state = decode[operationState](n.t, n.ok("GET", path, nil))
+		return state.Status != "InProgress"
+	})
+	return state
+}
+
+// completed is awaitOperation for one that must succeed. It returns the result.
+func (n *testNode) completed(database, answer string) string {
+	n.t.Helper()
+	state := n.awaitOperation(database, answer)
+	if state.Status != "Completed" {
+		n.t.Fatalf("the operation is %s: %s", state.Status, state.Result)
+	}
+	return string(state.Result)
+}
+
+// restored is the result of a restore.
+type restored struct {
+	DatabaseID, Kind, SourceDatabase, Timeline, LastFileName string
+	Transaction                                              uint64
+	Time                                                     time.Time
+	Encrypted                                                bool
+	TasksOff, Notes                                          []string
+}
+
+// restore restores a backup in a folder as the database called name. more are further members of the request; it may be nil.
+func (n *testNode) restore(name, folder string, more object) restored {
+	n.t.Helper()
+	return decode[restored](n.t, n.completed("", n.ok("POST", "/admin/restore/database", restoreRequest(name, folder, more))))
+}
+
+func restoreRequest(name, folder string, more object) object {
+	request := object{"Type": "Local", "DatabaseName": name, "BackupLocation": folder}
+	maps.Copy(request, more)
+	return request
+}
+
+// await looks again and again until something is true.
+func await(t testing.TB, what string, isTrue func() bool) {
+	t.Helper()
+	look, limit := time.NewTicker(5*time.Millisecond), time.After(patience)
+	defer look.Stop()
+	for !isTrue() {
+		select {
+		case <-look.C:
+		case <-limit:
+			t.Fatalf("waited in vain until %s", what)
+		}
+	}
+}
+
+// countFrom returns the number in an environment variable that raises the size of a test, or else the default.
+func countFrom(variable string, otherwise int) int {
+	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
+		return n
+	}
+	return otherwise
+}
+
+func decode[T any](t testing.TB, text string) (v T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &v); err != nil {
+		t.Fatalf("%v in %s", err, text)
+	}
+	return v
+}
+
+func wantParts(t testing.TB, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is missing in %s", part, text)
+		}
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// logText is what a node has logged.
+type logText struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *logText) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(line)
+}
+
+func (l *logText) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
