@@ -1,0 +1,73 @@
+package target
+
+import (
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+// MissingError reports a file that a target does not have.
+type MissingError struct{ Location, Name string }
+
+func (e *MissingError) Kind() fault.Kind { return fault.NotFound }
+
+func (e *MissingError) Error() string {
+	return fmt.Sprintf("backup file %q is missing from %s", e.Name, e.Location)
+}
+
+// ExistsError reports a Put of a name that holds other content.
+type ExistsError struct{ Location, Name string }
+
+func (e *ExistsError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *ExistsError) Error() string {
+	return fmt.Sprintf("backup file %q already exists in %s with other content, and backups never overwrite a file", e.Name, e.Location)
+}
+
+// RefusedError reports a call that a target understood and refused: for its credentials, their permissions, or a lock.
+type RefusedError struct {
+	Location string
+	Action   string // "write", "read", "list", "delete", "sign in"
+	Name     string // empty if no single file is meant
+	Why      string // with what to do about it
+}
+
+// Kind is Invalid, not Forbidden: it is the target that refuses, not this server.
+func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *RefusedError) Error() string {
+	if e.Name == "" {
+		return fmt.Sprintf("%s refused the request to %s: %s", e.Location, e.Action, e.Why)
+	}
+	return fmt.Sprintf("%s refused the request to %s %q: %s", e.Location, e.Action, e.Name, e.Why)
+}
+
+// InvalidError reports settings or arguments that cannot work, however often they are tried.
+type InvalidError struct{ Message string }
+
+// Invalidf returns an *InvalidError.
+func Invalidf(format string, args ...any) error {
+	return &InvalidError{Message: fmt.Sprintf(format, args...)}
+}
+
+func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *InvalidError) Error() string { return e.Message }
+
+// UnavailableError reports a target that fails now and may work later. Retry does not repeat it: it has been repeated, or it is of a local disk.
+type UnavailableError struct {
+	Location string
+	Attempts int // 0 if it was not repeated
+	Err      error
+}
+
+func (e *UnavailableError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *UnavailableError) Unwrap() error { return e.Err }
+
+func (e *UnavailableError) Error() string {
+	if e.Attempts > 1 {
+		return fmt.Sprintf("%s is unavailable after %d attempts: %v", e.Location, e.Attempts, e.Err)
+	}
+	return fmt.Sprintf("%s is unavailable: %v", e.Location, e.Err)
+}

@@ -1,0 +1,243 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+)
+
+// Folder is a target in a directory of this machine, which may be a remote file system.
+//
+// A file is written under a temporary name, synced and renamed, so a power cut leaves no half file under a final name. File systems have no portable rename that
+// refuses to replace: of two processes that put different content under one name in the same instant, both may succeed. Reading back finds the loser.
+type Folder struct {
+	fs       vfs.FS
+	location string
+	root     string // ends in "/"
+
+	// namesMu is held while names change: a directory is not used before its creation is durable, nor pruned before its first file is in it.
+	namesMu sync.Mutex
+}
+
+// NewFolder returns the target in dir, which the first Put creates.
+func NewFolder(fsys vfs.FS, dir string) *Folder {
+	dir = filepath.ToSlash(filepath.Clean(dir))
+	return &Folder{fs: fsys, location: dir, root: strings.TrimSuffix(dir, "/") + "/"}
+}
+
+// Put implements Target.
+func (f *Folder) Put(ctx context.Context, name string, c Content, _ time.Time) error {
+	if err := errors.Join(CheckName(name), ctx.Err()); err != nil {
+		return err
+	}
+	_, err := f.fs.Stat(f.root + name)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = f.write(ctx, name, c)
+	} else if err == nil {
+		err = fs.ErrExist
+	}
+	if errors.Is(err, fs.ErrExist) {
+		if err = Compare(ctx, f, name, c); err != nil {
+			return err
+		}
+	}
+	if err == nil { // also for a file that was there: its writer may have died before this step
+		err = f.fs.SyncDir(f.parent(name))
+	}
+	return f.explain(ctx, "write", name, err)
+}
+
+func (f *Folder) parent(name string) string {
+	if dir := path.Dir(name); dir != "." {
+		return f.root + dir
+	}
+	return f.location
+}
+
+func (f *Folder) write(ctx context.Context, name string, c Content) error {
+	temp := f.root + path.Join(path.Dir(name), TemporaryName(time.Now()))
+	file, err := f.create(f.parent(name), temp)
+	if err != nil {
+		return err
+	}
+	if err = errors.Join(fill(ctx, file, c), file.Close()); err == nil {
+		err = f.publish(temp, f.root+name)
+	}
+	if err != nil {
+		_ = f.remove(temp[len(f.root):]) // or else Sweep will
+	}
+	return err
+}
+
+func (f *Folder) create(dir, name string) (vfs.File, error) {
+	f.namesMu.Lock()
+	defer f.namesMu.Unlock()
+	for again := 3; ; again-- {
+		err := f.fs.MkdirAll(dir)
+		var file vfs.File
+		if err == nil {
+			file, err = f.fs.Open(name, vfs.Write|vfs.Create|vfs.Exclusive)
+		}
+		if errors.Is(err, fs.ErrExist) { // not the file that Put is about
+			return nil, fmt.Errorf("%s is not a directory", dir)
+		}
+		if again == 0 || !errors.Is(err, fs.ErrNotExist) { // another task that shares the folder has pruned the directory
+			return file, err
+		}
+	}
+}
+
+func fill(ctx context.Context, file vfs.File, c Content) error {
+	buf := make([]byte, min(c.Size, copyBytes))
+	for off := int64(0); off < c.Size; off += copyBytes {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		chunk := buf[:min(c.Size-off, copyBytes)]
+		if n, err := c.ReadAt(chunk, off); n < len(chunk) {
+			return fmt.Errorf("read the content at offset %d: %w", off, err)
+		}
+		if _, err := file.WriteAt(chunk, off); err != nil {
+			return err
+		}
+	}
+	return file.Sync()
+}
+
+func (f *Folder) publish(temp, name string) error {
+	f.namesMu.Lock()
+	defer f.namesMu.Unlock()
+	switch _, err := f.fs.Stat(name); {
+	case err == nil:
+		return fs.ErrExist
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	return f.fs.Rename(temp, name)
+}
+
+// Get implements Target.
+func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+	if err := errors.Join(CheckRange(name, from, length), ctx.Err()); err != nil {
+		return nil, err
+	}
+	info, err := f.fs.Stat(f.root + name)
+	var file vfs.File
+	if err == nil && !info.IsDir {
+		file, err = f.fs.Open(f.root+name, 0)
+	}
+	switch {
+	case errors.Is(err, fs.ErrNotExist), info.IsDir:
+		return nil, &MissingError{Location: f.location, Name: name}
+	case err != nil:
+		return nil, f.explain(ctx, "read", name, err)
+	}
+	if rest := max(info.SizeBytes-from, 0); length < 0 || length > rest {
+		length = rest
+	}
+	section := io.NewSectionReader(file, from, length)
+	return ReadCloser(func(p []byte) (int, error) {
+		if err := ctx.Err(); err != nil {
+			return 0, err
+		}
+		n, err := section.Read(p)
+		if errors.Is(err, io.EOF) {
+			return n, io.EOF
+		}
+		return n, f.explain(ctx, "read", name, err)
+	}, file.Close), nil
+}
+
+// List implements Target.
+func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+	return Finished(f.walk(ctx, prefix))
+}
+
+func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[Object, error] {
+	return Walk(ctx, prefix, func(dir string) ([]Entry, error) {
+		names, err := f.fs.List(f.parent(dir + "x"))
+		entries := make([]Entry, 0, len(names))
+		for _, name := range names {
+			if !strings.HasPrefix(dir+name, prefix) {
+				continue
+			}
+			switch info, err := f.fs.Stat(f.root + dir + name); {
+			case err == nil:
+				entries = append(entries, Entry{Name: name, Size: info.SizeBytes, IsDir: info.IsDir})
+			case !errors.Is(err, fs.ErrNotExist):
+				return nil, f.explain(ctx, "list", dir+name, err)
+			}
+		}
+		return entries, f.explain(ctx, "list", dir, err)
+	})
+}
+
+// Remove implements Target. It also removes the directories that become empty.
+func (f *Folder) Remove(ctx context.Context, name string) error {
+	if err := errors.Join(CheckName(name), ctx.Err()); err != nil {
+		return err
+	}
+	return f.explain(ctx, "delete", name, f.remove(name))
+}
+
+func (f *Folder) remove(name string) error {
+	if info, err := f.fs.Stat(f.root + name); errors.Is(err, fs.ErrNotExist) || info.IsDir {
+		return nil
+	}
+	// Durable at once: retention removes a manifest before its files, and a power cut must not bring back only the manifest.
+	err := f.fs.Remove(f.root + name)
+	if err == nil {
+		err = f.fs.SyncDir(f.parent(name))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	f.namesMu.Lock()
+	defer f.namesMu.Unlock()
+	for dir := path.Dir(name); dir != "." && f.fs.Remove(f.root+dir) == nil; { // fails unless it is empty
+		dir = path.Dir(dir)
+	}
+	return nil
+}
+
+// Sweep implements Target.
+func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
+	for o, err := range f.walk(ctx, "") {
+		if err == nil && IsAbandoned(o.Name, before) {
+			err = f.explain(ctx, "delete", o.Name, f.remove(o.Name))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Location implements Target.
+func (f *Folder) Location() string { return f.location }
+
+func (*Folder) Close() error { return nil }
+
+func (f *Folder) explain(ctx context.Context, action, name string, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case errors.Is(err, fs.ErrPermission):
+		return &RefusedError{Location: f.location, Action: action, Name: name, Why: "permission denied. Give the user that runs the server access to the folder"}
+	case errors.Is(err, vfs.ErrNoSpace):
+		err = fmt.Errorf("%w. Free some space there, or shorten the retention", err)
+	}
+	return &UnavailableError{Location: f.location, Err: fmt.Errorf("%s %q: %w", action, name, err)}
+}

@@ -1,0 +1,209 @@
+package target
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/program"
+)
+
+// Link is what the client of a remote target works with: where it goes, by which rules, and with which credentials at the moment.
+type Link struct {
+	// Destination says where the files are, with Subfolder joined to RemoteFolderName. Take credentials from Do.
+	Destination Destination
+	Policy      outgoing.Policy
+	RootCAs     *x509.CertPool
+	Backoff     Backoff
+	Stall       time.Duration
+
+	defined Destination
+	secrets hidden.Source
+
+	turn    chan struct{} // held to use what follows; unlike a mutex it can be given up on while a program runs
+	current credentials
+	refused time.Time // when a refusal last caused a renewal
+}
+
+type credentials struct {
+	Destination
+	serial        int
+	renewAt, ends time.Time
+}
+
+func newLink(ctx context.Context, o Options, d Destination) (*Link, error) {
+	l := &Link{Policy: o.Policy, RootCAs: o.RootCAs, Backoff: o.Backoff, Stall: cmp.Or(o.Stall, StallDefault), defined: d, secrets: o.Secrets, turn: make(chan struct{}, 1)}
+	var err error
+	l.current, err = l.fetch(ctx)
+	l.Destination = l.current.Destination
+	return l, err
+}
+
+// Do makes one request with the current credentials. If it ends in a *RefusedError and there may be newer credentials, it is made once more with those.
+func (l *Link) Do(ctx context.Context, request func(Destination) error) error {
+	used, err := l.credentials(ctx, -1)
+	if err != nil {
+		return err
+	}
+	err = request(used.Destination)
+	if _, refused := errors.AsType[*RefusedError](err); !refused {
+		return err
+	}
+	fresh, renewal := l.credentials(ctx, used.serial)
+	if renewal != nil || fresh.serial == used.serial {
+		return errors.Join(err, renewal)
+	}
+	return request(fresh.Destination)
+}
+
+// credentials renews them if they are old, or if they are those with the serial number refused.
+func (l *Link) credentials(ctx context.Context, refused int) (credentials, error) {
+	if l.defined.script() == nil && l.defined.secretName() == "" {
+		return l.current, ctx.Err()
+	}
+	select {
+	case l.turn <- struct{}{}:
+		defer func() { <-l.turn }()
+	case <-ctx.Done():
+		return credentials{}, ctx.Err()
+	}
+	now := time.Now()
+	if refused == l.current.serial && now.Sub(l.refused) >= renewalPause {
+		l.refused = now
+	} else if now.Before(l.current.renewAt) {
+		return l.current, nil
+	}
+	fresh, err := l.fetch(ctx)
+	switch {
+	case err != nil && refused < 0 && now.Before(l.current.ends): // they still work, and the program may recover in time
+		l.current.renewAt = now.Add(renewalPause)
+	case err != nil:
+		return credentials{}, err
+	case fresh.Location() != l.Destination.Location():
+		return credentials{}, Invalidf("GetBackupConfigurationScript now names %s instead of %s: disable and enable the task to move it", fresh.Destination, l.Destination)
+	default:
+		fresh.serial = l.current.serial + 1
+		l.current = fresh
+	}
+	return l.current, nil
+}
+
+// fetch completes the definition by its secret and its script.
+func (l *Link) fetch(ctx context.Context) (credentials, error) {
+	d := l.defined
+	c := credentials{Destination: Destination{Local: clone(d.Local), S3: clone(d.S3), Azure: clone(d.Azure), SFTP: clone(d.SFTP)}}
+	if err := c.addSecret(l.secrets); err != nil {
+		return c, err
+	}
+	if script := d.script(); script != nil {
+		if err := c.addOutput(ctx, script); err != nil {
+			return c, err
+		}
+	}
+	c.finish()
+	if err := c.validate(); err != nil {
+		return c, fmt.Errorf("with what its secret or script provides, %w", err)
+	}
+	c.descend(d.Subfolder)
+	now := time.Now()
+	c.renewAt = now.Add(credentialsAgeMax)
+	if !c.ends.IsZero() {
+		c.renewAt = now.Add(max(min(c.ends.Sub(now)/2, credentialsAgeMax), time.Second))
+	}
+	return c, nil
+}
+
+func (c *credentials) addSecret(secrets hidden.Source) error {
+	name := c.secretName()
+	if name == "" {
+		return nil
+	}
+	if secrets == nil {
+		return Invalidf("%sSettings.SecretName: there are no secrets here. Give the credentials themselves", c.Kind())
+	}
+	value, err := secrets.Secret(name)
+	if err != nil { // not wrapped: it would pass for a missing file
+		return Invalidf("%sSettings.SecretName: %v", c.Kind(), err)
+	}
+	switch text := value.Reveal(); {
+	case c.S3 != nil:
+		c.S3.AwsSecretKey = text
+	case c.Azure != nil && strings.Contains(text, "sig=") && strings.Contains(text, "&"):
+		c.Azure.SasToken = text
+	case c.Azure != nil:
+		c.Azure.AccountKey = text
+	case strings.Contains(text, "PRIVATE KEY-----"):
+		c.SFTP.PrivateKey = text
+	default:
+		c.SFTP.Password = text
+	}
+	return nil
+}
+
+func (c *credentials) addOutput(ctx context.Context, s *Script) error {
+	p := program.Program{Path: s.Exec, Arguments: s.Arguments, Timeout: cmp.Or(time.Duration(s.TimeoutInMs)*time.Millisecond, programTimeoutDefault)}
+	output, err := p.Ask(ctx, program.Request{Operation: "GetBackupConfiguration", Name: string(c.Kind())}, programOutputBytesMax)
+	if err != nil {
+		return &UnavailableError{Location: cmp.Or(c.Location(), "the folder"), Err: fmt.Errorf("GetBackupConfigurationScript: %w", err)}
+	}
+	defer clear(output)
+	output = bytes.TrimPrefix(output, []byte("\ufeff")) // PowerShell writes it
+	var more struct {                                   // as a credential_process of the AWS tools prints them
+		AccessKeyID, SecretAccessKey, SessionToken string
+		Expiration                                 time.Time
+	}
+	c.finish() // so that the output cannot reach the definition's Script through the pointer
+	settings := map[Kind]any{Local: c.Local, S3: c.S3, Azure: c.Azure, SFTP: c.SFTP}[c.Kind()]
+	if json.Unmarshal(output, &more) != nil || json.Unmarshal(output, settings) != nil { // their errors may quote a secret
+		return Invalidf("GetBackupConfigurationScript: %q must print one JSON object with members of %sSettings, and optionally Expiration as an RFC 3339 time", s.Exec, c.Kind())
+	}
+	if c.ends = more.Expiration; c.S3 != nil && more.AccessKeyID != "" {
+		c.S3.AwsAccessKey, c.S3.AwsSecretKey, c.S3.AwsSessionToken = more.AccessKeyID, more.SecretAccessKey, more.SessionToken
+	}
+	return nil
+}
+
+// finish makes the settings stand for themselves.
+func (c *credentials) finish() {
+	switch {
+	case c.S3 != nil:
+		c.S3.Script, c.S3.SecretName = nil, ""
+	case c.Azure != nil:
+		c.Azure.Script, c.Azure.SecretName = nil, ""
+		token, _ := url.ParseQuery(strings.TrimPrefix(c.Azure.SasToken, "?"))
+		if ends, err := time.Parse(time.RFC3339, token.Get("se")); err == nil && c.ends.IsZero() {
+			c.ends = ends
+		}
+	case c.SFTP != nil:
+		c.SFTP.Script, c.SFTP.SecretName = nil, ""
+	default:
+		c.Local.Script = nil
+	}
+}
+
+func (c *credentials) descend(dir string) {
+	join := func(folder *string) {
+		if *folder == "" {
+			*folder = dir
+		} else {
+			*folder = joinLocation(*folder, dir)
+		}
+	}
+	switch {
+	case c.S3 != nil:
+		join(&c.S3.RemoteFolderName)
+	case c.Azure != nil:
+		join(&c.Azure.RemoteFolderName)
+	case c.SFTP != nil:
+		join(&c.SFTP.RemoteFolderName)
+	}
+}

@@ -1,0 +1,87 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+)
+
+// Connector opens a target on another machine. remote.Connect is the real one.
+type Connector func(ctx context.Context, link *Link) (Target, error)
+
+// Options are what a node allows its targets, and gives them. The zero value opens any folder of this machine.
+type Options struct {
+	FS        vfs.FS          // of folders; nil: that of this machine
+	LocalRoot string          // if set, folders must lie in it, and relative ones start there
+	Programs  []string        // the values that GetBackupConfigurationScript.Exec may have
+	Secrets   hidden.Source   // for SecretName; may be nil
+	Connect   Connector       // nil: only folders
+	Policy    outgoing.Policy // of all connections
+	RootCAs   *x509.CertPool  // nil: those of the system
+	Backoff   Backoff         // of remote targets
+	Stall     time.Duration   // 0: StallDefault
+}
+
+// Check refuses a destination that is not valid, or that this node does not allow. It runs and contacts nothing.
+func (o Options) Check(d Destination) error { return cmp.Or(d.Validate(), o.allow(d)) }
+
+func (o Options) allow(d Destination) error {
+	switch script := d.script(); {
+	case script != nil && !slices.Contains(o.Programs, script.Exec):
+		return Invalidf("%sSettings.GetBackupConfigurationScript: this server may not run %q. Add it to the setting Backup.AllowedPrograms of each node", d.Kind(), script.Exec)
+	case d.Kind() == Local && script == nil && d.Local != nil:
+		_, err := o.folder(d.Local.FolderPath)
+		return err
+	}
+	return nil
+}
+
+func (o Options) folder(dir string) (string, error) {
+	if o.LocalRoot == "" {
+		return dir, nil
+	}
+	root, err := filepath.Abs(o.LocalRoot)
+	if err != nil {
+		return "", err
+	}
+	if !filepath.IsAbs(dir) {
+		dir = filepath.Join(root, dir)
+	}
+	if below, err := filepath.Rel(root, dir); err != nil || !filepath.IsLocal(below) {
+		return "", Invalidf("the folder %q is outside Backup.LocalRootPath: choose one in %q", dir, root)
+	}
+	return dir, nil
+}
+
+// Open is an Opener. It runs the destination's script, but connects only when the target is used. Remote targets repeat failed calls by themselves.
+func (o Options) Open(ctx context.Context, d Destination) (Target, error) {
+	if err := cmp.Or(d.validate(), o.allow(d)); err != nil {
+		return nil, err
+	}
+	link, err := newLink(ctx, o, d)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case d.Kind() == Local:
+		dir, err := o.folder(link.Destination.Local.FolderPath)
+		if err != nil {
+			return nil, err
+		}
+		return NewFolder(cmp.Or(o.FS, vfs.OS()), filepath.Join(dir, d.Subfolder)), nil
+	case o.Connect == nil:
+		return nil, Invalidf("%s cannot be opened: this program was built without remote backup targets", d)
+	}
+	t, err := o.Connect(ctx, link)
+	if err != nil {
+		return nil, err
+	}
+	return Retry(t, o.Backoff), nil
+}

@@ -1,0 +1,206 @@
+package target
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+)
+
+// Settings are the targets of a definition, under the names that official clients use. They hold secrets: show only what Redacted returns.
+type Settings struct {
+	Local *LocalSettings `json:"LocalSettings"`
+	S3    *S3Settings    `json:"S3Settings"`
+	Azure *AzureSettings `json:"AzureSettings"`
+	SFTP  *SFTPSettings  `json:"SftpSettings,omitempty"`
+
+	// These are stored, and refused unless they are disabled.
+	GoogleCloud Unsupported `json:"GoogleCloudSettings"`
+	FTP         Unsupported `json:"FtpSettings"`
+	Glacier     Unsupported `json:"GlacierSettings"`
+}
+
+// Script is a program that prints settings as a JSON object, above all credentials. They replace those of the definition.
+type Script struct {
+	Exec        string
+	Arguments   string
+	TimeoutInMs int64 // 0: 10 seconds
+}
+
+// LocalSettings name a folder.
+type LocalSettings struct {
+	Disabled   bool
+	Script     *Script `json:"GetBackupConfigurationScript"`
+	FolderPath string
+}
+
+// S3Settings name a folder in a bucket of Amazon S3, or of a service with its API.
+type S3Settings struct {
+	Disabled         bool
+	Script           *Script `json:"GetBackupConfigurationScript"`
+	BucketName       string
+	RemoteFolderName string
+	AwsRegionName    string // empty: the server is asked
+	CustomServerURL  string `json:"CustomServerUrl"`
+	ForcePathStyle   bool
+	AwsAccessKey     string
+	AwsSecretKey     string
+	AwsSessionToken  string
+	SecretName       string `json:",omitempty"` // a secret of the server that holds AwsSecretKey
+	ObjectLockMode   string `json:",omitempty"` // "Compliance", the default, or "Governance"
+}
+
+// AzureSettings name a folder in a container of Azure Blob Storage.
+type AzureSettings struct {
+	Disabled         bool
+	Script           *Script `json:"GetBackupConfigurationScript"`
+	StorageContainer string
+	RemoteFolderName string
+	AccountName      string
+	AccountKey       string
+	SasToken         string
+	SecretName       string `json:",omitempty"`                // a secret of the server that holds AccountKey or SasToken
+	CustomServerURL  string `json:"CustomServerUrl,omitempty"` // of the account, if it is not https://ACCOUNT.blob.core.windows.net
+}
+
+// SFTPSettings name a folder on an SSH server.
+type SFTPSettings struct {
+	Disabled             bool
+	Script               *Script `json:"GetBackupConfigurationScript"`
+	Host                 string
+	Port                 int    // 0: 22
+	RemoteFolderName     string // without "/" in front, below the user's home
+	HostKeyFingerprint   string // "SHA256:..."; several, with commas between, while a key is replaced
+	UserName             string
+	Password             string
+	PrivateKey           string // PEM
+	PrivateKeyPassphrase string
+	SecretName           string `json:",omitempty"` // a secret of the server that holds Password or PrivateKey
+}
+
+// Unsupported are the members of a kind of target that this server cannot write to.
+type Unsupported map[string]json.RawMessage
+
+func (u Unsupported) enabled() bool { return len(u) > 0 && string(u["Disabled"]) != "true" }
+
+// Enabled returns the targets that are supported and not disabled.
+func (s Settings) Enabled() []Destination {
+	var list []Destination
+	if s.Local != nil && !s.Local.Disabled {
+		list = append(list, Destination{Local: s.Local})
+	}
+	if s.S3 != nil && !s.S3.Disabled {
+		list = append(list, Destination{S3: s.S3})
+	}
+	if s.Azure != nil && !s.Azure.Disabled {
+		list = append(list, Destination{Azure: s.Azure})
+	}
+	if s.SFTP != nil && !s.SFTP.Disabled {
+		list = append(list, Destination{SFTP: s.SFTP})
+	}
+	return list
+}
+
+// Validate refuses settings with which a task cannot be switched on. Disabled targets are not looked at, and it is no error if there is none.
+func (s Settings) Validate() error {
+	const refusal = "%s: backups to %s are not supported. %s, and remove these settings or set Disabled in them"
+	switch {
+	case s.GoogleCloud.enabled():
+		return Invalidf(refusal, "GoogleCloudSettings", "Google Cloud's own API", "Use S3Settings with an HMAC key and the CustomServerUrl https://storage.googleapis.com")
+	case s.FTP.enabled():
+		return Invalidf(refusal, "FtpSettings", "FTP servers", "Use SftpSettings")
+	case s.Glacier.enabled():
+		return Invalidf(refusal, "GlacierSettings", "Glacier vaults", "Use S3Settings, since every backup is read back to verify it")
+	}
+	for _, d := range s.Enabled() {
+		if err := d.Validate(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Redacted returns a copy with hidden.Mask in the place of each secret.
+func (s Settings) Redacted() Settings {
+	s, _ = s.MapSecrets(func(_, _ string) (string, error) { return hidden.Mask, nil })
+	return s
+}
+
+// WithSecretsOf undoes Redacted for settings that were read, changed and sent back. A secret is kept only for the same server and account: whoever may edit a
+// definition must not be able to send its password elsewhere.
+func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
+	if s.S3 != nil && old.S3 != nil && s.S3.CustomServerURL != old.S3.CustomServerURL {
+		old.S3 = nil
+	}
+	if s.Azure != nil && old.Azure != nil && (s.Azure.CustomServerURL != old.Azure.CustomServerURL || s.Azure.AccountName != old.Azure.AccountName) {
+		old.Azure = nil
+	}
+	if s.SFTP != nil && old.SFTP != nil && (s.SFTP.Host != old.SFTP.Host || s.SFTP.Port != old.SFTP.Port) {
+		old.SFTP = nil
+	}
+	known := map[string]string{}
+	_, _ = old.MapSecrets(func(member, value string) (string, error) {
+		known[member] = value
+		return value, nil
+	})
+	return s.MapSecrets(func(member, value string) (string, error) {
+		switch {
+		case value != hidden.Mask:
+			return value, nil
+		case known[member] == "":
+			return "", Invalidf("%s is %s, which only stands for a secret that is stored for the same server: send the secret itself", member, hidden.Mask)
+		}
+		return known[member], nil
+	})
+}
+
+// MapSecrets returns a copy in which f has replaced each secret that is not empty. member is like "S3Settings.AwsSecretKey".
+func (s Settings) MapSecrets(f func(member, value string) (string, error)) (Settings, error) {
+	var first error
+	visit := func(member string, value *string) {
+		if *value != "" {
+			var err error
+			*value, err = f(member, *value)
+			first = cmp.Or(first, err)
+		}
+	}
+	if s.S3 = clone(s.S3); s.S3 != nil {
+		visit("S3Settings.AwsSecretKey", &s.S3.AwsSecretKey)
+		visit("S3Settings.AwsSessionToken", &s.S3.AwsSessionToken)
+	}
+	if s.Azure = clone(s.Azure); s.Azure != nil {
+		visit("AzureSettings.AccountKey", &s.Azure.AccountKey)
+		visit("AzureSettings.SasToken", &s.Azure.SasToken)
+	}
+	if s.SFTP = clone(s.SFTP); s.SFTP != nil {
+		visit("SftpSettings.Password", &s.SFTP.Password)
+		visit("SftpSettings.PrivateKey", &s.SFTP.PrivateKey)
+		visit("SftpSettings.PrivateKeyPassphrase", &s.SFTP.PrivateKeyPassphrase)
+	}
+	raw := func(kind string, u Unsupported, members ...string) Unsupported {
+		u = maps.Clone(u)
+		for key, text := range u {
+			var value string
+			secret := slices.ContainsFunc(members, func(m string) bool { return strings.EqualFold(m, key) })
+			if secret && json.Unmarshal(text, &value) == nil && value != "" {
+				visit(kind+"."+key, &value)
+				u[key], _ = json.Marshal(value) // a string always can be
+			}
+		}
+		return u
+	}
+	s.GoogleCloud = raw("GoogleCloudSettings", s.GoogleCloud, "GoogleCredentialsJson")
+	s.FTP = raw("FtpSettings", s.FTP, "Password", "CertificateAsBase64")
+	s.Glacier = raw("GlacierSettings", s.Glacier, "AwsSecretKey", "AwsSessionToken")
+	return s, first
+}
+
+func clone[T any](p *T) *T {
+	if p == nil {
+		return nil
+	}
+	return new(*p)
+}

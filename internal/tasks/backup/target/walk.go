@@ -1,0 +1,57 @@
+package target
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"iter"
+	"strings"
+)
+
+// Entry is a file or a directory in a directory.
+type Entry struct {
+	Name  string
+	Size  int64
+	IsDir bool
+}
+
+// Walk is List for targets with directories, temporary files included. readDir gets "" or a name that ends in "/".
+func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry, error)) iter.Seq2[Object, error] {
+	if err := CheckPrefix(prefix); err != nil {
+		return Failed(err)
+	}
+	return func(yield func(Object, error) bool) {
+		for dirs := []string{prefix[:strings.LastIndexByte(prefix, '/')+1]}; len(dirs) > 0; {
+			dir := dirs[0]
+			dirs = dirs[1:]
+			entries, err := readDir(dir)
+			if ctx.Err() != nil {
+				err = ctx.Err()
+			}
+			if err != nil && !errors.Is(err, fs.ErrNotExist) { // retention may have removed it meanwhile
+				yield(Object{}, err)
+				return
+			}
+			for _, e := range entries {
+				switch name := dir + e.Name; {
+				case !strings.HasPrefix(name, prefix), e.Name == "lost+found": // only root may read that, and a disk for backups has it
+				case e.IsDir && strings.Count(name, "/") < depthMax:
+					dirs = append(dirs, name+"/")
+				case !e.IsDir && !yield(Object{Name: name, Size: e.Size}, nil):
+					return
+				}
+			}
+		}
+	}
+}
+
+// Finished leaves temporary files out of a listing.
+func Finished(all iter.Seq2[Object, error]) iter.Seq2[Object, error] {
+	return func(yield func(Object, error) bool) {
+		for o, err := range all {
+			if !IsTemporary(o.Name) && !yield(o, err) {
+				return
+			}
+		}
+	}
+}
