@@ -1,0 +1,34 @@
+package backuptest_test
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+)
+
+func TestFill_MakesEveryKind(t *testing.T) {
+	db, r := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "shop"), rand.New(rand.NewPCG(1, 1))
+	backuptest.AddIndexes(t, db)
+	backuptest.Fill(t, db, r)
+	before := backuptest.ExactDigest(t, db)
+	all := "\n"
+	for key := range before {
+		all += key + "\n"
+	}
+	for _, kind := range []string{"document", "revision", "version", "attachment", "counter", "series", "tombstone"} {
+		if !strings.Contains(all, "\n"+kind+" ") {
+			t.Errorf("there is no %s", kind)
+		}
+	}
+	backuptest.Equal(t, backuptest.ExactDigest(t, db), before)
+	if backuptest.Change(t, db, r, 10); backuptest.ExactDigest(t, db).Diff(before) == "" {
+		t.Error("the digest has not changed")
+	}
+	c := backuptest.Cluster(t, "shop")
+	if backuptest.ChangeCluster(t, c, "shop", r, 5); len(backuptest.ClusterDigest(t, c, "shop")) == 0 || len(backuptest.IndexDigest(t, db)) != 2 {
+		t.Error("values or indexes are missing")
+	}
+}

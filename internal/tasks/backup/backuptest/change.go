@@ -1,0 +1,239 @@
+package backuptest
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+)
+
+// The configuration that Fill puts into force, as a database record has it.
+const (
+	Revisions   = `{"Collections":{"Users":{"MinimumRevisionsToKeep":3},"Orders":{"PurgeOnDelete":true},"Notes":{}}}`
+	Compression = `{"Collections":["Orders"],"CompressRevisions":true}`
+)
+
+// Configure puts Revisions and Compression into force, until the database is closed.
+func Configure(t testing.TB, db *database.DB) {
+	t.Helper()
+	revisions, err := docstore.ParseRevisionPolicies([]byte(Revisions))
+	must(t, err)
+	compression, err := docstore.ParseCompressionPolicy([]byte(Compression))
+	must(t, err)
+	db.Store().SetRevisionPolicies(revisions)
+	db.Store().SetCompressionPolicy(compression)
+}
+
+// Fill configures a database, and gives it some twenty documents with every kind of content.
+func Fill(t testing.TB, db *database.DB, r *rand.Rand) {
+	t.Helper()
+	Configure(t, db)
+	a := author{Rand: r}
+	var all database.Batch
+	for _, id := range ids {
+		all.Commands = append(all.Commands, a.putOf(id))
+	}
+	must(t, db.Do(t.Context(), &all))
+	Change(t, db, r, 100)
+}
+
+// Change makes n random changes.
+func Change(t testing.TB, db *database.DB, r *rand.Rand, n int) {
+	t.Helper()
+	for range n {
+		must(t, ChangeOnce(t.Context(), db, r))
+	}
+}
+
+// ChangeOnce makes a random change in one transaction; a long attachment takes more. That the change does not fit what is there, as a counter of a deleted document, is no error.
+func ChangeOnce(ctx context.Context, db *database.DB, r *rand.Rand) error {
+	a := author{Rand: r, uploads: db.NewUploads()}
+	defer a.uploads.Close()
+	cmd, err := a.command(ctx)
+	if err != nil {
+		return err
+	}
+	err = db.Do(ctx, cmd)
+	if is[*docstore.CollectionMismatchError](err) || is[*docstore.MissingDocumentError](err) || is[*docstore.UnsavedError](err) || is[*attachment.MissingError](err) || fault.Of(err) == fault.Conflict {
+		return nil
+	}
+	return err
+}
+
+func is[E error](err error) bool {
+	_, ok := errors.AsType[E](err)
+	return ok
+}
+
+// ids are few, so that changes meet.
+var ids = []string{
+	"users/1", "users/2", "Users/3", "users/4", "users/Zoë 100%", "users/🐦/<b>", "orders/1", "orders/2", "orders/3", "orders/4", "orders/5",
+	"notes/1", "notes/2", "notes/\"3\"", "things/1", "things/2", "things/3", "loose/1", "loose/2",
+}
+
+// author invents changes.
+type author struct {
+	*rand.Rand
+	uploads *database.Uploads
+}
+
+func pick[T any](a *author, list ...T) T { return list[a.IntN(len(list))] }
+
+func (a *author) command(ctx context.Context) (database.Command, error) {
+	id := pick(a, ids...)
+	switch n := a.IntN(100); {
+	case n < 22:
+		return a.putOf(id), nil
+	case n < 25:
+		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, a.putOf(id), a.putOf(pick(a, ids...))}}, nil
+	case n < 30:
+		return &database.Delete{ID: id}, nil
+	case n < 42:
+		return a.attach(ctx, id)
+	case n < 45:
+		return &database.DeleteAttachment{DocumentID: id, Name: a.attachmentName()}, nil
+	case n < 48:
+		return &database.MoveAttachment{In: bundle.TakeAttachment{DocumentID: id, Name: a.attachmentName(), ToID: pick(a, ids...), ToName: a.attachmentName()}}, nil
+	case n < 62:
+		return a.count(id), nil
+	case n < 84:
+		return a.measure(id), nil
+	case n < 88:
+		return a.rollUp(id)
+	case n < 94:
+		return a.conflict(id), nil
+	case n < 97:
+		return &database.SaveRevision{ID: id}, nil
+	default:
+		return &database.RemoveRevisions{IDs: []string{id}, States: docstore.States{To: time.Date(9000, 1, 1, 0, 0, 0, 0, time.UTC)}, Most: 1 + a.IntN(3)}, nil
+	}
+}
+
+// collection is mostly the one that the ID says.
+func (a *author) collection(id string) string {
+	if a.IntN(20) == 0 {
+		return "Things"
+	}
+	prefix, _, _ := strings.Cut(id, "/")
+	return map[string]string{"users": "Users", "orders": "Orders", "notes": "Notes", "things": "Things"}[strings.ToLower(prefix)]
+}
+
+func (a *author) body(collection string) jsondoc.Doc {
+	text := fmt.Sprintf(`{"Name":"%s","N":%d,"City":"%s","Price":1.50,"Tags":[null,true,{}],"Text":"%s"`,
+		pick(a, "Ada", "Grace", `\"Zoë\"\n`, "🐦"), a.IntN(1000), pick(a, "Oslo", "Lima", "Pune"), strings.Repeat("to be kept ", pick(a, 0, 3, 30, 30, 1200)))
+	switch {
+	case collection == "":
+	case a.IntN(8) == 0:
+		text += `,"@metadata":{"@collection":"` + collection + `","Owner":"me","@expires":"2999-01-01T00:00:00.0000000Z"}`
+	default:
+		text += `,"@metadata":{"@collection":"` + collection + `"}`
+	}
+	doc, err := jsondoc.Parse([]byte(text + "}"))
+	if err != nil {
+		panic(err)
+	}
+	return doc
+}
+
+func (a *author) putOf(id string) database.Command {
+	collection := a.collection(id)
+	put := &database.Put{In: docstore.Put{ID: id, Data: a.body(collection)}}
+	if collection == "Things" && !strings.HasPrefix(id, "things/") {
+		return &database.Batch{Commands: []database.Command{&database.Delete{ID: id}, put}}
+	}
+	return put
+}
+
+func (a *author) attachmentName() string { return pick(a, "a.txt", "Photo 1%.png") }
+
+// attach uploads one of a few contents, so that documents share them. Now and then it is longer than a chunk of the store and a piece of an export.
+func (a *author) attach(ctx context.Context, id string) (database.Command, error) {
+	size := pick[int64](a, 0, 1, 100, 100, 3000, 3000, 20_000)
+	if a.IntN(16) == 0 {
+		size = bundle.ChunkBytes + 200_000
+	}
+	var seed [32]byte
+	binary.LittleEndian.PutUint64(seed[:], a.Uint64N(4))
+	content, err := a.uploads.Read(ctx, io.LimitReader(rand.NewChaCha8(seed), size))
+	return &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: a.attachmentName(), ContentType: pick(a, "", "image/png"), Content: content}}, err
+}
+
+func (a *author) count(id string) database.Command {
+	cmd := &database.ChangeCounters{ID: id}
+	for range 1 + a.IntN(3) {
+		cmd.Ops = append(cmd.Ops, counter.Op{
+			Act: pick(a, counter.Increment, counter.Increment, counter.Put, counter.Delete), Name: pick(a, "Likes", "likes", "Views", "😀"), Value: a.Int64N(2000) - 500,
+		})
+	}
+	return cmd
+}
+
+// Entries of time series lie in these minutes.
+const (
+	firstEntry = timeseries.Instant(1_699_999_200_000)
+	minute     = 60_000
+	minutes    = 1500
+)
+
+func (a *author) instant() timeseries.Instant {
+	return firstEntry + timeseries.Instant(a.IntN(minutes))*minute
+}
+
+// measure writes or deletes entries. Values that do not compress give a series several segments.
+func (a *author) measure(id string) database.Command {
+	in := bundle.SeriesChange{ID: id, Name: pick(a, "Pulse", "Pulse", "pulse", "INC:Hits")}
+	from := a.instant()
+	if a.IntN(3) == 0 {
+		in.Deletes = []bundle.SeriesRange{pick(a,
+			bundle.SeriesRange{From: from, To: from + 400*minute}, bundle.SeriesRange{From: from, To: from + 3*minute},
+			bundle.SeriesRange{From: timeseries.InstantMin, To: timeseries.InstantMax})}
+		return &database.ChangeSeries{In: in}
+	}
+	for i := range pick(a, 1, 5, 5, 40, 500) {
+		e := timeseries.Entry{At: from + timeseries.Instant(i)*minute, Values: []float64{a.Float64()}}
+		if timeseries.KindOf(in.Name) == timeseries.Incremental {
+			in.Increments = append(in.Increments, e)
+			continue
+		}
+		if e.Tag = pick(a, "", "watch"); a.IntN(50) == 0 {
+			e.Values = append(e.Values, pick(a, math.Inf(1), 1e300, -0.1))
+		}
+		in.Appends = append(in.Appends, e)
+	}
+	return &database.ChangeSeries{In: in}
+}
+
+// rollUp applies a policy, which removes old entries without a trace.
+func (a *author) rollUp(id string) (database.Command, error) {
+	const policy = `{"RawPolicy":{"Name":"rawpolicy","RetentionTime":{"Value":14400,"Unit":"Second"}},` +
+		`"Policies":[{"Name":"ByHour","AggregationTime":{"Value":3600,"Unit":"Second"},"RetentionTime":{"Value":36000,"Unit":"Second"}}]}`
+	c, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Users":` + policy + `,"Orders":` + policy + `}}`))
+	return &database.ApplySeriesPolicies{ID: id, Name: "Pulse", Policies: c, Now: a.instant()}, err
+}
+
+// conflict has another replica write or delete the document.
+func (a *author) conflict(id string) database.Command {
+	tag, collection := pick(a, "X", "Y"), a.collection(id)
+	v := docstore.Version{Deleted: a.IntN(4) == 0, Document: docstore.Document{
+		ID: id, Collection: collection, ChangeVector: fmt.Sprintf("%s:%d-%s", tag, 1+a.Int64N(1<<40), idOf("replica "+tag)), LastModified: a.instant().Time(),
+	}}
+	if !v.Deleted {
+		v.Data = a.body(collection)
+	}
+	return &database.AddConflict{In: v}
+}

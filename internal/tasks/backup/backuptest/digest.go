@@ -1,0 +1,209 @@
+package backuptest
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"hash"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Contents say what a database has: a text for each thing, by its kind and name.
+type Contents map[string]string
+
+// Diff returns the first differences, one a line; empty when there are none.
+func (got Contents) Diff(want Contents) string {
+	all := maps.Clone(want)
+	if all == nil {
+		all = Contents{}
+	}
+	maps.Copy(all, got)
+	var lines []string
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		g, isThere := got[key]
+		switch w, isWanted := want[key]; {
+		case !isThere:
+			lines = append(lines, fmt.Sprintf("%s is missing: %s", key, w))
+		case !isWanted:
+			lines = append(lines, fmt.Sprintf("%s should not be there: %s", key, g))
+		case g != w:
+			lines = append(lines, fmt.Sprintf("%s\n   is   %s\n   want %s", key, g, w))
+		}
+	}
+	if len(lines) > 10 {
+		lines = append(lines[:10], fmt.Sprintf("and %d more", len(lines)-10))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// Equal ends the test if two digests differ.
+func Equal(t testing.TB, got, want Contents) {
+	t.Helper()
+	if diff := got.Diff(want); diff != "" {
+		t.Fatalf("the databases differ:\n%s", diff)
+	}
+}
+
+// Digest checks a database, and returns what every restore keeps: documents, revisions and versions in conflict with their change vectors, times and flags, the bytes of attachments,
+// counters, and the entries of time series. It reads one snapshot.
+func Digest(t testing.TB, db *database.DB) Contents {
+	t.Helper()
+	return digest(t, db, false)
+}
+
+// ExactDigest is Digest with what only a snapshot keeps: etags, tombstones and deleted ranges.
+func ExactDigest(t testing.TB, db *database.DB) Contents {
+	t.Helper()
+	return digest(t, db, true)
+}
+
+func digest(t testing.TB, db *database.DB, exact bool) (c Contents) {
+	t.Helper()
+	must(t, db.View(func(tx *storage.ReadTx) error {
+		for problem := range db.Store().Check(tx) {
+			t.Errorf("check of %s: %v", db.Name(), problem)
+		}
+		c = DigestOf(t, db.Store(), tx, exact)
+		return nil
+	}))
+	return c
+}
+
+// DigestOf is Digest or ExactDigest of a snapshot, without the check.
+func DigestOf(t testing.TB, store *bundle.Store, tx storage.Tx, exact bool) Contents {
+	t.Helper()
+	s := survey{t: t, store: store, tx: tx, exact: exact, found: Contents{}, contents: map[blob.Hash]string{}}
+	for d, err := range store.Since(tx, 0, 0) {
+		must(t, err)
+		s.found["document "+d.ID] = s.state(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
+		s.parts(d.ID, d.Extensions.Attachments)
+	}
+	s.revisions()
+	s.conflicts()
+	if exact {
+		s.traces()
+	}
+	return s.found
+}
+
+// survey is a digest on its way.
+type survey struct {
+	t        testing.TB
+	store    *bundle.Store
+	tx       storage.Tx
+	exact    bool
+	found    Contents
+	contents map[blob.Hash]string
+}
+
+func (s *survey) state(d *docstore.Document) string {
+	body := string(d.Data.Text())
+	if len(body) > 120 {
+		body = fmt.Sprintf("%.60s… %.8x", body, sha256.Sum256([]byte(body)))
+	}
+	text := fmt.Sprintf("%q in %s at %s as %s", body, d.Collection, d.LastModified.Format(time.RFC3339Nano), d.ChangeVector)
+	if s.exact {
+		text += fmt.Sprintf(" etag=%d", d.Etag)
+	}
+	return text
+}
+
+func (s *survey) revisions() {
+	counts := map[string]int{}
+	for d, err := range s.store.RevisionsSince(s.tx, 0) {
+		must(s.t, err)
+		id := strings.ToLower(d.ID)
+		counts[id]++
+		key := fmt.Sprintf("revision %d of %s", counts[id], id)
+		s.found[key] = s.state(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
+		s.attachments(key, d.Extensions.Attachments)
+	}
+}
+
+func (s *survey) conflicts() {
+	for versions, err := range s.store.InConflict(s.tx, "") {
+		must(s.t, err)
+		id, isAlive := strings.ToLower(versions[0].ID), false
+		var attachments []byte
+		for i := range versions {
+			v := &versions[i]
+			s.found["version "+v.ChangeVector+" of "+id] = s.state(&v.Document)
+			if isAlive = isAlive || !v.Deleted; v.Extensions.Attachments != nil {
+				attachments = v.Extensions.Attachments
+			}
+		}
+		if isAlive || s.exact {
+			s.parts(id, attachments)
+		}
+	}
+}
+
+func (s *survey) parts(id string, attachments []byte) {
+	s.attachments(id, attachments)
+	for c, err := range s.store.Counters(s.tx, id) {
+		must(s.t, err)
+		s.found["counter "+c.Name+" of "+id] = fmt.Sprint(c.Total)
+	}
+	for r, err := range s.store.SeriesOf(s.tx, id) {
+		must(s.t, err)
+		view, _, _, err := s.store.Series(s.tx, id, r.Name)
+		must(s.t, err)
+		h := sha256.New()
+		for e, err := range view.Range(timeseries.InstantMin, timeseries.InstantMax) {
+			must(s.t, err)
+			fmt.Fprintf(h, "\n%d %q", e.At, e.Tag)
+			for _, v := range e.Values {
+				if math.IsNaN(v) {
+					v = math.NaN() // there are many
+				}
+				fmt.Fprintf(h, " %x", math.Float64bits(v))
+			}
+		}
+		s.found["series "+r.Name+" of "+id] = fmt.Sprintf("%d entries from %d to %d, %s", r.Entries, r.Start, r.End, sumOf(h))
+	}
+}
+
+// attachments reads the contents: their hashes are no proof.
+func (s *survey) attachments(owner string, text []byte) {
+	list, err := attachment.ParseList(text)
+	must(s.t, err)
+	for _, a := range list {
+		if s.contents[a.Hash] == "" {
+			b, ok, err := s.store.Blobs().Get(s.tx, a.Hash)
+			must(s.t, err)
+			h := sha256.New()
+			for place := int64(0); ok && place*blob.ChunkBytes < b.Length; place++ {
+				chunk, err := s.store.Blobs().Chunk(s.tx, b, place)
+				must(s.t, err)
+				h.Write(chunk)
+			}
+			s.contents[a.Hash] = fmt.Sprintf("stored=%t %s", ok, sumOf(h))
+		}
+		s.found["attachment "+a.Name+" of "+owner] = fmt.Sprintf("%q, %d bytes, %s", a.ContentType, a.Length, s.contents[a.Hash])
+	}
+}
+
+func (s *survey) traces() {
+	for gone, err := range s.store.Tombstones(s.tx, 0) {
+		must(s.t, err)
+		s.found["tombstone "+gone.ID] = fmt.Sprintf("%+v", gone)
+	}
+	for r, err := range s.store.DeletedRanges(s.tx, 0) {
+		must(s.t, err)
+		s.found[fmt.Sprint("deleted range ", r.Etag)] = fmt.Sprintf("%+v", r)
+	}
+}
+
+func sumOf(h hash.Hash) string { return fmt.Sprintf("%.8x", h.Sum(nil)) }

@@ -1,0 +1,77 @@
+package backuptest
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"math/rand/v2"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/database"
+)
+
+// Options returns what opens a small database in the directory called name. Its replica ID is made of the name.
+func Options(fsys vfs.FS, name string) database.Options {
+	return database.Options{
+		Name: name, Dir: name, FS: fsys, NodeTag: "A", DatabaseID: idOf(name), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+		TrainAfterDocuments: 16, Storage: database.StorageOptions{JournalBytesMin: 64 << 10},
+	}
+}
+
+// Open opens a database until the test ends, with Options as the functions have changed them.
+func Open(t testing.TB, fsys vfs.FS, name string, change ...func(*database.Options)) *database.DB {
+	t.Helper()
+	o := Options(fsys, name)
+	for _, f := range change {
+		f(&o)
+	}
+	db, err := database.Open(o)
+	must(t, err)
+	t.Cleanup(func() {
+		if err := db.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return db
+}
+
+// Indexes are the definitions of AddIndexes, as a database record has them.
+const Indexes = `{"Users/ByName":{"Name":"Users/ByName","Maps":["from u in docs.Users select new { u.Name, u.N }"]},` +
+	`"Orders/ByCity":{"Name":"Orders/ByCity","Maps":["from o in docs.Orders select new { o.City, Count = 1 }"],` +
+	`"Reduce":"from r in results group r by r.City into g select new { City = g.Key, Count = g.Sum(x => x.Count) }"}}`
+
+// AddIndexes gives a database that no server runs a map index and a map-reduce index, or opens those that it has.
+func AddIndexes(t testing.TB, db *database.DB) {
+	t.Helper()
+	must(t, db.Indexes().Follow([]byte(Indexes), nil))
+}
+
+// IndexDigest waits for the indexes of AddIndexes, and returns how many entries each has.
+func IndexDigest(t testing.TB, db *database.DB) Contents {
+	t.Helper()
+	c := Contents{}
+	for _, name := range []string{"Users/ByName", "Orders/ByCity"} {
+		x, err := db.Indexes().Index(name)
+		must(t, err)
+		must(t, x.Wait(t.Context()))
+		stats, err := x.Stats()
+		must(t, err)
+		c["index "+name] = strconv.Itoa(stats.Entries) + " entries"
+	}
+	return c
+}
+
+// idOf returns an ID as change vectors have them.
+func idOf(name string) string {
+	sum := sha256.Sum256([]byte(name))
+	return base64.RawStdEncoding.EncodeToString(sum[:16])
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
