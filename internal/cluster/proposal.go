@@ -30,7 +30,7 @@ type Proposal struct {
 const (
 	plainVersion   = 1
 	sealedVersion  = 2
-	commandVersion = 3 // of the switch to cluster version 3. A build of version 2 must stop there: it would refuse the command, and go on with another State
+	commandVersion = 4 // the switch to cluster version 3 or later has that as its version. An older build must stop there: it would refuse the command, and go on with another State
 )
 
 // envelope is a proposal as it stands in the log; docs/format/raft.md says the same.
@@ -56,7 +56,7 @@ func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 		h.Version = sealedVersion
 	}
 	if raise, ok := p.Command.(state.RaiseVersion); ok && raise.To >= state.SubscriptionsVersion {
-		h.Version = commandVersion
+		h.Version = min(raise.To, commandVersion)
 	}
 	text, err := state.Marshal(envelope[state.Command]{h, p.Command})
 	if err != nil {
@@ -128,6 +128,10 @@ var decoders = map[string]func([]byte) (heading, state.Command, error){
 	state.CreateSubscription{}.Type():     decodeBody[state.CreateSubscription],
 	state.UpdateSubscription{}.Type():     decodeBody[state.UpdateSubscription],
 	state.DeleteSubscription{}.Type():     decodeBody[state.DeleteSubscription],
+	state.PutBackup{}.Type():              decodeBody[state.PutBackup],
+	state.DeleteBackup{}.Type():           decodeBody[state.DeleteBackup],
+	state.PutServerWideBackup{}.Type():    decodeBody[state.PutServerWideBackup],
+	state.DeleteServerWideBackup{}.Type(): decodeBody[state.DeleteServerWideBackup],
 	state.ReorderMembers{}.Type():         decodeBody[state.ReorderMembers],
 	state.RaiseVersion{}.Type():           decodeBody[state.RaiseVersion],
 	state.SetAway{}.Type():                decodeBody[state.SetAway],

@@ -30,6 +30,8 @@ var everyOption = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "from Ord
 	Webhook: &state.Webhook{URL: "https://example.com", SecretName: "new", PreviousSecretName: "old", MaxDocs: 2, Timeout: time.Second},
 }}
 
+var everyBackupMember = state.Backup{ID: 7, Etag: 8, Name: "b", CreatedAt: noon, ServerWide: true, AnyFolder: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s")}
+
 // allCommands has every command with no member zero.
 var allCommands = []state.Command{
 	state.CreateDatabase{Name: "a", Record: json.RawMessage(`{"x":"<"}`), ReplicationFactor: 1, Encrypted: true, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3},
@@ -47,6 +49,10 @@ var allCommands = []state.Command{
 	state.CreateSubscription{Name: "a", DatabaseID: id1, Subscription: everyOption, Paused: true, Assign: state.Assignment{Mentor: "A", Pinned: true}, Progress: []byte("p")},
 	state.UpdateSubscription{Name: "a", DatabaseID: id1, Subscription: everyOption, Paused: new(false), Assign: &state.Assignment{}, Restart: []byte("p")},
 	state.DeleteSubscription{Name: "a", DatabaseID: id1, ID: 7},
+	state.PutBackup{Name: "a", DatabaseID: id1, Backup: everyBackupMember, Paused: new(true), Assign: &state.Assignment{Mentor: "A"}},
+	state.DeleteBackup{Name: "a", DatabaseID: id1, ID: 7},
+	state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: everyBackupMember, Paused: true, Assign: state.Assignment{Mentor: "A"}, Excluded: []string{"a"}}},
+	state.DeleteServerWideBackup{ID: 7},
 	values.PutCompareExchange{Name: "a", Key: "k", Index: 7, Value: json.RawMessage(`{"Object":1.50}`), Expires: noon},
 	values.DeleteCompareExchange{Name: "a", Key: "k", Index: 7},
 	values.ExpireCompareExchange{Name: "a"},
@@ -62,7 +68,7 @@ var allCommands = []state.Command{
 
 // A build stops at the switch to a cluster version that it does not know, because it cannot read the entry. One that knows the version can.
 func TestProposal_ToRaiseTheVersionStopsOlderBuilds(t *testing.T) {
-	for to, want := range map[int]string{state.ObserverVersion: `"Version":1,`, state.NewestVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion)} {
+	for to, want := range map[int]string{state.ObserverVersion: `"Version":1,`, state.SubscriptionsVersion: `"Version":3,`, state.NewestVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion)} {
 		text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: state.RaiseVersion{To: to}})
 		if err == nil {
 			_, err = cluster.DecodeProposal(text)
@@ -122,7 +128,7 @@ func TestDecodeProposal_Refuses(t *testing.T) {
 	proposal(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable) // by a newer version, which says so
 	proposal(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
 	proposal(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
-	proposal(`{"Type":"SetDisabled","Version":4,"Command":{}}`, fault.Unavailable)
+	proposal(`{"Type":"SetDisabled","Version":5,"Command":{}}`, fault.Unavailable)
 }
 
 // entryOf is p as the log hands it over.

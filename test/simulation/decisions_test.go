@@ -119,6 +119,8 @@ var proposals = []func(c *client, name string) state.Command{
 	func(c *client, _ string) state.Command {
 		return values.SeedIdentity{Name: dbName, Identity: "seeded|", Value: int64(c.number)}
 	},
+	scheduleBackup,
+	scheduleServerWideBackup,
 }
 
 func administer(c *client) error {

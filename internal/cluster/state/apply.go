@@ -54,8 +54,11 @@ func Apply(s *State, e Entry) (*State, Result) {
 		if !cmd.releases() {
 			next.saves = s.saves + 1
 		}
-	case ClaimTasks, ChangeTask, CreateSubscription, UpdateSubscription, DeleteSubscription:
+	case ClaimTasks, CreateSubscription, UpdateSubscription, DeleteSubscription:
+	case ChangeTask:
+		next.settleBackups()
 	default:
+		next.settleBackups()
 		next.owners = e.Index
 	}
 	if e.RequestID != "" {
@@ -135,6 +138,14 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.updateSubscription(e, cmd)
 	case DeleteSubscription:
 		return s.deleteSubscription(e, cmd)
+	case PutBackup:
+		return s.putBackup(e, cmd)
+	case DeleteBackup:
+		return s.deleteBackup(e, cmd)
+	case PutServerWideBackup:
+		return s.putServerWideBackup(e, cmd)
+	case DeleteServerWideBackup:
+		return s.deleteServerWideBackup(e, cmd)
 	case ReorderMembers:
 		return s.reorderMembers(e, cmd)
 	case AddMentoredReplica:
@@ -200,6 +211,9 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 	}
 	if d, err = d.withRecord(e, r); err != nil {
 		return nil, nil, err
+	}
+	for _, b := range s.ServerWideBackups {
+		d = d.followingServerWide(e, b)
 	}
 	return s.with(d), done(d.Name), nil
 }

@@ -10,12 +10,13 @@ import (
 
 // Versions of the form below. A reader refuses higher ones. The first is written as long as nothing is in a State that older readers would lose.
 const (
-	aloneVersion     = 1 // one node, which never had others
-	severalVersion   = 2
-	recoveredVersion = 3 // from the loss of a majority
-	securedVersion   = 4
-	raisedVersion    = 5 // with a cluster version
-	stateVersion     = 6 // with cluster version 3 or later
+	aloneVersion      = 1 // one node, which never had others
+	severalVersion    = 2
+	recoveredVersion  = 3 // from the loss of a majority
+	securedVersion    = 4
+	raisedVersion     = 5 // with a cluster version
+	subscribedVersion = 6 // with cluster version 3
+	stateVersion      = 7 // with cluster version 4 or later
 )
 
 // storedState is a State as snapshots hold it; docs/format/raft.md says the same.
@@ -36,6 +37,7 @@ type storedState struct {
 	Sorters        json.RawMessage           `json:",omitempty"`
 	Security       map[string]*SecurityTable `json:",omitempty"`
 	Observer       observerState             `json:",omitzero"`
+	Backups        []ServerWideBackup        `json:",omitempty"`
 	Databases      []storedDatabase
 	Requests       []request
 }
@@ -57,6 +59,7 @@ type storedDatabase struct {
 
 	Subscriptions     []Subscription `json:",omitempty"`
 	SubscriptionsEtag uint64         `json:",omitempty"`
+	Backups           []Backup       `json:",omitempty"`
 }
 
 // AppendState appends s as snapshots hold it. Equal States give equal bytes.
@@ -80,7 +83,10 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Reserved = s.reserved
 	}
 	if s.version >= SubscriptionsVersion {
-		stored.Version = stateVersion
+		stored.Version = subscribedVersion
+	}
+	if s.version >= BackupsVersion {
+		stored.Version, stored.Backups = stateVersion, s.ServerWideBackups
 	}
 	if s.CodeEtag > 0 {
 		stored.CodeEtag, stored.Analyzers, stored.Sorters = s.CodeEtag, s.Code(nil, Analyzers), s.Code(nil, Sorters)
@@ -89,7 +95,7 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Databases = append(stored.Databases, storedDatabase{
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
 			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: objectOf(d.rest),
-			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag,
+			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups,
 		})
 	}
 	return append(dst, MustMarshal(stored)...)
@@ -128,7 +134,7 @@ func (stored *storedState) state() (*State, error) {
 	s := &State{
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
 		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client, databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
-		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, owners: stored.Index,
+		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, owners: stored.Index, ServerWideBackups: stored.Backups,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
 		return nil, errors.New("it has no nodes or no cluster id")
@@ -147,7 +153,7 @@ func (stored *storedState) state() (*State, error) {
 	if s.observer = stored.Observer; slices.ContainsFunc(s.Decisions(), func(d Decision) bool { return !Writable(d.At) }) {
 		return nil, errors.New("a decision has a time out of range")
 	}
-	if err := s.takeCode(stored); err != nil {
+	if err := cmp.Or(s.takeCode(stored), stored.checkBackups()); err != nil {
 		return nil, err
 	}
 	for i := range stored.Databases {
@@ -200,7 +206,7 @@ func (stored *storedDatabase) database() (*Database, error) {
 	return &Database{
 		Name: stored.Name, ID: stored.ID, Etag: stored.Etag, Disabled: stored.Disabled, LockMode: stored.LockMode,
 		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings, Client: stored.Client, Tasks: stored.Tasks, rest: rest,
-		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag,
+		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups,
 	}, nil
 }
 

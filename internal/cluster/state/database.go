@@ -21,6 +21,8 @@ type Database struct {
 	Subscriptions     []Subscription // sorted by the keys of their names
 	SubscriptionsEtag uint64         // the log index of the last change of that list
 
+	Backups []Backup // its own schedules and the server-wide ones that reach it, sorted by ID
+
 	rest []field // other members of the record as they were put, in their order
 }
 

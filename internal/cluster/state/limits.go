@@ -44,3 +44,12 @@ const (
 	webhookDocsMax       = 4096
 	webhookTimeoutMax    = 10 * time.Minute
 )
+
+// The limits of backup schedules. All nodes must refuse the same, so a change needs a cluster version.
+const (
+	// BackupsMax bounds the schedules of a database, and apart from those the server-wide ones.
+	BackupsMax         = 32
+	backupNameBytesMax = 256
+	// backupBytesMax bounds a definition with its secrets: room for a private key. A snapshot has a server-wide one once for each database.
+	backupBytesMax = 64 << 10
+)

@@ -27,6 +27,9 @@ type State struct {
 	// Client is the client configuration for databases that have none of their own; nil when there is none.
 	Client *ClientConfiguration
 
+	// ServerWideBackups are the backup schedules for all databases, oldest first.
+	ServerWideBackups []ServerWideBackup
+
 	// CodeEtag grows with each change of what Code returns for all databases.
 	CodeEtag uint64
 

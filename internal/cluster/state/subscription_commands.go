@@ -157,8 +157,12 @@ func (d *Database) removeSubscription(e Entry, def Subscription) {
 	}
 }
 
-// isGone tells whether a task is that of a subscription which the database does not have. A late command must not bring its row back.
+// isGone tells whether a task is that of a subscription or backup which the database does not have. A late command must not bring its row back.
 func (d *Database) isGone(name TaskName) bool {
+	if name.Kind == BackupKind {
+		b, ok := d.Backup(name.Name)
+		return !ok || b.Name != name.Name
+	}
 	if name.Kind != SubscriptionKind {
 		return false
 	}

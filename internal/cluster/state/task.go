@@ -18,6 +18,8 @@ type Task struct {
 	Mentor string `json:",omitempty"` // tag of the preferred node
 	Pinned bool   `json:",omitempty"` // no other node runs it
 	Paused bool   `json:",omitempty"`
+	// Home is the node that a backup task stays on while that is available; see settleBackups.
+	Home string `json:",omitempty"`
 
 	// Term is the index of the entry that claimed or restarted it last; 0 when none has.
 	Term uint64 `json:",omitempty"`
@@ -57,6 +59,9 @@ func (s *State) TaskOwner(d *Database, t Task) Ownership {
 	if len(s.Nodes) == 1 { // whatever was wished for nodes that have left
 		return Ownership{Tag: s.Nodes[0].Tag, Why: "only node"}
 	}
+	if t.Home != "" && t.Home != t.Mentor && !(t.Pinned && d.Topology.Has(t.Mentor)) && s.unavailable(d, t.Home) == "" {
+		return Ownership{Tag: t.Home, Why: "least loaded member"}
+	}
 	return s.Owner(d, Work{Key: t.Key(), Mentor: t.Mentor, Pinned: t.Pinned})
 }
 
@@ -75,7 +80,7 @@ func (d *Database) putTask(t Task) error {
 	switch i, found := d.findTask(t.TaskName); {
 	case found:
 		d.Tasks[i] = &t
-	case len(d.Tasks) >= tasksMax+len(d.Subscriptions):
+	case len(d.Tasks) >= tasksMax+len(d.Subscriptions)+len(d.Backups):
 		return &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("a database has at most %d tasks", tasksMax)}
 	default:
 		d.Tasks = slices.Insert(d.Tasks, i, &t)

@@ -142,6 +142,11 @@ func (s *State) changeTask(e Entry, cmd ChangeTask) (*State, []Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	if cmd.Task.Kind == BackupKind {
+		if err := d.checkOwnBackup(cmd.Task); err != nil {
+			return nil, nil, err
+		}
+	}
 	if d.isGone(cmd.Task) {
 		return nil, nil, &SubscriptionMissingError{Name: cmd.Task.Name}
 	}

@@ -13,7 +13,8 @@ const (
 	FirstVersion         = 1
 	ObserverVersion      = 2 // the observer, drained nodes, and owners of tasks
 	SubscriptionsVersion = 3
-	NewestVersion        = SubscriptionsVersion
+	BackupsVersion       = 4 // backup schedules and restores
+	NewestVersion        = BackupsVersion
 )
 
 // ClusterVersion returns the version that the cluster has switched to.

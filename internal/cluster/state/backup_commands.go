@@ -1,0 +1,274 @@
+package state
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// PutBackup creates a backup schedule of a database, or replaces one. What is nil stays. The outcome has its name.
+// Errors: *DatabaseMissingError, *BackupMissingError, *BackupConflictError, *NodeMissingError, *InvalidCommandError.
+type PutBackup struct {
+	Name, DatabaseID string
+	// Backup has the ID and the Etag of the one that it replaces. Without an ID it is new, and gets the index of the entry.
+	Backup Backup
+	Paused *bool       `json:",omitempty"`
+	Assign *Assignment `json:",omitempty"`
+}
+
+// DeleteBackup removes a backup schedule and its task. Errors: *DatabaseMissingError, *BackupMissingError, *BackupConflictError.
+type DeleteBackup struct {
+	Name, DatabaseID string
+	ID               uint64
+}
+
+// PutServerWideBackup is PutBackup for all databases. Errors: *BackupMissingError, *BackupConflictError, *NodeMissingError, *InvalidCommandError.
+type PutServerWideBackup struct{ Backup ServerWideBackup }
+
+// DeleteServerWideBackup removes a server-wide schedule from all databases. The error is a *BackupMissingError.
+type DeleteServerWideBackup struct{ ID uint64 }
+
+// Type implements Command.
+func (PutBackup) Type() string { return "PutBackup" }
+
+// Type implements Command.
+func (DeleteBackup) Type() string { return "DeleteBackup" }
+
+// Type implements Command.
+func (PutServerWideBackup) Type() string { return "PutServerWideBackup" }
+
+// Type implements Command.
+func (DeleteServerWideBackup) Type() string { return "DeleteServerWideBackup" }
+
+// ClusterVersion is what VersionFor asks.
+func (PutBackup) ClusterVersion() int { return BackupsVersion }
+
+// ClusterVersion is what VersionFor asks.
+func (DeleteBackup) ClusterVersion() int { return BackupsVersion }
+
+// ClusterVersion is what VersionFor asks.
+func (PutServerWideBackup) ClusterVersion() int { return BackupsVersion }
+
+// ClusterVersion is what VersionFor asks.
+func (DeleteServerWideBackup) ClusterVersion() int { return BackupsVersion }
+
+func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
+	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	if err != nil {
+		return nil, nil, err
+	}
+	if old, ok := d.BackupByID(cmd.Backup.ID); ok && old.ServerWide {
+		return nil, nil, d.checkOwnBackup(old.Task())
+	}
+	if prefix := strings.ToLower(ServerWidePrefix); strings.HasPrefix(strings.ToLower(cmd.Backup.Name), prefix) {
+		return nil, nil, &InvalidCommandError{Field: "Name", Why: fmt.Sprintf("must not start with %q", ServerWidePrefix)}
+	}
+	b, err := placed(e, cmd.Backup, slices.DeleteFunc(slices.Clone(d.Backups), func(b Backup) bool { return b.ServerWide }))
+	if err != nil {
+		return nil, nil, err
+	}
+	d = d.withoutKeptBackup(b.Name).changed(e)
+	if err := d.changeTask(e, d.setBackup(e, b), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign}); err != nil {
+		return nil, nil, err
+	}
+	return s.with(d), done(b.Name), nil
+}
+
+// placed returns b as it is stored among others, one of which it may replace. Its Etag stays where nothing changes, so that a running backup goes on.
+func placed(e Entry, b Backup, others []Backup) (Backup, error) {
+	if err := b.check(); err != nil {
+		return b, err
+	}
+	if slices.ContainsFunc(others, func(o Backup) bool { return o.ID != b.ID && strings.EqualFold(o.Name, b.Name) }) {
+		return b, &BackupConflictError{Name: b.Name, Why: "already exists: send its TaskId to change it, or choose another name"}
+	}
+	b.ServerWide = false
+	i := slices.IndexFunc(others, func(o Backup) bool { return o.ID == b.ID })
+	switch {
+	case b.ID == 0 && len(others) >= BackupsMax:
+		return b, &InvalidCommandError{Field: "Backup", Why: fmt.Sprintf("would exceed the limit of %d backup tasks: delete unused ones", BackupsMax)}
+	case b.ID == 0:
+		b.ID, b.Etag, b.CreatedAt = e.Index, e.Index, e.At
+		return b, nil
+	case i < 0:
+		return b, &BackupMissingError{ID: b.ID}
+	}
+	old := others[i]
+	if b.Etag != old.Etag {
+		return b, &BackupConflictError{Name: old.Name, Why: "was changed by another request at the same time: try again"}
+	}
+	if b.Name != old.Name || b.AnyFolder != old.AnyFolder || !bytes.Equal(b.Definition, old.Definition) || !bytes.Equal(b.Secrets, old.Secrets) {
+		b.Etag = e.Index
+	}
+	b.CreatedAt = old.CreatedAt
+	return b, nil
+}
+
+// setBackup stores b in a Database that has its own tasks, and returns its task, which the caller stores. With a new name that begins a term, and keeps its progress.
+func (d *Database) setBackup(e Entry, b Backup) Task {
+	var t Task
+	if old, ok := d.BackupByID(b.ID); ok {
+		t = d.Task(old.Task())
+		d.removeBackup(old)
+	}
+	if t.TaskName != b.Task() {
+		t.TaskName, t.Term, t.Holder, t.Sequence = b.Task(), e.Index, "", 0
+	}
+	d.Backups = append(slices.Clone(d.Backups), b)
+	slices.SortFunc(d.Backups, func(a, b Backup) int { return cmp.Compare(a.ID, b.ID) })
+	return t
+}
+
+// removeBackup takes a schedule and its task out of a Database that has its own tasks.
+func (d *Database) removeBackup(b Backup) {
+	d.Backups = slices.DeleteFunc(slices.Clone(d.Backups), func(o Backup) bool { return o.ID == b.ID })
+	if i, ok := d.findTask(b.Task()); ok {
+		d.Tasks = slices.Delete(d.Tasks, i, i+1)
+	}
+}
+
+// withoutKeptBackup drops what the record only keeps under a name: a schedule that runs takes its place.
+func (d *Database) withoutKeptBackup(name string) *Database {
+	var kept []json.RawMessage
+	if json.Unmarshal(d.Field(RecordBackups), &kept) != nil {
+		return d
+	}
+	left := slices.DeleteFunc(kept, func(text json.RawMessage) bool {
+		var one struct{ Name string }
+		return json.Unmarshal(text, &one) == nil && strings.EqualFold(one.Name, name)
+	})
+	if len(left) == len(kept) {
+		return d
+	}
+	return d.WithField(RecordBackups, MustMarshal(left))
+}
+
+// checkOwnBackup refuses a task that is none of the database's own schedules.
+func (d *Database) checkOwnBackup(name TaskName) error {
+	switch b, _ := d.Backup(name.Name); {
+	case d.isGone(name):
+		return &BackupMissingError{Name: name.Name}
+	case b.ServerWide:
+		return &BackupConflictError{Name: b.Name, Why: "is server-wide: change it for all databases, or exclude this one there"}
+	}
+	return nil
+}
+
+func (s *State) deleteBackup(e Entry, cmd DeleteBackup) (*State, []Outcome, error) {
+	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	if err != nil {
+		return nil, nil, err
+	}
+	b, ok := d.BackupByID(cmd.ID)
+	if !ok {
+		return nil, nil, &BackupMissingError{ID: cmd.ID}
+	}
+	if err := d.checkOwnBackup(b.Task()); err != nil {
+		return nil, nil, err
+	}
+	d.removeBackup(b)
+	return s.with(d.changed(e)), done(b.Name), nil
+}
+
+func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, []Outcome, error) {
+	b := cmd.Backup
+	others := make([]Backup, len(s.ServerWideBackups))
+	for i := range others {
+		others[i] = s.ServerWideBackups[i].Backup
+	}
+	var err error
+	if b.Backup, err = placed(e, b.Backup, others); err != nil {
+		return nil, nil, err
+	}
+	b.ServerWide = true
+	i := slices.IndexFunc(others, func(o Backup) bool { return o.ID == b.ID })
+	switch _, isNode := s.Node(b.Assign.Mentor); {
+	case b.Assign.Mentor != "" && !isNode && (i < 0 || s.ServerWideBackups[i].Assign.Mentor != b.Assign.Mentor):
+		return nil, nil, &NodeMissingError{Tag: b.Assign.Mentor}
+	case b.Assign.Mentor == "" && b.Assign.Pinned:
+		return nil, nil, &InvalidCommandError{Field: "Pinned", Why: "needs a preferred node"}
+	case len(b.Excluded) > namesMax:
+		return nil, nil, &InvalidCommandError{Field: "ExcludedDatabases", Why: fmt.Sprintf("has more than %d names", namesMax)}
+	}
+	for _, name := range b.Excluded {
+		if err := ValidateName(name); err != nil {
+			return nil, nil, err
+		}
+	}
+	excluded := b.excludedKeys()
+	next := s.withEachDatabase(func(d *Database) *Database {
+		if excluded[Key(d.Name)] {
+			return d.withoutBackup(e, b.ID)
+		}
+		return d.withServerWide(e, b)
+	})
+	if next.ServerWideBackups = slices.Clone(s.ServerWideBackups); i >= 0 {
+		next.ServerWideBackups[i] = b
+	} else {
+		next.ServerWideBackups = append(next.ServerWideBackups, b)
+	}
+	return next, done(b.Name), nil
+}
+
+func (s *State) deleteServerWideBackup(e Entry, cmd DeleteServerWideBackup) (*State, []Outcome, error) {
+	i := slices.IndexFunc(s.ServerWideBackups, func(b ServerWideBackup) bool { return b.ID == cmd.ID })
+	if i < 0 {
+		return nil, nil, &BackupMissingError{ID: cmd.ID}
+	}
+	next := s.withEachDatabase(func(d *Database) *Database { return d.withoutBackup(e, cmd.ID) })
+	next.ServerWideBackups = slices.Concat(s.ServerWideBackups[:i], s.ServerWideBackups[i+1:])
+	return next, done(s.ServerWideBackups[i].Name), nil
+}
+
+func (s *State) withEachDatabase(change func(*Database) *Database) *State {
+	next := *s
+	next.databases = maps.Clone(s.databases)
+	for key, d := range s.databases {
+		next.databases[key] = change(d)
+	}
+	return &next
+}
+
+func (b *ServerWideBackup) excludedKeys() map[string]bool {
+	keys := make(map[string]bool, len(b.Excluded))
+	for _, name := range b.Excluded {
+		keys[Key(name)] = true
+	}
+	return keys
+}
+
+// followingServerWide returns a new database with a server-wide schedule, unless that excludes it.
+func (d *Database) followingServerWide(e Entry, b ServerWideBackup) *Database {
+	if b.excludedKeys()[Key(d.Name)] {
+		return d
+	}
+	return d.withServerWide(e, b)
+}
+
+func (d *Database) withServerWide(e Entry, wide ServerWideBackup) *Database {
+	b := wide.Backup
+	b.Name, b.CreatedAt = ServerWidePrefix+b.Name, e.At // times that were due before it reached the database were not missed
+	if old, ok := d.BackupByID(b.ID); ok {
+		b.CreatedAt = old.CreatedAt
+	}
+	next := d.withOwnTasks().changed(e)
+	t := next.setBackup(e, b)
+	t.Paused, t.Mentor, t.Pinned = wide.Paused, wide.Assign.Mentor, wide.Assign.Pinned
+	i, _ := next.findTask(t.TaskName)
+	next.Tasks = slices.Insert(next.Tasks, i, &t) // not by putTask: no limit of one database may stop it for all
+	return next
+}
+
+func (d *Database) withoutBackup(e Entry, id uint64) *Database {
+	b, ok := d.BackupByID(id)
+	if !ok {
+		return d
+	}
+	next := d.withOwnTasks().changed(e)
+	next.removeBackup(b)
+	return next
+}

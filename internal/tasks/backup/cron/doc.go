@@ -1,0 +1,4 @@
+// Package cron reads cron expressions, and finds the next time that one names in a time zone.
+//
+// Start at Parse (parse.go) and Schedule.Next (next.go). The syntax is that of crontab(5): minute, hour, day of month, month, day of week. The package asks no clock.
+package cron

@@ -1,0 +1,96 @@
+package cron
+
+import (
+	"fmt"
+	"time"
+	_ "time/tzdata" // a small container has no zone files, and any node may have to run a schedule
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+const (
+	// searchYears is enough for the rarest day: February 29 falls on each day of the week within 40 years.
+	searchYears = 41
+	allHours    = 1<<24 - 1
+)
+
+// Next returns the first time later than after that s names on the clocks of a zone; zero if there is none.
+//
+// When the clocks change, a schedule for every hour goes by the time that passes. Any other runs once for each time that it names: one that is skipped runs at the moment of the
+// change, and one that comes twice runs the first time.
+func (s Schedule) Next(after time.Time, zone *time.Location) time.Time {
+	from := after.Add(time.Nanosecond)
+	for t := after.In(zone); ; { // t goes through the periods in which the zone has one offset
+		start, end := t.ZoneBounds()
+		if !end.IsZero() && !end.After(t) { // the time package ends a period a day early at the end of some leap years
+			end = t.Add(time.Hour)
+		}
+		offset := offsetAt(t)
+		if s.hours != allHours && !start.IsZero() {
+			if repeatedUntil := start.Add(offsetAt(start.Add(-time.Second)) - offset); repeatedUntil.After(from) {
+				from = repeatedUntil
+			}
+		}
+		wall, ok := s.nextWall(from.Add(offset).UTC())
+		switch next := wall.Add(-offset); {
+		case !ok:
+			return time.Time{}
+		case end.IsZero() || next.Before(end):
+			return next
+		case s.hours != allHours && wall.Add(-offsetAt(end)).Before(end):
+			return end.UTC()
+		}
+		if t = end; end.After(from) {
+			from = end
+		}
+	}
+}
+
+func offsetAt(t time.Time) time.Duration {
+	_, seconds := t.Zone()
+	return time.Duration(seconds) * time.Second
+}
+
+// nextWall returns the first minute from t on that s names, on a clock that never changes.
+func (s Schedule) nextWall(t time.Time) (time.Time, bool) {
+	t = t.Add(time.Minute - time.Nanosecond).Truncate(time.Minute)
+	for last := t.Year() + searchYears; t.Year() <= last; {
+		switch year, month, day := t.Date(); {
+		case !s.months.has(int(month)):
+			t = time.Date(year, month+1, 1, 0, 0, 0, 0, time.UTC)
+		case !s.hasDay(t):
+			t = time.Date(year, month, day+1, 0, 0, 0, 0, time.UTC)
+		case !s.hours.has(t.Hour()):
+			t = t.Truncate(time.Hour).Add(time.Hour)
+		case !s.minutes.has(t.Minute()):
+			t = t.Add(time.Minute)
+		default:
+			return t, true
+		}
+	}
+	return time.Time{}, false
+}
+
+func (s Schedule) hasDay(t time.Time) bool {
+	ofMonth, ofWeek := s.days.has(t.Day()), s.weekdays.has(int(t.Weekday()))
+	return ofMonth && ofWeek || s.eitherDay && (ofMonth || ofWeek)
+}
+
+// Zone returns the time zone with an IANA name; UTC for the empty one. "Local" is refused, because nodes may differ in it. The error is a *ZoneError.
+func Zone(name string) (*time.Location, error) {
+	zone, err := time.LoadLocation(name)
+	if err != nil || zone == time.Local || name == "localtime" {
+		return nil, &ZoneError{Name: name[:min(len(name), textBytesMax)]}
+	}
+	return zone, nil
+}
+
+// ZoneError reports a name that is no time zone.
+type ZoneError struct{ Name string }
+
+// Kind implements the fault package's contract.
+func (e *ZoneError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *ZoneError) Error() string {
+	return fmt.Sprintf("unknown time zone %q: use an IANA name such as Europe/Berlin or America/New_York, or UTC", e.Name)
+}

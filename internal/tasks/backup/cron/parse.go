@@ -1,0 +1,194 @@
+package cron
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+// textBytesMax is room for an expression that lists every value of every field.
+const textBytesMax = 512
+
+// Schedule is a parsed expression. The zero value names no time.
+type Schedule struct {
+	minutes, hours, days, months, weekdays set
+	// eitherDay says that both fields for the day are restricted. As in crontab(5), one match is enough then.
+	eitherDay bool
+}
+
+// set has a bit for each value of a field.
+type set uint64
+
+func (s set) has(value int) bool { return s&(1<<value) != 0 }
+
+// field says what one place of an expression takes.
+type field struct {
+	name      string
+	low, high int
+	names     []string // of the values from low on
+}
+
+var fields = [...]field{
+	{name: "minute", high: 59},
+	{name: "hour", high: 23},
+	{name: "day of month", low: 1, high: 31},
+	{name: "month", low: 1, high: 12, names: strings.Fields("JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC")},
+	{name: "day of week", high: 7, names: strings.Fields("SUN MON TUE WED THU FRI SAT")},
+}
+
+var shortcuts = map[string]string{
+	"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0", "@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
+}
+
+const fiveFields = `use minute, hour, day of month, month and day of week, such as "0 2 * * *" for 02:00 every day`
+
+// SyntaxError reports an expression that cannot be used.
+type SyntaxError struct {
+	Text       string
+	Position   int // of the character, from 1
+	What, Hint string
+}
+
+// Kind implements the fault package's contract.
+func (e *SyntaxError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *SyntaxError) Error() string {
+	return fmt.Sprintf("invalid cron expression %q at position %d: %s; %s", e.Text, e.Position, e.What, e.Hint)
+}
+
+// word is a part of an expression, and the byte at which it starts.
+type word struct {
+	text string
+	at   int
+}
+
+func (w word) cut(separator string) (before, after word, found bool) {
+	left, right, found := strings.Cut(w.text, separator)
+	return word{left, w.at}, word{right, w.at + len(left) + len(separator)}, found
+}
+
+func (w word) refuse(what, hint string) *SyntaxError {
+	return &SyntaxError{Position: w.at, What: what, Hint: hint}
+}
+
+// Parse reads five fields, or a shortcut such as @daily. An expression that names no day of any year is refused too. The error is a *SyntaxError.
+func Parse(text string) (Schedule, error) {
+	if len(text) > textBytesMax {
+		return Schedule{}, &SyntaxError{Text: text[:32] + "…", Position: 1, What: fmt.Sprintf("it is longer than %d bytes", textBytesMax), Hint: fiveFields}
+	}
+	s, err := parse(text)
+	if err != nil {
+		err.Text, err.Position = text, 1+utf8.RuneCountInString(text[:err.Position])
+		return Schedule{}, err
+	}
+	return s, nil
+}
+
+func parse(text string) (s Schedule, err *SyntaxError) {
+	var words []word
+	at := 0
+	for one := range strings.FieldsSeq(text) {
+		at += strings.Index(text[at:], one)
+		words = append(words, word{one, at})
+		at += len(one)
+	}
+	switch {
+	case len(words) == 1 && words[0].text[0] == '@':
+		if long, ok := shortcuts[strings.ToLower(words[0].text)]; ok {
+			return parse(long)
+		}
+		return s, words[0].refuse("unknown shortcut", "use @hourly, @daily, @weekly, @monthly or @yearly")
+	case len(words) < len(fields):
+		return s, word{at: len(text)}.refuse("the "+fields[len(words)].name+" is missing", fiveFields)
+	case len(words) > len(fields):
+		return s, words[len(fields)].refuse(fmt.Sprintf("it has %d fields, and there are none for seconds or years", len(words)), fiveFields)
+	}
+	for i, into := range []*set{&s.minutes, &s.hours, &s.days, &s.months, &s.weekdays} {
+		if *into, err = fields[i].parseList(words[i]); err != nil {
+			return s, err
+		}
+	}
+	if s.weekdays.has(7) {
+		s.weekdays |= 1 << time.Sunday
+	}
+	s.eitherDay = !strings.ContainsAny(words[2].text[:1]+words[4].text[:1], "*?")
+	if _, ok := s.nextWall(time.Unix(0, 0).UTC()); !ok {
+		return s, words[2].refuse("none of these months has such a day", "choose an earlier day, or more months")
+	}
+	return s, nil
+}
+
+func (f *field) parseList(list word) (all set, err *SyntaxError) {
+	for more := true; more; {
+		var item word
+		item, list, more = list.cut(",")
+		one, err := f.parseItem(item)
+		if err != nil {
+			return 0, err
+		}
+		all |= one
+	}
+	return all, nil
+}
+
+// parseItem reads *, a value or a range, with or without a step. A value with a step counts up to the last one.
+func (f *field) parseItem(item word) (values set, err *SyntaxError) {
+	span, stepWord, hasStep := item.cut("/")
+	low, high, step := f.low, f.high, 1
+	if span.text != "*" && span.text != "?" {
+		if low, high, err = f.parseRange(span, hasStep); err != nil {
+			return 0, err
+		}
+	}
+	if hasStep {
+		n, err := strconv.ParseUint(stepWord.text, 10, 8)
+		if step = int(n); err != nil || step == 0 || step > f.high-f.low+1 {
+			return 0, stepWord.refuse(fmt.Sprintf("%q is not a step for the %s", stepWord.text, f.name), fmt.Sprintf("use 1 to %d", f.high-f.low+1))
+		}
+	}
+	for value := low; value <= high; value += step {
+		values |= 1 << value
+	}
+	return values, nil
+}
+
+func (f *field) parseRange(span word, hasStep bool) (low, high int, err *SyntaxError) {
+	from, to, isRange := span.cut("-")
+	switch low, err = f.parseValue(from); {
+	case err != nil:
+		return 0, 0, err
+	case !isRange && hasStep:
+		return low, f.high, nil
+	case !isRange:
+		return low, low, nil
+	}
+	if high, err = f.parseValue(to); err != nil {
+		return 0, 0, err
+	}
+	if high == 0 && low > 0 && f.high == 7 { // MON-SUN
+		high = 7
+	}
+	if high < low {
+		return 0, 0, span.refuse("the range runs backward", fmt.Sprintf("write %d-%d,%d-%d", low, f.high, f.low, high))
+	}
+	return low, high, nil
+}
+
+func (f *field) parseValue(w word) (int, *SyntaxError) {
+	if i := slices.Index(f.names, strings.ToUpper(w.text)); i >= 0 {
+		return f.low + i, nil
+	}
+	if n, err := strconv.ParseUint(w.text, 10, 8); err == nil && int(n) >= f.low && int(n) <= f.high {
+		return int(n), nil
+	}
+	hint := fmt.Sprintf("use %d to %d", f.low, f.high)
+	if f.names != nil {
+		hint += fmt.Sprintf(", or %s to %s", f.names[0], f.names[len(f.names)-1])
+	}
+	return 0, w.refuse(fmt.Sprintf("%q is not a valid %s", w.text, f.name), hint)
+}
