@@ -29,6 +29,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/storage/secret"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
@@ -54,6 +55,8 @@ type Options struct {
 	Hosts []string
 	// Network leads to other nodes; nil: this one stays alone.
 	Network transport.Network
+	// OpenTarget leads to backup targets on other machines; nil: only folders can be used.
+	OpenTarget target.Connector
 	// Decided, if there is one, gets each decision of the cluster as this node applies it. It must not wait.
 	Decided func(cluster.Decision)
 	// Sizes are zero in a running server. Small ones let files change, and snapshots be taken, in a short run.
@@ -98,6 +101,7 @@ type Server struct {
 	scripts    *script.Engine // of all databases
 	executor   *executor.Executor
 	pacer      *replication.Pacer
+	targets    target.Options
 
 	directory atomic.Pointer[directory]
 	loads     chan struct{} // holds one element for each database that is being opened
@@ -129,6 +133,7 @@ func Open(o Options) (*Server, error) {
 		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), moments: tail.New[Moment](momentsMax),
 	}
 	s.news = make(chan struct{}, 1)
+	s.targets = s.targetOptions(o)
 	s.batches = subscription.NewBudget(s.profile.DeliveryBytes)
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashes())

@@ -30,6 +30,7 @@ type Config struct {
 	Security             Security
 	Production           bool
 	Audit                Audit
+	Backup               Backup
 	Certificates         Certificates
 	SecretsDir           string // empty: secrets are only in the cluster's store
 	Outgoing             outgoing.Policy

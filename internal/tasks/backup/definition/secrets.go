@@ -1,0 +1,126 @@
+package definition
+
+import (
+	"encoding/json"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+const keyProperty = "BackupEncryptionSettings.Key"
+
+// Secrets are those of a definition, by the names of their properties.
+type Secrets map[string]string
+
+// Split returns d with hidden.Mask in the place of each secret, and those.
+func (d Definition) Split() (Definition, Secrets) {
+	secrets := Secrets{}
+	shown, _ := d.mapSecrets(func(property, value string) (string, error) {
+		secrets[property] = value
+		return hidden.Mask, nil
+	})
+	return shown, secrets
+}
+
+// Join undoes Split. A secret that is not there is an *InvalidError: a restored task has none.
+func (d Definition) Join(secrets Secrets) (Definition, error) {
+	return d.mapSecrets(func(property, value string) (string, error) {
+		if secret, ok := secrets[property]; ok {
+			return secret, nil
+		}
+		return value, invalid("%s is not stored, because backups do not contain credentials or keys: edit the task and enter it", property)
+	})
+}
+
+// WithSecretsOf returns d, which was read, changed and sent back, with the secrets of the stored definition where it has hidden.Mask.
+func (d Definition) WithSecretsOf(old Definition, secrets Secrets) (_ Definition, err error) {
+	old, _ = old.mapSecrets(func(property, _ string) (string, error) { return secrets[property], nil })
+	if e := d.BackupEncryptionSettings; e != nil && e.Key == hidden.Mask {
+		key := secrets[keyProperty]
+		switch {
+		case e.EncryptionMode != UseProvidedKey: // only the mode was changed
+			key = ""
+		case key == "":
+			return d, invalid("%s is %s, which only stands for a stored key: send the key itself", keyProperty, hidden.Mask)
+		}
+		d.BackupEncryptionSettings = &Encryption{EncryptionMode: e.EncryptionMode, Key: key}
+	}
+	d.Settings, err = d.Settings.WithSecretsOf(old.Settings)
+	return d, err
+}
+
+func (d Definition) mapSecrets(f func(property, value string) (string, error)) (_ Definition, err error) {
+	if d.Settings, err = d.MapSecrets(f); err != nil {
+		return d, err
+	}
+	if e := d.BackupEncryptionSettings; e != nil && e.Key != "" {
+		d.BackupEncryptionSettings = &Encryption{EncryptionMode: e.EncryptionMode}
+		d.BackupEncryptionSettings.Key, err = f(keyProperty, e.Key)
+	}
+	return d, err
+}
+
+// Privilege is a part of a definition that reaches beyond its database.
+type Privilege struct {
+	Property string
+	Does     string // for people, after "to"
+	IsFolder bool
+}
+
+// Privileges returns what d asks of the node itself: a folder, a program, a secret of the server. A target that old has just so does not count, since whoever defined it was allowed to.
+func (d *Definition) Privileges(old *Definition) (list []Privilege) {
+	was := old.allTargets()
+	for kind, to := range d.allTargets() {
+		if to.identity == "" || to.identity == was[kind].identity {
+			continue
+		}
+		settings := to.name + "Settings."
+		if to.script != nil && to.script.Exec != "" {
+			list = append(list, Privilege{Property: settings + "GetBackupConfigurationScript", Does: "run a program on the server"})
+		}
+		if to.secretName != "" {
+			list = append(list, Privilege{Property: settings + "SecretName", Does: "use a secret of the server"})
+		}
+		if to.name == string(target.Local) && d.Local.FolderPath != "" {
+			list = append(list, Privilege{Property: settings + "FolderPath", Does: "write to a folder of the server, unless the setting Backup.LocalRootPath says where", IsFolder: true})
+		}
+	}
+	return list
+}
+
+// anyTarget is what all kinds of targets have.
+type anyTarget struct {
+	name       string
+	identity   string // all of its settings but Disabled; empty: there are none
+	script     *target.Script
+	secretName string
+}
+
+// allTargets has the disabled ones too, which the next request could enable.
+func (d *Definition) allTargets() (all [4]anyTarget) {
+	identity := func(settings any) string {
+		text, _ := json.Marshal(settings) // strings, numbers and booleans
+		return string(text)
+	}
+	if d.Local != nil {
+		s := *d.Local
+		s.Disabled = false
+		all[0] = anyTarget{string(target.Local), identity(s), s.Script, ""}
+	}
+	if d.S3 != nil {
+		s := *d.S3
+		s.Disabled = false
+		all[1] = anyTarget{string(target.S3), identity(s), s.Script, s.SecretName}
+	}
+	if d.Azure != nil {
+		s := *d.Azure
+		s.Disabled = false
+		all[2] = anyTarget{string(target.Azure), identity(s), s.Script, s.SecretName}
+	}
+	if d.SFTP != nil {
+		s := *d.SFTP
+		s.Disabled = false
+		all[3] = anyTarget{string(target.SFTP), identity(s), s.Script, s.SecretName}
+	}
+	return all
+}
