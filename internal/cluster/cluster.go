@@ -384,7 +384,7 @@ func (c *Cluster) await(ctx context.Context, p Proposal, waiting *pending) (Resu
 // makesRoom tells whether cmd leads to free space on the disk.
 func makesRoom(cmd state.Command) bool {
 	switch cmd.(type) {
-	case state.DeleteDatabases, state.ConfirmDeletion:
+	case state.DeleteDatabases, state.ConfirmDeletion, state.AbandonRestore:
 		return true
 	}
 	return false

@@ -61,6 +61,15 @@ var proposals = []func(c *client, name string) state.Command{
 	func(_ *client, name string) state.Command {
 		return state.UpdateDatabase{Name: name, Record: json.RawMessage(fmt.Sprintf(`{"DatabaseName":%q}`, name))}
 	},
+	func(c *client, _ string) state.Command { // no node works on it, as after a crash: so its node abandons it
+		id := state.NewDatabaseID(c.rand)
+		return state.BeginRestore{Name: "restored", Tag: c.l.NodeTag(), DatabaseID: id, TopologyID: id, ClusterTransactionID: id}
+	},
+	func(c *client, name string) state.Command {
+		id, _ := c.l.Cluster().State().DatabaseID(name)
+		return state.FinishRestore{Name: name, DatabaseID: id}
+	},
+	func(_ *client, name string) state.Command { return state.ResumeTasks{Name: name} },
 	func(_ *client, name string) state.Command {
 		return state.DeleteDatabases{Names: []string{name}, HardDelete: true}
 	},

@@ -96,6 +96,14 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.updateDatabase(e, cmd)
 	case DeleteDatabases:
 		return s.deleteDatabases(e, cmd)
+	case BeginRestore:
+		return s.beginRestore(e, cmd)
+	case FinishRestore:
+		return s.finishRestore(e, cmd)
+	case AbandonRestore:
+		return s.abandonRestore(e, cmd)
+	case ResumeTasks:
+		return s.resumeTasks(e, cmd)
 	case ConfirmDeletion:
 		return s.confirmDeletion(cmd)
 	case SetDisabled:
@@ -336,7 +344,7 @@ func (d *Database) deleted(e Entry, cmd DeleteDatabases) *Database {
 	}
 	gone := d.changed(e)
 	gone.Deletion = SoftDelete
-	if cmd.HardDelete {
+	if cmd.HardDelete || d.IsRestoring() { // a later database of that name would take half a restore for its data
 		gone.Deletion = HardDelete
 	}
 	return gone

@@ -60,6 +60,8 @@ type storedDatabase struct {
 	Subscriptions     []Subscription `json:",omitempty"`
 	SubscriptionsEtag uint64         `json:",omitempty"`
 	Backups           []Backup       `json:",omitempty"`
+
+	Restore *Restore `json:",omitempty"`
 }
 
 // AppendState appends s as snapshots hold it. Equal States give equal bytes.
@@ -95,7 +97,7 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Databases = append(stored.Databases, storedDatabase{
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
 			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: objectOf(d.rest),
-			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups,
+			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups, Restore: d.Restore,
 		})
 	}
 	return append(dst, MustMarshal(stored)...)
@@ -200,13 +202,13 @@ func (stored *storedDatabase) database() (*Database, error) {
 		return nil, fmt.Errorf("database %q has the deletion %q", stored.Name, stored.Deletion)
 	}
 	rest, err := parseObject(stored.Rest)
-	if err = cmp.Or(err, stored.checkTasks()); err != nil {
+	if err = cmp.Or(err, stored.Restore.check(), stored.checkTasks()); err != nil {
 		return nil, fmt.Errorf("database %q: %w", stored.Name, err)
 	}
 	return &Database{
 		Name: stored.Name, ID: stored.ID, Etag: stored.Etag, Disabled: stored.Disabled, LockMode: stored.LockMode,
 		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings, Client: stored.Client, Tasks: stored.Tasks, rest: rest,
-		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups,
+		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups, Restore: stored.Restore,
 	}, nil
 }
 

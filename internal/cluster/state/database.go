@@ -22,6 +22,7 @@ type Database struct {
 	SubscriptionsEtag uint64         // the log index of the last change of that list
 
 	Backups []Backup // its own schedules and the server-wide ones that reach it, sorted by ID
+	Restore *Restore // nil unless it comes from a backup
 
 	rest []field // other members of the record as they were put, in their order
 }

@@ -168,6 +168,9 @@ func (s *State) addReplica(e Entry, cmd AddReplica) (*State, []Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	if d.IsRestoring() {
+		return nil, nil, &RestoringError{Name: d.Name}
+	}
 	tag := cmd.Tag
 	if tag == "" {
 		isFree := func(n Node) bool { _, leaves := d.Topology.Leaves(n.Tag); return !leaves && !d.Topology.Has(n.Tag) }

@@ -188,8 +188,8 @@ func (d *Database) AppendRecord(dst, indexes []byte) []byte {
 }
 
 func (d *Database) appendRest(dst, indexes []byte) []byte {
-	put := make(map[string]json.RawMessage, len(d.rest))
-	for _, f := range d.rest {
+	put, rest := make(map[string]json.RawMessage, len(d.rest)), slices.Concat(d.rest, d.restoreFields()) // the later one counts
+	for _, f := range rest {
 		put[f.name] = f.value
 	}
 	if indexes != nil {
@@ -202,9 +202,10 @@ func (d *Database) appendRest(dst, indexes []byte) []byte {
 		}
 		dst = appendMember(append(dst, ','), f)
 	}
-	for _, f := range d.rest {
-		if _, ok := put[f.name]; ok {
-			dst = appendMember(append(dst, ','), f)
+	for _, f := range rest {
+		if value, ok := put[f.name]; ok {
+			dst = appendMember(append(dst, ','), field{f.name, value})
+			delete(put, f.name)
 		}
 	}
 	return dst

@@ -1,0 +1,86 @@
+package state_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// restoring is a cluster of three in which node B restores the database "db".
+func restoring(t *testing.T) story {
+	t.Helper()
+	s := beginWith(t, 3)
+	s.mustApply(state.RaiseVersion{To: state.BackupsVersion})
+	s.mustApply(state.BeginRestore{Name: "db", Tag: "B", DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3})
+	return s
+}
+
+func TestRestore_NothingButItsEndMakesItWhole(t *testing.T) {
+	s := restoring(t)
+	s.mustApply(state.UpdateDatabase{Name: "db", Record: json.RawMessage(`{"DatabaseState":"Normal","LockMode":"PreventDeletesError"}`)})
+	wantRefused[*state.RestoringError](t, s.apply(state.AddReplica{Name: "db"}), fault.Unavailable)
+	wantRefused[*state.RestoringError](t, s.apply(state.ResumeTasks{Name: "db"}), fault.Unavailable)
+	wantRefused[*state.DatabaseMissingError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id2}), fault.NotFound)
+	wantRefused[*state.ReplicaExistsError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id1, ReplicationFactor: 4}), fault.Conflict)
+	var err error
+	if s.state, err = state.DecodeState(state.AppendState(nil, s.state)); err != nil {
+		t.Fatal(err)
+	}
+	if record := string(s.database("db").AppendRecord(nil, nil)); strings.Count(record, "DatabaseState") != 1 || !strings.Contains(record, `"RestoreInProgress"`) {
+		t.Errorf("the record is %s", record)
+	}
+	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id2}) // of an earlier database with that name
+	if got := s.names(); got != "db" {
+		t.Fatalf("databases are %q", got)
+	}
+	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1})
+	wantRefused[*state.DatabaseMissingError](t, s.apply(state.FinishRestore{Name: "db", DatabaseID: id1}), fault.NotFound)
+}
+
+func TestRestore_DeleteLeavesNoFiles(t *testing.T) {
+	s := restoring(t)
+	s.mustApply(state.DeleteDatabases{Names: []string{"db"}})
+	for d := range s.state.AllDatabases() {
+		if d.Deletion != state.HardDelete {
+			t.Errorf("deletion is %s", d.Deletion)
+		}
+	}
+}
+
+func TestRestore_ResumesOnlyWhatItPaused(t *testing.T) {
+	s := restoring(t)
+	on, off, gone := creation("on", ""), creation("off", ""), creation("gone", "")
+	off.Paused = true
+	s.mustApply(on)
+	s.mustApply(off)
+	goneID := s.mustApply(gone).Index
+	finish := state.FinishRestore{
+		Name: "db", DatabaseID: id1, ReplicationFactor: 3, From: state.Origin{Database: "Shop", Timeline: "t", Transaction: 7, Time: noon},
+		Pause: []state.TaskName{{Kind: "Expiration", Name: "Expiration"}, on.Subscription.Task(), off.Subscription.Task(), gone.Subscription.Task()},
+	}
+	s.mustApply(finish)
+	s.mustApply(finish)
+	s.mustApply(state.AbandonRestore{Name: "db", DatabaseID: id1}) // too late
+	d := s.database("db")
+	if got := d.Topology.Nodes(); !cmp.Equal(got, []string{"B", "A", "C"}) || len(d.Topology.Members) != 1 || d.IsRestoring() || !d.KeepsExpired() {
+		t.Errorf("topology %+v, restore %+v", d.Topology, d.Restore)
+	}
+	for _, name := range finish.Pause {
+		if !d.Task(name).Paused {
+			t.Errorf("%v is on", name)
+		}
+	}
+	s.mustApply(state.DeleteSubscription{Name: "db", DatabaseID: id1, ID: goneID})
+	got := s.mustApply(state.ResumeTasks{Name: "db"}).Outcomes
+	if want := []state.Outcome{{Name: "Expiration", Done: true}, {Name: "on", Done: true}}; !cmp.Equal(got, want) {
+		t.Errorf("resumed %v, want %v", got, want)
+	}
+	if d = s.database("db"); d.KeepsExpired() || !d.Task(off.Subscription.Task()).Paused || d.Restore.From != finish.From {
+		t.Errorf("restore %+v, tasks %v", d.Restore, d.Tasks)
+	}
+}
