@@ -32,7 +32,6 @@ type cleaner struct {
 func (c *cleaner) open(db *DB) {
 	c.db, c.uploads, c.readers = db, map[blob.Number]*Uploads{}, map[blob.Number]int{}
 	c.idle.L = &c.mu
-	c.wake()
 }
 
 // close waits for the goroutine.

@@ -65,6 +65,7 @@ type StorageOptions struct {
 	TxPageBytesMax       int64         // pages that one transaction holds where the file is not mapped
 	PulseBytes           int64         // a long walk reads before it moves to the newest state
 	HeldBackBytesMax     int64         // journals that one reader may keep on the disk; default 512 MiB
+	HeldLogBytesMax      int64         // journals that wait for a continuous backup; default 10 GiB
 	IgnoreInvalidJournal bool          // open in spite of a damaged journal, losing what comes after the damage
 
 	// Small ones make rotation, flush and sync happen in a short run.
@@ -89,6 +90,7 @@ func (o *Options) environment() storage.Options {
 		PoolBytesMax:         o.Storage.PoolBytesMax,
 		TxPageBytesMax:       o.Storage.TxPageBytesMax,
 		PulseBytes:           o.Storage.PulseBytes,
+		HeldLogBytesMax:      o.Storage.HeldLogBytesMax,
 		ManualFlush:          o.Storage.ManualFlush,
 		KeptBytesMax:         keptBytesMax,
 	}
@@ -148,15 +150,26 @@ type DB struct {
 
 // Open opens the database in o.Dir, creating it when there is none. Errors are storage's.
 func Open(o Options) (*DB, error) {
+	db, err := open(o, o.environment())
+	if err == nil {
+		db.cleaner.wake() // last: it writes at once, like everybody who has the database
+	}
+	return db, err
+}
+
+// open is Open without the cleaner's first look.
+func open(o Options, environment storage.Options) (*DB, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
 	o.Storage.HeldBackBytesMax = cmp.Or(o.Storage.HeldBackBytesMax, heldBackBytesMax)
-	env, err := storage.Open(o.environment())
+	env, err := storage.Open(environment)
 	if err != nil {
 		return nil, fmt.Errorf("open database %q: %w", o.Name, err)
 	}
-	packer, err := compression.Open(o.compression(env))
+	packing := o.compression(env)
+	packing.ReadOnly = environment.ReadOnly
+	packer, err := compression.Open(packing)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), env.Close())
 	}
@@ -171,7 +184,7 @@ func Open(o Options) (*DB, error) {
 	}
 	db.patches = patch.Runner{Engine: o.Scripts, Store: db.store, Limits: o.ScriptLimits, Now: o.Now}
 	db.indexes = index.Open(o.indexes(db))
-	db.cleaner.open(db) // last: it writes at once, like everybody who has the database
+	db.cleaner.open(db)
 	return db, nil
 }
 

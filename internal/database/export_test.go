@@ -2,12 +2,7 @@ package database
 
 import (
 	"context"
-
-	"github.com/rookerydb/rookery/internal/storage"
 )
-
-// Env gives tests the environment, to flush and sync it at moments of their choice.
-func (db *DB) Env() *storage.Env { return db.env }
 
 // DoOnce is Do without trying again.
 func (db *DB) DoOnce(ctx context.Context, cmd Command) error { return db.commitOnce(ctx, cmd) }

@@ -51,9 +51,7 @@ func (e *Env) isClosed() bool {
 // again, and goes on where it was.
 func (e *Env) begin() (err error) {
 	if e.log == nil {
-		opts := e.journalOptions(e.id)
-		opts.Replayed = e.replayed
-		if e.log, err = journal.Create(opts, e.chain.current.Load().hash); err != nil {
+		if e.log, err = e.createLog(); err != nil {
 			e.log = nil
 			if write, ok := errors.AsType[*journal.WriteError](err); ok {
 				return forGood(write)
@@ -75,4 +73,18 @@ func (e *Env) begin() (err error) {
 	}
 	e.writable.Store(true)
 	return nil
+}
+
+// createLog begins the log behind the recovered state.
+func (e *Env) createLog() (*journal.Log, error) {
+	opts, prev := e.journalOptions(e.id), e.chain.current.Load().hash
+	opts.Replayed = e.replayed
+	log, err := journal.Create(opts, prev)
+	if errors.Is(err, vfs.ErrNoSpace) && e.holds.giveWayBeforeLog() {
+		log, err = journal.Create(opts, prev)
+	}
+	if err == nil {
+		e.holds.useLog(log)
+	}
+	return log, err
 }

@@ -37,6 +37,8 @@ type Compaction struct {
 // CompactionResult says what a compaction gained.
 type CompactionResult struct {
 	BytesBefore, BytesAfter int64 // of all files of the environment, journals included
+	// UnshippedCommits is how many commits a LogHold still waited for. They are in the copy, but their log is gone.
+	UnshippedCommits uint64
 }
 
 // BeginCompaction opens the environment of opts and creates the one that will replace it. What an earlier compaction left is
@@ -235,6 +237,7 @@ func cut(fsys vfs.FS, name string, length int64) (err error) {
 // When it fails, the directory stands for the original or for the copy, which are equal; the next Open settles which.
 func (c *Compaction) Swap() (CompactionResult, error) {
 	invariant.Assert(c.sealed && c.source != nil, "compaction swapped before it was sealed, or after it was closed")
+	unshipped := c.source.holds.waitedFor()
 	marker, err := c.marker()
 	if err != nil {
 		return CompactionResult{}, err
@@ -243,11 +246,14 @@ func (c *Compaction) Swap() (CompactionResult, error) {
 		return CompactionResult{}, fmt.Errorf("mark the compacted environment as complete: %w", asDiskFull(err))
 	}
 	c.moving = true
+	if unshipped > 0 {
+		c.opts.Logger.Warn("compaction removed log that was not backed up yet; the next full backup covers it", "dir", c.opts.Dir, "commits", unshipped)
+	}
 	if err := finishSwap(&c.opts, marker); err != nil {
 		return CompactionResult{}, fmt.Errorf("%w; the next open goes on with it", asDiskFull(err))
 	}
 	after, err := envBytes(&c.opts)
-	return CompactionResult{BytesBefore: c.before, BytesAfter: after}, err
+	return CompactionResult{BytesBefore: c.before, BytesAfter: after, UnshippedCommits: unshipped}, err
 }
 
 // marker closes the original and says which two environments are there.

@@ -23,6 +23,7 @@ type dataFile struct {
 	runs    []sealedRun
 	written int64 // bytes since open
 	short   bool  // a full disk had no room for images
+	mixed   bool  // the last flush failed: the file may have a part of its pages
 
 	allocating sync.Mutex   // held while the file grows; writers make it grow as well
 	allocated  atomic.Int64 // pages that it has on the disk

@@ -48,6 +48,8 @@ type Env struct {
 	vault    *vault               // nil unless encrypted
 	synced   atomic.Pointer[mark] // the newest header
 
+	holds holds
+
 	refusedPages  atomic.Int64 // length of the data file that the last commit wanted for which there was no room
 	journalsShort atomic.Bool  // a full disk refused a journal: flush and sync at once, to have used ones back
 
@@ -121,6 +123,7 @@ func (e *Env) Close() error {
 	defer e.flushTurn.Unlock()
 	e.syncTurn.Lock()
 	defer e.syncTurn.Unlock()
+	e.holds.close()
 	e.chain.close()
 	if e.log != nil {
 		err = errors.Join(err, e.log.Close())

@@ -22,3 +22,6 @@ func (e *Env) PooledBytes() int64 {
 
 // MappingForbidden says that this program maps no files, whatever the options say.
 const MappingForbidden = mappingForbidden
+
+// DropWindow makes the export read anew, as it does all the time in a file that is larger than those of tests.
+func (x *Export) DropWindow() { x.window = x.window[:0] }

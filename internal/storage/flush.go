@@ -64,6 +64,7 @@ func (e *Env) flush() error {
 		written, err = e.writePages(snap) // with less at a time
 	}
 	op.DoneBytes(e.data.written-already, err)
+	e.data.mixed = err != nil
 	if err != nil {
 		return e.failUnlessPassing(err)
 	}
@@ -137,7 +138,7 @@ func (e *Env) sync() error {
 	}
 	upTo := e.flushed.Load()
 	if last := e.synced.Load(); upTo.tx == last.tx && upTo.end == last.end {
-		return nil
+		return e.failUnlessPassing(e.holds.retireReleased())
 	}
 	started := e.opts.Now()
 	if err := e.data.sync(); err != nil {
@@ -155,7 +156,7 @@ func (e *Env) sync() error {
 	if planted.Is(planted.RetireEarly) {
 		first++
 	}
-	err := e.log.Retire(first)
+	err := e.holds.retire(first, upTo)
 	e.synced.Store(upTo) // not before journals are gone: commits that wait for a sync wait for room, too
 	e.counts.synced(e.opts.Now().Sub(started))
 	if err != nil {

@@ -16,6 +16,7 @@ const (
 	dataName       = "data"
 	lockName       = "lock"
 	journalDirName = "journals"
+	holdsName      = "holds"
 	newSuffix      = ".new" // of files that are being created
 )
 
@@ -49,6 +50,7 @@ const (
 	offsetOff    = 64               // u64, where in it, in bytes
 	hashOff      = 72               // u64, of that transaction's record
 	catalogOff   = 80               // btree.StateBytes, state of the catalog
+	timeOff      = 128              // i64, when that transaction was committed, in nanoseconds since 1970; 0 when unknown
 	algorithmOff = headerBytes - 40 // u8, crypt.Algorithm of an encrypted environment, else 0
 	headerMACOff = headerBytes - 24 // 16 bytes, crypt.Keys.HeaderMAC of all before it; zero in a plain environment
 	checkOff     = headerBytes - 8  // u64, XXH3-64 of all before it
@@ -89,6 +91,7 @@ func appendHeader(dst []byte, h header) []byte {
 	binary.LittleEndian.PutUint64(b[offsetOff:], uint64(h.end.Off))
 	binary.LittleEndian.PutUint64(b[hashOff:], h.hash)
 	btree.AppendState(b[catalogOff:catalogOff], h.catalog)
+	binary.LittleEndian.PutUint64(b[timeOff:], uint64(h.time))
 	b[algorithmOff] = uint8(h.algorithm)
 	copy(b[headerMACOff:], h.mac[:])
 	binary.LittleEndian.PutUint64(b[checkOff:], xxh3.Hash(b[:checkOff]))
@@ -135,6 +138,7 @@ func decodeHeader(b []byte) (header, error) {
 			},
 			hash:    binary.LittleEndian.Uint64(b[hashOff:]),
 			catalog: catalog,
+			time:    int64(binary.LittleEndian.Uint64(b[timeOff:])),
 		},
 		algorithm: crypt.Algorithm(b[algorithmOff]),
 		mac:       [crypt.TagBytes]byte(b[headerMACOff:checkOff]),

@@ -45,6 +45,12 @@ const (
 	copySyncPart = 16
 	// handlesKeptMax is how many structures stay open from one write transaction to the next; they are searched one by one.
 	handlesKeptMax = 32
+	// exportWindowBytes is read at once by an Export: enough for the speed of a disk without read-ahead.
+	exportWindowBytes = 1 << 20
+	// exportStartsMax is how many starts of exports an environment remembers; see Env.Continues.
+	exportStartsMax = 1024
+	// heldRoomPart is the part of a disk's room that holds may take: other environments on it cannot make them give way.
+	heldRoomPart = 4
 	// problemsMax ends a check that finds nothing but problems.
 	problemsMax = 1000
 )

@@ -37,6 +37,8 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 	if !opts.unrecorded {
 		e.opts.FS = newMeteredFS(&opts, e.io)
 	}
+	e.holds.env, e.holds.fs, e.holds.disk = e, e.opts.FS, opts.FS
+	e.opts.FS = yieldingFS{FS: e.opts.FS, holds: &e.holds}
 	e.startWatchdog()
 	e.pool.bytesMax = opts.PoolBytesMax
 	e.chain.pool, e.chain.now = &e.pool, opts.Now

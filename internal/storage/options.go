@@ -16,7 +16,7 @@ type Options struct {
 	FS     vfs.FS
 	Dir    string // made when missing, but for its parents' permissions
 	Logger *slog.Logger
-	Now    func() time.Time // for ages in Stats and durations of I/O; nothing on disk depends on it
+	Now    func() time.Time // for ages in Stats, durations of I/O, and the times that label commits; no order depends on it
 	Rand   *rand.Rand       // gives a new environment its id
 
 	// JournalBytesMin is the size of the first journal file; the following ones double up to JournalBytesMax. Small files
@@ -54,6 +54,10 @@ type Options struct {
 	// KeptBytesMax is how much of the data file is kept for transactions that make room, at most, when the disk is full; see
 	// WriteTx.MakesRoom. Small files keep less. Default 0.
 	KeptBytesMax int64
+
+	// HeldLogBytesMax is how many bytes of journals a LogHold may keep beyond those that recovery needs, and never more than a quarter
+	// of the disk's room. Small values end a continuous backup at each outage of its target. Default 10 GiB.
+	HeldLogBytesMax int64
 
 	// PoolBytesMax is how much memory of released page buffers is kept for the next transactions. Less costs allocations
 	// under load. Default 64 MiB.
@@ -95,6 +99,7 @@ func (o Options) withDefaults() Options {
 	setDefault(&o.FlushAboveBytes, 64<<20)
 	setDefault(&o.SyncAboveBytes, max(128<<20, 2*o.FlushAboveBytes))
 	setDefault(&o.MaxUnflushedBytes, 1<<30)
+	setDefault(&o.HeldLogBytesMax, 10<<30)
 	setDefault(&o.FlushEvery, time.Second)
 	setDefault(&o.SyncEvery, 30*time.Second)
 	setDefault(&o.SlowIOAfter, iometrics.DefaultSlowAfter)

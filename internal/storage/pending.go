@@ -5,7 +5,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/rookerydb/rookery/internal/storage/btree"
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
 
@@ -72,9 +71,10 @@ func (p *Pending) journal() (journal.Appended, error) {
 	if err := e.Failed(); err != nil { // since the transaction began
 		return journal.Appended{}, err
 	}
-	var state [btree.StateBytes]byte
+	var state [recordStateBytes]byte
+	p.snap.time = e.opts.Now().UnixNano()
 	written, err := e.log.Append(journal.Header{
-		Tx: uint64(p.snap.tx), NextPage: uint64(p.snap.nextPage), State: btree.AppendState(state[:0], p.snap.catalog),
+		Tx: uint64(p.snap.tx), NextPage: uint64(p.snap.nextPage), State: appendRecordState(state[:0], &p.snap.mark),
 	}, p.set.payload)
 	if err != nil {
 		return written, e.commitError(err)

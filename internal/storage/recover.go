@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 	"github.com/rookerydb/rookery/internal/storage/journal"
+	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/zeebo/xxh3"
 )
 
@@ -51,9 +52,13 @@ func (e *Env) recover() (err error) {
 		e.opts.Logger.Warn("invalid journal ignored", "dir", e.opts.Dir, "err", end.Ignored)
 		r.mark.tx = max(r.mark.tx, TxID(end.TxSeen)) // no page may seem to come from the future
 	}
+	r.mark.end = end.Position
 	r.publish()
 	if e.opts.ReadOnly {
 		return nil
+	}
+	if err := e.holds.load(r.mark.tx, e.headers.firstJournal(), end.Ignored != nil); err != nil {
+		return err
 	}
 	if e.replayed = end.Journal; end.Ignored != nil {
 		e.replayed = 0 // later files have records
@@ -120,7 +125,7 @@ func (r *recovery) apply(record journal.Record) error {
 		return &journal.DecodeError{Reason: "the state of the catalog makes no sense"}
 	}
 	r.mark = mark{
-		tx: TxID(record.Tx), nextPage: PageNo(record.NextPage), catalog: catalog, hash: record.Hash,
+		tx: TxID(record.Tx), nextPage: PageNo(record.NextPage), catalog: catalog, hash: record.Hash, time: commitTime(record.State),
 		volume: r.mark.volume + int64(max(record.Bytes, len(record.Payload))),
 	}
 	for payload := record.Payload; len(payload) > 0; {
@@ -222,8 +227,11 @@ func (r *recovery) spill() error {
 	}
 	var written []*buffer
 	for b := range r.table.all() {
-		if err := r.env.data.put(b); err != nil {
-			return err
+		// A page that the file no longer had when its changes came is freed by a later record. It has no header to be encrypted by.
+		if r.env.data.crypto == nil || page.Number(b.data) == b.no && page.RunLen(b.data) == b.pages() {
+			if err := r.env.data.put(b); err != nil {
+				return err
+			}
 		}
 		r.proofs[b.no] = proof{b.hash, b.pages()}
 		written = append(written, b)

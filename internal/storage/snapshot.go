@@ -22,6 +22,7 @@ type mark struct {
 	catalog  btree.State
 	end      journal.Position // behind its record
 	hash     uint64           // of its record
+	time     int64            // of its commit, in nanoseconds since 1970; 0 when an older program wrote it
 	volume   int64            // bytes that recovery would apply of all journaled since open, before compression; not in the header
 }
 

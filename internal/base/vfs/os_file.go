@@ -16,6 +16,7 @@ type osFile struct {
 	file    *os.File
 	through *writeThrough // nil unless opened with WriteThrough
 	cached  atomic.Int64  // bytes written since drain last did something
+	once    bool          // opened with ReadOnce
 }
 
 func openOSFile(name string, mode Mode) (*osFile, error) {
@@ -26,6 +27,9 @@ func openOSFile(name string, mode Mode) (*osFile, error) {
 	f := &osFile{file: file}
 	if err := f.refuseDirectory(); err != nil {
 		return nil, errors.Join(err, file.Close())
+	}
+	if f.once = mode&ReadOnce != 0; f.once {
+		stopReadAhead(file)
 	}
 	if mode&WriteThrough != 0 {
 		if f.through, err = openWriteThrough(name); err != nil {
@@ -59,6 +63,9 @@ func (f *osFile) refuseDirectory() error {
 }
 
 func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
+	if f.once {
+		return readOnce(f.file, p, off)
+	}
 	return f.file.ReadAt(p, off) // loops until p is full, the file ends, or an error
 }
 

@@ -48,6 +48,7 @@ const (
 	Create                        // create when missing (with Write)
 	Exclusive                     // with Create: fail when it exists
 	WriteThrough                  // allow writing; a WriteAt is durable when it returns, and panics unless aligned to AlignBytes
+	ReadOnce                      // what is read will not be read again: no read-ahead, and the page cache stays as it was (Linux only)
 )
 
 // Info is what Stat knows of a file.

@@ -3,6 +3,8 @@ package docstore
 import (
 	"bytes"
 	"encoding/binary"
+	"maps"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
@@ -72,15 +74,45 @@ func (s *Store) Forget(tx *storage.WriteTx, upto int64, most int) (Traces, error
 			return Traces{}, err
 		}
 	}
-	return Traces{len(graves), len(left)}, s.markForgotten(tx, upto)
+	if err := markForgottenIn(tx, graves, left); err != nil {
+		return Traces{}, err
+	}
+	return Traces{len(graves), len(left)}, raise(tx, forgottenKey, upto)
+}
+
+// ForgottenIn is the etag of the newest trace that Gone does not yield any more for that collection; 0: none is known. Whoever has
+// not come so far can never learn of it.
+func (s *Store) ForgottenIn(tx storage.Tx, collection string) (int64, error) {
+	return countOf(tx, storeTree, forgottenInKey(collectionKey(collection)))
+}
+
+func forgottenInKey(collectionKey []byte) []byte {
+	return slices.Concat(forgottenKey, []byte{0}, collectionKey)
+}
+
+// markForgottenIn notes the newest of the traces for each collection, and that of the tombstones for all documents.
+func markForgottenIn(tx *storage.WriteTx, graves, left []trace) error {
+	newest := map[string]int64{}
+	for _, t := range slices.Concat(graves, left) {
+		newest[string(t.collectionKey)] = max(newest[string(t.collectionKey)], t.etag)
+	}
+	if all := string(collectionKey("")); len(graves) > 0 {
+		newest[all] = max(newest[all], graves[len(graves)-1].etag)
+	}
+	for _, collection := range slices.Sorted(maps.Keys(newest)) {
+		if err := raise(tx, forgottenInKey([]byte(collection)), newest[collection]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Forgotten is the etag up to which tombstones and departures may be missing; 0: all are there.
 func (s *Store) Forgotten(tx storage.Tx) (int64, error) { return countOf(tx, storeTree, forgottenKey) }
 
-// markForgotten never goes back: departures that are gone may be newer than upto.
-func (s *Store) markForgotten(tx *storage.WriteTx, upto int64) error {
-	before, err := s.Forgotten(tx)
+// raise sets the etag under a key of the store, which never goes back: departures that are gone may be newer than upto.
+func raise(tx *storage.WriteTx, key []byte, upto int64) error {
+	before, err := countOf(tx, storeTree, key)
 	if err != nil || upto <= before {
 		return err
 	}
@@ -88,7 +120,7 @@ func (s *Store) markForgotten(tx *storage.WriteTx, upto int64) error {
 	if err != nil {
 		return err
 	}
-	return tree.Put(forgottenKey, etagKey(nil, upto))
+	return tree.Put(key, etagKey(nil, upto))
 }
 
 // Forgettable returns what tells by its change vector whether a trace of a delete may go: where there are other copies, not before it is settled.

@@ -133,6 +133,13 @@ func (b *batch) removeGone(ctx context.Context, tx *storage.ReadTx) error {
 				return nil
 			}
 		}
+		if c.written == 0 { // it has no rows of what was forgotten before it began; see checkLost
+			forgotten, err := b.x.set.store.ForgottenIn(tx, c.collection)
+			if err != nil {
+				return err
+			}
+			c.gone = max(c.gone, forgotten)
+		}
 	}
 	return nil
 }

@@ -154,19 +154,23 @@ func cmpError(err, otherwise error) error {
 	return otherwise
 }
 
-// checkLost returns errOther when the index has come further than the documents.
+// checkLost returns errOther when the index has come further than the documents, or is of before deletes whose tombstones are gone:
+// older files of it were put back.
 func (x *Index) checkLost() error {
-	var last int64
-	err := x.set.o.Documents.View(func(tx *storage.ReadTx) (err error) {
-		last, err = x.set.store.LastEtag(tx)
-		return err
-	})
-	for _, c := range append(x.progress.cursors, cursor{written: x.progress.parts}) {
-		if err == nil && max(c.written, c.gone) > last {
-			return errOther
+	store := x.set.store
+	return x.set.o.Documents.View(func(tx *storage.ReadTx) error {
+		last, err := store.LastEtag(tx)
+		if err != nil || x.progress.parts > last {
+			return cmpError(err, errOther)
 		}
-	}
-	return err
+		for _, c := range x.progress.cursors {
+			forgotten, err := store.ForgottenIn(tx, c.collection)
+			if err != nil || max(c.written, c.gone) > last || c.gone < forgotten {
+				return cmpError(err, errOther)
+			}
+		}
+		return nil
+	})
 }
 
 // close ends the loop and closes the environment. Readings that are open stay valid.

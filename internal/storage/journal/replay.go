@@ -149,7 +149,7 @@ func (r *replay) at(p Position) (Record, bool, error) {
 		return Record{}, false, err
 	}
 	head, err := r.window.bytes(p.Off, BlockBytes)
-	if err != nil || !r.ours(head, p.Journal) {
+	if err != nil || !r.opts.ours(head, p.Journal) {
 		return Record{}, false, err
 	}
 	if binary.LittleEndian.Uint16(head[versionOff:]) > Version {
@@ -178,9 +178,9 @@ func (r *replay) refuseNewer(head []byte, p Position) error {
 }
 
 // ours is the cheap part of the check: what begins here claims to be a record of this environment and file.
-func (r *replay) ours(head []byte, number uint64) bool {
+func (o *Options) ours(head []byte, number uint64) bool {
 	return len(head) >= HeaderBytes && binary.LittleEndian.Uint64(head) == magic &&
-		EnvID(head[envOff:envOff+16]) == r.opts.Env && binary.LittleEndian.Uint64(head[journalOff:]) == number
+		EnvID(head[envOff:envOff+16]) == o.Env && binary.LittleEndian.Uint64(head[journalOff:]) == number
 }
 
 // checkEnd looks for valid records of later transactions anywhere behind the end.
@@ -268,6 +268,7 @@ type window struct {
 	size   int64 // of the file, whole blocks
 	buf    []byte
 	start  int64 // of buf in the file
+	mode   vfs.Mode
 }
 
 // windowBytes is read at once.
@@ -278,7 +279,7 @@ func (w *window) open(opts *Options, number uint64) error {
 		return nil
 	}
 	w.close()
-	handle, err := opts.FS.Open(opts.path(fileName(number)), 0)
+	handle, err := opts.FS.Open(opts.path(fileName(number)), w.mode)
 	if err != nil {
 		return fmt.Errorf("open journal %d: %w", number, err)
 	}

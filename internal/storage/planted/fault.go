@@ -34,6 +34,15 @@ const (
 	KeepLostDictionary Fault = "keep-lost-dictionary" // a dictionary of a rolled back transaction is used
 )
 
+// Those of exports and log holds.
+const (
+	IgnoreHolds Fault = "ignore-holds" // journals go that a backup has not read
+	ForgetHolds Fault = "forget-holds" // a hold does not survive a restart
+	LateHeader  Fault = "late-header"  // an export gives the header as it is after the pages were read
+	SinceHigh   Fault = "since-high"   // an increment leaves out the first transaction after the backup before
+	CutRun      Fault = "cut-run"      // an export copies only the first page of a run
+)
+
 // Those of the floors above storage: documents, what belongs to them, and the write loop.
 const (
 	KeepCounters     Fault = "keep-counters"      // a deleted document leaves its counters

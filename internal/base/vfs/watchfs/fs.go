@@ -37,6 +37,9 @@ func (f *FS) HungWithin(d time.Duration) bool {
 	return at != nil && time.Since(*at) < d
 }
 
+// FreeBytes is that of the inner file system; see vfs.FreeBytes.
+func (f *FS) FreeBytes(dir string) (int64, bool) { return vfs.FreeBytes(f.FS, dir) }
+
 // begin starts the clock of an operation, which end stops.
 func (f *FS) begin(bytes int) *time.Timer {
 	return time.AfterFunc(f.limit+time.Duration(bytes)*byteTime, func() { f.overdue.Add(1) })

@@ -1,0 +1,50 @@
+package vfs
+
+import (
+	"os"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// stopReadAhead is advice: a system that does not take it reads as usual.
+func stopReadAhead(f *os.File) {
+	_ = control(f, func(fd uintptr) error { return unix.Fadvise(int(fd), 0, 0, unix.FADV_RANDOM) })
+}
+
+// readOnce reads, and then drops from the page cache what was not in it before. Dropping all of the range would take from other
+// readers what they use most.
+func readOnce(f *os.File, p []byte, off int64) (n int, err error) {
+	pageBytes := int64(os.Getpagesize())
+	from := off &^ (pageBytes - 1)
+	cached := make([]byte, (off+int64(len(p))-from+pageBytes-1)/pageBytes)
+	unknown := control(f, func(fd uintptr) error { return lookAtCache(int(fd), from, int(pageBytes), cached) })
+	if n, err = f.ReadAt(p, off); unknown != nil {
+		return n, err
+	}
+	for i := 0; i < len(cached); i++ {
+		first := i
+		for i < len(cached) && cached[i]&1 == 0 {
+			i++
+		}
+		if i > first {
+			_ = control(f, func(fd uintptr) error { // advice again
+				return unix.Fadvise(int(fd), from+int64(first)*pageBytes, int64(i-first)*pageBytes, unix.FADV_DONTNEED)
+			})
+		}
+	}
+	return n, err
+}
+
+// lookAtCache is mincore(2) for a range of a file: the lowest bit of each byte of cached says whether that page is in memory.
+func lookAtCache(fd int, from int64, pageBytes int, cached []byte) error {
+	region, err := unix.Mmap(fd, from, len(cached)*pageBytes, unix.PROT_READ, unix.MAP_SHARED)
+	if err != nil {
+		return err
+	}
+	_, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&region[0])), uintptr(len(region)), uintptr(unsafe.Pointer(&cached[0])))
+	if err := unix.Munmap(region); err != nil || errno == 0 {
+		return err
+	}
+	return errno
+}

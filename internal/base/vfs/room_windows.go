@@ -1,0 +1,17 @@
+package vfs
+
+import (
+	"path/filepath"
+
+	"golang.org/x/sys/windows"
+)
+
+// FreeBytes is what FreeBytes of the package asks.
+func (osFS) FreeBytes(dir string) (int64, bool) {
+	name, err := windows.UTF16PtrFromString(filepath.FromSlash(dir))
+	var free uint64
+	if err != nil || windows.GetDiskFreeSpaceEx(name, &free, nil, nil) != nil {
+		return 0, false
+	}
+	return int64(free), true
+}

@@ -1,0 +1,120 @@
+package database_test
+
+import (
+	"errors"
+	"math/rand/v2"
+	"path"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+)
+
+const someUser = `{"N":1,"@metadata":{"@collection":"Users"}}`
+
+func optionsOn(disk vfs.FS) database.Options {
+	return database.Options{
+		Name: "db1", Dir: "db1", FS: disk, NodeTag: "A", DatabaseID: "0123456789012345678901", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+	}
+}
+
+func copyDirectory(t *testing.T, from, to vfs.FS, dir string) {
+	t.Helper()
+	names, err := from.List(dir)
+	must(t, err)
+	must(t, errors.Join(to.RemoveAll(dir), to.MkdirAll(dir)))
+	for _, name := range names {
+		name = path.Join(dir, name)
+		if info, _ := from.Stat(name); info.IsDir {
+			copyDirectory(t, from, to, name)
+			continue
+		}
+		b, err := vfs.ReadFile(from, name)
+		must(t, errors.Join(err, vfs.WriteFileDurable(to, name, b)))
+	}
+}
+
+// withUsersIndexed opens the database with an index of users, runs the commands, removes all tombstones, and returns how many rows
+// the index has and the ID of its environment, which changes when it is rebuilt.
+func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Command) (rows int, files string) {
+	t.Helper()
+	db, err := database.Open(o)
+	must(t, err)
+	defer db.Close()
+	must(t, db.Indexes().Follow([]byte(`{"A":{"Name":"A","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
+	x, err := db.Indexes().Index("A")
+	must(t, err)
+	for _, c := range commands {
+		must(t, db.Do(t.Context(), c))
+	}
+	must(t, x.Wait(t.Context()))
+	for tombstones := int64(1); tombstones > 0; { // a batch that is on its way holds them back
+		_, err = db.CleanTombstones(t.Context(), 1000)
+		must(t, errors.Join(err, db.View(func(tx *storage.ReadTx) (err error) {
+			tombstones, err = db.Store().CountTombstones(tx, 0)
+			return err
+		})))
+	}
+	r, err := x.Read()
+	must(t, err)
+	defer r.Close()
+	found, err := r.Rows.Search(t.Context(), inverted.Request{Query: inverted.All{}})
+	must(t, err)
+	return int(found.Total), db.Environments()[1].Env().Identity().ID
+}
+
+func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
+	disk, aside := memfs.New(), memfs.New()
+	o := optionsOn(disk)
+	indexes := database.IndexDir(o.Dir, "")
+	withUsersIndexed(t, o, put("users/0", someUser), &database.Delete{ID: "users/0"})
+	must(t, disk.RemoveAll(indexes)) // the next one begins after a tombstone has gone
+	_, first := withUsersIndexed(t, o, put("users/1", someUser), put("users/2", someUser))
+	copyDirectory(t, disk, aside, indexes)
+	withUsersIndexed(t, o, put("users/3", someUser), put("orders/1", `{"@metadata":{"@collection":"Orders"}}`), &database.Delete{ID: "orders/1"})
+	copyDirectory(t, aside, disk, indexes)
+	if rows, files := withUsersIndexed(t, o); rows != 3 || files != first {
+		t.Errorf("after a delete in another collection: %d rows, want 3; rebuilt: %v", rows, files != first)
+	}
+	withUsersIndexed(t, o, &database.Delete{ID: "users/2"})
+	copyDirectory(t, aside, disk, indexes)
+	if rows, _ := withUsersIndexed(t, o); rows != 2 {
+		t.Errorf("after a delete of a user: %d rows, want 2", rows)
+	}
+}
+
+func TestAdoptIndexes_KeepsThemUnderANewDatabaseID(t *testing.T) {
+	o := optionsOn(memfs.New())
+	_, first := withUsersIndexed(t, o, put("users/1", someUser))
+	o.DatabaseID = "BBBBBBBBBBBBBBBBBBBBBA"
+	must(t, database.AdoptIndexes(o))
+	second := put("users/2", someUser)
+	if rows, files := withUsersIndexed(t, o, second); rows != 2 || files != first {
+		t.Errorf("%d rows, want 2; rebuilt: %v", rows, files != first)
+	}
+}
+
+func TestCopyTo_EncryptsAndOpenReadOnlyReads(t *testing.T) {
+	from, to := optionsOn(memfs.New()), optionsOn(memfs.New())
+	to.Encryption = storagetest.Encryption(crypt.Preferred(), 1)
+	if _, err := database.OpenReadOnly(to); !errors.As(err, new(*storage.MissingError)) {
+		t.Fatalf("an empty directory: %v", err)
+	}
+	withUsersIndexed(t, from, put("users/1", someUser))
+	must(t, database.CopyTo(t.Context(), from, to, nil))
+	db, err := database.OpenReadOnly(to)
+	must(t, err)
+	defer db.Close()
+	if text(t, db, "users/1") == "" || !db.Env().Identity().Encrypted {
+		t.Error("the copy lacks the document, or is not encrypted")
+	}
+	if err := db.Do(t.Context(), put("users/2", someUser)); !errors.As(err, new(*storage.ReadOnlyError)) {
+		t.Errorf("a write: %v", err)
+	}
+}

@@ -1,0 +1,233 @@
+package storage_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+)
+
+// backedUp is an environment that is written at random, and what a backup has of it.
+type backedUp struct {
+	t       *testing.T
+	random  *rand.Rand
+	disk    *memfs.FS
+	opts    storage.Options
+	env     *storage.Env
+	work    *storagetest.Workload
+	digests map[storage.TxID]uint64
+
+	pages   []exportedPages // of all links, the older ones first
+	header  []byte
+	start   storage.LogPoint // of the last link
+	shipped storage.LogPoint // the last record in log
+	log     [][]byte         // after start
+}
+
+type exportedPages struct {
+	no    storage.PageNo
+	bytes []byte
+}
+
+// exportKinds are the ways in which pages lie in a file, and are read.
+var exportKinds = map[string]func(*storage.Options){
+	"plain":      func(*storage.Options) {},
+	"no mapping": func(o *storage.Options) { o.NoMapping = true },
+	"encrypted":  func(o *storage.Options) { o.Encryption = storagetest.Encryption(crypt.Preferred(), 1) },
+}
+
+func newBackedUp(t *testing.T, seed uint64, disk *memfs.FS, change func(*storage.Options)) *backedUp {
+	t.Helper()
+	b := &backedUp{
+		t: t, random: rand.New(rand.NewPCG(seed, 7)), disk: disk, opts: storagetest.Options(disk),
+		work: storagetest.NewWorkload(seed), digests: map[storage.TxID]uint64{},
+	}
+	change(&b.opts)
+	b.open()
+	b.digests[b.env.LastCommit().Tx] = b.work.Digest()
+	t.Cleanup(func() { b.env.Close() })
+	return b
+}
+
+func (b *backedUp) open() {
+	b.t.Helper()
+	var err error
+	b.opts.FS = b.disk
+	b.env, err = storage.Open(b.opts)
+	must(b.t, err)
+}
+
+// restart closes the environment, or cuts the power, and opens it again.
+func (b *backedUp) restart(crash bool) {
+	b.t.Helper()
+	if modes := memfs.CrashModes(); crash {
+		b.disk = b.disk.AfterCrash(modes[b.random.IntN(len(modes))], b.random.Uint64())
+	}
+	must(b.t, b.env.Close())
+	b.open()
+}
+
+// write commits so many times, and flushes and syncs now and then.
+func (b *backedUp) write(commits int) {
+	b.t.Helper()
+	for range commits {
+		must(b.t, b.work.Commit(b.env))
+		b.digests[b.env.LastCommit().Tx] = b.work.Digest()
+		if b.random.IntN(2) == 0 {
+			must(b.t, b.env.Flush())
+		}
+		if b.random.IntN(4) == 0 {
+			must(b.t, b.env.Sync())
+		}
+	}
+}
+
+// export adds a link to the chain, with writes between its reads.
+func (b *backedUp) export() {
+	b.t.Helper()
+	if b.header != nil && !b.env.Continues(b.start) {
+		b.t.Fatalf("the environment does not know its export at %d", b.start.Tx)
+	}
+	x, err := b.env.Export()
+	must(b.t, err)
+	defer x.Close()
+	for {
+		no, pages, err := x.Next(b.start.Tx, make([]byte, 0, b.random.IntN(12)*page.SizeBytes))
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		must(b.t, err)
+		if len(pages) > 0 {
+			b.pages = append(b.pages, exportedPages{no, pages})
+		}
+		if b.random.IntN(3) == 0 {
+			b.write(b.random.IntN(3))
+			x.DropWindow()
+		}
+	}
+	b.header, b.start, b.shipped, b.log = x.Header(), x.Start(), x.Start(), nil
+	for r, err := range x.Tail() {
+		must(b.t, err)
+		b.take(r)
+	}
+	_, err = b.env.HoldLog("log", b.shipped)
+	must(b.t, err)
+}
+
+func (b *backedUp) take(r storage.LogRecord) {
+	b.t.Helper()
+	if r.Tx != b.shipped.Tx+1 || r.Prev != b.shipped.Hash || !r.Time.Equal(b.opts.Now()) {
+		b.t.Fatalf("record %+v follows %+v", r.LogPoint, b.shipped)
+	}
+	b.log, b.shipped = append(b.log, bytes.Clone(r.Bytes)), r.LogPoint
+}
+
+// ship reads what is new in the log, and advances the hold to one of these records.
+func (b *backedUp) ship() {
+	b.t.Helper()
+	hold, err := b.env.HoldLog("log", b.shipped)
+	must(b.t, err)
+	points := []storage.LogPoint{b.shipped}
+	for r, err := range hold.Records() {
+		must(b.t, err)
+		b.take(r)
+		points = append(points, r.LogPoint)
+	}
+	must(b.t, hold.Advance(points[b.random.IntN(len(points))]))
+	if last := b.env.LastCommit(); b.shipped != last {
+		b.t.Fatalf("the log ends at %+v, the last commit is %+v", b.shipped, last)
+	}
+}
+
+// assemble writes the chain with so many records.
+func (b *backedUp) assemble(disk vfs.FS, records int) error {
+	a, err := storage.NewAssembly(disk, storagetest.Dir)
+	if err != nil {
+		return err
+	}
+	defer a.Abandon()
+	for _, p := range b.pages {
+		if err := a.WritePages(p.no, p.bytes); err != nil {
+			return err
+		}
+	}
+	for _, r := range b.log[:records] {
+		if err := a.AddRecord(r); err != nil {
+			return err
+		}
+	}
+	return a.Finish(b.header)
+}
+
+// wantRestored opens what was assembled, compares it, and writes to it.
+func (b *backedUp) wantRestored(disk vfs.FS, records int) {
+	b.t.Helper()
+	opts := b.opts
+	opts.FS = disk
+	if b.random.IntN(2) == 0 {
+		opts.MaxUnflushedBytes = 64 << 10 // recovery writes pages on its way
+	}
+	env, err := storage.Open(opts)
+	must(b.t, err)
+	defer env.Close()
+	want := b.start.Tx + storage.TxID(records)
+	must(b.t, env.View(func(tx *storage.ReadTx) error {
+		got, err := storagetest.DigestOf(tx)
+		if tx.ID() != want || got != b.digests[want] {
+			b.t.Errorf("restored to transaction %d with digest %x, want %d with %x", tx.ID(), got, want, b.digests[want])
+		}
+		return err
+	}))
+	must(b.t, env.Update(func(tx *storage.WriteTx) error {
+		tree, err := tx.WriteTree("after the restore")
+		if err != nil {
+			return err
+		}
+		return tree.Put([]byte("key"), nil)
+	}))
+	storagetest.Check(b.t, env)
+}
+
+func (b *backedUp) restore(records int) {
+	b.t.Helper()
+	disk := memfs.New(memfs.WithoutCrashes())
+	must(b.t, b.assemble(disk, records))
+	b.wantRestored(disk, records)
+}
+
+func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
+	seeds := uint64(12)
+	if testing.Short() {
+		seeds = 1
+	}
+	for kind, change := range exportKinds {
+		for seed := range seeds {
+			t.Run(fmt.Sprintf("%s/seed=%d", kind, seed), func(t *testing.T) {
+				b := newBackedUp(t, seed*3+uint64(len(kind)%3), memfs.New(), change)
+				b.write(b.random.IntN(30 + 20*int(seed)))
+				for range 3 {
+					b.export()
+					end := len(b.log)
+					b.restore(end)
+					for range 3 {
+						b.write(b.random.IntN(8))
+						if b.random.IntN(2) == 0 {
+							b.restart(b.random.IntN(2) == 0)
+						}
+						b.ship()
+					}
+					b.restore(end + b.random.IntN(len(b.log)-end+1))
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package storage
+
+import (
+	"encoding/binary"
+
+	"github.com/rookerydb/rookery/internal/storage/journal"
+	"github.com/zeebo/xxh3"
+)
+
+// holdsMagic begins the file of the holds: "rookhld1", little-endian. After it, all little-endian:
+//
+//	16 bytes  the environment
+//	u64       its last transaction when the file was written
+//	u32       number of starts; each: u64 transaction, u64 hash
+//	          holds, up to the checksum; each: u64 transaction, u16 length of the name, the name
+//	u64       XXH3-64 of all before it
+const holdsMagic uint64 = 0x31646c686b6f6f72
+
+const holdsHeadBytes = 8 + 16 + 8 + 4
+
+// holdsFile is the contents of that file.
+type holdsFile struct {
+	env    journal.EnvID
+	last   TxID
+	starts []heldPoint
+	holds  []heldName
+}
+
+type heldPoint struct {
+	tx   TxID
+	hash uint64
+}
+
+type heldName struct {
+	name string
+	tx   TxID // it had come so far at least
+}
+
+func appendHolds(dst []byte, f holdsFile) []byte {
+	le, base := binary.LittleEndian, len(dst)
+	dst = append(le.AppendUint64(dst, holdsMagic), f.env[:]...)
+	dst = le.AppendUint32(le.AppendUint64(dst, uint64(f.last)), uint32(len(f.starts)))
+	for _, s := range f.starts {
+		dst = le.AppendUint64(le.AppendUint64(dst, uint64(s.tx)), s.hash)
+	}
+	for _, h := range f.holds {
+		dst = append(le.AppendUint16(le.AppendUint64(dst, uint64(h.tx)), uint16(len(h.name))), h.name...)
+	}
+	return le.AppendUint64(dst, xxh3.Hash(dst[base:]))
+}
+
+// decodeHolds reads what appendHolds wrote. The error is a damage.
+func decodeHolds(b []byte) (holdsFile, error) {
+	le, end := binary.LittleEndian, len(b)-8
+	if end < holdsHeadBytes || le.Uint64(b) != holdsMagic || le.Uint64(b[end:]) != xxh3.Hash(b[:end]) {
+		return holdsFile{}, damage("not a file of holds")
+	}
+	f := holdsFile{env: journal.EnvID(b[8:24]), last: TxID(le.Uint64(b[24:]))}
+	starts, rest := le.Uint32(b[32:]), b[holdsHeadBytes:end]
+	for ; starts > 0 && len(rest) >= 16; starts, rest = starts-1, rest[16:] {
+		f.starts = append(f.starts, heldPoint{TxID(le.Uint64(rest)), le.Uint64(rest[8:])})
+	}
+	for len(rest) >= 10 {
+		n := 10 + int(le.Uint16(rest[8:]))
+		if n > len(rest) {
+			break
+		}
+		f.holds, rest = append(f.holds, heldName{string(rest[10:n]), TxID(le.Uint64(rest))}), rest[n:]
+	}
+	if starts > 0 || len(rest) > 0 {
+		return holdsFile{}, damage("it ends early")
+	}
+	return f, nil
+}

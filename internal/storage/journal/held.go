@@ -1,0 +1,59 @@
+package journal
+
+import (
+	"fmt"
+	"path"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+)
+
+// BytesBetween is how much of the files in use lies between two positions.
+func (l *Log) BytesBetween(from, to Position) (total int64) {
+	l.pool.mu.Lock()
+	defer l.pool.mu.Unlock()
+	for _, f := range l.pool.files {
+		if f.Number < from.Journal || f.Number > to.Journal {
+			continue
+		}
+		size := f.SizeBytes
+		if f.Number == to.Journal {
+			size = to.Off
+		}
+		if f.Number == from.Journal {
+			size -= from.Off
+		}
+		total += max(size, 0)
+	}
+	return total
+}
+
+// Remove is Retire that keeps no spares, for a full disk.
+func (l *Log) Remove(before uint64) error {
+	for {
+		used, _, ok := l.pool.takeUsed(before)
+		if !ok {
+			return nil
+		}
+		if err := l.pool.putAway(used, false); err != nil {
+			return err
+		}
+	}
+}
+
+// RemoveBefore removes the files in dir with numbers below before, and says how many it were. No log may be open there.
+func RemoveBefore(fsys vfs.FS, dir string, before uint64) (removed int, err error) {
+	found, err := list(fsys, dir)
+	if err != nil {
+		return 0, err
+	}
+	for _, f := range found.journals {
+		if f.Number >= before {
+			break
+		}
+		if err := fsys.Remove(path.Join(dir, fileName(f.Number))); err != nil {
+			return removed, fmt.Errorf("remove used journal %d: %w", f.Number, err)
+		}
+		removed++
+	}
+	return removed, nil
+}
