@@ -1,0 +1,440 @@
+package archive
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+var (
+	noon     = time.Date(2026, 12, 24, 12, 0, 0, 0, time.UTC)
+	shop     = Owner{DatabaseID: "shop-id", Task: 7}
+	goodKey  = NewKey(&[KeyBytes]byte{1})
+	otherKey = NewKey(&[KeyBytes]byte{2})
+	packings = []Packing{{S2, nil}, {Zstd, nil}, {NoCompression, nil}, {S2, goodKey}, {Zstd, goodKey}, {NoCompression, goodKey}}
+)
+
+const secretText = "the clear text of a document"
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func ok(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantDamage(t *testing.T, err error, name string) {
+	t.Helper()
+	if d, is := errors.AsType[*DamagedError](err); !is || d.Name != name {
+		t.Fatalf("got %v, want damage of %q", err, name)
+	}
+}
+
+// somePages are about as compressible as documents, but for a few that are noise.
+func somePages(seed uint64, n int) []byte {
+	b := bytes.Repeat([]byte(secretText), n*PageBytes/len(secretText)+1)[:n*PageBytes]
+	noise := rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})
+	if seed%5 == 4 {
+		_, _ = noise.Read(b)
+	}
+	for at := 0; at < len(b); at += 256 {
+		_, _ = noise.Read(b[at : at+48])
+	}
+	return b
+}
+
+func record(tx storage.TxID) storage.LogRecord {
+	at := storage.LogPoint{Tx: tx, Hash: uint64(tx) * 31, Time: noon.Add(time.Duration(tx) * time.Second)}
+	return storage.LogRecord{LogPoint: at, Prev: uint64(tx-1) * 31, Bytes: fmt.Appendf(nil, "%s %d", secretText, tx)}
+}
+
+func packLog(p Packing, first, last storage.TxID) (LogFile, []byte) {
+	w := NewLogWriter(p)
+	for tx := first; tx <= last; tx++ {
+		_ = must(0, w.Add(record(tx)))
+	}
+	return w.Finish()
+}
+
+// sample is a target with one of each kind of file.
+type sample struct {
+	*targettest.Memory
+	packing        Packing
+	line           Timeline
+	full, next, ex Manifest
+}
+
+func newSample(t testing.TB, p Packing) *sample {
+	t.Helper()
+	s := &sample{Memory: targettest.New(), packing: p}
+	s.line = Timeline{Owner: shop, Database: "Shop / 🛒", Node: "A", Encrypted: p.Key != nil}
+	s.line.Start(noon, nil)
+	ok(t, s.line.Put(t.Context(), s, p.Key, time.Time{}))
+	s.full = Manifest{Kind: Snapshot, Owner: shop, Database: s.line.Database, Node: "A", Timeline: s.line.Name(), Time: noon, Encrypted: p.Key != nil, Continuous: true}
+	s.next, s.ex = s.full, s.full
+	s.full.StartChain(noon, nil)
+	s.full.Documents, s.full.Indexes = s.environment(t, &s.full, "", 0, 3), []Environment{*s.environment(t, &s.full, "orders.1f", 0, 1)}
+	s.full.Cluster = s.stream(t, func(f Stream) string { return s.full.ClusterName(f) })
+	ok(t, s.full.Put(t.Context(), s, p.Key))
+	s.next.Follow(&s.full, noon, nil)
+	s.next.Documents = s.environment(t, &s.next, "", 3, 6)
+	ok(t, s.next.Put(t.Context(), s, p.Key))
+	s.ex.Kind, s.ex.Timeline = Logical, ""
+	s.ex.StartChain(noon.Add(time.Second), nil)
+	s.ex.Export = s.stream(t, func(Stream) string { return s.ex.ExportName() })
+	ok(t, s.ex.Put(t.Context(), s, p.Key))
+	s.ship(t, 4, 9)
+	f, b, err := s.line.PackCluster(ClusterFile{Index: 12, Time: noon, Tx: 9}, []byte(secretText), p)
+	ok(t, err)
+	ok(t, PutBytes(t.Context(), s, f.Object, b, time.Time{}))
+	return s
+}
+
+func (s *sample) ship(t testing.TB, first, last storage.TxID) LogFile {
+	t.Helper()
+	f, b := packLog(s.packing, first, last)
+	f.Name = s.line.LogName(f)
+	ok(t, PutBytes(t.Context(), s, f.Object, b, time.Time{}))
+	return f
+}
+
+func (s *sample) stream(t testing.TB, name func(Stream) string) *Stream {
+	t.Helper()
+	var b bytes.Buffer
+	w := NewStreamWriter(&b, s.packing)
+	_ = must(w.Write([]byte(secretText)))
+	f := must(w.Finish())
+	f.Name = name(f)
+	ok(t, PutBytes(t.Context(), s, f.Object, b.Bytes(), time.Time{}))
+	return &f
+}
+
+func (s *sample) environment(t testing.TB, m *Manifest, name string, since, start storage.TxID) *Environment {
+	t.Helper()
+	w := NewPartWriter(s.packing)
+	ok(t, w.Add(2, somePages(uint64(start), 1)))
+	part, b := w.Finish()
+	part.Name = m.PartName(part)
+	ok(t, PutBytes(t.Context(), s, part.Object, b, time.Time{}))
+	tail, b := packLog(s.packing, start+1, start+2)
+	tail.Name = m.TailName(tail)
+	ok(t, PutBytes(t.Context(), s, tail.Object, b, time.Time{}))
+	return &Environment{Name: name, Header: []byte("header"), Since: since, Start: record(start).LogPoint, End: record(start + 2).LogPoint, Parts: []Part{part}, Tail: []LogFile{tail}}
+}
+
+func TestPart_GivesBackItsPages(t *testing.T) {
+	for seed, packing := range packings {
+		rng, m := rand.New(rand.NewPCG(uint64(seed), 0)), targettest.New()
+		w, reader := NewPartWriter(packing), PartReader{}
+		for round, pages := range []int{1, 150, 8} { // with the same writer and reader
+			want, got := map[storage.PageNo]string{}, map[storage.PageNo]string{}
+			into := func(all map[storage.PageNo]string) func(storage.PageNo, []byte) error {
+				return func(no storage.PageNo, b []byte) error {
+					for page := range slices.Chunk(b, PageBytes) {
+						all[no], no = string(page), no+1
+					}
+					return nil
+				}
+			}
+			for w.Pages() < pages {
+				no, b := storage.PageNo(rng.IntN(200)), somePages(rng.Uint64N(1000), min(1+rng.IntN(20), pages-w.Pages()))
+				ok(t, errors.Join(w.Add(no, b), into(want)(no, b)))
+			}
+			part, b := w.Finish()
+			part.Name = fmt.Sprint(round)
+			ok(t, PutBytes(t.Context(), m, part.Object, b, time.Time{}))
+			ok(t, reader.Read(t.Context(), m, packing.Key, part, into(got)))
+			x := must(OpenPart(t.Context(), m, packing.Key, part))
+			frames := append(must(x.ReadFrames(t.Context(), m, 0, 1)), must(x.ReadFrames(t.Context(), m, 1, 99))...)
+			for no := range storage.PageNo(230) {
+				frame, off, there := x.Locate(no)
+				if got[no] != want[no] || there != (want[no] != "") || there && string(frames[frame][off:][:PageBytes]) != want[no] {
+					t.Fatalf("packing %d, part %d: page %d differs", seed, round, no)
+				}
+			}
+		}
+	}
+}
+
+// A range of a part has no SHA-256, so each byte must be covered by something else.
+func TestPart_RangesNoticeEachChangedByte(t *testing.T) {
+	for _, packing := range []Packing{{}, {Zstd, goodKey}} {
+		w, m := NewPartWriter(packing), targettest.New()
+		ok(t, w.Add(5, make([]byte, PageBytes)))
+		part, b := w.Finish()
+		part.Name = "part"
+		for i := range b {
+			changed := slices.Clone(b)
+			changed[i] ^= 1 << (i % 8)
+			m.SetFile("part", changed)
+			x, err := OpenPart(t.Context(), m, packing.Key, part)
+			if err == nil {
+				_, err = x.ReadFrames(t.Context(), m, 0, 1)
+			}
+			wantDamage(t, err, "part")
+		}
+	}
+}
+
+func TestStages_KeepOverlappingPartsApart(t *testing.T) {
+	parts := []Part{{First: 0, Last: 9}, {First: 10, Last: 19}, {First: 19, Last: 30}, {First: 2, Last: 3}, {First: 8, Last: 40}}
+	if diff := cmp.Diff([][]Part{parts[:2], parts[2:3], parts[3:]}, Stages(parts)); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestStream_GivesBackItsBytesOrFails(t *testing.T) {
+	for _, packing := range packings {
+		for _, size := range []int{0, 1, FrameBytes, 2*FrameBytes + 5} {
+			want, m := somePages(1, 17)[:size], targettest.New()
+			var b bytes.Buffer
+			w := NewStreamWriter(&b, packing)
+			_, _ = must(w.Write(want[:size/3])), must(w.Write(want[size/3:]))
+			s := must(w.Finish())
+			s.Name = "s"
+			read := func(stored []byte) ([]byte, error) {
+				m.SetFile("s", append([]byte{}, stored...))
+				r, err := OpenStream(t.Context(), m, packing.Key, s)
+				if err != nil {
+					return nil, err
+				}
+				defer r.Close()
+				return io.ReadAll(r)
+			}
+			if got := must(read(b.Bytes())); !bytes.Equal(got, want) || !s.Packed && !bytes.Equal(b.Bytes(), want) {
+				t.Fatalf("%v, %d bytes: they differ", packing, size)
+			}
+			_, err := read(append(slices.Clone(b.Bytes()), 0))
+			wantDamage(t, err, "s")
+			if b.Len() > 0 {
+				_, err = read(b.Bytes()[:b.Len()-1])
+				wantDamage(t, err, "s")
+			}
+		}
+	}
+}
+
+func TestLog_YieldsEachRecordOnce(t *testing.T) {
+	s := newSample(t, Packing{Key: goodKey})
+	a, b, c := s.ship(t, 2, 6), s.ship(t, 4, 8), s.ship(t, 10, 11)
+	read := func(l Log) (string, error) {
+		var txs []storage.TxID
+		l.Encrypted = true
+		for r, err := range l.Records(t.Context(), s, goodKey) {
+			if err != nil {
+				return "", err
+			}
+			if diff := cmp.Diff(record(r.Tx), r); diff != "" {
+				t.Error(diff)
+			}
+			txs = append(txs, r.Tx)
+		}
+		return fmt.Sprint(txs), nil
+	}
+	after := record(2).LogPoint
+	if got := must(read(Log{After: after, Files: []LogFile{a, b}, UpTo: 7})); got != "[3 4 5 6 7]" {
+		t.Error(got)
+	}
+	if got := must(read(Log{After: after, Files: []LogFile{a, b}, UpTo: 7, NotAfter: record(5).Time})); got != "[3 4 5]" {
+		t.Error(got)
+	}
+	_, err := read(Log{After: after, Files: []LogFile{a, b, c}, UpTo: 11})
+	wantDamage(t, err, c.Name)
+	_, err = read(Log{After: after, Files: []LogFile{a}, UpTo: 7})
+	wantDamage(t, err, a.Name)
+	_, err = read(Log{After: storage.LogPoint{Tx: 2, Hash: 1}, Files: []LogFile{a}, UpTo: 4})
+	wantDamage(t, err, a.Name)
+	s.packing.Key = nil
+	plain := s.ship(t, 2, 6)
+	_, err = read(Log{After: after, Files: []LogFile{plain}, UpTo: 4})
+	wantDamage(t, err, plain.Name)
+}
+
+func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
+	for _, packing := range []Packing{{}, {Key: goodKey}} {
+		s := newSample(t, packing)
+		for tx := range storage.TxID(50) {
+			s.ship(t, 10+tx, 10+tx)
+		}
+		ok(t, s.line.Put(t.Context(), s, packing.Key, time.Time{})) // again
+		s.SetFile("notes.txt", []byte("a user's"))
+		before := len(s.Calls())
+		c := must(List(t.Context(), s, packing.Key))
+		if calls := len(s.Calls()) - before; calls != 5 {
+			t.Errorf("%d calls for a listing, three manifests and a timeline", calls)
+		}
+		if diff := cmp.Diff([]Manifest{s.full, s.next, s.ex}, []Manifest{c.Backups[0].Manifest, c.Backups[1].Manifest, c.Backups[2].Manifest}); diff != "" {
+			t.Error(diff)
+		}
+		log := c.Log(s.line.Name())
+		if len(c.Unreadable)+len(c.Loose)+len(log.Faults) > 0 || len(log.Files) != 51 || len(c.Other) != 3 || !cmp.Equal(*log.Timeline, s.line) {
+			t.Errorf("got %+v", c)
+		}
+		if data := must(ReadClusterFile(t.Context(), s, packing.Key, log.Cluster[0])); string(data) != secretText {
+			t.Errorf("cluster data: %q", data)
+		}
+		if own := must(ListOwn(t.Context(), s, nil, Owner{DatabaseID: "shop-id", Task: 8})); len(own.Backups)+len(own.Logs)+len(own.Unreadable)+len(own.Loose) > 0 {
+			t.Errorf("another task sees %+v", own)
+		}
+		documents, indexes, err := Merge(c.Backups[:2])
+		if err != nil || len(documents.Parts) != 2 || documents.Start.Tx != 6 || len(indexes) != 0 {
+			t.Errorf("merged: %+v, %v, %v", documents, indexes, err)
+		}
+		if text := s.File(ReadmeName(s.full.Folder)); !bytes.Contains(text, []byte("rookery restore URL/NEWDB FOLDER")) {
+			t.Errorf("README.txt: %s", text)
+		}
+	}
+}
+
+func TestList_TakesAChainThatWasMoved(t *testing.T) {
+	s := newSample(t, Packing{Key: goodKey})
+	for _, folder := range []string{"", "old/renamed/"} {
+		moved := targettest.New()
+		for _, name := range s.Names() {
+			if rest, in := strings.CutPrefix(name, s.full.Folder+"/"); in {
+				moved.SetFile(folder+rest, s.File(name))
+			}
+		}
+		c := must(List(t.Context(), moved, goodKey))
+		if len(c.Backups) != 2 || len(c.Loose) > 0 {
+			t.Fatalf("got %+v", c)
+		}
+		for _, o := range c.Backups[0].Objects() {
+			ok(t, Check(t.Context(), moved, o))
+		}
+	}
+}
+
+func TestList_AsksBeforeItCallsAFileMissing(t *testing.T) {
+	s := newSample(t, Packing{})
+	name := s.full.Documents.Parts[0].Name
+	b := s.File(name)
+	s.SetFile(name, nil)
+	if faults := must(List(t.Context(), s, nil)).Backups[0].Faults; len(faults) != 1 || faults[0].Name != name || faults[0].Damage != Missing {
+		t.Errorf("got %v", faults)
+	}
+	ok(t, PutBytes(t.Context(), s, Describe(name, b), b, time.Time{}))
+	s.SetFaults(targettest.Every(targettest.List, targettest.Stale))
+	if faults := must(List(t.Context(), s, nil)).Backups[0].Faults; len(faults) > 0 {
+		t.Errorf("got %v", faults)
+	}
+	s.SetFaults(targettest.Every(targettest.Get, targettest.FailAfter))
+	if _, err := List(t.Context(), s, nil); !errors.Is(err, targettest.ErrInjected) {
+		t.Errorf("a lost connection gives %v", err)
+	}
+}
+
+func TestPutVerified_NoticesWhatTheTargetDid(t *testing.T) {
+	for _, f := range []targettest.Fault{targettest.Lose, targettest.Shorten, targettest.Flip} {
+		m, b := targettest.New(), []byte(secretText)
+		m.SetFaults(targettest.At(0, f))
+		wantDamage(t, PutBytes(t.Context(), m, Describe("f", b), b, time.Time{}), "f")
+	}
+}
+
+func TestKey_WrongOrMissingIsSaid(t *testing.T) {
+	s := newSample(t, Packing{NoCompression, goodKey})
+	for _, name := range s.Names() {
+		if b := s.File(name); bytes.Contains(b, []byte(secretText)) || bytes.Contains(b, []byte(shop.DatabaseID)) {
+			t.Errorf("%s has clear text", name)
+		}
+	}
+	for key, want := range map[*Key]string{nil: "no key was given", otherKey: "wrong key"} {
+		c := must(List(t.Context(), s, key))
+		if len(c.Backups) > 0 || len(c.Unreadable) != 4 || !strings.Contains(c.Unreadable[0].Err.Error(), want) {
+			t.Errorf("got %+v, want %q", c.Unreadable, want)
+		}
+	}
+	var got [KeyBytes]byte
+	wrapped := goodKey.Wrap(&[KeyBytes]byte{9})
+	if otherKey.Unwrap(&got, wrapped) == nil || goodKey.Unwrap(&got, wrapped[1:]) == nil || goodKey.Unwrap(&got, wrapped) != nil || got[0] != 9 {
+		t.Error("only its own key must unwrap a database's")
+	}
+	if _, err := ParseKey("c2hvcnQ="); err == nil || strings.Contains(err.Error(), "c2hvcnQ") {
+		t.Errorf("a short key: %v", err)
+	}
+	if text := fmt.Sprintf("%+v %#v", Packing{Key: goodKey}, goodKey); strings.Count(text, goodKey.ID()) != 2 {
+		t.Errorf("a key prints as %s", text)
+	}
+}
+
+// resealed returns a document that was edited by somebody who knows the format.
+func resealed(name string, b []byte, old, with string) []byte {
+	rest := bytes.Replace(b[documentHashed:], []byte(old), []byte(with), 1)
+	return append([]byte(documentStart+documentSum(name, rest)), rest...)
+}
+
+func TestManifest_RefusesWhatIsNotItsOwn(t *testing.T) {
+	s := newSample(t, Packing{})
+	name := s.full.Name()
+	b, id := s.File(name), string(s.full.ID)
+	part := strings.TrimPrefix(s.full.Documents.Parts[0].Name, s.full.Folder+"/")
+	_ = must(DecodeManifest(name, resealed(name, b, part, id+".pages/other"), nil))
+	for _, edit := range [][2]string{
+		{part, "../" + part},
+		{part, "/" + part},
+		{part, id + ".pages/../../x"},
+		{part, id + ".pages/.."},
+		{part, id + `.pages\\..\\x`},
+		{part, "README.txt"},
+		{part, ""},
+		{"orders.1f", ".."},
+		{"orders.1f", "a/b"},
+		{"orders.1f", "c:"},
+		{"orders.1f", ""},
+		{`"Pages": 1`, `"Pages": 999999999`},
+		{`"Task": 7`, `"Task": 8`},
+		{`"Encrypted": false,` + "\n \"", `"Encrypted": true,"`},
+		{`"Snapshot"`, `"Other"`},
+	} {
+		_, err := DecodeManifest(name, resealed(name, b, edit[0], edit[1]), nil)
+		wantDamage(t, err, name)
+	}
+	_, err := DecodeManifest(s.next.Name(), b, nil)
+	wantDamage(t, err, s.next.Name())
+	for i := 0; i < len(b); i += 1 + i/100 {
+		changed := slices.Clone(b)
+		changed[i] ^= 2
+		_, err := DecodeManifest(name, changed, nil)
+		wantDamage(t, err, name)
+		_, err = DecodeManifest(name, b[:i], nil)
+		wantDamage(t, err, name)
+	}
+	_, err = DecodeManifest(name, resealed(name, b, `"Format":1,`, `"Format":2,"Content":7,`), nil)
+	if newer, is := errors.AsType[*NewerFormatError](err); !is || newer.Found != 2 {
+		t.Errorf("a later format gives %v", err)
+	}
+}
+
+func TestID_NeverCollidesAndSortsAfterItsParent(t *testing.T) {
+	seen := map[string]bool{}
+	random := rand.NewChaCha8([32]byte{})
+	parent := Manifest{Kind: Logical, Owner: shop, Database: strings.Repeat("../%🛒", 99), Node: "A"}
+	for i := range 100 {
+		parent.StartChain(noon, random)
+		child := parent
+		child.Follow(&parent, noon.Add(-time.Duration(i)*time.Hour), random)
+		if seen[parent.Folder] || child.FileName() <= parent.FileName() || !isElement(parent.Folder) || !parent.ID.Time().Equal(noon) || path.Ext(child.FileName()) != ".ravendb-incremental-backup" {
+			t.Fatalf("%s, then %s", parent.ExportName(), child.ExportName())
+		}
+		seen[parent.Folder] = true
+	}
+}

@@ -1,0 +1,308 @@
+package archive
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Catalog is what a target holds, as far as its listing and its manifests tell.
+type Catalog struct {
+	Backups    []*Backup    // oldest first
+	Logs       []*LogFolder // oldest first
+	Unreadable []Unreadable
+	Loose      []Loose
+	Other      []target.Object // all else: each chain's README.txt, and what Rookery did not write
+}
+
+// Backup is a backup whose manifest was read.
+type Backup struct {
+	Manifest
+	File   Object          // the manifest's
+	Faults []*DamagedError // files that are missing or have the wrong size. Only reading a file shows other damage.
+}
+
+// LogFolder is what was shipped of one timeline.
+type LogFolder struct {
+	ID       ID
+	Folder   string
+	Timeline *Timeline     // nil if its file is missing or unreadable; the log can be restored without
+	File     Object        // the timeline's; zero if there is none
+	Files    []LogFile     // by First, then Last
+	Cluster  []ClusterFile // by Index
+	Faults   []*DamagedError
+}
+
+// Unreadable is a manifest or a timeline's file that cannot be used.
+type Unreadable struct {
+	ID       ID
+	Name     string
+	Timeline bool
+	Err      error // *DamagedError, *KeyError or *NewerFormatError
+}
+
+// Loose is files of one backup that no manifest names: it still runs, it was interrupted, or its manifest is lost or unreadable.
+type Loose struct {
+	ID     ID
+	Folder string
+	Files  []target.Object
+}
+
+// List reads the listing of a target and each manifest and timeline file in it, and fetches nothing else. The target may be a chain's
+// folder, or have chains at any depth. A file that is damaged or needs another key is not an error: the catalog names it.
+func List(ctx context.Context, t target.Target, key *Key) (*Catalog, error) {
+	return list(ctx, t, key, func(ID) bool { return true })
+}
+
+// ListOwn is List for one task: it leaves out the files of others, and does not fetch their manifests.
+func ListOwn(ctx context.Context, t target.Target, key *Key, o Owner) (*Catalog, error) {
+	tag := ID(o.tag())
+	return list(ctx, t, key, func(id ID) bool { return id[ownerTagOff:randomOff-1] == tag })
+}
+
+// lister sorts the names of a listing.
+type lister struct {
+	Catalog
+	wanted    func(ID) bool
+	logs      map[string]*LogFolder
+	loose     map[string]*Loose // by folder and ID
+	documents []listedDocument
+}
+
+// listedDocument is a manifest, or the file of a timeline.
+type listedDocument struct {
+	id     ID
+	name   string
+	log    *LogFolder
+	backup *Backup
+	err    error
+}
+
+func list(ctx context.Context, t target.Target, key *Key, wanted func(ID) bool) (*Catalog, error) {
+	l := lister{wanted: wanted, logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
+	count := 0
+	for o, err := range t.List(ctx, "") {
+		if err != nil {
+			return nil, fmt.Errorf("list %s: %w", t.Location(), err)
+		}
+		if count++; count > FilesMax {
+			return nil, &TooLargeError{What: "files in " + t.Location(), Max: FilesMax}
+		}
+		l.add(o)
+	}
+	if err := l.readDocuments(ctx, t, key); err != nil {
+		return nil, err
+	}
+	for _, b := range l.Backups {
+		if err := l.claim(ctx, t, b); err != nil {
+			return nil, err
+		}
+	}
+	l.sort()
+	return &l.Catalog, nil
+}
+
+func (l *lister) add(o target.Object) {
+	folder, base := folderOf(o.Name), path.Base(o.Name)
+	if id, ending, ok := cutID(base); ok {
+		if !isManifestEnding(ending) {
+			l.addLoose(id, folder, o)
+		} else if l.wanted(id) {
+			l.documents = append(l.documents, listedDocument{id: id, name: o.Name})
+		}
+		return
+	}
+	if base == timelineFile {
+		if log := l.logFolder(folder); log != nil {
+			if l.wanted(log.ID) {
+				l.documents = append(l.documents, listedDocument{id: log.ID, name: o.Name, log: log})
+			}
+			return
+		}
+	}
+	if log := l.logFolder(folderOf(folder)); log != nil && (!l.wanted(log.ID) || log.add(o, base)) {
+		return
+	}
+	if id, ending, ok := cutID(path.Base(folder)); ok && (ending == pagesEnding || ending == tailEnding) {
+		l.addLoose(id, folderOf(folder), o)
+		return
+	}
+	l.Other = append(l.Other, o)
+}
+
+func (l *lister) addLoose(id ID, folder string, o target.Object) {
+	if !l.wanted(id) {
+		return
+	}
+	at := join(folder, string(id))
+	if l.loose[at] == nil {
+		l.loose[at] = &Loose{ID: id, Folder: folder}
+	}
+	l.loose[at].Files = append(l.loose[at].Files, o)
+}
+
+// logFolder returns nil if the folder is not a timeline's.
+func (l *lister) logFolder(folder string) *LogFolder {
+	if log, ok := l.logs[folder]; ok {
+		return log
+	}
+	var log *LogFolder
+	if id, ending, ok := cutID(path.Base(folder)); ok && strings.HasSuffix(ending, timelineEnding) {
+		if log = (&LogFolder{ID: id, Folder: folder}); l.wanted(id) {
+			l.Logs = append(l.Logs, log)
+		}
+	}
+	l.logs[folder] = log
+	return log
+}
+
+func (f *LogFolder) add(o target.Object, base string) bool {
+	var written Object
+	if file, ok := parseLogName(o.Name, base); ok {
+		f.Files, written = append(f.Files, file), file.Object
+	} else if file, ok := parseClusterName(o.Name, base); ok {
+		f.Cluster, written = append(f.Cluster, file), file.Object
+	} else {
+		return false
+	}
+	if o.Size != written.Size {
+		f.Faults = append(f.Faults, written.sizeFault(o.Size))
+	}
+	return true
+}
+
+func (l *lister) readDocuments(ctx context.Context, t target.Target, key *Key) error {
+	var wg sync.WaitGroup
+	failures := make([]error, min(listFetchers, len(l.documents)))
+	for first := range failures {
+		wg.Go(func() {
+			for i := first; i < len(l.documents) && failures[first] == nil; i += len(failures) {
+				failures[first] = l.documents[i].read(ctx, t, key)
+			}
+		})
+	}
+	wg.Wait()
+	for _, d := range l.documents {
+		if d.err != nil {
+			l.Unreadable = append(l.Unreadable, Unreadable{ID: d.id, Name: d.name, Timeline: d.log != nil, Err: d.err})
+		} else if d.backup != nil {
+			l.Backups = append(l.Backups, d.backup)
+		}
+	}
+	return cmp.Or(failures...)
+}
+
+// read returns the errors of the target, and notes those of the file.
+func (d *listedDocument) read(ctx context.Context, t target.Target, key *Key) error {
+	b, err := fetchDocument(ctx, t, d.name)
+	if isMissing(err) { // retention has deleted it since the listing
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if d.log != nil {
+		d.log.File = Describe(d.name, b)
+		d.log.Timeline, d.err = DecodeTimeline(d.name, b, key)
+		return nil
+	}
+	var m *Manifest
+	if m, d.err = DecodeManifest(d.name, b, key); d.err == nil {
+		d.backup = &Backup{Manifest: *m, File: Describe(d.name, b)}
+	}
+	return nil
+}
+
+// fetchDocument returns a file whose size and hash only the file knows. Of one that is too long it returns the start.
+func fetchDocument(ctx context.Context, t target.Target, name string) ([]byte, error) {
+	r, err := t.Get(ctx, name, 0, -1)
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", fileWords(name), err)
+	}
+	b, err := io.ReadAll(io.LimitReader(r, ManifestBytesMax+1))
+	if err = errors.Join(err, r.Close()); err != nil {
+		return nil, fmt.Errorf("read %s: %w", fileWords(name), err)
+	}
+	return b, nil
+}
+
+// claim takes the files of a backup from the loose ones, and notes those that are not as they were written.
+func (l *lister) claim(ctx context.Context, t target.Target, b *Backup) error {
+	loose := cmp.Or(l.loose[join(b.Folder, string(b.ID))], &Loose{})
+	sizes := make(map[string]int64, len(loose.Files))
+	for _, o := range loose.Files {
+		sizes[o.Name] = o.Size
+	}
+	named := map[string]bool{}
+	for _, o := range b.Objects() {
+		size, listed := sizes[o.Name]
+		named[o.Name] = true
+		if listed && size != o.Size {
+			b.Faults = append(b.Faults, o.sizeFault(size))
+		}
+		if listed {
+			continue
+		}
+		if len(b.Faults) < probesMax { // the listing can be older than the manifest
+			there, err := Exists(ctx, t, o.Name)
+			if err != nil {
+				return err
+			}
+			if there {
+				continue
+			}
+		}
+		b.Faults = append(b.Faults, &DamagedError{Name: o.Name, Damage: Missing})
+	}
+	loose.Files = slices.DeleteFunc(loose.Files, func(o target.Object) bool { return named[o.Name] })
+	return nil
+}
+
+// Exists asks for a file by its name, which is surer than a listing.
+func Exists(ctx context.Context, t target.Target, name string) (bool, error) {
+	r, err := t.Get(ctx, name, 0, -1)
+	if isMissing(err) {
+		return false, nil
+	}
+	if err != nil {
+		return false, missing(name, err)
+	}
+	return true, r.Close()
+}
+
+func (l *lister) sort() {
+	for _, loose := range l.loose {
+		if len(loose.Files) > 0 {
+			l.Loose = append(l.Loose, *loose)
+		}
+	}
+	slices.SortFunc(l.Loose, func(a, b Loose) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
+	slices.SortFunc(l.Backups, func(a, b *Backup) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
+	slices.SortFunc(l.Unreadable, func(a, b Unreadable) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(l.Logs, func(a, b *LogFolder) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
+	for _, log := range l.Logs {
+		slices.SortFunc(log.Files, func(a, b LogFile) int { return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Last, b.Last)) })
+		slices.SortFunc(log.Cluster, func(a, b ClusterFile) int { return cmp.Compare(a.Index, b.Index) })
+	}
+}
+
+// Log returns what was shipped of the timeline with that name, or nil.
+func (c *Catalog) Log(timeline string) *LogFolder {
+	for _, log := range c.Logs {
+		if log.ID.Short() == timeline {
+			return log
+		}
+	}
+	return nil
+}
+
+// ReadmeName returns the name of the README.txt in a chain's folder.
+func ReadmeName(folder string) string { return join(folder, readmeFile) }

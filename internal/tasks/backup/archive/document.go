@@ -1,0 +1,96 @@
+package archive
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"path"
+	"strconv"
+)
+
+// A manifest or a timeline file is JSON with a fixed beginning and end, so that each byte is covered by the hash, in all later versions too:
+//
+//	{"SHA256":"<of the file's own name, a line feed, and all that follows>","Format":1,"Content":{…}}
+const (
+	documentStart  = `{"SHA256":"`
+	documentFormat = `","Format":`
+	documentHashed = len(documentStart) + 2*sha256.Size
+)
+
+// document has Content in clear, or Encrypted: the same as a packed file, behind the file's name and a line feed.
+type document struct {
+	Content   json.RawMessage
+	Encrypted []byte
+}
+
+func documentSum(name string, rest []byte) string {
+	h := sha256.New()
+	h.Write([]byte(path.Base(name) + "\n"))
+	h.Write(rest)
+	return hex.EncodeToString(h.Sum(nil))
+}
+
+func encodeDocument(name string, v any, key *Key) (Object, []byte, error) {
+	inside, err := json.MarshalIndent(v, "", " ")
+	if err != nil {
+		return Object{}, nil, fmt.Errorf("encode %s: %w", fileWords(name), err)
+	}
+	property := "Content"
+	if key != nil {
+		property = "Encrypted"
+		inside, _ = json.Marshal(pack(append([]byte(path.Base(name)+"\n"), inside...), Packing{Key: key}, documentContent)) // bytes always encode
+	}
+	rest := fmt.Appendf(nil, "%s%d,%q:%s}\n", documentFormat, Version, property, inside)
+	b := append([]byte(documentStart+documentSum(name, rest)), rest...)
+	if len(b) > ManifestBytesMax {
+		return Object{}, nil, &TooLargeError{What: "bytes in a manifest", Max: ManifestBytesMax}
+	}
+	return Describe(name, b), b, nil
+}
+
+func decodeDocument(name string, b []byte, key *Key, v any) (encrypted bool, err error) {
+	if len(b) < documentHashed || !bytes.HasPrefix(b, []byte(documentStart)) || string(b[len(documentStart):documentHashed]) != documentSum(name, b[documentHashed:]) {
+		if !bytes.HasSuffix(b, []byte("}\n")) && bytes.HasPrefix([]byte(documentStart), b[:min(len(b), len(documentStart))]) {
+			return false, &DamagedError{Name: name, Damage: Shortened, Detail: "its end is missing"}
+		}
+		return false, damaged(name, "it does not match its SHA-256: it was changed or renamed, or Rookery did not write it")
+	}
+	digits, _, _ := bytes.Cut(bytes.TrimPrefix(b[documentHashed:], []byte(documentFormat)), []byte(","))
+	version, err := strconv.Atoi(string(digits))
+	if err == nil && version > Version {
+		return false, &NewerFormatError{Name: name, Found: version}
+	}
+	var d document
+	if err != nil || json.Unmarshal(b, &d) != nil {
+		return false, damaged(name, "it is not valid JSON")
+	}
+	if encrypted = d.Encrypted != nil; encrypted {
+		if d.Content, err = decryptDocument(name, d.Encrypted, key); err != nil {
+			return true, err
+		}
+	}
+	if err := json.Unmarshal(d.Content, v); err != nil {
+		return encrypted, damaged(name, "its content is invalid: %v", err)
+	}
+	return encrypted, nil
+}
+
+func decryptDocument(name string, b []byte, key *Key) ([]byte, error) {
+	u, err := newUnpacker(name, b, key, documentContent)
+	if err != nil {
+		return nil, err
+	}
+	if u.aead == nil {
+		return nil, damaged(name, "its content is not encrypted")
+	}
+	if b, err = u.openFrames(b[headerBytes:], 0, ManifestBytesMax); err != nil {
+		return nil, err
+	}
+	b, ok := bytes.CutPrefix(b, []byte(path.Base(name)+"\n"))
+	if !ok {
+		return nil, damaged(name, "it was written under another name")
+	}
+	return b, nil
+}

@@ -1,0 +1,97 @@
+package archive
+
+import (
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+// Damage is the way in which a file is not what was written.
+type Damage string
+
+// The kinds of damage.
+const (
+	Missing   Damage = "missing"
+	Shortened Damage = "shortened"
+	Changed   Damage = "damaged"
+)
+
+// DamagedError reports a file of a target that is missing, or is not what was written.
+type DamagedError struct {
+	Name   string // within the target; empty for a stream whose name the reader does not know
+	Damage Damage
+	Detail string
+}
+
+// Kind is Corrupt.
+func (*DamagedError) Kind() fault.Kind { return fault.Corrupt }
+
+func (e *DamagedError) Error() string {
+	text := fmt.Sprintf("%s is %s", fileWords(e.Name), e.Damage)
+	if e.Detail != "" {
+		text += ": " + e.Detail
+	}
+	return text
+}
+
+func damaged(name, format string, args ...any) error {
+	return &DamagedError{Name: name, Damage: Changed, Detail: fmt.Sprintf(format, args...)}
+}
+
+// KeyError reports an encrypted file for which no key was given, or another one.
+type KeyError struct {
+	Name          string
+	Needed, Given string // as Key.ID says them; Given is empty if there was no key
+}
+
+// Kind is Invalid.
+func (*KeyError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *KeyError) Error() string {
+	if e.Given == "" {
+		return fmt.Sprintf("%s is encrypted, and no key was given: provide the backup's key (key ID %s)", fileWords(e.Name), e.Needed)
+	}
+	return fmt.Sprintf("wrong key: %s was encrypted with key ID %s, but the given key has ID %s", fileWords(e.Name), e.Needed, e.Given)
+}
+
+// NewerFormatError reports a file that a later version wrote.
+type NewerFormatError struct {
+	Name  string
+	Found int
+}
+
+// Kind is Invalid.
+func (*NewerFormatError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *NewerFormatError) Error() string {
+	return fmt.Sprintf("%s has format %d, and this version reads up to %d: use the version of Rookery that wrote it, or a later one",
+		fileWords(e.Name), e.Found, Version)
+}
+
+// InvalidError reports a key or a setting that cannot be used.
+type InvalidError struct{ Reason string }
+
+// Kind is Invalid.
+func (*InvalidError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *InvalidError) Error() string { return e.Reason }
+
+// TooLargeError reports that a bound of limits.go was passed.
+type TooLargeError struct {
+	What string
+	Max  int64
+}
+
+// Kind is TooLarge.
+func (*TooLargeError) Kind() fault.Kind { return fault.TooLarge }
+
+func (e *TooLargeError) Error() string {
+	return fmt.Sprintf("too many %s: the limit is %d", e.What, e.Max)
+}
+
+func fileWords(name string) string {
+	if name == "" {
+		return "the backup file"
+	}
+	return fmt.Sprintf("backup file %q", name)
+}

@@ -1,0 +1,298 @@
+package archive
+
+import (
+	"crypto/cipher"
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/zstd"
+	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/zeebo/xxh3"
+)
+
+// Compression is how files are compressed.
+type Compression uint8
+
+// The compressions. S2 is about three times as fast as Zstd, whose files are about a third smaller.
+const (
+	S2 Compression = iota
+	Zstd
+	NoCompression
+)
+
+// ParseCompression reads "S2", "Zstd" or "None" in any case. The empty string is S2.
+func ParseCompression(text string) (Compression, error) {
+	switch strings.ToLower(text) {
+	case "", "s2":
+		return S2, nil
+	case "zstd":
+		return Zstd, nil
+	case "none":
+		return NoCompression, nil
+	}
+	return 0, &InvalidError{fmt.Sprintf("unknown compression %q: use S2, Zstd or None", text)}
+}
+
+// Packing says how files are written. The zero value compresses with S2 and does not encrypt.
+type Packing struct {
+	Compression Compression
+	Key         *Key
+}
+
+var le = binary.LittleEndian
+
+// Both coders keep their tables between calls and start no goroutine.
+var (
+	zstdEncoder = sync.OnceValue(func() *zstd.Encoder {
+		e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderCRC(false), zstd.WithWindowSize(FrameBytes))
+		invariant.Assert(err == nil, "zstd: %v", err)
+		return e
+	})
+	zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
+		d, err := zstd.NewReader(nil, zstd.WithDecoderMaxMemory(4*FrameBytes), zstd.WithDecoderConcurrency(0))
+		invariant.Assert(err == nil, "zstd: %v", err)
+		return d
+	})
+)
+
+// packer makes the frames of one file.
+type packer struct {
+	compression Compression
+	aead        cipher.AEAD
+	frames      uint64
+	nonce       [crypt.NonceBytes]byte
+}
+
+// start begins a file, and appends its header.
+func (p *packer) start(dst []byte, packing Packing, c content) []byte {
+	*p = packer{compression: packing.Compression}
+	var h [headerBytes]byte
+	copy(h[:], magic)
+	le.PutUint16(h[versionOff:], Version)
+	h[contentOff] = byte(c)
+	if k := packing.Key; k != nil {
+		h[cipherOff] = byte(crypt.Preferred())
+		copy(h[keyIDOff:], k.id[:])
+		fill(nil, h[saltOff:headSumOff]) // never a seeded source: a salt that came twice would give the contents away
+		p.aead = k.cipherFor(crypt.Preferred(), h[:headSumOff])
+	}
+	le.PutUint64(h[headSumOff:], xxh3.Hash(h[:headSumOff]))
+	return append(dst, h[:]...)
+}
+
+// appendFrame compresses raw, FrameBytes at most, straight into dst, and encrypts it there.
+func (p *packer) appendFrame(dst, raw []byte, flags byte) []byte {
+	at := len(dst)
+	body := at + frameHeadBytes
+	if need := frameHeadBytes + s2.MaxEncodedLen(len(raw)) + crypt.TagBytes; cap(dst)-at < need {
+		dst = slices.Grow(dst, max(need, at))
+	}
+	dst, codec := p.compress(dst[:body], raw)
+	stored := len(dst) - body
+	if p.aead != nil {
+		stored += crypt.TagBytes
+	}
+	head := dst[at:body]
+	le.PutUint32(head[storedOff:], uint32(stored))
+	le.PutUint32(head[rawOff:], uint32(len(raw)))
+	head[codecOff], head[flagsOff] = codec, flags
+	if p.aead != nil {
+		le.PutUint64(p.nonce[:], p.frames)
+		dst = slices.Grow(dst, crypt.TagBytes)
+		p.aead.Seal(dst[body:body], p.nonce[:], dst[body:], dst[at+storedOff:body])
+		dst = dst[:body+stored]
+	}
+	le.PutUint64(dst[at+frameSumOff:], xxh3.HashSeed(dst[at+storedOff:], p.frames))
+	p.frames++
+	return dst
+}
+
+func (p *packer) compress(dst, raw []byte) ([]byte, byte) {
+	at := len(dst)
+	switch p.compression {
+	case S2:
+		if n := len(s2.Encode(dst[at:cap(dst)], raw)); n < len(raw) {
+			return dst[:at+n], s2Codec
+		}
+	case Zstd:
+		if out := zstdEncoder().EncodeAll(raw, dst); len(out)-at < len(raw) {
+			return out, zstdCodec
+		}
+	case NoCompression:
+	}
+	return append(dst, raw...), storedCodec
+}
+
+// unpacker opens the frames of one file. It does not change, so goroutines can share it.
+type unpacker struct {
+	name string
+	aead cipher.AEAD
+}
+
+func newUnpacker(name string, h []byte, key *Key, c content) (unpacker, error) {
+	u := unpacker{name: name}
+	switch {
+	case len(h) < headerBytes:
+		return u, &DamagedError{Name: name, Damage: Shortened, Detail: "it ends within its header"}
+	case string(h[:len(magic)]) != magic || le.Uint64(h[headSumOff:]) != xxh3.Hash(h[:headSumOff]):
+		return u, damaged(name, "its header is invalid")
+	case le.Uint16(h[versionOff:]) > Version:
+		return u, &NewerFormatError{Name: name, Found: int(le.Uint16(h[versionOff:]))}
+	case content(h[contentOff]) != c:
+		return u, damaged(name, "it is another kind of file")
+	}
+	a := crypt.Algorithm(h[cipherOff])
+	if a == 0 {
+		return u, nil
+	}
+	if !a.Known() {
+		return u, damaged(name, "its cipher is unknown")
+	}
+	if needed := hex.EncodeToString(h[keyIDOff:saltOff]); needed != key.ID() {
+		return u, &KeyError{Name: name, Needed: needed, Given: key.ID()}
+	}
+	u.aead = key.cipherFor(a, h[:headSumOff])
+	return u, nil
+}
+
+// frameLength returns the length of the frame that begins with head.
+func (u unpacker) frameLength(head []byte) (int, error) {
+	if len(head) < frameHeadBytes {
+		return 0, u.shortened()
+	}
+	stored := le.Uint32(head[storedOff:])
+	if stored > FrameBytes+crypt.TagBytes || le.Uint32(head[rawOff:]) > FrameBytes {
+		return 0, damaged(u.name, "a frame has an invalid length")
+	}
+	return frameHeadBytes + int(stored), nil
+}
+
+func (u unpacker) shortened() error {
+	return &DamagedError{Name: u.name, Damage: Shortened, Detail: "it ends before its last frame"}
+}
+
+// frameRoom is the memory for opening frames.
+type frameRoom struct {
+	clear, raw []byte
+	nonce      [crypt.NonceBytes]byte
+}
+
+// open returns the contents of frame number n, with which src begins. They lie in src or in room.
+func (u unpacker) open(room *frameRoom, src []byte, n uint64) (raw, rest []byte, last bool, err error) {
+	length, err := u.frameLength(src)
+	if err != nil {
+		return nil, nil, false, err
+	}
+	if len(src) < length {
+		return nil, nil, false, u.shortened()
+	}
+	if le.Uint64(src[frameSumOff:]) != xxh3.HashSeed(src[storedOff:length], n) {
+		return nil, nil, false, damaged(u.name, "frame %d does not match its checksum", n)
+	}
+	stored := src[frameHeadBytes:length]
+	if u.aead != nil {
+		le.PutUint64(room.nonce[:], n)
+		if room.clear, err = u.aead.Open(room.clear[:0], room.nonce[:], stored, src[storedOff:frameHeadBytes]); err != nil {
+			return nil, nil, false, damaged(u.name, "frame %d was changed after it was encrypted", n)
+		}
+		stored = room.clear
+	}
+	raw, ok := room.decompress(stored, src[codecOff], int(le.Uint32(src[rawOff:])))
+	if !ok {
+		return nil, nil, false, damaged(u.name, "frame %d cannot be decompressed", n)
+	}
+	return raw, src[length:], src[flagsOff]&lastFrame != 0, nil
+}
+
+func (r *frameRoom) decompress(stored []byte, codec byte, length int) ([]byte, bool) {
+	if codec == storedCodec {
+		return stored, len(stored) == length
+	}
+	r.raw = slices.Grow(r.raw[:0], length)
+	switch codec {
+	case s2Codec:
+		if n, err := s2.DecodedLen(stored); err != nil || n != length {
+			return nil, false
+		}
+		raw, err := s2.Decode(r.raw[:length], stored)
+		return raw, err == nil
+	case zstdCodec:
+		raw, err := zstdDecoder().DecodeAll(stored, r.raw)
+		return raw, err == nil && len(raw) == length
+	}
+	return nil, false
+}
+
+// appendFrames appends raw as frames, of which the last ends the file.
+func (p *packer) appendFrames(dst, raw []byte) []byte {
+	for len(raw) > FrameBytes {
+		dst, raw = p.appendFrame(dst, raw[:FrameBytes], 0), raw[FrameBytes:]
+	}
+	return p.appendFrame(dst, raw, lastFrame)
+}
+
+// openFrames returns the contents of src, which is the frames from number n to the end of a file.
+func (u unpacker) openFrames(src []byte, n uint64, bytesMax int) ([]byte, error) {
+	var room frameRoom
+	var all []byte
+	for ; ; n++ {
+		raw, rest, last, err := u.open(&room, src, n)
+		if err != nil {
+			return nil, err
+		}
+		if len(raw) > bytesMax-len(all) {
+			return nil, damaged(u.name, "it holds more than %d bytes", bytesMax)
+		}
+		if cap(all)-len(all) < len(raw) {
+			all = slices.Grow(all, max(len(raw), min(len(all), bytesMax-len(all))))
+		}
+		all, src = append(all, raw...), rest
+		if last && len(src) > 0 {
+			return nil, damaged(u.name, "bytes follow its last frame")
+		}
+		if last {
+			return all, nil
+		}
+	}
+}
+
+// pack returns raw as a whole file.
+func pack(raw []byte, packing Packing, c content) []byte {
+	var p packer
+	return p.appendFrames(p.start(nil, packing, c), raw)
+}
+
+// framer cuts what is written into frames of FrameBytes. Whole frames are not copied.
+type framer struct {
+	packer
+	pending []byte
+	out     []byte
+}
+
+func (f *framer) reset(packing Packing, c content) {
+	f.out, f.pending = f.start(f.out[:0], packing, c), f.pending[:0]
+}
+
+func (f *framer) write(b []byte) {
+	for len(b) > 0 {
+		if len(f.pending) == 0 && len(b) >= FrameBytes {
+			f.out, b = f.appendFrame(f.out, b[:FrameBytes], 0), b[FrameBytes:]
+			continue
+		}
+		n := min(len(b), FrameBytes-len(f.pending))
+		f.pending, b = append(f.pending, b[:n]...), b[n:]
+		if len(f.pending) == FrameBytes {
+			f.flush(0)
+		}
+	}
+}
+
+func (f *framer) flush(flags byte) {
+	f.out, f.pending = f.appendFrame(f.out, f.pending, flags), f.pending[:0]
+}

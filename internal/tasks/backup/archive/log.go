@@ -1,0 +1,227 @@
+package archive
+
+import (
+	"context"
+	"fmt"
+	"iter"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/invariant"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// LogFile describes a file of journal records that follow each other. All of this is in its name.
+type LogFile struct {
+	Object
+	First, Last storage.TxID
+	Earliest    time.Time // of all its commits: that of First, unless the clock went back
+	Time        time.Time // of the commit of Last
+
+	// AfterGap says that no shipped file has the transaction before First, and that none was lost: the log begins here, or begins again.
+	// The shipper sets it before it names the file.
+	AfterGap bool `json:",omitempty"`
+}
+
+func (f LogFile) baseName() string {
+	return fmt.Sprintf("%016d-%016d-%d-%d-%d-%d-%s%s",
+		f.First, f.Last, digit(f.AfterGap), nanoseconds(f.Earliest), nanoseconds(f.Time), f.Size, f.SHA256[:sumDigits], logEnding)
+}
+
+func digit(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+func parseLogName(name, base string) (LogFile, bool) {
+	var n [6]int64
+	sum, ok := parseNumbers(n[:], base, logEnding)
+	f := LogFile{Object{name, n[5], sum}, storage.TxID(n[0]), storage.TxID(n[1]), timeOf(n[3]), timeOf(n[4]), n[2] == 1}
+	return f, ok && f.First > 0 && f.First <= f.Last
+}
+
+// parseNumbers reads a name that is numbers and the start of a SHA-256, with dashes between them.
+func parseNumbers(numbers []int64, base, ending string) (sum string, ok bool) {
+	if base, ok = strings.CutSuffix(base, ending); !ok {
+		return "", false
+	}
+	for i := range numbers {
+		var digits string
+		digits, base, _ = strings.Cut(base, "-")
+		n, err := strconv.ParseUint(digits, 10, 63)
+		if err != nil {
+			return "", false
+		}
+		numbers[i] = int64(n)
+	}
+	return base, len(base) == sumDigits && isHex(base)
+}
+
+func isHex(text string) bool { return strings.Trim(text, "0123456789abcdef") == "" }
+
+// LogWriter packs records into log files, one file after the other. Its memory is used again.
+type LogWriter struct {
+	packing  Packing
+	framer   framer
+	file     LogFile
+	hash     uint64 // of the last record
+	rawBytes int
+}
+
+// NewLogWriter returns a writer with an empty file.
+func NewLogWriter(p Packing) *LogWriter { return &LogWriter{packing: p} }
+
+// Add packs a record, which must follow the one before it in this file. It does not keep the record's bytes.
+func (w *LogWriter) Add(r storage.LogRecord) error {
+	switch {
+	case len(r.Bytes) > FileBytesMax*3/4-w.rawBytes:
+		return &TooLargeError{What: "bytes in one log file", Max: FileBytesMax * 3 / 4}
+	case w.rawBytes == 0:
+		w.framer.reset(w.packing, logContent)
+		w.file = LogFile{First: r.Tx, Earliest: timeOf(nanoseconds(r.Time))}
+	case r.Tx != w.file.Last+1 || r.Prev != w.hash:
+		return fmt.Errorf("BUG: transaction %d does not follow %d in a log file", r.Tx, w.file.Last)
+	}
+	var head [recordHeadBytes]byte
+	le.PutUint64(head[recordTxOff:], uint64(r.Tx))
+	le.PutUint64(head[recordHashOff:], r.Hash)
+	le.PutUint64(head[recordPrevOff:], r.Prev)
+	le.PutUint64(head[recordTimeOff:], uint64(nanoseconds(r.Time)))
+	le.PutUint32(head[recordLengthOff:], uint32(len(r.Bytes)))
+	w.framer.write(head[:])
+	w.framer.write(r.Bytes)
+	w.file.Last, w.file.Time, w.hash = r.Tx, timeOf(nanoseconds(r.Time)), r.Hash
+	if w.file.Time.Before(w.file.Earliest) {
+		w.file.Earliest = w.file.Time
+	}
+	w.rawBytes += recordHeadBytes + len(r.Bytes)
+	return nil
+}
+
+// Bytes returns how much the file has so far, before compression; 0 if it is empty.
+func (w *LogWriter) Bytes() int { return w.rawBytes }
+
+// Full says whether it is time to finish the file.
+func (w *LogWriter) Full() bool { return w.rawBytes >= LogBytes }
+
+// Finish ends the file, which must have records. Its name is left for Timeline.LogName or Manifest.TailName. The bytes are valid until
+// the next Add.
+func (w *LogWriter) Finish() (LogFile, []byte) {
+	invariant.Assert(w.rawBytes > 0, "a log file without records is finished")
+	w.framer.flush(lastFrame)
+	w.file.Object, w.rawBytes = Describe("", w.framer.out), 0
+	return w.file, w.framer.out
+}
+
+// ReadLogFile fetches a log file, and returns its records after it has compared them with f. If key is not nil, the file must be
+// encrypted: no manifest vouches for a log file, so anybody could have put a plain one in its place.
+func ReadLogFile(ctx context.Context, t target.Target, key *Key, f LogFile) ([]storage.LogRecord, error) {
+	b, err := Fetch(ctx, t, f.Object, nil)
+	if err != nil {
+		return nil, err
+	}
+	return decodeLog(b, key, f)
+}
+
+// unpackUnlisted opens a whole file that is in no manifest.
+func unpackUnlisted(name string, b []byte, key *Key, c content) ([]byte, error) {
+	u, err := newUnpacker(name, b, key, c)
+	if err != nil {
+		return nil, err
+	}
+	if key != nil && u.aead == nil {
+		return nil, damaged(name, "it is not encrypted, although its backup is")
+	}
+	return u.openFrames(b[headerBytes:], 0, FileBytesMax)
+}
+
+func decodeLog(file []byte, key *Key, f LogFile) ([]storage.LogRecord, error) {
+	b, err := unpackUnlisted(f.Name, file, key, logContent)
+	if err != nil {
+		return nil, err
+	}
+	var records []storage.LogRecord
+	var last storage.LogRecord
+	var earliest time.Time
+	for len(b) > 0 {
+		if len(b) < recordHeadBytes || uint64(le.Uint32(b[recordLengthOff:])) > uint64(len(b)-recordHeadBytes) {
+			return nil, damaged(f.Name, "it ends within a record")
+		}
+		end := recordHeadBytes + int(le.Uint32(b[recordLengthOff:]))
+		r := storage.LogRecord{Prev: le.Uint64(b[recordPrevOff:]), Bytes: b[recordHeadBytes:end:end]}
+		r.Tx, r.Hash, r.Time = storage.TxID(le.Uint64(b[recordTxOff:])), le.Uint64(b[recordHashOff:]), timeOf(int64(le.Uint64(b[recordTimeOff:])))
+		if r.Tx != f.First+storage.TxID(len(records)) || len(records) > 0 && r.Prev != last.Hash {
+			return nil, damaged(f.Name, "transaction %d is out of order", r.Tx)
+		}
+		if len(records) == 0 || r.Time.Before(earliest) {
+			earliest = r.Time
+		}
+		records, last, b = append(records, r), r, b[end:]
+	}
+	if len(records) == 0 || last.Tx != f.Last || !last.Time.Equal(f.Time) || !earliest.Equal(f.Earliest) {
+		return nil, damaged(f.Name, "its records are not those that its name says")
+	}
+	return records, nil
+}
+
+// Log is a stretch of records, in files that may overlap.
+type Log struct {
+	After     storage.LogPoint // the records begin behind it
+	Files     []LogFile        // in order
+	UpTo      storage.TxID     // the last record
+	NotAfter  time.Time        // if not zero, the records end earlier: with the last one in the last file that is not later than this
+	Encrypted bool
+}
+
+// Records yields each record once, in order. It fails with a *DamagedError if a file is damaged, if the hashes do not connect, or if the
+// files end early. The caller may keep the records.
+func (l Log) Records(ctx context.Context, t target.Target, key *Key) iter.Seq2[storage.LogRecord, error] {
+	return func(yield func(storage.LogRecord, error) bool) {
+		if err := l.each(ctx, t, key, yield); err != nil {
+			yield(storage.LogRecord{}, err)
+		}
+	}
+}
+
+func (l Log) each(ctx context.Context, t target.Target, key *Key, yield func(storage.LogRecord, error) bool) error {
+	if !l.Encrypted {
+		key = nil // the caller's may be that of another backup in the folder
+	}
+	if !l.NotAfter.IsZero() && len(l.Files) > 0 { // first, since an earlier file can reach beyond the end
+		records, err := ReadLogFile(ctx, t, key, l.Files[len(l.Files)-1])
+		if err != nil {
+			return err
+		}
+		for len(records) > 1 && records[len(records)-1].Time.After(l.NotAfter) {
+			records = records[:len(records)-1]
+		}
+		l.UpTo = min(l.UpTo, records[len(records)-1].Tx)
+	}
+	at, name := l.After, ""
+	for i := 0; i < len(l.Files) && at.Tx < l.UpTo; i++ {
+		name = l.Files[i].Name
+		records, err := ReadLogFile(ctx, t, key, l.Files[i])
+		if err != nil {
+			return err
+		}
+		for _, r := range records {
+			if r.Tx <= at.Tx || r.Tx > l.UpTo {
+				continue
+			}
+			if r.Tx != at.Tx+1 || r.Prev != at.Hash {
+				return damaged(name, "its transaction %d does not follow transaction %d of the files before it", r.Tx, at.Tx)
+			}
+			if at = r.LogPoint; !yield(r, nil) {
+				return nil
+			}
+		}
+	}
+	if at.Tx < l.UpTo {
+		return &DamagedError{Name: name, Damage: Shortened, Detail: fmt.Sprintf("the log ends with transaction %d, before %d", at.Tx, l.UpTo)}
+	}
+	return nil
+}

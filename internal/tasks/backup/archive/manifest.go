@@ -1,0 +1,333 @@
+package archive
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Kind is the kind of a backup.
+type Kind string
+
+// The kinds.
+const (
+	Logical  Kind = "Logical"  // an export
+	Snapshot Kind = "Snapshot" // pages and journal records
+)
+
+// Manifest describes one backup: a full one, or an increment on its parent. A full backup and its increments are a chain, in one folder.
+//
+// Set Kind, Owner, Database, Node and Encrypted; call StartChain or Follow; name files with PartName and its neighbors, and store
+// them; then call Put. In memory, names begin at the top of the target. In the file they begin at the chain's folder, which can
+// therefore be moved or renamed.
+type Manifest struct {
+	ID     ID
+	Parent ID     `json:",omitempty"` // empty for a full backup
+	Folder string `json:",omitempty"` // of the chain; empty if that is the top of the target. It is not stored.
+	Kind   Kind
+	Owner
+	Database  string // its name
+	Node      string // the tag of the node that made the backup
+	ReplicaID string `json:",omitempty"` // of that node's replica, as in change vectors
+	Timeline  string `json:",omitempty"` // Timeline.Name; each snapshot has one, even if no log is shipped
+
+	// Time is when the database was in the state that the backup has. For a snapshot, read the clock just before Export.Tail: then no
+	// transaction after End is earlier than Time.
+	Time      time.Time
+	Finished  time.Time `json:",omitzero"`
+	KeepUntil time.Time `json:",omitzero"` // the end of the object lock
+
+	Encrypted         bool   // with the user's key
+	DatabaseEncrypted bool   `json:",omitempty"`
+	DatabaseKey       []byte `json:",omitempty"` // from Key.Wrap
+	Continuous        bool   `json:",omitempty"` // the timeline's log is shipped to the folder beside the chain's
+
+	Documents *Environment  `json:",omitempty"` // of a snapshot
+	Indexes   []Environment `json:",omitempty"` // of a snapshot: all that a restore to this backup has
+	Export    *Stream       `json:",omitempty"` // of a logical backup
+
+	Cluster      *Stream `json:",omitempty"` // all cluster data, not a delta
+	ClusterIndex uint64  `json:",omitempty"` // the index of the cluster's log at which Cluster was read
+
+	Counts map[string]int64 `json:",omitempty"`
+	Resume json.RawMessage  `json:",omitempty"` // where the next logical increment begins
+}
+
+// Environment is what a snapshot has of one storage environment.
+type Environment struct {
+	Name      string `json:",omitempty"` // an index's folder within the database's Indexes; empty for the documents
+	Identity  storage.Identity
+	Header    []byte
+	DataBytes int64 // the length of the data file, for judging whether a restore has room
+
+	Since      storage.TxID     `json:",omitempty"` // 0 if Parts has all pages; else only newer ones, and the parent has the rest
+	Start, End storage.LogPoint // Header's transaction, and the first one that can be restored
+	Parts      []Part           // a page in a later part replaces that in an earlier one
+	Tail       []LogFile        // the records after Start, up to End
+}
+
+// StartChain makes m a full backup in a new folder. A nil random is the system's.
+func (m *Manifest) StartChain(now time.Time, random io.Reader) {
+	ending := "-snapshot"
+	if m.Kind == Logical {
+		ending = "-backup"
+	}
+	m.ID, m.Parent = NewID(m.Owner, now, random), ""
+	m.Folder = folderName(m.ID, m.Database, m.Node, ending)
+}
+
+// Follow makes m an increment on parent. Its ID sorts after the parent's, whatever the clock says.
+func (m *Manifest) Follow(parent *Manifest, now time.Time, random io.Reader) {
+	if least := parent.ID.Time().Add(time.Millisecond); now.Before(least) {
+		now = least
+	}
+	m.ID, m.Parent, m.Folder = NewID(m.Owner, now, random), parent.ID, parent.Folder
+}
+
+// Full says whether the backup needs no other.
+func (m *Manifest) Full() bool { return m.Parent == "" }
+
+// Name returns the name of the manifest's own file.
+func (m *Manifest) Name() string {
+	if m.Kind == Logical {
+		return m.name(logicalManifestEnding)
+	}
+	return m.name(officialEnding(m.Kind, m.Full(), m.Encrypted))
+}
+
+// FileName returns the name by which users and official clients know the backup, without its folder: that of a snapshot's manifest, or
+// of a logical backup's export.
+func (m *Manifest) FileName() string {
+	return string(m.ID) + officialEnding(m.Kind, m.Full(), m.Encrypted)
+}
+
+// ExportName returns the name for Export.
+func (m *Manifest) ExportName() string { return join(m.Folder, m.FileName()) }
+
+// PartName returns the name for a part of any environment of this backup.
+func (m *Manifest) PartName(p Part) string {
+	return m.name(fmt.Sprintf("%s/%08d-%08d-%s.part", pagesEnding, p.First, p.Last, p.SHA256[:sumDigits]))
+}
+
+// TailName returns the name for a file of any environment's Tail.
+func (m *Manifest) TailName(f LogFile) string {
+	return m.name(fmt.Sprintf("%s/%d-%d-%s%s", tailEnding, f.First, f.Last, f.SHA256[:sumDigits], logEnding))
+}
+
+// ClusterName returns the name for Cluster. It has the file's hash, so a backup that is resumed can store newer data.
+func (m *Manifest) ClusterName(s Stream) string {
+	return m.name("." + s.SHA256[:sumDigits] + clusterEnding)
+}
+
+func (m *Manifest) name(ending string) string { return join(m.Folder, string(m.ID)+ending) }
+
+// Objects returns all files of this backup but the manifest.
+func (m *Manifest) Objects() []Object {
+	var all []Object
+	m.eachObject(func(o *Object) { all = append(all, *o) })
+	return all
+}
+
+// Bytes returns the size of Objects.
+func (m *Manifest) Bytes() int64 {
+	var n int64
+	m.eachObject(func(o *Object) { n += o.Size })
+	return n
+}
+
+func (m *Manifest) environments() []*Environment {
+	var all []*Environment
+	if m.Documents != nil {
+		all = append(all, m.Documents)
+	}
+	for i := range m.Indexes {
+		all = append(all, &m.Indexes[i])
+	}
+	return all
+}
+
+func (m *Manifest) eachObject(visit func(*Object)) {
+	for _, e := range m.environments() {
+		for i := range e.Parts {
+			visit(&e.Parts[i].Object)
+		}
+		for i := range e.Tail {
+			visit(&e.Tail[i].Object)
+		}
+	}
+	for _, s := range []*Stream{m.Export, m.Cluster} {
+		if s != nil {
+			visit(&s.Object)
+		}
+	}
+}
+
+// Put stores the manifest and reads it back, which completes the backup. A full backup gets its README.txt first.
+func (m *Manifest) Put(ctx context.Context, t target.Target, key *Key) error {
+	o, b, err := m.Encode(key)
+	if err != nil {
+		return err
+	}
+	if m.Full() {
+		text := m.readme(key)
+		if err := PutBytes(ctx, t, Describe(join(m.Folder, readmeFile), text), text, m.KeepUntil); err != nil {
+			return err
+		}
+	}
+	return PutBytes(ctx, t, o, b, m.KeepUntil)
+}
+
+// Encode returns the manifest's file. It refuses a manifest that DecodeManifest would refuse.
+func (m *Manifest) Encode(key *Key) (Object, []byte, error) {
+	var stored Manifest // a deep copy, whose names can be changed
+	b, err := json.Marshal(m)
+	if err == nil {
+		err = json.Unmarshal(b, &stored)
+	}
+	stored.Folder = ""
+	stored.eachObject(func(o *Object) { o.Name = strings.TrimPrefix(o.Name, join(m.Folder, "")) })
+	if err == nil {
+		err = stored.check(key != nil)
+	}
+	if err != nil {
+		return Object{}, nil, fmt.Errorf("BUG: manifest %q: %w", m.Name(), err)
+	}
+	return encodeDocument(m.Name(), &stored, key)
+}
+
+// DecodeManifest reads the file of that name. Errors are *DamagedError, *KeyError and *NewerFormatError.
+func DecodeManifest(name string, b []byte, key *Key) (*Manifest, error) {
+	m := &Manifest{}
+	encrypted, err := decodeDocument(name, b, key, m)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.check(encrypted); err != nil {
+		return nil, damaged(name, "%v", err)
+	}
+	if m.Folder = folderOf(name); m.Name() != name {
+		return nil, damaged(name, "it describes another backup")
+	}
+	m.eachObject(func(o *Object) { o.Name = join(m.Folder, o.Name) })
+	return m, nil
+}
+
+// check judges a manifest as it is stored.
+func (m *Manifest) check(encrypted bool) error {
+	switch {
+	case !m.ID.valid() || !m.ID.IsOf(m.Owner) || !m.Full() && (!m.Parent.valid() || m.Parent >= m.ID):
+		return errors.New("its ID or that of its parent is invalid")
+	case m.Encrypted != encrypted:
+		return errors.New("it is wrong about its own encryption")
+	case m.Time.IsZero():
+		return errors.New("it has no time")
+	case m.Kind == Logical && m.Export != nil && m.Documents == nil && len(m.Indexes) == 0:
+	case m.Kind == Snapshot && m.Export == nil && m.Documents != nil && m.Documents.Name == "" && m.Timeline != "":
+	default:
+		return errors.New("it is neither a complete logical backup nor a complete snapshot")
+	}
+	var err error
+	m.eachObject(func(o *Object) {
+		if err == nil && (!m.mayName(o.Name) || o.Size < 0 || len(o.SHA256) != 64 || !isHex(o.SHA256)) {
+			err = fmt.Errorf("file %q is not one of this backup, or has no size or SHA-256", o.Name)
+		}
+	})
+	names := map[string]bool{}
+	for i, e := range m.environments() {
+		if i > 0 && (!isElement(e.Name) || names[e.Name]) {
+			return fmt.Errorf("%q is not a name for an index's folder", e.Name)
+		}
+		names[e.Name] = true
+		if err == nil {
+			err = e.check(m.Full())
+		}
+	}
+	return err
+}
+
+// mayName says whether a file is the backup's own. So no manifest can make a restore read, or retention delete, anything else.
+func (m *Manifest) mayName(name string) bool {
+	first, second, nested := strings.Cut(name, "/")
+	return strings.HasPrefix(first, string(m.ID)+".") && isElement(first) && (!nested || isElement(second))
+}
+
+func (e *Environment) check(full bool) error {
+	if full && e.Since != 0 {
+		return errors.New("a full backup has only the changes of an environment")
+	}
+	for _, p := range e.Parts {
+		if err := p.check(); err != nil {
+			return err
+		}
+	}
+	at := e.Start.Tx
+	for _, f := range e.Tail {
+		if f.First != at+1 || f.Last < f.First {
+			return fmt.Errorf("log file %q does not follow transaction %d", f.Name, at)
+		}
+		at = f.Last
+	}
+	if at != e.End.Tx {
+		return fmt.Errorf("its log ends with transaction %d instead of %d", at, e.End.Tx)
+	}
+	return nil
+}
+
+// TailLog returns the records that make one state of the environment's pages.
+func (e *Environment) TailLog(encrypted bool) Log {
+	return Log{After: e.Start, Files: e.Tail, UpTo: e.End.Tx, Encrypted: encrypted}
+}
+
+// Merge returns the environments of the last backup of a chain of snapshots, which begins with the full one. Each has the parts of the
+// earlier backups before its own.
+func Merge(chain []*Backup) (documents Environment, indexes []Environment, err error) {
+	var before map[string]Environment
+	for _, b := range chain {
+		now := map[string]Environment{}
+		indexes = indexes[:0]
+		for i, e := range b.environments() {
+			merged := *e
+			merged.Parts = slices.Clone(e.Parts)
+			if e.Since != 0 {
+				parent, ok := before[e.Name]
+				if !ok || parent.Start.Tx < e.Since {
+					return Environment{}, nil, damaged(b.Name(), "it builds on pages that the backup before it does not have")
+				}
+				merged.Since, merged.Parts = 0, append(parent.Parts, e.Parts...)
+			}
+			if now[e.Name] = merged; i > 0 {
+				indexes = append(indexes, merged)
+			}
+		}
+		before = now
+	}
+	return before[""], indexes, nil
+}
+
+func (m *Manifest) readme(key *Key) []byte {
+	text := fmt.Sprintf(`This folder is a backup of the Rookery database %q.
+It has one full backup and the incremental backups that build on it. Do not rename or delete single files.
+
+To restore the newest backup in it as a new database:
+
+    rookery restore URL/NEWDB FOLDER
+
+URL is the address of a running server, and FOLDER is this folder. See "rookery restore --help" for more.
+`, m.Database)
+	if m.Continuous {
+		text += "\nLater transactions are in the folder beside this one whose name ends with \"" + m.Timeline + ".ravendb-...-log\".\n" +
+			"To restore them too, or to restore to a point in time, give the parent folder as FOLDER.\n"
+	}
+	if key != nil {
+		text += "\nThe backup is encrypted. It cannot be restored without its key (key ID " + key.ID() + ").\n"
+	}
+	return []byte(text)
+}

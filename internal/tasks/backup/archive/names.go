@@ -1,0 +1,181 @@
+package archive
+
+import (
+	"crypto/sha256"
+	"encoding/base32"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"path"
+	"strings"
+	"time"
+)
+
+// Owner is the backup task that writes files, and that alone may delete them. Task is 0 for one-time backups.
+type Owner struct {
+	DatabaseID string // of the database group: the same on all nodes
+	Task       uint64
+}
+
+// ID names one backup or one timeline: "2026-12-24-02-00-00-123-<owner>-<random>". IDs sort by time. The owner's tag says whose a file
+// is, even if it has no manifest or that cannot be read.
+type ID string
+
+const (
+	stampLayout      = "2006-01-02-15-04-05.000"
+	databaseTagBytes = 6
+	ownerTagBytes    = 10
+	randomBytes      = 8
+	ownerTagOff      = len(stampLayout) + 1
+	randomOff        = ownerTagOff + ownerTagBytes + 1
+	idBytes          = randomOff + randomBytes
+	alphabet         = "0123456789abcdefghjkmnpqrstvwxyz"
+)
+
+var tagEncoding = base32.NewEncoding(alphabet).WithPadding(base32.NoPadding)
+
+// NewID returns an ID that nobody else has. A nil random is the system's.
+func NewID(o Owner, now time.Time, random io.Reader) ID {
+	var b [5]byte
+	fill(random, b[:])
+	stamp := strings.Replace(now.UTC().Format(stampLayout), ".", "-", 1)
+	return ID(stamp + "-" + o.tag() + "-" + tagEncoding.EncodeToString(b[:]))
+}
+
+func (o Owner) tag() string {
+	database := sha256.Sum256([]byte(o.DatabaseID))
+	task := binary.BigEndian.AppendUint32(nil, uint32(o.Task<<12))
+	return tagEncoding.EncodeToString(database[:4])[:databaseTagBytes] + tagEncoding.EncodeToString(task)[:ownerTagBytes-databaseTagBytes]
+}
+
+// Time returns when the ID was made, to the millisecond; zero if it is not an ID.
+func (id ID) Time() time.Time {
+	if len(id) != idBytes {
+		return time.Time{}
+	}
+	const dot = len(stampLayout) - 4
+	t, _ := time.Parse(stampLayout, string(id[:dot]+"."+id[dot+1:len(stampLayout)])) // zero after an error
+	return t
+}
+
+// Short returns the random end of the ID, by which users name a timeline.
+func (id ID) Short() string { return string(id[min(len(id), randomOff):]) }
+
+// IsOf says whether the ID has the tag of o.
+func (id ID) IsOf(o Owner) bool {
+	return len(id) == idBytes && string(id[ownerTagOff:randomOff-1]) == o.tag()
+}
+
+// IsOfDatabase says whether the ID has the tag of some task of that database.
+func (id ID) IsOfDatabase(databaseID string) bool {
+	return len(id) == idBytes && string(id[ownerTagOff:][:databaseTagBytes]) == Owner{DatabaseID: databaseID}.tag()[:databaseTagBytes]
+}
+
+func (id ID) valid() bool {
+	return len(id) == idBytes && strings.Trim(string(id), alphabet+"-") == "" && !id.Time().IsZero()
+}
+
+// cutID splits the name of a file or folder into the ID with which it begins, and the rest.
+func cutID(element string) (id ID, rest string, ok bool) {
+	if len(element) <= idBytes || element[idBytes] != '.' || !ID(element[:idBytes]).valid() {
+		return "", "", false
+	}
+	return ID(element[:idBytes]), element[idBytes:], true
+}
+
+// Endings of names, behind an ID. Those with "ravendb" are what official clients know.
+const (
+	logicalManifestEnding = ".manifest"
+	pagesEnding           = ".pages"
+	tailEnding            = ".tail"
+	clusterEnding         = ".cluster"
+	logEnding             = ".log"
+	timelineEnding        = "-log"
+	timelineFile          = "timeline.json"
+	readmeFile            = "README.txt"
+)
+
+// folderName is the official name of a chain's folder; a timeline's is like it.
+func folderName(id ID, database, node, ending string) string {
+	return fmt.Sprintf("%s.ravendb-%s-%s%s", id, plainName(database), plainName(node), ending)
+}
+
+// plainName keeps of a name what every file system and URL takes. It is only a label: the ID makes a folder unique.
+func plainName(name string) string {
+	name = strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '.' {
+			return r
+		}
+		return '_'
+	}, name)
+	return name[:min(len(name), databaseBytesMax)]
+}
+
+func officialEnding(kind Kind, full, encrypted bool) string {
+	ending := ".ravendb-"
+	if encrypted {
+		ending += "encrypted-"
+	}
+	switch {
+	case kind == Snapshot && full:
+		return ending + "snapshot"
+	case kind == Snapshot:
+		return ending + "incremental-snapshot"
+	case full:
+		return ending + "full-backup"
+	}
+	return ending + "incremental-backup"
+}
+
+func isManifestEnding(ending string) bool {
+	switch ending {
+	case logicalManifestEnding, ".ravendb-snapshot", ".ravendb-incremental-snapshot", ".ravendb-encrypted-snapshot", ".ravendb-encrypted-incremental-snapshot":
+		return true
+	}
+	return false
+}
+
+// isElement says whether name is one element of a path on every system, and leads nowhere else.
+func isElement(name string) bool {
+	return name != "" && len(name) <= nameBytesMax && strings.Trim(name, ". ") != "" &&
+		!strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == '/' || r == '\\' || r == ':' })
+}
+
+// folderOf returns the folder of a name; that of the top is empty.
+func folderOf(name string) string {
+	folder, _ := path.Split(name)
+	return strings.TrimSuffix(folder, "/")
+}
+
+func join(folder, name string) string {
+	if folder == "" {
+		return name
+	}
+	return folder + "/" + name
+}
+
+// nanoseconds stores a time; 0 stands for one that is unknown.
+func nanoseconds(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return max(t.UnixNano(), 0)
+}
+
+func timeOf(nanoseconds int64) time.Time {
+	if nanoseconds <= 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, nanoseconds).UTC()
+}
+
+// FolderID returns the ID with which the name of a chain's or a timeline's folder begins; empty if it has none.
+func FolderID(folder string) ID {
+	id, _, _ := cutID(path.Base(folder))
+	return id
+}
+
+// MissingManifest is the error for the manifest of a backup of which only the ID is known.
+func MissingManifest(folder string, id ID) *DamagedError {
+	return &DamagedError{Name: join(folder, string(id)+".*"), Damage: Missing, Detail: "it is the manifest of backup " + string(id)}
+}

@@ -1,0 +1,170 @@
+package archive
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"hash"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// sumDigits is how many digits of its SHA-256 the name of a file has.
+const sumDigits = 16
+
+// Object describes a file of a target.
+type Object struct {
+	Name   string // from the top of the target
+	Size   int64
+	SHA256 string // hexadecimal; only the first 16 digits for a file that is known by its name alone
+}
+
+// Describe returns the description of a file with these bytes.
+func Describe(name string, b []byte) Object {
+	sum := sha256.Sum256(b)
+	return Object{Name: name, Size: int64(len(b)), SHA256: hex.EncodeToString(sum[:])}
+}
+
+// PutBytes is PutVerified for a file in memory.
+func PutBytes(ctx context.Context, t target.Target, o Object, b []byte, keepUntil time.Time) error {
+	return PutVerified(ctx, t, o, bytes.NewReader(b), keepUntil)
+}
+
+// PutVerified stores the file that o describes, reads it back and compares it. It is a *DamagedError if the target lost or changed it.
+func PutVerified(ctx context.Context, t target.Target, o Object, content io.ReaderAt, keepUntil time.Time) error {
+	sum, err := hex.DecodeString(o.SHA256)
+	if err != nil || len(sum) != sha256.Size {
+		return fmt.Errorf("BUG: backup file %q is to be stored without its SHA-256", o.Name)
+	}
+	if err := t.Put(ctx, o.Name, target.Content{ReaderAt: content, Size: o.Size, SHA256: [sha256.Size]byte(sum)}, keepUntil); err != nil {
+		return err
+	}
+	if err := Check(ctx, t, o); err != nil {
+		return fmt.Errorf("read back from %s: %w", t.Location(), err)
+	}
+	return nil
+}
+
+// Check reads a file and compares it with o. It needs no key and little memory. Damage is a *DamagedError; other errors are the target's.
+func Check(ctx context.Context, t target.Target, o Object) error {
+	r, err := Open(ctx, t, o)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.Discard, r)
+	return errors.Join(err, r.Close())
+}
+
+// Fetch returns the bytes of a file after it has compared them with o. It uses buf if that is large enough.
+func Fetch(ctx context.Context, t target.Target, o Object, buf []byte) ([]byte, error) {
+	if o.Size < 0 || o.Size > FileBytesMax {
+		return nil, &TooLargeError{What: "bytes in " + fileWords(o.Name), Max: FileBytesMax}
+	}
+	r, err := Open(ctx, t, o)
+	if err != nil {
+		return nil, err
+	}
+	b, err := readAll(r, buf, int(o.Size))
+	if err = errors.Join(err, r.Close()); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// readAll reads to the end. It believes the expected length only as far as that of a usual file; then it waits for the bytes to come.
+func readAll(r io.Reader, buf []byte, expected int) ([]byte, error) {
+	buf = slices.Grow(buf[:0], min(expected, 2*PartPages*PageBytes)+1)
+	for {
+		if len(buf) == cap(buf) {
+			buf = slices.Grow(buf, max(1, min(len(buf), expected+1-len(buf))))
+		}
+		n, err := r.Read(buf[len(buf):cap(buf)])
+		buf = buf[:len(buf)+n]
+		if err == io.EOF {
+			return buf, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Open returns the stored bytes of a file. If they are not those of o, the reader ends with a *DamagedError in the place of io.EOF:
+// trust nothing until it has ended.
+func Open(ctx context.Context, t target.Target, o Object) (io.ReadCloser, error) {
+	r, err := t.Get(ctx, o.Name, 0, -1)
+	if err != nil {
+		return nil, missing(o.Name, err)
+	}
+	return &checkedReader{ReadCloser: r, want: o, hash: sha256.New()}, nil
+}
+
+// missing turns the target's word for a file that is not there into ours.
+func missing(name string, err error) error {
+	if isMissing(err) {
+		return &DamagedError{Name: name, Damage: Missing}
+	}
+	return fmt.Errorf("read %s: %w", fileWords(name), err)
+}
+
+func isMissing(err error) bool {
+	_, is := errors.AsType[*target.MissingError](err)
+	return is
+}
+
+type checkedReader struct {
+	io.ReadCloser
+	want Object
+	hash hash.Hash
+	read int64
+}
+
+func (r *checkedReader) Read(b []byte) (int, error) {
+	n, err := r.ReadCloser.Read(b)
+	r.read += int64(n)
+	r.hash.Write(b[:n])
+	switch {
+	case r.read > r.want.Size:
+		return 0, damaged(r.want.Name, "it is longer than the %d bytes that were written", r.want.Size)
+	case err == nil:
+		return n, nil
+	case err != io.EOF:
+		return n, missing(r.want.Name, err)
+	case r.read < r.want.Size:
+		return n, r.want.sizeFault(r.read)
+	case len(r.want.SHA256) < sumDigits || !strings.HasPrefix(hex.EncodeToString(r.hash.Sum(nil)), r.want.SHA256):
+		return n, damaged(r.want.Name, "its SHA-256 is not the one that was written")
+	}
+	return n, io.EOF
+}
+
+func (o Object) sizeFault(found int64) *DamagedError {
+	damage := Shortened
+	if found > o.Size {
+		damage = Changed
+	}
+	return &DamagedError{Name: o.Name, Damage: damage, Detail: fmt.Sprintf("it has %d bytes, but %d were written", found, o.Size)}
+}
+
+// fetchRange returns a range of a file that is known to have it.
+func fetchRange(ctx context.Context, t target.Target, name string, from, length int64) ([]byte, error) {
+	r, err := t.Get(ctx, name, from, length)
+	if err != nil {
+		return nil, missing(name, err)
+	}
+	b, err := readAll(io.LimitReader(r, length), nil, int(length))
+	if err = errors.Join(err, r.Close()); err != nil {
+		return nil, missing(name, err)
+	}
+	if int64(len(b)) < length {
+		return nil, &DamagedError{Name: name, Damage: Shortened, Detail: fmt.Sprintf("it ends before byte %d", from+length)}
+	}
+	return b, nil
+}

@@ -1,0 +1,169 @@
+package archive
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"hash"
+	"io"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Stream describes a file of any length that is read from start to end: the export of a logical backup, or cluster data.
+type Stream struct {
+	Object
+	Packed bool // false if the file is the very bytes that were written
+}
+
+// StreamWriter writes a stream. With neither compression nor a key it stores the bytes as they are, so that the export in a logical
+// backup stays a file that any import reads.
+type StreamWriter struct {
+	w      io.Writer
+	hash   hash.Hash
+	framer framer
+	stream Stream
+	err    error
+}
+
+// NewStreamWriter returns a writer that packs into w. End with Finish.
+func NewStreamWriter(w io.Writer, p Packing) *StreamWriter {
+	s := &StreamWriter{w: w, hash: sha256.New()}
+	if s.stream.Packed = p != (Packing{Compression: NoCompression}); s.stream.Packed {
+		s.framer.reset(p, streamContent)
+	}
+	return s
+}
+
+// Write implements io.Writer.
+func (s *StreamWriter) Write(b []byte) (int, error) {
+	if !s.stream.Packed {
+		s.put(b)
+	} else {
+		for chunk := range slices.Chunk(b, FrameBytes) {
+			s.framer.write(chunk)
+			s.drain()
+		}
+	}
+	if s.err != nil {
+		return 0, s.err
+	}
+	return len(b), nil
+}
+
+// Finish writes what is left, and describes what w has got. The name is left for Manifest.ExportName or Manifest.ClusterName.
+func (s *StreamWriter) Finish() (Stream, error) {
+	if s.stream.Packed {
+		s.framer.flush(lastFrame)
+		s.drain()
+	}
+	s.stream.SHA256 = hex.EncodeToString(s.hash.Sum(nil))
+	return s.stream, s.err
+}
+
+func (s *StreamWriter) drain() {
+	s.put(s.framer.out)
+	s.framer.out = s.framer.out[:0]
+}
+
+func (s *StreamWriter) put(b []byte) {
+	if s.err == nil && len(b) > 0 {
+		s.hash.Write(b)
+		s.stream.Size += int64(len(b))
+		_, s.err = s.w.Write(b)
+	}
+}
+
+// OpenStream returns what was written to a stream. A damaged file ends with a *DamagedError in the place of io.EOF, so read to the end.
+func OpenStream(ctx context.Context, t target.Target, key *Key, s Stream) (io.ReadCloser, error) {
+	r, err := Open(ctx, t, s.Object)
+	if err != nil || !s.Packed {
+		return r, err
+	}
+	unpacked, err := newStreamReader(s.Name, r, key)
+	if err != nil {
+		return nil, errors.Join(err, r.Close())
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{unpacked, r}, nil
+}
+
+type streamReader struct {
+	r io.Reader
+	unpacker
+	room        frameRoom
+	frame, left []byte
+	frames      uint64
+	err         error
+}
+
+func newStreamReader(name string, r io.Reader, key *Key) (*streamReader, error) {
+	s := &streamReader{r: r, unpacker: unpacker{name: name}, frame: make([]byte, headerBytes)}
+	err := s.fill(s.frame)
+	if err == nil {
+		s.unpacker, err = newUnpacker(name, s.frame, key, streamContent)
+	}
+	return s, err
+}
+
+func (s *streamReader) Read(b []byte) (int, error) {
+	for len(s.left) == 0 && s.err == nil {
+		s.err = s.next()
+	}
+	if len(s.left) == 0 {
+		return 0, s.err
+	}
+	n := copy(b, s.left)
+	s.left = s.left[n:]
+	return n, nil
+}
+
+func (s *streamReader) next() error {
+	s.frame = s.frame[:frameHeadBytes]
+	if err := s.fill(s.frame); err != nil {
+		return err
+	}
+	length, err := s.frameLength(s.frame)
+	if err != nil {
+		return err
+	}
+	s.frame = slices.Grow(s.frame, length-frameHeadBytes)[:length]
+	if err := s.fill(s.frame[frameHeadBytes:]); err != nil {
+		return err
+	}
+	raw, _, last, err := s.open(&s.room, s.frame, s.frames)
+	if err != nil {
+		return err
+	}
+	s.frames++
+	if last { // the file's hash is compared at its end, and before the last bytes are handed out
+		var one [1]byte
+		if _, err = io.ReadFull(s.r, one[:]); err == nil {
+			return damaged(s.name, "bytes follow its last frame")
+		}
+		if err != io.EOF {
+			return err
+		}
+	}
+	s.left = raw
+	return err
+}
+
+// fill reads all of b. It is not io.ReadFull, which would hide the target's own io.ErrUnexpectedEOF among short files.
+func (s *streamReader) fill(b []byte) error {
+	for len(b) > 0 {
+		n, err := s.r.Read(b)
+		b = b[n:]
+		if err == io.EOF && len(b) > 0 {
+			return s.shortened()
+		}
+		if err != nil && err != io.EOF {
+			return err
+		}
+	}
+	return nil
+}

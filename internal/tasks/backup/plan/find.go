@@ -1,0 +1,386 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// Want is what somebody wants restored. The zero value is the newest point of the only database.
+type Want struct {
+	Database string // name or ID; needed if the location has several
+	Chain    string // only backups in this folder
+	Timeline string // only this timeline
+
+	// At most one of these three.
+	Time         time.Time    // the last transaction that is not later
+	Tx           storage.TxID // of Timeline, or else of the newest timeline
+	LastFileName string       // a backup
+
+	// OrEarlier takes the nearest earlier point in the place of a refusal. Path.Notes then says so.
+	OrEarlier bool
+}
+
+// Path is what a restore reads.
+type Path struct {
+	Backups []*archive.Backup // the full backup and the increments that follow it
+	Point   Point             // if Log.NotAfter is set, Tx is only an upper bound, and the last record tells
+
+	// Of a snapshot.
+	Documents archive.Environment   // with the parts of all Backups, in order; archive.Stages says which can be written at once
+	Indexes   []archive.Environment // likewise, without those whose files are known to be damaged
+	Log       archive.Log           // all records of Documents, from its Start to the point
+
+	// Cluster is the cluster data if that comes from beside the log: a whole file, then deltas. If it is empty, take Last().Cluster.
+	Cluster []archive.ClusterFile
+	Notes   []string // for the user
+}
+
+// Last returns the last of Backups.
+func (p Path) Last() *archive.Backup { return p.Backups[len(p.Backups)-1] }
+
+// Objects returns the files that the restore reads, beside manifests.
+func (p Path) Objects() []archive.Object {
+	var all []archive.Object
+	for _, b := range p.Backups {
+		if b.Export != nil {
+			all = append(all, b.Export.Object)
+		}
+	}
+	documents := p.Documents
+	documents.Tail = p.Log.Files
+	for _, e := range append([]archive.Environment{documents}, p.Indexes...) {
+		for _, part := range e.Parts {
+			all = append(all, part.Object)
+		}
+		for _, f := range e.Tail {
+			all = append(all, f.Object)
+		}
+	}
+	for _, f := range p.Cluster {
+		all = append(all, f.Object)
+	}
+	if own := p.Last().Cluster; own != nil && len(p.Cluster) == 0 {
+		all = append(all, own.Object)
+	}
+	return all
+}
+
+// Find returns the files for a restore. It refuses with a *NoPointError, an *AmbiguousError, an *InvalidError, or the error of a manifest
+// that cannot be read. It knows only what the catalog does: a file of the right size can still turn out to be damaged.
+func Find(c *archive.Catalog, w Want) (Path, error) {
+	if w.Tx != 0 && !w.Time.IsZero() || w.LastFileName != "" && (w.Tx != 0 || !w.Time.IsZero()) {
+		return Path{}, &InvalidError{"a restore point is a time, a transaction or a file name: give only one of them"}
+	}
+	c, err := choose(c, w)
+	if err != nil {
+		return Path{}, err
+	}
+	f := finder{view: newView(c), catalog: c, want: w}
+	var at aim
+	var refusal *NoPointError
+	switch {
+	case w.LastFileName != "":
+		at, refusal = f.byName()
+	case w.Tx != 0:
+		at, refusal = f.byTx()
+	case !w.Time.IsZero():
+		at, refusal = f.byTime()
+	default:
+		at, refusal = f.newest()
+	}
+	if refusal != nil {
+		if !w.OrEarlier || refusal.Before == nil {
+			return Path{}, refusal
+		}
+		at, f.notes = f.aimAt(*refusal.Before), append(f.notes, refusal.Error()+". That earlier point was taken.")
+	}
+	return f.path(at)
+}
+
+type finder struct {
+	*view
+	catalog *archive.Catalog
+	want    Want
+	notes   []string
+}
+
+// aim is a point and the way to it.
+type aim struct {
+	link     *link
+	timeline *timeline // nil for the backup alone
+	point    Point
+	files    []archive.LogFile
+	cut      bool // the point lies within the last of files, and Want.Time says where
+}
+
+func (f *finder) byName() (aim, *NoPointError) {
+	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return f.want.names(l.ID) })] // choose has seen it
+	if l.broken != nil {
+		return aim{}, f.around(l.point().Time, &NoPointError{Reason: "backup " + l.FileName() + " cannot be restored", Cause: l.broken})
+	}
+	return aim{link: l, point: l.point()}, nil
+}
+
+func (f *finder) byTx() (aim, *NoPointError) {
+	if len(f.timelines) == 0 {
+		return aim{}, &NoPointError{Reason: "these are logical backups, which cannot be restored to a transaction: choose one by its file name"}
+	}
+	t, tx := f.timelines[len(f.timelines)-1], f.want.Tx
+	if at, ok := t.aimAt(tx); ok {
+		return at, nil
+	}
+	refusal := &NoPointError{Reason: fmt.Sprintf("transaction %d of timeline %s cannot be restored", tx, t.name)}
+	if len(f.timelines) > 1 {
+		refusal.Reason += " (that is the newest timeline; name another if you mean that)"
+	}
+	for _, s := range t.spans() {
+		if s.To.Tx < tx {
+			refusal.Before = &s.To
+		} else if refusal.After == nil {
+			refusal.After = &s.From
+		}
+	}
+	refusal.Cause = f.obstacle(t, refusal.Before, tx)
+	return aim{}, refusal
+}
+
+func (t *timeline) aimAt(tx storage.TxID) (aim, bool) {
+	i := t.base(tx)
+	if i < 0 {
+		return aim{}, false
+	}
+	at := aim{link: t.usable[i], timeline: t, point: t.usable[i].point()}
+	var ok bool
+	if at.files, ok = t.files(at.link.end(), tx); len(at.files) > 0 {
+		at.point = Point{Timeline: t.name, Tx: tx}
+		if last := at.files[len(at.files)-1]; last.Last == tx {
+			at.point.Time = last.Time
+		}
+	}
+	return at, ok
+}
+
+// aimAt finds the way to a point that is known to have one.
+func (f *finder) aimAt(p Point) aim {
+	for _, t := range f.timelines {
+		if t.name == p.Timeline {
+			at, _ := t.aimAt(p.Tx)
+			return at
+		}
+	}
+	l := f.links[slices.IndexFunc(f.links, func(l *link) bool { return l.broken == nil && l.FileName() == p.FileName })]
+	return aim{link: l, point: p}
+}
+
+// obstacle returns a damaged file that lies between a good point and tx, if one is known.
+func (f *finder) obstacle(t *timeline, before *Point, tx storage.TxID) error {
+	var after storage.TxID
+	if before != nil {
+		after = before.Tx
+	}
+	for _, l := range slices.Backward(t.links) {
+		if l.broken != nil && l.end() <= tx && (before == nil || l.end() > after) {
+			return l.broken
+		}
+	}
+	for _, file := range t.log.Files {
+		if err := f.fault(file.Name); err != nil && file.Last > after && file.First <= tx {
+			return err
+		}
+	}
+	if n := len(f.catalog.Unreadable); n > 0 {
+		return f.catalog.Unreadable[n-1].Err
+	}
+	return nil
+}
+
+func (f *finder) byTime() (aim, *NoPointError) {
+	when := f.want.Time
+	for _, t := range slices.Backward(f.timelines) {
+		if at, ok := t.aimAtTime(when); ok {
+			return at, nil
+		}
+	}
+	for _, l := range slices.Backward(f.links) {
+		if l.broken == nil && l.point().Time.Equal(when) {
+			return aim{link: l, point: l.point()}, nil
+		}
+	}
+	refusal := f.around(when, &NoPointError{Reason: fmt.Sprintf("the backups do not have the database's state at %s", timeWords(when))})
+	if refusal.After == nil && refusal.Before != nil {
+		refusal.Reason = fmt.Sprintf("the backups end before %s, and cannot tell whether anything was written in between", timeWords(when))
+	}
+	for _, t := range f.timelines {
+		if refusal.Before == nil || refusal.Before.Timeline == t.name {
+			refusal.Cause = f.obstacle(t, refusal.Before, t.lastNotAfter(when))
+		}
+		if last := t.links[len(t.links)-1]; last.Continuous && last.Folder == "" {
+			refusal.Reason += " (this is the folder of one chain; the log is in its parent folder)"
+		}
+	}
+	return aim{}, refusal
+}
+
+// fileAt returns the log file with the last transaction that is not later than when; a zero one if there is none.
+func (t *timeline) fileAt(when time.Time) archive.LogFile {
+	var found archive.LogFile
+	for _, f := range t.log.Files {
+		if !f.Earliest.After(when) && f.Last > found.Last {
+			found = f
+		}
+	}
+	return found
+}
+
+// lastNotAfter returns the last transaction that can be as early as when.
+func (t *timeline) lastNotAfter(when time.Time) storage.TxID {
+	tx := t.fileAt(when).Last
+	for _, l := range t.links {
+		if !l.since().After(when) {
+			tx = max(tx, l.end())
+		}
+	}
+	return tx
+}
+
+// aimAtTime succeeds only if the files prove that no transaction lies between the point and when.
+func (t *timeline) aimAtTime(when time.Time) (aim, bool) {
+	tx, file := t.lastNotAfter(when), t.fileAt(when)
+	exact := slices.ContainsFunc(t.links, func(l *link) bool { return l.end() == tx && !l.since().After(when) })
+	if !exact && file.Last == 0 {
+		return aim{}, false
+	}
+	if !exact && file.Time.After(when) {
+		return t.aimInto(file, when)
+	}
+	at, ok := t.aimAt(tx)
+	proven := !t.quiet[tx].Before(when) || file.Last == tx && file.Time.Equal(when) ||
+		slices.ContainsFunc(t.log.Files, func(f archive.LogFile) bool { return f.First <= tx+1 && tx < f.Last }) ||
+		slices.ContainsFunc(t.links, func(l *link) bool { return l.end() == tx+1 && l.Documents.End.Time.After(when) })
+	return at, ok && proven
+}
+
+// aimInto aims at a transaction within a file, which only reading it will find.
+func (t *timeline) aimInto(file archive.LogFile, when time.Time) (aim, bool) {
+	if !slices.ContainsFunc(t.whole, func(f archive.LogFile) bool { return f.Name == file.Name }) {
+		return aim{}, false
+	}
+	for _, l := range slices.Backward(t.usable) {
+		if l.end() <= file.First || l.end() < file.Last && !l.since().After(when) {
+			files, ok := t.files(l.end(), file.First-1)
+			return aim{link: l, timeline: t, point: Point{Timeline: t.name, Tx: file.Last - 1, Time: when}, files: append(files, file), cut: true}, ok
+		}
+	}
+	return aim{}, false
+}
+
+// around gives a refusal the restore points that are nearest to when.
+func (f *finder) around(when time.Time, refusal *NoPointError) *NoPointError {
+	consider := func(p Point) {
+		if !p.Time.After(when) && (refusal.Before == nil || !p.Time.Before(refusal.Before.Time)) {
+			refusal.Before = &p
+		}
+		if p.Time.After(when) && (refusal.After == nil || p.Time.Before(refusal.After.Time)) {
+			refusal.After = &p
+		}
+	}
+	for _, l := range f.links {
+		if l.broken == nil {
+			consider(l.point())
+		}
+	}
+	for _, t := range f.timelines {
+		for _, s := range t.spans() {
+			consider(s.From)
+			consider(s.To)
+		}
+	}
+	return refusal
+}
+
+// newestPoint returns the latest point that can be restored; nil if there is none. Only between timelines does the clock decide.
+func (v *view) newestPoint() *Point {
+	var best *Point
+	consider := func(p Point) {
+		if best == nil || !p.Time.Before(best.Time) {
+			best = &p
+		}
+	}
+	hasHeir := map[*link]bool{}
+	for _, l := range v.links {
+		hasHeir[l.parent] = hasHeir[l.parent] || l.broken == nil
+	}
+	for _, l := range v.links {
+		if l.Kind == archive.Logical && l.broken == nil && !hasHeir[l] {
+			consider(l.point())
+		}
+	}
+	for _, t := range v.timelines {
+		if len(t.usable) > 0 {
+			consider(t.reach(t.usable[len(t.usable)-1]))
+		}
+	}
+	return best
+}
+
+func (f *finder) newest() (aim, *NoPointError) {
+	best := f.newestPoint()
+	if best == nil {
+		return aim{}, &NoPointError{Reason: "no backup can be restored", Cause: f.links[len(f.links)-1].broken}
+	}
+	at := f.aimAt(*best)
+	at.point.Time = later(at.point.Time, best.Time)
+	refuse := func(reason string, cause error) (aim, *NoPointError) {
+		return aim{}, &NoPointError{Reason: reason, Cause: cause, Before: best}
+	}
+	const newestBroken = "the newest backup cannot be restored"
+	for _, t := range f.timelines {
+		if end := t.last(); t == at.timeline && end > best.Tx {
+			return refuse(fmt.Sprintf("the newest transaction, %d, cannot be restored, because backups or log files before it are damaged or missing", end), f.obstacle(t, best, end))
+		} else if n := len(t.log.Files); t != at.timeline && n > 0 && t.log.Files[n-1].Time.After(best.Time) && !t.reaches(end) {
+			return refuse(fmt.Sprintf("the newest transactions, in timeline %s, cannot be restored", t.name), f.obstacle(t, nil, end))
+		}
+	}
+	for _, l := range slices.Backward(f.links) {
+		if l.broken != nil && (at.timeline == nil || l.Timeline != at.timeline.name) && (l.Time.After(best.Time) || l.ID > at.link.ID && len(at.files) == 0) {
+			return refuse(newestBroken, l.broken)
+		}
+	}
+	for _, u := range slices.Backward(f.catalog.Unreadable) {
+		if u.ID > at.link.ID && (len(at.files) == 0 || !u.ID.Time().Before(best.Time.Truncate(time.Millisecond))) {
+			return refuse(newestBroken, u.Err)
+		}
+	}
+	f.noteUnfinished(at)
+	return at, nil
+}
+
+func (t *timeline) reaches(tx storage.TxID) bool {
+	i := t.base(tx)
+	return i >= 0 && t.reach(t.usable[i]).Tx >= tx
+}
+
+// noteUnfinished tells of what is later than the newest point, but never was a restore point as far as anybody can see.
+func (f *finder) noteUnfinished(at aim) {
+	for _, loose := range f.catalog.Loose {
+		if loose.ID > at.link.ID && !slices.ContainsFunc(f.links, func(l *link) bool { return l.ID == loose.ID }) {
+			f.notes = append(f.notes, fmt.Sprintf("A later backup, %s, has no manifest: it is not finished, or its manifest was deleted.", loose.ID))
+		}
+	}
+	for _, log := range f.catalog.Logs {
+		n := len(log.Files)
+		if n > 0 && !f.want.isNarrow() && log.ID.IsOfDatabase(at.link.DatabaseID) && log.Files[n-1].Time.After(at.point.Time) &&
+			!slices.ContainsFunc(f.timelines, func(t *timeline) bool { return t.name == log.ID.Short() }) {
+			f.notes = append(f.notes, fmt.Sprintf("Timeline %s has later transactions, up to %s, but no finished snapshot to apply them to.", log.ID.Short(), timeWords(log.Files[n-1].Time)))
+		}
+	}
+	if at.link.Continuous && at.link.Folder == "" {
+		f.notes = append(f.notes, "This is the folder of one chain. Later transactions can be in the log: give the parent folder to restore them too.")
+	}
+}
+
+func (w Want) isNarrow() bool { return w.Chain != "" || w.Timeline != "" }

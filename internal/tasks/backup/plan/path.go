@@ -1,0 +1,83 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// path collects the files on the way to a point.
+func (f *finder) path(at aim) (Path, error) {
+	p := Path{Backups: at.link.chain(), Point: at.point, Notes: f.notes}
+	for _, u := range f.catalog.Unreadable {
+		p.Notes = append(p.Notes, fmt.Sprintf("Not used: %v.", u.Err))
+	}
+	if at.link.Kind == archive.Logical {
+		return p, nil
+	}
+	documents, indexes, err := archive.Merge(p.Backups)
+	if err != nil {
+		return Path{}, err
+	}
+	p.Documents = documents
+	for _, e := range indexes {
+		if err := cmp.Or(f.partsFault(&e), f.tailFault(&e)); err != nil {
+			p.Notes = append(p.Notes, fmt.Sprintf("An index will be rebuilt, because %v.", err))
+		} else {
+			p.Indexes = append(p.Indexes, e)
+		}
+	}
+	p.Log = documents.TailLog(at.link.Encrypted)
+	p.Log.Files, p.Log.UpTo = slices.Concat(documents.Tail, at.files), at.point.Tx
+	if at.cut {
+		p.Log.NotAfter = f.want.Time
+	}
+	if at.timeline == nil {
+		return p, nil
+	}
+	if p.Cluster, err = f.clusterFiles(at); err != nil {
+		if !f.want.OrEarlier {
+			own := at.link.point()
+			return Path{}, &NoPointError{Reason: "the cluster data of this point cannot be restored (backup " + own.FileName + " has its own)", Cause: err, Before: &own}
+		}
+		p.Notes = append(p.Notes, fmt.Sprintf("The cluster data is that of backup %s, because %v.", at.link.FileName(), err))
+	}
+	return p, nil
+}
+
+// clusterFiles returns the newest cluster data that was read before the next transaction, so that no value speaks of a document that the
+// restored database lacks. It returns none if that is the backup's own.
+func (f *finder) clusterFiles(at aim) ([]archive.ClusterFile, error) {
+	all, when := at.timeline.log.Cluster, f.want.Time
+	i := len(all) - 1
+	for i >= 0 && (all[i].Tx > at.point.Tx || !when.IsZero() && all[i].Time.After(when)) {
+		i--
+	}
+	if i < 0 || at.link.Cluster != nil && all[i].Index <= at.link.ClusterIndex && (when.IsZero() || !at.link.Time.After(when)) {
+		return nil, nil
+	}
+	var files []archive.ClusterFile
+	for {
+		file := all[i]
+		if err := f.fault(file.Name); err != nil {
+			return nil, err
+		}
+		if files = append(files, file); !file.Delta {
+			slices.Reverse(files)
+			return files, nil
+		}
+		for i >= 0 && all[i].Index > file.Previous {
+			i--
+		}
+		if i < 0 || all[i].Index != file.Previous {
+			return nil, MissingCluster(at.timeline.log, file)
+		}
+	}
+}
+
+// MissingCluster is the error for the file that should be before f. Only the start of its name is known.
+func MissingCluster(log *archive.LogFolder, f archive.ClusterFile) *archive.DamagedError {
+	return &archive.DamagedError{Name: fmt.Sprintf("%s/cluster/%016d-*", log.Folder, f.Previous), Damage: archive.Missing}
+}

@@ -1,0 +1,138 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// Point is a state of a database.
+type Point struct {
+	Timeline string       `json:",omitempty"` // empty for a logical backup
+	Tx       storage.TxID `json:",omitempty"`
+	Time     time.Time    // a time at which the database was in this state; zero if only the log itself can tell
+	FileName string       `json:",omitempty"` // of the backup that has exactly this state, if there is one
+}
+
+// String has all that is needed to ask for the point.
+func (p Point) String() string {
+	at := ""
+	if !p.Time.IsZero() {
+		at = " at " + timeWords(p.Time)
+	}
+	if p.Timeline == "" {
+		return fmt.Sprintf("backup %s%s", p.FileName, at)
+	}
+	return fmt.Sprintf("transaction %d of timeline %s%s", p.Tx, p.Timeline, at)
+}
+
+func timeWords(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
+
+// Span is the transactions of one timeline from From to To, of which each can be restored. A snapshot without a log is a span of one.
+type Span struct {
+	DatabaseID string
+	From, To   Point
+}
+
+// Gap is a hole in the log of a timeline: nothing between From and To can be restored, but both can.
+type Gap struct {
+	DatabaseID string
+	From, To   Point
+	Open       bool // no backup has closed it yet: To is the end of the log, and cannot be restored
+}
+
+// Backup is a backup, and whether it can be restored.
+type Backup struct {
+	*archive.Backup
+	Point   Point
+	Problem error // nil if nothing is known against it
+}
+
+// Timeline is a timeline with at least one snapshot.
+type Timeline struct {
+	Name string
+	archive.Owner
+	Database, Node string
+	Parent         *archive.Branch
+}
+
+// Overview is all restore points of a catalog, the oldest first.
+type Overview struct {
+	Backups   []Backup
+	Spans     []Span
+	Gaps      []Gap
+	Timelines []Timeline
+	Problems  []error // each file that is unreadable, missing or of the wrong size
+}
+
+// Points says what can be restored.
+func Points(c *archive.Catalog) Overview {
+	v := newView(c)
+	var o Overview
+	for _, u := range c.Unreadable {
+		o.Problems = append(o.Problems, u.Err)
+	}
+	for _, l := range v.links {
+		o.Backups = append(o.Backups, Backup{Backup: l.Backup, Point: l.point(), Problem: l.broken})
+		for _, f := range l.Faults {
+			o.Problems = append(o.Problems, f)
+		}
+		if !l.Full() && l.parent == nil && !slices.Contains(o.Problems, l.broken) {
+			o.Problems = append(o.Problems, l.broken)
+		}
+	}
+	for _, log := range c.Logs {
+		for _, f := range log.Faults {
+			o.Problems = append(o.Problems, f)
+		}
+	}
+	for _, t := range v.timelines {
+		first := t.links[0]
+		line := Timeline{Name: t.name, Owner: first.Owner, Database: first.Database, Node: first.Node}
+		if t.log.Timeline != nil {
+			line.Parent = t.log.Timeline.Parent
+		}
+		spans := t.spans()
+		o.Timelines, o.Spans, o.Gaps = append(o.Timelines, line), append(o.Spans, spans...), append(o.Gaps, t.gaps(spans)...)
+	}
+	return o
+}
+
+func (t *timeline) spans() []Span {
+	var spans []Span
+	for _, l := range t.usable {
+		to := t.reach(l)
+		if n := len(spans); n > 0 && l.end() <= spans[n-1].To.Tx {
+			if to.Tx >= spans[n-1].To.Tx {
+				spans[n-1].To = to
+			}
+			continue
+		}
+		from := l.point()
+		from.Time = l.since()
+		spans = append(spans, Span{DatabaseID: l.DatabaseID, From: from, To: to})
+	}
+	return spans
+}
+
+// gaps returns the holes behind the start of the log. Between older snapshots there is no log because retention has deleted it.
+func (t *timeline) gaps(spans []Span) []Gap {
+	if len(t.log.Files) == 0 {
+		return nil
+	}
+	var gaps []Gap
+	for i, s := range spans[:max(len(spans)-1, 0)] {
+		if next := spans[i+1].From; t.log.Files[0].First <= next.Tx && next.Tx > s.To.Tx+1 {
+			gaps = append(gaps, Gap{DatabaseID: s.DatabaseID, From: s.To, To: next})
+		}
+	}
+	end := slices.MaxFunc(t.log.Files, func(a, b archive.LogFile) int { return cmp.Compare(a.Last, b.Last) })
+	if n := len(spans); n > 0 && end.Last > spans[n-1].To.Tx {
+		gaps = append(gaps, Gap{DatabaseID: spans[n-1].DatabaseID, From: spans[n-1].To, To: Point{Timeline: t.name, Tx: end.Last, Time: end.Time}, Open: true})
+	}
+	return gaps
+}

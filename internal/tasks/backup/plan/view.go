@@ -1,0 +1,237 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"sort"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// view is a catalog, ordered for planning.
+type view struct {
+	links     []*link     // oldest first
+	timelines []*timeline // those with a snapshot, oldest first
+	faults    map[string]*archive.DamagedError
+}
+
+// link is a backup within its chain.
+type link struct {
+	*archive.Backup
+	parent *link
+	broken error // why it cannot be restored
+	heirs  error // why no increment on it can
+}
+
+// timeline is the snapshots and the log of one timeline.
+type timeline struct {
+	name   string
+	links  []*link // by their last transaction
+	usable []*link // of these, the ones that can be restored
+	log    *archive.LogFolder
+	whole  []archive.LogFile // of the log's files, those that have their size
+	runs   []run
+	quiet  map[storage.TxID]time.Time // until when a transaction is known to have been the last
+}
+
+// run is log files without a hole between them.
+type run struct {
+	first storage.TxID
+	last  archive.LogFile
+}
+
+func newView(c *archive.Catalog) *view {
+	v := &view{faults: map[string]*archive.DamagedError{}}
+	logs := map[string]*archive.LogFolder{}
+	for _, log := range c.Logs {
+		logs[log.ID.Short()] = cmp.Or(logs[log.ID.Short()], log)
+		v.note(log.Faults)
+	}
+	type place struct {
+		folder string
+		id     archive.ID
+	}
+	links, unreadable := map[place]*link{}, map[archive.ID]error{}
+	for _, u := range c.Unreadable {
+		unreadable[u.ID] = u.Err
+	}
+	timelines := map[string]*timeline{}
+	for _, b := range c.Backups { // a parent's ID sorts before its child's
+		v.note(b.Faults)
+		l := &link{Backup: b, parent: links[place{b.Folder, b.Parent}]}
+		v.judge(l, unreadable[b.Parent])
+		links[place{b.Folder, b.ID}], v.links = l, append(v.links, l)
+		if b.Kind != archive.Snapshot {
+			continue
+		}
+		if timelines[b.Timeline] == nil {
+			timelines[b.Timeline] = &timeline{name: b.Timeline, log: cmp.Or(logs[b.Timeline], &archive.LogFolder{})}
+			v.timelines = append(v.timelines, timelines[b.Timeline])
+		}
+		timelines[b.Timeline].links = append(timelines[b.Timeline].links, l)
+	}
+	for _, t := range v.timelines {
+		t.order(v.faults)
+	}
+	return v
+}
+
+func (v *view) note(faults []*archive.DamagedError) {
+	for _, f := range faults {
+		v.faults[f.Name] = f
+	}
+}
+
+// judge finds what keeps a backup from being restored. An increment needs the pages or the export of its parent, and nothing else.
+// Indexes do not count: they can be built again.
+func (v *view) judge(l *link, parentUnreadable error) {
+	switch {
+	case l.Full():
+	case l.parent == nil || l.parent.Kind != l.Kind:
+		l.heirs = cmp.Or(parentUnreadable, error(archive.MissingManifest(l.Folder, l.Parent)))
+	default:
+		l.heirs = l.parent.heirs
+	}
+	if l.Export != nil {
+		l.heirs = cmp.Or(l.heirs, v.fault(l.Export.Name))
+	}
+	if l.Documents != nil && len(l.Faults) > 0 {
+		l.heirs = cmp.Or(l.heirs, v.partsFault(l.Documents))
+		l.broken = v.tailFault(l.Documents)
+	}
+	if l.Cluster != nil {
+		l.broken = cmp.Or(l.broken, v.fault(l.Cluster.Name))
+	}
+	l.broken = cmp.Or(l.heirs, l.broken)
+}
+
+func (v *view) fault(name string) error {
+	if f := v.faults[name]; f != nil {
+		return f
+	}
+	return nil
+}
+
+func (v *view) partsFault(e *archive.Environment) error {
+	for _, p := range e.Parts {
+		if err := v.fault(p.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *view) tailFault(e *archive.Environment) error {
+	for _, f := range e.Tail {
+		if err := v.fault(f.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *timeline) order(faults map[string]*archive.DamagedError) {
+	slices.SortStableFunc(t.links, func(a, b *link) int { return cmp.Compare(a.end(), b.end()) })
+	t.quiet = map[storage.TxID]time.Time{}
+	for _, l := range t.links {
+		t.quiet[l.end()] = later(t.quiet[l.end()], l.Time)
+		if l.broken == nil {
+			t.usable = append(t.usable, l)
+		}
+	}
+	for _, f := range t.log.Cluster {
+		t.quiet[f.Tx] = later(t.quiet[f.Tx], f.Time)
+	}
+	t.whole = t.log.Files
+	if len(t.log.Faults) > 0 {
+		t.whole = slices.DeleteFunc(slices.Clone(t.whole), func(f archive.LogFile) bool { return faults[f.Name] != nil })
+	}
+	for _, f := range t.whole {
+		if n := len(t.runs); n == 0 || f.First > t.runs[n-1].last.Last+1 {
+			t.runs = append(t.runs, run{f.First, f})
+		} else if f.Last > t.runs[n-1].last.Last {
+			t.runs[n-1].last = f
+		}
+	}
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// end is the last transaction of a snapshot.
+func (l *link) end() storage.TxID { return l.Documents.End.Tx }
+
+// since is when the database came into the state of the backup, as far as that is known.
+func (l *link) since() time.Time {
+	if l.Documents == nil || l.Documents.End.Time.IsZero() {
+		return l.Time
+	}
+	return l.Documents.End.Time
+}
+
+func (l *link) point() Point {
+	p := Point{Time: l.Time, FileName: l.FileName()}
+	if l.Documents != nil {
+		p.Timeline, p.Tx, p.Time = l.Timeline, l.end(), later(l.Time, l.since())
+	}
+	return p
+}
+
+// chain returns the backups that a restore to l reads, the full one first.
+func (l *link) chain() []*archive.Backup {
+	var chain []*archive.Backup
+	for ; l != nil; l = l.parent {
+		chain = append(chain, l.Backup)
+	}
+	slices.Reverse(chain)
+	return chain
+}
+
+// base returns the position in usable of the snapshot from which tx is restored best; -1 if all are later. If the log leads to tx from
+// any snapshot, it does so from this one.
+func (t *timeline) base(tx storage.TxID) int {
+	return sort.Search(len(t.usable), func(i int) bool { return t.usable[i].end() > tx }) - 1
+}
+
+// reach returns the last point to which the log leads from a snapshot.
+func (t *timeline) reach(l *link) Point {
+	p := l.point()
+	i := sort.Search(len(t.runs), func(i int) bool { return t.runs[i].last.Last > p.Tx })
+	if i < len(t.runs) && t.runs[i].first <= p.Tx+1 {
+		p = Point{Timeline: t.name, Tx: t.runs[i].last.Last, Time: t.runs[i].last.Time}
+	}
+	p.Time = later(p.Time, t.quiet[p.Tx])
+	return p
+}
+
+// files returns the fewest whole files that have the transactions after one and up to another; ok is false if there is a hole.
+func (t *timeline) files(after, upTo storage.TxID) (files []archive.LogFile, ok bool) {
+	for i := 0; after < upTo; {
+		best := archive.LogFile{Last: after}
+		for ; i < len(t.whole) && t.whole[i].First <= after+1; i++ {
+			if t.whole[i].Last > best.Last {
+				best = t.whole[i]
+			}
+		}
+		if best.Last == after {
+			return nil, false
+		}
+		files, after = append(files, best), best.Last
+	}
+	return files, true
+}
+
+// last returns the last transaction that any file of the timeline speaks of, whole or not.
+func (t *timeline) last() storage.TxID {
+	tx := t.links[len(t.links)-1].end()
+	for _, f := range t.log.Files {
+		tx = max(tx, f.Last)
+	}
+	return tx
+}
