@@ -1,0 +1,162 @@
+package restore
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/base64"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Backup is an open location of backups, with what its listing shows. End with Close.
+type Backup struct {
+	Target  target.Target
+	Key     *archive.Key // nil if none was given
+	Catalog *archive.Catalog
+
+	source Source
+	file   string // that the location names, if it does
+}
+
+// Options says how to reach a Source.
+type Options struct {
+	Open target.Opener
+	// Task returns the target and the key of a backup task, and the ID of its database. Nil: FromTask is refused.
+	Task func(ctx context.Context, from TaskSource) (d target.Destination, key *archive.Key, databaseID string, err error)
+}
+
+// Open lists the backups that s names, and reads their manifests. A folder that is empty or missing is no error.
+func Open(ctx context.Context, o Options, s Source) (*Backup, error) {
+	if err := s.check(); err != nil {
+		return nil, err
+	}
+	b := &Backup{source: s}
+	d, err := b.locate(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	if text := s.BackupEncryptionSettings.Key; text != "" {
+		if b.Key, err = archive.ParseKey(text); err != nil {
+			return nil, err
+		}
+	}
+	if b.Target, err = o.Open(ctx, d); err != nil {
+		return nil, err
+	}
+	if b.Catalog, err = archive.List(ctx, b.Target, b.Key); err != nil {
+		return nil, errors.Join(err, b.Close())
+	}
+	return b, nil
+}
+
+func (b *Backup) locate(ctx context.Context, o Options) (d target.Destination, err error) {
+	switch {
+	case b.source.FromTask == nil:
+		d, b.file, err = b.source.Destination()
+	case o.Task == nil:
+		err = Invalidf("FromTask needs a server")
+	default:
+		var id string
+		d, b.Key, id, err = o.Task(ctx, *b.source.FromTask)
+		b.source.SourceDatabase = cmp.Or(b.source.SourceDatabase, id)
+	}
+	return d, err
+}
+
+// Close ends the connections to the target.
+func (b *Backup) Close() error { return b.Target.Close() }
+
+// Find returns the way to the point that the Source names. Errors are those of plan.Find.
+func (b *Backup) Find() (plan.Path, error) {
+	at, err := b.source.time()
+	if err != nil {
+		return plan.Path{}, err
+	}
+	return plan.Find(b.Catalog, plan.Want{
+		Database: b.source.SourceDatabase, Timeline: b.source.Timeline, Time: at, Tx: storage.TxID(b.source.Transaction), LastFileName: b.lastFile(),
+		OrEarlier: b.source.OrEarlier,
+	})
+}
+
+// lastFile is the backup that the Source names. A location that is a file names it, unless another point is given.
+func (b *Backup) lastFile() string {
+	if b.source.PointInTime != "" || b.source.Transaction != 0 {
+		return ""
+	}
+	return cmp.Or(b.source.LastFileNameToRestore, b.file)
+}
+
+// DatabaseKey puts the key with which the pages of an encrypted snapshot are encrypted into key. The caller clears it.
+//
+// A backup that is not encrypted itself cannot hold it. Then the key that was given for the backup is taken for it, and only the pages can tell whether that is right.
+func (b *Backup) DatabaseKey(p plan.Path, key *[archive.KeyBytes]byte) error {
+	if wrapped := p.Last().DatabaseKey; len(wrapped) > 0 {
+		return b.Key.Unwrap(key, wrapped)
+	}
+	if b.source.BackupEncryptionSettings.Key == "" {
+		return Invalidf("this is a snapshot of an encrypted database, and does not contain its key: give the key of database %q as BackupEncryptionSettings.Key", p.Last().Database)
+	}
+	return ParseKey(key, b.source.BackupEncryptionSettings.Key, "BackupEncryptionSettings.Key")
+}
+
+// ParseKey reads the key in a member of a request. Its error never quotes the text.
+func ParseKey(key *[archive.KeyBytes]byte, text, member string) error {
+	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
+	defer clear(raw)
+	if err != nil || len(raw) != len(key) {
+		return Invalidf("%s must be 32 bytes in base64 (44 characters)", member)
+	}
+	copy(key[:], raw)
+	return nil
+}
+
+// ClusterData gives add each file of the cluster data of p: a whole one, then deltas. There is none if the backup was made without a cluster.
+func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reader) error) error {
+	key := b.keyOf(p.Last())
+	for _, f := range p.Cluster {
+		data, err := archive.ReadClusterFile(ctx, b.Target, key, f)
+		if err == nil {
+			err = add(bytes.NewReader(data))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if own := p.Last().Cluster; own != nil && len(p.Cluster) == 0 {
+		r, err := archive.OpenStream(ctx, b.Target, key, *own)
+		if err != nil {
+			return err
+		}
+		return errors.Join(Explain(r, add(r)), r.Close())
+	}
+	return nil
+}
+
+// Explain returns the error of something that has read from a backup's file. A file's hash is only known at its end: so it reads the rest, and prefers the
+// error that names a damaged file to that of whoever stumbled over the damage.
+func Explain(r io.Reader, err error) error {
+	_, rest := io.Copy(io.Discard, r)
+	if _, damaged := errors.AsType[*archive.DamagedError](rest); damaged || err == nil {
+		return rest
+	}
+	return err
+}
+
+// OpenExport returns the export of one of the logical backups of a path. It ends with an *archive.DamagedError if it is not what was written.
+func (b *Backup) OpenExport(ctx context.Context, of *archive.Backup) (io.ReadCloser, error) {
+	return archive.OpenStream(ctx, b.Target, b.keyOf(of), *of.Export)
+}
+
+func (b *Backup) keyOf(of *archive.Backup) *archive.Key {
+	if !of.Encrypted {
+		return nil
+	}
+	return b.Key
+}

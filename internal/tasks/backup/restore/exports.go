@@ -1,0 +1,122 @@
+package restore
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Export is an export file under the official name of a backup, for which there is no manifest. Other programs write such folders, and so do people.
+type Export struct {
+	target.Object
+	Database, Node string    // as the name of its folder tells; may be empty
+	Time           time.Time // as its name tells, taken as UTC; may be zero
+	Full           bool
+	ending         string
+}
+
+// Folder returns the folder of the file within the location; empty if that is the top.
+func (e *Export) Folder() string {
+	folder, _ := path.Split(e.Name)
+	return strings.TrimSuffix(folder, "/")
+}
+
+// Problem says why the file cannot be restored; nil if nothing is known against it.
+func (e *Export) Problem() error {
+	if e.ending == fullExport || e.ending == incrementalExport {
+		return nil
+	}
+	return Invalidf("%q cannot be restored: without a manifest of Rookery, only logical backups that are not encrypted can be read", e.Name)
+}
+
+// Exports returns the backup files that no manifest names, the oldest first. Those that Rookery has written count only where no manifest at all is left: beside
+// manifests, they are of backups that never finished.
+func (b *Backup) Exports() []Export {
+	var all []Export
+	files := slices.Clone(b.Catalog.Other)
+	if len(b.Catalog.Backups)+len(b.Catalog.Unreadable) == 0 {
+		for _, loose := range b.Catalog.Loose {
+			files = append(files, loose.Files...)
+		}
+	}
+	for _, o := range files {
+		ending := backupEnding(o.Name)
+		if ending == "" {
+			continue
+		}
+		const stamp = "2006-01-02-15-04-05"
+		e, base := Export{Object: o, Full: !strings.Contains(ending, "incremental"), ending: ending}, path.Base(o.Name)
+		e.Time, _ = time.Parse(stamp, base[:min(len(base), len(stamp))]) // zero if it has none
+		e.Database, e.Node = namesOf(path.Base(cmp.Or(e.Folder(), b.Target.Location())))
+		all = append(all, e)
+	}
+	slices.SortFunc(all, func(x, y Export) int { return cmp.Or(cmp.Compare(x.stem(), y.stem()), cmp.Compare(x.Name, y.Name)) })
+	return all
+}
+
+// stem is the name without folder and ending. Stems sort by time, also where a second one of the same second has a number behind.
+func (e *Export) stem() string { return strings.TrimSuffix(path.Base(e.Name), path.Ext(e.Name)) }
+
+// namesOf reads the name of a chain's folder: "2024-05-01-10-00-00.ravendb-Shop-A-backup".
+func namesOf(folder string) (database, node string) {
+	_, rest, _ := strings.Cut(folder, ".ravendb-")
+	words := strings.Split(rest, "-")
+	if len(words) < 3 {
+		return "", ""
+	}
+	return strings.Join(words[:len(words)-2], "-"), words[len(words)-2]
+}
+
+// FindExports returns a full export and the increments that follow it, if the Source means those and not a backup with a manifest; else none.
+func (b *Backup) FindExports() ([]Export, error) {
+	s, c := &b.source, b.Catalog
+	name := b.lastFile()
+	name = name[strings.LastIndexAny(name, `/\`)+1:]
+	all := slices.DeleteFunc(b.Exports(), func(e Export) bool { return s.SourceDatabase != "" && !strings.EqualFold(e.Database, s.SourceDatabase) })
+	last := len(all) - 1
+	for last >= 0 && name != "" && path.Base(all[last].Name) != name {
+		last--
+	}
+	hasOwn := len(c.Unreadable) > 0 && s.SourceDatabase == ""
+	for _, own := range c.Backups {
+		hasOwn = hasOwn || s.SourceDatabase == "" || strings.EqualFold(own.Database, s.SourceDatabase)
+	}
+	if last < 0 || name == "" && hasOwn {
+		return nil, nil
+	}
+	if s.PointInTime != "" || s.Transaction != 0 || s.Timeline != "" {
+		return nil, Invalidf("these are export files, which cannot be restored to a time or a transaction: choose one with LastFileNameToRestore")
+	}
+	var databases []string
+	for _, e := range all {
+		if !slices.Contains(databases, e.Database) && (name == "" || path.Base(e.Name) == name) {
+			databases = append(databases, e.Database)
+		}
+	}
+	if len(databases) > 1 {
+		return nil, Invalidf("this location has backups of several databases: %s. Choose one with SourceDatabase, or give the folder of one backup", listed(databases))
+	}
+	return chainOf(all[:last+1])
+}
+
+// chainOf returns the last export, after those of its folder that it builds on.
+func chainOf(all []Export) (chain []Export, err error) {
+	last := all[len(all)-1]
+	for _, e := range slices.Backward(all) {
+		if e.Folder() != last.Folder() {
+			continue
+		}
+		if err := e.Problem(); err != nil {
+			return nil, err
+		}
+		if chain = append(chain, e); e.Full {
+			slices.Reverse(chain)
+			return chain, nil
+		}
+	}
+	return nil, Invalidf("%q is an incremental backup, and its folder has no full backup before it", last.Name)
+}

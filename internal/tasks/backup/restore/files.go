@@ -1,0 +1,207 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Progress counts the files of a backup that have been read, and their size in the target.
+type Progress struct {
+	Files, TotalFiles int
+	Bytes, TotalBytes int64
+}
+
+// Result says what Files has written.
+type Result struct {
+	Progress
+	Point storage.LogPoint // the last transaction
+	Notes []string         // for the user
+}
+
+// Files writes a snapshot and its log, up to the point of p, into dir, which storage.Open or database.Open then opens with the key of the original.
+// To leave the indexes out, clear p.Indexes. progress may be nil; it is called by one goroutine at a time.
+//
+// Each file is compared with its hash before any of it is used: an *archive.DamagedError names the one that is damaged or missing.
+// After an error or a crash, dir has no data file. The caller removes what else is left.
+func Files(ctx context.Context, t target.Target, p plan.Path, key *archive.Key, fsys vfs.FS, dir string, progress func(Progress)) (Result, error) {
+	return Copy{Target: t, Key: key, FS: fsys, Dir: dir, Progress: progress}.Run(ctx, p)
+}
+
+// Copy is the arguments of Files, and one more.
+type Copy struct {
+	Target   target.Target
+	Key      *archive.Key
+	FS       vfs.FS
+	Dir      string
+	Progress func(Progress)
+	// DropDamagedIndexes leaves out an index whose files are damaged, and says so in the notes. It will be rebuilt from the documents.
+	DropDamagedIndexes bool
+}
+
+// Run is Files.
+func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
+	if len(p.Backups) == 0 || p.Last().Kind != archive.Snapshot {
+		return Result{}, Invalidf("only a snapshot has the files of a database")
+	}
+	if err := CheckFormat(p); err != nil {
+		return Result{}, err
+	}
+	if !p.Last().Encrypted {
+		c.Key = nil
+	}
+	run := &copying{Copy: c}
+	run.expect(p.Documents.Parts, p.Log.Files)
+	for _, e := range p.Indexes {
+		run.expect(e.Parts, e.Tail)
+	}
+	var notes []string
+	for _, e := range p.Indexes { // first, so that the documents' data file is the last thing to get its name
+		dir := database.IndexDir(c.Dir, e.Name)
+		_, err := run.environment(ctx, dir, e, e.TailLog(p.Last().Encrypted))
+		if _, damaged := errors.AsType[*archive.DamagedError](err); damaged && c.DropDamagedIndexes {
+			notes, err = append(notes, fmt.Sprintf("An index will be rebuilt, because %v.", err)), c.FS.RemoveAll(dir)
+		}
+		if err != nil {
+			return Result{}, err
+		}
+	}
+	point, err := run.environment(ctx, c.Dir, p.Documents, p.Log)
+	if err != nil {
+		return Result{}, err
+	}
+	return Result{Progress: run.done, Point: point, Notes: notes}, nil
+}
+
+// CheckFormat refuses a snapshot that a later version wrote: *storage.NewerFormatError.
+func CheckFormat(p plan.Path) error {
+	err := p.Documents.Identity.Check()
+	for i := 0; err == nil && i < len(p.Indexes); i++ {
+		err = p.Indexes[i].Identity.Check()
+	}
+	return err
+}
+
+// Room returns how many bytes of disk a restore of p needs at least. Of a logical backup, only its compressed size is known.
+func Room(p plan.Path) (bytes int64) {
+	for _, b := range p.Backups {
+		if b.Export != nil && b.Full() {
+			bytes += b.Export.Size
+		}
+	}
+	for _, f := range p.Log.Files {
+		bytes += f.Size
+	}
+	for _, e := range p.Indexes {
+		bytes += e.DataBytes
+	}
+	return bytes + p.Documents.DataBytes
+}
+
+// copying is a Copy at work.
+type copying struct {
+	Copy
+	readers [fetchers]archive.PartReader
+
+	mu   sync.Mutex // guards done, and orders the calls of Progress
+	done Progress
+}
+
+func (c *copying) expect(parts []archive.Part, log []archive.LogFile) {
+	c.done.TotalFiles += len(parts) + len(log)
+	for _, p := range parts {
+		c.done.TotalBytes += p.Size
+	}
+	for _, f := range log {
+		c.done.TotalBytes += f.Size
+	}
+}
+
+func (c *copying) count(o archive.Object) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.done.Files++
+	c.done.Bytes += o.Size
+	if c.Progress != nil {
+		c.Progress(c.done)
+	}
+}
+
+// environment assembles one environment, and returns its last transaction.
+func (c *copying) environment(ctx context.Context, dir string, e archive.Environment, log archive.Log) (last storage.LogPoint, err error) {
+	a, err := storage.NewAssembly(c.FS, dir)
+	if err != nil {
+		return last, err
+	}
+	defer a.Abandon()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var records sync.WaitGroup
+	records.Go(func() {
+		var err error
+		if last, err = c.records(ctx, a, log); err != nil {
+			fail(err)
+		}
+	})
+	for _, parts := range archive.Stages(e.Parts) {
+		c.pages(ctx, fail, a, parts)
+	}
+	records.Wait()
+	if err := context.Cause(ctx); err != nil { // the first error: the others only say that they were stopped
+		return last, err
+	}
+	return last, a.Finish(e.Header)
+}
+
+// pages writes parts that have no page in common.
+func (c *copying) pages(ctx context.Context, fail func(error), a *storage.Assembly, parts []archive.Part) {
+	waiting := make(chan archive.Part, len(parts)) // has them all from the start
+	for _, p := range parts {
+		waiting <- p
+	}
+	close(waiting)
+	var workers sync.WaitGroup
+	for i := range min(fetchers, len(parts)) {
+		workers.Go(func() {
+			for p := range waiting {
+				err := ctx.Err()
+				if err == nil {
+					err = c.readers[i].Read(ctx, c.Target, c.Key, p, a.WritePages)
+				}
+				if err != nil {
+					fail(err)
+					return
+				}
+				c.count(p.Object)
+			}
+		})
+	}
+	workers.Wait()
+}
+
+func (c *copying) records(ctx context.Context, a *storage.Assembly, log archive.Log) (storage.LogPoint, error) {
+	last, left := log.After, log.Files
+	for r, err := range log.Records(ctx, c.Target, c.Key) {
+		if err == nil {
+			err = a.AddRecord(r.Bytes)
+		}
+		if err != nil {
+			return last, err
+		}
+		for last = r.LogPoint; len(left) > 0 && left[0].Last <= last.Tx; left = left[1:] {
+			c.count(left[0].Object)
+		}
+	}
+	for _, f := range left { // the point lies within it
+		c.count(f.Object)
+	}
+	return last, nil
+}

@@ -1,0 +1,170 @@
+package restore
+
+import (
+	"errors"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+)
+
+// Points is what can be restored from a location, as the API tells it. No list is nil.
+type Points struct {
+	Location  string
+	Databases []*DatabasePoints
+	Problems  []string
+	NeedsKey  bool            // some files are encrypted with a key that was not given
+	List      []OfficialPoint // the newest first
+}
+
+// DatabasePoints are the restore points of one database, the oldest first.
+type DatabasePoints struct {
+	Name      string
+	ID        string `json:"Id"` // empty for export files
+	Encrypted bool
+	Backups   []BackupPoint
+	Spans     []Span
+	Gaps      []Span
+	Timelines []Timeline
+}
+
+// BackupPoint is one backup.
+type BackupPoint struct {
+	Chain, FileName string
+	Kind            archive.Kind
+	Full, Encrypted bool
+	Time            time.Time
+	Timeline        string
+	Transaction     uint64
+	NodeTag         string
+	TaskID          uint64 `json:"TaskId"`
+	Bytes           int64
+	Problem         string `json:",omitempty"` // why it cannot be restored
+}
+
+// Span is the transactions of a timeline between two points.
+type Span struct {
+	Timeline string
+	From, To Moment
+	Open     bool `json:",omitempty"` // of a gap: no backup has closed it, so To cannot be restored
+}
+
+// Moment is a transaction, and a time at which it was the last one.
+type Moment struct {
+	Transaction uint64
+	Time        time.Time
+}
+
+// Timeline is one history of transactions.
+type Timeline struct {
+	ID      string `json:"Id"`
+	NodeTag string
+	Parent  *Branch
+}
+
+// Branch is where the database of a timeline was restored from.
+type Branch struct {
+	DatabaseID  string `json:"DatabaseId"`
+	Timeline    string
+	Transaction uint64
+}
+
+// OfficialPoint is a backup in the form of RavenDB's API.
+type OfficialPoint struct {
+	DateTime                                      time.Time
+	Location, FileName, DatabaseName, NodeTag     string
+	IsSnapshotRestore, IsIncremental, IsEncrypted bool
+	FilesToRestore                                int
+}
+
+// Points lists the restore points of the Source's database, or of all if it names none.
+func (b *Backup) Points() *Points {
+	p := &Points{Location: b.Target.Location(), Databases: []*DatabasePoints{}, Problems: []string{}, List: []OfficialPoint{}}
+	all := plan.Points(b.Catalog)
+	for _, err := range all.Problems {
+		_, locked := errors.AsType[*archive.KeyError](err)
+		p.Problems, p.NeedsKey = append(p.Problems, err.Error()), p.NeedsKey || locked
+	}
+	for _, one := range all.Backups {
+		d := p.database(one.DatabaseID, one.Database)
+		d.Encrypted, d.Backups = one.DatabaseEncrypted, append(d.Backups, BackupPoint{
+			Chain: one.Folder, FileName: one.FileName(), Kind: one.Kind, Full: one.Full(), Encrypted: one.Encrypted, Time: one.Point.Time, Timeline: one.Timeline,
+			Transaction: uint64(one.Point.Tx), NodeTag: one.Node, TaskID: one.Task, Bytes: one.Bytes(), Problem: textOf(one.Problem),
+		})
+	}
+	p.addTimelines(all)
+	for _, e := range b.Exports() {
+		d := p.database("", e.Database)
+		d.Backups = append(d.Backups, BackupPoint{
+			Chain: e.Folder(), FileName: path.Base(e.Name), Kind: archive.Logical, Full: e.Full, Time: e.Time, NodeTag: e.Node, Bytes: e.Size, Problem: textOf(e.Problem()),
+		})
+	}
+	if wanted := b.source.SourceDatabase; wanted != "" {
+		p.Databases = slices.DeleteFunc(p.Databases, func(d *DatabasePoints) bool { return d.ID != wanted && !strings.EqualFold(d.Name, wanted) })
+	}
+	p.addOfficial()
+	return p
+}
+
+// database returns the entry of a database, which it adds if it is new. One without an ID is told by its name.
+func (p *Points) database(id, name string) *DatabasePoints {
+	for _, d := range p.Databases {
+		if d.ID == id && (id != "" || d.Name == name) {
+			return d
+		}
+	}
+	d := &DatabasePoints{Name: name, ID: id, Spans: []Span{}, Gaps: []Span{}, Timelines: []Timeline{}}
+	p.Databases = append(p.Databases, d)
+	return d
+}
+
+func (p *Points) addTimelines(all plan.Overview) {
+	for _, s := range all.Spans {
+		d := p.database(s.DatabaseID, "")
+		d.Spans = append(d.Spans, spanOf(s.From, s.To, false))
+	}
+	for _, g := range all.Gaps {
+		d := p.database(g.DatabaseID, "")
+		d.Gaps = append(d.Gaps, spanOf(g.From, g.To, g.Open))
+	}
+	for _, t := range all.Timelines {
+		line := Timeline{ID: t.Name, NodeTag: t.Node}
+		if from := t.Parent; from != nil {
+			line.Parent = &Branch{DatabaseID: from.DatabaseID, Timeline: from.Timeline, Transaction: uint64(from.Point.Tx)}
+		}
+		d := p.database(t.DatabaseID, "")
+		d.Timelines = append(d.Timelines, line)
+	}
+}
+
+func (p *Points) addOfficial() {
+	for _, d := range p.Databases {
+		files := map[string]int{} // of each chain, so far
+		for _, b := range d.Backups {
+			if files[b.Chain]++; b.Full {
+				files[b.Chain] = 1
+			}
+			if b.Problem == "" {
+				p.List = append(p.List, OfficialPoint{
+					DateTime: b.Time, Location: strings.TrimSuffix(p.Location+"/"+b.Chain, "/"), FileName: b.FileName, DatabaseName: d.Name, NodeTag: b.NodeTag,
+					IsSnapshotRestore: b.Kind == archive.Snapshot, IsIncremental: !b.Full, IsEncrypted: b.Encrypted, FilesToRestore: files[b.Chain],
+				})
+			}
+		}
+	}
+	slices.SortStableFunc(p.List, func(x, y OfficialPoint) int { return y.DateTime.Compare(x.DateTime) })
+}
+
+func spanOf(from, to plan.Point, open bool) Span {
+	return Span{Timeline: from.Timeline, From: Moment{uint64(from.Tx), from.Time}, To: Moment{uint64(to.Tx), to.Time}, Open: open}
+}
+
+func textOf(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}

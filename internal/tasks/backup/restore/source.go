@@ -1,0 +1,142 @@
+package restore
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Source says where backups are and which point of them is meant, under the names that requests have. It holds secrets: never log it.
+type Source struct {
+	Type           string          // Local, the default, S3, Azure or Sftp
+	BackupLocation string          // for Local: a target's folder, a chain's folder, or a file in that
+	Settings       json.RawMessage // for the others, as in a backup's definition
+	FromTask       *TaskSource     // in the place of those three
+
+	BackupEncryptionSettings struct{ Key, EncryptionMode string }
+
+	SourceDatabase string // name or ID, where a folder has the backups of several
+
+	// At most one of these three says which point; without any, it is the newest.
+	PointInTime           string // RFC 3339
+	Transaction           uint64
+	LastFileNameToRestore string
+
+	Timeline string // of Transaction, if there are several
+	// OrEarlier takes the nearest earlier point in the place of one that cannot be restored. The notes of the result then say so.
+	OrEarlier bool
+}
+
+// TaskSource is a target of a backup task, with that task's credentials and key.
+type TaskSource struct {
+	Database string
+	TaskID   uint64 `json:"TaskId"`
+	Target   string // Local, S3, Azure or Sftp; empty: the task's first
+}
+
+// Destination returns the folder that s names without FromTask. If s names a file, it returns that file's folder, and its name there.
+func (s *Source) Destination() (d target.Destination, file string, err error) {
+	var settings any
+	var folder *string
+	switch strings.ToLower(s.Type) {
+	case "", "local":
+		if s.BackupLocation == "" {
+			return d, "", Invalidf("BackupLocation is missing: give the folder of the backups on the server")
+		}
+		d = target.InFolder(filepath.ToSlash(s.BackupLocation))
+		file = cutFile(&d.Local.FolderPath, ".")
+		return d, file, nil
+	case "s3":
+		d.S3 = &target.S3Settings{}
+		settings, folder = d.S3, &d.S3.RemoteFolderName
+	case "azure":
+		d.Azure = &target.AzureSettings{}
+		settings, folder = d.Azure, &d.Azure.RemoteFolderName
+	case "sftp":
+		d.SFTP = &target.SFTPSettings{}
+		settings, folder = d.SFTP, &d.SFTP.RemoteFolderName
+	case "googlecloud":
+		return d, "", Invalidf("Google Cloud Storage is not supported: use its S3 interface with Type S3, or copy the files to a folder")
+	default:
+		return d, "", Invalidf("Type is %q, but must be Local, S3, Azure or Sftp", s.Type)
+	}
+	if !s.hasSettings() || s.BackupLocation != "" {
+		return d, "", Invalidf("Type %s needs Settings, which name the folder, and no BackupLocation", s.Type)
+	}
+	if err := json.Unmarshal(s.Settings, settings); err != nil {
+		return d, "", Invalidf("Settings: %s", docstore.Misfit(err))
+	}
+	file = cutFile(folder, "")
+	return d, file, nil
+}
+
+func (s *Source) hasSettings() bool { return len(s.Settings) > 0 && string(s.Settings) != "null" }
+
+// cutFile takes the name of a backup's file from the end of a location. here stands for the folder of a name that has none.
+func cutFile(location *string, here string) (file string) {
+	i := strings.LastIndexByte(*location, '/')
+	if file = (*location)[i+1:]; backupEnding(file) == "" {
+		return ""
+	}
+	if i < 0 {
+		*location = here
+	} else {
+		*location = (*location)[:max(i, 1)]
+	}
+	return file
+}
+
+// The official endings of backup files, without "encrypted-".
+const (
+	fullExport        = "full-backup"
+	incrementalExport = "incremental-backup"
+	fullSnapshot      = "snapshot"
+)
+
+// backupEnding returns what follows ".ravendb-" in the name of a backup's file; empty for any other name, also that of a chain's folder.
+func backupEnding(name string) string {
+	ending, ok := strings.CutPrefix(filepath.Ext(name), ".ravendb-")
+	switch strings.TrimPrefix(ending, "encrypted-") {
+	case fullExport, incrementalExport, fullSnapshot, "incremental-snapshot":
+		if ok {
+			return ending
+		}
+	}
+	return ""
+}
+
+// check refuses members that contradict each other.
+func (s *Source) check() error {
+	points := 0
+	for _, given := range []bool{s.PointInTime != "", s.Transaction != 0, s.LastFileNameToRestore != ""} {
+		if given {
+			points++
+		}
+	}
+	switch mode := s.BackupEncryptionSettings.EncryptionMode; {
+	case points > 1:
+		return Invalidf("give only one of PointInTime, Transaction and LastFileNameToRestore")
+	case s.FromTask != nil && (s.BackupLocation != "" || s.hasSettings()):
+		return Invalidf("give either FromTask, or BackupLocation or Settings")
+	case mode != "" && mode != "None" && mode != "UseDatabaseKey" && mode != "UseProvidedKey":
+		return Invalidf("BackupEncryptionSettings.EncryptionMode must be None, UseDatabaseKey or UseProvidedKey")
+	}
+	_, err := s.time()
+	return err
+}
+
+// time returns PointInTime; zero if there is none.
+func (s *Source) time() (time.Time, error) {
+	if s.PointInTime == "" {
+		return time.Time{}, nil
+	}
+	at, err := time.Parse(time.RFC3339Nano, s.PointInTime)
+	if err != nil || at.Unix() <= 0 {
+		return at, Invalidf("PointInTime is %q, but must be a time with its zone, such as 2030-12-24T14:30:00Z or 2030-12-24T15:30:00+01:00", s.PointInTime)
+	}
+	return at, nil
+}
