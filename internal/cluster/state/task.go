@@ -37,6 +37,14 @@ func (n TaskName) Key() uint64 {
 	return binary.BigEndian.Uint64(sum[:]) >> 11
 }
 
+// SealedFor keeps the sealed progress of one task from being opened as that of another. A subscription takes its progress along when it is renamed, so only its kind counts.
+func (n TaskName) SealedFor() []byte {
+	if n.Kind == SubscriptionKind {
+		n.Name = ""
+	}
+	return []byte("task " + n.Kind + "/" + n.Name)
+}
+
 // Task returns the task with a name. One that nothing was decided about has its defaults, so a configuration alone makes a task.
 func (d *Database) Task(name TaskName) Task {
 	if i, ok := d.findTask(name); ok {

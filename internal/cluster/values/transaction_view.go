@@ -19,24 +19,27 @@ type PendingTransaction struct {
 // PendingTransactions calls read with the documents that were decided for d after an index, in the order of their indexes.
 // It sees what this node has applied. The sequence ends at its first error.
 func (r *Reader) PendingTransactions(d *state.Database, after uint64, read func(iter.Seq2[PendingTransaction, error]) error) error {
-	return r.View(d, func(v *View) error {
-		return read(func(yield func(PendingTransaction, error) bool) {
-			for row, err := range r.transactions.Ascend(v.tx, "", transactionKey(d.ID, after+1)) {
-				var p PendingTransaction
-				if err == nil {
-					if string(row.Field(transactionKeyField)[:databaseIDBytes]) != d.ID {
-						return
-					}
-					if p, err = pendingOf(&row); err == nil {
-						err = v.openDocuments(p.Documents)
-					}
-				}
-				if !yield(p, err) || err != nil {
+	return r.View(d, func(v *View) error { return read(v.Pending(after)) })
+}
+
+// Pending is PendingTransactions in the snapshot of the view.
+func (v *View) Pending(after uint64) iter.Seq2[PendingTransaction, error] {
+	return func(yield func(PendingTransaction, error) bool) {
+		for row, err := range v.transactions.Ascend(v.tx, "", transactionKey(v.id, after+1)) {
+			var p PendingTransaction
+			if err == nil {
+				if string(row.Field(transactionKeyField)[:databaseIDBytes]) != v.id {
 					return
 				}
+				if p, err = pendingOf(&row); err == nil {
+					err = v.openDocuments(p.Documents)
+				}
 			}
-		})
-	})
+			if !yield(p, err) || err != nil {
+				return
+			}
+		}
+	}
 }
 
 // KnowsRequest reports whether a command about values with that request id has an outcome: it would be given again.

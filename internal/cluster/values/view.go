@@ -18,6 +18,8 @@ type View struct {
 	table *table.Table
 	id    string
 
+	transactions *table.Table
+
 	sealed func() (*Sealer, error) // of the database; nil unless it is encrypted
 }
 
@@ -38,7 +40,7 @@ func (v *Rows) Reader(e Encryption) *Reader {
 // View calls read with the values of d, as this node has applied them. Errors: storage's, and what read returns.
 func (r *Reader) View(d *state.Database, read func(*View) error) error {
 	return r.env.View(func(tx *storage.ReadTx) error {
-		v := &View{tx: tx, table: r.exchange, id: d.ID}
+		v := &View{tx: tx, table: r.exchange, id: d.ID, transactions: r.transactions}
 		if d.Encrypted {
 			var s *Sealer // for who needs it: counts and times are no secret
 			defer func() { s.Close() }()
@@ -76,6 +78,23 @@ func (v *View) List(prefix string) iter.Seq2[CompareExchange, error] {
 		return v.listSealed(prefix)
 	}
 	return v.list(prefix)
+}
+
+// All yields all compare-exchange values in no order, which in an encrypted database costs less than List. It ends at its first error.
+func (v *View) All() iter.Seq2[CompareExchange, error] {
+	return func(yield func(CompareExchange, error) bool) {
+		for value, err := range v.list("") {
+			if err == nil && v.sealed != nil {
+				var s *Sealer
+				if s, err = v.sealed(); err == nil {
+					err = value.open(s)
+				}
+			}
+			if !yield(value, err) || err != nil {
+				return
+			}
+		}
+	}
 }
 
 // list is List of the rows as they are.

@@ -52,6 +52,11 @@ func (s *Store) SegmentsSince(tx storage.Tx, after int64) iter.Seq2[seriesstore.
 	return s.series.Since(tx, after)
 }
 
+// SpansSince yields the times of series that may have changed after an etag; see seriesstore.Store.SpansSince.
+func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[seriesstore.ChangedSpan, error] {
+	return s.series.SpansSince(tx, after)
+}
+
 // DeletedRanges yields the times of series that were deleted after etag, oldest first. The sequence ends at its first error.
 func (s *Store) DeletedRanges(tx storage.Tx, etag int64) iter.Seq2[seriesstore.DeletedRange, error] {
 	return s.series.DeletedRanges(tx, etag)

@@ -234,6 +234,9 @@ func (w *write) settleConflict() {
 		return
 	}
 	policy := w.store.conflictPolicy.Load()
+	if w.verb == verbExact {
+		policy = &RevisionPolicy{Disabled: true}
+	}
 	for w.err == nil {
 		var found *Version
 		for row, err := range w.versions() {

@@ -19,6 +19,9 @@ func (s *Store) Extend(tx *storage.WriteTx, id string, change func(*Extensions))
 // ExtendFrom is Extend where counters or time series have changed already. was is what a revision says of these as they were, in case one is made of the document as it is now
 // (EndsUnsaved); nil: none is.
 func (s *Store) ExtendFrom(tx *storage.WriteTx, id string, was *Extensions, change func(*Extensions)) (Document, error) {
+	if s.exact {
+		return s.SetLists(tx, id, change)
+	}
 	w := s.startWrite(tx, verbExtend, Any())
 	w.was = was
 	w.lookFor(id)

@@ -98,6 +98,7 @@ type RestoredRevision struct {
 	Extensions   Extensions  // as revisions have them
 	Data         jsondoc.Doc // of a delete: the collection in the metadata
 	SameVector   bool        // it comes from another copy of the database: ChangeVector means here what it means there
+	Exact        bool        // it comes from a backup: it is stored as it is, and no other goes for it
 }
 
 // verbRestore tells a write of RestoreRevision.
@@ -108,6 +109,10 @@ const verbRestore = "RestoreRevision"
 //
 // *InvalidIDError, *InvalidDocumentError, *VectorError; then nothing was written.
 func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (stored bool, err error) {
+	if in.Exact {
+		err := s.putRevisionExactly(tx, &in)
+		return err == nil, err
+	}
 	w := s.startWrite(tx, verbRestore, Any())
 	w.readGiven(Put{ID: in.ID, Data: in.Data})
 	w.checkRestored(in)
@@ -138,10 +143,7 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 		w.err = err
 		return false, w.done()
 	}
-	w.idBytes = append(w.idBytes[:0], w.id...)
-	r := revision{vector: vector, flags: in.Flags &^ docrow.HasExtensions, extensions: in.Extensions, body: w.given.data, asKept: true}
-	binary.BigEndian.PutUint64(r.ticks[:], uint64(ticksOf(in.At)))
-	w.addRevision(r)
+	w.addRestored(&in, vector)
 	w.dropRevision(replaced)
 	w.at = s.now()
 	if in.SameVector {
@@ -151,6 +153,14 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	}
 	w.putState()
 	return w.err == nil, w.done()
+}
+
+// addRestored stores the given document as a revision with that change vector.
+func (w *write) addRestored(in *RestoredRevision, vector []byte) {
+	w.idBytes = append(w.idBytes[:0], w.id...)
+	r := revision{vector: vector, flags: in.Flags &^ docrow.HasExtensions, extensions: in.Extensions, body: w.given.data, asKept: true}
+	binary.BigEndian.PutUint64(r.ticks[:], uint64(ticksOf(in.At)))
+	w.addRevision(r)
 }
 
 // vectorHere returns by which change vector a revision is found that is the state which the document, or one of its versions, has now.

@@ -91,7 +91,7 @@ const present = math.MaxInt64
 
 // noteRemoved leaves the row of a revision that is removed here.
 func (w *write) noteRemoved(revision *table.Row) {
-	if w.err != nil || !w.tellsRemoved || !w.store.grouped.Load() {
+	if w.err != nil || !w.tellsRemoved || !w.store.grouped.Load() && !w.store.tracing {
 		return
 	}
 	if w.gone == nil {

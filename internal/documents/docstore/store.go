@@ -42,6 +42,8 @@ type Store struct {
 	writing         write             // of the one writer
 	noted           *[]changes.Change // where the one writer notes what it did; nil: nowhere
 	quiet           bool              // see Quietly
+	exact           bool              // see Exactly
+	tracing         bool              // see Tracing
 	parts           Parts
 	compression     *compression.Service // nil: no dictionaries
 	packing         atomic.Pointer[CompressionPolicy]

@@ -33,6 +33,9 @@ const (
 	LegacyAttachments
 	LegacyDocumentDeletions
 	LegacyAttachmentDeletions
+
+	// RevisionsKept is in incremental backups, and not in the protocol.
+	RevisionsKept
 	Unknown
 
 	kindCount
@@ -42,7 +45,7 @@ var kindNames = [kindCount]string{
 	"Indexes", "Documents", "RevisionDocuments", "Conflicts", "DatabaseRecord", "ReplicationHubCertificates",
 	"Identities", "CompareExchange", "Attachments", "CounterGroups", "Subscriptions", "TimeSeries",
 	"Tombstones", "CompareExchangeTombstones", "TimeSeriesDeletedRanges",
-	"Counters", "LegacyAttachments", "LegacyDocumentDeletions", "LegacyAttachmentDeletions", "Unknown",
+	"Counters", "LegacyAttachments", "LegacyDocumentDeletions", "LegacyAttachmentDeletions", "RevisionsKept", "Unknown",
 }
 
 // String returns the protocol's name.
@@ -58,7 +61,7 @@ func (k Kind) Member() string {
 	switch {
 	case k == Documents:
 		return "Docs"
-	case k < Counters:
+	case k < Counters, k == RevisionsKept:
 		return k.String()
 	}
 	return ""
@@ -66,8 +69,8 @@ func (k Kind) Member() string {
 
 // kindOfMember is the way back from Member.
 func kindOfMember(name []byte) (Kind, bool) {
-	for k := range Counters {
-		if string(name) == k.Member() {
+	for k := range Unknown {
+		if len(name) > 0 && string(name) == k.Member() {
 			return k, true
 		}
 	}

@@ -58,7 +58,7 @@ func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
 	}
 	keys := o.Keys()
 	defer keys.Wipe()
-	return keys.AppendValue(nil, text, &nonce, sealedFor(name)), nil
+	return keys.AppendValue(nil, text, &nonce, name.SealedFor()), nil
 }
 
 var errOtherKey = errors.New("the replicas of this encrypted database have different keys: store the same key on all nodes")
@@ -73,7 +73,7 @@ func (o *Options) decode(t state.Task) (p Progress, err error) {
 		keys := o.Keys()
 		defer keys.Wipe()
 		var ok bool
-		if text, ok = keys.OpenValue(nil, text, sealedFor(t.TaskName)); !ok {
+		if text, ok = keys.OpenValue(nil, text, t.SealedFor()); !ok {
 			return p, errOtherKey
 		}
 	}
@@ -81,12 +81,4 @@ func (o *Options) decode(t state.Task) (p Progress, err error) {
 		return Progress{}, fmt.Errorf("read the progress of task %s: %w", t.Name, err)
 	}
 	return p, nil
-}
-
-// sealedFor keeps the progress of one task from being opened as that of another. A subscription takes its progress along when it is renamed, so only its kind counts.
-func sealedFor(name state.TaskName) []byte {
-	if name.Kind == state.SubscriptionKind {
-		name.Name = ""
-	}
-	return []byte("task " + name.Kind + "/" + name.Name)
 }

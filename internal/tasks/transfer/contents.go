@@ -45,7 +45,7 @@ func (m *importer) takeChunk(ctx context.Context, item *dump.Item) error {
 		return err
 	}
 	if chunk.Off == 0 {
-		if len(c.of)+len(c.waiting) >= contentsMax {
+		if len(c.of)+len(c.waiting) >= contentsMax && m.restore == nil {
 			return &dump.TooLargeError{What: "different attachments in one file", Max: contentsMax}
 		}
 		c.open, c.hash = m.uploads.Begin(), chunk.Hash

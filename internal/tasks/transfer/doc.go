@@ -8,6 +8,9 @@
 // while the one before is being committed. So both need the memory of a few batches, however long the file is; only of attachments, a hash and a number each are
 // remembered until the end.
 //
+// A logical backup (backup.go, changed.go) is an export of exactly one state, or of what has changed since another backup. Restore (restore.go) is an import that keeps change
+// vectors and leaves nothing out.
+//
 // Whatever is wrong with one item is a Problem, with its place in the file. As many as the caller allows are collected, then the import stops. A report has a mark,
 // up to which all was written, and an import can begin behind it.
 //

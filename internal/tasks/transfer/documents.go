@@ -12,11 +12,17 @@ import (
 
 // The sources of documents, and of what is left of them.
 
+// walker is eachDocument, or the like for some documents.
+type walker func(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error
+
 // eachDocument calls each with every document that takes part, of one in conflict with its main version, in the order of their ids: so each comes once, however many are written meanwhile. When each says that it is not done the visit ends, and the
 // next one begins with the same document.
 func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error {
 	after := ""
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
+		if has, err := e.hasAny(tx, kind); err != nil || !has {
+			return false, err
+		}
 		for d, err := range e.db.Store().ByID(tx, after) {
 			if err != nil {
 				return false, err
@@ -37,13 +43,28 @@ func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d 
 	})
 }
 
-// isFailedDelivery tells the retries and dead letters of tasks, which no file carries: they name their task by an ID that is another task's in another cluster.
+// hasAny is false when no document has anything of a kind, so that none has to be read for it.
+func (e *exporter) hasAny(tx storage.Tx, kind dump.Kind) (bool, error) {
+	switch store := e.db.Store(); kind {
+	case dump.Attachments:
+		stats, err := store.AttachmentStats(tx)
+		return stats.Attachments > 0, err
+	case dump.CounterGroups:
+		return store.CounterGroups(tx) > 0, nil
+	case dump.TimeSeries:
+		return store.SeriesStats(tx).Segments > 0, nil
+	default:
+		return true, nil
+	}
+}
+
+// isFailedDelivery tells the retries and dead letters of tasks, which only backups carry: they name their task by an ID that is another task's in another cluster.
 func isFailedDelivery(collection string) bool {
 	return strings.EqualFold(collection, docstore.FailedDeliveriesCollection)
 }
 
-func (e *exporter) documents() error {
-	return e.eachDocument(dump.Documents, func(_ *storage.ReadTx, d *docstore.Document) (bool, error) {
+func (e *exporter) documents(each walker) error {
+	return each(dump.Documents, func(_ *storage.ReadTx, d *docstore.Document) (bool, error) {
 		e.tally.counts[dump.Documents].ReadCount++
 		e.addDocument(d)
 		return true, nil
@@ -69,8 +90,11 @@ func (e *exporter) addDocument(d *docstore.Document) {
 
 // eachRevision is eachDocument for the revisions that were there when the export began, oldest first. There is no end within one.
 func (e *exporter) eachRevision(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) error) error {
-	after := int64(0)
+	after := e.after()
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
+		if has, err := e.hasAny(tx, kind); err != nil || !has {
+			return false, err
+		}
 		for d, err := range e.db.Store().RevisionsSince(tx, after) {
 			if err != nil {
 				return false, err
@@ -133,6 +157,9 @@ func (e *exporter) conflicts() error {
 				return false, err
 			}
 			main := docstore.MainVersion(versions)
+			if e.backup != nil {
+				main = max(main, 0) // of deletes alone the first came as a tombstone
+			}
 			for i := range versions {
 				if i == main && e.filter.Kinds.Has(dump.Documents) {
 					continue

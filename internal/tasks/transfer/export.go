@@ -30,10 +30,7 @@ type ExportOptions struct {
 //
 // Errors that refuse the options come before the first byte. After any other error, which may be that of w, the file is cut, and readers notice.
 func Export(ctx context.Context, db *database.DB, c Cluster, w io.Writer, o ExportOptions, report func(Report)) (Report, error) {
-	e := &exporter{ctx: ctx, db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report}
-	ofAny := *e.filter
-	ofAny.Kinds = dump.KindsAll
-	e.ofAny = &ofAny
+	e := newExporter(ctx, db, c, o, report)
 	var err error
 	if e.transform, err = newTransform(db, o.TransformScript, o.MaxStepsForTransformScript); err != nil {
 		return Report{}, err
@@ -49,10 +46,24 @@ func Export(ctx context.Context, db *database.DB, c Cluster, w io.Writer, o Expo
 	}); err != nil {
 		return Report{}, err
 	}
+	return e.run(w, e.sources())
+}
+
+func newExporter(ctx context.Context, db *database.DB, c Cluster, o ExportOptions, report func(Report)) *exporter {
+	e := &exporter{ctx: ctx, db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report}
+	ofAny := *e.filter
+	ofAny.Kinds = dump.KindsAll
+	e.ofAny = &ofAny
+	return e
+}
+
+// run writes the file.
+func (e *exporter) run(w io.Writer, sources []source) (_ Report, err error) {
+	ctx := e.ctx
 	if e.out, err = e.newOutput(w); err != nil {
 		return Report{}, err
 	}
-	for _, s := range e.sources() {
+	for _, s := range sources {
 		if !e.filter.Kinds.Has(s.kind) {
 			continue
 		}
@@ -74,15 +85,15 @@ type source struct {
 // imported when the document is what it will be.
 func (e *exporter) sources() []source {
 	if e.options.Form != dump.Dump {
-		return []source{{dump.Documents, e.documents}}
+		return []source{{dump.Documents, func() error { return e.documents(e.eachDocument) }}}
 	}
 	return []source{
 		{dump.DatabaseRecord, e.record},
-		{dump.Attachments, e.attachments},
-		{dump.Documents, e.documents},
-		{dump.CounterGroups, e.counters},
+		{dump.Attachments, func() error { return e.attachments(e.eachDocument) }},
+		{dump.Documents, func() error { return e.documents(e.eachDocument) }},
+		{dump.CounterGroups, func() error { return e.counters(e.eachDocument) }},
 		{dump.TimeSeriesDeletedRanges, e.deletedRanges},
-		{dump.TimeSeries, e.series},
+		{dump.TimeSeries, func() error { return e.series(e.eachDocument) }},
 		{dump.RevisionDocuments, e.revisions},
 		{dump.Conflicts, e.conflicts},
 		{dump.Tombstones, e.tombstones},
@@ -113,6 +124,7 @@ type exporter struct {
 	moved     bool  // it left the state of the database that it began with, and the report says so
 	lastEtag  int64 // of the database when the export began: it must not run after what is written meanwhile
 	report    func(Report)
+	backup    *backup // nil for an export
 }
 
 // visit is what was read of the database at once: items as text, in their order.
@@ -147,6 +159,9 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 		}
 		e.visit.reset()
 		if err := e.read.View(func(tx *storage.ReadTx) (err error) {
+			if err := e.checkState(tx); err != nil {
+				return err
+			}
 			more, err = next(tx)
 			return err
 		}); err != nil {
@@ -212,7 +227,7 @@ func (e *exporter) transformed(kind dump.Kind, text []byte) ([]byte, error) {
 
 // told returns a report of what was done so far.
 func (e *exporter) told(message string) Report {
-	if !e.moved && e.read.Moves > 0 {
+	if !e.moved && e.read.Moves > 0 && e.backup == nil {
 		e.moved = true
 		e.tally.note("Because of many writes during the export, it continued from a newer snapshot: items later in the file may be newer.")
 	}

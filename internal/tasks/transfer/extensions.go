@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 
@@ -16,9 +17,9 @@ import (
 // The sources of what documents have besides their bodies.
 
 // attachments writes the contents that documents have, and revisions if those are exported, each once.
-func (e *exporter) attachments() error {
+func (e *exporter) attachments(each walker) error {
 	e.sent = map[blob.Hash]struct{}{}
-	if err := e.eachDocument(dump.Attachments, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
+	if err := each(dump.Attachments, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
 		return true, e.wantContents(tx, d)
 	}); err != nil || !e.filter.Kinds.Has(dump.RevisionDocuments) {
 		return err
@@ -36,12 +37,17 @@ func (e *exporter) wantContents(tx *storage.ReadTx, d *docstore.Document) error 
 		if _, sent := e.sent[a.Hash]; sent {
 			continue
 		}
+		if known, err := e.isBackedUp(tx, d.ID, &a); err != nil {
+			return err
+		} else if known {
+			continue
+		}
 		b, ok, err := e.db.Store().Blobs().Get(tx, a.Hash)
 		if err != nil {
 			return err
 		}
 		if !ok || b.References > 1 { // only those can come again
-			if len(e.sent) >= contentsMax {
+			if len(e.sent) >= contentsMax && e.backup == nil {
 				return &dump.TooLargeError{What: "different attachments in one file (export some collections at a time)", Max: contentsMax}
 			}
 			e.sent[a.Hash] = struct{}{}
@@ -60,6 +66,9 @@ func (e *exporter) writeContents() error {
 		e.tally.counts[dump.Attachments].ReadCount++
 		content, err := e.read.OpenContent(a.Hash)
 		if missing := (*blob.MissingError)(nil); errors.As(err, &missing) { // the export had to go on with a newer state
+			if e.backup != nil {
+				return cmp.Or(e.read.View(e.checkState), err)
+			}
 			e.tally.counts[dump.Attachments].SkippedCount++
 			e.tally.note("attachment %s was deleted during the export", a.Hash)
 			continue
@@ -69,6 +78,9 @@ func (e *exporter) writeContents() error {
 		}
 		err = e.dump.AddAttachment(a.Hash.String(), a.Length, content)
 		content.Close()
+		if content.Err() != nil {
+			err = cmp.Or(e.read.View(e.checkState), err)
+		}
 		if err != nil {
 			return err
 		}
@@ -80,26 +92,30 @@ func (e *exporter) writeContents() error {
 }
 
 // counters writes the values of counters, so many in one item.
-func (e *exporter) counters() error {
-	var piece item.Counters
-	return e.eachDocument(dump.CounterGroups, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
+func (e *exporter) counters(each walker) error {
+	return each(dump.CounterGroups, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
 		if d.Extensions.Counters == nil {
 			return true, nil
 		}
-		piece.Owner = ownerOf(d)
-		for c, err := range e.db.Store().Counters(tx, d.ID) {
-			if err != nil {
-				return false, err
-			}
-			if piece.Add(c.Name, c.Total) {
-				e.addCounters(&piece)
-			}
+		return true, e.countersOf(tx, d, 0)
+	})
+}
+
+// countersOf adds the counters of a document whose groups were written after an etag.
+func (e *exporter) countersOf(tx *storage.ReadTx, d *docstore.Document, after int64) error {
+	piece := item.Counters{Owner: ownerOf(d)}
+	for c, err := range e.db.Store().Counters(tx, d.ID) {
+		if err != nil {
+			return err
 		}
-		if piece.Len() > 0 {
+		if c.Etag > after && piece.Add(c.Name, c.Total) {
 			e.addCounters(&piece)
 		}
-		return true, nil
-	})
+	}
+	if piece.Len() > 0 {
+		e.addCounters(&piece)
+	}
+	return nil
 }
 
 func (e *exporter) addCounters(piece *item.Counters) {
@@ -113,20 +129,20 @@ func ownerOf(d *docstore.Document) item.Owner {
 
 // seriesPlace is how far the series of one document were written.
 type seriesPlace struct {
-	id   string // of the document
-	name string
-	from timeseries.Instant
+	id       string // of the document
+	name     string
+	from, to timeseries.Instant
 }
 
 // series writes the entries of time series, so many in one item. A series may be longer than a visit.
-func (e *exporter) series() error {
+func (e *exporter) series(each walker) error {
 	var place seriesPlace
-	return e.eachDocument(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
+	return each(dump.TimeSeries, func(tx *storage.ReadTx, d *docstore.Document) (bool, error) {
 		if d.Extensions.TimeSeries == nil {
 			return true, nil
 		}
 		if place.id != d.ID {
-			place = seriesPlace{id: d.ID, from: timeseries.InstantMin}
+			place = seriesPlace{id: d.ID, from: timeseries.InstantMin, to: timeseries.InstantMax}
 		}
 		for r, err := range e.db.Store().SeriesOf(tx, d.ID) {
 			if err != nil {
@@ -154,7 +170,7 @@ func (e *exporter) entries(tx *storage.ReadTx, d *docstore.Document, place *seri
 		return true, err
 	}
 	piece := item.Series{Owner: ownerOf(d), Name: place.name}
-	for entry, err := range view.Range(place.from, timeseries.InstantMax) {
+	for entry, err := range view.Range(place.from, place.to) {
 		if err != nil {
 			return false, err
 		}

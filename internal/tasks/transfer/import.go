@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
@@ -35,10 +36,14 @@ type ImportOptions struct {
 //
 // Errors that refuse the options, or the first bytes of the file, come as they are. Later ones are *StoppedError: all items before the report's mark were written.
 func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, report func(Report)) (Report, error) {
+	return importFile(ctx, db, c, file, o, nil, report)
+}
+
+func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, r *restore, report func(Report)) (Report, error) {
 	if o.batchCount == 0 {
 		o.batchCount = batchCount
 	}
-	m := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, uploads: db.NewUploads(), batch: &batch{}}
+	m := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, uploads: db.NewUploads(), batch: &batch{}, restore: r}
 	defer m.uploads.Close()
 	var err error
 	if m.transform, err = newTransform(db, o.TransformScript, o.MaxStepsForTransformScript); err != nil {
@@ -76,6 +81,8 @@ type importer struct {
 	batch     *batch
 	committer *committer
 	report    func(Report)
+	stripper  docstore.Stripper
+	restore   *restore // nil for an import
 
 	revisionsConfiguration []byte // to be put into force at the end
 }

@@ -18,6 +18,10 @@ const (
 	settleCount = 1024
 	// contentsMax bounds the different attachments of one file: an import remembers about 200 bytes of each.
 	contentsMax = 1 << 20
+	// hiddenMax bounds the deleted documents with counters or time series left that a backup remembers for the next one; with more, that is a full one.
+	hiddenMax = 1000
+	// seenMax bounds the IDs that a backup remembers so as not to write the same again, which does no harm.
+	seenMax = 1 << 16
 	// ProblemsKept bounds the problems and notes of which a report keeps the text; further ones are counted.
 	ProblemsKept = 1000
 	// recordBytesMax bounds a part of the database record that is kept until the end of an import.

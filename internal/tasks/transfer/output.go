@@ -63,7 +63,7 @@ func (e *exporter) columns() (*dump.Columns, error) {
 	}
 	seen := columnsOutput{columns}
 	e.out = seen
-	err = e.documents()
+	err = e.documents(e.eachDocument)
 	e.tally, e.bytes = tally{}, 0
 	return seen.columns, err
 }

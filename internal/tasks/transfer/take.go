@@ -26,6 +26,9 @@ func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 	if item.Kind != dump.Attachments { // those come in pieces
 		counts.ReadCount++
 	}
+	if taken, err := m.takeOfBackup(item, e); taken || err != nil {
+		return err
+	}
 	if !m.filter.Keep(item.Kind, item.Doc) {
 		counts.SkippedCount++
 		return nil
@@ -38,7 +41,8 @@ func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 	case dump.Documents:
 		return m.takeDocument(ctx, item.Doc, e)
 	case dump.RevisionDocuments:
-		return m.takeRevision(item.Doc, e)
+		e.command = m.revisionOf(item.Doc, e)
+		return nil
 	case dump.Conflicts:
 		return m.takeVersion(ctx, root, e)
 	case dump.Attachments:
@@ -98,7 +102,7 @@ func (m *importer) takeDocument(ctx context.Context, doc jsondoc.Doc, e *entry) 
 	flags := docstore.ParseFlags(textOf(meta, "@flags"))
 	cmd := &database.Restore{In: bundle.Restored{
 		Put: docstore.Put{
-			ID: e.id, Data: bytes.Clone(doc), Separator: docstore.NoSeparator,
+			ID: e.id, Data: m.stripper.Strip(doc), Separator: docstore.NoSeparator,
 			Restored: docstore.Restored{
 				At: timeOf(meta, "@last-modified"), SkipRevision: m.options.SkipRevisionCreation,
 				HasRevisions: flags&docstore.HasRevisions != 0 && m.file.Form() == dump.Dump && m.filter.Kinds.Has(dump.RevisionDocuments),
@@ -146,20 +150,19 @@ func (m *importer) complete(doc jsondoc.Doc, e *entry) (jsondoc.Doc, error) {
 	return doc, nil
 }
 
-// takeRevision takes a revision as clients load it.
-func (m *importer) takeRevision(doc jsondoc.Doc, e *entry) error {
+// revisionOf reads a revision as clients load it.
+func (m *importer) revisionOf(doc jsondoc.Doc, e *entry) *database.RestoreRevision {
 	meta, _ := doc.Root().Field("@metadata")
 	e.id = textOf(meta, "@id")
 	in := docstore.RestoredRevision{
-		ID: e.id, ChangeVector: textOf(meta, "@change-vector"), At: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(textOf(meta, "@flags")), Data: bytes.Clone(doc),
+		ID: e.id, ChangeVector: textOf(meta, "@change-vector"), At: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(textOf(meta, "@flags")), Data: m.stripper.Strip(doc),
 	}
 	if m.filter.Kinds.Has(dump.Attachments) {
 		in.Extensions.Attachments = rawOf(meta, "@attachments", jsondoc.Array)
 	}
 	in.Extensions.Counters = rawOf(meta, "@counters-snapshot", jsondoc.Object)
 	in.Extensions.TimeSeries = rawOf(meta, "@timeseries-snapshot", jsondoc.Object)
-	e.command = &database.RestoreRevision{In: in, Contents: m.contents.find}
-	return nil
+	return &database.RestoreRevision{In: in, Contents: m.contents.find}
 }
 
 // takeVersion takes a version of a document in conflict.

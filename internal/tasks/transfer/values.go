@@ -37,11 +37,19 @@ func (e *exporter) identities() error {
 // exchanges leaves the guards of cluster-wide transactions out: they speak of writes that the other database does not know.
 func (e *exporter) exchanges() error {
 	return e.ofCluster(dump.CompareExchange, func(v *values.View, add func(text []byte) error) error {
-		for value, err := range v.List("") {
+		list, after := v.List(""), uint64(0)
+		if b := e.backup; b != nil {
+			var err error
+			if b.position.Values, err = v.Index(); err != nil {
+				return err
+			}
+			list, after = v.All(), b.after.Values
+		}
+		for value, err := range list {
 			if err != nil {
 				return err
 			}
-			if values.IsGuardKey(value.Key) {
+			if values.IsGuardKey(value.Key) || value.Index <= after {
 				continue
 			}
 			text := jsondoc.AppendString([]byte(`{"Key":`), value.Key)
@@ -79,6 +87,9 @@ func (e *exporter) record() error {
 		return err
 	}
 	text := jsondoc.AppendString([]byte(`{"DatabaseName":`), record.Name)
+	if e.backup != nil {
+		text = append(append(text, `,"`+headerName+`":`...), state.MustMarshal(&e.backup.header)...)
+	}
 	for _, part := range recordParts {
 		if !slices.Contains(e.options.OperateOnDatabaseRecordType, part) {
 			continue
@@ -125,7 +136,7 @@ func (m *importer) takeRecord(ctx context.Context, record jsondoc.Value, note fu
 	for name, value := range record.Fields() {
 		known := slices.Contains(recordParts, name)
 		switch {
-		case value.IsNull() || name == "DatabaseName":
+		case value.IsNull() || name == "DatabaseName" || name == headerName:
 		case !known || !slices.Contains(m.options.OperateOnDatabaseRecordType, name):
 			if value.Len() > 0 || value.Kind() < jsondoc.Array { // else there is nothing to miss
 				left = append(left, name)

@@ -1,0 +1,127 @@
+package bundle
+
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/seriesstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// What logical backups need of a store.
+
+// PutExactly stores a document as a backup has it; see docstore.Store.PutExactly. Afterwards it has the attachments of its list, and no counter or time series that its lists lack.
+// isNew says that nothing is there under its ID. *blob.MissingError for a content that is nowhere.
+func (s *Store) PutExactly(tx *storage.WriteTx, d docstore.Document, contents Contents, isNew bool) error {
+	if isNew && d.Extensions.Attachments == nil { // mostly
+		return s.Store.PutExactly(tx, &d)
+	}
+	list, err := attachment.ParseList(d.Extensions.Attachments)
+	if err != nil {
+		return &docstore.InvalidDocumentError{ID: d.ID, Why: "its @attachments are no list of attachments"}
+	}
+	list, missing, err := s.referAll(tx, list, contents)
+	if err != nil {
+		return err
+	}
+	if len(missing) > 0 {
+		return &blob.MissingError{Hash: missing[0].Hash}
+	}
+	if d.Extensions.Attachments, err = s.replaceAttachments(tx, foldID(d.ID), list); err != nil {
+		return err
+	}
+	if err := s.prune(tx, d.ID, d.Extensions); err != nil {
+		return err
+	}
+	if err := s.Store.PutExactly(tx, &d); err != nil || isNew {
+		return err
+	}
+	return s.Relist(tx, d.ID)
+}
+
+// BuryExactly stores a tombstone as a backup has it, and removes all that the document had but its revisions.
+func (s *Store) BuryExactly(tx *storage.WriteTx, t *docstore.Tombstone) error {
+	if err := s.Revived(tx, foldID(t.ID)); err != nil {
+		return err
+	}
+	if err := s.prune(tx, t.ID, docstore.Extensions{}); err != nil {
+		return err
+	}
+	return s.Store.BuryExactly(tx, t)
+}
+
+// prune deletes the counters and time series of a document that lists do not name, in this very casing.
+func (s *Store) prune(tx *storage.WriteTx, id string, lists docstore.Extensions) error {
+	key := foldID(id)
+	found, err := s.Found(tx, key)
+	if err != nil {
+		return err
+	}
+	for _, name := range namesNotIn(found.Counters, lists.Counters) {
+		if _, err := s.counters.Do(tx, key, counter.Op{Act: counter.Delete, Name: name}, func() (int64, []byte, error) { return s.TakeEtag(tx) }); err != nil {
+			return err
+		}
+	}
+	for _, name := range namesNotIn(found.TimeSeries, lists.TimeSeries) {
+		if _, err := s.series.Delete(tx, seriesstore.Place{Document: key, Name: name}, timeseries.InstantMin, timeseries.InstantMax); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// namesNotIn returns the strings of a JSON array that another one lacks.
+func namesNotIn(list, other []byte) (names []string) {
+	all, err := jsondoc.Parse(list)
+	if err != nil { // there is no list
+		return nil
+	}
+	known := map[string]bool{}
+	if others, err := jsondoc.Parse(other); err == nil {
+		for name := range others.Root().Items() {
+			known[name.Str()] = true
+		}
+	}
+	for name := range all.Root().Items() {
+		if !known[name.Str()] {
+			names = append(names, name.Str())
+		}
+	}
+	return names
+}
+
+// BackupConsumers begins the names of the consumers that stand for logical backups.
+const BackupConsumers = "backups/"
+
+// DeleteRevisions is that of docstore.Store, and leaves a trace for the next logical backup.
+func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, states docstore.States, most int) (int, error) {
+	return s.traced(tx, func() (int, error) { return s.Store.DeleteRevisions(tx, id, states, most) })
+}
+
+// EnforcePolicy is that of docstore.Store, and leaves a trace for the next logical backup.
+func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e docstore.Enforce) (int, error) {
+	return s.traced(tx, func() (int, error) { return s.Store.EnforcePolicy(tx, id, e) })
+}
+
+func (s *Store) traced(tx *storage.WriteTx, remove func() (int, error)) (n int, err error) {
+	tree, ok := tx.Tree(consumersTree)
+	if !ok {
+		return remove()
+	}
+	if c := tree.Cursor(); !c.Seek([]byte(BackupConsumers)) || !strings.HasPrefix(string(c.Key()), BackupConsumers) {
+		if err := c.Err(); err != nil {
+			return 0, err
+		}
+		return remove()
+	}
+	err = s.Tracing(func() (err error) {
+		n, err = remove()
+		return err
+	})
+	return n, err
+}

@@ -1,0 +1,249 @@
+package transfer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// RestoreOptions say how one file of a chain is taken.
+type RestoreOptions struct {
+	Previous *Header // of the file before; nil for the first, which goes into an empty database
+	// Cluster takes what the file has of the record, values, identities and indexes. Nil: they are passed over.
+	Cluster       Cluster
+	Subscriptions Subscriptions
+	SkipIndexes   bool
+	Keep          func(*dump.Item) bool // nil: all items
+}
+
+// ChainError reports a file that does not give the state that it promises.
+type ChainError struct{ Why string }
+
+// Kind implements the fault package's contract.
+func (*ChainError) Kind() fault.Kind { return fault.Corrupt }
+
+func (e *ChainError) Error() string { return e.Why }
+
+// NewerBackupError reports a backup that this version cannot restore.
+type NewerBackupError struct{ Version int }
+
+// Kind implements the fault package's contract.
+func (*NewerBackupError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *NewerBackupError) Error() string {
+	return fmt.Sprintf("the backup has format version %d, and this server reads versions up to %d: restore it with a newer server, or import it", e.Version, headerVersion)
+}
+
+// restore is what an importer has besides when it restores.
+type restore struct {
+	RestoreOptions
+	header *Header // nil before the first item, and for an export
+}
+
+// Restore writes one file of a chain into a database that nobody else writes to, and returns its header. It stops at the first problem. An export is imported, and has no header.
+func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOptions, report func(Report)) (*Header, Report, error) {
+	in := ImportOptions{Options: everything(), Read: dump.ReadOptions{Form: dump.Dump}, Subscriptions: o.Subscriptions}
+	in.SkipRevisionCreation = true
+	if o.Cluster == nil {
+		in.OperateOnTypes &^= dump.KindsOf(dump.DatabaseRecord, dump.Identities, dump.CompareExchange, dump.Indexes, dump.Subscriptions)
+	}
+	if o.SkipIndexes {
+		in.OperateOnTypes &^= dump.KindsOf(dump.Indexes)
+	}
+	r := &restore{RestoreOptions: o}
+	told, err := importFile(ctx, db, o.Cluster, file, in, r, report)
+	if stopped, ok := errors.AsType[*StoppedError](err); ok {
+		err = stopped.Err // a restore is not resumed
+	}
+	switch {
+	case err != nil:
+	case r.header != nil:
+		err = db.Do(ctx, &exactly{run: r.finish})
+	case o.Previous != nil:
+		err = &ChainError{Why: "it is an export, not an incremental backup"}
+	}
+	return r.header, told, err
+}
+
+// takeHeader reads the first item.
+func (r *restore) takeHeader(record jsondoc.Value) error {
+	text, ok := record.Field(headerName)
+	if !ok {
+		return nil
+	}
+	var h Header
+	if err := json.Unmarshal(text.Raw(), &h); err != nil {
+		return &ChainError{Why: "its header cannot be read: " + err.Error()}
+	}
+	switch p := r.Previous; {
+	case h.Version > headerVersion:
+		return &NewerBackupError{Version: h.Version}
+	case p == nil && h.Incremental:
+		return &ChainError{Why: "it is an incremental backup, and the full backup before it is missing"}
+	case p != nil && !h.Incremental:
+		return &ChainError{Why: "it is a full backup, and another backup comes before it"}
+	case p != nil && (h.Replica != p.Replica || h.After != p.Etag):
+		return &ChainError{Why: fmt.Sprintf("it continues at etag %d of replica %s, but the backup before it ends at etag %d of replica %s", h.After, h.Replica, p.Etag, p.Replica)}
+	}
+	r.header = &h
+	return nil
+}
+
+// finish compares the counts, and has the database know whose writes it has: new replicas and subscriptions rely on that.
+func (r *restore) finish(tx *storage.WriteTx, store *bundle.Store) error {
+	h := r.header
+	stats, err := store.Stats(tx)
+	if err != nil {
+		return err
+	}
+	if r.Keep == nil && (stats.Documents != h.Documents || stats.Revisions != h.Revisions || stats.Versions != h.Versions) {
+		return &ChainError{Why: fmt.Sprintf("it should give %d documents, %d revisions and %d versions in conflict, but gave %d, %d and %d",
+			h.Documents, h.Revisions, h.Versions, stats.Documents, stats.Revisions, stats.Versions)}
+	}
+	known, err := changevector.Parse(h.Known)
+	if err != nil || h.Decision != 0 && len(h.DecisionID) != changevector.DatabaseIDBytes {
+		return &ChainError{Why: "its header has an invalid change vector or ID"}
+	}
+	if err := store.Learn(tx, known); err != nil || h.Decision == 0 {
+		return err
+	}
+	return store.SetLastDecision(tx, docstore.Decision{ID: h.DecisionID, Index: h.Decision})
+}
+
+// takeOfBackup is take for the items of a backup that an import would take in another way.
+func (m *importer) takeOfBackup(item *dump.Item, e *entry) (taken bool, err error) {
+	r, root := m.restore, item.Doc.Root()
+	switch {
+	case r == nil:
+		return false, nil
+	case item.Ordinal == 0 && item.Kind == dump.DatabaseRecord:
+		return false, r.takeHeader(root)
+	case r.Keep != nil && !r.Keep(item):
+		return true, nil
+	case r.header == nil:
+		return false, nil
+	}
+	switch item.Kind {
+	case dump.Documents:
+		m.restoreDocument(item.Doc, e)
+		return true, nil
+	case dump.Tombstones:
+		e.id = textOf(root, "Id")
+		t := docstore.Tombstone{ID: e.id, Collection: textOf(root, "Collection"), ChangeVector: textOf(root, "ChangeVector"), DeletedAt: timeOf(root, "LastModified")}
+		e.command = &exactly{run: func(tx *storage.WriteTx, store *bundle.Store) error { return store.BuryExactly(tx, &t) }}
+		return true, nil
+	case dump.RevisionDocuments:
+		m.restoreRevision(item.Doc, e)
+		return true, nil
+	case dump.RevisionsKept:
+		return true, restoreKept(root, e)
+	case dump.Conflicts:
+		return true, restoreVersion(root, e)
+	case dump.CounterGroups:
+		err = takeCounters(root, e)
+	case dump.TimeSeries:
+		err = takeSeries(root, e)
+	case dump.TimeSeriesDeletedRanges:
+		err = takeDeletedRange(root, e)
+	default:
+		return false, nil
+	}
+	if err == nil {
+		e.command = &exactly{run: e.command.Run, sizeBytes: e.command.SizeBytes()}
+	}
+	return true, err
+}
+
+// exactly is a command of a restore.
+type exactly struct {
+	run       func(*storage.WriteTx, *bundle.Store) error
+	sizeBytes int
+}
+
+// Run implements database.Command.
+func (c *exactly) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.Exactly(func() error { return c.run(tx, store) })
+}
+
+// SizeBytes implements database.Command.
+func (c *exactly) SizeBytes() int { return c.sizeBytes }
+
+// putExactly is the command that restores a document.
+type putExactly struct {
+	docstore.Document
+	contents *contents
+	isNew    bool
+}
+
+// Run implements database.Command.
+func (c *putExactly) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.PutExactly(tx, c.Document, c.contents.find, c.isNew)
+}
+
+// SizeBytes implements database.Command.
+func (c *putExactly) SizeBytes() int { return len(c.Data) }
+
+func (m *importer) restoreDocument(doc jsondoc.Doc, e *entry) {
+	meta, _ := doc.Root().Field("@metadata")
+	e.id = textOf(meta, "@id")
+	d := docstore.Document{
+		ID: e.id, ChangeVector: textOf(meta, "@change-vector"), LastModified: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(textOf(meta, "@flags")), Data: m.stripper.Strip(doc),
+	}
+	if d.Flags&docstore.HasExtensions != 0 {
+		d.Extensions = docstore.Extensions{
+			Attachments: rawOf(meta, "@attachments", jsondoc.Array), Counters: rawOf(meta, "@counters", jsondoc.Array), TimeSeries: rawOf(meta, "@timeseries", jsondoc.Array),
+		}
+	}
+	e.command = &putExactly{Document: d, contents: &m.contents, isNew: m.restore.Previous == nil}
+}
+
+func (m *importer) restoreRevision(doc jsondoc.Doc, e *entry) {
+	cmd := m.revisionOf(doc, e)
+	cmd.In.Exact = true
+	e.command = &exactly{sizeBytes: cmd.SizeBytes(), run: func(tx *storage.WriteTx, store *bundle.Store) error {
+		if err := cmd.Run(tx, store); err != nil || len(cmd.Missing) == 0 {
+			return err
+		}
+		return &blob.MissingError{Hash: cmd.Missing[0].Hash}
+	}}
+}
+
+func restoreKept(item jsondoc.Value, e *entry) error {
+	id := textOf(item, "Id")
+	text, _ := item.Field("Kept")
+	marks, ok := parseMarks(text.Str())
+	if e.id = id; !ok || text.Kind() != jsondoc.String {
+		return &dump.ShapeError{Msg: "the revisions that a document keeps have Id, a string, and Kept, base64 of 8 bytes for each"}
+	}
+	e.command = &exactly{sizeBytes: len(text.Raw()), run: func(tx *storage.WriteTx, store *bundle.Store) error {
+		return store.KeepRevisions(tx, id, func(vector []byte) bool { return marks[markOf(vector)] })
+	}}
+	return nil
+}
+
+func restoreVersion(item jsondoc.Value, e *entry) error {
+	e.id = textOf(item, "Id")
+	doc, err := docOf(item)
+	if err != nil {
+		return err
+	}
+	if _, err := changevector.Parse(textOf(item, "ChangeVector")); err != nil {
+		return &docstore.VectorError{ID: e.id, ChangeVector: textOf(item, "ChangeVector")}
+	}
+	e.command = &database.AddConflict{In: docstore.Version{Deleted: doc == nil, Document: docstore.Document{
+		ID: e.id, Collection: textOf(item, "Collection"), ChangeVector: textOf(item, "ChangeVector"), LastModified: timeOf(item, "LastModified"), Data: doc,
+	}}}
+	return nil
+}
