@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"path"
 
+	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -39,6 +41,13 @@ func OpenReadOnly(o Options) (*DB, error) {
 		db.cleaner.close()
 	}
 	return db, err
+}
+
+// OpenCopy is OpenReadOnly of a copy of this database's files, with its key and under its ID.
+func (db *DB) OpenCopy(fsys vfs.FS, dir string) (*DB, error) {
+	o := db.options
+	o.FS, o.Dir, o.Rand = fsys, dir, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
+	return OpenReadOnly(o)
 }
 
 // openExisting opens the environment without anything in the background.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -50,6 +51,33 @@ func (db *DB) Follow(ctx context.Context, name string) (*Consumer, error) {
 // Unfollow removes a consumer that is not needed any more, and so what only it has held back. That there is none is no error. One that is running learns of it from Take.
 func (db *DB) Unfollow(ctx context.Context, name string) error {
 	return db.Do(ctx, &unfollow{name: name})
+}
+
+// UnfollowAll is Unfollow for the consumers with a prefix of which goes says so. It gets the name, and how many traces of deletes stay for it.
+func (db *DB) UnfollowAll(ctx context.Context, prefix string, goes func(name string, heldBack int64) bool) error {
+	var all Batch
+	err := db.View(func(tx *storage.ReadTx) error {
+		for c, err := range db.store.Consumers(tx) {
+			if err != nil {
+				return err
+			}
+			if !strings.HasPrefix(c.Name, prefix) {
+				continue
+			}
+			held, err := db.store.CountTraces(tx, c.Position)
+			if err != nil {
+				return err
+			}
+			if goes(c.Name, held) {
+				all.Commands = append(all.Commands, &unfollow{name: c.Name})
+			}
+		}
+		return nil
+	})
+	if err != nil || len(all.Commands) == 0 {
+		return err
+	}
+	return db.Do(ctx, &all)
 }
 
 // Position returns the etag after which the consumer has to read on.

@@ -13,7 +13,7 @@ import (
 // makesRoom says whether cmd only removes.
 func makesRoom(cmd Command) bool {
 	switch c := cmd.(type) {
-	case *Delete, *DeletePrefix, *DeleteAttachment, *RemoveRevisions, *Forget, *expireReceipts, *cleanContent:
+	case *Delete, *DeletePrefix, *DeleteAttachment, *RemoveRevisions, *Forget, *unfollow, *expireReceipts, *cleanContent:
 		return true
 	case *Batch:
 		for _, one := range c.Commands {

@@ -125,7 +125,9 @@ func (s *survey) revisions() {
 	for d, err := range s.store.RevisionsSince(s.tx, 0) {
 		must(s.t, err)
 		id := strings.ToLower(d.ID)
-		counts[id]++
+		if counts[id]++; !s.exact {
+			d.Collection = "its body's" // a version that has lost a conflict is filed under the winner's
+		}
 		key := fmt.Sprintf("revision %d of %s", counts[id], id)
 		s.found[key] = s.state(&d) + fmt.Sprintf(" flags=%q counters=%s series=%s", d.Flags.Append(nil), d.Extensions.Counters, d.Extensions.TimeSeries)
 		s.attachments(key, d.Extensions.Attachments)

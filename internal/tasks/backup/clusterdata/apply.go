@@ -1,0 +1,275 @@
+package clusterdata
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+)
+
+// Bounds of the compare-exchange values that one decision of the cluster writes.
+const (
+	valuesCountMax = 1024
+	valuesBytesMax = 1 << 20
+)
+
+// Into is a database that is being restored. It has a record with nothing in it and its documents, and none of its tasks runs.
+type Into struct {
+	Cluster Cluster
+	DB      *database.DB
+	// Keys returns keys that seal the progress of tasks, for one use, and Random is fit for their nonces. Nil: the database is not encrypted.
+	Keys   func() *crypt.Outside
+	Random io.Reader
+	// State has the server-wide analyzers and sorters. Those of the original's cluster that it lacks become the database's own. Nil: it has none.
+	State       *state.State
+	SkipIndexes bool
+}
+
+// Apply gives a restored database its data. Tasks are paused if they were, and backup schedules always; to pause the others is the caller's. notes tell the user what differs from
+// the original. After an error the database is of no use.
+func (d *Data) Apply(ctx context.Context, into Into) (notes []string, err error) {
+	record, err := into.Cluster.Record()
+	if err != nil {
+		return nil, err
+	}
+	a := &applier{Data: d, Into: into, name: record.Name, id: record.ID}
+	for _, step := range [...]struct {
+		what string
+		do   func(context.Context) error
+	}{
+		{"cluster-wide transactions", a.transactions},
+		{"change feed", a.releaseHolds},
+		{"compare-exchange values", a.values},
+		{"identities", a.identities},
+		{"database record", a.record},
+		{"server-wide analyzers and sorters", a.code},
+		{"subscriptions", a.subscriptions},
+		{"tasks", a.tasks},
+		{"lock mode", a.lock},
+	} {
+		if err := step.do(ctx); err != nil {
+			return nil, fmt.Errorf("restore the %s: %w", step.what, err)
+		}
+	}
+	return a.notes, nil
+}
+
+type applier struct {
+	*Data
+	Into
+	name, id string
+	notes    []string
+}
+
+func (a *applier) note(format string, args ...any) {
+	a.notes = append(a.notes, fmt.Sprintf(format, args...))
+}
+
+// transactions writes the documents that were decided together with values of the backup. The database skips those that it has.
+func (a *applier) transactions(ctx context.Context) error {
+	list := a.of(transactionKind)
+	slices.SortStableFunc(list, func(a, b entry) int { return cmp.Compare(len(a.Key), len(b.Key)) }) // keys are numbers
+	for i := range list {
+		t, err := decode[values.PendingTransaction](&list[i])
+		if err != nil {
+			return err
+		}
+		if len(a.head.DecisionID) != changevector.DatabaseIDBytes {
+			return &DamagedError{Why: "its transactions have no ID"}
+		}
+		cmd := &database.Decided{Decision: docstore.Decision{Index: int64(t.Index), ID: a.head.DecisionID, At: t.At}}
+		for _, w := range t.Documents {
+			write := database.DecidedWrite{ID: w.ID, SaveBefore: w.SaveBefore}
+			if w.Document != nil {
+				if write.Data, err = jsondoc.Parse(w.Document); err != nil {
+					return err
+				}
+			}
+			cmd.Writes = append(cmd.Writes, write)
+		}
+		if err := a.DB.Do(ctx, cmd); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// releaseHolds lets the tombstones go that a snapshot keeps for the logical backups of the original.
+func (a *applier) releaseHolds(ctx context.Context) error {
+	return a.DB.UnfollowAll(ctx, bundle.BackupConsumers, func(string, int64) bool { return true })
+}
+
+func (a *applier) values(ctx context.Context) error {
+	list := a.of(valueKind)
+	for len(list) > 0 {
+		cmd, size := values.Transaction{Name: a.name}, 0
+		for ; len(list) > 0 && len(cmd.Exchanges) < valuesCountMax && (size == 0 || size+len(list[0].Value) <= valuesBytesMax); list = list[1:] {
+			x, err := decode[exchange](&list[0])
+			if err != nil {
+				return err
+			}
+			cmd.Exchanges, size = append(cmd.Exchanges, values.ExchangeWrite{Key: list[0].Key, Value: x.Value, Expires: x.Expires}), size+len(list[0].Value)
+		}
+		if err := a.Cluster.Propose(ctx, cmd); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a *applier) identities(ctx context.Context) error {
+	for _, e := range a.of(identityKind) {
+		last, err := decode[int64](&e)
+		if err == nil {
+			err = a.Cluster.Propose(ctx, values.SeedIdentity{Name: a.name, Identity: e.Key, Value: last})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Member returns a member of the original's record, such as Revisions; nil when it had none.
+func (d *Data) Member(member string) json.RawMessage { return d.get(memberKind, member) }
+
+func (a *applier) record(ctx context.Context) error {
+	var commands []state.Command
+	fields := map[string]json.RawMessage{}
+	for _, e := range a.of(memberKind) {
+		switch {
+		case e.Key == "LockMode" || leftOut[e.Key] != "" || a.SkipIndexes && slices.Contains(indexMembers, e.Key):
+		case e.Key == "Settings":
+			commands = append(commands, state.PutSettings{Name: a.name, Settings: e.Value})
+		case e.Key == "Client":
+			commands = append(commands, state.PutClientConfiguration{Name: a.name, Configuration: e.Value})
+		default:
+			fields[e.Key] = e.Value
+		}
+	}
+	for _, cmd := range append(commands, state.PutRecordFields{Name: a.name, Fields: state.MustMarshal(fields)}) {
+		if err := a.Cluster.Propose(ctx, cmd); err != nil {
+			return err
+		}
+	}
+	for _, e := range a.of(omittedKind) {
+		a.note("%s of the database record was not restored: it may contain credentials, so only encrypted backups have it.", e.Key)
+	}
+	return nil
+}
+
+func (a *applier) code(ctx context.Context) error {
+	for _, e := range a.of(codeKind) {
+		needed, err := decode[map[string]json.RawMessage](&e)
+		if err != nil {
+			return err
+		}
+		there := []json.RawMessage{a.Member(e.Key)}
+		if a.State != nil {
+			there = append(there, a.State.Code(nil, state.CodeKind(e.Key)))
+		}
+		for _, text := range there {
+			var have map[string]json.RawMessage
+			_ = json.Unmarshal(text, &have) // what is no object has none
+			for known := range have {
+				maps.DeleteFunc(needed, func(name string, _ json.RawMessage) bool { return strings.EqualFold(name, known) })
+			}
+		}
+		if len(needed) == 0 {
+			continue
+		}
+		if err := a.Cluster.Propose(ctx, state.PutCode{Name: a.name, Kind: state.CodeKind(e.Key), Put: state.MustMarshal(needed)}); err != nil {
+			return err
+		}
+		a.note("Server-wide %s that this cluster lacks now belong to the database: %s.", strings.ToLower(e.Key), strings.Join(slices.Sorted(maps.Keys(needed)), ", "))
+	}
+	return nil
+}
+
+// subscriptions go on where they were: positions are made of change vectors, which every restore keeps.
+func (a *applier) subscriptions(ctx context.Context) error {
+	numbers := map[uint64]uint64{}
+	for _, e := range a.of(subscriptionKind) {
+		def, err := decode[state.Subscription](&e)
+		if err != nil {
+			return err
+		}
+		old := def.ID
+		def.ID, def.Etag = 0, 0
+		cmd := state.CreateSubscription{Name: a.name, DatabaseID: a.id, Subscription: def}
+		if cmd.Progress, err = a.seal(def.Task(), a.get(progressKind, e.Key)); err != nil {
+			return err
+		}
+		if err := a.Cluster.Propose(ctx, cmd); err != nil {
+			return err
+		}
+		record, err := a.Cluster.Record()
+		if err != nil {
+			return err
+		}
+		made, ok := record.Subscription(def.Name)
+		if !ok {
+			return &state.SubscriptionMissingError{Name: def.Name}
+		}
+		numbers[old] = made.ID
+	}
+	return deadletter.Renumber(ctx, a.DB, numbers)
+}
+
+func (a *applier) seal(task state.TaskName, progress []byte) ([]byte, error) {
+	if a.Keys == nil || len(progress) == 0 {
+		return progress, nil
+	}
+	var nonce [crypt.OutsideNonceBytes]byte
+	if _, err := io.ReadFull(a.Random, nonce[:]); err != nil {
+		return nil, err
+	}
+	keys := a.Keys()
+	defer keys.Wipe()
+	return keys.AppendValue(nil, progress, &nonce, task.SealedFor()), nil
+}
+
+func (a *applier) tasks(ctx context.Context) error {
+	for _, e := range a.of(pausedKind) {
+		task, err := decode[state.TaskName](&e)
+		if err == nil {
+			err = a.Cluster.Propose(ctx, state.ChangeTask{Name: a.name, DatabaseID: a.id, Task: task, Paused: new(true)})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	for _, e := range a.of(backupKind) {
+		if err := a.Cluster.Propose(ctx, state.PutBackup{Name: a.name, DatabaseID: a.id, Backup: state.Backup{Name: e.Key, Definition: e.Value}, Paused: new(true)}); err != nil {
+			return err
+		}
+		a.note("Backup task %q is disabled: check its targets, enter its credentials and key again if it has any, and save it.", e.Key)
+	}
+	return nil
+}
+
+func (a *applier) lock(ctx context.Context) error {
+	e := entry{Kind: memberKind, Value: a.Member("LockMode")}
+	if e.Value == nil {
+		return nil
+	}
+	mode, err := decode[state.LockMode](&e)
+	if err != nil || mode == state.Unlock {
+		return err
+	}
+	return a.Cluster.Propose(ctx, state.SetLockMode{Names: []string{a.name}, Mode: mode})
+}

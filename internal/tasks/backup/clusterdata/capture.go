@@ -1,0 +1,254 @@
+package clusterdata
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+)
+
+// Source says whose data is captured.
+type Source struct {
+	Cluster  *cluster.Cluster
+	Database string
+	// Keys returns keys that open the progress of tasks, for one use. Nil: the database is not encrypted.
+	Keys func() *crypt.Outside
+	// Encrypted says that the backup is: then it also has the members of the record that may hold credentials. Those of backup tasks it never has.
+	Encrypted bool
+	// ClearText says that the user wants a backup in clear although the database is encrypted.
+	ClearText bool
+}
+
+// Mark is what the next capture has to know of one. It is immutable, and takes some 50 bytes for each compare-exchange value.
+type Mark struct {
+	id, sum                     string
+	index                       uint64
+	small, values, transactions versions
+}
+
+// Index returns the last entry of the cluster's log that the capture has seen.
+func (m *Mark) Index() uint64 { return m.index }
+
+// versions tell by a number for each entry whether it has changed.
+type versions map[name]uint64
+
+// Capture writes the data of a database: all of it, or with since what differs from that capture. Transactions up to lastDecision are left out, as the documents of the backup have
+// them. It should follow at once when the state of the documents is fixed: the cluster forgets a transaction soon after all replicas have it.
+//
+// *ClearTextError, *state.DatabaseMissingError, and errors of w.
+func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, error) {
+	c := capture{Source: src, out: newEncoder(w), mark: &Mark{}}
+	err := src.view(func(now *state.State, d *state.Database, v *values.View) (err error) {
+		if d.Encrypted && !src.Encrypted && !src.ClearText {
+			return &ClearTextError{Database: d.Name}
+		}
+		if since == nil || since.id != d.ID {
+			since = &Mark{}
+		}
+		c.mark.id = d.ID
+		if c.mark.index, err = v.Index(); err != nil {
+			return err
+		}
+		h := entryOf(headKind, "", head{Version: version, Database: d.Name, DatabaseID: d.ID, DecisionID: d.Topology.ClusterTransactionID, Index: c.mark.index, Base: since.sum})
+		c.out.add(&h)
+		small, err := src.smallEntries(now, d, v)
+		if err != nil {
+			return err
+		}
+		c.mark.small = c.write(small, since.small)
+		if err := c.values(v, since); err != nil {
+			return err
+		}
+		return c.transactions(v, lastDecision, since)
+	})
+	if err == nil {
+		c.mark.sum, err = c.out.end()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("capture the cluster data of database %q: %w", src.Database, err)
+	}
+	return c.mark, nil
+}
+
+// Changed tells whether a capture may differ from an earlier one. It reads no compare-exchange value.
+func Changed(src Source, since *Mark) (changed bool, err error) {
+	err = src.view(func(now *state.State, d *state.Database, v *values.View) error {
+		if changed = since == nil || since.id != d.ID || src.Cluster.ValuesChanged(d.ID) > since.index; changed {
+			return nil
+		}
+		small, err := src.smallEntries(now, d, v)
+		changed = !maps.Equal(versionsOf(small), since.small)
+		return err
+	})
+	return changed, err
+}
+
+// view reads the record after the snapshot of the values is taken, so that it is not the older one.
+func (s *Source) view(read func(*state.State, *state.Database, *values.View) error) error {
+	before, err := s.Cluster.State().Find(s.Database)
+	if err != nil {
+		return err
+	}
+	return s.Cluster.ViewValues(s.Database, func(v *values.View) error {
+		now := s.Cluster.State()
+		d, ok := now.Database(s.Database)
+		if !ok || d.ID != before.ID {
+			return &state.DatabaseMissingError{Name: s.Database}
+		}
+		return read(now, d, v)
+	})
+}
+
+// smallEntries returns all but values and transactions.
+func (s *Source) smallEntries(now *state.State, d *state.Database, v *values.View) ([]entry, error) {
+	list, err := recordEntries(d, s.Encrypted)
+	if err != nil {
+		return nil, err
+	}
+	for _, k := range [...]state.CodeKind{state.Analyzers, state.Sorters} {
+		if code := now.Code(nil, k); !isEmpty(code) {
+			list = append(list, entry{Kind: codeKind, Key: string(k), Value: code})
+		}
+	}
+	for _, t := range d.Tasks {
+		if t.Paused && t.Kind != state.BackupKind {
+			list = append(list, entryOf(pausedKind, t.Kind+"/"+t.Name, t.TaskName))
+		}
+	}
+	for _, def := range d.Subscriptions {
+		list = append(list, entryOf(subscriptionKind, def.Name, def))
+		progress, err := s.progressOf(d.Task(def.Task()))
+		if err != nil {
+			return nil, err
+		}
+		if len(progress) > 0 {
+			list = append(list, entry{Kind: progressKind, Key: def.Name, Value: progress})
+		}
+	}
+	for _, b := range d.Backups {
+		if !b.ServerWide {
+			list = append(list, entry{Kind: backupKind, Key: b.Name, Value: bytes.TrimSpace(b.Definition)})
+		}
+	}
+	for identity, err := range v.Identities() {
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, entryOf(identityKind, identity.Name, identity.Last))
+	}
+	return list, nil
+}
+
+func (s *Source) progressOf(t state.Task) ([]byte, error) {
+	text, ok := t.Progress, true
+	if len(text) == 0 {
+		return nil, nil
+	}
+	if s.Keys != nil {
+		keys := s.Keys()
+		defer keys.Wipe()
+		text, ok = keys.OpenValue(nil, text, t.SealedFor())
+	}
+	if !ok || !json.Valid(text) {
+		return nil, fmt.Errorf("the position of subscription %q cannot be read with the key of this replica", t.Name)
+	}
+	return bytes.TrimSpace(text), nil
+}
+
+func versionsOf(list []entry) versions {
+	all := make(versions, len(list))
+	for i := range list {
+		sum := sha256.Sum256(list[i].Value)
+		all[list[i].name()] = binary.BigEndian.Uint64(sum[:])
+	}
+	return all
+}
+
+// capture is one on its way.
+type capture struct {
+	Source
+	out  *encoder
+	mark *Mark
+}
+
+// write writes how a list differs from an earlier one.
+func (c *capture) write(list []entry, before versions) versions {
+	now := versionsOf(list)
+	for i := range list {
+		if n := list[i].name(); before[n] != now[n] {
+			c.out.add(&list[i])
+		}
+	}
+	c.writeGone(before, now)
+	return now
+}
+
+func (c *capture) writeGone(before, now versions) {
+	var gone []string
+	for n := range before {
+		if _, ok := now[n]; !ok {
+			gone = append(gone, hex.EncodeToString(n[:]))
+		}
+	}
+	slices.Sort(gone)
+	for _, key := range gone {
+		c.out.add(&entry{Kind: goneKind, Key: key, Value: null})
+	}
+}
+
+// values leaves atomic guards out: clients look for those of the new database's transactions, of which there are none.
+func (c *capture) values(v *values.View, since *Mark) error {
+	if since.values != nil && c.Cluster.ValuesChanged(since.id) <= since.index {
+		c.mark.values = since.values
+		return nil
+	}
+	c.mark.values = make(versions, len(since.values))
+	for value, err := range v.All() {
+		if err != nil {
+			return err
+		}
+		if values.IsGuardKey(value.Key) {
+			continue
+		}
+		e := entry{Kind: valueKind, Key: value.Key}
+		n := e.name()
+		if c.mark.values[n] = value.Index; since.values[n] == value.Index {
+			continue
+		}
+		if e.Value = append([]byte(`{"Value":`), value.Value...); !value.Expires.IsZero() {
+			e.Value = append(append(e.Value, `,"Expires":`...), state.MustMarshal(value.Expires.UTC())...)
+		}
+		e.Value = append(e.Value, '}')
+		c.out.add(&e)
+	}
+	c.writeGone(since.values, c.mark.values)
+	return nil
+}
+
+func (c *capture) transactions(v *values.View, after uint64, since *Mark) error {
+	c.mark.transactions = versions{}
+	for t, err := range v.Pending(after) {
+		if err != nil {
+			return err
+		}
+		e := entry{Kind: transactionKind, Key: strconv.FormatUint(t.Index, 10)}
+		n := e.name()
+		if c.mark.transactions[n] = t.Index; since.transactions[n] == 0 {
+			e.Value = state.MustMarshal(t)
+			c.out.add(&e)
+		}
+	}
+	c.writeGone(since.transactions, c.mark.transactions)
+	return nil
+}

@@ -1,0 +1,110 @@
+package clusterdata
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"encoding/json"
+	"hash"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// version is that of what is written. A reader refuses higher ones.
+const version = 1
+
+// kind says what an entry is.
+type kind string
+
+const (
+	headKind kind = "Head" // first: a head
+	endKind  kind = "End"  // last: its key is the sum of all before
+	goneKind kind = "Gone" // its key is the name of an entry that is no more
+
+	memberKind       kind = "Record"       // a member of the record
+	omittedKind      kind = "Omitted"      // one that may have credentials, and is not there
+	codeKind         kind = "Code"         // the server-wide analyzers, or sorters
+	pausedKind       kind = "Paused"       // a state.TaskName
+	subscriptionKind kind = "Subscription" // a state.Subscription
+	progressKind     kind = "Progress"     // of a subscription, as its task has saved it
+	backupKind       kind = "Backup"       // a definition without secrets
+	identityKind     kind = "Identity"     // the last number
+	valueKind        kind = "Value"        // an exchange
+	transactionKind  kind = "Transaction"  // a values.PendingTransaction
+)
+
+// entry is a line of a capture.
+type entry struct {
+	Kind  kind
+	Key   string
+	Value json.RawMessage
+}
+
+// head says whose data follow.
+type head struct {
+	Version    int
+	Database   string
+	DatabaseID string
+	DecisionID string // of its cluster-wide transactions
+	Index      uint64 // of the cluster's log
+	Base       string `json:",omitempty"` // the sum of the capture before; empty when this one is whole
+}
+
+// exchange is a compare-exchange value.
+type exchange struct {
+	Value   json.RawMessage
+	Expires time.Time `json:",omitzero"`
+}
+
+// name tells an entry from all others. Marks keep these in the place of keys, which may be long.
+type name [16]byte
+
+func (e *entry) name() name {
+	key := e.Key
+	if e.Kind == valueKind {
+		key = strings.ToLower(key)
+	}
+	sum := sha256.Sum256([]byte(string(e.Kind) + "/" + key))
+	return name(sum[:])
+}
+
+// addTo adds an entry to a sum.
+func (e *entry) addTo(h hash.Hash) {
+	for _, part := range [...][]byte{[]byte(e.Kind), []byte(e.Key), e.Value} {
+		h.Write(binary.BigEndian.AppendUint64(nil, uint64(len(part))))
+		h.Write(part)
+	}
+}
+
+// encoder writes entries. The first error of its writer stays, and comes with end.
+type encoder struct {
+	out  *bufio.Writer
+	sum  hash.Hash
+	line []byte
+}
+
+func newEncoder(w io.Writer) *encoder { return &encoder{out: bufio.NewWriter(w), sum: sha256.New()} }
+
+func (w *encoder) add(e *entry) {
+	e.addTo(w.sum)
+	w.line = jsondoc.AppendString(append(w.line[:0], `{"Kind":"`+e.Kind+`","Key":`...), e.Key)
+	w.line = append(append(append(w.line, `,"Value":`...), e.Value...), "}\n"...)
+	_, _ = w.out.Write(w.line)
+}
+
+var null = json.RawMessage("null")
+
+func (w *encoder) end() (sum string, err error) {
+	sum = hex.EncodeToString(w.sum.Sum(nil))
+	w.add(&entry{Kind: endKind, Key: sum, Value: null})
+	return sum, w.out.Flush()
+}
+
+func entryOf(k kind, key string, value any) entry {
+	return entry{Kind: k, Key: key, Value: state.MustMarshal(value)}
+}

@@ -1,0 +1,72 @@
+package clusterdata
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// carried are the members of a record that every backup has.
+var carried = slices.Concat(indexMembers, []string{
+	"LockMode", "Settings", "Client", "Studio", "ConflictSolverConfig", "DocumentsCompression", "Sorters", "Analyzers",
+	"Revisions", "RevisionsForConflicts", "TimeSeries", "Expiration", "Refresh",
+	"ExternalReplications", "HubPullReplications", "RavenEtls", "SqlEtls", "OlapEtls", "ElasticSearchEtls", "QueueEtls",
+})
+
+var indexMembers = []string{"Indexes", "AutoIndexes", "IndexesHistory"}
+
+// secret are those with passwords or private keys. Only encrypted backups have them, and likewise members that this version does not know.
+var secret = []string{
+	"Integrations", "SinkPullReplications",
+	"RavenConnectionStrings", "SqlConnectionStrings", "OlapConnectionStrings", "ElasticSearchConnectionStrings", "QueueConnectionStrings",
+}
+
+// leftOut are those that no backup has, with the reason.
+var leftOut = map[string]string{
+	"DatabaseName":                     "the restore chooses it",
+	"Encrypted":                        "the restore chooses it",
+	"Topology":                         "the restore chooses it",
+	"Disabled":                         "a restored database is to be used",
+	"DatabaseState":                    "it is about the original",
+	"DeletionInProgress":               "it is about the original",
+	"RestoredFrom":                     "it is about the original",
+	"RollingIndexes":                   "it names nodes of the original",
+	"UnusedDatabaseIds":                "it names replicas of the original",
+	"Etag":                             "it is an index in the log of the original's cluster",
+	"EtagForBackup":                    "it is an index in the log of the original's cluster",
+	"TruncatedClusterTransactionIndex": "it is an index in the log of the original's cluster",
+	state.RecordBackups:                "schedules are entries of their own; this text never runs, and may have credentials",
+}
+
+// recordEntries returns the members that say something.
+func recordEntries(d *state.Database, withSecrets bool) (list []entry, err error) {
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(d.AppendRecord(nil, nil), &members); err != nil {
+		return nil, err
+	}
+	settings := maps.Clone(d.Settings)
+	maps.DeleteFunc(settings, func(key, _ string) bool { return isPlace(key) })
+	members["Settings"] = state.MustMarshal(settings)
+	for _, member := range slices.Sorted(maps.Keys(members)) {
+		switch value := members[member]; {
+		case leftOut[member] != "" || isEmpty(value) && !bytes.Equal(value, d.Field(member)):
+		case withSecrets || slices.Contains(carried, member):
+			list = append(list, entry{Kind: memberKind, Key: member, Value: value})
+		case !isEmpty(value):
+			list = append(list, entry{Kind: omittedKind, Key: member, Value: null})
+		}
+	}
+	return list, nil
+}
+
+func isEmpty(value []byte) bool { return slices.Contains([]string{"null", "{}", "[]"}, string(value)) }
+
+// isPlace tells the settings that say where the files of the original are.
+func isPlace(setting string) bool {
+	setting = strings.ToLower(setting)
+	return setting == "datadir" || setting == "runinmemory" || strings.HasSuffix(setting, "path")
+}

@@ -1,0 +1,127 @@
+package logical
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// A hold is a consumer of the change feed that stands where the last backup in one target ends. It is in the database's own files, so it also proves that these are the ones that
+// were backed up: older files that were put back have it at another etag.
+
+// FullNeededError says that an incremental backup cannot follow a point. Nothing was written.
+type FullNeededError struct{ Why string }
+
+// Kind implements the fault package's contract.
+func (*FullNeededError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *FullNeededError) Error() string { return "a full backup is needed: " + e.Why }
+
+// Advance moves a hold to the end of a backup that is complete in its target. Only then can an incremental one follow it. A hold that was released meanwhile stays so.
+func Advance(ctx context.Context, db *database.DB, hold string, to Point) error {
+	if to.Replica != db.ID() {
+		return nil
+	}
+	return unlessDiskIsFull(db.Do(ctx, &advance{name: bundle.BackupConsumers + hold, upto: to.Etag}))
+}
+
+// unlessDiskIsFull lets a backup succeed when it is needed most. The next one is then a full one.
+func unlessDiskIsFull(err error) error {
+	if _, full := errors.AsType[*storage.DiskFullError](err); full {
+		return nil
+	}
+	return err
+}
+
+// Release drops the holds of which goes says so.
+func Release(ctx context.Context, db *database.DB, goes func(hold string) bool) error {
+	return db.UnfollowAll(ctx, bundle.BackupConsumers, func(name string, _ int64) bool { return goes(strings.TrimPrefix(name, bundle.BackupConsumers)) })
+}
+
+// register makes the holds that are not there. They keep all until their first Advance.
+func register(ctx context.Context, db *database.DB, holds []string) error {
+	var at map[string]int64
+	if err := db.View(func(tx *storage.ReadTx) (err error) {
+		at, err = positions(tx, db.Store())
+		return err
+	}); err != nil {
+		return err
+	}
+	for _, hold := range holds {
+		if _, ok := at[hold]; ok {
+			continue
+		}
+		c, err := db.Follow(ctx, bundle.BackupConsumers+hold)
+		if err != nil {
+			return unlessDiskIsFull(err)
+		}
+		c.Close()
+	}
+	return nil
+}
+
+func positions(tx storage.Tx, store *bundle.Store) (map[string]int64, error) {
+	at := map[string]int64{}
+	for c, err := range store.Consumers(tx) {
+		if err != nil {
+			return nil, err
+		}
+		if hold, ok := strings.CutPrefix(c.Name, bundle.BackupConsumers); ok {
+			at[hold] = c.Position
+		}
+	}
+	return at, nil
+}
+
+// checkFollows refuses an incremental backup of a state that does not tell all that has changed since a point.
+func checkFollows(tx storage.Tx, db *database.DB, holds []string, after *Point) error {
+	switch {
+	case after.IsZero():
+		return nil
+	case after.Replica != db.ID():
+		return &FullNeededError{Why: "the last backup was made from another replica"}
+	case after.Overflow:
+		return &FullNeededError{Why: "too many deleted documents had counters or time series left at the last backup"}
+	case len(holds) == 0:
+		return &FullNeededError{Why: "deletes were not kept for this backup"}
+	}
+	at, err := positions(tx, db.Store())
+	if err != nil {
+		return err
+	}
+	forgotten, err := db.Store().Documents().Forgotten(tx)
+	if err != nil {
+		return err
+	}
+	for _, hold := range holds {
+		if etag, ok := at[hold]; !ok || forgotten > after.Etag {
+			return &FullNeededError{Why: "the deletes since the last backup are no longer known"}
+		} else if etag != after.Etag {
+			return &FullNeededError{Why: "the database does not know the last backup in the target"}
+		}
+	}
+	return nil
+}
+
+// advance is the command of Advance.
+type advance struct {
+	name string
+	upto int64
+}
+
+// Run implements database.Command.
+func (c *advance) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	_, err := store.TakeIn(tx, c.name, c.upto)
+	if _, released := errors.AsType[*bundle.MissingConsumerError](err); released {
+		return nil
+	}
+	return err
+}
+
+// SizeBytes implements database.Command.
+func (c *advance) SizeBytes() int { return len(c.name) }

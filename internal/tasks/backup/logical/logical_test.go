@@ -1,0 +1,175 @@
+package logical_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"sync"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantError[E error](t *testing.T, err error) {
+	t.Helper()
+	if _, ok := errors.AsType[E](err); !ok {
+		t.Fatalf("got %v, want a %T", err, *new(E))
+	}
+}
+
+func open(t testing.TB, name string, change ...func(*database.Options)) *database.DB {
+	t.Helper()
+	return backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), name, change...)
+}
+
+// chain is a database and its backups.
+type chain struct {
+	t      testing.TB
+	src    logical.Source
+	point  logical.Point
+	files  [][]byte
+	writer func(io.Writer) io.Writer // around each file; nil: none
+}
+
+func newChain(t testing.TB, change ...func(*database.Options)) *chain {
+	t.Helper()
+	return &chain{t: t, src: logical.Source{
+		DB: open(t, "shop", change...), Cluster: backuptest.Cluster(t, "shop"), Holds: []string{"1/local"}, FS: memfs.New(memfs.WithoutCrashes()), TempDir: "temp", Compression: dump.Plain,
+	}}
+}
+
+func (c *chain) try() (logical.Result, error) {
+	var file bytes.Buffer
+	r, err := logical.Write(c.t.Context(), c.src, c.point, func(uint64) (io.Writer, error) {
+		if file.Reset(); c.writer != nil {
+			return c.writer(&file), nil
+		}
+		return &file, nil
+	})
+	if err != nil {
+		return r, err
+	}
+	c.point, c.files = r.Point, append(c.files, file.Bytes())
+	return r, logical.Advance(c.t.Context(), c.src.DB, c.src.Holds[0], r.Point)
+}
+
+// backUp makes the next backup, and removes all tombstones that it does not hold before.
+func (c *chain) backUp() logical.Result {
+	c.t.Helper()
+	_, err := c.src.DB.CleanTombstones(c.t.Context(), math.MaxInt64)
+	must(c.t, err)
+	r, err := c.try()
+	must(c.t, err)
+	return r
+}
+
+func restore(t testing.TB, o logical.RestoreOptions, files ...[]byte) (*database.DB, error) {
+	t.Helper()
+	db := open(t, "copy")
+	backuptest.Configure(t, db) // no policy may have a say
+	var list []logical.File
+	for _, file := range files {
+		list = append(list, func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(file)), nil })
+	}
+	return db, logical.Restore(t.Context(), db, o, list...)
+}
+
+func (c *chain) restored(files int) backuptest.Contents {
+	c.t.Helper()
+	db, err := restore(c.t, logical.RestoreOptions{}, c.files[:files]...)
+	must(c.t, err)
+	defer db.Close()
+	return backuptest.Digest(c.t, db)
+}
+
+// eachSeed runs a test for ROOKERY_BACKUP_DATABASES seeds, or so many.
+func eachSeed(t *testing.T, count int, test func(t *testing.T, r *rand.Rand)) {
+	t.Helper()
+	if n, err := strconv.Atoi(os.Getenv("ROOKERY_BACKUP_DATABASES")); err == nil {
+		count = n
+	} else if testing.Short() {
+		count = 1
+	}
+	for seed := range uint64(count) {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { test(t, rand.New(rand.NewPCG(seed, 21))) })
+	}
+}
+
+func TestRestore_EqualsRandomDatabase(t *testing.T) {
+	eachSeed(t, 50, func(t *testing.T, r *rand.Rand) {
+		c := newChain(t)
+		c.src.Compression = []dump.Compression{dump.Gzip, dump.Zstd}[r.IntN(2)]
+		c.src.DB.Store().SetGrouped(r.IntN(4) == 0)
+		if r.IntN(10) == 0 {
+			c.backUp() // of nothing
+		}
+		backuptest.Fill(t, c.src.DB, r)
+		middle := len(c.files) + 1 + r.IntN(4)
+		var then backuptest.Contents
+		for len(c.files) < 6 {
+			if c.backUp(); len(c.files) == middle {
+				then = backuptest.Digest(t, c.src.DB)
+			}
+			backuptest.Change(t, c.src.DB, r, []int{0, 1, 10, 30, 60}[r.IntN(5)])
+		}
+		c.backUp()
+		backuptest.Equal(t, c.restored(middle), then)
+		backuptest.Equal(t, c.restored(len(c.files)), backuptest.Digest(t, c.src.DB))
+	})
+}
+
+// A writer keeps the digest after each of its changes, by etag. Each backup has to be exactly one of those states.
+func TestWrite_IsOneStateUnderLoad(t *testing.T) {
+	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
+		c := newChain(t)
+		db := c.src.DB
+		backuptest.Fill(t, db, r)
+		states := map[int64]backuptest.Contents{}
+		keep := func() error {
+			return db.View(func(tx *storage.ReadTx) error {
+				etag, err := db.Store().LastEtag(tx)
+				states[etag] = backuptest.DigestOf(t, db.Store(), tx, false)
+				return err
+			})
+		}
+		etags := []int64{c.backUp().Point.Etag}
+		must(t, keep())
+		var writer sync.WaitGroup
+		turns := make(chan struct{}, 8)
+		writer.Go(func() {
+			for range turns {
+				if err := errors.Join(backuptest.ChangeOnce(t.Context(), db, r), keep()); err != nil {
+					t.Error(err)
+				}
+			}
+		})
+		c.src.Progress = func(logical.Progress) { turns <- struct{}{} }
+		func() {
+			defer writer.Wait()
+			defer close(turns)
+			for range 3 {
+				etags = append(etags, c.backUp().Point.Etag)
+			}
+		}()
+		for i, etag := range etags {
+			backuptest.Equal(t, c.restored(i+1), states[etag])
+		}
+	})
+}

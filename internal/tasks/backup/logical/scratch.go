@@ -1,0 +1,89 @@
+package logical
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// copyBytes of pages are read at once.
+const copyBytes = 1 << 20
+
+// writeFromScratch copies the files of the database as a snapshot does, which needs no memory of it, and reads that copy at leisure. The copy of an encrypted database is encrypted.
+func (s *Source) writeFromScratch(ctx context.Context, decisionID string, after Point, begin Begin) (r Result, err error) {
+	dir := path.Join(s.TempDir, "logical-"+rand.Text())
+	defer func() { err = errors.Join(err, s.FS.RemoveAll(dir)) }()
+	var w io.Writer
+	if err := s.copyTo(ctx, dir, decisionID, func(lastDecision uint64) (err error) {
+		w, err = begin(lastDecision)
+		return err
+	}); err != nil {
+		return Result{}, fmt.Errorf("copy the database to %s, as it changes too fast to be read in place: %w", s.TempDir, err)
+	}
+	db, err := s.DB.OpenCopy(s.FS, dir)
+	if err != nil {
+		return Result{}, err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	r, err = s.write(ctx, db, after, func(uint64) (io.Writer, error) { return w, nil })
+	r.Scratch = true
+	return r, err
+}
+
+// copyTo calls fixed when the last commit of the copy is known.
+func (s *Source) copyTo(ctx context.Context, dir, decisionID string, fixed func(lastDecision uint64) error) error {
+	x, err := s.DB.Env().Export()
+	if err != nil {
+		return err
+	}
+	defer x.Close()
+	a, err := storage.NewAssembly(s.FS, dir)
+	if err != nil {
+		return err
+	}
+	defer a.Abandon()
+	if err := s.copyPages(ctx, x, a); err != nil {
+		return err
+	}
+	lastDecision, err := s.DB.LastDecision(decisionID)
+	if err != nil {
+		return err
+	}
+	for record, err := range x.Tail() {
+		if err == nil {
+			err = cmp.Or(ctx.Err(), a.AddRecord(record.Bytes))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := fixed(uint64(lastDecision)); err != nil {
+		return err
+	}
+	return a.Finish(x.Header())
+}
+
+func (s *Source) copyPages(ctx context.Context, x *storage.Export, a *storage.Assembly) error {
+	buf := make([]byte, copyBytes)
+	for {
+		no, pages, err := x.Next(0, buf)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil && len(pages) > 0 {
+			err = a.WritePages(no, pages)
+		}
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		if s.Progress != nil {
+			s.Progress(Progress{Message: "Copying the database to read one state of it.", Bytes: x.ReadBytes()})
+		}
+	}
+}

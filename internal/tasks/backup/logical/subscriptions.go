@@ -1,0 +1,54 @@
+package logical
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
+)
+
+// subscriptions writes definitions as an import reads them. They have no positions, which mean nothing after an import: a restore takes those from the cluster data.
+type subscriptions struct{ cluster clusterdata.Cluster }
+
+// All implements transfer.Subscriptions.
+func (s subscriptions) All(context.Context) iter.Seq2[[]byte, error] {
+	return func(yield func([]byte, error) bool) {
+		d, err := s.cluster.Record()
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		for _, def := range d.Subscriptions {
+			item := map[string]any{
+				"SubscriptionId": def.ID, "SubscriptionName": def.Name, "Query": def.Query, "Disabled": d.Task(def.Task()).Paused,
+				"Deletes": def.Deletes, "Delayed": def.Delayed, "OrderBy": def.OrderBy, "Retries": def.Retries,
+				"VisibilityTimeout": span(def.VisibilityTimeout), "RetryAfter": span(def.RetryAfter), "RetryAfterMax": span(def.RetryAfterMax),
+			}
+			if w := def.Webhook; w != nil {
+				item["Webhook"] = map[string]any{"Url": w.URL, "SecretName": w.SecretName, "PreviousSecretName": w.PreviousSecretName, "MaxDocs": w.MaxDocs, "Timeout": span(w.Timeout)}
+			}
+			if !yield(state.MustMarshal(item), nil) {
+				return
+			}
+		}
+	}
+}
+
+// Put implements transfer.Subscriptions for a backup, which only reads them.
+func (subscriptions) Put(context.Context, jsondoc.Value) ([]string, error) {
+	return nil, errors.ErrUnsupported
+}
+
+// span returns a length of time as d.hh:mm:ss.fffffff; nil for none.
+func span(d time.Duration) *string {
+	if d == 0 {
+		return nil
+	}
+	const day = 24 * time.Hour
+	return new(fmt.Sprintf("%d.%02d:%02d:%02d.%07d", d/day, d%day/time.Hour, d%time.Hour/time.Minute, d%time.Minute/time.Second, d%time.Second/100))
+}

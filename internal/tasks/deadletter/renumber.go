@@ -1,0 +1,59 @@
+package deadletter
+
+import (
+	"bytes"
+	"context"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Renumber gives the entries of a restored database to the tasks that took the place of theirs, by old and new ID, and removes all others. No task may run meanwhile. It cannot be repeated.
+func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
+	if _, err := Sweep(ctx, db, func(task uint64) bool { return tasks[task] == 0 }); err != nil {
+		return err
+	}
+	const aside = 1 << 62 // beyond every log index
+	there, back, collides := map[uint64]uint64{}, map[uint64]uint64{}, false
+	for old, now := range tasks {
+		there[old], back[aside+now] = aside+now, now
+		collides = collides || tasks[now] != 0
+	}
+	if !collides {
+		return move(ctx, db, tasks)
+	}
+	if err := move(ctx, db, there); err != nil {
+		return err
+	}
+	return move(ctx, db, back)
+}
+
+// move keeps the order of entries. No new ID may be an old one.
+func move(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
+	for after := int64(0); ; {
+		var batch database.Batch
+		err := db.View(func(tx *storage.ReadTx) error {
+			for d, err := range db.Store().InCollection(tx, Collection, after) {
+				if err != nil || len(batch.Commands) >= writesMax {
+					return err
+				}
+				after = d.Etag
+				number, rest, _ := strings.Cut(strings.TrimPrefix(string(docstore.Folded(d.ID)), idPrefix), "/")
+				if old, err := strconv.ParseUint(number, 10, 64); err == nil && tasks[old] != 0 {
+					put := docstore.Put{ID: taskPrefix(tasks[old]) + rest, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator}
+					batch.Commands = append(batch.Commands, &database.Delete{ID: d.ID}, &database.Put{In: put})
+				}
+			}
+			return nil
+		})
+		if err != nil || len(batch.Commands) == 0 {
+			return err
+		}
+		if err := db.Do(ctx, &batch); err != nil {
+			return err
+		}
+	}
+}
