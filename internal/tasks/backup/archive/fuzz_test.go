@@ -1,0 +1,122 @@
+package archive
+
+import (
+	"bytes"
+	"io"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/zeebo/xxh3"
+)
+
+// withChecksums repairs the checksums of a packed file, so that the fuzzer gets behind them.
+func withChecksums(b []byte) []byte {
+	if b = slices.Clone(b); len(b) < headerBytes {
+		return b
+	}
+	le.PutUint64(b[headSumOff:], xxh3.Hash(b[:headSumOff]))
+	for rest, n := b[headerBytes:], uint64(0); ; n++ {
+		length, err := unpacker{}.frameLength(rest)
+		if err != nil || length > len(rest) {
+			return b
+		}
+		le.PutUint64(rest[frameSumOff:], xxh3.HashSeed(rest[storedOff:length], n))
+		rest = rest[length:]
+	}
+}
+
+func FuzzPart(f *testing.F) {
+	for _, packing := range []Packing{{S2, nil}, {Zstd, nil}, {S2, goodKey}} {
+		w := NewPartWriter(packing)
+		ok(f, w.Add(3, make([]byte, 9*PageBytes)))
+		ok(f, w.Add(1, make([]byte, PageBytes)))
+		p, b := w.Finish()
+		f.Add(b, p.Pages, p.IndexOff)
+	}
+	f.Fuzz(func(t *testing.T, b []byte, pages int, indexOff int64) {
+		p := Part{Object: Object{Size: int64(len(b))}, First: 1, Last: 11, Pages: pages, IndexOff: indexOff}
+		if p.check() != nil {
+			return
+		}
+		got := 0
+		err := new(PartReader).unpack(withChecksums(b), goodKey, p, func(no storage.PageNo, b []byte) error {
+			if got += len(b) / PageBytes; no < p.First || no+storage.PageNo(len(b)/PageBytes)-1 > p.Last {
+				t.Fatalf("%d bytes at page %d", len(b), no)
+			}
+			return nil
+		})
+		if err == nil && got != pages {
+			t.Fatalf("%d of %d pages", got, pages)
+		}
+	})
+}
+
+func FuzzLog(f *testing.F) {
+	file, b := packLog(Packing{Compression: NoCompression}, 3, 5)
+	f.Add(b)
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if records, err := decodeLog(withChecksums(b), nil, file); err == nil && len(records) != 3 {
+			t.Fatalf("%d records", len(records))
+		}
+	})
+}
+
+func FuzzStream(f *testing.F) {
+	for _, packing := range packings {
+		f.Add(pack(make([]byte, 200), packing, streamContent))
+	}
+	f.Fuzz(func(t *testing.T, b []byte) {
+		b = withChecksums(b)
+		r, err := newStreamReader("", bytes.NewReader(b), goodKey)
+		if err != nil {
+			return
+		}
+		got, err := io.ReadAll(r)
+		want, other := r.openFrames(b[headerBytes:], 0, FileBytesMax)
+		if (err == nil) != (other == nil) || err == nil && !bytes.Equal(got, want) {
+			t.Fatalf("as a stream: %v; as a whole: %v", err, other)
+		}
+	})
+}
+
+func FuzzDocument(f *testing.F) {
+	s := newSample(f, Packing{})
+	for _, name := range []string{s.full.Name(), s.ex.Name(), s.line.FileName()} {
+		f.Add(name, s.File(name)[documentHashed:])
+	}
+	f.Fuzz(func(t *testing.T, name string, rest []byte) {
+		b := append([]byte(documentStart+documentSum(name, rest)), rest...)
+		_, _ = DecodeTimeline(name, b, goodKey)
+		m, err := DecodeManifest(name, b, goodKey)
+		if err != nil {
+			return
+		}
+		for _, o := range m.Objects() {
+			if inside, in := strings.CutPrefix(o.Name, join(m.Folder, "")); !in || path.Clean("/"+inside) != "/"+inside {
+				t.Fatalf("%q names %q", name, o.Name)
+			}
+		}
+		_, _, _ = Merge([]*Backup{{Manifest: *m}})
+	})
+}
+
+func FuzzNames(f *testing.F) {
+	for _, name := range newSample(f, Packing{}).Names() {
+		f.Add(name)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		l := lister{wanted: func(id ID) bool { return id.valid() }, logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
+		l.add(target.Object{Name: name})
+		places := len(l.Other) + len(l.loose) + len(l.documents)
+		for _, log := range l.Logs {
+			places += len(log.Files) + len(log.Cluster)
+		}
+		if places != 1 {
+			t.Fatalf("%q is in %d places", name, places)
+		}
+	})
+}

@@ -1,0 +1,313 @@
+package plan_test
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+const day = 24 * time.Hour
+
+var (
+	start = time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC)
+	shop  = archive.Owner{DatabaseID: "shop-id", Task: 1}
+)
+
+// history is a database with a backup task. It knows the truth, and keeps the catalog that a listing would give.
+type history struct {
+	archive.Catalog
+	rng     *rand.Rand
+	random  *rand.ChaCha8
+	now     time.Time
+	owner   archive.Owner
+	commits map[string][]time.Time // of each timeline, by transaction
+	line    archive.Timeline
+	shipped storage.TxID
+	last    map[archive.Kind]*archive.Backup
+	index   uint64 // of the last cluster data
+	files   int
+}
+
+func newHistory(seed uint64) *history {
+	h := &history{rng: rand.New(rand.NewPCG(seed, 0)), random: rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)}), now: start, owner: shop}
+	h.commits, h.last = map[string][]time.Time{}, map[archive.Kind]*archive.Backup{}
+	h.branch()
+	return h
+}
+
+// eachSeed runs histories: few under -short, ROOKERY_PLAN_HISTORIES if that is set.
+func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64)) {
+	t.Helper()
+	n := 20 * short
+	if testing.Short() {
+		n = short
+	}
+	if set, err := strconv.Atoi(os.Getenv("ROOKERY_PLAN_HISTORIES")); err == nil {
+		n = set
+	}
+	var seed uint64
+	defer func() {
+		if t.Failed() {
+			t.Logf("seed %d", seed)
+		}
+	}()
+	for seed = range uint64(n) {
+		run(t, seed)
+	}
+}
+
+func (h *history) tx() storage.TxID { return storage.TxID(len(h.commits[h.line.Name()]) - 1) }
+
+func (h *history) at(tx storage.TxID) storage.LogPoint {
+	return storage.LogPoint{Tx: tx, Time: h.commits[h.line.Name()][tx]}
+}
+
+func (h *history) wait(d time.Duration) { h.now = h.now.Add(d) }
+
+func (h *history) commit(n int) {
+	for range n {
+		h.wait(time.Second)
+		h.commits[h.line.Name()] = append(h.commits[h.line.Name()], h.now)
+	}
+}
+
+func (h *history) branch() {
+	h.wait(time.Second)
+	h.line = archive.Timeline{Owner: h.owner, Database: "Shop", Node: "A"}
+	h.line.Start(h.now, h.random)
+	h.commits[h.line.Name()] = []time.Time{h.now}
+	h.commit(1)
+	h.shipped, h.last[archive.Snapshot], h.index = h.tx(), nil, 0
+}
+
+func (h *history) object(folder string, id archive.ID) archive.Object {
+	h.files++
+	return archive.Object{Name: fmt.Sprintf("%s/%s.%d", folder, id, h.files), Size: 1}
+}
+
+func (h *history) log() *archive.LogFolder {
+	if h.Log(h.line.Name()) == nil {
+		line := h.line
+		h.Logs = append(h.Logs, &archive.LogFolder{ID: line.ID, Folder: line.Folder, Timeline: &line, File: archive.Object{Name: line.FileName()}})
+	}
+	return h.Log(h.line.Name())
+}
+
+func (h *history) logFile(o archive.Object, first, last storage.TxID) archive.LogFile {
+	times := h.commits[h.line.Name()][first : last+1]
+	return archive.LogFile{Object: o, First: first, Last: last, Earliest: slices.MinFunc(times, time.Time.Compare), Time: times[len(times)-1]}
+}
+
+// ship stores what is new, with some transactions that were shipped before.
+func (h *history) ship(again storage.TxID) {
+	if first := h.shipped + 1 - min(again, h.shipped); h.shipped < h.tx() {
+		log := h.log()
+		log.Files = append(log.Files, h.logFile(h.object(log.Folder, ""), first, h.tx()))
+		slices.SortFunc(log.Files, func(a, b archive.LogFile) int {
+			return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Last, b.Last))
+		})
+		h.shipped = h.tx()
+	}
+}
+
+func (h *history) shipCluster(delta bool) {
+	log := h.log()
+	h.wait(time.Second)
+	f := archive.ClusterFile{Object: h.object(log.Folder, ""), Index: uint64(h.files), Previous: h.index, Delta: delta && h.index > 0, Time: h.now, Tx: h.tx()}
+	log.Cluster, h.index = append(log.Cluster, f), f.Index
+}
+
+// backup makes one during which so many transactions commit.
+func (h *history) backup(kind archive.Kind, full bool, during int) *archive.Backup {
+	h.wait(time.Second)
+	b := &archive.Backup{Manifest: archive.Manifest{Kind: kind, Owner: h.owner, Database: "Shop", Node: "A"}}
+	parent := h.last[kind]
+	if full = full || parent == nil || !slices.ContainsFunc(h.Backups, func(b *archive.Backup) bool { return b.ID == parent.ID }); full {
+		b.StartChain(h.now, h.random)
+		h.Other = append(h.Other, target.Object{Name: archive.ReadmeName(b.Folder)})
+	} else {
+		b.Follow(&parent.Manifest, h.now, h.random)
+	}
+	first := h.tx()
+	h.commit(during)
+	h.wait(time.Second)
+	b.Time, b.Cluster, b.ClusterIndex = h.now, &archive.Stream{Object: h.object(b.Folder, b.ID)}, uint64(h.files)
+	if kind == archive.Logical {
+		b.Export = &archive.Stream{Object: h.object(b.Folder, b.ID)}
+	} else {
+		b.Timeline = h.line.Name()
+		b.Documents = &archive.Environment{Start: h.at(first), End: h.at(h.tx()), Parts: []archive.Part{{Object: h.object(b.Folder, b.ID)}}}
+		if during > 0 {
+			b.Documents.Tail = []archive.LogFile{h.logFile(h.object(b.Folder, b.ID), first+1, h.tx())}
+		}
+		if !full {
+			b.Documents.Since = parent.Documents.Start.Tx
+		}
+	}
+	h.Backups, h.last[kind] = append(h.Backups, b), b
+	slices.SortFunc(h.Backups, func(a, b *archive.Backup) int { return cmp.Compare(a.ID, b.ID) })
+	return b
+}
+
+func (h *history) lose(names ...string) { h.Catalog = *without(&h.Catalog, names) }
+
+func (h *history) garble(b *archive.Backup) {
+	h.lose(b.Name())
+	h.Unreadable = append(h.Unreadable, archive.Unreadable{ID: b.ID, Name: b.Name(), Err: &archive.DamagedError{Name: b.Name(), Damage: archive.Changed}})
+}
+
+// step does something at random. Only a rough history has damage, and clocks that go back.
+func (h *history) step(rough bool) {
+	switch n := h.rng.IntN(40); {
+	case n < 14:
+		h.commit(1 + h.rng.IntN(3))
+		h.ship(storage.TxID(max(0, h.rng.IntN(8)-5)))
+	case n < 16:
+		h.commit(1)
+	case n < 22:
+		h.wait(time.Duration(h.rng.Int64N(int64(3 * day))))
+	case n < 28:
+		h.backup(archive.Snapshot, n < 25, h.rng.IntN(3))
+	case n < 30:
+		h.backup(archive.Logical, n < 29, 0)
+	case n < 33:
+		h.shipCluster(n > 30)
+	case n == 33:
+		h.branch()
+	case n == 34: // the target was unreachable for too long
+		h.commit(2)
+		h.shipped = h.tx()
+	case n == 35: // interrupted
+		before := h.last[archive.Snapshot]
+		h.lose(h.backup(archive.Snapshot, h.rng.IntN(2) == 0, 1).Name())
+		h.last[archive.Snapshot] = before
+	case !rough:
+	case n == 36:
+		h.wait(-time.Duration(h.rng.Int64N(int64(2 * day))))
+	case n == 37 && len(h.Backups) > 0:
+		h.garble(h.Backups[h.rng.IntN(len(h.Backups))])
+	default:
+		all := slices.DeleteFunc(namesOf(&h.Catalog), h.isClusterFile)
+		if len(all) > 0 {
+			h.lose(all[h.rng.IntN(len(all))])
+		}
+	}
+}
+
+func (h *history) isClusterFile(name string) bool {
+	return slices.ContainsFunc(h.Logs, func(log *archive.LogFolder) bool {
+		return slices.ContainsFunc(log.Cluster, func(f archive.ClusterFile) bool { return f.Name == name })
+	})
+}
+
+// namesOf returns the files that are there.
+func namesOf(c *archive.Catalog) []string {
+	var all []string
+	for _, b := range c.Backups {
+		all = append(all, b.Name())
+		for _, o := range present(b) {
+			all = append(all, o.Name)
+		}
+	}
+	for _, log := range c.Logs {
+		if log.File.Name != "" {
+			all = append(all, log.File.Name)
+		}
+		for _, f := range log.Files {
+			all = append(all, f.Name)
+		}
+		for _, f := range log.Cluster {
+			all = append(all, f.Name)
+		}
+	}
+	for _, loose := range c.Loose {
+		for _, o := range loose.Files {
+			all = append(all, o.Name)
+		}
+	}
+	for _, o := range c.Other {
+		all = append(all, o.Name)
+	}
+	return all
+}
+
+func present(b *archive.Backup) (files []target.Object) {
+	for _, o := range b.Objects() {
+		if !slices.ContainsFunc(b.Faults, func(f *archive.DamagedError) bool { return f.Name == o.Name }) {
+			files = append(files, target.Object{Name: o.Name})
+		}
+	}
+	return files
+}
+
+// without returns the catalog that a listing gives after some files are deleted.
+func without(c *archive.Catalog, names []string) *archive.Catalog {
+	gone := func(o target.Object) bool { return slices.Contains(names, o.Name) }
+	left := &archive.Catalog{Unreadable: slices.Clone(c.Unreadable), Other: slices.DeleteFunc(slices.Clone(c.Other), gone)}
+	all := slices.Clone(c.Loose)
+	for _, b := range c.Backups {
+		if slices.Contains(names, b.Name()) {
+			all = append(all, archive.Loose{ID: b.ID, Folder: b.Folder, Files: present(b)})
+			continue
+		}
+		after := *b
+		for _, o := range present(b) {
+			if gone(o) {
+				after.Faults = append(slices.Clone(after.Faults), &archive.DamagedError{Name: o.Name, Damage: archive.Missing})
+			}
+		}
+		left.Backups = append(left.Backups, &after)
+	}
+	for _, loose := range all {
+		if loose.Files = slices.DeleteFunc(slices.Clone(loose.Files), gone); len(loose.Files) > 0 {
+			left.Loose = append(left.Loose, loose)
+		}
+	}
+	for _, log := range c.Logs {
+		after := *log
+		after.Files = slices.DeleteFunc(slices.Clone(log.Files), func(f archive.LogFile) bool { return slices.Contains(names, f.Name) })
+		after.Cluster = slices.DeleteFunc(slices.Clone(log.Cluster), func(f archive.ClusterFile) bool { return slices.Contains(names, f.Name) })
+		if slices.Contains(names, log.File.Name) {
+			after.Timeline, after.File = nil, archive.Object{}
+		}
+		if len(after.Files)+len(after.Cluster) > 0 || after.Timeline != nil {
+			left.Logs = append(left.Logs, &after)
+		}
+	}
+	return left
+}
+
+// slowlyRestorable is the second planner: it tries every snapshot with every log file until nothing new comes of it.
+func slowlyRestorable(c *archive.Catalog, timeline string) map[storage.TxID]bool {
+	can := map[storage.TxID]bool{}
+	for _, b := range c.Backups {
+		if b.Timeline == timeline && len(b.Faults) == 0 && hasAllPages(c, b) {
+			can[b.Documents.End.Tx] = true
+		}
+	}
+	for more := c.Log(timeline) != nil; more; {
+		more = false
+		for _, f := range c.Log(timeline).Files {
+			for tx := f.First; tx <= f.Last; tx++ {
+				if can[tx-1] && !can[tx] {
+					can[tx], more = true, true
+				}
+			}
+		}
+	}
+	return can
+}
+
+func hasAllPages(c *archive.Catalog, b *archive.Backup) bool {
+	return slices.Contains(present(b), target.Object{Name: b.Documents.Parts[0].Name}) &&
+		(b.Full() || slices.ContainsFunc(c.Backups, func(p *archive.Backup) bool { return p.ID == b.Parent && hasAllPages(c, p) }))
+}

@@ -1,0 +1,258 @@
+package plan_test
+
+import (
+	"errors"
+	"maps"
+	"path"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+)
+
+// replay follows a path as a restore would, and returns the transaction at which it ends.
+func (h *history) replay(t *testing.T, names []string, p plan.Path) storage.TxID {
+	t.Helper()
+	for _, o := range p.Objects() {
+		if !slices.Contains(names, o.Name) {
+			t.Fatalf("the path to %v has %s, which is not there", p.Point, o.Name)
+		}
+	}
+	for i, b := range p.Backups {
+		if i == 0 && !b.Full() || i > 0 && b.Parent != p.Backups[i-1].ID {
+			t.Fatalf("the path to %v is no chain", p.Point)
+		}
+	}
+	if p.Last().Kind == archive.Logical {
+		return 0
+	}
+	at, end := p.Log.After.Tx, p.Log.UpTo
+	for _, f := range p.Log.Files {
+		if f.First > at+1 {
+			t.Fatalf("the path to %v has a hole behind %d", p.Point, at)
+		}
+		at = max(at, f.Last)
+	}
+	for !p.Log.NotAfter.IsZero() && h.commits[p.Point.Timeline][end].After(p.Log.NotAfter) {
+		end--
+	}
+	if at < end || end < p.Documents.End.Tx || len(p.Documents.Parts) != len(p.Backups) {
+		t.Fatalf("the path to %v ends at %d, with files up to %d, from a snapshot of %d", p.Point, end, at, p.Documents.End.Tx)
+	}
+	for i, f := range p.Cluster {
+		if f.Tx > p.Log.UpTo || f.Delta != (i > 0) || i > 0 && f.Previous != p.Cluster[i-1].Index {
+			t.Fatalf("the path to %v has the cluster data %v", p.Point, p.Cluster)
+		}
+	}
+	return end
+}
+
+func wantOf(p plan.Point) plan.Want {
+	if p.Timeline == "" {
+		return plan.Want{LastFileName: p.FileName}
+	}
+	return plan.Want{Timeline: p.Timeline, Tx: p.Tx}
+}
+
+func (h *history) mustFind(t *testing.T, c *archive.Catalog, names []string, points ...plan.Point) {
+	t.Helper()
+	for _, point := range points {
+		p, err := plan.Find(c, wantOf(point))
+		if err != nil || h.replay(t, names, p) != point.Tx {
+			t.Fatalf("%v: got %v, %v", point, p.Point, err)
+		}
+	}
+}
+
+func (h *history) mustOfferGoodPoints(t *testing.T, names []string, err error) {
+	t.Helper()
+	if refusal, ok := errors.AsType[*plan.NoPointError](err); ok {
+		for _, p := range []*plan.Point{refusal.Before, refusal.After} {
+			if p != nil {
+				h.mustFind(t, &h.Catalog, names, *p)
+			}
+		}
+	}
+}
+
+// promised returns every point that Points promises.
+func promised(c *archive.Catalog) []plan.Point {
+	var all []plan.Point
+	o := plan.Points(c)
+	for _, s := range o.Spans {
+		for tx := s.From.Tx; tx <= s.To.Tx; tx++ {
+			all = append(all, plan.Point{Timeline: s.From.Timeline, Tx: tx})
+		}
+	}
+	for _, b := range o.Backups {
+		if b.Problem == nil && b.Kind == archive.Logical {
+			all = append(all, b.Point)
+		}
+	}
+	return all
+}
+
+func TestFind_AgreesWithPointsAndWithASlowPlanner(t *testing.T) {
+	eachSeed(t, 60, func(t *testing.T, seed uint64) {
+		t.Helper()
+		h := newHistory(seed)
+		for range 50 {
+			h.step(true)
+		}
+		names, points := namesOf(&h.Catalog), promised(&h.Catalog)
+		for timeline, commits := range h.commits {
+			can := slowlyRestorable(&h.Catalog, timeline)
+			for tx := storage.TxID(1); int(tx) <= len(commits); tx++ {
+				p, err := plan.Find(&h.Catalog, plan.Want{Timeline: timeline, Tx: tx})
+				if listed := slices.Contains(points, plan.Point{Timeline: timeline, Tx: tx}); can[tx] != (err == nil) || can[tx] != listed {
+					t.Fatalf("transaction %d: restorable %t, listed %t, Find says %v", tx, can[tx], listed, err)
+				}
+				if err == nil && h.replay(t, names, p) != tx {
+					t.Fatalf("transaction %d: got %v", tx, p.Point)
+				}
+				h.mustOfferGoodPoints(t, names, err)
+			}
+		}
+	})
+}
+
+func TestFind_GivesTheStateAtATimeOrRefuses(t *testing.T) {
+	found, refused := 0, 0
+	eachSeed(t, 40, func(t *testing.T, seed uint64) {
+		t.Helper()
+		h, rough := newHistory(seed), seed%2 == 1
+		for range 50 {
+			h.step(rough)
+		}
+		names, spans := namesOf(&h.Catalog), plan.Points(&h.Catalog).Spans
+		for _, commit := range slices.Concat(slices.Collect(maps.Values(h.commits))...) {
+			for _, when := range []time.Time{commit.Add(-1), commit, commit.Add(time.Hour)} {
+				p, err := plan.Find(&h.Catalog, plan.Want{Time: when})
+				if err != nil {
+					refused++
+					h.mustOfferGoodPoints(t, names, err)
+					if !rough && slices.ContainsFunc(spans, func(s plan.Span) bool { return !when.Before(s.From.Time) && !when.After(s.To.Time) }) {
+						t.Fatalf("a span has %v, but: %v", when, err)
+					}
+					continue
+				}
+				found++
+				tx, commits := h.replay(t, names, p), h.commits[p.Point.Timeline]
+				if commits != nil && (commits[tx].After(when) || !rough && int(tx)+1 < len(commits) && !commits[tx+1].After(when)) {
+					t.Fatalf("%v: got transaction %d of %v", when, tx, commits)
+				}
+			}
+		}
+	})
+	if found == 0 || refused == 0 {
+		t.Errorf("%d times were found, %d refused", found, refused)
+	}
+}
+
+func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
+	eachSeed(t, 200, func(t *testing.T, seed uint64) {
+		t.Helper()
+		h := newHistory(seed)
+		for range 30 {
+			h.step(true)
+		}
+		names := namesOf(&h.Catalog)
+		p, err := plan.Find(&h.Catalog, plan.Want{})
+		h.mustOfferGoodPoints(t, names, err)
+		if earlier, err2 := plan.Find(&h.Catalog, plan.Want{OrEarlier: true}); (err2 == nil) != (len(promised(&h.Catalog)) > 0) || err != nil && err2 == nil && len(earlier.Notes) == 0 {
+			t.Fatalf("refused with %v; with OrEarlier %v and %v", err, earlier.Notes, err2)
+		}
+		if err != nil || p.Last().Kind == archive.Logical {
+			return
+		}
+		tx := h.replay(t, names, p)
+		if log := h.Log(p.Point.Timeline); log != nil && slices.ContainsFunc(log.Files, func(f archive.LogFile) bool { return f.Last > tx }) ||
+			slices.ContainsFunc(h.Backups, func(b *archive.Backup) bool { return b.Timeline == p.Point.Timeline && b.Documents.End.Tx > tx }) || len(p.Notes) < len(h.Unreadable) {
+			t.Fatalf("got %v with %q", p.Point, p.Notes)
+		}
+	})
+}
+
+func TestRetain_KeepsWhatItPromises(t *testing.T) {
+	removed := 0
+	eachSeed(t, 25, func(t *testing.T, seed uint64) {
+		t.Helper()
+		h := newHistory(seed)
+		rule := plan.Rule{MinAge: time.Duration(h.rng.IntN(4)) * 2 * day, MinimumChains: h.rng.IntN(3), PointInTimeFor: time.Duration(h.rng.IntN(4)) * 2 * day}
+		for range 6 {
+			for range 15 {
+				h.step(seed%2 == 1)
+			}
+			own := plan.Own{Owner: shop, Timeline: h.line.Name()}
+			if len(h.Backups) > 0 {
+				own.Keep = []archive.ID{h.Backups[h.rng.IntN(len(h.Backups))].ID}
+			}
+			files := plan.Retain(&h.Catalog, rule, own, h.now).Files()
+			left := without(&h.Catalog, files)
+			h.mustKeep(t, left, rule, own)
+			if again := plan.Retain(left, rule, own, h.now).Files(); len(again) > 0 {
+				t.Fatalf("a second pass deletes %q", again)
+			}
+			points, problems := promised(left), len(plan.Points(&h.Catalog).Problems)
+			for n := range len(files) {
+				c := without(&h.Catalog, files[:n+1])
+				h.mustFind(t, c, namesOf(c), points...)
+				if now := plan.Points(c).Problems; len(now) > problems {
+					t.Fatalf("after %s: %v", files[n], now)
+				}
+			}
+			other := own
+			other.Task++
+			if foreign := plan.Retain(&h.Catalog, rule, other, h.now.Add(99*day)).Files(); len(foreign) > 0 {
+				t.Fatalf("another task deletes %q", foreign)
+			}
+			h.Catalog, removed = *left, removed+len(files)
+		}
+	})
+	if removed == 0 {
+		t.Error("nothing was ever deleted")
+	}
+}
+
+// mustKeep compares what is left with the rule.
+func (h *history) mustKeep(t *testing.T, left *archive.Catalog, rule plan.Rule, own plan.Own) {
+	t.Helper()
+	names := namesOf(left)
+	for _, p := range promised(&h.Catalog) {
+		log := h.Log(p.Timeline)
+		if log != nil && slices.ContainsFunc(log.Files, func(f archive.LogFile) bool {
+			return f.First <= p.Tx && p.Tx <= f.Last && h.now.Sub(f.Time) < rule.PointInTimeFor && rule.PointInTimeFor > 0
+		}) {
+			h.mustFind(t, left, names, p)
+		}
+	}
+	chains, chainsLeft := 0, 0
+	for _, b := range plan.Points(&h.Catalog).Backups {
+		kept := slices.Contains(names, b.Name())
+		young := rule.MinAge > 0 && h.now.Sub(b.Time) < rule.MinAge
+		if !kept && (young || slices.Contains(own.Keep, b.ID) || rule.MinAge == 0 && rule.MinimumChains == 0) {
+			t.Fatalf("%s is deleted", b.Name())
+		}
+		if b.Problem == nil && b.Full() {
+			if chains++; kept {
+				chainsLeft++
+			}
+		}
+	}
+	if chainsLeft < min(chains, max(rule.MinimumChains, 1)) {
+		t.Fatalf("%d of %d chains are left", chainsLeft, chains)
+	}
+	if newest, err := plan.Find(&h.Catalog, plan.Want{OrEarlier: true}); err == nil {
+		h.mustFind(t, left, names, newest.Point)
+	}
+	for _, u := range h.Unreadable {
+		for _, name := range namesOf(&h.Catalog) {
+			if path.Dir(name) == path.Dir(u.Name) && !slices.Contains(names, name) {
+				t.Fatalf("%s is deleted beside an unreadable manifest", name)
+			}
+		}
+	}
+}
