@@ -25,6 +25,7 @@ type backedUp struct {
 	env     *storage.Env
 	work    *storagetest.Workload
 	digests map[storage.TxID]uint64
+	quiet   bool // an export does not write between its reads
 
 	pages   []exportedPages // of all links, the older ones first
 	header  []byte
@@ -100,6 +101,11 @@ func (b *backedUp) export() {
 	x, err := b.env.Export()
 	must(b.t, err)
 	defer x.Close()
+	b.read(x)
+}
+
+func (b *backedUp) read(x *storage.Export) {
+	b.t.Helper()
 	for {
 		no, pages, err := x.Next(b.start.Tx, make([]byte, 0, b.random.IntN(12)*page.SizeBytes))
 		if errors.Is(err, io.EOF) {
@@ -109,7 +115,7 @@ func (b *backedUp) export() {
 		if len(pages) > 0 {
 			b.pages = append(b.pages, exportedPages{no, pages})
 		}
-		if b.random.IntN(3) == 0 {
+		if !b.quiet && b.random.IntN(3) == 0 {
 			b.write(b.random.IntN(3))
 			x.DropWindow()
 		}
@@ -119,7 +125,7 @@ func (b *backedUp) export() {
 		must(b.t, err)
 		b.take(r)
 	}
-	_, err = b.env.HoldLog("log", b.shipped)
+	_, err := b.env.HoldLog("log", b.shipped)
 	must(b.t, err)
 }
 
@@ -228,6 +234,40 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 					b.restore(end + b.random.IntN(len(b.log)-end+1))
 				}
 			})
+		}
+	}
+}
+
+// Pages that were changed and then freed during the export are not in the copy, and recovery applies the changes to zeros. Encrypted
+// like that, all of them would be page 0, under one key and one nonce.
+func TestRecovery_EncryptsNoPageWithoutItsHeader(t *testing.T) {
+	b := newBackedUp(t, 0, memfs.New(), exportKinds["encrypted"])
+	fill := func(value byte) func(*storage.WriteTx) error {
+		return func(tx *storage.WriteTx) error {
+			tree, err := tx.WriteTree("passing")
+			for i := 0; i < 200 && err == nil; i++ {
+				err = tree.Put([]byte{byte(i)}, bytes.Repeat([]byte{value}, 1000))
+			}
+			return err
+		}
+	}
+	must(t, b.env.Update(fill(1)))
+	x, err := b.env.Export()
+	must(t, err)
+	defer x.Close()
+	must(t, b.env.Update(fill(2)))
+	must(t, b.env.Update(func(tx *storage.WriteTx) error { return tx.Drop("passing") }))
+	must(t, b.env.Flush())
+	b.quiet = true
+	b.read(x)
+	b.opts.FS, b.opts.MaxUnflushedBytes = memfs.New(), 64<<10
+	must(t, b.assemble(b.opts.FS, len(b.log)))
+	storagetest.OpenWith(t, b.opts)
+	data, err := vfs.ReadFile(b.opts.FS, storagetest.Dir+"/data")
+	must(t, err)
+	for no := 0; len(data) > 0; no, data = no+1, data[page.SizeBytes:] {
+		if page.Number(data) == 0 && page.StoredChecksum(data) != 0 {
+			t.Fatalf("page %d is encrypted as page 0", no)
 		}
 	}
 }

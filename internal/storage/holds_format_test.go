@@ -1,0 +1,20 @@
+package storage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"testing"
+
+	"github.com/zeebo/xxh3"
+)
+
+func FuzzDecodeHolds(f *testing.F) {
+	whole := appendHolds(nil, holdsFile{last: 9, starts: []heldPoint{{7, 8}}, holds: []heldName{{"12/s3", 5}}})
+	f.Add(whole[:len(whole)-8])
+	f.Fuzz(func(t *testing.T, body []byte) {
+		b := binary.LittleEndian.AppendUint64(bytes.Clone(body), xxh3.Hash(body))
+		if file, err := decodeHolds(b); err == nil && !bytes.Equal(appendHolds(nil, file), b) {
+			t.Errorf("%x is read as %+v", b, file)
+		}
+	})
+}

@@ -1,0 +1,339 @@
+package storage_test
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+)
+
+func asItIs(*storage.Options) {}
+
+func (b *backedUp) hold(name string) *storage.LogHold {
+	b.t.Helper()
+	b.shipped = b.env.LastCommit()
+	hold, err := b.env.HoldLog(name, b.shipped)
+	must(b.t, err)
+	return hold
+}
+
+// settledJournals is how many journals are in use once all is synced.
+func (b *backedUp) settledJournals() int {
+	b.t.Helper()
+	must(b.t, errors.Join(b.env.Flush(), b.env.Sync()))
+	return b.env.Stats().Journals.Files
+}
+
+func wantGone(t *testing.T, err error, diverged bool) {
+	t.Helper()
+	if gone, ok := errors.AsType[*storage.LogGoneError](err); !ok || gone.Diverged != diverged {
+		t.Fatalf("got %v, want a log that is gone, diverged: %t", err, diverged)
+	}
+}
+
+func readError(hold *storage.LogHold) (err error) {
+	for _, err = range hold.Records() {
+	}
+	return err
+}
+
+func TestLogHold_EndsAndJournalsGo(t *testing.T) {
+	for how, end := range map[string]func(*backedUp, *storage.LogHold) error{
+		"advanced": func(b *backedUp, h *storage.LogHold) error { return h.Advance(b.env.LastCommit()) },
+		"released": func(_ *backedUp, h *storage.LogHold) error { return h.Release() },
+		"released after a crash": func(b *backedUp, _ *storage.LogHold) error {
+			if b.restart(true); !slices.Equal(b.env.LogHolds(), []string{"a"}) {
+				b.t.Errorf("holds after a crash: %q", b.env.LogHolds())
+			}
+			return b.env.ReleaseLog("a")
+		},
+	} {
+		b := newBackedUp(t, 1, memfs.New(), asItIs)
+		hold := b.hold("a")
+		if b.write(12); b.settledJournals() < 3 || hold.HeldBytes() == 0 {
+			t.Fatalf("%d journals with %d bytes are held", b.settledJournals(), hold.HeldBytes())
+		}
+		must(t, end(b, hold))
+		if b.settledJournals() != 1 || hold.HeldBytes() != 0 { // without another commit
+			t.Errorf("%s: %d journals with %d bytes are left", how, b.settledJournals(), hold.HeldBytes())
+		}
+		_, err := b.env.HoldLog("b", b.shipped)
+		wantGone(t, err, false)
+	}
+}
+
+func TestLogHold_GivesWayToItsBound(t *testing.T) {
+	b := newBackedUp(t, 2, memfs.New(), func(o *storage.Options) { o.HeldLogBytesMax = 64 << 10 })
+	hold := b.hold("a")
+	x, err := b.env.Export()
+	must(t, err)
+	defer x.Close()
+	if b.write(40); b.settledJournals() != 1 {
+		t.Errorf("%d journals are left", b.settledJournals())
+	}
+	wantGone(t, readError(hold), false)
+	for _, err := range x.Tail() {
+		wantGone(t, err, false)
+	}
+	if b.restart(true); len(b.env.LogHolds()) > 0 || !b.env.Continues(x.Start()) {
+		t.Errorf("holds %q; the export is known: %t", b.env.LogHolds(), b.env.Continues(x.Start()))
+	}
+}
+
+// The disk has room for the database and the journals between two syncs, but not for all journals.
+func TestLogHold_GivesWayToAFullDisk(t *testing.T) {
+	for _, atOpen := range []bool{false, true} {
+		b := newBackedUp(t, 3, memfs.New(), asItIs)
+		overwrite := func(times int) {
+			for i := range times {
+				must(t, b.env.Update(func(tx *storage.WriteTx) error {
+					tree, err := tx.WriteTree("counter")
+					if err != nil {
+						return err
+					}
+					return tree.Put([]byte("key"), []byte{byte(i)})
+				}))
+				b.settledJournals()
+			}
+		}
+		hold := b.hold("a")
+		overwrite(60)
+		b.disk.SetSizeBytesMax(b.disk.UsedBytes())
+		if atOpen {
+			b.restart(false)
+		}
+		overwrite(40)
+		if len(b.env.LogHolds()) > 0 {
+			t.Errorf("holds %q on a full disk", b.env.LogHolds())
+		}
+		if !atOpen {
+			wantGone(t, readError(hold), false)
+		}
+	}
+}
+
+func TestHoldLog_KnowsAnotherHistory(t *testing.T) {
+	b := newBackedUp(t, 4, memfs.New(), asItIs)
+	b.hold("a")
+	b.write(3)
+	older := b.disk.AfterCrash(memfs.AllWritten, 1)
+	b.write(3)
+	b.export()
+	holds, err := vfs.ReadFile(b.disk, storagetest.Dir+"/holds")
+	must(t, errors.Join(err, b.env.Close()))
+
+	for _, newerFile := range []bool{false, true} {
+		if b.disk = older.AfterCrash(memfs.AllWritten, 1); newerFile {
+			must(t, vfs.WriteFileDurable(b.disk, storagetest.Dir+"/holds", holds))
+		}
+		b.open()
+		_, err = b.env.HoldLog("a", b.start)
+		wantGone(t, err, true)
+		b.hold("b")
+		for i := range 10 {
+			must(t, b.env.Update(func(tx *storage.WriteTx) error {
+				_, err := tx.WriteTree(string(rune('a' + i)))
+				return err
+			}))
+		}
+		_, err = b.env.HoldLog("a", b.start)
+		wantGone(t, err, true)
+		if b.restart(false); b.env.Continues(b.start) {
+			t.Errorf("older files continue a later export; with its list of holds: %t", newerFile)
+		}
+		must(t, b.env.Close())
+	}
+}
+
+func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
+	b := newBackedUp(t, 5, memfs.New(memfs.Record()), asItIs)
+	b.write(2)
+	b.hold("log")
+	held, first := b.shipped, b.disk.OpCount()
+	b.write(5)
+	b.restart(false)
+	b.write(3)
+	must(t, b.env.Close())
+	recorded, modes := b.disk, memfs.CrashModes()
+	for op := first; op < recorded.OpCount(); op += shortly(7, 1) {
+		b.disk, b.shipped = recorded.CrashAt(op, modes[op%len(modes)], uint64(op)), held
+		b.open()
+		b.ship()
+		must(t, b.env.Close())
+	}
+}
+
+// shortly returns the first number under -short.
+func shortly(short, long int) int {
+	if testing.Short() {
+		return short
+	}
+	return long
+}
+
+func TestCompaction_TellsOfUnshippedLog(t *testing.T) {
+	b := newBackedUp(t, 6, memfs.New(), asItIs)
+	b.export()
+	before := b.env.Identity()
+	b.write(4)
+	unshipped := uint64(b.env.LastCommit().Tx - b.shipped.Tx)
+	must(t, b.env.Close())
+	c, err := storage.BeginCompaction(b.opts)
+	must(t, err)
+	for _, err := range storage.Copy(c.Source(), c.Target(), storagetest.Parts()) {
+		must(t, err)
+	}
+	must(t, c.Seal(func() error { return nil }))
+	result, err := c.Swap()
+	must(t, errors.Join(err, c.Close()))
+	if b.open(); result.UnshippedCommits != unshipped || len(b.env.LogHolds()) > 0 || b.env.Continues(b.start) || b.env.Identity() == before {
+		t.Errorf("%d commits are told of, want %d; holds %q", result.UnshippedCommits, unshipped, b.env.LogHolds())
+	}
+}
+
+// Flushes run in the background here, and may be in the middle of a page that is read.
+func TestExport_BesideAWriter(t *testing.T) {
+	for _, change := range exportKinds {
+		b := newBackedUp(t, 7, memfs.New(memfs.WithoutCrashes()), func(o *storage.Options) {
+			change(o)
+			o.ManualFlush, o.FlushAboveBytes, o.SyncAboveBytes = false, 16<<10, 64<<10
+		})
+		var writer sync.WaitGroup
+		done := make(chan struct{})
+		writer.Go(func() {
+			defer close(done)
+			for range shortly(20, 600) {
+				if err := b.work.Commit(b.env); err != nil {
+					t.Error(err)
+					return
+				}
+				b.digests[b.env.LastCommit().Tx] = b.work.Digest()
+			}
+		})
+		defer writer.Wait()
+		for b.quiet = true; !isClosed(done); {
+			b.export()
+		}
+		b.export()
+		b.restore(len(b.log))
+	}
+}
+
+func isClosed(c chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// exportAll returns how many pages an export has from page from on.
+func exportAll(env *storage.Env, from storage.PageNo) (count int, err error) {
+	x, err := env.Export()
+	if err != nil {
+		return 0, err
+	}
+	defer x.Close()
+	for x.Seek(from); err == nil; {
+		var pages []byte
+		_, pages, err = x.Next(0, nil)
+		count += len(pages) / page.SizeBytes
+	}
+	if errors.Is(err, io.EOF) {
+		return count, nil
+	}
+	return count, err
+}
+
+// The check of the whole environment is the judge of whether a page is in use.
+func TestExport_NamesDamageExactlyWhereCheckDoes(t *testing.T) {
+	for _, kind := range []string{"plain", "encrypted"} {
+		b := newBackedUp(t, 8, memfs.New(), exportKinds[kind])
+		b.write(shortly(25, 150))
+		x, err := b.env.Export()
+		must(t, err)
+		x.Close()
+		unused := 0
+		for no := storage.PageNo(2); no < x.Pages(); no += storage.PageNo(shortly(5, 1)) {
+			if _, err := exportAll(b.env, no); err != nil {
+				t.Fatalf("%s, from page %d on: %v", kind, no, err) // also from within a run or a section
+			}
+			flip := func(file []byte) []byte { file[int(no)*page.SizeBytes+100]++; return file }
+			b.disk.Corrupt(storagetest.Dir+"/data", flip)
+			_, err := exportAll(b.env, 0)
+			var problem error
+			must(t, b.env.View(func(tx *storage.ReadTx) error {
+				for problem = range storage.Check(tx) {
+					break
+				}
+				return nil
+			}))
+			damage, named := errors.AsType[*storage.CorruptError](err)
+			if named != (problem != nil) || named && damage.Page > no || b.env.Failed() != nil {
+				t.Fatalf("%s, page %d: the export says %v, the check %v", kind, no, err, problem)
+			}
+			if !named {
+				unused++
+			}
+			b.disk.Corrupt(storagetest.Dir+"/data", func(file []byte) []byte { file[int(no)*page.SizeBytes+100]--; return file })
+		}
+		if count, err := exportAll(b.env, 0); err != nil || unused == 0 || count >= int(x.Pages())-2 {
+			t.Errorf("%s: %d of %d pages were copied, %d are known not to be in use; %v", kind, count, x.Pages(), unused, err)
+		}
+	}
+}
+
+func TestAssembly_IsWholeOrNothingAfterAPowerCut(t *testing.T) {
+	b := newBackedUp(t, 9, memfs.New(), asItIs)
+	b.write(6)
+	b.export()
+	b.write(4)
+	b.ship()
+	recorded, modes := memfs.New(memfs.Record()), memfs.CrashModes()
+	must(t, b.assemble(recorded, len(b.log)))
+	for op := recorded.OpCount(); op > 0; op -= shortly(9, 1) {
+		disk := recorded.CrashAt(op, modes[op%len(modes)], uint64(op))
+		if _, err := disk.Stat(storagetest.Dir + "/data"); err != nil {
+			if op == recorded.OpCount() {
+				t.Fatal("a finished assembly is not durable")
+			}
+			must(t, b.assemble(disk, len(b.log)))
+		}
+		b.wantRestored(disk, len(b.log))
+	}
+}
+
+func TestAssembly_RefusesWhatDoesNotFit(t *testing.T) {
+	b := newBackedUp(t, 10, memfs.New(), asItIs)
+	b.export()
+	b.write(4)
+	b.ship()
+	log, header := b.log, b.header
+	flipped := func(b []byte) []byte { b = slices.Clone(b); b[len(b)-1]++; return b }
+	for what, spoil := range map[string]func(){
+		"a first record is missing": func() { b.log = log[1:] },
+		"a later record is missing": func() { b.log = [][]byte{log[0], log[2]} },
+		"a record is damaged":       func() { b.log = [][]byte{flipped(log[0])} },
+		"a record is cut":           func() { b.log = [][]byte{log[0][:100]} },
+		"the header is damaged":     func() { b.header = flipped(header) },
+	} {
+		b.log, b.header = log, header
+		spoil()
+		disk := memfs.New()
+		if err := b.assemble(disk, len(b.log)); !errors.As(err, new(*storage.CorruptError)) || disk.UsedBytes() > 0 {
+			t.Errorf("%s: %v; %d bytes are left", what, err, disk.UsedBytes())
+		}
+	}
+	must(t, b.env.Close())
+	if _, err := storage.NewAssembly(b.disk, storagetest.Dir); err == nil {
+		t.Error("an assembly begins over an environment")
+	}
+}
