@@ -1,0 +1,288 @@
+package browse_test
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/browse"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// snapshot backs db up in small parts: in full if parent is nil. meanwhile runs between the pages and the tail.
+func snapshot(t *testing.T, db *database.DB, to *targettest.Memory, parent *archive.Manifest, meanwhile func()) *archive.Manifest {
+	t.Helper()
+	x, err := db.Env().Export()
+	must(t, err)
+	defer x.Close()
+	e := &archive.Environment{Identity: db.Env().Identity(), Header: x.Header(), Start: x.Start(), End: x.Start()}
+	m := &archive.Manifest{Kind: archive.Snapshot, Owner: archive.Owner{DatabaseID: "id"}, Database: "Shop", Node: "A", Timeline: "t", Time: time.Now(), Documents: e}
+	if m.StartChain(m.Time, nil); parent != nil {
+		m.Follow(parent, m.Time, nil)
+		e.Since = parent.Documents.Start.Tx
+	}
+	parts, log := archive.NewPartWriter(archive.Packing{}), archive.NewLogWriter(archive.Packing{})
+	for buf, more := make([]byte, archive.FrameBytes), true; more; {
+		no, pages, err := x.Next(e.Since, buf)
+		if more = !errors.Is(err, io.EOF); more {
+			must(t, err)
+		}
+		if len(pages) > 0 {
+			must(t, parts.Add(no, pages))
+		}
+		if parts.Pages() >= 100 || !more && parts.Pages() > 0 {
+			p, b := parts.Finish()
+			p.Name = m.PartName(p)
+			to.SetFile(p.Name, append([]byte(nil), b...))
+			e.Parts = append(e.Parts, p)
+		}
+	}
+	meanwhile()
+	for r, err := range x.Tail() {
+		must(t, errors.Join(err, log.Add(r)))
+		e.End = r.LogPoint
+	}
+	if log.Bytes() > 0 {
+		f, b := log.Finish()
+		f.Name = m.TailName(f)
+		to.SetFile(f.Name, b)
+		e.Tail = append(e.Tail, f)
+	}
+	must(t, m.Put(t.Context(), to, nil))
+	return m
+}
+
+// newest returns how to open the newest point of a target.
+func newest(t *testing.T, from *targettest.Memory, encryption *storage.Encryption) browse.Options {
+	t.Helper()
+	c, err := archive.List(t.Context(), from, nil)
+	must(t, err)
+	p, err := plan.Find(c, plan.Want{})
+	must(t, err)
+	o := browse.Options{Target: from, Path: p, Database: backuptest.Options(memfs.New(memfs.WithoutCrashes()), "scratch")}
+	o.Database.Encryption = encryption
+	return o
+}
+
+func open(t *testing.T, o browse.Options) *browse.Backup {
+	t.Helper()
+	b, err := browse.Open(t.Context(), o)
+	must(t, err)
+	t.Cleanup(func() {
+		if err := b.Close(); err != nil || o.Database.FS.(*memfs.FS).UsedBytes() > 0 {
+			t.Errorf("close: %v; left: %q", err, o.Database.FS.(*memfs.FS).Files())
+		}
+	})
+	return b
+}
+
+// eachSeed gives a random database, every other one encrypted, and the backup of its present state: a snapshot with an increment.
+func eachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup)) {
+	t.Helper()
+	for seed := range uint64(12) {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			var encryption *storage.Encryption
+			if seed%2 == 1 {
+				encryption = storagetest.Encryption(crypt.Preferred(), 1)
+			}
+			db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "Shop", func(o *database.Options) { o.Encryption = encryption })
+			rng, to := rand.New(rand.NewPCG(seed, 2)), targettest.New()
+			change := func() { backuptest.Change(t, db, rng, 20) }
+			backuptest.Fill(t, db, rng)
+			snapshot(t, db, to, snapshot(t, db, to, nil, change), change)
+			test(t, db, rng, open(t, newest(t, to, encryption)))
+		})
+		if testing.Short() {
+			return
+		}
+	}
+}
+
+func TestOpen_ShowsTheDatabase(t *testing.T) {
+	eachSeed(t, func(t *testing.T, db *database.DB, _ *rand.Rand, b *browse.Backup) {
+		backuptest.Equal(t, backuptest.ExactDigest(t, b.DB), backuptest.ExactDigest(t, db))
+	})
+}
+
+// contents has what a recovery brings back, of the documents that keep accepts.
+func contents(t *testing.T, db *database.DB, keep func(id string) bool) backuptest.Contents {
+	t.Helper()
+	c, store := backuptest.Contents{}, db.Store()
+	digest := backuptest.Digest(t, db)
+	must(t, db.View(func(tx *storage.ReadTx) error {
+		for d, err := range store.Since(tx, 0, 0) {
+			must(t, err)
+			id := strings.ToLower(d.ID)
+			if !keep(id) || d.Collection == docstore.HiLoCollection {
+				continue
+			}
+			c[id] = string(d.Data.Text())
+			for key, text := range digest {
+				if part, ok := strings.CutSuffix(key, " of "+d.ID); ok && !strings.Contains(part, " of revision") && (strings.HasPrefix(part, "attachment") || strings.HasPrefix(part, "counter")) {
+					c[strings.ToLower(key)] = text
+				}
+			}
+			for r, err := range store.SeriesOf(tx, id) {
+				must(t, err)
+				series, _, _, err := store.Series(tx, id, r.Name)
+				must(t, err)
+				for e, err := range series.Page(timeseries.InstantMin, timeseries.InstantMax, 0, -1) {
+					must(t, err)
+					text := fmt.Sprintf("%.6f %s", e.Values, e.Tag)
+					if timeseries.KindOf(r.Name) == timeseries.Incremental { // values that a later increment added stay, as zeros
+						text = strings.ReplaceAll(strings.ReplaceAll(fmt.Sprintf("%.6f", e.Values), "-0.000000", "0.000000"), " 0.000000", "")
+					}
+					c[fmt.Sprintf("entry %d of %s of %s", e.At, strings.ToLower(r.Name), id)] = text
+				}
+			}
+		}
+		return nil
+	}))
+	return c
+}
+
+func all(string) bool { return true }
+
+// recoverAll brings back each collection, and adds up the results.
+func recoverAll(t *testing.T, b *browse.Backup, into *database.DB, onlyMissing bool) (sum browse.Result) {
+	t.Helper()
+	var collections []docstore.CollectionStats
+	must(t, b.View(func(tx *storage.ReadTx) (err error) { collections, err = b.Store().Collections(tx); return err }))
+	for _, c := range collections {
+		r, err := browse.Recover(t.Context(), b.DB, into, browse.Recovery{Selection: browse.Selection{Collection: c.Name}, OnlyMissing: onlyMissing})
+		if must(t, err); r.Processed() != r.Total {
+			t.Errorf("%s: %+v", c.Name, r)
+		}
+		sum.Restored += r.Restored
+	}
+	return sum
+}
+
+func TestRecover_BringsEverythingBackOnce(t *testing.T) {
+	eachSeed(t, func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup) {
+		want := contents(t, b.DB, all)
+		inBackup := func(id string) bool { return want[id] != "" }
+		backuptest.Change(t, db, rng, 60)
+		later := contents(t, db, func(id string) bool { return !inBackup(id) })
+		if r := recoverAll(t, b, db, false); r.Restored == 0 {
+			t.Error("nothing was restored")
+		}
+		got := contents(t, db, inBackup)
+		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "entry ") && want[key] == "" }) // later ones stay
+		backuptest.Equal(t, got, want)
+		backuptest.Equal(t, contents(t, db, func(id string) bool { return !inBackup(id) }), later)
+
+		before := backuptest.ExactDigest(t, db)
+		if r := recoverAll(t, b, db, false); r.Restored > 0 {
+			t.Errorf("%d documents were restored again", r.Restored)
+		}
+		backuptest.Equal(t, backuptest.ExactDigest(t, db), before)
+
+		for id := range want {
+			if !strings.Contains(id, " of ") {
+				must(t, db.Do(t.Context(), &database.Delete{ID: id}))
+			}
+		}
+		recoverAll(t, b, db, true)
+		backuptest.Equal(t, contents(t, db, inBackup), want)
+	})
+}
+
+func put(t *testing.T, id, text string) *database.Put {
+	t.Helper()
+	doc, err := jsondoc.Parse([]byte(`{"Text":"` + text + `","@metadata":{"@collection":"Users"}}`))
+	must(t, err)
+	return &database.Put{In: docstore.Put{ID: id, Expected: docstore.Any(), Data: doc}}
+}
+
+// users returns a database with so many documents of 2 KB, and a target with its snapshot.
+func users(t *testing.T, count int) (*database.DB, *targettest.Memory) {
+	t.Helper()
+	db, to := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), "Shop"), targettest.New()
+	var batch database.Batch
+	for i := range count {
+		batch.Commands = append(batch.Commands, put(t, fmt.Sprint("users/", i), hex.EncodeToString(targettest.Random(byte(i), 1000))))
+	}
+	must(t, db.Do(t.Context(), &batch))
+	snapshot(t, db, to, nil, func() {})
+	return db, to
+}
+
+func TestRecover_ByIDKeepsWhatItReplaces(t *testing.T) {
+	db, from := users(t, 3)
+	b := open(t, newest(t, from, nil))
+	must(t, errors.Join(db.Do(t.Context(), put(t, "users/0", "later")), db.Do(t.Context(), &database.Delete{ID: "users/1"})))
+	in := browse.Recovery{Selection: browse.Selection{IDs: []string{"users/0", "USERS/1", "users/1", "users/2", "users/9"}}, OnlyMissing: true}
+	for _, want := range []string{
+		"{Total:4 Restored:1 Unchanged:0 Kept:2 Skipped:0 NotFound:[users/9]}", "{Total:4 Restored:1 Unchanged:2 Kept:0 Skipped:0 NotFound:[users/9]}",
+	} {
+		r, err := browse.Recover(t.Context(), b.DB, db, in)
+		if got := fmt.Sprintf("%+v", r); got != want || err != nil {
+			t.Errorf("got %s, %v; want %s", got, err, want)
+		}
+		in.OnlyMissing = false
+	}
+	if revision := backuptest.Digest(t, db)["revision 1 of users/0"]; !strings.Contains(revision, "later") {
+		t.Errorf("the version that was replaced is not kept: %q", revision)
+	}
+}
+
+func TestOpen_FetchesLittleAndNamesDamage(t *testing.T) {
+	db, from := users(t, 1600)
+	o := newest(t, from, nil)
+	recoverOne := func(in browse.Selection) error {
+		b, err := browse.Open(t.Context(), o)
+		if err == nil {
+			_, err = browse.Recover(t.Context(), b.DB, db, browse.Recovery{Selection: in})
+			err = errors.Join(err, b.Close())
+		}
+		return err
+	}
+	one, before := browse.Selection{IDs: []string{"users/1500"}}, len(from.Calls())
+	must(t, recoverOne(one))
+	calls := len(from.Calls()) - before
+	if calls > 20 {
+		t.Errorf("one document takes %d requests", calls)
+	}
+	for no := range calls {
+		from.SetFaults(targettest.From(len(from.Calls())+no, targettest.FailBefore))
+		if err := recoverOne(one); err == nil {
+			t.Errorf("the target fails from request %d on, unnoticed", no)
+		}
+	}
+	from.SetFaults(nil)
+	name := o.Path.Documents.Parts[3].Name
+	file := append([]byte(nil), from.File(name)...)
+	file[len(file)/2]++
+	from.SetFile(name, file)
+	if damaged, ok := errors.AsType[*archive.DamagedError](recoverOne(browse.Selection{Collection: "users"})); !ok || damaged.Name != name {
+		t.Errorf("damage in %s: %v", name, damaged)
+	}
+	if left := o.Database.FS.(*memfs.FS).Files(); len(left) > 0 {
+		t.Errorf("left: %q", left)
+	}
+}

@@ -1,0 +1,183 @@
+package browse
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// putBack is the command that gives a document the body, attachments and counters that it has in a backup.
+type putBack struct {
+	*saved
+	onlyMissing bool
+	contents    bundle.Contents
+
+	kept, changed bool
+}
+
+// ChangedError reports an attachment that went from the live document while that was being restored.
+type ChangedError struct{ ID, Attachment string }
+
+// Kind is Conflict.
+func (*ChangedError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *ChangedError) Error() string {
+	return fmt.Sprintf("attachment %q of document %q changed during the restore; run the restore again", e.Attachment, e.ID)
+}
+
+// Run implements database.Command.
+func (c *putBack) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	there, exists, err := store.Get(tx, c.ID)
+	inConflict := isConflict(err)
+	if err != nil && !inConflict {
+		return err
+	}
+	if c.kept, c.changed = c.onlyMissing && (exists || inConflict), false; c.kept {
+		return nil
+	}
+	ops, err := c.counterOps(tx, store)
+	if err != nil {
+		return err
+	}
+	if exists {
+		if same, err := c.equals(&there); err != nil || same && len(ops) == 0 {
+			return err
+		}
+		if err := store.SaveState(tx, c.ID, true); err != nil {
+			return err
+		}
+	}
+	c.changed = true
+	return c.write(tx, store)
+}
+
+func (c *putBack) write(tx *storage.WriteTx, store *bundle.Store) error {
+	put := docstore.Put{ID: c.ID, Expected: docstore.Any(), Data: c.Data, Separator: docstore.NoSeparator}
+	missing, err := store.Restore(tx, bundle.Restored{Put: put, Attachments: c.attachments, Contents: c.contents})
+	if err != nil {
+		return fmt.Errorf("restore document %q: %w", c.ID, err)
+	}
+	if len(missing) > 0 {
+		return &ChangedError{ID: c.ID, Attachment: missing[0].Name}
+	}
+	ops, err := c.counterOps(tx, store) // anew: counters go with a document of another collection, and hidden ones come back
+	if err != nil || len(ops) == 0 {
+		return err
+	}
+	return (&database.RestoreCounters{ID: c.ID, Ops: ops}).Run(tx, store)
+}
+
+// equals compares body and attachments.
+func (c *putBack) equals(there *docstore.Document) (bool, error) {
+	attached, err := attachment.ParseList(there.Extensions.Attachments)
+	return bytes.Equal(there.Data.Text(), c.Data.Text()) && slices.EqualFunc(attached, c.attachments, func(a, b bundle.Attachment) bool {
+		return a.Name == b.Name && a.Hash == b.Hash && a.ContentType == b.ContentType
+	}), err
+}
+
+// counterOps returns what makes the document's counters those of the backup.
+func (c *putBack) counterOps(tx storage.Tx, store *bundle.Store) (ops []counter.Op, err error) {
+	wanted := make(map[string]int64, len(c.counters))
+	for _, op := range c.counters {
+		wanted[string(docstore.Folded(op.Name))] = op.Value
+	}
+	for there, err := range store.Counters(tx, c.ID) {
+		if err != nil {
+			return nil, err
+		}
+		name := string(docstore.Folded(there.Name))
+		if value, ok := wanted[name]; !ok {
+			ops = append(ops, counter.Op{Act: counter.Delete, Name: there.Name})
+		} else if value == there.Total {
+			delete(wanted, name)
+		}
+	}
+	for _, op := range c.counters {
+		if _, ok := wanted[string(docstore.Folded(op.Name))]; ok {
+			ops = append(ops, op)
+		}
+	}
+	return ops, nil
+}
+
+// SizeBytes implements database.Command.
+func (c *putBack) SizeBytes() int { return len(c.Data) }
+
+// putEntries is the command that writes entries of a time series, after the putBack of its document.
+type putEntries struct {
+	document *putBack
+	name     string
+	entries  []timeseries.Entry
+}
+
+// Run implements database.Command.
+func (c *putEntries) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	if c.document.kept {
+		return nil
+	}
+	entries, err := c.differences(tx, store)
+	if err != nil || len(entries) == 0 {
+		return err
+	}
+	c.document.changed = true
+	err = store.Quietly(func() error {
+		if timeseries.KindOf(c.name) != timeseries.Incremental {
+			return store.RestoreSeries(tx, c.document.ID, c.name, entries)
+		}
+		// As increments of this replica: the entries of the backup would lose against their own deletes.
+		_, err := store.ChangeSeries(tx, bundle.SeriesChange{ID: c.document.ID, Name: c.name, Increments: entries})
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("restore time series %q of document %q: %w", c.name, c.document.ID, err)
+	}
+	return nil
+}
+
+// differences returns the entries that the live series lacks or has otherwise; of an incremental series, what is to be added.
+func (c *putEntries) differences(tx storage.Tx, store *bundle.Store) (list []timeseries.Entry, err error) {
+	if len(c.entries) == 0 {
+		return nil, nil
+	}
+	there := map[timeseries.Instant]timeseries.Entry{}
+	for e, err := range entriesOf(tx, store, c.document.ID, c.name, c.entries[0].At, c.entries[len(c.entries)-1].At) {
+		if err != nil {
+			return nil, err
+		}
+		if _, wanted := slices.BinarySearchFunc(c.entries, e.At, func(w timeseries.Entry, at timeseries.Instant) int { return cmp.Compare(w.At, at) }); wanted {
+			there[e.At] = e.Clone()
+		}
+	}
+	for _, e := range c.entries {
+		old, found := there[e.At]
+		if found && old.Tag == e.Tag && slices.EqualFunc(old.Values, e.Values, func(a, b float64) bool { return cmp.Compare(a, b) == 0 }) {
+			continue
+		}
+		if timeseries.KindOf(c.name) == timeseries.Incremental {
+			e.Values = append(slices.Clone(e.Values), make([]float64, max(0, len(old.Values)-len(e.Values)))...)
+			for i, v := range old.Values {
+				e.Values[i] -= v
+			}
+			if found && !slices.ContainsFunc(e.Values, func(v float64) bool { return v != 0 }) {
+				continue
+			}
+		}
+		list = append(list, e)
+	}
+	return list, nil
+}
+
+// SizeBytes implements database.Command.
+func (c *putEntries) SizeBytes() int {
+	return (&database.RestoreSeries{ID: c.document.ID, Name: c.name, Entries: c.entries}).SizeBytes()
+}

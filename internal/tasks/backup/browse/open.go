@@ -1,0 +1,115 @@
+package browse
+
+import (
+	"context"
+	"errors"
+	"io"
+	"path"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Options says which restore point to open.
+type Options struct {
+	Target target.Target
+	Key    *archive.Key // nil unless the backup is encrypted
+	Path   plan.Path
+	// Database has a scratch directory, which Close removes. The Encryption of a snapshot is the original's. With that of a logical
+	// backup, which may have any key, no document reaches the disk in clear.
+	Database database.Options
+	// Only is what a logical backup is read for. A snapshot has everything.
+	Only Selection
+}
+
+// Selection names documents: by their IDs, or a collection.
+type Selection struct {
+	IDs        []string
+	Collection string
+}
+
+// Backup is a restore point that can be read like a database. It has no indexes.
+type Backup struct {
+	*database.DB
+	Tx   storage.TxID // the last transaction that it has; 0 for a logical backup
+	Time time.Time
+
+	options database.Options
+}
+
+// Open opens a restore point. Reads from it fail once ctx has ended. Errors are those of package archive, of the target and of
+// database.Open; nothing is left in the scratch directory then.
+func Open(ctx context.Context, o Options) (*Backup, error) {
+	b := &Backup{options: o.Database, Time: o.Path.Point.Time}
+	if !o.Path.Last().Encrypted {
+		o.Key = nil
+	}
+	open := b.openSnapshot
+	if o.Path.Last().Kind == archive.Logical {
+		open = b.openLogical
+	}
+	if err := open(ctx, &o); err != nil {
+		return nil, errors.Join(err, b.Close())
+	}
+	return b, nil
+}
+
+func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
+	documents, options := &o.Path.Documents, o.Database
+	if err := documents.Identity.Check(); err != nil {
+		return err
+	}
+	options.Storage.NoMapping = true
+	options.FS = &remoteFS{
+		FS: options.FS, dataName: path.Join(options.Dir, storage.DataFileName),
+		backup: newPages(ctx, o.Target, o.Key, documents.Parts), written: map[storage.PageNo]int64{},
+	}
+	files, err := storage.NewAssembly(options.FS, options.Dir)
+	if err != nil {
+		return err
+	}
+	defer files.Abandon()
+	for record, err := range o.Path.Log.Records(ctx, o.Target, o.Key) {
+		if err == nil {
+			err = files.AddRecord(record.Bytes)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := files.Finish(documents.Header); err != nil {
+		return err
+	}
+	if b.DB, err = database.OpenReadOnly(options); err != nil {
+		return err
+	}
+	last := b.Env().LastCommit()
+	if b.Tx = last.Tx; !o.Path.Log.NotAfter.IsZero() && !last.Time.IsZero() { // only the log has told where it ends
+		b.Time = last.Time
+	}
+	return nil
+}
+
+func (b *Backup) openLogical(ctx context.Context, o *Options) (err error) {
+	var files []logical.File
+	for _, link := range o.Path.Backups {
+		files = append(files, func() (io.ReadCloser, error) { return archive.OpenStream(ctx, o.Target, o.Key, *link.Export) })
+	}
+	if b.DB, err = database.Open(o.Database); err != nil {
+		return err
+	}
+	return logical.Restore(ctx, b.DB, logical.RestoreOptions{IDs: o.Only.IDs, Collection: o.Only.Collection}, files...)
+}
+
+// Close closes the database and removes the scratch directory.
+func (b *Backup) Close() (err error) {
+	if b.DB != nil {
+		err = b.DB.Close()
+	}
+	return errors.Join(err, b.options.FS.RemoveAll(b.options.Dir))
+}

@@ -1,0 +1,106 @@
+package browse
+
+import (
+	"container/list"
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// pages finds the newest version of a page in the parts of a chain. Its methods may be called by several goroutines.
+type pages struct {
+	ctx    context.Context //nolint:containedctx // the storage engine reads without one
+	target target.Target
+	key    *archive.Key
+	parts  []archive.Part // a page in a later one replaces that in an earlier one
+
+	mu      sync.Mutex // guards what follows; held during a request, so that no frame is fetched twice
+	opened  map[int]*openPart
+	frames  map[frameID]*list.Element // of recency
+	recency list.List                 // of *frame; the one used last is in front
+}
+
+// openPart is a part whose index was fetched.
+type openPart struct {
+	*archive.PartIndex
+	next, ahead int // the frame behind the last request, and how many that had
+}
+
+type frameID struct{ part, number int }
+
+type frame struct {
+	id    frameID
+	bytes []byte
+}
+
+func newPages(ctx context.Context, t target.Target, key *archive.Key, parts []archive.Part) *pages {
+	return &pages{ctx: ctx, target: t, key: key, parts: parts, opened: map[int]*openPart{}, frames: map[frameID]*list.Element{}}
+}
+
+// read fills p with page no. A page that no part has was free: it is zero.
+func (s *pages) read(p []byte, no storage.PageNo) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i := range slices.Backward(s.parts) {
+		if no < s.parts[i].First || no > s.parts[i].Last {
+			continue
+		}
+		part, err := s.open(i)
+		if err != nil {
+			return err
+		}
+		if number, off, ok := part.Locate(no); ok {
+			b, err := s.frame(part, frameID{i, number})
+			if err == nil {
+				copy(p, b[off:])
+			}
+			return err
+		}
+	}
+	clear(p)
+	return nil
+}
+
+func (s *pages) open(i int) (*openPart, error) {
+	if s.opened[i] == nil {
+		index, err := archive.OpenPart(s.ctx, s.target, s.key, s.parts[i])
+		if err != nil {
+			return nil, err
+		}
+		s.opened[i] = &openPart{PartIndex: index}
+	}
+	return s.opened[i], nil
+}
+
+// frame returns the pages of a frame. One that is not here is fetched with some that follow it.
+func (s *pages) frame(part *openPart, id frameID) ([]byte, error) {
+	if e := s.frames[id]; e != nil {
+		s.recency.MoveToFront(e)
+		return e.Value.(*frame).bytes, nil
+	}
+	if id.number != part.next {
+		part.ahead = 0
+	}
+	part.ahead = min(max(2*part.ahead, aheadFramesMin), aheadFramesMax)
+	count := 1
+	for count < part.ahead && s.frames[frameID{id.part, id.number + count}] == nil {
+		count++
+	}
+	fetched, err := part.ReadFrames(s.ctx, s.target, id.number, count)
+	if err != nil {
+		return nil, err
+	}
+	part.next = id.number + len(fetched)
+	for i, b := range fetched {
+		f := &frame{frameID{id.part, id.number + i}, b}
+		s.frames[f.id] = s.recency.PushFront(f)
+	}
+	for s.recency.Len() > cachedFramesMax {
+		delete(s.frames, s.recency.Remove(s.recency.Back()).(*frame).id)
+	}
+	return fetched[0], nil
+}

@@ -1,0 +1,146 @@
+package browse
+
+import (
+	"bytes"
+	"errors"
+	"iter"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// saved is a document of the backup in memory, with all but the contents of its attachments and the entries of its series.
+type saved struct {
+	docstore.Document
+	attachments []bundle.Attachment
+	counters    []counter.Op // that put them
+	series      []string
+}
+
+// reader reads the documents of a selection, some at a time.
+type reader struct {
+	db   *database.DB
+	left Selection // IDs that were not read yet
+	etag int64     // of the last document of the collection that was read
+	done bool
+
+	notFound   []string
+	inConflict int64
+}
+
+// next returns the next documents; there may be none before the reader is done.
+func (r *reader) next() (list []*saved, err error) {
+	err = r.db.View(func(tx *storage.ReadTx) error {
+		var size int
+		take := func(d docstore.Document) (more bool, err error) {
+			s, err := r.load(tx, d)
+			list, size = append(list, s), size+len(d.Data)
+			return err == nil && len(list) < batchDocumentsMax && max(int64(size), tx.HeldBytes()) < batchBytesMax, err
+		}
+		if r.left.Collection != "" {
+			return r.fromCollection(tx, take)
+		}
+		return r.byIDs(tx, take)
+	})
+	return list, err
+}
+
+func (r *reader) fromCollection(tx *storage.ReadTx, take func(docstore.Document) (bool, error)) error {
+	for d, err := range r.db.Store().InCollection(tx, r.left.Collection, r.etag) {
+		if err != nil {
+			return err
+		}
+		r.etag = d.Etag
+		if more, err := take(d); !more {
+			return err
+		}
+	}
+	r.done = true
+	return nil
+}
+
+func (r *reader) byIDs(tx *storage.ReadTx, take func(docstore.Document) (bool, error)) error {
+	for len(r.left.IDs) > 0 {
+		id := r.left.IDs[0]
+		r.left.IDs = r.left.IDs[1:]
+		d, found, err := r.db.Store().Get(tx, id)
+		switch {
+		case isConflict(err):
+			r.inConflict++
+		case err != nil:
+			return err
+		case !found:
+			r.notFound = append(r.notFound, id)
+		default:
+			if more, err := take(d); !more {
+				return err
+			}
+		}
+	}
+	r.done = true
+	return nil
+}
+
+func isConflict(err error) bool {
+	_, is := errors.AsType[*docstore.InConflictError](err)
+	return is
+}
+
+func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *saved, err error) {
+	s = &saved{Document: docstore.Document{ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data)}}
+	if s.attachments, err = attachment.ParseList(bytes.Clone(d.Extensions.Attachments)); err != nil {
+		return nil, err
+	}
+	if d.Extensions.Counters != nil {
+		for c, err := range r.db.Store().Counters(tx, d.ID) {
+			if err != nil {
+				return nil, err
+			}
+			s.counters = append(s.counters, counter.Op{Act: counter.Put, Name: c.Name, Value: c.Total})
+		}
+	}
+	if d.Extensions.TimeSeries != nil {
+		for record, err := range r.db.Store().SeriesOf(tx, d.ID) {
+			if err != nil {
+				return nil, err
+			}
+			s.series = append(s.series, record.Name)
+		}
+	}
+	return s, nil
+}
+
+// distinct returns the IDs without those that name a document again.
+func distinct(ids []string) (list []string) {
+	seen := map[string]bool{}
+	for _, id := range ids {
+		if key := string(docstore.Folded(id)); !seen[key] {
+			seen[key], list = true, append(list, id)
+		}
+	}
+	return list
+}
+
+// entriesOf yields one entry for each time of a series: of an incremental one the sum, without a tag.
+func entriesOf(tx storage.Tx, store *bundle.Store, id, name string, from, to timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
+	return func(yield func(timeseries.Entry, error) bool) {
+		series, _, found, err := store.Series(tx, id, name)
+		switch {
+		case err != nil:
+			yield(timeseries.Entry{}, err)
+		case !found:
+		case timeseries.KindOf(name) != timeseries.Incremental:
+			series.Range(from, to)(yield)
+		default:
+			series.Sums(from, to)(func(sum timeseries.Sum, err error) bool {
+				return yield(timeseries.Entry{At: sum.At, Values: sum.Values}, err)
+			})
+		}
+	}
+}

@@ -1,0 +1,221 @@
+package browse
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Recovery says which documents to bring back.
+type Recovery struct {
+	Selection
+	OnlyMissing bool         // documents that exist stay as they are
+	Progress    func(Result) // called after each transaction; may be nil
+}
+
+// Result counts the documents of a recovery.
+type Result struct {
+	Total     int64    // that were asked for, or that the collection has
+	Restored  int64    // that got a new version, or entries of time series
+	Unchanged int64    // that were as in the backup
+	Kept      int64    // that exist, with OnlyMissing; and those that count IDs, which must never go back
+	Skipped   int64    // that are in conflict in the backup, or the output of an index
+	NotFound  []string // IDs that the backup does not have
+}
+
+// Processed is how many of Total are settled.
+func (r Result) Processed() int64 {
+	return r.Restored + r.Unchanged + r.Kept + r.Skipped + int64(len(r.NotFound))
+}
+
+// Recover writes documents of from into another database as new versions, with the attachments and counters that they had. What they
+// replace becomes a revision. Entries of time series are written over those of the same time; others stay, as no revision would have
+// them. No document is deleted.
+//
+// A document is written whole, but for long time series, which follow it. After an error the result tells what was done, and running
+// it again does the rest.
+func Recover(ctx context.Context, from, into *database.DB, in Recovery) (Result, error) {
+	in.IDs = distinct(in.IDs)
+	r := &recovery{Recovery: in, from: from, into: into, uploads: into.NewUploads(), contents: map[blob.Hash]*bundle.Content{}}
+	defer func() { r.uploads.Close() }()
+	err := r.count()
+	for documents := (&reader{db: from, left: in.Selection}); err == nil && !documents.done; {
+		var list []*saved
+		list, err = documents.next()
+		r.result.NotFound, r.result.Skipped, documents.inConflict = documents.notFound, r.result.Skipped+documents.inConflict, 0
+		for i := 0; i < len(list) && err == nil; i++ {
+			err = r.add(ctx, list[i])
+		}
+		if err == nil {
+			err = r.commit(ctx)
+		}
+	}
+	return r.result, err
+}
+
+// recovery is one run of Recover.
+type recovery struct {
+	Recovery
+	from, into *database.DB
+	result     Result
+
+	// Of the next transaction.
+	batch    database.Batch
+	bytes    int
+	complete []*putBack // documents whose last command it has
+	uploads  *database.Uploads
+	contents map[blob.Hash]*bundle.Content
+}
+
+func (r *recovery) count() error {
+	if r.result.Total = int64(len(r.IDs)); r.Collection == "" {
+		return nil
+	}
+	return r.from.View(func(tx *storage.ReadTx) (err error) {
+		r.result.Total, _, err = r.from.Store().CollectionState(tx, r.Collection)
+		return err
+	})
+}
+
+// add queues the commands of a document.
+func (r *recovery) add(ctx context.Context, d *saved) error {
+	if d.Flags&docstore.Artificial != 0 {
+		r.result.Skipped++
+		return nil
+	}
+	put := &putBack{saved: d, onlyMissing: r.OnlyMissing || d.Collection == docstore.HiLoCollection, contents: r.content}
+	exists, attached, err := r.current(d.ID)
+	if err != nil {
+		return err
+	}
+	if exists && put.onlyMissing {
+		r.result.Kept++
+		return nil
+	}
+	for _, a := range d.attachments {
+		if !slices.ContainsFunc(attached, func(there bundle.Attachment) bool { return there.Hash == a.Hash }) {
+			if err := r.upload(ctx, a.Hash); err != nil {
+				return fmt.Errorf("attachment %q of document %q: %w", a.Name, d.ID, err)
+			}
+		}
+	}
+	r.queue(put)
+	for _, name := range d.series {
+		if err := r.addSeries(ctx, put, name); err != nil {
+			return fmt.Errorf("time series %q of document %q: %w", name, d.ID, err)
+		}
+	}
+	r.complete = append(r.complete, put)
+	return nil
+}
+
+// current looks at the live document, to spare fetching what it has.
+func (r *recovery) current(id string) (exists bool, attached []bundle.Attachment, err error) {
+	err = r.into.View(func(tx *storage.ReadTx) error {
+		d, found, err := r.into.Store().Get(tx, id)
+		if exists = found || isConflict(err); err == nil {
+			attached, err = attachment.ParseList(d.Extensions.Attachments)
+		} else if exists {
+			return nil
+		}
+		return err
+	})
+	return exists, attached, err
+}
+
+// upload copies a content ahead of the transaction that attaches it.
+func (r *recovery) upload(ctx context.Context, h blob.Hash) error {
+	if r.contents[h] != nil {
+		return nil
+	}
+	source, err := r.from.OpenContent(h)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	content, err := r.uploads.Read(ctx, source)
+	if err == nil {
+		r.contents[h] = &content // under the hash that it has: were it another, the document would not find it
+		r.bytes += len(content.Rest)
+	}
+	return err
+}
+
+// content implements bundle.Contents.
+func (r *recovery) content(h blob.Hash) (bundle.Content, bool) {
+	if c := r.contents[h]; c != nil && c.Hash == h {
+		return *c, true
+	}
+	return bundle.Content{}, false
+}
+
+func (r *recovery) addSeries(ctx context.Context, put *putBack, name string) error {
+	for from, more := timeseries.InstantMin, true; more; {
+		c := &putEntries{document: put, name: name}
+		err := r.from.View(func(tx *storage.ReadTx) error {
+			more = false
+			for e, err := range entriesOf(tx, r.from.Store(), put.ID, name, from, timeseries.InstantMax) {
+				if err != nil {
+					return err
+				}
+				if len(c.entries) == entriesMax {
+					from, more = e.At, true
+					break
+				}
+				c.entries = append(c.entries, e.Clone())
+			}
+			return nil
+		})
+		if r.queue(c); err == nil && r.bytes >= batchBytesMax {
+			err = r.commit(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *recovery) queue(c database.Command) {
+	r.batch.Commands, r.bytes = append(r.batch.Commands, c), r.bytes+c.SizeBytes()
+}
+
+// commit writes what is queued.
+func (r *recovery) commit(ctx context.Context) error {
+	var contents []*bundle.Content
+	for _, c := range r.contents {
+		contents = append(contents, c)
+	}
+	err := r.uploads.Settle(ctx, contents)
+	if err == nil && len(r.batch.Commands) > 0 {
+		err = r.into.Do(ctx, &r.batch)
+	}
+	if err != nil {
+		return err
+	}
+	for _, put := range r.complete {
+		switch {
+		case put.kept:
+			r.result.Kept++
+		case put.changed:
+			r.result.Restored++
+		default:
+			r.result.Unchanged++
+		}
+	}
+	r.uploads.Close()
+	clear(r.contents)
+	r.batch, r.bytes, r.complete, r.uploads = database.Batch{}, 0, nil, r.into.NewUploads()
+	if r.Progress != nil {
+		r.Progress(r.result)
+	}
+	return ctx.Err()
+}

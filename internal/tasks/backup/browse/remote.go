@@ -1,0 +1,118 @@
+package browse
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+const pageBytes = archive.PageBytes
+
+// remoteFS is a scratch directory whose data file is in a backup. The file of that name on the disk has only the pages that were
+// written since, one behind the other: it is as small as the log's changes, also where files cannot have holes.
+type remoteFS struct {
+	vfs.FS
+	dataName string
+	backup   *pages
+
+	mu      sync.RWMutex // guards what follows
+	size    int64
+	written map[storage.PageNo]int64 // offsets in the scratch file
+}
+
+// Open implements vfs.FS.
+func (r *remoteFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
+	f, err := r.FS.Open(name, mode)
+	if err != nil || !strings.HasPrefix(name, r.dataName) { // an assembly has it under a longer name first
+		return f, err
+	}
+	return &remoteFile{remoteFS: r, scratch: f}, nil
+}
+
+// remoteFile is the open data file. The storage engine reads and writes it in whole pages.
+type remoteFile struct {
+	*remoteFS
+	scratch vfs.File
+}
+
+// eachPage calls fn for the pages of p, which belongs at off, and returns how many bytes they were.
+func eachPage(p []byte, off int64, fn func(page []byte, no storage.PageNo) error) (n int, err error) {
+	if off%pageBytes != 0 || len(p)%pageBytes != 0 {
+		return 0, fmt.Errorf("BUG: %d bytes at %d of a backup's data file are not whole pages", len(p), off)
+	}
+	for ; n < len(p); n += pageBytes {
+		if err := fn(p[n:n+pageBytes], storage.PageNo((off+int64(n))/pageBytes)); err != nil {
+			return n, err
+		}
+	}
+	return n, nil
+}
+
+func (f *remoteFile) ReadAt(p []byte, off int64) (int, error) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return eachPage(p, off, func(page []byte, no storage.PageNo) error {
+		if int64(no)*pageBytes >= f.size {
+			return io.EOF
+		}
+		if at, ok := f.written[no]; ok {
+			_, err := f.scratch.ReadAt(page, at)
+			return err
+		}
+		return hideEOF(f.backup.read(page, no))
+	})
+}
+
+// hideEOF keeps a connection that broke from passing for the end of the file, behind which all pages are zero.
+func hideEOF(err error) error {
+	if errors.Is(err, io.EOF) {
+		return fmt.Errorf("%s: %w", err.Error(), io.ErrUnexpectedEOF)
+	}
+	return err
+}
+
+func (f *remoteFile) WriteAt(p []byte, off int64) (int, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return eachPage(p, off, func(page []byte, no storage.PageNo) error {
+		at, ok := f.written[no]
+		if !ok {
+			at = int64(len(f.written)) * pageBytes
+		}
+		if _, err := f.scratch.WriteAt(page, at); err != nil {
+			return err
+		}
+		f.written[no], f.size = at, max(f.size, int64(no+1)*pageBytes)
+		return nil
+	})
+}
+
+func (f *remoteFile) Size() (int64, error) {
+	f.mu.RLock()
+	defer f.mu.RUnlock()
+	return f.size, nil
+}
+
+func (f *remoteFile) Allocate(off, length int64) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.size = max(f.size, off+length)
+	return nil
+}
+
+func (f *remoteFile) Close() error { return f.scratch.Close() }
+
+// Sync has nothing to do: no scratch directory outlives its process.
+func (*remoteFile) Sync() error { return nil }
+
+func (*remoteFile) Discard(int64, int64) error { return nil }
+
+func (*remoteFile) Truncate(int64) error { return errors.ErrUnsupported }
+
+func (*remoteFile) Map(int64) (vfs.Mapping, error) { return nil, errors.ErrUnsupported }
