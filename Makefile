@@ -244,6 +244,11 @@ acme: $(BUILT) ## public certificates from Pebble, a test authority on loopback:
 	go build -C tools/pebble -o $(CURDIR)/bin/acme/ tool
 	ROOKERY_PEBBLE=$(CURDIR)/bin/acme ROOKERY_BIN=$(BIN) go test -count=1 -vet=off $(TAGS) -timeout 10m -run Pebble ./internal/server/acme ./internal/server/security ./internal/server/node ./test/e2e
 
+.PHONY: targets
+targets: $(BUILT) ## backups to MinIO, Azurite and OpenSSH on loopback: object lock, few permissions, connections cut in each request
+	tools/targets.sh
+	ROOKERY_TARGETS=$(CURDIR)/bin/targets ROOKERY_BIN=$(BIN) go test -count=1 -vet=off $(TAGS) -timeout 10m -parallel 4 ./test/targets
+
 .PHONY: histories
 histories: ## check what clients of three real nodes see in HISTORY_ROUNDS of kills, pauses and cuts; SEED repeats the faults, PLANTED names a bug to find
 	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/storage/planted.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery

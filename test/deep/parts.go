@@ -73,6 +73,11 @@ var parts = []part{
 		run: []string{"make", "acme"},
 	},
 	{
+		name: "targets", proves: "backups reach real S3, Azure and SFTP servers through cut connections, and are restored from each",
+		packages: []string{binary, "./test/targets"}, folders: []string{"tools/targets.sh"},
+		run: []string{"make", "targets"}, compiles: time.Minute, // and it installs the servers
+	},
+	{
 		name: "whole", proves: "unit tests at their whole size",
 		packages: []string{"./internal/...", "./client/...", "./cmd/...", ".", "./examples/...", "./test/failover"},
 		run:      []string{"make", "unit"},

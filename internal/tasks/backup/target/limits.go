@@ -7,6 +7,14 @@ const (
 	NameBytesMax = 768
 	// StallDefault is how long a connection may move no byte while a call waits for it.
 	StallDefault = time.Minute
+	// PartBytesDefault is the most that a lost connection costs: larger files are uploaded in parts.
+	PartBytesDefault = 16 << 20
+
+	// partsMax is the limit of S3. Parts grow to stay within it.
+	partsMax = 10000
+	// partsAtOnce fills a link with a long round trip. Parts are streamed, so they take no memory.
+	partsAtOnce     = 4
+	attemptsDefault = 6
 
 	// depthMax ends the listing of folders that link to each other.
 	depthMax = 16

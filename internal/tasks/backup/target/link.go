@@ -25,6 +25,7 @@ type Link struct {
 	RootCAs     *x509.CertPool
 	Backoff     Backoff
 	Stall       time.Duration
+	PartBytes   int64
 
 	defined Destination
 	secrets hidden.Source
@@ -41,7 +42,8 @@ type credentials struct {
 }
 
 func newLink(ctx context.Context, o Options, d Destination) (*Link, error) {
-	l := &Link{Policy: o.Policy, RootCAs: o.RootCAs, Backoff: o.Backoff, Stall: cmp.Or(o.Stall, StallDefault), defined: d, secrets: o.Secrets, turn: make(chan struct{}, 1)}
+	l := &Link{Policy: o.Policy, RootCAs: o.RootCAs, Backoff: o.Backoff, defined: d, secrets: o.Secrets, turn: make(chan struct{}, 1)}
+	l.Stall, l.PartBytes = cmp.Or(o.Stall, StallDefault), cmp.Or(o.PartBytes, PartBytesDefault)
 	var err error
 	l.current, err = l.fetch(ctx)
 	l.Destination = l.current.Destination
@@ -135,6 +137,10 @@ func (c *credentials) addSecret(secrets hidden.Source) error {
 		return Invalidf("%sSettings.SecretName: %v", c.Kind(), err)
 	}
 	switch text := value.Reveal(); {
+	case strings.HasPrefix(strings.TrimSpace(text), "{") && json.Valid([]byte(text)):
+		if !c.addJSON([]byte(text)) {
+			return Invalidf("%[1]sSettings.SecretName: the JSON in secret %[2]q must have members of %[1]sSettings", c.Kind(), name)
+		}
 	case c.S3 != nil:
 		c.S3.AwsSecretKey = text
 	case c.Azure != nil && strings.Contains(text, "sig=") && strings.Contains(text, "&"):
@@ -156,20 +162,27 @@ func (c *credentials) addOutput(ctx context.Context, s *Script) error {
 		return &UnavailableError{Location: cmp.Or(c.Location(), "the folder"), Err: fmt.Errorf("GetBackupConfigurationScript: %w", err)}
 	}
 	defer clear(output)
-	output = bytes.TrimPrefix(output, []byte("\ufeff")) // PowerShell writes it
-	var more struct {                                   // as a credential_process of the AWS tools prints them
+	if !c.addJSON(bytes.TrimPrefix(output, []byte("\ufeff"))) { // PowerShell writes that mark
+		return Invalidf("GetBackupConfigurationScript: %q must print one JSON object with members of %sSettings, and optionally Expiration as an RFC 3339 time", s.Exec, c.Kind())
+	}
+	return nil
+}
+
+// addJSON replaces the settings that text has. It returns no error, because that of the decoder may quote a secret.
+func (c *credentials) addJSON(text []byte) (ok bool) {
+	var more struct { // as a credential_process of the AWS tools prints them
 		AccessKeyID, SecretAccessKey, SessionToken string
 		Expiration                                 time.Time
 	}
-	c.finish() // so that the output cannot reach the definition's Script through the pointer
+	c.finish() // so that text cannot change the definition's Script through the pointer
 	settings := map[Kind]any{Local: c.Local, S3: c.S3, Azure: c.Azure, SFTP: c.SFTP}[c.Kind()]
-	if json.Unmarshal(output, &more) != nil || json.Unmarshal(output, settings) != nil { // their errors may quote a secret
-		return Invalidf("GetBackupConfigurationScript: %q must print one JSON object with members of %sSettings, and optionally Expiration as an RFC 3339 time", s.Exec, c.Kind())
+	if json.Unmarshal(text, &more) != nil || json.Unmarshal(text, settings) != nil {
+		return false
 	}
 	if c.ends = more.Expiration; c.S3 != nil && more.AccessKeyID != "" {
 		c.S3.AwsAccessKey, c.S3.AwsSecretKey, c.S3.AwsSessionToken = more.AccessKeyID, more.SecretAccessKey, more.SessionToken
 	}
-	return nil
+	return true
 }
 
 // finish makes the settings stand for themselves.

@@ -27,6 +27,7 @@ type Options struct {
 	RootCAs   *x509.CertPool  // nil: those of the system
 	Backoff   Backoff         // of remote targets
 	Stall     time.Duration   // 0: StallDefault
+	PartBytes int64           // of large uploads; 0: PartBytesDefault. S3 takes no less than 5 MiB
 }
 
 // Check refuses a destination that is not valid, or that this node does not allow. It runs and contacts nothing.

@@ -27,6 +27,12 @@ func (b Backoff) Do(ctx context.Context, location string, try func() error) erro
 	}
 }
 
+// Patient returns twice the attempts, about three minutes by default. It is for the parts of a large upload, where giving up loses much.
+func (b Backoff) Patient() Backoff {
+	b.Attempts = 2 * cmp.Or(b.Attempts, attemptsDefault)
+	return b
+}
+
 var errAgain = errors.New("try again")
 
 // after returns errAgain, after a pause, if the attempt that ended in err is to be repeated.
@@ -38,7 +44,7 @@ func (b Backoff) after(ctx context.Context, location string, attempt int, err er
 		return ctx.Err()
 	case !passes(err):
 		return err
-	case attempt >= cmp.Or(b.Attempts, 6):
+	case attempt >= cmp.Or(b.Attempts, attemptsDefault):
 		return &UnavailableError{Location: location, Attempts: attempt, Err: err}
 	}
 	longest := cmp.Or(b.First, 500*time.Millisecond) << min(attempt-1, 6)
@@ -108,9 +114,9 @@ func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.
 	if err := t.backoff.Do(ctx, t.Location(), open); err != nil {
 		return nil, err
 	}
-	ended := false
+	ended, location := false, t.Location()
 	return ReadCloser(func(p []byte) (n int, err error) {
-		err = t.backoff.Do(ctx, t.Location(), func() error { // each Read has all attempts, so a download that moves at all ends
+		err = t.backoff.Do(ctx, location, func() error { // each Read has all attempts, so a download that moves at all ends
 			if ended {
 				return nil
 			}

@@ -49,7 +49,7 @@ type S3Settings struct {
 	AwsAccessKey     string
 	AwsSecretKey     string
 	AwsSessionToken  string
-	SecretName       string `json:",omitempty"` // a secret of the server that holds AwsSecretKey
+	SecretName       string `json:",omitempty"` // a secret of the server that holds AwsSecretKey, or JSON as a Script prints it
 	ObjectLockMode   string `json:",omitempty"` // "Compliance", the default, or "Governance"
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -70,7 +71,9 @@ func ReadAll(ctx context.Context, t Target, name string) ([]byte, error) {
 // Compare is how a Put ends that finds its name taken: nil if the file holds c, else *ExistsError or the error of reading it.
 func Compare(ctx context.Context, t Target, name string, c Content) error {
 	r, err := t.Get(ctx, name, 0, c.Size+1)
-	if err != nil {
+	if _, missing := errors.AsType[*MissingError](err); missing { // worth another attempt
+		return fmt.Errorf("the upload of %q was disturbed: somebody else has deleted the file or its parts", name)
+	} else if err != nil {
 		return err
 	}
 	defer r.Close() //nolint:errcheck // only read

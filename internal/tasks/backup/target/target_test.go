@@ -1,6 +1,8 @@
 package target_test
 
 import (
+	"errors"
+	"strings"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
@@ -27,4 +29,41 @@ func TestTargets_Conform(t *testing.T) {
 		})
 		return target.Throttle(target.Retry(target.Sub(m, "a/b"), target.Backoff{Attempts: 100, First: 1}), target.NewLimiter(1<<40))
 	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// wantError expects an error of a type, with all parts in it and without the secret of these tests.
+func wantError[E error](t *testing.T, err error, parts ...string) {
+	t.Helper()
+	if _, ok := errors.AsType[E](err); !ok || strings.Contains(err.Error(), "hunter2") {
+		t.Fatalf("got %T %v, want %T", err, err, *new(E))
+	}
+	for _, part := range parts {
+		if !strings.Contains(err.Error(), part) {
+			t.Errorf("%q is missing in: %v", part, err)
+		}
+	}
+}
+
+func TestParts_CoverTheContent(t *testing.T) {
+	f := func(size int64, want int) {
+		t.Helper()
+		parts, sum := target.Content{Size: size}.Parts(target.PartBytesDefault), int64(0)
+		for _, p := range parts {
+			sum += p.Size
+		}
+		if len(parts) != want || sum != size {
+			t.Errorf("%d bytes make %d parts of %d in all, want %d parts", size, len(parts), sum, want)
+		}
+	}
+	f(0, 1)
+	f(target.PartBytesDefault, 1)
+	f(target.PartBytesDefault+1, 2)
+	f(5<<40+1, 10000)
 }

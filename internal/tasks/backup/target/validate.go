@@ -93,7 +93,7 @@ func (s *S3Settings) problem() string {
 		return "BucketName must have 3 to 63 letters, digits, dots or hyphens. A folder in the bucket goes into RemoteFolderName"
 	case !madeOf(strings.ToLower(s.AwsRegionName), lowerAndDigits+"-_", 0, 63):
 		return "AwsRegionName must be a name such as us-east-1"
-	case s.AwsAccessKey == "":
+	case s.AwsAccessKey == "" && s.SecretName == "":
 		return "AwsAccessKey is required. The credentials of the machine are never used: to get temporary ones, set GetBackupConfigurationScript"
 	case s.AwsSecretKey == "" && s.SecretName == "":
 		return "AwsSecretKey or SecretName is required"

@@ -1,0 +1,181 @@
+package azure
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"iter"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blob"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/transport"
+)
+
+// Container is a folder in a container.
+type Container struct {
+	link      *target.Link
+	transport *transport.Transport
+	prefix    string
+
+	clientMu sync.Mutex
+	client   *container.Client
+	settings target.AzureSettings // of client
+}
+
+// New returns the target without connecting to it.
+func New(link *target.Link) *Container {
+	return &Container{link: link, transport: transport.New(link), prefix: target.Prefix(link.Destination.Azure.RemoteFolderName)}
+}
+
+// sender follows no redirect and, unlike an http.Client, puts no URL with its token into an error.
+type sender struct{ http.RoundTripper }
+
+func (s sender) Do(req *http.Request) (*http.Response, error) { return s.RoundTrip(req) }
+
+func (c *Container) clientFor(s target.AzureSettings) (*container.Client, error) {
+	c.clientMu.Lock()
+	defer c.clientMu.Unlock()
+	if c.client != nil && c.settings == s {
+		return c.client, nil
+	}
+	address := strings.TrimRight(cmp.Or(s.CustomServerURL, "https://"+s.AccountName+".blob.core.windows.net"), "/") + "/" + s.StorageContainer
+	options := &container.ClientOptions{ClientOptions: policy.ClientOptions{Transport: sender{c.transport}, Retry: policy.RetryOptions{MaxRetries: -1}}}
+	c.settings, c.client = s, nil
+	key, err := container.NewSharedKeyCredential(s.AccountName, s.AccountKey)
+	if s.SasToken != "" {
+		c.client, err = container.NewClientWithNoCredential(address+"?"+strings.TrimPrefix(strings.TrimSpace(s.SasToken), "?"), options)
+	} else if err == nil {
+		c.client, err = container.NewClientWithSharedKeyCredential(address, key, options)
+	}
+	if err != nil { // it may quote the token
+		return nil, target.Invalidf("AzureSettings: AccountKey, SasToken or CustomServerUrl is not valid")
+	}
+	return c.client, nil
+}
+
+func (c *Container) do(ctx context.Context, action, name string, request func(*container.Client) error) error {
+	return c.link.Do(ctx, func(d target.Destination) error {
+		client, err := c.clientFor(*d.Azure)
+		if err != nil {
+			return err
+		}
+		if err = request(client); err == nil {
+			return nil
+		}
+		return cmp.Or(ctx.Err(), c.explain(action, name, err))
+	})
+}
+
+func (c *Container) doBlob(ctx context.Context, action, name string, request func(*blockblob.Client) error) error {
+	return c.do(ctx, action, name, func(client *container.Client) error { return request(client.NewBlockBlobClient(c.prefix + name)) })
+}
+
+func (c *Container) stat(ctx context.Context, action, name string) (info blob.GetPropertiesResponse, err error) {
+	err = c.doBlob(ctx, action, name, func(b *blockblob.Client) error {
+		info, err = b.GetProperties(ctx, nil)
+		return err
+	})
+	return info, err
+}
+
+// Get implements target.Target.
+func (c *Container) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+	if err := target.CheckRange(name, from, length); err != nil {
+		return nil, err
+	}
+	options := &blob.DownloadStreamOptions{Range: blob.HTTPRange{Offset: from}}
+	if length >= 0 {
+		options.Range.Count = max(length, 1) // 0 would mean all
+	}
+	var answer blob.DownloadStreamResponse
+	err := c.doBlob(ctx, "read", name, func(b *blockblob.Client) (err error) {
+		answer, err = b.DownloadStream(ctx, options)
+		return err
+	})
+	switch {
+	case errors.Is(err, errBeyondEnd):
+		return http.NoBody, nil
+	case err != nil:
+		return nil, err
+	case answer.Body == nil:
+		return nil, errors.New("the answer has no content")
+	}
+	return transport.Range(answer.Body, valueOf(answer.ContentRange), from, length)
+}
+
+// List implements target.Target.
+func (c *Container) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
+	if err := target.CheckPrefix(prefix); err != nil {
+		return target.Failed(err)
+	}
+	return func(yield func(target.Object, error) bool) {
+		options := &container.ListBlobsFlatOptions{Prefix: new(c.prefix + prefix)}
+		for more := true; more; more = valueOf(options.Marker) != "" {
+			var page container.ListBlobsFlatResponse
+			err := c.do(ctx, "list", "", func(client *container.Client) (err error) {
+				if page, err = client.NewListBlobsFlatPager(options).NextPage(ctx); err == nil && page.Segment == nil {
+					return errors.New("the answer is not a list of blobs")
+				}
+				return err
+			})
+			if err != nil {
+				yield(target.Object{}, err)
+				return
+			}
+			for _, item := range page.Segment.BlobItems {
+				name, ours := strings.CutPrefix(valueOf(item.Name), c.prefix)
+				if ours && name != "" && !yield(target.Object{Name: name, Size: valueOf(valueOf(item.Properties).ContentLength)}, nil) {
+					return
+				}
+			}
+			options.Marker = page.NextMarker
+		}
+	}
+}
+
+// Remove implements target.Target. It looks for a lock itself: in a container with versions, Azure would hide a locked file instead of refusing.
+func (c *Container) Remove(ctx context.Context, name string) error {
+	if err := target.CheckName(name); err != nil {
+		return err
+	}
+	info, err := c.stat(ctx, "delete", name)
+	switch until := valueOf(info.ImmutabilityPolicyExpiresOn); {
+	case time.Now().Before(until):
+		return &target.RefusedError{Location: c.Location(), Action: "delete", Name: name, Why: "it is locked until " + until.UTC().Format(time.RFC3339)}
+	case valueOf(info.LegalHold):
+		return &target.RefusedError{Location: c.Location(), Action: "delete", Name: name, Why: "it is under a legal hold"}
+	case err == nil:
+		err = c.doBlob(ctx, "delete", name, func(b *blockblob.Client) error {
+			_, err := b.Delete(ctx, nil)
+			return err
+		})
+	}
+	if _, missing := errors.AsType[*target.MissingError](err); missing {
+		return nil
+	}
+	return err
+}
+
+// Sweep implements target.Target. Azure discards blocks that were never committed after a week, and has no safe way to do it sooner.
+func (*Container) Sweep(ctx context.Context, _ time.Time) error { return ctx.Err() }
+
+// Location implements target.Target.
+func (c *Container) Location() string { return c.link.Destination.Location() }
+
+func (c *Container) Close() error { return c.transport.Close() }
+
+func valueOf[T any](p *T) (v T) {
+	if p != nil {
+		v = *p
+	}
+	return v
+}

@@ -1,0 +1,125 @@
+package target_test
+
+import (
+	"bytes"
+	"errors"
+	"io/fs"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+var (
+	storyNames = []string{"chain/pages/1", "chain/pages/2", "chain/manifest", "readme"}
+	storyBytes = target.Bytes(targettest.Random(1, 9000))
+)
+
+// story puts each file and removes the first. It returns how many of these steps were confirmed.
+func story(t *testing.T, disk vfs.FS) (int, error) {
+	t.Helper()
+	folder := target.NewFolder(disk, "/backups")
+	for i, name := range storyNames {
+		if err := folder.Put(t.Context(), name, storyBytes, time.Time{}); err != nil {
+			return i, err
+		}
+	}
+	if err := folder.Remove(t.Context(), storyNames[0]); err != nil {
+		return len(storyNames), err
+	}
+	return len(storyNames) + 1, nil
+}
+
+// wantStory expects only whole files, and all confirmed steps.
+func wantStory(t *testing.T, disk vfs.FS, confirmed int) {
+	t.Helper()
+	folder := target.NewFolder(disk, "/backups")
+	var names []string
+	for o, err := range folder.List(t.Context(), "") {
+		b, err2 := target.ReadAll(t.Context(), folder, o.Name)
+		if errors.Join(err, err2) != nil || !bytes.Equal(b, targettest.Random(1, 9000)) {
+			t.Fatalf("%q is not whole: %v", o.Name, errors.Join(err, err2))
+		}
+		names = append(names, o.Name)
+	}
+	for i, name := range storyNames[:min(confirmed, len(storyNames))] {
+		removing := i == 0 && confirmed == len(storyNames)
+		if want := i > 0 || confirmed < len(storyNames); !removing && slices.Contains(names, name) != want {
+			t.Fatalf("after %d confirmed steps the folder has %q", confirmed, names)
+		}
+	}
+}
+
+func TestFolder_SurvivesPowerCut(t *testing.T) {
+	for op := 0; ; op++ {
+		disk := memfs.New(memfs.DieAtOp(op))
+		confirmed, err := story(t, disk)
+		for _, mode := range memfs.CrashModes() {
+			after := disk.AfterCrash(mode, uint64(op))
+			wantStory(t, after, confirmed)
+
+			// The same uploads go through afterwards, and a sweep leaves nothing else.
+			if _, err := story(t, after); err != nil {
+				t.Fatalf("cut at %d, %v: %v", op, mode, err)
+			}
+			must(t, target.NewFolder(after, "/backups").Sweep(t.Context(), time.Now().Add(time.Hour)))
+			for dir, want := range map[string]int{"/backups": 2, "/backups/chain": 2, "/backups/chain/pages": 1} {
+				if names, _ := after.List(dir); len(names) != want {
+					t.Fatalf("cut at %d, %v: %s has %q", op, mode, dir, names)
+				}
+			}
+		}
+		if err == nil {
+			return
+		}
+	}
+}
+
+func TestFolder_IsDurableWhenAFailedPutIsRepeated(t *testing.T) {
+	counting := errorfs.New(memfs.New())
+	_, err := story(t, counting)
+	must(t, err)
+	for op := range counting.OpCount() {
+		disk := memfs.New()
+		failing := errorfs.New(disk)
+		failing.Fail(errorfs.Nth(op, vfs.ErrNoSpace))
+		confirmed, err := story(t, failing)
+		if err != nil && (fault.Of(err) != fault.Unavailable || !strings.Contains(err.Error(), "Free some space")) {
+			t.Fatalf("failure at %d: %v", op, err)
+		}
+		if confirmed < len(storyNames) {
+			must(t, target.NewFolder(disk, "/backups").Put(t.Context(), storyNames[confirmed], storyBytes, time.Time{}))
+			confirmed++
+		}
+		for _, mode := range memfs.CrashModes() {
+			wantStory(t, disk.AfterCrash(mode, uint64(op)), confirmed)
+		}
+	}
+}
+
+func TestFolder_SweepsOnlyItsOwnOldFiles(t *testing.T) {
+	disk, now := memfs.New(), time.Now()
+	must(t, disk.MkdirAll("/b"))
+	kept := []string{"2020.ravendb-full-backup.in-progress", "rookery-1-x", target.TemporaryName(now)}
+	for _, name := range append(kept, target.TemporaryName(now.Add(-2*time.Hour))) {
+		must(t, vfs.WriteFileDurable(disk, "/b/"+name, nil))
+	}
+	must(t, target.NewFolder(disk, "/b").Sweep(t.Context(), now.Add(-time.Hour)))
+	if names, _ := disk.List("/b"); !slices.Equal(names, kept) {
+		t.Errorf("left %q, want %q", names, kept)
+	}
+}
+
+func TestFolder_SaysThatPermissionIsMissing(t *testing.T) {
+	disk := errorfs.New(memfs.New())
+	disk.Fail(errorfs.From(0, fs.ErrPermission))
+	_, err := story(t, disk)
+	wantError[*target.RefusedError](t, err, "/backups", "Give the user")
+}

@@ -1,0 +1,118 @@
+package target_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+func linkOf(t *testing.T, o target.Options, d target.Destination) (link *target.Link, err error) {
+	t.Helper()
+	o.Connect = func(_ context.Context, l *target.Link) (target.Target, error) {
+		link = l
+		return targettest.New(), nil
+	}
+	_, err = o.Open(t.Context(), d)
+	return link, err
+}
+
+// issuer gives out credentials that are numbered and last ten minutes.
+type issuer struct {
+	count int
+	down  bool
+}
+
+func (i *issuer) Secret(string) (hidden.Value, error) {
+	if i.down {
+		return hidden.Value{}, errors.New("the issuer is down")
+	}
+	i.count++
+	return hidden.New(fmt.Sprintf(`{"AwsAccessKey":"%d","AwsSecretKey":"hunter2","Expiration":%q}`, i.count, time.Now().Add(10*time.Minute).Format(time.RFC3339))), nil
+}
+
+func TestLink_RenewsCredentials(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := &issuer{}
+		link, err := linkOf(t, target.Options{Secrets: source}, target.Destination{S3: &target.S3Settings{BucketName: "bucket", SecretName: "backup/s3"}}.Sub("shop"))
+		if must(t, err); link.Destination.S3.RemoteFolderName != "shop" {
+			t.Errorf("the folder is %q", link.Destination.S3.RemoteFolderName)
+		}
+		f := func(after time.Duration, answer error, want string) {
+			t.Helper()
+			<-time.After(after)
+			used := ""
+			_ = link.Do(t.Context(), func(d target.Destination) error {
+				used += d.S3.AwsAccessKey
+				return answer
+			})
+			if used != want {
+				t.Fatalf("requests were made with %q, want %q", used, want)
+			}
+		}
+		refusal := &target.RefusedError{}
+		f(4*time.Minute, nil, "1")
+		f(2*time.Minute, nil, "2") // halfway to their end
+		f(0, targettest.ErrInjected, "2")
+		f(0, refusal, "23")
+		f(time.Second, refusal, "3") // not for each refusal
+		f(time.Minute, refusal, "34")
+		source.down = true
+		f(9*time.Minute, nil, "4") // they still work
+		f(2*time.Minute, nil, "")
+		source.down = false
+		f(0, nil, "5")
+	})
+}
+
+func TestOpen_RunsOnlyAllowedPrograms(t *testing.T) {
+	if _, err := exec.LookPath("echo"); err != nil {
+		t.Skip(err)
+	}
+	script := &target.Script{Exec: "echo", TimeoutInMs: 120000}
+	d, o := target.Destination{S3: &target.S3Settings{BucketName: "bucket", Script: script}}, target.Options{Programs: []string{"echo"}, LocalRoot: "/backups"}
+	wantError[*target.InvalidError](t, target.Options{}.Check(d), "Backup.AllowedPrograms")
+	_, err := linkOf(t, target.Options{Programs: []string{"/other/echo"}}, d)
+	wantError[*target.InvalidError](t, err, "Backup.AllowedPrograms")
+
+	script.Arguments = `'{"AccessKeyId":"a","SecretAccessKey":"hunter2","SessionToken":"t","GetBackupConfigurationScript":{"Exec":"other"}}'`
+	link, err := linkOf(t, o, d)
+	if must(t, err); link.Destination.S3.AwsSessionToken != "t" || script.Exec != "echo" || d.S3.AwsAccessKey != "" {
+		t.Errorf("the definition %+v with %+v became %+v", *d.S3, *script, *link.Destination.S3)
+	}
+	for output, want := range map[string]string{`hunter2`: "one JSON object", `'{"Expiration":"hunter2"}'`: "RFC 3339", `{}`: "AwsAccessKey is required"} {
+		script.Arguments = output
+		_, err = linkOf(t, o, d)
+		wantError[*target.InvalidError](t, err, want)
+	}
+
+	// What a program prints is held to the node's rules too.
+	script.Arguments = `'{"FolderPath":"/elsewhere"}'`
+	_, err = o.Open(t.Context(), target.Destination{Local: &target.LocalSettings{Script: script}})
+	wantError[*target.InvalidError](t, err, "Backup.LocalRootPath")
+}
+
+func TestOpen_KeepsFoldersInTheRoot(t *testing.T) {
+	root := t.TempDir()
+	o := target.Options{FS: memfs.New(), LocalRoot: root}
+	for dir, want := range map[string]string{"a": "/a/shop", root: "/shop", root + "/a/../b": "/b/shop"} {
+		to, err := o.Open(t.Context(), target.InFolder(dir).Sub("shop"))
+		if must(t, err); to.Location() != filepath.ToSlash(root)+want {
+			t.Errorf("%s is opened as %s", dir, to.Location())
+		}
+	}
+	for _, d := range []target.Destination{target.InFolder("../a"), target.InFolder(root + "2"), target.InFolder("a").Sub("../.."), {}} {
+		_, err := o.Open(t.Context(), d)
+		wantError[*target.InvalidError](t, err)
+		wantError[*target.InvalidError](t, o.Check(d))
+	}
+}

@@ -1,0 +1,71 @@
+package target
+
+import (
+	"context"
+	"crypto/md5"
+	"fmt"
+	"io"
+	"sync"
+	"sync/atomic"
+)
+
+// Part is a range of a Content.
+type Part struct {
+	No      int // from 0
+	content Content
+	from    int64
+	Size    int64
+}
+
+// Parts cuts c into parts of partBytes, or larger ones if these would be too many. There is at least one.
+func (c Content) Parts(partBytes int64) []Part {
+	size := max(partBytes, (c.Size+partsMax-1)/partsMax)
+	var parts []Part
+	for from := int64(0); from == 0 || from < c.Size; from += size {
+		parts = append(parts, Part{No: len(parts), content: c, from: from, Size: min(size, c.Size-from)})
+	}
+	return parts
+}
+
+// Reader reads the part from its start.
+func (p Part) Reader() *io.SectionReader {
+	return io.NewSectionReader(p.content.ReaderAt, p.from, p.Size)
+}
+
+// MD5 returns the checksum by which S3 and Azure find damage on the way. S3 locks no object without it.
+func (p Part) MD5() ([]byte, error) {
+	p.content = p.content.Unthrottled()
+	hash := md5.New()
+	if _, err := io.CopyN(hash, p.Reader(), p.Size); err != nil {
+		return nil, ContentError(err)
+	}
+	return hash.Sum(nil), nil
+}
+
+// ContentError reports that what is to be uploaded cannot be read. Retry does not repeat it.
+func ContentError(err error) error {
+	return &UnavailableError{Location: "the file to upload", Err: fmt.Errorf("%v", err)} //nolint:errorlint // it must not pass for io.EOF
+}
+
+// SendParts calls send for each part, for several at once, and again for one that failed. It ends at the first part that fails for good.
+func (l *Link) SendParts(ctx context.Context, parts []Part, send func(ctx context.Context, p Part, md5 []byte) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var next atomic.Int64
+	var group sync.WaitGroup
+	for range partsAtOnce {
+		group.Go(func() {
+			for i := next.Add(1) - 1; i < int64(len(parts)) && ctx.Err() == nil; i = next.Add(1) - 1 {
+				sum, err := parts[i].MD5()
+				if err == nil {
+					err = l.Backoff.Patient().Do(ctx, l.Destination.Location(), func() error { return send(ctx, parts[i], sum) })
+				}
+				if err != nil {
+					cancel(err)
+				}
+			}
+		})
+	}
+	group.Wait()
+	return context.Cause(ctx)
+}

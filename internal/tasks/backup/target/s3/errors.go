@@ -1,0 +1,82 @@
+package s3
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/transport"
+)
+
+// These do not leave the package. They are of a kind that is not repeated.
+var (
+	errTaken     = target.Invalidf("the name is taken, or the upload is over")
+	errBeyondEnd = target.Invalidf("the range starts beyond the end of the file")
+)
+
+// explain turns an error of the library into one of package target.
+func (b *Bucket) explain(action, name string, err error) error {
+	answer, ok := errors.AsType[minio.ErrorResponse](err)
+	if !ok {
+		return transport.Explain(err)
+	}
+	said := fmt.Sprintf("%s (%.200s)", answer.Code, strings.TrimSuffix(strings.Join(strings.Fields(answer.Message), " "), "."))
+	if answer.Code == "" || strings.Contains(answer.Code, " ") { // not S3's format: the message is whatever page that server has
+		said = fmt.Sprintf("HTTP status %d", answer.StatusCode)
+	}
+	switch answer.Code {
+	case "NoSuchKey", "NoSuchVersion":
+		if name != "" {
+			return &target.MissingError{Location: b.Location(), Name: name}
+		}
+	case "PreconditionFailed", "NoSuchUpload": // the second also follows a completion whose answer was lost
+		return errTaken
+	case "InvalidRange":
+		return errBeyondEnd
+	case "RequestTimeout", "IncompleteBody", "BadDigest", "ConditionalRequestConflict", "OperationAborted", "InternalError", "SlowDown":
+		return errors.New(said)
+	}
+	if transport.Passes(answer.StatusCode) {
+		return errors.New(said)
+	}
+	return &target.RefusedError{Location: b.Location(), Action: action, Name: name, Why: said + ". " + advice(action, answer)}
+}
+
+func advice(action string, answer minio.ErrorResponse) string {
+	switch answer.Code {
+	case "NoSuchBucket":
+		return "Create the bucket, or correct BucketName"
+	case "InvalidAccessKeyId":
+		return "Check AwsAccessKey. Temporary credentials also need AwsSessionToken"
+	case "SignatureDoesNotMatch":
+		return "Check AwsSecretKey"
+	case "ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired":
+		return "Give new credentials, or set GetBackupConfigurationScript to have them renewed"
+	case "RequestTimeTooSkewed":
+		return "Set the clock of this machine"
+	case "AuthorizationHeaderMalformed", "PermanentRedirect", "InvalidRegion", "IllegalLocationConstraintException":
+		return "Set AwsRegionName to the region of the bucket"
+	case "InvalidObjectState":
+		return "The file is in an archive storage class: restore it in the bucket first"
+	}
+	message := strings.ToLower(answer.Message)
+	switch {
+	case action == "write" && strings.Contains(strings.ReplaceAll(message, " ", ""), "objectlock"):
+		return "Enable Object Lock on the bucket, or remove ObjectLockFor from the task"
+	case action == "delete" && (strings.Contains(message, "worm") || strings.Contains(message, "object lock")):
+		return "It can be deleted when its lock ends"
+	case answer.StatusCode != http.StatusForbidden:
+		return "Check CustomServerUrl, AwsRegionName, ForcePathStyle and the credentials"
+	}
+	return "Check the credentials, and allow them " + map[string]string{
+		"write":    "s3:PutObject, and s3:PutObjectRetention for object lock",
+		"read":     "s3:GetObject and s3:ListBucket",
+		"list":     "s3:ListBucket",
+		"delete":   "s3:DeleteObject and s3:DeleteObjectVersion, or let a lifecycle rule of the bucket delete old backups",
+		"clean up": "s3:ListBucketMultipartUploads and s3:AbortMultipartUpload, or let a lifecycle rule of the bucket abort incomplete uploads",
+	}[action]
+}

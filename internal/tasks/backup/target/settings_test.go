@@ -1,0 +1,114 @@
+package target_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+func settingsOf(t *testing.T, text string) (s target.Settings) {
+	t.Helper()
+	must(t, json.Unmarshal([]byte(text), &s))
+	return s
+}
+
+const (
+	bucket    = `"S3Settings":{"BucketName":"bucket","AwsAccessKey":"a","AwsSecretKey":"hunter2"`
+	container = `"AzureSettings":{"AccountName":"account","StorageContainer":"box"`
+	host      = `"SftpSettings":{"Host":"h","UserName":"u","Password":"hunter2"`
+	pinned    = host + `,"HostKeyFingerprint":"SHA256:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU"`
+)
+
+func TestSettings_Validate(t *testing.T) {
+	f := func(members, want string) {
+		t.Helper()
+		if err := settingsOf(t, "{"+members+"}}").Validate(); want != "" {
+			wantError[*target.InvalidError](t, err, want)
+		} else if err != nil {
+			t.Error(err)
+		}
+	}
+	f(bucket, "")
+	f(pinned, "")
+	f(container+`,"SasToken":"?sv=1&sig=hunter2"`, "")
+	f(`"S3Settings":{"Disabled":true`, "")
+	f(`"FtpSettings":null,"GlacierSettings":{"Disabled":true,"VaultName":"v"`, "")
+	f(`"S3Settings":{"GetBackupConfigurationScript":{"Exec":"x"}`, "")
+	f(`"S3Settings":{"BucketName":"bucket","SecretName":"backup/s3"`, "")
+
+	f(`"FtpSettings":{"Url":"ftp://h"`, "Use SftpSettings")
+	f(`"GlacierSettings":{"Disabled":false`, "Use S3Settings")
+	f(`"GoogleCloudSettings":{"BucketName":"b"`, "HMAC key")
+	f(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":""}`, "LocalSettings.FolderPath is required")
+	f(bucket+`,"BucketName":"bucket/folder"`, "RemoteFolderName")
+	f(bucket+`,"AwsRegionName":"a.example/"`, "AwsRegionName")
+	f(bucket+`,"CustomServerUrl":"storage:9000"`, "must look like")
+	f(bucket+`,"CustomServerUrl":"https://u:hunter2@storage"`, "without credentials")
+	f(bucket+`,"CustomServerUrl":"https://storage/bucket"`, "cannot have a path")
+	f(bucket+`,"RemoteFolderName":"a/../b"`, "RemoteFolderName")
+	f(bucket+`,"SecretName":"webhooks/a"`, "must start with backup/")
+	f(container, "AccountKey, SasToken or SecretName")
+	f(container+`,"AccountKey":"hunter2"`, "Base64")
+	f(container+`,"SasToken":"https://account/box?sv=1&sig=hunter2"`, "after the question mark")
+	f(container+`,"AccountName":"a.example/x"`, "AccountName")
+	f(host, "ssh-keygen")
+	f(host+`,"HostKeyFingerprint":"MD5:aa:bb"`, "SHA256:")
+	f(pinned+`,"Host":"h:22"`, "without a user, a port")
+}
+
+func TestSettings_HideTheirSecrets(t *testing.T) {
+	text := "{" + bucket + `,"AwsSessionToken":"hunter2"},` + container + `,"AccountKey":"hunter2","SasToken":"hunter2"},` +
+		host + `,"PrivateKey":"hunter2","PrivateKeyPassphrase":"hunter2"},"FtpSettings":{"password":"hunter2","Port":21},` +
+		`"GlacierSettings":{"AwsSecretKey":"hunter2"},"GoogleCloudSettings":{"GoogleCredentialsJson":"hunter2"}}`
+	s := settingsOf(t, text)
+	shown, err := json.Marshal(s.Redacted())
+	if all := fmt.Sprintf("%s %+v", shown, s.Enabled()); err != nil || strings.Contains(all, "hunter2") {
+		t.Fatalf("%s, %v", all, err)
+	}
+	back, err := settingsOf(t, string(shown)).WithSecretsOf(s)
+	if diff := cmp.Diff(back, settingsOf(t, text)); err != nil || diff != "" {
+		t.Errorf("%v (-got +want):\n%s", err, diff)
+	}
+
+	// They do not follow a definition to another server.
+	for _, move := range []func(target.Settings){
+		func(s target.Settings) { s.S3.CustomServerURL = "https://other" },
+		func(s target.Settings) { s.Azure.AccountName = "other" },
+		func(s target.Settings) { s.SFTP.Host = "other" },
+	} {
+		moved := s.Redacted()
+		move(moved)
+		_, err := moved.WithSecretsOf(s)
+		wantError[*target.InvalidError](t, err, "send the secret itself")
+	}
+}
+
+var locations = []string{"/var/backups", "s3://bucket", "s3://bucket/100% é", "azure://account/box/a/b", "sftp://ada@host/srv", "sftp://ada@[::1]:2222/~/a", "sftp://ada@host/~"}
+
+func TestParseURL(t *testing.T) {
+	for _, text := range locations {
+		if d, err := target.ParseURL(text); err != nil || d.Location() != text || d.Sub("x").Sub("y").Location() != text+"/x/y" {
+			t.Errorf("%s is read as %s, %v", text, d, err)
+		}
+	}
+	for _, text := range []string{"", "ftp://host/a", "s3://", "s3://key:hunter2@bucket", "azure://account", "azure://a/b?sig=hunter2", "sftp://ada:hunter2@host/a", "sftp://ada@host:x/a"} {
+		_, err := target.ParseURL(text)
+		wantError[*target.InvalidError](t, err)
+	}
+}
+
+func FuzzParseURL(f *testing.F) {
+	for _, text := range locations {
+		f.Add(text)
+	}
+	f.Fuzz(func(_ *testing.T, text string) {
+		if d, err := target.ParseURL(text); err == nil {
+			_, _ = d.Location(), d.Validate() // they must not panic
+		}
+	})
+}

@@ -1,0 +1,225 @@
+package sftp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"net"
+	"path"
+	"time"
+
+	"github.com/pkg/sftp"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// chunkBytes is what one step moves, in requests that are sent without waiting for each other. It is the memory that a transfer takes.
+const chunkBytes = 1 << 20
+
+// Folder is a folder on an SSH server.
+type Folder struct {
+	link *target.Link
+	root string
+	// renaming is held from the look for a name until the rename, for servers whose rename replaces a file after all.
+	renaming chan struct{}
+
+	turn        chan struct{} // held to use what follows; unlike a mutex it can be given up on while another call signs in
+	current     *session
+	hostKeyType int // of hostKeyTypes, the one to try first
+}
+
+// New returns the target without connecting to it.
+func New(link *target.Link) *Folder {
+	return &Folder{link: link, root: cmp.Or(link.Destination.SFTP.RemoteFolderName, "."), renaming: make(chan struct{}, 1), turn: make(chan struct{}, 1)}
+}
+
+func (f *Folder) path(name string) string { return path.Join(f.root, name) }
+
+func (f *Folder) session(ctx context.Context) (*session, error) {
+	select {
+	case f.turn <- struct{}{}:
+		defer func() { <-f.turn }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if f.current != nil {
+		if f.current.ended() == nil {
+			return f.current, nil
+		}
+		f.current.close()
+		f.current = nil
+	}
+	err := f.link.Do(ctx, func(d target.Destination) (err error) {
+		f.current, err = f.login(ctx, d.SFTP)
+		return err
+	})
+	return f.current, err
+}
+
+// step makes a few requests on the current connection.
+func (f *Folder) step(ctx context.Context, requests func(*sftp.Client) error) error {
+	s, err := f.session(ctx)
+	if err != nil {
+		return err
+	}
+	return s.step(ctx, requests)
+}
+
+// stat returns nil if there is no such file.
+func (f *Folder) stat(ctx context.Context, name string) (info fs.FileInfo, err error) {
+	err = f.step(ctx, func(c *sftp.Client) (err error) {
+		info, err = c.Stat(f.path(name))
+		return err
+	})
+	if errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() {
+		return nil, nil
+	}
+	return info, err
+}
+
+// Get implements target.Target.
+func (f *Folder) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+	if err := target.CheckRange(name, from, length); err != nil {
+		return nil, err
+	}
+	s, err := f.session(ctx)
+	var file *sftp.File
+	var info fs.FileInfo
+	if err == nil {
+		err = s.step(ctx, func(c *sftp.Client) (err error) {
+			if info, err = c.Stat(f.path(name)); err == nil && info.IsDir() {
+				return fs.ErrNotExist
+			} else if err == nil {
+				file, err = c.Open(f.path(name))
+			}
+			return err
+		})
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, &target.MissingError{Location: f.Location(), Name: name}
+	} else if err != nil {
+		return nil, f.explain(ctx, "read", name, err)
+	}
+	if rest := max(info.Size()-from, 0); length < 0 || length > rest {
+		length = rest
+	}
+	buf := make([]byte, min(length, chunkBytes))
+	var unread []byte
+	return target.ReadCloser(func(p []byte) (int, error) {
+		if len(unread) == 0 && length == 0 {
+			return 0, io.EOF
+		} else if len(unread) == 0 {
+			chunk := buf[:min(length, chunkBytes)]
+			if err := s.step(ctx, func(*sftp.Client) error { return readFull(file, chunk, from) }); err != nil {
+				return 0, f.explain(ctx, "read", name, err)
+			}
+			unread, from, length = chunk, from+int64(len(chunk)), length-int64(len(chunk))
+		}
+		n := copy(p, unread)
+		unread = unread[n:]
+		return n, nil
+	}, func() error {
+		s.release(ctx, file)
+		return nil
+	}), nil
+}
+
+func readFull(from io.ReaderAt, p []byte, off int64) error {
+	if n, err := from.ReadAt(p, off); n < len(p) {
+		return cmp.Or(err, io.ErrUnexpectedEOF)
+	}
+	return nil
+}
+
+// List implements target.Target.
+func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
+	return target.Finished(f.walk(ctx, prefix))
+}
+
+func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
+	return target.Walk(ctx, prefix, func(dir string) (entries []target.Entry, err error) {
+		err = f.step(ctx, func(c *sftp.Client) error {
+			infos, err := c.ReadDir(f.path(dir))
+			for _, info := range infos {
+				name := info.Name()
+				if info.Mode()&fs.ModeSymlink != 0 {
+					if linked, err := c.Stat(f.path(dir + name)); err == nil {
+						info = linked
+					}
+				}
+				entries = append(entries, target.Entry{Name: name, Size: info.Size(), IsDir: info.IsDir()})
+			}
+			return err
+		})
+		return entries, f.explain(ctx, "list", dir, err)
+	})
+}
+
+// Remove implements target.Target. It also removes the directories that become empty.
+func (f *Folder) Remove(ctx context.Context, name string) error {
+	if err := target.CheckName(name); err != nil {
+		return err
+	}
+	return f.explain(ctx, "delete", name, f.remove(ctx, name))
+}
+
+func (f *Folder) remove(ctx context.Context, name string) error {
+	if info, err := f.stat(ctx, name); info == nil || err != nil {
+		return err
+	}
+	return f.step(ctx, func(c *sftp.Client) error {
+		if err := c.Remove(f.path(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		for dir := path.Dir(name); dir != "." && c.RemoveDirectory(f.path(dir)) == nil; { // fails unless it is empty
+			dir = path.Dir(dir)
+		}
+		return nil
+	})
+}
+
+// Sweep implements target.Target.
+func (f *Folder) Sweep(ctx context.Context, before time.Time) error {
+	for o, err := range f.walk(ctx, "") {
+		if err == nil && target.IsAbandoned(o.Name, before) {
+			err = f.explain(ctx, "delete", o.Name, f.remove(ctx, o.Name))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Location implements target.Target.
+func (f *Folder) Location() string { return f.link.Destination.Location() }
+
+func (f *Folder) Close() error {
+	f.turn <- struct{}{}
+	defer func() { <-f.turn }()
+	if f.current != nil {
+		f.current.close()
+		f.current = nil
+	}
+	return nil
+}
+
+func (f *Folder) explain(ctx context.Context, action, name string, err error) error {
+	status, _ := errors.AsType[*sftp.StatusError](err)
+	_, network := errors.AsType[*net.OpError](err)
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case errors.Is(err, fs.ErrPermission) && !network:
+		return &target.RefusedError{Location: f.Location(), Action: action, Name: name, Why: "permission denied. Give the user access to RemoteFolderName on that server"}
+	case status != nil && action == "write": // the protocol has one code for all that remains
+		return fmt.Errorf("write %q: %w. The disk or the quota there may be full", name, err)
+	}
+	return err
+}

@@ -1,0 +1,106 @@
+package sftp
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// hostKeyTypes are asked for in turn: a server shows one key for each connection, and a fingerprint does not tell of which type it is.
+var hostKeyTypes = [][]string{
+	{ssh.KeyAlgoED25519},
+	{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521},
+	{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256},
+}
+
+var errOtherKey = errors.New("another host key")
+
+func (f *Folder) login(ctx context.Context, s *target.SFTPSettings) (*session, error) {
+	methods, err := authMethods(s)
+	if err != nil {
+		return nil, err
+	}
+	var seen []string
+	config := ssh.ClientConfig{User: s.UserName, Auth: methods, HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
+		if slices.Contains(s.Fingerprints(), ssh.FingerprintSHA256(key)) {
+			return nil
+		}
+		seen = append(seen, fmt.Sprintf("%s (%s)", ssh.FingerprintSHA256(key), key.Type()))
+		return errOtherKey
+	}}
+	for range hostKeyTypes {
+		config.HostKeyAlgorithms = hostKeyTypes[f.hostKeyType]
+		opened, err := f.connect(ctx, s.Address(), config)
+		mismatch, _ := errors.AsType[*ssh.AlgorithmNegotiationError](err)
+		switch {
+		case err == nil:
+			return opened, nil
+		case errors.Is(err, errOtherKey), mismatch != nil && mismatch.What == "host key":
+			f.hostKeyType = (f.hostKeyType + 1) % len(hostKeyTypes)
+		case mismatch != nil:
+			return nil, target.Invalidf("%s offers no current algorithm for %s: update the SSH server", f.Location(), mismatch.What)
+		case strings.Contains(err.Error(), "unable to authenticate"): // the library has no type for it
+			return nil, &target.RefusedError{Location: f.Location(), Action: "sign in", Why: "check UserName, and Password or PrivateKey"}
+		default:
+			return nil, err
+		}
+	}
+	return nil, f.hostKeyError(s, strings.Join(seen, ", "))
+}
+
+func (f *Folder) hostKeyError(s *target.SFTPSettings, seen string) error {
+	switch {
+	case seen == "":
+		return target.Invalidf("%s has no host key of a current type: give it an Ed25519 key", f.Location())
+	case s.HostKeyFingerprint == "":
+		return target.Invalidf("%s shows the host key %s. Compare it with what ssh-keygen -l prints on that server, then set SftpSettings.HostKeyFingerprint to it", f.Location(), seen)
+	}
+	return target.Invalidf("%s shows the host key %s, but SftpSettings.HostKeyFingerprint is %s. Another server may be answering in its place: "+
+		"change the fingerprint only if you know that the key was replaced", f.Location(), seen, s.HostKeyFingerprint)
+}
+
+func authMethods(s *target.SFTPSettings) (methods []ssh.AuthMethod, err error) {
+	if s.PrivateKey != "" {
+		signer, err := ssh.ParsePrivateKey([]byte(s.PrivateKey))
+		if _, locked := errors.AsType[*ssh.PassphraseMissingError](err); locked {
+			if signer, err = ssh.ParsePrivateKeyWithPassphrase([]byte(s.PrivateKey), []byte(s.PrivateKeyPassphrase)); err != nil {
+				return nil, target.Invalidf("SftpSettings.PrivateKey is encrypted, and PrivateKeyPassphrase does not open it")
+			}
+		}
+		if err != nil {
+			return nil, target.Invalidf("SftpSettings.PrivateKey must be the text of a private key file, from -----BEGIN on and with its line breaks")
+		}
+		methods = append(methods, ssh.PublicKeys(signer))
+	}
+	if s.Password != "" { // servers with PAM often take a password only as the answer to a question
+		methods = append(methods, ssh.Password(s.Password), ssh.KeyboardInteractive(func(_, _ string, questions []string, _ []bool) ([]string, error) {
+			return slices.Repeat([]string{s.Password}, len(questions)), nil
+		}))
+	}
+	return methods, nil
+}
+
+func (f *Folder) connect(ctx context.Context, address string, config ssh.ClientConfig) (*session, error) {
+	conn, err := f.link.Policy.Dial(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	s := &session{conn: conn, stall: f.link.Stall}
+	s.timer = time.AfterFunc(s.stall, func() { s.end(fmt.Errorf("the connection stalled for %v", s.stall)) })
+	defer s.timer.Stop()
+	defer context.AfterFunc(ctx, func() { s.end(ctx.Err()) })()
+	if err := s.start(address, &config); err != nil {
+		s.end(err)
+		s.close()
+		return nil, s.ended()
+	}
+	return s, nil
+}

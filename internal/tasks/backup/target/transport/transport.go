@@ -1,0 +1,138 @@
+package transport
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// idleConnectionsMax covers the uploads and the reads back that a backup makes at once.
+const idleConnectionsMax = 16
+
+// Transport is an http.RoundTripper. It has no limit for a whole request, which may be large and throttled, only for a wait in which nothing moves.
+type Transport struct {
+	next  *http.Transport
+	stall time.Duration
+}
+
+// New returns the transport for a target.
+func New(link *target.Link) *Transport {
+	next := link.Policy.Transport(&tls.Config{RootCAs: link.RootCAs, MinVersion: tls.VersionTLS12})
+	next.DisableCompression, next.MaxIdleConnsPerHost = true, idleConnectionsMax
+	return &Transport{next: next, stall: link.Stall}
+}
+
+// Close ends the connections.
+func (t *Transport) Close() error {
+	t.next.CloseIdleConnections()
+	return nil
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
+	ctx, cancel := context.WithCancelCause(req.Context())
+	x := &exchange{stall: t.stall, cancel: cancel}
+	x.timer = time.AfterFunc(t.stall, func() { cancel(fmt.Errorf("the connection stalled for %v", t.stall)) })
+	req = req.WithContext(ctx)
+	if req.Body != nil && req.Body != http.NoBody {
+		body := req.Body
+		req.Body, req.GetBody = target.ReadCloser(func(p []byte) (int, error) { return x.send(body, p) }, body.Close), nil
+	}
+	resp, err := t.next.RoundTrip(req)
+	x.answered()
+	if err != nil {
+		cancel(nil)
+		return nil, err
+	}
+	body := resp.Body
+	resp.Body = target.ReadCloser(func(p []byte) (int, error) { return x.receive(body, p) }, func() error {
+		defer cancel(nil)
+		return body.Close()
+	})
+	return resp, nil
+}
+
+// exchange is one request and its response. Its timer runs only while the network is waited for.
+type exchange struct {
+	stall  time.Duration
+	timer  *time.Timer
+	cancel context.CancelCauseFunc
+
+	sendMu sync.Mutex // held while the content is read: net/http may go on sending after an early answer, when the content is its owner's again
+	over   bool
+}
+
+func (x *exchange) send(body io.Reader, p []byte) (int, error) {
+	x.sendMu.Lock()
+	defer x.sendMu.Unlock()
+	if x.over {
+		return 0, io.EOF
+	}
+	x.timer.Stop()
+	defer x.timer.Reset(x.stall)
+	return body.Read(p)
+}
+
+func (x *exchange) answered() {
+	x.sendMu.Lock()
+	defer x.sendMu.Unlock()
+	x.over = true
+	x.timer.Stop()
+}
+
+func (x *exchange) receive(body io.Reader, p []byte) (int, error) {
+	x.timer.Reset(x.stall)
+	defer x.timer.Stop()
+	n, err := body.Read(p)
+	if err != nil && err != io.EOF { //nolint:errorlint // only this very value is the end
+		err = Explain(err)
+	}
+	return n, err
+}
+
+// Explain words an error that is no answer of the server.
+func Explain(err error) error {
+	if refused, ok := errors.AsType[*outgoing.RefusedError](err); ok {
+		return refused
+	}
+	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return target.Invalidf("the certificate of the backup target is not trusted (%v). Check its host name, or add its certificate authority to those of this machine", bad.Err)
+	}
+	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
+		return target.Invalidf("the backup target does not speak HTTPS on this port: check CustomServerUrl")
+	}
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
+		err = withURL.Err
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || strings.HasPrefix(err.Error(), "Connection closed by foreign host") {
+		return errors.New("the connection was lost") // and it must not pass for the end of a file
+	}
+	return err
+}
+
+// Passes says whether an HTTP status is worth another attempt.
+func Passes(status int) bool {
+	return status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= 500 && status != http.StatusNotImplemented
+}
+
+// Range returns the body of the answer to a Get as its reader. contentRange is that header: a proxy that ignores ranges must not make a good file look damaged.
+func Range(body io.ReadCloser, contentRange string, from, length int64) (io.ReadCloser, error) {
+	if from > 0 && !strings.HasPrefix(contentRange, fmt.Sprintf("bytes %d-", from)) {
+		_ = body.Close() // only read
+		return nil, target.Invalidf("the backup target ignored a request for a range of a file: check the proxies in front of it")
+	}
+	if length < 0 {
+		return body, nil
+	}
+	return target.ReadCloser(io.LimitReader(body, length).Read, body.Close), nil
+}

@@ -1,0 +1,68 @@
+package targets_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/sas"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+// withToken returns d with a SAS token in the place of the account's key.
+func withToken(t *testing.T, d target.Destination, permissions string, lasts time.Duration) target.Destination {
+	t.Helper()
+	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
+	must(t, err)
+	token, err := sas.BlobSignatureValues{ContainerName: d.Azure.StorageContainer, Permissions: permissions, ExpiryTime: time.Now().UTC().Add(lasts)}.SignWithSharedKey(key)
+	must(t, err)
+	d.Azure = new(*d.Azure)
+	d.Azure.AccountKey, d.Azure.SasToken = "", "?"+token.Encode()
+	return d
+}
+
+func TestAzure_WorksWithATokenThatCannotDelete(t *testing.T) {
+	o := options()
+	o.PartBytes = azureServer.partBytes
+	to, large := open(t, o, withToken(t, azureServer.place(t), "rcwl", time.Hour)), targettest.Random(1, 300<<10)
+	must(t, put(t, to, "large", large))
+	must(t, put(t, to, "large", large))
+	wantError[*target.RefusedError](t, to.Remove(t.Context(), "large"), "permission delete", "lifecycle rule")
+	wantFile(t, to, "large", large)
+	if names, err := list(t, to); err != nil || len(names) != 1 {
+		t.Errorf("listed %q, %v", names, err)
+	}
+}
+
+type secretFunc func() string
+
+func (f secretFunc) Secret(string) (hidden.Value, error) { return hidden.New(f()), nil }
+
+func TestAzure_ReadsItsSecretAgainAfterARefusal(t *testing.T) {
+	d, o := azureServer.place(t), options()
+	token := withToken(t, d, "rl", time.Hour).Azure.SasToken
+	o.Secrets = secretFunc(func() string { return token })
+	d.Azure.AccountKey, d.Azure.SecretName = "", "backup/azure"
+	to := open(t, o, d)
+	token = withToken(t, d, "rcwl", time.Hour).Azure.SasToken
+	must(t, put(t, to, "file", []byte("x")))
+}
+
+func TestAzure_ErrorsSayWhatToDo(t *testing.T) {
+	d := azureServer.place(t)
+	f := func(change func(*target.AzureSettings), want string) {
+		t.Helper()
+		s := *d.Azure
+		change(&s)
+		to := open(t, options(), target.Destination{Azure: &s})
+		wantError[*target.RefusedError](t, put(t, to, "file", []byte("x")), "azure://", want)
+		_, err := list(t, to)
+		wantError[*target.RefusedError](t, err, want)
+	}
+	f(func(s *target.AzureSettings) { s.StorageContainer = "another" }, "Create the container")
+	f(func(s *target.AzureSettings) { s.AccountKey = "AAAA" }, "Check AccountKey")
+	f(func(s *target.AzureSettings) { *s = *withToken(t, d, "rcwl", -time.Hour).Azure }, "expiry")
+}

@@ -1,0 +1,79 @@
+package targets_test
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+func httpClient() *http.Client { return &http.Client{Transport: onlyHere().Transport(nil)} }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// await looks again and again until something is true.
+func await(t *testing.T, what string, isTrue func() bool) {
+	t.Helper()
+	for limit := time.After(patience); !isTrue(); {
+		select {
+		case <-time.After(20 * time.Millisecond):
+		case <-limit:
+			t.Fatalf("waited in vain until %s", what)
+		}
+	}
+}
+
+func put(t *testing.T, to target.Target, name string, b []byte) error {
+	t.Helper()
+	return to.Put(t.Context(), name, target.Bytes(b), time.Time{})
+}
+
+func wantFile(t *testing.T, to target.Target, name string, want []byte) {
+	t.Helper()
+	if got, err := target.ReadAll(t.Context(), to, name); err != nil || !bytes.Equal(got, want) {
+		t.Fatalf("%s has %d bytes, %v; want %d others", name, len(got), err, len(want))
+	}
+}
+
+func list(t *testing.T, to target.Target) (names []string, err error) {
+	t.Helper()
+	for o, err := range to.List(t.Context(), "") {
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, o.Name)
+	}
+	return names, nil
+}
+
+// wantError expects an error of a type, with all parts in it and no secret.
+func wantError[E error](t *testing.T, err error, parts ...string) {
+	t.Helper()
+	if _, ok := errors.AsType[E](err); !ok {
+		t.Fatalf("got %T %v, want %T", err, err, *new(E))
+	}
+	for _, part := range parts {
+		if !strings.Contains(err.Error(), part) {
+			t.Errorf("%q is missing in: %v", part, err)
+		}
+	}
+	wantNoSecret(t, err.Error())
+}
+
+func wantNoSecret(t *testing.T, text string) {
+	t.Helper()
+	for _, secret := range []string{s3Secret, azureKey, "sig=", "PRIVATE KEY", "hunter2"} {
+		if strings.Contains(text, secret) {
+			t.Errorf("the secret %q is in: %s", secret, text)
+		}
+	}
+}

@@ -1,0 +1,291 @@
+package targets_test
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"os/exec"
+	"os/user"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"golang.org/x/crypto/ssh"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
+)
+
+// patience is how long a test waits for what must happen, on a machine that may be very busy.
+const patience = 2 * time.Minute
+
+const s3User, s3Secret, azureAccount = "rookery", "not-a-real-secret", "rookery"
+
+var azureKey = base64.StdEncoding.EncodeToString([]byte("not a real key either"))
+
+// onlyHere is the policy of all clients in these tests. It resolves no name and allows one address.
+func onlyHere() outgoing.Policy {
+	here, _ := outgoing.ParseRule("127.0.0.1")
+	return outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{here}, Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
+		return nil, fmt.Errorf("the test must not look up %s", host)
+	}}
+}
+
+func options() target.Options {
+	return target.Options{Connect: remote.Connect, Policy: onlyHere(), Backoff: target.Backoff{First: 5 * time.Millisecond}}
+}
+
+func open(t *testing.T, o target.Options, d target.Destination) target.Target {
+	t.Helper()
+	to, err := o.Open(t.Context(), d)
+	must(t, err)
+	t.Cleanup(func() { to.Close() })
+	return to
+}
+
+// server is one of the real servers. It is started by the first test that needs it.
+type server struct {
+	name      string
+	partBytes int64 // the smallest that it takes
+	command   func(t *testing.T, dir, port string) *exec.Cmd
+	empty     func(t *testing.T, address string) target.Destination // makes a new place in it
+
+	once    sync.Once
+	address string
+	stop    func()
+}
+
+var (
+	s3Server    = &server{name: "S3", partBytes: 5 << 20, command: minioCommand, empty: newBucket}
+	azureServer = &server{name: "Azure", partBytes: 100 << 10, command: azuriteCommand, empty: newContainer}
+	sftpServer  = &server{name: "SFTP", partBytes: 20 << 10, command: sshdCommand, empty: newRemoteFolder}
+	servers     = []*server{s3Server, azureServer, sftpServer}
+)
+
+func TestMain(m *testing.M) {
+	defer func() {
+		for _, s := range servers {
+			if s.stop != nil {
+				s.stop()
+			}
+		}
+	}()
+	m.Run()
+}
+
+// eachServer runs a test for all three at once.
+func eachServer(t *testing.T, test func(t *testing.T, s *server)) {
+	t.Helper()
+	for _, s := range servers {
+		t.Run(s.name, func(t *testing.T) {
+			t.Parallel()
+			test(t, s)
+		})
+	}
+}
+
+// place returns an empty destination.
+func (s *server) place(t *testing.T) target.Destination {
+	t.Helper()
+	if os.Getenv("ROOKERY_TARGETS") == "" || testing.Short() {
+		t.Skip("needs real servers: run make targets")
+	}
+	s.once.Do(func() {
+		dir, err := os.MkdirTemp("", "rookery-targets-") //nolint:usetesting // it outlives the test that starts the server
+		must(t, err)
+		address, stop := start(t, func(port string) *exec.Cmd { return s.command(t, dir, port) })
+		s.address, s.stop = address, func() {
+			stop()
+			os.RemoveAll(dir)
+		}
+	})
+	if s.address == "" {
+		t.Fatalf("the %s server did not start", s.name)
+	}
+	return s.empty(t, s.address)
+}
+
+// start runs a program until it listens. The port that was free may be taken before the program binds it, so it gets three tries.
+func start(t *testing.T, command func(port string) *exec.Cmd) (address string, stop func()) {
+	t.Helper()
+	var output strings.Builder
+	for range 3 {
+		l := listen(t)
+		l.Close()
+		address = l.Addr().String()
+		_, port, _ := net.SplitHostPort(address)
+		cmd, ended := command(port), make(chan struct{})
+		cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, time.Second
+		must(t, cmd.Start())
+		go func() {
+			defer close(ended)
+			_ = cmd.Wait() // it is killed
+		}()
+		stop = func() {
+			_ = cmd.Process.Kill() // fails if it has ended already
+			<-ended
+		}
+		if listens(t, address, ended) {
+			return address, stop
+		}
+		stop()
+	}
+	t.Fatalf("a server does not start:\n%s", &output)
+	return "", nil
+}
+
+func listens(t *testing.T, address string, ended <-chan struct{}) bool {
+	t.Helper()
+	for limit := time.After(patience); ; {
+		select {
+		case <-ended:
+			return false
+		case <-limit:
+			return false
+		case <-time.After(50 * time.Millisecond):
+			if conn, err := onlyHere().Dial(t.Context(), "tcp", address); err == nil {
+				return conn.Close() == nil
+			}
+		}
+	}
+}
+
+func listen(t *testing.T) net.Listener {
+	t.Helper()
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { l.Close() })
+	return l
+}
+
+func program(name string, env []string, args ...string) *exec.Cmd {
+	cmd := exec.Command(filepath.Join(os.Getenv("ROOKERY_TARGETS"), name), args...)
+	cmd.Env = append(env, "PATH="+os.Getenv("PATH"))
+	return cmd
+}
+
+func minioCommand(_ *testing.T, dir, port string) *exec.Cmd {
+	env := []string{"HOME=" + dir, "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_ROOT_USER=" + s3User, "MINIO_ROOT_PASSWORD=" + s3Secret}
+	return program("minio", env, "server", "--quiet", "--address", "127.0.0.1:"+port, dir+"/data")
+}
+
+func s3Client(t *testing.T, address string) *minio.Core {
+	t.Helper()
+	c, err := minio.NewCore(address, &minio.Options{Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "us-east-1", Transport: onlyHere().Transport(nil)})
+	must(t, err)
+	return c
+}
+
+func newName() string { return strings.ToLower(rand.Text()) }
+
+func newBucket(t *testing.T, address string) target.Destination {
+	t.Helper()
+	return newBucketWith(t, address, minio.MakeBucketOptions{})
+}
+
+func newBucketWith(t *testing.T, address string, o minio.MakeBucketOptions) target.Destination {
+	t.Helper()
+	name, client := newName(), s3Client(t, address)
+	await(t, "MinIO makes a bucket", func() bool { return client.MakeBucket(t.Context(), name, o) == nil }) // it listens before it is ready
+	return target.Destination{S3: &target.S3Settings{
+		CustomServerURL: "http://" + address, BucketName: name, RemoteFolderName: "my backups/é", AwsAccessKey: s3User, AwsSecretKey: s3Secret,
+	}}
+}
+
+func azuriteCommand(_ *testing.T, dir, port string) *exec.Cmd {
+	cmd := program("azurite-blob", []string{"AZURITE_ACCOUNTS=" + azureAccount + ":" + azureKey},
+		"--silent", "--disableTelemetry", "--skipApiVersionCheck", "--location", dir, "--blobHost", "127.0.0.1", "--blobPort", port)
+	cmd.Dir = dir
+	return cmd
+}
+
+func newContainer(t *testing.T, address string) target.Destination {
+	t.Helper()
+	s := &target.AzureSettings{
+		CustomServerURL: "http://" + address + "/" + azureAccount, AccountName: azureAccount, AccountKey: azureKey, StorageContainer: newName(), RemoteFolderName: "my backups/é",
+	}
+	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
+	must(t, err)
+	client, err := container.NewClientWithSharedKeyCredential(s.CustomServerURL+"/"+s.StorageContainer, key, &container.ClientOptions{
+		ClientOptions: policy.ClientOptions{Transport: httpClient()},
+	})
+	must(t, err)
+	_, err = client.Create(t.Context(), nil)
+	must(t, err)
+	return target.Destination{Azure: s}
+}
+
+// sshKey is a key of a host or a user.
+type sshKey struct {
+	ssh.Signer
+	private any
+	text    string
+}
+
+func newSSHKey[K any](private K, err error) sshKey {
+	signer, err1 := ssh.NewSignerFromKey(private)
+	block, err2 := ssh.MarshalPrivateKey(private, "")
+	if err := errors.Join(err, err1, err2); err != nil {
+		panic(err)
+	}
+	return sshKey{signer, private, string(pem.EncodeToMemory(block))}
+}
+
+func newEd25519Key() sshKey {
+	_, private, err := ed25519.GenerateKey(nil)
+	return newSSHKey(private, err)
+}
+
+func (k sshKey) fingerprint() string { return ssh.FingerprintSHA256(k.PublicKey()) }
+
+var hostKey, secondHostKey, userKey = newEd25519Key(), newSSHKey(ecdsa.GenerateKey(elliptic.P256(), rand.Reader)), newEd25519Key()
+
+func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {
+	t.Helper()
+	for name, text := range map[string]string{"host": hostKey.text, "host2": secondHostKey.text, "users": string(ssh.MarshalAuthorizedKey(userKey.PublicKey()))} {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	args := []string{"-D", "-e", "-f", os.DevNull, "-h", dir + "/host", "-h", dir + "/host2"}
+	for _, option := range []string{
+		"ListenAddress=127.0.0.1:" + port, "AuthorizedKeysFile=" + dir + "/users", "AuthenticationMethods=publickey", "StrictModes=no", "PidFile=none",
+		"MaxStartups=100", "Subsystem=sftp internal-sftp", "ForceCommand=internal-sftp", "DisableForwarding=yes", "LogLevel=ERROR",
+	} {
+		args = append(args, "-o", option)
+	}
+	if lenient := []string{"-o", "PerSourcePenalties=no"}; program("sshd", nil, append(append(lenient, "-t"), args...)...).Run() == nil {
+		args = append(args, lenient...) // since 9.8 it turns an address away whose connections break
+	}
+	return program("sshd", nil, args...)
+}
+
+func newRemoteFolder(t *testing.T, address string) target.Destination {
+	t.Helper()
+	me, err := user.Current()
+	must(t, err)
+	return target.Destination{SFTP: &target.SFTPSettings{
+		Host: "127.0.0.1", Port: portOf(address), UserName: me.Username, PrivateKey: userKey.text, HostKeyFingerprint: hostKey.fingerprint(),
+		RemoteFolderName: t.TempDir() + "/my backups/é",
+	}}
+}
+
+func portOf(address string) int {
+	port, _ := strconv.Atoi(address[strings.LastIndexByte(address, ':')+1:])
+	return port
+}

@@ -1,0 +1,110 @@
+package targets_test
+
+import (
+	"encoding/pem"
+	"errors"
+	"net"
+	"sync/atomic"
+	"testing"
+
+	"github.com/pkg/sftp"
+	"golang.org/x/crypto/ssh"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+func TestSFTP_SignsInWithKeys(t *testing.T) {
+	d := sftpServer.place(t)
+	try := func(change func(*target.SFTPSettings)) error {
+		s := *d.SFTP
+		change(&s)
+		return put(t, open(t, options(), target.Destination{SFTP: &s}), "file", nil)
+	}
+	other := newEd25519Key()
+
+	// Any of the host's keys may be the pinned one, and one of several pinned ones is enough.
+	must(t, try(func(s *target.SFTPSettings) {
+		s.HostKeyFingerprint = other.fingerprint() + ", " + secondHostKey.fingerprint()
+	}))
+	wantError[*target.InvalidError](t, try(func(s *target.SFTPSettings) { s.HostKeyFingerprint = other.fingerprint() }),
+		hostKey.fingerprint(), secondHostKey.fingerprint(), other.fingerprint(), "Another server")
+	wantError[*target.InvalidError](t, try(func(s *target.SFTPSettings) { s.HostKeyFingerprint = "" }), hostKey.fingerprint(), "set SftpSettings.HostKeyFingerprint")
+
+	wantError[*target.RefusedError](t, try(func(s *target.SFTPSettings) { s.PrivateKey = other.text }), "sign in", "PrivateKey")
+	wantError[*target.InvalidError](t, try(func(s *target.SFTPSettings) { s.PrivateKey = "hunter2" }), "text of a private key file")
+	block, err := ssh.MarshalPrivateKeyWithPassphrase(userKey.private, "", []byte("hunter2"))
+	must(t, err)
+	d.SFTP.PrivateKey = string(pem.EncodeToMemory(block))
+	must(t, try(func(s *target.SFTPSettings) { s.PrivateKeyPassphrase = "hunter2" }))
+	wantError[*target.InvalidError](t, try(func(*target.SFTPSettings) {}), "PrivateKeyPassphrase")
+}
+
+// passwordServer is an SFTP server in this process, since OpenSSH only takes the passwords of real accounts. It has no fsync, and its rename replaces.
+func passwordServer(t *testing.T, passwords *atomic.Int32) target.Destination {
+	t.Helper()
+	config := &ssh.ServerConfig{PasswordCallback: func(_ ssh.ConnMetadata, password []byte) (*ssh.Permissions, error) {
+		if passwords.Add(1); string(password) != "hunter2" {
+			return nil, errors.New("wrong")
+		}
+		return nil, nil
+	}}
+	config.AddHostKey(secondHostKey)
+	l, home := listen(t), t.TempDir()
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			go serveSFTP(conn, config, home)
+		}
+	}()
+	return target.Destination{SFTP: &target.SFTPSettings{
+		Host: "127.0.0.1", Port: portOf(l.Addr().String()), UserName: "ada", Password: "hunter2", HostKeyFingerprint: secondHostKey.fingerprint(), RemoteFolderName: "backups",
+	}}
+}
+
+func serveSFTP(conn net.Conn, config *ssh.ServerConfig, home string) {
+	defer conn.Close()
+	_, channels, requests, err := ssh.NewServerConn(conn, config)
+	if err != nil {
+		return
+	}
+	go ssh.DiscardRequests(requests)
+	for offered := range channels {
+		channel, requests, err := offered.Accept()
+		if err != nil || (<-requests).Reply(true, nil) != nil {
+			return
+		}
+		if server, err := sftp.NewServer(channel, sftp.WithServerWorkingDirectory(home)); err == nil {
+			_ = server.Serve() // until the client leaves
+		}
+	}
+}
+
+func TestSFTP_SendsItsPasswordOnlyToThePinnedHost(t *testing.T) {
+	var passwords atomic.Int32
+	d := passwordServer(t, &passwords)
+	for _, d.SFTP.HostKeyFingerprint = range []string{"", hostKey.fingerprint()} {
+		wantError[*target.InvalidError](t, put(t, open(t, options(), d), "file", nil), secondHostKey.fingerprint())
+	}
+	if passwords.Load() != 0 {
+		t.Fatal("the password was sent")
+	}
+	d.SFTP.HostKeyFingerprint = secondHostKey.fingerprint()
+	must(t, put(t, open(t, options(), d), "file", nil))
+
+	// A wrong one is tried once: servers lock out those who insist.
+	d.SFTP.Password = "hunter2!"
+	wantError[*target.RefusedError](t, put(t, open(t, options(), d), "file", nil), "sftp://ada@127.0.0.1:", "/~/backups", "Password")
+	if passwords.Load() != 2 {
+		t.Errorf("the server got %d passwords, want 2", passwords.Load())
+	}
+}
+
+func TestSFTP_ConformsOnAnotherServer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("moves megabytes")
+	}
+	targettest.Run(t, func(t *testing.T) target.Target {
+		t.Helper()
+		return open(t, options(), passwordServer(t, new(atomic.Int32)))
+	})
+}

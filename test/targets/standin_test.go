@@ -1,0 +1,199 @@
+package targets_test
+
+import (
+	"crypto/x509"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// These tests need what the real servers do not do.
+
+func standIn(t *testing.T, handler http.HandlerFunc) (bucket, container target.Destination) {
+	t.Helper()
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	return at(server.URL)
+}
+
+func at(url string) (bucket, container target.Destination) {
+	bucket.S3 = &target.S3Settings{CustomServerURL: url, BucketName: "bucket", AwsRegionName: "here", AwsAccessKey: s3User, AwsSecretKey: s3Secret}
+	container.Azure = &target.AzureSettings{CustomServerURL: url, AccountName: azureAccount, StorageContainer: "box", SasToken: "sv=1&sig=hunter2"}
+	return bucket, container
+}
+
+func TestTargets_ConnectByThePolicy(t *testing.T) {
+	bucket, container := standIn(t, func(http.ResponseWriter, *http.Request) { t.Error("a request arrived") })
+	o := options()
+	o.Policy.AllowLoopback = false
+	for _, d := range []target.Destination{bucket, container, passwordServer(t, new(atomic.Int32))} {
+		wantError[*outgoing.RefusedError](t, put(t, open(t, o, d), "file", nil), "Outgoing.AllowLoopback")
+	}
+}
+
+func TestTargets_TakeNoCredentialsFromTheEnvironment(t *testing.T) {
+	for _, name := range []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "MINIO_ROOT_USER", "AZURE_STORAGE_KEY"} {
+		t.Setenv(name, "ambient")
+	}
+	bucket, container := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(fmt.Sprint(r.URL, r.Header), "ambient") {
+			t.Errorf("%v %v", r.URL, r.Header)
+		}
+		w.WriteHeader(http.StatusForbidden)
+	})
+	for _, d := range []target.Destination{bucket, container} {
+		wantError[*target.RefusedError](t, put(t, open(t, options(), d), "file", nil))
+	}
+	bucket.S3.AwsAccessKey, bucket.S3.AwsSecretKey = "", ""
+	_, err := options().Open(t.Context(), bucket)
+	wantError[*target.InvalidError](t, err, "AwsAccessKey is required")
+}
+
+func TestTargets_FollowNoRedirectAndQuoteNoPage(t *testing.T) {
+	bucket, container := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/elsewhere" {
+			t.Error("the redirect was followed")
+		}
+		w.Header().Set("Location", "/elsewhere")
+		w.WriteHeader(http.StatusTemporaryRedirect)
+		fmt.Fprint(w, "a page with hunter2")
+	})
+	for _, d := range []target.Destination{bucket, container} {
+		_, err := list(t, open(t, options(), d))
+		wantError[*target.RefusedError](t, err, "HTTP status 307", "CustomServerUrl")
+	}
+}
+
+func TestTargets_CheckCertificates(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
+	server.StartTLS()
+	defer server.Close()
+	bucket, container := at(server.URL)
+	for _, d := range []target.Destination{bucket, container} {
+		o := options()
+		o.RootCAs = x509.NewCertPool()
+		wantError[*target.InvalidError](t, put(t, open(t, o, d), "file", nil), "not trusted")
+		o.RootCAs.AddCert(server.Certificate())
+		wantError[*target.RefusedError](t, put(t, open(t, o, d), "file", nil), "Check")
+	}
+}
+
+func TestTargets_SayThatAServerIsUnavailable(t *testing.T) {
+	var requests atomic.Int32
+	bucket, container := standIn(t, func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1)%2 == 0 {
+			panic(http.ErrAbortHandler)
+		}
+		w.Header().Set("Connection", "close")
+		w.WriteHeader(http.StatusServiceUnavailable)
+	})
+	o := options()
+	o.Backoff.Attempts = 2
+	for _, d := range []target.Destination{bucket, container} {
+		wantError[*target.UnavailableError](t, put(t, open(t, o, d), "file", nil), "after 2 attempts: the connection was lost")
+	}
+}
+
+func TestGet_RefusesAServerThatIgnoresRanges(t *testing.T) {
+	bucket, container := standIn(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
+		fmt.Fprint(w, "the whole file")
+	})
+	for _, d := range []target.Destination{bucket, container} {
+		_, err := open(t, options(), d).Get(t.Context(), "file", 4, 5)
+		wantError[*target.InvalidError](t, err, "range")
+	}
+}
+
+func TestS3_PutsWhereConditionsAreNotImplemented(t *testing.T) {
+	var refused, stored atomic.Int32
+	bucket, _ := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+		switch body, _ := io.ReadAll(r.Body); {
+		case r.Method == http.MethodHead:
+			w.WriteHeader(http.StatusNotFound)
+		case r.Header.Get("If-None-Match") == "*":
+			refused.Add(1)
+			w.WriteHeader(http.StatusNotImplemented)
+			fmt.Fprint(w, "<Error><Code>NotImplemented</Code></Error>")
+		case string(body) == "content":
+			stored.Add(1)
+		}
+	})
+	to := open(t, options(), bucket)
+	must(t, put(t, to, "a", []byte("content")))
+	must(t, put(t, to, "b", []byte("content")))
+	if refused.Load() != 1 || stored.Load() != 2 {
+		t.Errorf("%d refused and %d stored, want 1 and 2", refused.Load(), stored.Load())
+	}
+}
+
+// MinIO lists no uploads by prefix, and expires them itself.
+func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
+	aborted := make(chan string, 10)
+	bucket, _ := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+		const upload = "<Upload><Key>%s</Key><UploadId>%s</UploadId><Initiated>%d-01-01T00:00:00Z</Initiated></Upload>"
+		switch {
+		case r.Method == http.MethodDelete:
+			aborted <- r.FormValue("uploadId")
+			w.WriteHeader(http.StatusNoContent)
+		case r.FormValue("key-marker") == "":
+			fmt.Fprintf(w, "<R><IsTruncated>true</IsTruncated><NextKeyMarker>k</NextKeyMarker>"+upload+"</R>", "film.mp4", "foreign", 2001)
+		default:
+			fmt.Fprintf(w, "<R>"+upload+upload+"</R>", "a.ravendb-full-backup", "old", 2001, "b.ravendb-full-backup", "recent", 2003)
+		}
+	})
+	must(t, open(t, options(), bucket).Sweep(t.Context(), time.Date(2002, 1, 1, 0, 0, 0, 0, time.UTC)))
+	if len(aborted) != 1 || <-aborted != "old" {
+		t.Error("want only the old upload aborted")
+	}
+}
+
+// Azurite has no immutability policies, and its pages are long.
+func TestAzure_LocksAndPages(t *testing.T) {
+	var locks atomic.Int32
+	const until = "Thu, 01 Jan 2099 00:00:00 GMT"
+	_, container := standIn(t, func(w http.ResponseWriter, r *http.Request) {
+		const page = "<EnumerationResults><Blobs><Blob><Name>%s</Name><Properties/></Blob></Blobs><NextMarker>%s</NextMarker></EnumerationResults>"
+		switch query := r.URL.Query(); {
+		case r.Method == http.MethodHead && r.URL.Path == "/box/locked":
+			w.Header().Set("x-ms-immutability-policy-until-date", until)
+		case r.Method == http.MethodHead:
+			w.Header().Set("x-ms-error-code", "BlobNotFound")
+			w.WriteHeader(http.StatusNotFound)
+		case r.Method == http.MethodPut:
+			_, _ = io.Copy(io.Discard, r.Body)
+			if r.Header.Get("x-ms-immutability-policy-until-date") == until && r.Header.Get("x-ms-immutability-policy-mode") == "Locked" {
+				locks.Add(1)
+			}
+			w.WriteHeader(http.StatusCreated)
+		case query.Get("marker") == "":
+			fmt.Fprintf(w, page, "first", "more")
+		default:
+			fmt.Fprintf(w, page, "second", "")
+		}
+	})
+	o := options()
+	o.PartBytes = 4
+	to := open(t, o, container)
+	for _, content := range []string{"one", "two blocks"} {
+		must(t, to.Put(t.Context(), "file", target.Bytes([]byte(content)), time.Date(2099, 1, 1, 1, 0, 0, 0, time.FixedZone("", 3600))))
+	}
+	if locks.Load() != 2 {
+		t.Errorf("%d files were locked, want 2", locks.Load())
+	}
+	wantError[*target.RefusedError](t, to.Remove(t.Context(), "locked"), "locked until 2099")
+	if names, err := list(t, to); err != nil || !slices.Equal(names, []string{"first", "second"}) {
+		t.Errorf("listed %q, %v", names, err)
+	}
+}

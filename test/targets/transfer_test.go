@@ -1,0 +1,214 @@
+package targets_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+func TestTargets_Conform(t *testing.T) {
+	eachServer(t, func(t *testing.T, s *server) {
+		t.Helper()
+		s.place(t)
+		for _, partBytes := range []int64{0, s.partBytes} {
+			targettest.Run(t, func(t *testing.T) target.Target {
+				t.Helper()
+				o := options()
+				o.PartBytes = partBytes
+				return open(t, o, s.place(t))
+			})
+		}
+	})
+}
+
+// story uses each verb once, with a file of three parts and a small one.
+func story(t *testing.T, s *server, o target.Options, d target.Destination, large []byte) {
+	t.Helper()
+	o.PartBytes = s.partBytes
+	to := open(t, o, d)
+	defer to.Close()
+	must(t, put(t, to, "chain/small", large[:1000]))
+	must(t, put(t, to, "chain/large", large))
+	wantFile(t, to, "chain/large", large)
+	wantFile(t, to, "chain/small", large[:1000])
+	names, err := list(t, to)
+	if slices.Sort(names); err != nil || !slices.Equal(names, []string{"chain/large", "chain/small"}) {
+		t.Fatalf("the target has %q, %v", names, err)
+	}
+	must(t, to.Remove(t.Context(), "chain/large"))
+	_, err = to.Get(t.Context(), "chain/large", 0, -1)
+	wantError[*target.MissingError](t, err)
+	wantNoLeftovers(t, d, "chain/large")
+}
+
+// wantNoLeftovers looks behind the back of the target. An S3 upload whose ID never arrived is empty, and left to Sweep.
+func wantNoLeftovers(t *testing.T, d target.Destination, name string) {
+	t.Helper()
+	if d.SFTP != nil {
+		_ = filepath.WalkDir(d.SFTP.RemoteFolderName, func(path string, _ fs.DirEntry, _ error) error { // there may be no folder
+			if target.IsTemporary(path) {
+				t.Errorf("%s is left", path)
+			}
+			return nil
+		})
+	}
+	if d.S3 != nil {
+		client, key := s3Client(t, s3Server.address), target.Prefix(d.S3.RemoteFolderName)+target.Prefix(d.Subfolder)+name
+		found, err := client.ListMultipartUploads(t.Context(), d.S3.BucketName, key, "", "", "", 100)
+		must(t, err)
+		for _, u := range found.Uploads {
+			if parts, _ := client.ListObjectParts(t.Context(), d.S3.BucketName, key, u.UploadID, 0, 100); len(parts.ObjectParts) > 0 {
+				t.Errorf("an upload with %d parts is left", len(parts.ObjectParts))
+			}
+		}
+	}
+}
+
+func TestTargets_GoOnAfterACutAnywhere(t *testing.T) {
+	eachServer(t, func(t *testing.T, s *server) {
+		t.Helper()
+		d := s.place(t)
+		p, large := newProxy(t, s.address), targettest.Random(1, int(2*s.partBytes+2000))
+		story(t, s, options(), p.before(d).Sub("whole"), large)
+		turns, bytes := p.next(cut{})
+		var cuts []cut
+		for turn := range turns {
+			cuts = append(cuts, cut{turn: turn + 1})
+		}
+		for i := range 8 {
+			cuts = append(cuts, cut{bytes: bytes * (2*i + 1) / 16})
+		}
+		t.Logf("%d cuts", len(cuts))
+		for i, c := range cuts {
+			p.next(c)
+			if story(t, s, options(), p.before(d).Sub(fmt.Sprint(i)), large); t.Failed() {
+				t.Fatalf("with %+v", c)
+			}
+		}
+	})
+}
+
+func TestTargets_SendOnlyOnePartAgain(t *testing.T) {
+	eachServer(t, func(t *testing.T, s *server) {
+		t.Helper()
+		d, o := s.place(t), options()
+		o.PartBytes = max(s.partBytes, 1<<20)
+		p, large := newProxy(t, s.address), targettest.Random(2, int(6*o.PartBytes))
+		p.next(cut{bytes: len(large) * 9 / 10})
+		must(t, put(t, open(t, o, p.before(d)), "large", large))
+		if _, bytes := p.next(cut{}); bytes > len(large)*3/2 {
+			t.Errorf("%d bytes were sent for a file of %d", bytes, len(large))
+		}
+		wantFile(t, open(t, o, d), "large", large)
+	})
+}
+
+func TestTargets_GiveUpAConnectionThatStalls(t *testing.T) {
+	eachServer(t, func(t *testing.T, s *server) {
+		t.Helper()
+		d, o := s.place(t), options()
+		o.Stall, o.Backoff.Attempts = time.Second, 50 // a busy machine stalls too
+		p, large := newProxy(t, s.address), targettest.Random(3, int(2*s.partBytes+2000))
+		for i, c := range []cut{{turn: 2}, {bytes: len(large) / 2}, {bytes: len(large) * 3 / 2}} { // the first answer, the upload, the download
+			c.silently = true
+			p.next(c)
+			story(t, s, o, p.before(d).Sub(fmt.Sprint(i)), large)
+		}
+	})
+}
+
+// canceling ends a context when its last byte is asked for.
+type canceling struct {
+	target.Content
+	cancel func()
+}
+
+func (c canceling) ReadAt(p []byte, off int64) (int, error) {
+	if off+int64(len(p)) >= c.Size {
+		c.cancel()
+	}
+	return c.Content.ReadAt(p, off)
+}
+
+func TestPut_LeavesNothingWhenItIsCanceled(t *testing.T) {
+	eachServer(t, func(t *testing.T, s *server) {
+		t.Helper()
+		d, o := s.place(t), options()
+		o.PartBytes = s.partBytes
+		to, c := open(t, o, d), target.Bytes(targettest.Random(4, int(5*s.partBytes)))
+		ctx, cancel := context.WithCancel(t.Context())
+		c.ReaderAt = canceling{c, cancel}
+		if err := to.Put(ctx, "large", c, time.Time{}); !errors.Is(err, context.Canceled) {
+			t.Fatal(err)
+		}
+		if names, err := list(t, to); err != nil || len(names) > 0 {
+			t.Errorf("the target has %q, %v", names, err)
+		}
+		wantNoLeftovers(t, d, "large")
+	})
+}
+
+func TestPut_OneOfTwoLargeRivalsWins(t *testing.T) {
+	eachServer(t, func(t *testing.T, s *server) {
+		t.Helper()
+		d, o := s.place(t), options()
+		o.PartBytes = s.partBytes
+		var errs [2]error
+		var group sync.WaitGroup
+		content := func(i int) []byte { return targettest.Random(byte(i), int(s.partBytes+100)) }
+		for i := range errs {
+			to := open(t, o, d)
+			group.Go(func() { errs[i] = put(t, to, "large", content(i)) })
+		}
+		group.Wait()
+		winner := max(slices.Index(errs[:], nil), 0)
+		wantError[*target.ExistsError](t, errs[1-winner])
+		wantFile(t, open(t, o, d), "large", content(winner))
+		wantNoLeftovers(t, d, "large")
+	})
+}
+
+func TestGet_ManyReadersAtOnce(t *testing.T) {
+	eachServer(t, func(t *testing.T, s *server) {
+		t.Helper()
+		to, b := open(t, options(), s.place(t)), targettest.Random(5, 30000)
+		must(t, put(t, to, "file", b))
+		var readers []io.ReadCloser
+		for i := range 30 {
+			r, err := to.Get(t.Context(), "file", int64(i)*1000, 1000)
+			must(t, err)
+			readers = append(readers, r)
+		}
+		for i, r := range slices.Backward(readers) {
+			if got, err := io.ReadAll(r); errors.Join(err, r.Close()) != nil || !slices.Equal(got, b[i*1000:][:1000]) {
+				t.Errorf("reader %d got %d bytes, %v", i, len(got), err)
+			}
+		}
+	})
+}
+
+func TestSweep_RemovesOldTemporaryFilesOverSFTP(t *testing.T) {
+	d := sftpServer.place(t)
+	to := open(t, options(), d)
+	must(t, put(t, to, "chain/file", nil))
+	dir := d.SFTP.RemoteFolderName + "/chain/"
+	recent := target.TemporaryName(time.Now())
+	for _, name := range []string{target.TemporaryName(time.Now().Add(-2 * time.Hour)), recent} {
+		must(t, os.WriteFile(dir+name, nil, 0o600))
+	}
+	must(t, to.Sweep(t.Context(), time.Now().Add(-time.Hour)))
+	if left, err := os.ReadDir(dir); err != nil || len(left) != 2 || left[1].Name() != recent {
+		t.Errorf("left: %v, %v", left, err)
+	}
+}

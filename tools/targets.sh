@@ -1,0 +1,29 @@
+#!/usr/bin/env bash
+# Makes sure that there are servers for "make targets", and links them into bin/targets: MinIO from conda-forge, Azurite from npm, and OpenSSH. Those on PATH come first.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+dir=$PWD/bin/targets
+mkdir -p "$dir"
+PATH=$PATH:/usr/sbin:$dir/conda/bin:$dir/npm/node_modules/.bin
+
+if ! command -v minio >/dev/null && command -v micromamba >/dev/null; then
+	micromamba create --quiet --yes --prefix "$dir/conda" --override-channels --channel conda-forge minio-server=2025.01.20 >/dev/null
+fi
+if ! command -v azurite-blob >/dev/null; then
+	npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$dir/npm" azurite@3.37.0
+fi
+# Not where systemd runs: there the package would also start a server for everybody.
+if ! command -v sshd >/dev/null && [ "$(id -u)" = 0 ] && [ ! -d /run/systemd/system ] && command -v apt-get >/dev/null; then
+	apt-get update -qq || true # lists may be there, and good enough
+	DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends openssh-server >/dev/null
+fi
+[ "$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd does not start as root without it
+
+for name in minio azurite-blob sshd; do
+	if ! found=$(command -v "$name"); then
+		echo "the tests of backup targets need $name: install it, or for minio install micromamba" >&2
+		exit 1
+	fi
+	ln -sf "$found" "$dir/$name"
+done
