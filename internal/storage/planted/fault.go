@@ -122,3 +122,12 @@ const (
 	PassFailed    Fault = "pass-failed"    // what follows a failed document in its batch does not wait for the retry
 	ForgetRetry   Fault = "forget-retry"   // the position passes a failed document of which nothing is stored
 )
+
+// Those of what writes backups. The tests of tasks/backup find them.
+const (
+	ManifestEarly   Fault = "manifest-early"   // a manifest is stored before its last file is safe
+	ShipUnconfirmed Fault = "ship-unconfirmed" // a log file counts as shipped although its upload failed
+	RetainUnproven  Fault = "retain-unproven"  // old backups are removed after a failed drill
+	ResumeBlind     Fault = "resume-blind"     // a resumed snapshot does not copy again what has changed since it was interrupted
+	KeepTimeline    Fault = "keep-timeline"    // a database that went back continues its timeline
+)

@@ -104,3 +104,14 @@ func (c Content) Unthrottled() Content {
 		c.ReaderAt = paced.from
 	}
 }
+
+// Through returns the content with its bytes read through a wrapper, which does not wait for the rate of a Throttle.
+func (c Content) Through(wrap func(io.ReaderAt) io.ReaderAt) Content {
+	if paced, ok := c.ReaderAt.(pacedContent); ok {
+		paced.from = Content{ReaderAt: paced.from}.Through(wrap).ReaderAt
+		c.ReaderAt = paced
+	} else {
+		c.ReaderAt = wrap(c.ReaderAt)
+	}
+	return c
+}

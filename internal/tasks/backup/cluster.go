@@ -1,0 +1,175 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
+)
+
+func (r *Runner) source() clusterdata.Source {
+	return clusterdata.Source{Cluster: r.o.Cluster, Database: r.o.DB.Name(), Keys: r.o.Keys, Encrypted: r.c.Key != nil, ClearText: r.c.AllowClearText}
+}
+
+func (r *Runner) record() (*state.Database, bool) {
+	if r.o.Cluster == nil {
+		return nil, false
+	}
+	return r.o.Cluster.State().Database(r.o.DB.Name())
+}
+
+// lastDecision returns the last cluster-wide transaction that any later state of the database has.
+func (r *Runner) lastDecision() (uint64, error) {
+	d, ok := r.record()
+	if !ok {
+		return 0, nil
+	}
+	index, err := r.o.DB.LastDecision(d.Topology.ClusterTransactionID)
+	return uint64(index), err
+}
+
+// hasClusterData says whether the parent of l is known to have the cluster data as it is now.
+func (r *Runner) hasClusterData(l *leg) bool {
+	if r.o.Cluster == nil {
+		return true
+	}
+	r.mu.Lock()
+	b := l.base
+	r.mu.Unlock()
+	if b == nil || b.id != l.parent.ID {
+		return false
+	}
+	changed, err := clusterdata.Changed(r.source(), b.mark)
+	return err == nil && !changed
+}
+
+// captured is the cluster data of one backup. nil stands for that of a Runner without a cluster.
+type captured struct {
+	spool  *spool
+	stream archive.Stream
+	mark   *clusterdata.Mark
+}
+
+func (r *Runner) capture(lastDecision uint64) (_ *captured, err error) {
+	if r.o.Cluster == nil {
+		return nil, nil
+	}
+	c := &captured{spool: &spool{runner: r}}
+	w := archive.NewStreamWriter(c.spool, r.packing)
+	if c.mark, err = clusterdata.Capture(r.source(), nil, lastDecision, w); err == nil {
+		c.stream, err = w.Finish()
+	}
+	if err != nil {
+		c.close()
+		return nil, fmt.Errorf("read cluster data: %w", err)
+	}
+	return c, nil
+}
+
+// addTo names the file in m.
+func (c *captured) addTo(m *archive.Manifest) archive.Object {
+	c.stream.Name = m.ClusterName(c.stream)
+	m.Cluster, m.ClusterIndex = &c.stream, c.mark.Index()
+	return c.stream.Object
+}
+
+func (c *captured) markOrNil() *clusterdata.Mark {
+	if c == nil {
+		return nil
+	}
+	return c.mark
+}
+
+func (c *captured) close() {
+	if c != nil {
+		c.spool.close()
+	}
+}
+
+// clusterLog is the cluster data beside the log in one target: a whole file, then deltas.
+type clusterLog struct {
+	index   uint64            // of the last file
+	mark    *clusterdata.Mark // nil: the next file is whole
+	pending *packedCluster
+
+	// Of the last whole file, and what has followed it.
+	wholeAt    time.Time
+	wholeBytes int64
+	deltas     int
+	deltaBytes int64
+}
+
+type packedCluster struct {
+	archive.ClusterFile
+	bytes []byte
+	mark  *clusterdata.Mark
+}
+
+func clusterLogOf(log *archive.LogFolder) (c clusterLog) {
+	if log != nil && len(log.Cluster) > 0 {
+		c.index = log.Cluster[len(log.Cluster)-1].Index
+	}
+	return c
+}
+
+// packCluster makes the next file, if anything has changed and none is waiting.
+func (s *shipper) packCluster() error {
+	r, c := s.r, &s.cluster
+	if r.o.Cluster == nil || c.pending != nil {
+		return nil
+	}
+	if changed, err := clusterdata.Changed(r.source(), c.mark); err != nil || !changed {
+		return err
+	}
+	since, now := c.mark, r.o.Now()
+	if c.deltas >= deltasMax || c.deltaBytes > c.wholeBytes || now.Sub(c.wholeAt) > wholeEvery {
+		since = nil
+	}
+	decision, err := r.lastDecision()
+	if err != nil {
+		return err
+	}
+	var data bytes.Buffer
+	mark, err := clusterdata.Capture(r.source(), since, decision, &data)
+	if err != nil {
+		return fmt.Errorf("read cluster data: %w", err)
+	}
+	if mark.Index() <= c.index { // the target has it from before a restart
+		if mark.Index() == c.index {
+			c.mark = mark
+		}
+		return nil
+	}
+	f := archive.ClusterFile{Index: mark.Index(), Previous: c.index, Delta: since != nil, Time: now, Tx: r.env.LastCommit().Tx}
+	f, b, err := s.timeline.PackCluster(f, data.Bytes(), r.packing)
+	if err == nil {
+		c.pending = &packedCluster{ClusterFile: f, bytes: b, mark: mark}
+	}
+	return err
+}
+
+func (s *shipper) shipCluster(ctx context.Context) error {
+	r, c := s.r, &s.cluster
+	p := c.pending
+	if p == nil {
+		return nil
+	}
+	err := s.d.putBytes(ctx, s.target, p.Object, p.bytes, r.keepUntil(r.o.Now()))
+	switch {
+	case isSpoiled(err):
+		r.noteDamage(s.d, p.Name)
+		*c = clusterLog{index: p.Index}
+		return err
+	case err != nil:
+		return err
+	case p.Delta:
+		c.index, c.mark, c.pending, c.deltas, c.deltaBytes = p.Index, p.mark, nil, c.deltas+1, c.deltaBytes+p.Size
+	default:
+		*c = clusterLog{index: p.Index, mark: p.mark, wholeAt: p.Time, wholeBytes: p.Size}
+	}
+	return nil
+}

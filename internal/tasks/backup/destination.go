@@ -1,0 +1,103 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// destination is one target of the task, and what is known of it.
+type destination struct {
+	target.Destination
+	hold string // the name under which journals or tombstones stay for it
+	sent atomic.Int64
+
+	opening turn // guards opened
+	opened  target.Target
+
+	// Guarded by Runner.mu.
+	memory   *targetMemory
+	base     *base // nil: there is none, or the target was not listed yet
+	baseSets int   // tells whether base was set during a listing
+	shipper  *shipper
+}
+
+// base is the backup in a target on which the next increment and the log build.
+type base struct {
+	id         archive.ID
+	folder     string
+	end        storage.LogPoint
+	time       time.Time
+	chainStart time.Time
+	keepUntil  time.Time
+	mark       *clusterdata.Mark // of its cluster data, if this Runner wrote that
+}
+
+func baseOf(m *archive.Manifest, chainStart time.Time) *base {
+	b := &base{id: m.ID, folder: m.Folder, time: m.Time, chainStart: chainStart, keepUntil: m.KeepUntil}
+	if m.Documents != nil {
+		b.end = m.Documents.End
+	}
+	return b
+}
+
+func newDestination(d target.Destination, task uint64) *destination {
+	sum := sha256.Sum256([]byte(d.Location()))
+	return &destination{Destination: d, hold: fmt.Sprintf("%d/%s-%x", task, d.Kind(), sum[:4]), opening: newTurn()}
+}
+
+func (d *destination) setBase(b *base) {
+	d.base = b
+	d.baseSets++
+}
+
+// open returns the target, under the task's rate and a watchdog.
+func (r *Runner) open(ctx context.Context, d *destination) (target.Target, error) {
+	if err := d.opening.take(ctx); err != nil {
+		return nil, err
+	}
+	defer d.opening.give()
+	if d.opened == nil {
+		t, err := r.o.Open(ctx, d.Destination)
+		if err != nil {
+			return nil, err
+		}
+		d.opened = target.Throttle(&watched{Target: t}, r.limiter)
+	}
+	return d.opened, nil
+}
+
+func (d *destination) close() error {
+	t := d.opened
+	if d.opened = nil; t == nil {
+		return nil
+	}
+	return t.Close()
+}
+
+// put stores a file and reads it back. If that shows damage it tries once more, which tells a bad download from a bad file.
+func (d *destination) put(ctx context.Context, t target.Target, o archive.Object, content io.ReaderAt, keepUntil time.Time) error {
+	err := archive.PutVerified(ctx, t, o, content, keepUntil)
+	if is[*archive.DamagedError](err) {
+		if again := archive.PutVerified(ctx, t, o, content, keepUntil); !isSpoiled(err) || !isSpoiled(again) {
+			err = again
+		}
+	}
+	if err == nil {
+		d.sent.Add(o.Size)
+	}
+	return err
+}
+
+func (d *destination) putBytes(ctx context.Context, t target.Target, o archive.Object, b []byte, keepUntil time.Time) error {
+	return d.put(ctx, t, o, bytes.NewReader(b), keepUntil)
+}

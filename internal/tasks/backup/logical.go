@@ -1,0 +1,137 @@
+package backup
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
+)
+
+// export is one logical backup. It is a single file, written aside and then sent, so one that is interrupted begins again.
+type export struct {
+	*run
+	legs     []*leg
+	manifest archive.Manifest
+	spool    *spool
+	stream   *archive.StreamWriter
+	cluster  *captured
+}
+
+func (u *run) writeLogical(ctx context.Context, legs []*leg, timeline *archive.Timeline) {
+	x := &export{run: u, legs: legs, manifest: u.newManifest(legs, timeline)}
+	err := x.write(ctx)
+	x.close()
+	if is[*logical.FullNeededError](err) && legs[0].parent != nil {
+		u.o.Logger.Info("an incremental backup becomes a full one", "reason", err)
+		for _, l := range legs {
+			l.parent, l.result.Method, u.progress.Full = nil, MethodFull, true
+		}
+		u.writeLogical(ctx, legs, timeline)
+	} else if err != nil {
+		fail(legs, err)
+	}
+}
+
+func (r *Runner) holdsTombstones() bool {
+	return r.c.Kind == archive.Logical && r.c.Incremental && r.c.TaskID != 0
+}
+
+func (x *export) write(ctx context.Context) error {
+	result, err := x.read(ctx)
+	if err != nil {
+		return err
+	}
+	if result.Unchanged && x.hasClusterData(x.legs[0]) {
+		for _, l := range x.legs {
+			x.settleFor(l, MethodUnchanged)
+		}
+		return nil
+	}
+	m := &x.manifest
+	stream, err := x.stream.Finish()
+	if err != nil {
+		return err
+	}
+	if m.Resume, err = json.Marshal(result.Point); err != nil {
+		return err
+	}
+	stream.Name = m.ExportName()
+	m.Export, m.Finished = &stream, x.o.Now()
+	m.Counts = map[string]int64{"Documents": result.Counts.Documents, "Revisions": result.Counts.Revisions, "Versions": result.Counts.Versions}
+	x.cluster.addTo(m)
+	x.begin(StageUploading, 0, stream.Size)
+	startStep(ctx, x.legs, x.send).wait(true)
+	for _, l := range alive(x.legs) {
+		x.complete(l, m, x.cluster.mark)
+		if !x.holdsTombstones() {
+			continue
+		}
+		if err := logical.Advance(ctx, x.o.DB, l.hold, result.Point); err != nil {
+			x.o.Logger.Warn("cannot note the end of a logical backup; the next one is a full one", "err", err)
+		}
+	}
+	return nil
+}
+
+func (x *export) read(ctx context.Context) (logical.Result, error) {
+	var after logical.Point
+	if parent := x.legs[0].parent; parent != nil {
+		if err := json.Unmarshal(parent.Resume, &after); err != nil || after.IsZero() {
+			return logical.Result{}, &logical.FullNeededError{Why: "the last backup does not say where it ends"}
+		}
+	}
+	pace := pacer{env: x.env}
+	src := logical.Source{
+		DB: x.o.DB, Cluster: x.o.Cluster, Encrypted: x.c.Key != nil, ClearText: x.c.AllowClearText, FS: x.o.TempFS, TempDir: x.o.TempDir,
+		Compression: map[archive.Compression]dump.Compression{archive.Zstd: dump.Zstd, archive.NoCompression: dump.Plain}[x.c.Compression],
+		Progress:    func(p logical.Progress) { x.advance(p.Bytes) },
+	}
+	for _, l := range x.legs {
+		if x.holdsTombstones() {
+			src.Holds = append(src.Holds, l.hold)
+		}
+	}
+	x.begin(StageDocuments, 0, 0)
+	result, err := logical.Write(ctx, src, after, func(lastDecision uint64) (w io.Writer, err error) {
+		x.close()
+		x.manifest.Time, x.spool = x.o.Now(), &spool{runner: x.Runner}
+		x.stream = archive.NewStreamWriter(x.spool, archive.Packing{Compression: archive.NoCompression, Key: x.c.Key})
+		x.cluster, err = x.capture(lastDecision)
+		return writerFunc(func(b []byte) (int, error) {
+			if err := pace.step(ctx); err != nil {
+				return 0, err
+			}
+			return x.stream.Write(b)
+		}), err
+	})
+	if err != nil {
+		return result, fmt.Errorf("export: %w", err)
+	}
+	return result, nil
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
+
+// send gives one target all files, at its own speed.
+func (x *export) send(ctx context.Context, l *leg) error {
+	m := &x.manifest
+	if err := l.put(ctx, l.target, m.Export.Object, x.spool, m.KeepUntil); err != nil {
+		return err
+	}
+	if err := l.put(ctx, l.target, m.Cluster.Object, x.cluster.spool, m.KeepUntil); err != nil {
+		return err
+	}
+	x.count(l, m.Bytes())
+	return m.Put(ctx, l.target, x.c.Key)
+}
+
+func (x *export) close() {
+	x.spool.close()
+	x.cluster.close()
+}

@@ -1,0 +1,112 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// retain applies the rule in a target whose backup has succeeded. What goes wrong is in the result, and does not fail the backup.
+func (u *run) retain(ctx context.Context, l *leg) error {
+	if u.c.TaskID == 0 {
+		return nil
+	}
+	if err := u.removeExpired(ctx, l); err != nil {
+		l.result.RetentionError = err.Error()
+		u.o.Logger.Warn("retention is not applied in a backup target", "target", l.Location(), "err", err)
+	}
+	if l.result.Method == MethodFull {
+		if err := l.target.Sweep(ctx, u.o.Now().Add(-sweepAfter)); err != nil {
+			u.o.Logger.Debug("cannot remove unfinished uploads from a backup target", "target", l.Location(), "err", err)
+		}
+	}
+	return nil
+}
+
+func (u *run) removeExpired(ctx context.Context, l *leg) error {
+	own := plan.Own{Owner: u.owner, Timeline: l.timeline.Name()}
+	u.mu.Lock()
+	m := *l.memory
+	m.Damaged = slices.Clone(m.Damaged)
+	if l.base != nil {
+		own.Keep = append(own.Keep, l.base.id)
+	}
+	u.mu.Unlock()
+	if u.c.Drill && m.LastDrill != nil && m.LastDrill.Error != "" && !planted.Is(planted.RetainUnproven) {
+		return errors.New("nothing is removed until a restore drill passes")
+	}
+	if m.Proven != "" {
+		own.Keep = append(own.Keep, m.Proven)
+	}
+	if m.Draft != nil {
+		own.Keep = append(own.Keep, m.Draft.Manifest.ID)
+	}
+	catalog := l.catalog
+	if l.result.Method == MethodFull || l.result.Method == MethodIncremental {
+		var err error
+		if catalog, err = archive.ListOwn(ctx, l.target, u.c.Key, u.owner); err != nil {
+			return err
+		}
+	}
+	markDamage(catalog, m.Damaged)
+	expired := plan.Retain(catalog, u.c.Retention, own, u.o.Now())
+	l.result.RetentionNotes = expired.Warnings
+	if len(expired.Remove) == 0 {
+		return nil
+	}
+	if u.o.Confirm != nil {
+		if err := u.o.Confirm(ctx); err != nil {
+			return fmt.Errorf("confirm that this node still runs the task: %w", err)
+		}
+	}
+	for _, removal := range expired.Remove {
+		if err := u.remove(ctx, l, removal); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// markDamage tells a catalog what only reading has shown, so that a damaged chain does not count as one to keep in the place of a sound one.
+func markDamage(c *archive.Catalog, damaged []string) {
+	if len(damaged) == 0 {
+		return
+	}
+	for _, b := range c.Backups {
+		for _, o := range append(b.Objects(), b.File) {
+			if _, found := slices.BinarySearch(damaged, o.Name); found {
+				b.Faults = append(b.Faults, &archive.DamagedError{Name: o.Name, Damage: archive.Changed})
+			}
+		}
+	}
+}
+
+// remove stops at the first file that stays, since those after it are needed as long as it is there.
+func (u *run) remove(ctx context.Context, l *leg, removal plan.Removal) error {
+	for i, name := range removal.Files {
+		err := l.target.Remove(ctx, name)
+		if is[*target.RefusedError](err) {
+			if l.result.RefusedCount += len(removal.Files) - i; len(l.result.Refused) < namesShown {
+				l.result.Refused = append(l.result.Refused, fmt.Sprintf("%s: %v", removal.What, err))
+			}
+			return nil
+		} else if err != nil {
+			return err
+		}
+		l.result.Removed++
+		if i == 0 && len(removal.Files) > 1 { // a target that only says that it has removed a manifest would be left with a backup without files
+			if there, err := archive.Exists(ctx, l.target, name); err != nil {
+				return err
+			} else if there {
+				return fmt.Errorf("%q is still there after it was removed", name)
+			}
+		}
+	}
+	return nil
+}

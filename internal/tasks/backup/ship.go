@@ -1,0 +1,236 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// Ship keeps each target up to date with the database's commits and its cluster data, until ctx ends or the database is closed; then it returns
+// nil. It makes the backups on which the log builds by itself: the full one of a new timeline, and the increment that closes a gap. It outlasts
+// failures of targets, and Status tells of them. Only one call may run.
+func (r *Runner) Ship(ctx context.Context) error {
+	if err := r.check(); err != nil {
+		return err
+	}
+	if !r.c.Continuous {
+		return &InvalidError{Reason: "the backup task has no continuous log"}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	for _, d := range r.destinations {
+		s := newShipper(r, d)
+		wg.Go(func() { s.run(ctx) })
+	}
+	wg.Go(func() { r.catchUp(ctx) })
+	for pause(ctx, pollEvery) && !is[*storage.ClosedError](r.unlessClosed()) {
+		r.observe()
+	}
+	cancel()
+	wg.Wait()
+	r.observe()
+	r.mu.Lock()
+	for _, d := range r.destinations {
+		d.shipper = nil
+	}
+	r.mu.Unlock()
+	r.save()
+	return nil
+}
+
+// observe keeps the status true while a shipper waits for its target.
+func (r *Runner) observe() {
+	now := r.o.Now()
+	last := r.env.LastCommit()
+	for _, d := range r.destinations {
+		r.mu.Lock()
+		if d.memory.Safe.Tx != 0 && samePoint(d.memory.Safe, last) {
+			d.memory.SafeAt = now
+		}
+		s, late := d.shipper, now.Sub(d.memory.SafeAt) > 2*shipEvery
+		hold := s.hold
+		r.mu.Unlock()
+		if hold == nil || !late {
+			continue
+		}
+		for _, err := range hold.Records() {
+			if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
+				s.lose(hold, gone)
+			}
+			break
+		}
+	}
+}
+
+// catchUp makes backups for the targets in which the log has nothing to build on.
+func (r *Runner) catchUp(ctx context.Context) {
+	for wait, retry := pollEvery, retryMin; pause(ctx, wait); {
+		if wait = pollEvery; len(r.needy()) == 0 {
+			retry = retryMin
+			continue
+		}
+		result, err := r.backUpNeedy(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		if err != nil {
+			r.o.Logger.Warn("the backup that the continuous log needs has failed", "err", err)
+		}
+		if r.o.OnBackup != nil && len(result.Targets) > 0 {
+			r.o.OnBackup(result, err)
+		}
+		// Also after a success: a target that damages every file must not get backups without end.
+		for until := time.Now().Add(retry); time.Now().Before(until) && !r.hasNewNeed(result) && pause(ctx, pollEvery); {
+		}
+		retry = min(2*retry, retryMax)
+	}
+}
+
+// hasNewNeed says whether a target needs a backup that had no part in the last one: it need not wait with those that failed.
+func (r *Runner) hasNewNeed(last Result) bool {
+	return len(last.Targets) > 0 && slices.ContainsFunc(r.needy(), func(d *destination) bool {
+		return !slices.ContainsFunc(last.Targets, func(t TargetResult) bool { return t.Location == d.Location() })
+	})
+}
+
+func (r *Runner) needy() (list []*destination) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, d := range r.destinations {
+		if s := d.shipper; s.isConnected() && s.needsBackup() {
+			list = append(list, d)
+		}
+	}
+	return list
+}
+
+func (r *Runner) backUpNeedy(ctx context.Context) (Result, error) {
+	done, err := r.takeTurns(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	defer done()
+	needy := r.needy() // a scheduled backup may have had the turn
+	if len(needy) == 0 {
+		return Result{}, nil
+	}
+	return (&run{Runner: r, forced: true}).backUp(ctx, needy)
+}
+
+// takeTurns waits for the node's turn and then for the task's, in the order of a scheduled backup.
+func (r *Runner) takeTurns(ctx context.Context) (done func(), err error) {
+	release := func() {}
+	if r.o.Turn != nil {
+		if release, err = r.o.Turn(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if err := r.turn.take(ctx); err != nil {
+		release()
+		return nil, err
+	}
+	return func() { r.turn.give(); release() }, nil
+}
+
+// isShipping says whether a shipper has found that the target's log of the timeline is the database's.
+func (r *Runner) isShipping(d *destination, l *archive.Timeline) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return d.shipper.isConnected() && d.shipper.timeline == l
+}
+
+// secure notes that a commit of the timeline can be restored, and that no later one was made before the given time.
+func (d *destination) secure(p storage.LogPoint, at time.Time) {
+	if m := d.memory; p.Tx >= m.Safe.Tx {
+		if m.Safe = p; at.After(m.SafeAt) {
+			m.SafeAt = at
+		}
+	}
+}
+
+func (r *Runner) logStatus(d *destination, last storage.LogPoint, now time.Time) *LogStatus {
+	m := d.memory
+	s := &LogStatus{Tx: m.Safe.Tx, Time: m.SafeAt, Gaps: slices.Clone(m.Gaps)}
+	switch {
+	case m.SafeAt.IsZero():
+		s.UnprotectedFor = now.Sub(r.made)
+	case samePoint(m.Safe, last):
+		s.Time = now
+	default:
+		s.UnprotectedFor = max(0, now.Sub(m.SafeAt))
+	}
+	if sh := d.shipper; sh != nil {
+		if s.Error = sh.failure; sh.hold != nil {
+			s.HeldBytes = sh.hold.HeldBytes()
+		}
+	}
+	return s
+}
+
+// logWillDo says whether the shipped log can stand for an increment. After scattered writes it is far smaller than the changed pages, and it is in
+// the target anyway.
+func (u *run) logWillDo(ctx context.Context, l *leg) bool {
+	u.mu.Lock()
+	s := l.shipper
+	whole := s.isConnected() && s.failure == nil && !s.needsBackup()
+	u.mu.Unlock()
+	rule := u.c.Retention
+	switch {
+	case !whole || l.log.bytes > u.tuning.replayBytesMax:
+		return false
+	case rule.PointInTimeFor > 0 && u.started.Sub(l.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-lockSlack:
+		return false // retention removes the log before the backups, and must leave a restore point of each day
+	}
+	return l.log.bytes < u.tuning.weighBytesMin || !u.pagesAreSmaller(ctx, l)
+}
+
+// pagesAreSmaller counts the changed pages, and takes them to compress like those of the full backup. What keeps it from reading is left for the
+// snapshot to report.
+func (u *run) pagesAreSmaller(ctx context.Context, l *leg) bool {
+	packed, pages := 1.0, 0.0
+	for _, p := range l.chain[0].Documents.Parts {
+		packed, pages = packed+float64(p.Size), pages+float64(p.Pages)
+	}
+	x, err := u.env.Export()
+	if err != nil {
+		return true
+	}
+	defer x.Close()
+	pace, buf := pacer{env: u.env}, make([]byte, archive.FrameBytes)
+	for left := float64(l.log.bytes) * pages / packed; left > 0; {
+		_, changed, err := x.Next(l.parent.Documents.Start.Tx, buf)
+		if err != nil || pace.step(ctx) != nil { // io.EOF, as a rule
+			return true
+		}
+		left -= float64(len(changed) / archive.PageBytes)
+	}
+	return false
+}
+
+// flushLogs ships up to the last commit where the log stands for the increment.
+func (u *run) flushLogs(ctx context.Context, legs []*leg) {
+	legs = slices.DeleteFunc(alive(legs), func(l *leg) bool { return l.result.Method != MethodLog })
+	startStep(ctx, legs, func(ctx context.Context, l *leg) error {
+		last := u.env.LastCommit()
+		u.mu.Lock()
+		s := l.shipper
+		u.mu.Unlock()
+		if s == nil {
+			return errors.New("the continuous log has stopped")
+		}
+		if err := s.work(ctx); err != nil {
+			return err
+		}
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		if l.result.Tx = l.memory.Safe.Tx; l.result.Tx < last.Tx || l.timeline != u.memory.Timeline {
+			return errors.New("the continuous log has a gap; the next backup closes it")
+		}
+		return nil
+	}).wait(u.patient)
+}

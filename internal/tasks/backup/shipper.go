@@ -1,0 +1,397 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Reasons for gaps, beside those for a new timeline.
+const (
+	damagedLog = "a log file in the target is damaged"
+	missingLog = "a log file is missing from the target"
+	goneLog    = "the node could not keep its journals until they were shipped"
+)
+
+// shipper sends the log to one target. It does not wait for backups: after a gap it goes on with the newest commit, and the log is whole again once
+// a snapshot ends at or after that.
+type shipper struct {
+	r *Runner
+	d *destination
+
+	turn     turn // guards what follows
+	target   target.Target
+	writer   *archive.LogWriter
+	pending  *packedLog // sent again as it is, so that a lost answer leaves no second file
+	cluster  clusterLog
+	afterGap bool // no file of the target ends at position
+	shipped  time.Time
+	audited  time.Time
+	expected storage.TxID // the position at the last audit: no listing is that old
+
+	// Guarded by Runner.mu, and changed only with the turn; but lose, damage and backups need none.
+	timeline *archive.Timeline
+	hold     *storage.LogHold // nil until the target has been listed
+	after    storage.TxID     // the target has the log after it, up to position
+	position storage.LogPoint
+	upTo     time.Time // all commits before it are at or before position
+	bytes    int64     // of log since the base
+	stale    bool      // a snapshot is needed although the log is whole
+	failure  *Failure
+}
+
+type packedLog struct {
+	archive.LogFile
+	bytes []byte
+	last  storage.LogPoint
+}
+
+func newShipper(r *Runner, d *destination) *shipper {
+	s := &shipper{r: r, d: d, turn: newTurn()}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	d.shipper = s
+	return s
+}
+
+// The next four need Runner.mu.
+
+func (s *shipper) isConnected() bool {
+	return s != nil && s.hold != nil && s.timeline == s.r.memory.Timeline
+}
+
+// isWhole says whether position can be restored.
+func (s *shipper) isWhole() bool { return s.d.base != nil && s.d.base.end.Tx >= s.after }
+
+func (s *shipper) needsBackup() bool {
+	return !s.isWhole() || s.stale || s.bytes > s.r.tuning.replayBytesMax || !s.r.lockLasts(s.d.base.keepUntil)
+}
+
+// settle draws the conclusion from a new position or base.
+func (s *shipper) settle() {
+	if s.isConnected() && s.isWhole() {
+		s.d.secure(s.d.base.end, s.d.base.time)
+		s.d.secure(s.position, s.upTo)
+		s.d.memory.closeGap(s.d.base.time)
+	}
+}
+
+func (s *shipper) run(ctx context.Context) {
+	for ctx.Err() == nil {
+		if s.turn.take(ctx) != nil {
+			return
+		}
+		if s.isDue() {
+			_ = s.step(ctx) // Status has it
+		}
+		s.turn.give()
+		pause(ctx, pollEvery)
+	}
+}
+
+// isDue lets commits gather for a while, unless there are many.
+func (s *shipper) isDue() bool {
+	s.r.mu.Lock()
+	defer s.r.mu.Unlock()
+	return time.Since(s.shipped) >= shipEvery || s.failure == nil && (!s.isConnected() || s.hold.HeldBytes() >= 4*logFileBytes)
+}
+
+// work ships all that is there now.
+func (s *shipper) work(ctx context.Context) error {
+	if err := s.turn.take(ctx); err != nil {
+		return err
+	}
+	defer s.turn.give()
+	return s.step(ctx)
+}
+
+func (s *shipper) step(ctx context.Context) error {
+	r := s.r
+	s.shipped = time.Now()
+	err := s.ship(ctx)
+	if ctx.Err() != nil || is[*storage.ClosedError](err) {
+		return err
+	}
+	r.mu.Lock()
+	before := s.failure
+	s.failure = failing(before, err, r.o.Now())
+	r.mu.Unlock()
+	if err != nil && before == nil {
+		r.o.Logger.Warn("cannot ship the log to a backup target", "target", s.d.Location(), "err", err)
+		r.save()
+	} else if err == nil && before != nil {
+		r.o.Logger.Info("the log is shipped to a backup target again", "target", s.d.Location())
+	}
+	return err
+}
+
+// ship is the whole story of the continuous log.
+func (s *shipper) ship(ctx context.Context) error {
+	hold, err := s.connected(ctx)
+	if err != nil {
+		return err
+	}
+	// Cluster data is read before the log and stored after it, so that the target never has a value without the documents that it speaks of.
+	clusterErr := s.packCluster()
+	if err = s.shipRecords(ctx, hold); err != nil {
+		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
+			s.lose(hold, gone)
+		}
+		return err
+	}
+	if err := cmp.Or(clusterErr, s.shipCluster(ctx)); err != nil {
+		return err
+	}
+	if time.Since(s.audited) < auditEvery {
+		return nil
+	}
+	return s.audit(ctx)
+}
+
+func (s *shipper) connected(ctx context.Context) (*storage.LogHold, error) {
+	timeline := s.r.timeline()
+	for {
+		s.r.mu.Lock()
+		hold, ok := s.hold, s.isConnected()
+		s.r.mu.Unlock()
+		if ok {
+			return hold, nil
+		}
+		diverged, err := s.connect(ctx, timeline)
+		if err = cmp.Or(err, s.r.unlessClosed()); err != nil {
+			return nil, err
+		}
+		if diverged {
+			s.r.leave(timeline, wentBack)
+		}
+		timeline = s.r.timeline()
+	}
+}
+
+// connect finds where the target's log ends, and holds the database's from there. If that is gone, it goes on with what there is.
+func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (diverged bool, err error) {
+	r := s.r
+	v, err := r.survey(ctx, s.d, timeline)
+	if err != nil {
+		return false, err
+	}
+	if r.contradicts(v) {
+		return true, nil
+	}
+	end, hasLog, err := r.logEnd(ctx, s.d, v)
+	if err != nil {
+		return false, err
+	}
+	// The log can be restored without the timeline's file, and a damaged one cannot be replaced.
+	if err := timeline.Put(ctx, v.target, r.c.Key, r.keepUntil(r.o.Now())); err != nil && !isSpoiled(err) {
+		return false, err
+	}
+	var points []storage.LogPoint // from where the log could go on, the best first
+	if hasLog {
+		points = append(points, end)
+	}
+	if head := v.head(); head != nil && head.Documents.End.Tx >= v.log.end {
+		points = append(points, head.Documents.End)
+	}
+	hold, at, err := s.holdFirst(points, v.log.end)
+	if gone, ok := errors.AsType[*storage.LogGoneError](err); ok && gone.Diverged {
+		return true, nil
+	} else if err != nil {
+		return false, err
+	}
+	s.target, s.pending, s.writer, s.audited, s.expected = v.target, nil, nil, time.Now(), at.Tx
+	s.afterGap = v.log.end == 0 || at.Tx != v.log.end
+	s.cluster = clusterLogOf(v.catalog.Log(timeline.Name()))
+	s.begin(v, hold, at, end)
+	return false, nil
+}
+
+// holdFirst holds the log from the first of the points that is still there and not before least, else from the last commit.
+func (s *shipper) holdFirst(points []storage.LogPoint, least storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
+	for i := 0; ; i++ {
+		at := s.r.env.LastCommit()
+		if i < len(points) {
+			at = points[i]
+		}
+		hold, err := s.r.env.HoldLog(s.d.hold, at)
+		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok && !gone.Diverged && i <= len(points) || err == nil && at.Tx < least {
+			continue
+		}
+		return hold, at, err
+	}
+}
+
+// begin notes that the log goes on at a point, and names the gap before it. end is that of the target's log, or zero.
+func (s *shipper) begin(v *survey, hold *storage.LogHold, at, end storage.LogPoint) {
+	s.r.mu.Lock()
+	defer s.r.mu.Unlock()
+	s.timeline, s.hold, s.position, s.upTo, s.bytes, s.after = v.timeline, hold, at, at.Time, v.log.bytes, at.Tx
+	if v.timeline != s.r.memory.Timeline {
+		return
+	}
+	gap := v.log.broken
+	switch head := v.head(); {
+	case at.Tx == v.log.end:
+		s.after = v.log.after
+	case v.log.end > end.Tx: // its last file is damaged
+	case v.log.end > 0:
+		gap = &Gap{AfterTx: end.Tx, From: end.Time, Reason: goneLog}
+	case head != nil && at.Tx > head.Documents.End.Tx:
+		gap = &Gap{AfterTx: head.Documents.End.Tx, From: head.Time, Reason: goneLog}
+	}
+	if gap != nil && s.d.base != nil {
+		s.nameGap(*gap)
+	}
+	s.settle()
+}
+
+// nameGap notes a break in the log, and that what follows it cannot be restored unless the base is later. It needs Runner.mu.
+func (s *shipper) nameGap(g Gap) {
+	m, b := s.d.memory, s.d.base
+	if !s.isWhole() && b != nil && m.Safe.Tx > g.AfterTx && m.Safe.Tx > b.end.Tx {
+		m.Safe, m.SafeAt = b.end, b.time
+		if g.AfterTx > b.end.Tx {
+			m.Safe, m.SafeAt = storage.LogPoint{Tx: g.AfterTx}, g.From
+		}
+	}
+	for _, known := range m.Gaps {
+		if known.AfterTx == g.AfterTx && (known.To.IsZero() || s.isWhole()) {
+			return
+		}
+	}
+	m.openGap(g)
+	s.r.o.Logger.Warn("the continuous log has a gap, which the next backup closes", "target", s.d.Location(), "from", g.From, "tx", g.AfterTx, "reason", g.Reason)
+}
+
+// lose notes that a hold gave way. There is no new one until the target can be listed.
+func (s *shipper) lose(hold *storage.LogHold, gone *storage.LogGoneError) {
+	s.r.mu.Lock()
+	known := s.hold != hold
+	if !known {
+		if s.isConnected() {
+			s.nameGap(Gap{AfterTx: s.position.Tx, From: cmp.Or(later(s.upTo, s.d.memory.SafeAt), s.r.made), Reason: fmt.Sprintf("%s: %s", goneLog, gone.Reason)})
+		}
+		s.hold = nil
+	}
+	s.r.mu.Unlock()
+	if !known {
+		s.r.save()
+	}
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error {
+	if err := s.sendPending(ctx, hold); err != nil {
+		return err
+	}
+	now := s.r.o.Now()
+	if s.r.env.LastCommit().Tx == s.position.Tx {
+		s.writer = nil // an idle database keeps no buffer
+	} else if err := s.packRecords(ctx, hold); err != nil {
+		if s.pending == nil {
+			s.writer = nil // it may have records
+		}
+		return err
+	}
+	s.r.mu.Lock()
+	defer s.r.mu.Unlock()
+	s.upTo = now
+	s.settle()
+	return nil
+}
+
+func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error {
+	if s.writer == nil {
+		s.writer = archive.NewLogWriter(s.r.packing)
+	}
+	var last storage.LogPoint
+	flush := func() error {
+		f, b := s.writer.Finish()
+		f.AfterGap, s.afterGap = s.afterGap, false
+		f.Name = s.timeline.LogName(f)
+		s.pending = &packedLog{LogFile: f, bytes: b, last: last}
+		return s.sendPending(ctx, hold)
+	}
+	for record, err := range hold.Records() {
+		if err == nil {
+			err = s.writer.Add(record)
+		}
+		if last = record.LogPoint; err == nil && s.writer.Bytes() >= s.r.tuning.logFileBytes {
+			err = flush()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if s.writer.Bytes() == 0 {
+		return nil
+	}
+	return flush()
+}
+
+// sendPending stores the file that is packed, if any, and lets go of its records. If the target has damaged it, that is a gap.
+func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error {
+	r, p := s.r, s.pending
+	if p == nil {
+		return nil
+	}
+	err := s.d.putBytes(ctx, s.target, p.Object, p.bytes, r.keepUntil(r.o.Now()))
+	spoiled := isSpoiled(err)
+	if spoiled {
+		r.noteDamage(s.d, p.Name)
+		err = r.write() // after a restart only the last file is read again
+	}
+	if err != nil && !planted.Is(planted.ShipUnconfirmed) {
+		return err
+	}
+	r.mu.Lock()
+	s.pending, s.position, s.upTo, s.bytes = nil, p.last, later(s.upTo, p.last.Time), s.bytes+p.Size
+	if spoiled {
+		s.after = p.Last
+		s.nameGap(Gap{AfterTx: p.First - 1, From: p.Earliest, Reason: damagedLog})
+	}
+	s.settle()
+	r.mu.Unlock()
+	return hold.Advance(p.last)
+}
+
+// audit looks whether the target still has what it was given.
+func (s *shipper) audit(ctx context.Context) error {
+	v, err := s.r.survey(ctx, s.d, s.timeline)
+	if err != nil {
+		return err
+	}
+	s.r.mu.Lock()
+	defer s.r.mu.Unlock()
+	if !s.isConnected() {
+		return nil
+	}
+	after, gap := v.log.after, v.log.broken
+	if v.log.end < s.expected && s.after < s.expected {
+		after, gap = s.position.Tx, nil
+	}
+	if after > s.after {
+		if s.after = after; gap == nil && !s.isWhole() && s.d.base != nil {
+			gap = &Gap{AfterTx: s.d.base.end.Tx, From: s.d.base.time, Reason: missingLog}
+		}
+		if gap != nil {
+			s.nameGap(*gap)
+		}
+	}
+	s.audited, s.expected = time.Now(), s.position.Tx
+	s.settle()
+	return nil
+}

@@ -1,0 +1,332 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// snapshot is one snapshot, packed once for all its targets.
+type snapshot struct {
+	*run
+	legs   []*leg
+	parent *archive.Backup
+	draft  draft // as it is once all flights have landed
+	pacer  pacer
+
+	flights []flight
+	writers [filesInFlight + 1]*archive.PartWriter // take turns, since a part lies in its writer until it has landed
+	parts   int
+	saved   time.Time
+	cluster *captured
+}
+
+// flight is a file on its way, and what is safe once it has arrived.
+type flight struct {
+	*step
+	draft draft
+}
+
+func (u *run) writeSnapshot(ctx context.Context, legs []*leg, timeline *archive.Timeline) {
+	s := &snapshot{run: u, legs: legs, parent: legs[0].parent, pacer: pacer{env: u.env}, saved: time.Now()}
+	if d := legs[0].draft; d != nil {
+		s.draft = *d
+		s.draft.Copy.Parts = slices.Clone(d.Copy.Parts)
+		for _, l := range legs {
+			l.result.Resumed = true
+		}
+	} else {
+		s.draft.Manifest = u.newManifest(legs, timeline)
+	}
+	err := s.write(ctx)
+	s.land(0)
+	s.cluster.close()
+	if err != nil {
+		fail(legs, err)
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, l := range legs {
+		if isSpoiled(l.err) { // resuming would come to the same name
+			l.memory.Draft = nil
+		}
+	}
+}
+
+// write is the whole story of a snapshot.
+func (s *snapshot) write(ctx context.Context) error {
+	if err := s.copyIndexes(ctx); err != nil { // first: an index must not be ahead of its documents
+		return err
+	}
+	var at time.Time
+	documents, err := s.copyEnvironment(ctx, "", s.env, func() (fixed func() error, err error) {
+		at = s.o.Now()
+		decision, err := s.lastDecision()
+		return func() (err error) {
+			s.cluster.close()
+			s.cluster, err = s.capture(decision)
+			return err
+		}, err
+	})
+	if err != nil {
+		return err
+	}
+	m := s.draft.Manifest
+	m.Documents, m.Time = &documents, at
+	s.begin(StageUploading, 0, 0)
+	if s.cluster != nil {
+		if err := s.send(ctx, s.cluster.addTo(&m), s.cluster.spool); err != nil {
+			return err
+		}
+	}
+	if key := s.o.DatabaseKey; key != nil && s.c.Key != nil {
+		m.DatabaseKey = s.c.Key.Wrap(key.Open())
+		key.Close()
+	}
+	if !planted.Is(planted.ManifestEarly) {
+		s.land(0)
+	}
+	m.Finished = s.o.Now()
+	startStep(ctx, s.legs, func(ctx context.Context, l *leg) error { return m.Put(ctx, l.target, s.c.Key) }).wait(s.patient)
+	for _, l := range alive(s.legs) {
+		s.complete(l, &m, s.cluster.markOrNil())
+	}
+	return nil
+}
+
+// copyIndexes leaves out an index that cannot be read: a restore builds it again.
+func (s *snapshot) copyIndexes(ctx context.Context) error {
+	var all []database.Environment
+	if !s.c.ExcludeIndexes {
+		all = s.o.DB.Environments()[1:]
+	}
+	m := &s.draft.Manifest
+	m.Indexes = slices.DeleteFunc(slices.Clone(m.Indexes), func(done archive.Environment) bool {
+		return !slices.ContainsFunc(all, func(x database.Environment) bool { return path.Base(x.Dir) == done.Name && continues(x.Env(), &done) })
+	})
+	if s.draft.Copy.isOf("", s.env) {
+		return nil // the documents have begun
+	}
+	for _, x := range all {
+		name := path.Base(x.Dir)
+		if slices.ContainsFunc(m.Indexes, func(done archive.Environment) bool { return done.Name == name }) {
+			continue
+		}
+		e, err := s.copyEnvironment(ctx, name, x.Env(), nil)
+		s.draft.Copy = envCopy{}
+		switch {
+		case err == nil:
+			m.Indexes = append(m.Indexes, e)
+		case ctx.Err() != nil || errors.Is(err, errNoneLeft):
+			return err
+		case !is[*storage.ClosedError](err): // else it was deleted or reset
+			s.o.Logger.Warn("a snapshot leaves out an index, which a restore will rebuild", "index", x.Name, "err", err)
+		}
+	}
+	return nil
+}
+
+func continues(env *storage.Env, e *archive.Environment) bool {
+	return e.Identity == env.Identity() && env.Continues(e.Start)
+}
+
+// since returns the start of the parent's copy of an environment, if an increment can build on it.
+func (s *snapshot) since(name string, env *storage.Env) storage.LogPoint {
+	if s.parent != nil {
+		for _, e := range append([]archive.Environment{*s.parent.Documents}, s.parent.Indexes...) {
+			if e.Name == name && continues(env, &e) {
+				return e.Start
+			}
+		}
+	}
+	return storage.LogPoint{}
+}
+
+// ending is called just before the state of a copy is fixed, and what it returns just after.
+type ending func() (fixed func() error, err error)
+
+// copyEnvironment copies in rounds, each of what changed during the one before, until little log is left for a restore to replay.
+func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storage.Env, end ending) (archive.Environment, error) {
+	c := &s.draft.Copy
+	if !c.isOf(name, env) {
+		since := s.since(name, env)
+		*c = envCopy{Name: name, ID: env.Identity().ID, Since: since.Tx, Ranges: allSince(since)}
+	}
+	for round := 1; ; round++ {
+		e, done, err := s.copyRound(ctx, env, round, end)
+		if done || err != nil && (round == roundsMax || !is[*storage.LogGoneError](err)) {
+			return e, err
+		}
+	}
+}
+
+func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, end ending) (e archive.Environment, done bool, err error) {
+	x, err := env.Export()
+	if err != nil {
+		return e, false, fmt.Errorf("begin a snapshot: %w", err)
+	}
+	defer x.Close()
+	journaled, c := env.Stats().JournaledBytes, &s.draft.Copy
+	e = archive.Environment{Name: c.Name, Identity: env.Identity(), DataBytes: int64(x.Pages()) * archive.PageBytes, Since: c.Since, Start: x.Start(), End: x.Start()}
+	if c.Name == "" {
+		s.begin(StageDocuments, round, e.DataBytes)
+	} else {
+		s.begin(StageIndexes, round, e.DataBytes)
+	}
+	if err := s.copyPages(ctx, x); err != nil {
+		return e, false, err
+	}
+	if round < roundsMax && env.Stats().JournaledBytes-journaled > s.tuning.tailBytesMax {
+		return e, false, nil
+	}
+	e.Header, e.Parts = x.Header(), c.Parts
+	err = s.copyTail(ctx, x, &e, end)
+	return e, err == nil, err
+}
+
+// copyPages walks over the data file once.
+func (s *snapshot) copyPages(ctx context.Context, x *storage.Export) error {
+	c := &s.draft.Copy
+	ranges, buf := c.Ranges, make([]byte, archive.FrameBytes)
+	var at storage.PageNo
+	s.pacer.rest()
+	for _, r := range ranges {
+		if planted.Is(planted.ResumeBlind) && r.End != noEnd {
+			at = r.End
+		}
+		for x.Seek(at); at < r.End; {
+			no, pages, err := x.Next(r.Since.Tx, buf)
+			if errors.Is(err, io.EOF) || err == nil && no >= r.End {
+				at = r.End
+				break
+			}
+			if at = no + storage.PageNo(len(pages)/archive.PageBytes); err == nil && len(pages) > 0 {
+				err = s.writer().Add(no, pages)
+			}
+			if err != nil {
+				s.writers[s.parts%len(s.writers)] = nil
+				return fmt.Errorf("copy pages: %w", err)
+			}
+			if s.writer().Pages() >= s.tuning.partPages {
+				if err := s.sendPart(ctx, after(ranges, x.Start(), at)); err != nil {
+					return err
+				}
+			}
+			if read := int64(at) * archive.PageBytes; read-s.progress.ReadBytes >= 1<<20 {
+				s.advance(min(read, s.progress.TotalBytes))
+			}
+			if err := s.pacer.step(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	s.advance(s.progress.TotalBytes)
+	return s.sendPart(ctx, allSince(x.Start()))
+}
+
+func (s *snapshot) writer() *archive.PartWriter {
+	w := &s.writers[s.parts%len(s.writers)]
+	if *w == nil {
+		*w = archive.NewPartWriter(s.packing)
+	}
+	return *w
+}
+
+// sendPart sends the pages that are packed, if any. left is what is to be copied after them.
+func (s *snapshot) sendPart(ctx context.Context, left []pageRange) error {
+	c := &s.draft.Copy
+	if c.Ranges = left; s.writer().Pages() == 0 {
+		return nil
+	}
+	part, b := s.writer().Finish()
+	part.Name = s.draft.Manifest.PartName(part)
+	c.Parts = append(c.Parts, part)
+	s.parts++
+	return s.send(ctx, part.Object, bytes.NewReader(b))
+}
+
+// copyTail sends the log from the start of x to the last commit, which thereby is the end of the copy.
+func (s *snapshot) copyTail(ctx context.Context, x *storage.Export, e *archive.Environment, end ending) (err error) {
+	fixed := func() error { return nil }
+	if end != nil {
+		if fixed, err = end(); err != nil {
+			return err
+		}
+	}
+	w := archive.NewLogWriter(s.packing)
+	flush := func() error {
+		f, b := w.Finish()
+		f.Name = s.draft.Manifest.TailName(f)
+		e.Tail, w = append(e.Tail, f), archive.NewLogWriter(s.packing)
+		return s.send(ctx, f.Object, bytes.NewReader(b))
+	}
+	for record, err := range x.Tail() {
+		if err == nil && e.End.Tx == e.Start.Tx {
+			err = fixed()
+		}
+		if err == nil {
+			err = w.Add(record)
+		}
+		if e.End = record.LogPoint; err == nil && w.Bytes() >= s.tuning.logFileBytes {
+			err = flush()
+		}
+		if err == nil {
+			err = s.pacer.step(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if e.End.Tx == e.Start.Tx {
+		return fixed()
+	}
+	if w.Bytes() > 0 {
+		return flush()
+	}
+	return nil
+}
+
+// send starts the upload of a file. It waits until no more than filesInFlight are on their way, and fails if no target is left.
+func (s *snapshot) send(ctx context.Context, o archive.Object, content io.ReaderAt) error {
+	defer s.pacer.rest()
+	if s.land(filesInFlight - 1); len(alive(s.legs)) == 0 {
+		return errNoneLeft
+	}
+	keepUntil := s.draft.Manifest.KeepUntil
+	s.flights = append(s.flights, flight{draft: s.draft, step: startStep(ctx, s.legs, func(ctx context.Context, l *leg) error {
+		err := l.put(ctx, l.target, o, content, keepUntil)
+		if err == nil {
+			s.count(l, o.Size)
+		}
+		return err
+	})})
+	return nil
+}
+
+// land waits for the oldest flights until so many are left, and notes in each target what it has.
+func (s *snapshot) land(left int) {
+	for len(s.flights) > left {
+		f := s.flights[0]
+		s.flights = s.flights[1:]
+		f.wait(s.patient)
+		s.mu.Lock()
+		for _, l := range alive(s.legs) {
+			l.memory.Draft = &f.draft
+		}
+		s.mu.Unlock()
+		if time.Since(s.saved) >= saveEvery {
+			s.save()
+			s.saved = time.Now()
+		}
+	}
+}

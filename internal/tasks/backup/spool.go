@@ -1,0 +1,82 @@
+package backup
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// spool holds a file until each target has it: in memory while it is small. It gets the bytes as they are stored, so encrypted if the backup is.
+type spool struct {
+	runner *Runner
+	memory []byte
+	file   vfs.File
+	name   string
+	size   int64 // of what file has
+}
+
+// Write implements io.Writer.
+func (s *spool) Write(b []byte) (int, error) {
+	if s.memory = append(s.memory, b...); len(s.memory) < spoolMemoryBytes {
+		return len(b), nil
+	}
+	if err := s.spill(); err != nil {
+		return 0, fmt.Errorf("write a temporary file in %q: %w", s.runner.o.TempDir, err)
+	}
+	return len(b), nil
+}
+
+func (s *spool) spill() (err error) {
+	if r := s.runner; s.file == nil {
+		if err := r.o.TempFS.MkdirAll(r.o.TempDir); err != nil {
+			return err
+		}
+		s.name = path.Join(r.o.TempDir, string(archive.NewID(r.owner, r.o.Now(), r.o.Random))+spoolEnding)
+		if s.file, err = r.o.TempFS.Open(s.name, vfs.Write|vfs.Create|vfs.Exclusive); err != nil {
+			return err
+		}
+	}
+	if _, err := s.file.WriteAt(s.memory, s.size); err != nil {
+		return err
+	}
+	s.size, s.memory = s.size+int64(len(s.memory)), s.memory[:0]
+	return nil
+}
+
+// ReadAt implements io.ReaderAt.
+func (s *spool) ReadAt(p []byte, off int64) (n int, err error) {
+	if off < s.size {
+		if n, err = s.file.ReadAt(p[:min(int64(len(p)), s.size-off)], off); n == len(p) || off+int64(n) < s.size {
+			return n, err
+		}
+	}
+	more, err := bytes.NewReader(s.memory).ReadAt(p[n:], off+int64(n)-s.size)
+	return n + more, err
+}
+
+func (s *spool) close() {
+	if s == nil || s.file == nil {
+		return
+	}
+	if err := errors.Join(s.file.Close(), s.runner.o.TempFS.Remove(s.name)); err != nil {
+		s.runner.o.Logger.Warn("cannot remove a temporary file of a backup", "err", err)
+	}
+	s.file = nil
+}
+
+const spoolEnding = ".spool"
+
+// removeSpools removes those that a crash has left of this task. One-time backups can run side by side, so theirs must be old.
+func (r *Runner) removeSpools() {
+	names, _ := r.o.TempFS.List(r.o.TempDir) // there is none, as a rule
+	for _, name := range names {
+		id := archive.ID(name[:len(name)-len(path.Ext(name))])
+		if path.Ext(name) == spoolEnding && id.IsOf(r.owner) && (r.c.TaskID != 0 || r.o.Now().Sub(id.Time()) > draftAgeMax) {
+			_ = r.o.TempFS.Remove(path.Join(r.o.TempDir, name)) // the next Runner tries again
+		}
+	}
+}

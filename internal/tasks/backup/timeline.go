@@ -1,0 +1,72 @@
+package backup
+
+import (
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// wentBack is the reason for a timeline that begins because a target has what the database has not passed through.
+const wentBack = "the database went back to an earlier state"
+
+// timeline returns the timeline that is written, and begins one if the last does not fit the database or the task any more.
+func (r *Runner) timeline() *archive.Timeline {
+	r.mu.Lock()
+	l, kind, keyID := r.memory.Timeline, r.memory.Kind, r.memory.KeyID
+	r.mu.Unlock()
+	switch {
+	case l == nil:
+		return r.leave(l, "the task began on this node")
+	case l.Owner != r.owner || l.ReplicaID != r.o.DB.ID():
+		return r.leave(l, "the database is another replica")
+	case l.Identity != r.env.Identity():
+		return r.leave(l, "the database was compacted")
+	case kind != r.c.Kind || keyID != r.c.Key.ID():
+		return r.leave(l, "the task's kind or encryption key was changed")
+	}
+	return l
+}
+
+// leave begins a timeline after old, unless somebody else just has. No name of the old one is used again.
+func (r *Runner) leave(old *archive.Timeline, reason string) *archive.Timeline {
+	l := &archive.Timeline{
+		Owner: r.owner, Database: r.o.DB.Name(), Node: r.o.NodeTag, ReplicaID: r.o.DB.ID(), Identity: r.env.Identity(), Encrypted: r.c.Key != nil, Reason: reason,
+	}
+	if old == nil {
+		l.Parent = r.origin()
+	}
+	l.Start(r.o.Now(), r.o.Random)
+	r.mu.Lock()
+	if current := r.memory.Timeline; current != old {
+		r.mu.Unlock()
+		return current
+	}
+	r.memory.Timeline, r.memory.Kind, r.memory.KeyID = l, r.c.Kind, r.c.Key.ID()
+	for _, d := range r.destinations {
+		m := d.memory
+		if r.c.Continuous && !m.SafeAt.IsZero() {
+			m.openGap(Gap{AfterTx: m.Safe.Tx, From: m.SafeAt, Reason: reason})
+		}
+		m.Draft, m.Safe = nil, storage.LogPoint{}
+		d.setBase(nil)
+	}
+	r.mu.Unlock()
+	if reason == wentBack {
+		r.o.Logger.Warn("the database is older than its backups; a new timeline begins with a full backup", "timeline", l.Name())
+	} else if old != nil {
+		r.o.Logger.Info("a new timeline begins with a full backup", "timeline", l.Name(), "reason", reason)
+	}
+	r.save()
+	return l
+}
+
+// origin returns the point from which the database was restored, or nil.
+func (r *Runner) origin() *archive.Branch {
+	d, ok := r.record()
+	if !ok || d.Restore == nil || d.Restore.From.Timeline == "" {
+		return nil
+	}
+	from := d.Restore.From
+	return &archive.Branch{
+		DatabaseID: from.DatabaseID, Timeline: from.Timeline, Point: storage.LogPoint{Tx: storage.TxID(from.Transaction), Hash: from.Hash, Time: from.Time},
+	}
+}

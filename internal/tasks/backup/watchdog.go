@@ -1,0 +1,190 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"iter"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// watched is a target whose calls always return: when they move no byte for stallMax, and soon after their context has ended. A call that does not
+// heed its context is left behind, cut off from the caller's memory; until it returns, further calls fail at once.
+type watched struct {
+	target.Target
+	abandoned atomic.Int32
+}
+
+// watch is the watchdog of one call.
+type watch struct {
+	of     *watched
+	cancel context.CancelCauseFunc
+	timer  *time.Timer
+}
+
+func (t *watched) stalled() error {
+	return &target.UnavailableError{Location: t.Location(), Err: fmt.Errorf("it has not responded for %v", stallMax)}
+}
+
+// begin returns the context for the call. End with cancel.
+func (t *watched) begin(ctx context.Context) (context.Context, *watch) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	w := &watch{of: t, cancel: cancel, timer: time.AfterFunc(stallMax, func() { cancel(t.stalled()) })}
+	w.timer.Stop()
+	return ctx, w
+}
+
+// await runs a part of the call. After an error, nothing that do writes may be read.
+func await[T any](ctx context.Context, w *watch, do func() (T, error)) (none T, err error) {
+	if w.of.abandoned.Load() > 0 {
+		return none, w.of.stalled()
+	}
+	type outcome struct {
+		value T
+		err   error
+	}
+	done := make(chan outcome, 1)
+	w.timer.Reset(stallMax)
+	defer w.timer.Stop()
+	go func() {
+		value, err := do()
+		done <- outcome{value, err}
+	}()
+	ended := ctx.Done()
+	var patience <-chan time.Time
+	for {
+		select {
+		case o := <-done:
+			if o.err != nil && ctx.Err() != nil {
+				o.err = context.Cause(ctx)
+			}
+			return o.value, o.err
+		case <-ended:
+			ended, patience = nil, time.After(abandonAfter)
+		case <-patience:
+			w.of.abandoned.Add(1)
+			go func() {
+				<-done
+				w.of.abandoned.Add(-1)
+			}()
+			return none, context.Cause(ctx)
+		}
+	}
+}
+
+// do is a call that has no result.
+func (t *watched) do(ctx context.Context, call func(context.Context, *watch) error) error {
+	ctx, w := t.begin(ctx)
+	defer w.cancel(nil)
+	_, err := await(ctx, w, func() (struct{}, error) { return struct{}{}, call(ctx, w) })
+	return err
+}
+
+// Put implements target.Target.
+func (t *watched) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
+	loan := &loan{}
+	defer loan.end()
+	return t.do(ctx, func(ctx context.Context, w *watch) error {
+		return t.Target.Put(ctx, name, c.Through(func(from io.ReaderAt) io.ReaderAt { return lent{from, loan, w.timer} }), keepUntil)
+	})
+}
+
+// loan is the time during which a Put may read its content.
+type loan struct {
+	mu    sync.RWMutex // guards ended, and is held while the content is read
+	ended bool
+}
+
+func (l *loan) end() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.ended = true
+}
+
+type lent struct {
+	from  io.ReaderAt
+	loan  *loan
+	timer *time.Timer
+}
+
+func (l lent) ReadAt(p []byte, off int64) (int, error) {
+	l.loan.mu.RLock()
+	defer l.loan.mu.RUnlock()
+	if l.loan.ended {
+		return 0, context.Canceled
+	}
+	l.timer.Reset(stallMax)
+	return l.from.ReadAt(p, off)
+}
+
+// Get implements target.Target.
+func (t *watched) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
+	ctx, w := t.begin(ctx)
+	r, err := await(ctx, w, func() (io.ReadCloser, error) { return t.Target.Get(ctx, name, from, length) })
+	if err != nil {
+		w.cancel(nil)
+		return nil, err
+	}
+	var buf []byte // an abandoned Read must not have the caller's
+	var failed error
+	read := func(p []byte) (n int, err error) {
+		if failed != nil {
+			return 0, failed
+		}
+		if size := min(len(p), readBytesMax); len(buf) < size {
+			buf = make([]byte, size)
+		}
+		into := buf[:min(len(p), len(buf))]
+		n, failed = await(ctx, w, func() (int, error) { return r.Read(into) })
+		return copy(p, into[:n]), failed
+	}
+	return target.ReadCloser(read, func() error {
+		defer w.cancel(nil)
+		_, err := await(ctx, w, func() (struct{}, error) { return struct{}{}, r.Close() })
+		return err
+	}), nil
+}
+
+// List implements target.Target.
+func (t *watched) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
+	return func(yield func(target.Object, error) bool) {
+		loan, wanted := &loan{}, true
+		err := t.do(ctx, func(ctx context.Context, w *watch) error {
+			for o, err := range t.Target.List(ctx, prefix) {
+				if err != nil {
+					return err
+				}
+				loan.mu.RLock()
+				more := !loan.ended
+				if more {
+					w.timer.Stop()
+					wanted = yield(o, nil)
+					more = wanted
+					w.timer.Reset(stallMax)
+				}
+				loan.mu.RUnlock()
+				if !more {
+					break
+				}
+			}
+			return nil
+		})
+		if loan.end(); err != nil && wanted {
+			yield(target.Object{}, err)
+		}
+	}
+}
+
+// Remove implements target.Target.
+func (t *watched) Remove(ctx context.Context, name string) error {
+	return t.do(ctx, func(ctx context.Context, _ *watch) error { return t.Target.Remove(ctx, name) })
+}
+
+// Sweep implements target.Target.
+func (t *watched) Sweep(ctx context.Context, before time.Time) error {
+	return t.do(ctx, func(ctx context.Context, _ *watch) error { return t.Target.Sweep(ctx, before) })
+}
