@@ -63,8 +63,12 @@ func sum(old, added Entry) Entry {
 	return added
 }
 
-// taken is further for a copy that comes from a file, which knows nothing of rounds.
+// taken is further for a copy that comes from a file, which knows nothing of rounds. Like any write it takes the place of a dead entry.
 func taken(old, next Entry) Entry {
+	if old.Dead && !next.Dead {
+		next.Round = max(next.Round, old.Round+1)
+		return next
+	}
 	next.Round = old.Round
 	return further(old, next)
 }
