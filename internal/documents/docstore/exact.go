@@ -154,6 +154,13 @@ func (s *Stripper) Strip(doc jsondoc.Doc) jsondoc.Doc {
 		return bytes.Clone(doc)
 	}
 	s.text = g.appendKept(s.text[:0], string(g.name()))
+	if start, end := g.meta.Span(); end == len(doc.Text())-1 && len(s.text) > start { // mostly the metadata stand last, and some of them stay
+		if s.doc, err = s.parser.Append(s.doc[:0], s.text[start:len(s.text)-1]); err == nil {
+			if stripped, ok := jsondoc.ExchangeLast(doc, s.doc); ok {
+				return stripped
+			}
+		}
+	}
 	if s.doc, err = s.parser.Append(s.doc[:0], s.text); err != nil {
 		return bytes.Clone(doc)
 	}

@@ -12,5 +12,5 @@
 // *ItemError: the stream goes on behind it, and as many as ReadOptions.BadMax allows are collected instead of returned.
 // Anything else (*SyntaxError between items, *CutError, *CompressionError) ends the stream; the items before it are good.
 //
-// Everything here is pure: no files, no clocks, no goroutines of our own. A Reader or Writer serves one goroutine at a time.
+// There are no files and no clocks here, and no goroutines but those that compress a block each (blocks.go). A Reader or Writer serves one goroutine at a time.
 package dump

@@ -29,4 +29,7 @@ const (
 	zstdWindowMax = 8 << 20
 	// writeBytes is how much a writer collects before it compresses.
 	writeBytes = 64 << 10
+	// blockBytes of text are compressed by themselves, and blocksMax of them at a time: more would take the processors from requests.
+	blockBytes = 512 << 10
+	blocksMax  = 4
 )

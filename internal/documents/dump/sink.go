@@ -5,13 +5,10 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/klauspost/compress/gzip"
-	"github.com/klauspost/compress/zstd"
-
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// compressor is what gzip and zstd have in common.
+// compressor compresses text on its way to a file.
 type compressor interface {
 	io.Writer
 	Flush() error
@@ -30,20 +27,14 @@ type sink struct {
 func newSink(w io.Writer, c Compression) *sink {
 	s := &sink{}
 	switch c {
-	case AnyCompression, Gzip:
-		s.to, s.err = gzip.NewWriterLevel(w, gzip.BestSpeed)
-	case Zstd:
-		s.to, s.err = zstd.NewWriter(w, zstd.WithEncoderConcurrency(1), zstd.WithLowerEncoderMem(true),
-			zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(zstdWindow))
+	case AnyCompression, Gzip, Zstd:
+		s.to = &blocks{to: w, gzip: c != Zstd}
 	case Plain:
 		s.to = plainCompressor{w}
 	}
-	invariant.Assert(s.to != nil && s.err == nil, "compression %d: %v", c, s.err)
+	invariant.Assert(s.to != nil, "compression %d", c)
 	return s
 }
-
-// zstdWindow is how far back zstd looks: what our readers take is larger, and other readers need no more memory for it.
-const zstdWindow = 1 << 20
 
 // plainCompressor compresses nothing.
 type plainCompressor struct{ io.Writer }

@@ -1,0 +1,47 @@
+package dump_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+func TestWriter_CompressesLongTextsInOrder(t *testing.T) {
+	write := func(c dump.Compression) *bytes.Buffer {
+		var file bytes.Buffer
+		w := dump.NewLinesWriter(&file, c)
+		for i := range 40 {
+			if err := w.Add(func(dst []byte) []byte {
+				return fmt.Appendf(dst, `{"n":%d,"pad":"%s"}`, i, strings.Repeat("pad", i*1000))
+			}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
+		return &file
+	}
+	one, err := gzip.NewReader(write(dump.Gzip))
+	if err != nil {
+		t.Fatal(err)
+	}
+	one.Multistream(false)
+	frames, err := zstd.NewReader(write(dump.Zstd))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer frames.Close()
+	for _, r := range []io.Reader{one, frames} {
+		if got, err := io.ReadAll(r); err != nil || !bytes.Equal(got, write(dump.Plain).Bytes()) {
+			t.Errorf("%T gave %d bytes that are not the text: %v", r, len(got), err)
+		}
+	}
+}
