@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/client"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
 )
 
 // Options says how a node shall run. The zero value is one that keeps everything in memory.
@@ -54,7 +55,7 @@ func Open(o Options) (*Node, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	pipe := node.NewPipe()
-	running, err := node.Start(node.Options{Config: settings, Logger: log, Version: version(), URL: url, Listeners: []net.Listener{pipe}})
+	running, err := node.Start(node.Options{Config: settings, Logger: log, Version: version(), URL: url, Listeners: []net.Listener{pipe}, OpenTarget: remote.Connect})
 	if err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}

@@ -72,6 +72,10 @@ func (s *session) step(ctx context.Context, requests func(*sftp.Client) error) e
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	return s.run(ctx, requests)
+}
+
+func (s *session) run(ctx context.Context, requests func(*sftp.Client) error) error {
 	done := make(chan struct{})
 	defer close(done)
 	defer context.AfterFunc(ctx, func() {
@@ -135,5 +139,5 @@ func (s *session) close() {
 
 // release closes a file whose fate does not matter, also for a call that was canceled.
 func (s *session) release(ctx context.Context, file *sftp.File) {
-	_ = s.step(context.WithoutCancel(ctx), func(*sftp.Client) error { return file.Close() })
+	_ = s.run(ctx, func(*sftp.Client) error { return file.Close() })
 }
