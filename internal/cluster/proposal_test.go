@@ -30,7 +30,7 @@ var everyOption = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "from Ord
 	Webhook: &state.Webhook{URL: "https://example.com", SecretName: "new", PreviousSecretName: "old", MaxDocs: 2, Timeout: time.Second},
 }}
 
-var everyBackupMember = state.Backup{ID: 7, Etag: 8, Name: "b", CreatedAt: noon, ServerWide: true, AnyFolder: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s")}
+var everyBackupMember = state.Backup{ID: 7, Etag: 8, Name: "b", CreatedAt: noon, ServerWide: true, ByOperator: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s")}
 
 // allCommands has every command with no member zero.
 var allCommands = []state.Command{

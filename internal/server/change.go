@@ -81,7 +81,10 @@ func holds(decided *state.State, name, tag string) bool {
 }
 
 // UpdateDatabase replaces a database's record.
-func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state.UpdateDatabase) (cluster.Result, error) {
+func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state.UpdateDatabase) (result cluster.Result, err error) {
+	if cmd.Record, err = s.withoutShownBackups(ctx, cmd.Name, cmd.Record); err != nil {
+		return result, err
+	}
 	return s.Propose(ctx, requestID, cmd)
 }
 

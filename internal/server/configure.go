@@ -3,6 +3,7 @@ package server
 import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
@@ -74,5 +75,5 @@ func (u *unit) tell(s *Server) {
 	}
 	u.link(s, record)
 	u.feeds.Wake()
-	u.jobs.Follow(record.Field, record.Subscriptions...)
+	u.jobs.Follow(job.Members(record), record.Subscriptions...)
 }

@@ -64,6 +64,16 @@ const (
 	lagTimeMax = time.Second
 	// subscriptionTriesMax is how often a change of a subscription is tried while others change it too.
 	subscriptionTriesMax = 8
+	// backupProblemStays is how long unprotected writes stay a problem after they are safe, so that a target which is just too slow does not flood the logs.
+	backupProblemStays = time.Minute
+	// unprovenLookEvery is how often, and how long after the start first, databases without a proven backup are looked for. The same ones are told of every unprovenTellEvery.
+	unprovenLookEvery = time.Hour
+	unprovenTellEvery = 24 * time.Hour
+	// unprovenNamesMax is how many of them one warning names.
+	unprovenNamesMax = 5
+	// trialWait is how long the test of a backup target may take, and trialTimes how many due times of a schedule it shows.
+	trialWait  = 20 * time.Second
+	trialTimes = 5
 	// infoBytesMax bounds what another node says of itself.
 	infoBytesMax = 64 << 10
 )

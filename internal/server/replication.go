@@ -18,6 +18,7 @@ func (s *Server) services() map[string]transport.Service {
 		drainService:               {Run: s.sendDrainProgress},
 		workersService:             {Run: s.answerOfWorkers},
 		workerPortService:          {Run: s.sendWorkerPort},
+		backupService:              {Run: s.answerOfBackups},
 		keyService:                 {Run: s.sendKey},
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/watchfs"
 	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
@@ -103,6 +104,9 @@ type Server struct {
 	pacer      *replication.Pacer
 	targets    target.Options
 
+	backupTurns    chan struct{}                   // holds one element for each backup or drill that runs
+	backupProblems atomic.Pointer[[]peers.Problem] // of the backup tasks that this node holds
+
 	directory atomic.Pointer[directory]
 	loads     chan struct{} // holds one element for each database that is being opened
 
@@ -133,7 +137,7 @@ func Open(o Options) (*Server, error) {
 		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), moments: tail.New[Moment](momentsMax),
 	}
 	s.news = make(chan struct{}, 1)
-	s.targets = s.targetOptions(o)
+	s.targets, s.backupTurns = s.targetOptions(o), make(chan struct{}, max(1, o.Config.Backup.ConcurrentMax))
 	s.batches = subscription.NewBudget(s.profile.DeliveryBytes)
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashes())
@@ -165,6 +169,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	if err := s.lockDataDir(); err != nil {
 		return err
 	}
+	s.emptyBackupTemp()
 	s.ticker = time.NewTicker(s.config.Cluster.ElectionTimeout / ticksPerElection)
 	peers := security.NewPeers(o.Network)
 	network, guard := s.networkOf(o.Network, peers)
@@ -207,6 +212,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	s.follows.Go(func() { s.observe(ctx) })
 	s.follows.Go(func() { s.followCatchUps(ctx) })
 	s.follows.Go(func() { s.compareNodes(ctx) })
+	s.follows.Go(func() { s.watchBackups(ctx) })
 	if s.machine != nil {
 		keeper := newMemoryKeeper(s)
 		s.follows.Go(func() { keeper.run(ctx) })

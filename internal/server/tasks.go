@@ -13,7 +13,7 @@ import (
 // newJobs returns the background jobs of the database that the unit has opened.
 func (u *unit) newJobs(s *Server) *job.Set {
 	return job.New(job.Options{
-		DB: u.db, DatabaseID: u.record.ID, Cluster: s.cluster, Now: s.now, Logger: s.log, Keys: u.keysOutside(), Random: s.secrets, Serve: u.serve,
+		DB: u.db, DatabaseID: u.record.ID, Cluster: s.cluster, Now: s.now, Logger: s.log, Keys: u.keysOutside(), Random: s.secrets, Serve: u.serve, Backup: u.runBackups,
 		FirstLive:       func() string { return u.firstLive(s.NodeTag()) },
 		ElectionTimeout: s.config.Cluster.ElectionTimeout, CleanTombstonesEvery: s.config.CleanTombstonesEvery,
 	})

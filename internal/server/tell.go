@@ -93,6 +93,9 @@ func (l *looker) record() peers.Record {
 		r.Problems = append(r.Problems, peers.Problem{Kind: peers.LogFailed, Text: err.Error()})
 	}
 	l.readDatabases(&r)
+	if of := s.backupProblems.Load(); of != nil {
+		r.Problems = append(r.Problems, *of...)
+	}
 	if l.slow > 0 && now.Sub(l.slowAt) < slowShownFor {
 		r.Problems = append(r.Problems, peers.Problem{Kind: peers.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", l.slow, s.config.Storage.SlowIOAfter)})
 	} else {

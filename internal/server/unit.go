@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage/secret"
+	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/job"
@@ -34,6 +35,7 @@ type unit struct {
 	db      *database.DB   // open, or nil
 	key     *secret.Sealed // of db; nil unless it is encrypted
 	jobs    *job.Set       // of db
+	backups *schedule.Set
 	hub     *subscription.Hub
 	feeds   *feed.Follower
 	links   *replication.Set
@@ -157,6 +159,7 @@ func (u *unit) closeOpen() (err error) {
 			u.feeds.Close()
 			u.hub.Close()
 			u.jobs.Close()
+			u.backups.Close()
 			err = u.db.Close()
 		}
 	})
@@ -195,6 +198,7 @@ func (u *unit) open(ctx context.Context, s *Server) {
 		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return u.mentoring(s, tag) },
 	})
 	u.hub = u.newHub(s)
+	u.backups = u.newBackups(s)
 	u.jobs = u.newJobs(s)
 	u.feeds = u.newFollower(s)
 }
@@ -245,6 +249,7 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 			PulseBytes:           s.profile.PulseBytes,
 			IgnoreInvalidJournal: c.Storage.IgnoreInvalidJournal,
 			HeldBackBytesMax:     c.Storage.HeldBackBytesMax,
+			HeldLogBytesMax:      s.config.Backup.HeldLogBytesMax,
 			JournalBytesMin:      s.sizes.JournalBytesMin,
 			JournalBytesMax:      s.sizes.JournalBytesMax,
 		},

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -141,6 +142,7 @@ func problemName(p peers.Problem) string {
 	case peers.LogFailed:
 		name = "a failed Raft log"
 	default:
+		name = cmp.Or(backupProblemNames[p.Kind], name)
 	}
 	if p.Database != "" {
 		name += " in database " + p.Database

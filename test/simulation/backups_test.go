@@ -16,7 +16,7 @@ func scheduleBackup(c *client, _ string) state.Command {
 	if !ok {
 		return nil
 	}
-	b := state.Backup{AnyFolder: true, Definition: yearly}
+	b := state.Backup{ByOperator: true, Definition: yearly}
 	for _, old := range d.Backups {
 		if old.ServerWide {
 			continue
@@ -33,5 +33,5 @@ func scheduleServerWideBackup(c *client, name string) state.Command {
 	if all := c.l.Cluster().State().ServerWideBackups; len(all) > 0 {
 		return state.DeleteServerWideBackup{ID: all[0].ID}
 	}
-	return state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: state.Backup{Name: "all", AnyFolder: true, Definition: yearly}, Excluded: []string{name}}}
+	return state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: state.Backup{Name: "all", ByOperator: true, Definition: yearly}, Excluded: []string{name}}}
 }

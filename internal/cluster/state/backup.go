@@ -30,8 +30,8 @@ type Backup struct {
 	Name       string
 	CreatedAt  time.Time
 	ServerWide bool `json:",omitempty"`
-	// AnyFolder says that an operator has chosen its local folder, which therefore needs no root folder on the node that runs it.
-	AnyFolder  bool            `json:",omitempty"`
+	// ByOperator says that an operator has approved what it asks of the node that runs it: any folder, a program, a secret of the server.
+	ByOperator  bool            `json:",omitempty"`
 	Definition json.RawMessage // an object, without secrets; the cluster only keeps it
 	Secrets    []byte          `json:",omitempty"` // as the server has sealed them
 }

@@ -101,7 +101,7 @@ func placed(e Entry, b Backup, others []Backup) (Backup, error) {
 	if b.Etag != old.Etag {
 		return b, &BackupConflictError{Name: old.Name, Why: "was changed by another request at the same time: try again"}
 	}
-	if b.Name != old.Name || b.AnyFolder != old.AnyFolder || !bytes.Equal(b.Definition, old.Definition) || !bytes.Equal(b.Secrets, old.Secrets) {
+	if b.Name != old.Name || b.ByOperator != old.ByOperator || !bytes.Equal(b.Definition, old.Definition) || !bytes.Equal(b.Secrets, old.Secrets) {
 		b.Etag = e.Index
 	}
 	b.CreatedAt = old.CreatedAt

@@ -37,9 +37,9 @@ func (n TaskName) Key() uint64 {
 	return binary.BigEndian.Uint64(sum[:]) >> 11
 }
 
-// SealedFor keeps the sealed progress of one task from being opened as that of another. A subscription takes its progress along when it is renamed, so only its kind counts.
+// SealedFor keeps the sealed progress of one task from being opened as that of another. A subscription or backup task takes its progress along when it is renamed, so only its kind counts.
 func (n TaskName) SealedFor() []byte {
-	if n.Kind == SubscriptionKind {
+	if n.Kind == SubscriptionKind || n.Kind == BackupKind {
 		n.Name = ""
 	}
 	return []byte("task " + n.Kind + "/" + n.Name)

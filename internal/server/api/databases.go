@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server"
 )
 
 // getDatabases lists the names of the databases, in their order.
@@ -29,7 +30,8 @@ func (h *handler) getDatabases(r *request) error {
 	}
 	r.str(`{"Databases":[`)
 	i, written := 0, 0
-	for db := range h.server.Cluster().State().Databases() {
+	now := h.server.Cluster().State()
+	for db := range now.Databases() {
 		if !r.caller.May(mayRead, db.Name) {
 			continue
 		}
@@ -43,17 +45,17 @@ func (h *handler) getDatabases(r *request) error {
 			r.str(`,`)
 		}
 		written++
-		r.databaseEntry(db, namesOnly)
+		if namesOnly {
+			r.quote(db.Name)
+		} else {
+			r.databaseEntry(db, h.summaryOfBackups(now, db))
+		}
 	}
 	r.str(`]}`)
 	return nil
 }
 
-func (r *reply) databaseEntry(db *state.Database, nameOnly bool) {
-	if nameOnly {
-		r.quote(db.Name)
-		return
-	}
+func (r *reply) databaseEntry(db *state.Database, backups []byte) {
 	r.str(`{"Name":`)
 	r.quote(db.Name)
 	r.str(`,"Disabled":`)
@@ -62,6 +64,8 @@ func (r *reply) databaseEntry(db *state.Database, nameOnly bool) {
 	r.bool(db.Encrypted)
 	r.str(`,"LockMode":`)
 	r.quote(string(db.LockMode))
+	r.str(`,"Backup":`)
+	r.raw(backups)
 	r.str(`,"NodesTopology":`)
 	r.body = db.Topology.AppendJSON(r.body)
 	r.str(`}`)
@@ -86,7 +90,7 @@ func (r *reply) databaseRecord(db *state.Database) {
 	if indexes != nil {
 		indexes = index.ShownMembers(indexes)
 	}
-	r.body = db.AppendRecord(r.body, indexes)
+	r.body = server.WithShownBackups(db).AppendRecord(r.body, indexes)
 }
 
 // getOwnRecord answers with the record of the database in the path.

@@ -30,6 +30,7 @@ func descriptions() []openapi.Group {
 		{Name: "Database management", Routes: describeDatabase()},
 		{Name: "Tasks", Routes: append(describeTasks(), describeOngoingTasks()...)},
 		{Name: "Subscriptions", Routes: append(describeSubscriptions(), describeWorkers()...)},
+		{Name: "Backups", Routes: describeBackups()},
 		{Name: "Database diagnostics", Routes: describeInside()},
 		{Name: "Server-wide database management", Routes: describeDatabases()},
 		{Name: "Operations", Routes: describeOperations()},
@@ -45,7 +46,7 @@ func descriptions() []openapi.Group {
 // surface puts the descriptions beside what the table of routes says. A description without a route, or the reverse, is an error.
 func surface(list []route, version string) (*openapi.Surface, error) {
 	s := &openapi.Surface{
-		Title: "Rookery", Version: version, Types: types(), Headers: requestHeaders(), Groups: descriptions(), Failure: "Failure",
+		Title: "Rookery", Version: version, Types: append(types(), backupTypes()...), Headers: requestHeaders(), Groups: descriptions(), Failure: "Failure",
 		Summary: "A distributed JSON document database. Paths and parameter names are case-insensitive.",
 	}
 	needs := make(map[string]string, len(list))

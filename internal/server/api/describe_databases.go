@@ -313,7 +313,8 @@ func describeNode() []openapi.Route {
 				Requests: {Running: int, Total: int, Unsecured: int, PerSecond: number, FailedPerSecond: number, ReceivedPerSecond: number, SentPerSecond: number, AverageDuration: number,
 				P50: number, P95: number, P99: number},
 				IO: {Type: string, PerSecond: number, BytesPerSecond: number, AverageDuration: number}[],
-				Databases: {Name: string, Documents: int, Size: int, Indexes: int, StaleIndexes: int, IndexErrors: int, Queries: int}[]}`},
+				Databases: {Name: string, Documents: int, Size: int, Indexes: int, StaleIndexes: int, IndexErrors: int, Queries: int,
+					LastProvenRestore: time | null, UnprotectedSec: number | null}[]}`},
 		},
 		{
 			At: "GET /admin/stats/history", Does: "Returns CPU and memory metrics of the last 30 minutes.",

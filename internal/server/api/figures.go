@@ -77,6 +77,9 @@ type databaseFigures struct {
 	StaleIndexes int
 	IndexErrors  int
 	Queries      int // that run
+
+	LastProvenRestore *time.Time // when a restore drill last passed
+	UnprotectedSec    *float64   // nil without a continuous backup
 }
 
 // figures makes nodeFigures for all who watch: they share a reading, so that many cost no more than one.
@@ -256,6 +259,7 @@ func (h *handler) databaseFigures(open []*database.DB) ([]databaseFigures, error
 				}
 			}
 		}
+		h.addBackupFigures(&d)
 		list = append(list, d)
 	}
 	slices.SortFunc(list, func(a, b databaseFigures) int { return strings.Compare(a.Name, b.Name) })

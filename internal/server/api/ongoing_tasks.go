@@ -8,10 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 )
 
-// The routes for what official clients call ongoing tasks. Of their types, this version has subscriptions.
+// The routes for what official clients call ongoing tasks. Of their types, this version has subscriptions and backups.
 
 // otherTaskTypes are the types that clients know besides.
-var otherTaskTypes = strings.Fields(`Replication RavenEtl SqlEtl OlapEtl ElasticSearchEtl QueueEtl SnowflakeEtl Backup PullReplicationAsHub PullReplicationAsSink QueueSink
+var otherTaskTypes = strings.Fields(`Replication RavenEtl SqlEtl OlapEtl ElasticSearchEtl QueueEtl SnowflakeEtl PullReplicationAsHub PullReplicationAsSink QueueSink
 	EmbeddingsGeneration GenAi`)
 
 // ongoingTask is a subscription in the form of these routes.
@@ -33,9 +33,9 @@ type responsibleNode struct {
 func (r *request) taskRef(idParam string) (ref server.SubscriptionRef, err error) {
 	switch kind := r.params.get("type"); {
 	case containsFold(otherTaskTypes, kind):
-		return ref, &missingFeatureError{feature: "ongoing tasks other than subscriptions", method: r.method, path: r.path + " with type=" + kind}
-	case !strings.EqualFold(kind, state.SubscriptionKind):
-		return ref, &invalidError{what: "parameter type", value: kind, want: state.SubscriptionKind}
+		return ref, &missingFeatureError{feature: "ongoing tasks other than subscriptions and backups", method: r.method, path: r.path + " with type=" + kind}
+	case !strings.EqualFold(kind, state.SubscriptionKind) && !r.isAboutBackup():
+		return ref, &invalidError{what: "parameter type", value: kind, want: state.SubscriptionKind + " or " + state.BackupKind}
 	}
 	text := r.params.get(idParam)
 	ref.Name = r.params.get("taskName")
@@ -43,15 +43,38 @@ func (r *request) taskRef(idParam string) (ref server.SubscriptionRef, err error
 		ref.ID = 0
 	}
 	if ref.ID == 0 && ref.Name == "" {
-		return ref, &invalidError{what: "parameter " + idParam, value: text, want: "the ID of a subscription, or its name in taskName"}
+		return ref, &invalidError{what: "parameter " + idParam, value: text, want: "the ID of a task, or its name in taskName"}
 	}
 	return ref, nil
+}
+
+func (r *request) isAboutBackup() bool {
+	return strings.EqualFold(r.params.get("type"), state.BackupKind)
+}
+
+func backupRef(ref server.SubscriptionRef) server.BackupRef {
+	return server.BackupRef{ID: ref.ID, Name: ref.Name}
+}
+
+func (h *handler) getOngoingBackup(r *request, ref server.BackupRef) error {
+	all, err := h.server.Backups(r.http.Context(), r.dbName)
+	if err != nil {
+		return err
+	}
+	task, err := all.Find(ref)
+	if err != nil {
+		return &noTaskError{why: err.Error()}
+	}
+	return r.json(h.ongoingBackup(all.Record, task))
 }
 
 func (h *handler) getOngoingTask(r *request) error {
 	ref, err := r.taskRef("key")
 	if err != nil {
 		return err
+	}
+	if r.isAboutBackup() {
+		return h.getOngoingBackup(r, backupRef(ref))
 	}
 	tasks, err := h.ongoingTasks(r, ref)
 	if is[*state.SubscriptionMissingError](err) {
@@ -64,15 +87,26 @@ func (h *handler) getOngoingTask(r *request) error {
 }
 
 func (h *handler) getOngoingTasks(r *request) error {
-	tasks, err := h.ongoingTasks(r, server.SubscriptionRef{})
+	subscriptions, err := h.ongoingTasks(r, server.SubscriptionRef{})
 	if err != nil {
 		return err
 	}
+	backups, err := h.server.Backups(r.http.Context(), r.dbName)
+	if err != nil {
+		return err
+	}
+	tasks := []any{}
+	for _, t := range subscriptions {
+		tasks = append(tasks, t)
+	}
+	for _, t := range backups.Tasks {
+		tasks = append(tasks, h.ongoingBackup(backups.Record, t))
+	}
 	return r.json(struct {
-		OngoingTasks, OngoingTasksList []ongoingTask // clients of different versions read one or the other
+		OngoingTasks, OngoingTasksList []any // clients of different versions read one or the other
 		SubscriptionsCount             int
 		PullReplications               []string
-	}{tasks, tasks, len(tasks), []string{}})
+	}{tasks, tasks, len(subscriptions), []string{}})
 }
 
 func (h *handler) ongoingTasks(r *request, ref server.SubscriptionRef) ([]ongoingTask, error) {
@@ -115,12 +149,16 @@ func (h *handler) switchOngoingTask(r *request) error {
 	if err != nil {
 		return err
 	}
-	if r.params.get("disable") == "" {
-		return &invalidError{what: "parameter disable", want: "true or false"}
-	}
-	disable, err := r.boolParam("disable")
+	disable, err := r.disableParam()
 	if err != nil {
 		return err
+	}
+	if r.isAboutBackup() {
+		done, err := h.server.SwitchBackup(r.http.Context(), r.dbName, backupRef(ref), disable, r.backupChange())
+		if err != nil {
+			return err
+		}
+		return h.tellChangedTask(r, done.ID, done.Index)
 	}
 	if ref.ID != 0 {
 		ref.Name = "" // it would be a new name
@@ -130,7 +168,14 @@ func (h *handler) switchOngoingTask(r *request) error {
 	if err != nil {
 		return err
 	}
-	return h.tellChangedTask(r, done)
+	return h.tellChangedTask(r, done.ID, done.Index)
+}
+
+func (r *request) disableParam() (bool, error) {
+	if r.params.get("disable") == "" {
+		return false, &invalidError{what: "parameter disable", want: "true or false"}
+	}
+	return r.boolParam("disable")
 }
 
 func (h *handler) deleteOngoingTask(r *request) error {
@@ -138,17 +183,26 @@ func (h *handler) deleteOngoingTask(r *request) error {
 	if err != nil {
 		return err
 	}
+	if r.isAboutBackup() {
+		done, err := h.server.DeleteBackup(r.http.Context(), r.dbName, backupRef(ref), r.backupChange())
+		if err != nil {
+			return err
+		}
+		return h.tellChangedTask(r, done.ID, done.Index)
+	}
 	done, err := h.server.DeleteSubscription(r.http.Context(), r.raftRequestID(), r.dbName, ref, func(state.Subscription) error { return nil })
 	if err != nil {
 		return err
 	}
-	return h.tellChangedTask(r, done)
+	return h.tellChangedTask(r, done.ID, done.Index)
 }
 
-func (h *handler) tellChangedTask(r *request, done server.ChangedSubscription) error {
+func (h *handler) tellChangedTask(r *request, id, index uint64) error {
 	now, owner := h.server.Cluster().State(), ""
 	if d, ok := now.Database(r.dbName); ok {
-		if def, ok := d.SubscriptionByID(done.ID); ok {
+		if def, ok := d.SubscriptionByID(id); ok {
+			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
+		} else if def, ok := d.BackupByID(id); ok {
 			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
 		}
 	}
@@ -156,5 +210,5 @@ func (h *handler) tellChangedTask(r *request, done server.ChangedSubscription) e
 		TaskID           uint64 `json:"TaskId"`
 		RaftCommandIndex uint64
 		ResponsibleNode  *string
-	}{done.ID, done.Index, optional(owner)})
+	}{id, index, optional(owner)})
 }

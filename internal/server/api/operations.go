@@ -76,6 +76,9 @@ func (h *handler) operationStarted(r *request, id operation.ID) {
 func (h *handler) getOperationState(r *request) error {
 	s, err := h.namedOperation(r)
 	if err != nil {
+		s, err = h.backupOperation(r, err, false)
+	}
+	if err != nil {
 		return err
 	}
 	return r.operationState(s)
@@ -174,10 +177,12 @@ func (r *request) operationEntry(s operation.Status) error {
 // killOperation asks an operation to end. Whether it did is told by its state.
 func (h *handler) killOperation(r *request) error {
 	s, err := h.namedOperation(r)
-	if err != nil {
-		return err
+	if err == nil {
+		err = h.server.Operations().Kill(r.operationScope(), s.ID)
+	} else {
+		_, err = h.backupOperation(r, err, true)
 	}
-	if err := h.server.Operations().Kill(r.operationScope(), s.ID); err != nil {
+	if err != nil {
 		return err
 	}
 	r.noContent()

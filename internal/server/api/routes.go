@@ -139,6 +139,24 @@ func routes() []route {
 		{"POST", "/databases/{db}/admin/tasks/state", mayAdmin, (*handler).switchOngoingTask},
 		{"DELETE", "/databases/{db}/admin/tasks", mayAdmin, (*handler).deleteOngoingTask},
 
+		{"POST", "/databases/{db}/admin/periodic-backup", mayAdmin, (*handler).putBackupTask}, // a folder, a program or a secret of the server needs more
+		{"GET", "/databases/{db}/admin/periodic-backup/config", mayAdmin, (*handler).getBackupLimits},
+		{"GET", "/databases/{db}/admin/backups", mayAdmin, (*handler).getBackups},
+		{"POST", "/databases/{db}/admin/backups/test", mayAdmin, (*handler).tryBackup},
+		{"POST", "/databases/{db}/admin/backups/drill", mayAdmin, (*handler).startDrill},
+		{"POST", "/databases/{db}/admin/backups/verify", mayAdmin, (*handler).startVerification},
+		{"POST", "/databases/{db}/admin/backup/database", mayAdmin, (*handler).startBackup},
+		{"POST", "/databases/{db}/admin/backup", mayAdmin, (*handler).backUpOnce},
+		{"GET", "/periodic-backup", anyUser, (*handler).getBackupTask}, // these two check the database in their parameters
+		{"GET", "/periodic-backup/status", anyUser, (*handler).getPeriodicBackupStatus},
+		{"POST", "/admin/backup-task/delay", isOperator, (*handler).delayBackup},
+		{"POST", "/admin/backups/test", isOperator, (*handler).tryBackup},
+		{"PUT", "/admin/configuration/server-wide/backup", isOperator, (*handler).putServerWideBackup},
+		{"DELETE", "/admin/configuration/server-wide/backup", isOperator, (*handler).deleteServerWideBackup},
+		{"DELETE", "/admin/configuration/server-wide/task", isOperator, (*handler).deleteServerWideBackup},
+		{"GET", "/admin/configuration/server-wide/tasks", isOperator, (*handler).getServerWideBackups},
+		{"POST", "/admin/configuration/server-wide/state", isOperator, (*handler).switchServerWideBackup},
+
 		{"PUT", "/databases/{db}/subscriptions", mayWrite, (*handler).putSubscription}, // a webhook needs mayAdmin, here and in the next two
 		{"POST", "/databases/{db}/subscriptions/update", mayWrite, (*handler).updateSubscription},
 		{"DELETE", "/databases/{db}/subscriptions", mayWrite, (*handler).deleteSubscription},

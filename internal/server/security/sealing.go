@@ -48,6 +48,16 @@ func (s *Service) seal(label string, plain []byte) ([]byte, error) {
 	return aead.Seal(nil, nil, plain, []byte(label)), nil
 }
 
+// SealBackup encrypts the credentials and the key of a backup task. They open only for the same owner.
+func (s *Service) SealBackup(owner string, plain []byte) ([]byte, error) {
+	return s.seal("backup task of "+owner, plain)
+}
+
+// UnsealBackup undoes SealBackup.
+func (s *Service) UnsealBackup(owner string, sealed []byte) ([]byte, error) {
+	return s.unseal("backup task of "+owner, sealed)
+}
+
 func (s *Service) unseal(label string, sealed []byte) ([]byte, error) {
 	aead, err := s.cipher()
 	if err != nil {

@@ -37,7 +37,7 @@ type view struct {
 	wanted    bool // this node is the owner, and the task is not paused
 	hasLeader bool
 	awaited   bool // another node holds it, and can release it
-	outdated  bool // its subscription was changed or deleted, and the Set follows in a moment
+	outdated  bool // its subscription or backup schedule was changed or deleted, and the Set follows in a moment
 
 	changed <-chan struct{}
 }
@@ -53,13 +53,21 @@ func (t *Task) look() view {
 	}
 	v.task = d.Task(t.name)
 	if etag := t.etag.Load(); etag != 0 {
-		def, _ := d.Subscription(t.name.Name)
-		v.outdated = def.Etag != etag
+		v.outdated = etagIn(d, t.name) != etag
 	}
 	v.wanted = !v.outdated && !v.task.Paused && (v.mode == firstLive || s.TaskOwner(d, v.task).Tag == v.self)
 	holder, ok := s.Node(v.task.Holder)
 	v.awaited = ok && holder.Tag != v.self && !holder.IsAway() && d.Topology.Has(holder.Tag)
 	return v
+}
+
+func etagIn(d *state.Database, name state.TaskName) uint64 {
+	if name.Kind == state.BackupKind {
+		def, _ := d.Backup(name.Name)
+		return def.Etag
+	}
+	def, _ := d.Subscription(name.Name)
+	return def.Etag
 }
 
 // wait returns when v may be out of date, or at a tick; nil never ticks.
@@ -81,7 +89,7 @@ func (t *Task) mayRun(v view) bool {
 	return v.wanted && (v.task.Term == t.known || v.task.Holder == v.self) // else it was restarted
 }
 
-// own calls run whenever this node holds the task, until ctx ends. The context of run ends with the hold. etag is that of the subscription which run serves, or 0.
+// own calls run whenever this node holds the task, until ctx ends. The context of run ends with the hold. etag is that of the subscription or schedule which run serves, or 0.
 func (t *Task) own(ctx context.Context, etag uint64, run func(context.Context)) {
 	t.etag.Store(etag)
 	for t.await(ctx) {

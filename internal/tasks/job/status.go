@@ -84,7 +84,7 @@ func Tasks(s *state.State, d *state.Database) []TaskStatus {
 		if j.Place != OneNode {
 			continue
 		}
-		for def := range j.definitions(d.Field, d.Subscriptions) {
+		for def := range j.definitions(Members(d), d.Subscriptions) {
 			if plan, err := j.plan(Options{}, def); err == nil && plan.Pass != nil {
 				progress, _ := (&Options{}).decode(d.Task(def.name)) // a sealed one stays empty
 				list = append(list, j.status(s, d, def.name, progress))
@@ -204,6 +204,8 @@ func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 		return nil, &TaskMissingError{Name: t.Task.Name}
 	}
 	switch p.Position, p.Failing = "", false; {
+	case t.Task.Kind == state.BackupKind: // its position is all that it knows of its backups
+		return nil, &PointError{From: from, Want: `"run now" to make a backup at once`}
 	case from == Beginning && w.job.Serve == nil:
 	case w.job.Seek == nil:
 		return nil, &PointError{From: from, Want: Beginning + ", as it has no other position to go back to"}

@@ -73,8 +73,11 @@ func (s *Set) Subscription(now *state.State, d *state.Database, def state.Subscr
 
 // ShownPosition returns the position as operators read it, and can restart from it.
 func (t *TaskStatus) ShownPosition() string {
-	if t.Task.Kind == state.SubscriptionKind {
+	switch t.Task.Kind {
+	case state.SubscriptionKind:
 		return feed.ChangeVector(t.Progress.Position)
+	case state.BackupKind:
+		return lastBackupIn(t.Progress.Position)
 	}
 	return t.Progress.Position
 }

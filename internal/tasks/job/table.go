@@ -28,6 +28,7 @@ var jobs = []Job{
 	autoIndexCleanup,
 	conflictResolution,
 	subscriptions,
+	backups,
 }
 
 // Job is a row of the table.
@@ -45,6 +46,8 @@ type Job struct {
 	Plan func(o Options, text []byte) (Plan, error)
 	// Serve stands in the place of Member, Split and Plan in the row whose tasks are the subscriptions of the database, which are no part of its record.
 	Serve func(o Options, def state.Subscription) Plan
+	// Etag, if there is one, returns that of the definition in a text, where the cluster's state has one. No pass begins with an outdated one.
+	Etag func(text []byte) uint64
 	// Seek returns the position for a point that an operator names, or a *PointError. Nil: the task restarts from the beginning only.
 	Seek func(o Options, from string) (position string, err error)
 
@@ -57,12 +60,13 @@ type definition struct {
 	name         state.TaskName
 	text         []byte
 	subscription *state.Subscription // in the place of text
+	textEtag     uint64              // see Job.Etag
 }
 
-// etag returns that of the subscription; 0 for other work.
+// etag returns that of the subscription or backup schedule; 0 for other work.
 func (def definition) etag() uint64 {
 	if def.subscription == nil {
-		return 0
+		return def.textEtag
 	}
 	return def.subscription.Etag
 }
@@ -103,7 +107,11 @@ func (j *Job) definitions(member func(name string) []byte, subscriptions []state
 			named = j.Split(text)
 		}
 		for _, name := range slices.Sorted(maps.Keys(named)) {
-			if !yield(definition{name: state.TaskName{Kind: j.Name, Name: name}, text: named[name]}) {
+			def := definition{name: state.TaskName{Kind: j.Name, Name: name}, text: named[name]}
+			if j.Etag != nil {
+				def.textEtag = j.Etag(def.text)
+			}
+			if !yield(def) {
 				return
 			}
 		}
@@ -155,6 +163,8 @@ type Options struct {
 
 	// Serve is the pass of a subscription: it serves its workers until ctx ends.
 	Serve func(ctx context.Context, def state.Subscription, hold *Task) error
+	// Backup is the pass of a backup task: it follows its schedule until ctx ends.
+	Backup func(ctx context.Context, def state.Backup, hold *Task) error
 
 	ElectionTimeout      time.Duration // of the cluster
 	CleanTombstonesEvery time.Duration // longer than snapshots are held

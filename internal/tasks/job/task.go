@@ -21,7 +21,7 @@ type Task struct {
 	moved  chan struct{} // capacity 1: the progress has changed
 
 	confirmed *confirmation
-	etag      atomic.Uint64 // of the subscription that the passes serve; 0: it is another kind of task
+	etag      atomic.Uint64 // of the subscription or backup schedule that the passes serve; 0: it is another kind of task
 
 	claiming sync.Mutex // held while Term claims, so that passes and saves get the same term
 

@@ -2,6 +2,7 @@ package definition
 
 import (
 	"encoding/json"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/hidden"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
@@ -123,4 +124,33 @@ func (d *Definition) allTargets() (all [4]anyTarget) {
 		all[3] = anyTarget{string(target.SFTP), identity(s), s.Script, s.SecretName}
 	}
 	return all
+}
+
+// InDatabase returns a server-wide definition as the administrators of one database see it: with its folder in each target, and without what only operators may know.
+func (d Definition) InDatabase(folder string) Definition {
+	inside := func(dir *string, script **target.Script) {
+		if *script != nil && (*script).Arguments != "" {
+			*script = &target.Script{Exec: (*script).Exec, Arguments: hidden.Mask, TimeoutInMs: (*script).TimeoutInMs}
+		}
+		if *dir != "" {
+			*dir = strings.TrimRight(*dir, `/\`) + "/"
+		}
+		*dir += folder
+	}
+	d.Settings = d.Redacted() // which copies all but Local
+	if d.Local != nil {
+		d.Local = new(*d.Local)
+		inside(&d.Local.FolderPath, &d.Local.Script)
+	}
+	if d.S3 != nil {
+		d.S3.AwsAccessKey = hidden.Mask
+		inside(&d.S3.RemoteFolderName, &d.S3.Script)
+	}
+	if d.Azure != nil {
+		inside(&d.Azure.RemoteFolderName, &d.Azure.Script)
+	}
+	if d.SFTP != nil {
+		inside(&d.SFTP.RemoteFolderName, &d.SFTP.Script)
+	}
+	return d
 }

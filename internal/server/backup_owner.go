@@ -1,0 +1,248 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
+)
+
+// backupService asks the owner of a backup task what only it knows, or can do. The question is a backupQuestion in JSON, and the answer a backupAnswer.
+const (
+	backupService = "backup task"
+	backupKind    = 1
+)
+
+// What can be asked.
+const (
+	askStatus    = "Status"
+	askStart     = "Start"
+	askDelay     = "Delay"
+	askOperation = "Operation"
+	askCancel    = "Cancel"
+)
+
+type backupQuestion struct {
+	Database, DatabaseID, Ask string
+	TaskID, Etag              uint64        `json:",omitempty"`
+	Kind                      schedule.Kind `json:",omitempty"`
+	Delay                     time.Duration `json:",omitempty"`
+	OperationID               operation.ID  `json:",omitempty"`
+}
+
+type backupAnswer struct {
+	Status      *schedule.Status `json:",omitempty"`
+	OperationID operation.ID     `json:",omitempty"`
+	Operation   *toldOperation   `json:",omitempty"`
+	Error       *toldError       `json:",omitempty"`
+}
+
+// toldOperation is an operation of another node.
+type toldOperation struct {
+	Kind             string
+	State            operation.State
+	Progress, Result any
+	Error            *toldError
+}
+
+// toldError is an error of another node.
+type toldError struct {
+	Of   fault.Kind
+	Text string
+}
+
+func (e *toldError) Kind() fault.Kind { return e.Of }
+
+func (e *toldError) Error() string { return e.Text }
+
+func errorToTell(err error) *toldError {
+	if err == nil {
+		return nil
+	}
+	return &toldError{Of: fault.Of(err), Text: err.Error()}
+}
+
+// StartBackup has the owner of a task run a backup, a drill or a verification now, and returns that node with its operation.
+func (s *Server) StartBackup(ctx context.Context, database string, ref BackupRef, kind schedule.Kind) (owner string, id operation.ID, err error) {
+	d, b, err := s.findBackup(ctx, database, ref)
+	if err != nil {
+		return "", 0, err
+	}
+	if owner, err = s.ownerOfBackup(d, b); err != nil {
+		return "", 0, err
+	}
+	answer, err := s.askOfBackups(ctx, owner, d, backupQuestion{Ask: askStart, TaskID: b.ID, Etag: b.Etag, Kind: kind})
+	return owner, answer.OperationID, err
+}
+
+func (s *Server) ownerOfBackup(d *state.Database, b state.Backup) (string, error) {
+	t := d.Task(b.Task())
+	switch owner := s.cluster.State().TaskOwner(d, t); {
+	case t.Paused:
+		return "", &state.BackupConflictError{Name: b.Name, Why: "is disabled: enable it first"}
+	case owner.Tag == "":
+		return "", &state.BackupConflictError{Name: b.Name, Why: "runs nowhere: " + owner.Why}
+	default:
+		return owner.Tag, nil
+	}
+}
+
+// DelayBackup ends the backup that a task is making, and has it made again later. id is that of the task, or of the backup's operation.
+func (s *Server) DelayBackup(ctx context.Context, database string, id uint64, by time.Duration) error {
+	all, err := s.Backups(ctx, database)
+	if err != nil {
+		return err
+	}
+	for _, t := range all.Tasks {
+		if r := t.Status.Running; t.ID == id || r != nil && uint64(r.OperationID) == id {
+			owner, err := s.ownerOfBackup(all.Record, t.Backup)
+			if err == nil {
+				_, err = s.askOfBackups(ctx, owner, all.Record, backupQuestion{Ask: askDelay, TaskID: t.ID, Delay: by})
+			}
+			return err
+		}
+	}
+	return &state.BackupMissingError{ID: id}
+}
+
+// BackupOperation looks for an operation of a database's backup tasks on the other nodes of its group, and cancels it if that is wanted. Clients ask any node about it.
+// The error is an *operation.MissingError, or says that a node which may have it does not answer.
+func (s *Server) BackupOperation(ctx context.Context, database string, id operation.ID, cancels bool) (operation.Status, error) {
+	var failed error = &operation.MissingError{ID: id}
+	now := s.cluster.State()
+	d, ok := now.Database(database)
+	if !ok || now.ClusterVersion() < state.BackupsVersion {
+		return operation.Status{}, failed
+	}
+	q := backupQuestion{Ask: askOperation, OperationID: id}
+	if cancels {
+		q.Ask = askCancel
+	}
+	owners := map[string]bool{}
+	for _, b := range d.Backups {
+		owners[now.TaskOwner(d, d.Task(b.Task())).Tag] = true
+	}
+	tags := append(slices.Sorted(maps.Keys(owners)), slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return owners[tag] })...) // a task may have moved
+	for _, tag := range tags {
+		if node, ok := now.Node(tag); !ok || tag == s.NodeTag() || node.IsAway() {
+			continue
+		}
+		bounded, cancel := context.WithTimeout(ctx, ownerWait)
+		answer, err := s.askOfBackups(bounded, tag, d, q)
+		cancel()
+		if told := answer.Operation; told != nil {
+			status := operation.Status{ID: id, Spec: operation.Spec{Database: d.Name, Kind: told.Kind, Needs: access.AdminDatabase}, State: told.State, Progress: told.Progress, Result: told.Result}
+			if told.Error != nil {
+				status.Err = told.Error
+			}
+			return status, nil
+		}
+		if err != nil && owners[tag] {
+			failed = err
+		}
+	}
+	return operation.Status{}, failed
+}
+
+// askOfBackups puts a question to a node, which may be this one.
+func (s *Server) askOfBackups(ctx context.Context, tag string, d *state.Database, q backupQuestion) (answer backupAnswer, err error) {
+	q.Database, q.DatabaseID = d.Name, d.ID
+	if tag == s.NodeTag() {
+		return s.answerBackupQuestion(ctx, q)
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout+ownerWait)
+	defer cancel()
+	conn, err := s.cluster.Dial(ctx, tag, backupService)
+	if err == nil {
+		defer func() { _ = conn.Close() }()
+		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+		err = conn.Send(backupKind, state.MustMarshal(q))
+	}
+	if err == nil {
+		var text []byte
+		if _, text, err = conn.Receive(); err == nil {
+			err = json.Unmarshal(text, &answer)
+		}
+	}
+	if err != nil {
+		return backupAnswer{}, &toldError{Of: fault.Unavailable, Text: fmt.Sprintf("node %s owns the backup task and does not respond: %v", tag, err)}
+	}
+	if answer.Error != nil {
+		return answer, answer.Error
+	}
+	return answer, nil
+}
+
+// answerOfBackups answers askOfBackups.
+func (s *Server) answerOfBackups(ctx context.Context, conn *transport.Conn) {
+	var q backupQuestion
+	if _, text, err := conn.Receive(); err != nil || json.Unmarshal(text, &q) != nil {
+		return
+	}
+	answer, err := s.answerBackupQuestion(ctx, q)
+	answer.Error = errorToTell(err)
+	if text, err := json.Marshal(answer); err == nil && conn.Send(backupKind, text) == nil {
+		_, _, _ = conn.Receive() // the other side closes when it has read all
+	}
+}
+
+func (s *Server) answerBackupQuestion(ctx context.Context, q backupQuestion) (answer backupAnswer, err error) {
+	if q.Ask == askOperation || q.Ask == askCancel {
+		answer.Operation = s.tellOperation(q)
+		return answer, nil
+	}
+	ctx, cancel := s.bounded(ctx)
+	defer cancel()
+	if q.Ask == askStart { // the database may be as new as the task
+		if _, err := s.DatabaseAt(ctx, q.Database, q.Etag); err != nil {
+			return answer, err
+		}
+	}
+	switch u := s.openUnit(&state.Database{Name: q.Database, ID: q.DatabaseID}); {
+	case u == nil:
+		return answer, &schedule.NotHeldError{Node: s.NodeTag()}
+	case q.Ask == askStatus:
+		if status, ok := u.backups.Status(q.TaskID); ok {
+			answer.Status = &status
+		}
+	case q.Ask == askStart && backupOperationKinds[q.Kind] != "":
+		id, err := u.backups.Start(ctx, q.TaskID, q.Etag, q.Kind)
+		return backupAnswer{OperationID: operation.ID(id)}, err
+	case q.Ask != askDelay:
+		return answer, errors.New("the question is unknown: upgrade all nodes")
+	case !u.backups.Delay(q.TaskID, q.Delay):
+		return answer, &toldError{Of: fault.Conflict, Text: "the backup task is not making a backup that could be delayed"}
+	}
+	return answer, nil
+}
+
+// tellOperation is nil for an operation that is none of a backup.
+func (s *Server) tellOperation(q backupQuestion) *toldOperation {
+	status, err := s.operations.Status(q.Database, q.OperationID)
+	if err != nil {
+		return nil
+	}
+	if status.Kind == "" { // it waits in line, or was canceled there
+		status.Kind = backupOperationKinds[schedule.Full]
+		if u := s.openUnit(&state.Database{Name: q.Database, ID: q.DatabaseID}); status.State == operation.InProgress && (u == nil || !u.backups.IsInLine(int64(q.OperationID))) {
+			return nil
+		}
+	}
+	if !slices.Contains(slices.Collect(maps.Values(backupOperationKinds)), status.Kind) {
+		return nil
+	}
+	if q.Ask == askCancel {
+		backupOperations{s, q.Database}.Cancel(int64(q.OperationID))
+	}
+	return &toldOperation{Kind: status.Kind, State: status.State, Progress: status.Progress, Result: status.Result, Error: errorToTell(status.Err)}
+}

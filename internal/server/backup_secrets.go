@@ -1,0 +1,116 @@
+package server
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+)
+
+// The first byte of a state.Backup's secrets says what they are sealed with. See ADR 0088.
+const (
+	byClusterKey  = 'c' // in a secured cluster
+	byDatabaseKey = 'd' // else, for a task of an encrypted database
+	byNoKey       = 'p' // else: such a server has no key that all its nodes share
+)
+
+// secretsOwner keeps the secrets of one database's tasks from opening as another's. d is nil for a server-wide schedule.
+func secretsOwner(d *state.Database) string {
+	if d == nil {
+		return "all databases"
+	}
+	return "database " + d.ID
+}
+
+func (s *Server) sealSecrets(d *state.Database, secrets definition.Secrets) ([]byte, error) {
+	if len(secrets) == 0 {
+		return nil, nil
+	}
+	plain := state.MustMarshal(secrets)
+	defer clear(plain)
+	switch {
+	case s.security != nil:
+		sealed, err := s.security.SealBackup(secretsOwner(d), plain)
+		return append([]byte{byClusterKey}, sealed...), err
+	case d == nil || !d.Encrypted:
+		return append([]byte{byNoKey}, plain...), nil
+	}
+	var nonce [crypt.OutsideNonceBytes]byte
+	if _, err := io.ReadFull(s.secrets, nonce[:]); err != nil {
+		return nil, err
+	}
+	keys, err := s.outsideKeys(d)
+	if err != nil {
+		return nil, err
+	}
+	defer keys.Wipe()
+	return keys.AppendValue([]byte{byDatabaseKey}, plain, &nonce, []byte("backup task")), nil
+}
+
+// openSecrets returns those of a schedule of d, which is nil for a server-wide one.
+func (s *Server) openSecrets(d *state.Database, b state.Backup) (secrets definition.Secrets, err error) {
+	if len(b.Secrets) == 0 {
+		return nil, nil
+	}
+	if b.ServerWide {
+		d = nil
+	}
+	var plain []byte
+	switch by, sealed := b.Secrets[0], b.Secrets[1:]; {
+	case by == byNoKey:
+		plain = append(plain, sealed...)
+	case by == byClusterKey && s.security != nil:
+		plain, err = s.security.UnsealBackup(secretsOwner(d), sealed)
+	case by == byDatabaseKey && d != nil:
+		plain, err = s.openWithDatabaseKey(d, sealed)
+	default:
+		err = errors.New("this node runs without the cluster key")
+	}
+	defer clear(plain)
+	if err == nil && json.Unmarshal(plain, &secrets) != nil { // its error could quote them
+		err = errors.New("they are damaged")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the credentials of backup task %q cannot be read: %w", b.Name, err)
+	}
+	return secrets, nil
+}
+
+func (s *Server) openWithDatabaseKey(d *state.Database, sealed []byte) ([]byte, error) {
+	keys, err := s.outsideKeys(d)
+	if err != nil {
+		return nil, err
+	}
+	defer keys.Wipe()
+	plain, ok := keys.OpenValue(nil, sealed, []byte("backup task"))
+	if !ok {
+		return nil, errors.New("the replicas of this encrypted database have different keys")
+	}
+	return plain, nil
+}
+
+func (s *Server) outsideKeys(d *state.Database) (*crypt.Outside, error) {
+	key, err := s.keyOf(d)
+	if err != nil {
+		return nil, err
+	}
+	defer key.Close()
+	return crypt.NewOutside(key.Open(), d.ID), nil
+}
+
+// wholeDefinition returns the definition of a schedule with its secrets.
+func (s *Server) wholeDefinition(d *state.Database, b state.Backup) (definition.Definition, error) {
+	stored, err := definition.Parse(b.Definition)
+	if err != nil {
+		return stored.Definition, err
+	}
+	secrets, err := s.openSecrets(d, b)
+	if err != nil {
+		return stored.Definition, err
+	}
+	return stored.Join(secrets)
+}

@@ -1,0 +1,102 @@
+package schedule
+
+import (
+	"path"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// What people and programs are told, as the results of operations and by the routes. All properties are always there.
+
+// Result is what a backup did.
+type Result struct {
+	Kind         Kind
+	DurationInMs int64
+	Targets      []TargetReport
+	Drill        *DrillResult
+	LocalBackup  *LocalFile // as official clients read it
+}
+
+// LocalFile says where a backup is in a folder of the node.
+type LocalFile struct{ BackupDirectory, FileName string }
+
+// TargetReport is how a target stands.
+type TargetReport struct {
+	Target, Location                           string
+	Folder, FileName                           *string // of the last backup
+	LastFull, LastIncremental, RestorableUntil *time.Time
+	UnprotectedSec                             *float64 // nil without a continuous log
+	Gaps                                       []GapReport
+	Bytes                                      int64 // sent since the owner started the task
+	Error                                      *string
+}
+
+// GapReport is a time that cannot be restored to.
+type GapReport struct {
+	From   time.Time
+	To     *time.Time
+	Reason string
+}
+
+// Report returns how the targets stand.
+func (s *Status) Report() []TargetReport {
+	list := make([]TargetReport, len(s.Targets))
+	for i, t := range s.Targets {
+		r := TargetReport{
+			Target: t.Target, Location: t.Location, LastFull: orNil(TimeOf(t.LastFull)), LastIncremental: orNil(TimeOf(t.LastIncremental)), RestorableUntil: orNil(t.RestorableUntil),
+			Gaps: []GapReport{}, Bytes: t.SentBytes, Error: orNil(t.Error),
+		}
+		if last := t.Newest(); last != nil {
+			r.Folder, r.FileName = orNil(last.Folder), orNil(last.File)
+		}
+		if t.Continuous {
+			r.UnprotectedSec = new(t.UnprotectedFor.Round(time.Millisecond).Seconds())
+		}
+		for _, g := range t.Gaps {
+			r.Gaps = append(r.Gaps, GapReport{From: g.From, To: orNil(g.To), Reason: g.Reason})
+		}
+		list[i] = r
+	}
+	return list
+}
+
+// LocalFile returns where the last backup is, if t is a folder and has one.
+func (t *Target) LocalFile() *LocalFile {
+	last := t.Newest()
+	if t.Target != string(target.Local) || last == nil {
+		return nil
+	}
+	return &LocalFile{BackupDirectory: path.Join(t.Location, last.Folder), FileName: last.File}
+}
+
+func resultOf(made backup.Result, s Status) Result {
+	r := Result{Kind: Incremental, DurationInMs: made.Duration.Milliseconds(), Targets: s.Report(), Drill: newestDrill(s, made.Started)}
+	if made.Full {
+		r.Kind = Full
+	}
+	if len(s.Targets) > 0 { // a folder comes first
+		r.LocalBackup = s.Targets[0].LocalFile()
+	}
+	return r
+}
+
+func newestDrill(s Status, since time.Time) *DrillResult {
+	if len(s.Drills) == 0 || s.Drills[0].At.Before(since) {
+		return nil
+	}
+	return &s.Drills[0]
+}
+
+func progressOf(p backup.Progress) Progress {
+	return Progress{Phase: string(p.Stage), DoneBytes: p.ReadBytes, TotalBytes: p.TotalBytes, SentBytes: p.SentBytes}
+}
+
+func orNil[T comparable](value T) *T {
+	var zero T
+	if value == zero {
+		return nil
+	}
+	return &value
+}

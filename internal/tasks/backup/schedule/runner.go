@@ -1,0 +1,91 @@
+package schedule
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+)
+
+// Runner is what a task needs of a *backup.Runner.
+type Runner interface {
+	Backup(ctx context.Context, full bool, progress func(backup.Progress)) (backup.Result, error)
+	Drill(ctx context.Context) error
+	Verify(ctx context.Context, budgetBytes int64) (backup.Verification, error)
+	// Beside does what needs no schedule, until ctx ends.
+	Beside(ctx context.Context)
+	Status() backup.Status
+	Close()
+}
+
+// ConfigOf returns what a valid definition asks of a Runner, but for the task's ID, name, key and targets.
+func ConfigOf(d definition.Definition, now time.Time) backup.Config {
+	times, _ := d.Timetable()
+	c := backup.Config{
+		Kind: archive.Logical, Continuous: d.Continuous, Incremental: times.Incremental != nil, BytesPerSecond: d.MaxBytesPerSec, Drill: !d.SkipDrill,
+		AllowClearText: d.EncryptionMode(true) == definition.NoEncryption, LockFor: d.ObjectLockFor.Duration(),
+	}
+	if d.BackupType == definition.Snapshot {
+		c.Kind = archive.Snapshot
+	}
+	if c.LockFor > 0 {
+		c.FullEvery = times.Full.LongestPause(now)
+	}
+	if r := d.RetentionPolicy; r != nil && !r.Disabled {
+		c.Retention = plan.Rule{MinAge: r.MinimumBackupAgeToKeep.Duration(), MinimumChains: r.MinimumChains, PointInTimeFor: r.PointInTimeFor.Duration()}
+	}
+	if s := d.SnapshotSettings; s != nil {
+		switch c.ExcludeIndexes = s.ExcludeIndexes; {
+		case s.CompressionLevel == "NoCompression":
+			c.Compression = archive.NoCompression
+		case s.CompressionAlgorithm != "" && s.CompressionAlgorithm != "S2", s.CompressionAlgorithm == "" && s.CompressionLevel == "SmallestSize":
+			c.Compression = archive.Zstd
+		}
+	}
+	return c
+}
+
+// NewRunner returns a backup.Runner all of whose backups and drills wait for o.Turn, which is required.
+func NewRunner(o backup.Options, c backup.Config) Runner {
+	return &runner{Runner: backup.New(o, c), o: o, c: c}
+}
+
+type runner struct {
+	*backup.Runner
+	o backup.Options
+	c backup.Config
+}
+
+func (r *runner) Backup(ctx context.Context, full bool, progress func(backup.Progress)) (backup.Result, error) {
+	done, err := r.o.Turn(ctx)
+	if err != nil {
+		return backup.Result{}, err
+	}
+	defer done()
+	return r.Runner.Backup(ctx, full, progress)
+}
+
+func (r *runner) Drill(ctx context.Context) error {
+	done, err := r.o.Turn(ctx)
+	if err != nil {
+		return err
+	}
+	defer done()
+	return r.Runner.Drill(ctx)
+}
+
+func (r *runner) Beside(ctx context.Context) {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { r.Watch(ctx) })
+	if !r.c.Continuous {
+		return
+	}
+	if err := r.Ship(ctx); err != nil && ctx.Err() == nil { // it outlasts failures of targets, so it has refused the definition
+		r.o.OnBackup(backup.Result{}, err)
+	}
+}

@@ -1,0 +1,325 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/backup"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+)
+
+// world is a task's surroundings in virtual time, which begins at midnight: its hold, the node's operations, and a Runner whose backups take a minute.
+type world struct {
+	t   *testing.T
+	def state.Backup
+	set *Set
+
+	mu              sync.Mutex
+	position        string
+	advances        int
+	runs            []string // that have begun
+	failures        int      // of the next backups
+	partly, closing bool
+	fenced          bool
+	unopened        error
+	log             backup.LogStatus
+	last            int64
+	reserved        map[int64]bool
+	cancels         map[int64]context.CancelFunc
+	kept            []string
+}
+
+func inWorld(t *testing.T, frequencies string, story func(w *world)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{t: t, reserved: map[int64]bool{}, cancels: map[int64]context.CancelFunc{}}
+		w.def = state.Backup{ID: 7, Etag: 7, Name: "b", CreatedAt: time.Now(), Definition: []byte("{" + frequencies + "}")}
+		w.set = New(Options{Database: "db", NodeTag: "A", Now: time.Now, Logger: slog.New(slog.DiscardHandler), Operations: w, Open: w.open, Sweep: w.sweep})
+		defer w.set.Close()
+		story(w)
+	})
+}
+
+// own holds the task until the function is called that it returns.
+func (w *world) own() (stop func()) {
+	ctx, cancel := context.WithCancel(w.t.Context())
+	var running sync.WaitGroup
+	running.Go(func() { _ = w.set.Run(ctx, w.def, w) })
+	synctest.Wait()
+	return func() { cancel(); running.Wait() }
+}
+
+// until waits for a time of the first day.
+func (w *world) until(clock string) {
+	at, _ := time.Parse(time.DateTime, "2000-01-01 "+clock)
+	<-time.After(time.Until(at))
+	synctest.Wait()
+}
+
+func (w *world) want(runs string) {
+	w.t.Helper()
+	w.with(func() {
+		w.t.Helper()
+		if got := strings.Join(w.runs, ", "); got != runs {
+			w.t.Errorf("at %s the runs were:\n got %s\nwant %s", time.Now().UTC().Format(time.TimeOnly), got, runs)
+		}
+		w.runs = nil
+	})
+}
+
+func (w *world) with(do func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	do()
+}
+
+func (w *world) status() Status {
+	s, _ := w.set.Status(w.def.ID)
+	return s
+}
+
+func (w *world) open(b state.Backup, _ func(context.Context) error, _ func(backup.Result, error)) (r Runner, times definition.Timetable, err error) {
+	if w.with(func() { err = w.unopened }); err != nil {
+		return nil, times, err
+	}
+	task, _ := definition.Parse(b.Definition)
+	times, err = task.Timetable()
+	return fakeRunner{w: w}, times, err
+}
+
+func (w *world) sweep(_ context.Context, keep func(uint64) bool) error {
+	w.with(func() { w.kept = append(w.kept, fmt.Sprint(keep(w.def.ID))) })
+	return nil
+}
+
+func (w *world) Position() (p string)     { w.with(func() { p = w.position }); return p }
+func (w *world) Advance(p string)         { w.with(func() { w.position, w.advances = p, w.advances+1 }) }
+func (*world) Count(int64)                {}
+func (*world) Report(error)               {}
+func (*world) Save(context.Context) error { return nil }
+
+func (w *world) Confirm(context.Context) (err error) {
+	w.with(func() {
+		if w.fenced {
+			err = errors.New("fenced")
+		}
+	})
+	return err
+}
+
+func (w *world) Reserve() (id int64) {
+	w.with(func() { w.last++; id, w.reserved[w.last] = w.last, true })
+	return id
+}
+
+func (w *world) Run(ctx context.Context, id int64, _ Kind, _ string, work func(context.Context, func(any)) (any, error)) error {
+	if !w.IsWaiting(id) {
+		return errors.New("canceled")
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	w.with(func() { w.reserved[id], w.cancels[id] = false, cancel })
+	_, err := work(ctx, func(any) {})
+	return err
+}
+
+func (w *world) Cancel(id int64) {
+	w.with(func() {
+		if w.reserved[id] = false; w.cancels[id] != nil {
+			w.cancels[id]()
+		}
+	})
+}
+
+func (w *world) IsWaiting(id int64) (is bool) { w.with(func() { is = w.reserved[id] }); return is }
+func (w *world) IsClosing() (is bool)         { w.with(func() { is = w.closing }); return is }
+
+type fakeRunner struct {
+	Runner
+	w *world
+}
+
+func (r fakeRunner) Backup(ctx context.Context, full bool, _ func(backup.Progress)) (made backup.Result, err error) {
+	made = backup.Result{Full: full, Started: time.Now()}
+	r.w.with(func() {
+		r.w.runs = append(r.w.runs, map[bool]string{true: "full ", false: "incremental "}[full]+time.Now().UTC().Format(time.TimeOnly))
+		if r.w.failures > 0 {
+			r.w.failures, err = r.w.failures-1, errors.New("no room")
+		}
+		if r.w.partly {
+			made.Targets = []backup.TargetResult{{Summary: backup.Summary{Method: backup.MethodFull}}, {Error: "no room"}}
+		}
+	})
+	if err != nil {
+		return made, err
+	}
+	select {
+	case <-time.After(time.Minute):
+	case <-ctx.Done():
+	}
+	return made, ctx.Err()
+}
+
+func (r fakeRunner) Status() (s backup.Status) {
+	r.w.with(func() { s.Targets = []backup.TargetStatus{{Target: "Local", Location: "/b", Log: new(r.w.log)}} })
+	return s
+}
+
+func (fakeRunner) Beside(context.Context) {}
+func (fakeRunner) Close()                 {}
+
+const (
+	twoHourly = `"FullBackupFrequency":"0 */2 * * *"`
+	both      = twoHourly + `,"IncrementalBackupFrequency":"0 * * * *"`
+)
+
+func TestTask_RunsOnceForEachDueTime(t *testing.T) {
+	inWorld(t, both, func(w *world) {
+		stop := w.own()
+		w.until("02:01:00")
+		stop()
+		stop = w.own() // the next owner
+		w.until("04:00:30")
+		w.want("incremental 01:00:00, full 02:00:00, incremental 03:00:00, full 04:00:00")
+		stop() // in the middle of it
+		stop = w.own()
+		w.until("04:30:00")
+		w.want("full 04:00:30")
+		stop()
+		w.until("11:30:00")
+		defer w.own()()
+		w.until("12:30:00")
+		w.want("full 11:30:00, full 12:00:00")
+		w.with(func() { w.fenced = true })
+		w.until("13:01:00")
+		w.want("")
+	})
+}
+
+func TestTask_RetriesWithBackoff(t *testing.T) {
+	inWorld(t, twoHourly, func(w *world) {
+		w.failures = 10
+		stop := w.own()
+		w.until("02:03:00")
+		w.want("full 02:00:00, full 02:00:10, full 02:00:30, full 02:01:10, full 02:02:30")
+		s := w.status()
+		if got := s.Warnings("b", time.Now()); len(got) != 1 || got[0].Text != `Backup task "b": the last backup failed: no room.` {
+			t.Errorf("warnings are %v", got)
+		}
+		stop()
+		stop = w.own()
+		w.until("03:30:00")
+		w.want("full 02:05:10, full 02:10:30, full 02:21:10, full 02:42:30, full 03:12:30")
+		stop()
+		w.def.Etag++ // somebody has mended it
+		defer w.own()()
+		w.until("03:59:00")
+		if w.want("full 03:30:00"); w.status().Error != nil {
+			t.Errorf("the error stays: %v", w.status().Error)
+		}
+		w.with(func() { w.failures, w.partly = 1, true })
+		w.until("05:00:00")
+		w.want("full 04:00:00, incremental 04:00:10")
+	})
+}
+
+func TestTask_IsCanceledDelayedAndRunNow(t *testing.T) {
+	inWorld(t, both, func(w *world) {
+		stop := w.own()
+		w.until("01:00:30")
+		w.Cancel(w.status().Running.OperationID)
+		w.until("02:00:30")
+		if !w.set.Delay(w.def.ID, 90*time.Minute) {
+			t.Error("nothing was delayed")
+		}
+		w.until("03:40:00")
+		w.want("incremental 01:00:00, full 02:00:00, full 03:30:30")
+		var ids [3]int64
+		for i := range ids {
+			ids[i], _ = w.set.Start(w.t.Context(), w.def.ID, w.def.Etag, Full)
+			synctest.Wait()
+		}
+		if ids[0] == ids[1] || ids[1] != ids[2] || !w.set.IsInLine(ids[1]) {
+			t.Errorf("the operations are %v, want one that runs and one that waits", ids)
+		}
+		w.until("04:00:30")
+		w.want("full 03:40:00, full 03:41:00, full 04:00:00")
+		w.with(func() { w.closing = true })
+		w.with(func() { w.fenced = true })
+		w.Cancel(w.status().Running.OperationID)
+		synctest.Wait()
+		stop()
+		w.with(func() { w.closing, w.fenced = false, false })
+		defer w.own()()
+		w.want("full 04:00:30") // a shutdown skips nothing
+	})
+}
+
+func TestTask_OutlastsWhatKeepsItFromOpening(t *testing.T) {
+	inWorld(t, twoHourly, func(w *world) {
+		w.unopened = errors.New("no key")
+		defer w.own()()
+		w.until("02:10:30")
+		if _, err := w.set.Start(w.t.Context(), w.def.ID, w.def.Etag, Full); err == nil || w.status().Error.Message != "no key" {
+			t.Errorf("got %v and %+v", err, w.status())
+		}
+		w.with(func() { w.unopened = nil })
+		w.until("02:30:00")
+		w.want("full 02:11:00")
+	})
+}
+
+func TestTask_SavesOnlyNews(t *testing.T) {
+	inWorld(t, `"Continuous":true`, func(w *world) {
+		defer w.own()()
+		for behind := range 30 {
+			w.with(func() {
+				w.log = backup.LogStatus{Time: time.Now(), UnprotectedFor: time.Duration(behind) * time.Second}
+			})
+			s := w.status()
+			if warned := len(s.Warnings("b", time.Now())) > 0; warned != (behind >= 10) {
+				t.Errorf("%d s behind, the warnings are %v", behind, s.Warnings("b", time.Now()))
+			}
+			<-time.After(time.Second)
+		}
+		if w.advances != 3 {
+			t.Errorf("it was saved %d times, want at the start, with its target, and with the warning", w.advances)
+		}
+	})
+}
+
+func TestSet_ReleasesWhatNoTaskNeeds(t *testing.T) {
+	inWorld(t, twoHourly, func(w *world) {
+		keep := func(ids ...uint64) {
+			w.set.Keep(ids)
+			synctest.Wait()
+		}
+		stop := w.own()
+		keep() // it runs yet
+		stop()
+		keep(w.def.ID) // as when the leader is lost for a moment
+		keep()
+		keep()
+		if got := strings.Join(w.kept, " "); got != "true false" {
+			t.Errorf("the sweeps kept the task's holds: %s", got)
+		}
+	})
+}
+
+func TestStatus_ForgivesAClockThatWasAhead(t *testing.T) {
+	now := time.Date(2030, 1, 1, 0, 30, 0, 0, time.UTC)
+	task, _ := definition.Parse([]byte("{" + twoHourly + "}"))
+	times, _ := task.Timetable()
+	s := Status{FullUntil: now.AddDate(9, 0, 0)}.Follow(state.Backup{CreatedAt: now}, now)
+	if _, at := s.Next(times, now); at.Sub(now) != 90*time.Minute {
+		t.Errorf("the next backup is at %v", at)
+	}
+}

@@ -1,0 +1,248 @@
+package schedule
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup"
+)
+
+// Kind is what a run does.
+type Kind string
+
+// The kinds.
+const (
+	Full        Kind = "Full"
+	Incremental Kind = "Incremental"
+	Drill       Kind = "Drill"
+	Verify      Kind = "Verify"
+)
+
+func (k Kind) isBackup() bool { return k == Full || k == Incremental }
+
+// Status is how a task stands, and what its next owner goes on from. It has no secrets. Its slices are replaced, never changed, so a copy is safe to keep.
+type Status struct {
+	ID, Etag uint64 // of the schedule that it was last run by
+
+	// The times that the schedule names up to these have had their run.
+	FullUntil, IncrementalUntil time.Time
+	// Owed is a backup that has failed or was delayed. It is made at RetryAt, or at the next due time if that is earlier.
+	Owed        Kind      `json:",omitempty"`
+	RetryAt     time.Time `json:",omitzero"`
+	Failures    int       `json:",omitempty"` // in a row
+	DelayUntil  time.Time `json:",omitzero"`  // no scheduled backup begins before
+	DelayedFrom time.Time `json:",omitzero"`
+
+	LastBackup   time.Time     `json:",omitzero"`  // the newest in any target; package job shows it as the position
+	Last         *Run          `json:",omitempty"` // the last backup that has ended, however
+	Running      *Run          `json:",omitempty"`
+	Error        *Failure      `json:",omitempty"` // until a backup succeeds
+	Unopened     bool          `json:",omitempty"` // Error is why the task cannot start at all
+	Targets      []Target      `json:",omitempty"`
+	Drills       []DrillResult `json:",omitempty"` // newest first
+	Verification *Verification `json:",omitempty"`
+}
+
+// Run is one operation of a task.
+type Run struct {
+	Kind        Kind
+	OperationID int64 `json:"OperationId"`
+	Node        string
+	Started     time.Time
+	Duration    time.Duration `json:",omitempty"`
+	Progress    Progress
+}
+
+// Progress says how far a run is. Its bytes are of the phase.
+type Progress struct {
+	Phase                            string
+	DoneBytes, TotalBytes, SentBytes int64
+}
+
+// Failure is why a backup has failed.
+type Failure struct {
+	At      time.Time
+	Node    string
+	Message string
+}
+
+// Target is what is known of one target.
+type Target struct {
+	Target, Location          string
+	LastFull, LastIncremental *backup.Summary `json:",omitempty"`
+	LastProven                time.Time       `json:",omitzero"`
+	LastDrill                 DrillResult     `json:",omitzero"`
+	RestorableUntil           time.Time       `json:",omitzero"`
+	Continuous                bool            `json:",omitempty"`
+	UnprotectedFor            time.Duration   `json:",omitempty"`
+	Gaps                      []backup.Gap    `json:",omitempty"`
+	Damaged                   []string        `json:",omitempty"`
+	VerifyError               string          `json:",omitempty"`
+	SentBytes                 int64           `json:",omitempty"`
+	Error                     string          `json:",omitempty"` // of the last backup, else of the log
+}
+
+// DrillResult is what came of a restore drill in one target.
+type DrillResult struct {
+	At           time.Time
+	Target       string
+	Ok           bool
+	Summary      string
+	DurationInMs int64
+	Error        *string
+}
+
+// Verification is what came of reading a task's files again.
+type Verification struct {
+	At           time.Time
+	Ok           bool
+	Files, Bytes int64
+	Damaged      []string
+	Error        *string
+}
+
+// ParseStatus reads the position of the task with an ID. One that cannot be read, or is that of an earlier task with the same name, is the beginning.
+func ParseStatus(position string, id uint64) (s Status) {
+	if json.Unmarshal([]byte(position), &s) != nil || s.ID != id {
+		return Status{ID: id}
+	}
+	return s
+}
+
+func (s *Status) position() string {
+	text, _ := json.Marshal(s) // it has only plain values
+	return string(text)
+}
+
+// news is position without the figures that move all the time.
+func (s Status) news() string {
+	if s.Running != nil {
+		s.Running = &Run{OperationID: s.Running.OperationID}
+	}
+	s.Targets = slices.Clone(s.Targets)
+	for i := range s.Targets {
+		t := &s.Targets[i]
+		t.RestorableUntil, t.SentBytes, t.UnprotectedFor = time.Time{}, 0, min(t.UnprotectedFor/unprotectedMax, 1)
+	}
+	return s.position()
+}
+
+// LastProven returns when a drill last passed in one of the task's targets.
+func (s *Status) LastProven() time.Time {
+	return s.newest(func(t *Target) time.Time { return t.LastProven })
+}
+
+// LastFull returns the time of the newest full backup.
+func (s *Status) LastFull() time.Time {
+	return s.newest(func(t *Target) time.Time { return TimeOf(t.LastFull) })
+}
+
+// LastIncremental returns the time of the newest incremental backup.
+func (s *Status) LastIncremental() time.Time {
+	return s.newest(func(t *Target) time.Time { return TimeOf(t.LastIncremental) })
+}
+
+func (s *Status) newest(of func(*Target) time.Time) (newest time.Time) {
+	for i := range s.Targets {
+		newest = later(newest, of(&s.Targets[i]))
+	}
+	return newest
+}
+
+// TimeOf is zero for no backup.
+func TimeOf(s *backup.Summary) time.Time {
+	if s == nil {
+		return time.Time{}
+	}
+	return s.Time
+}
+
+// Newest returns the last backup in t, or nil.
+func (t *Target) Newest() *backup.Summary {
+	if t.LastIncremental != nil && !t.LastIncremental.Time.Before(TimeOf(t.LastFull)) {
+		return t.LastIncremental
+	}
+	return t.LastFull
+}
+
+// observe takes in what a Runner knows. That is only what its own node did, so what earlier owners did in the same place stays.
+func (s *Status) observe(now backup.Status) {
+	targets := make([]Target, len(now.Targets))
+	for i, is := range now.Targets {
+		t := &targets[i]
+		if j := slices.IndexFunc(s.Targets, func(t Target) bool { return t.Target == is.Target && t.Location == clip(is.Location) }); j >= 0 {
+			*t = s.Targets[j]
+		}
+		t.observe(is)
+		if v := is.LastVerification; v != nil {
+			if t.VerifyError = clip(v.Error); s.Verification == nil || v.Time.After(s.Verification.At) {
+				s.Verification = new(verificationOf(v))
+			}
+		}
+		if d := is.LastDrill; d != nil && d.Time.After(t.LastDrill.At) {
+			t.LastDrill = drillResultOf(is.Target, d)
+			s.Drills = append([]DrillResult{t.LastDrill}, s.Drills[:min(len(s.Drills), drillsMax-1)]...)
+		}
+	}
+	s.Targets = targets
+	s.LastBackup = later(s.LastFull(), s.LastIncremental())
+}
+
+func (t *Target) observe(is backup.TargetStatus) {
+	t.Target, t.Location, t.SentBytes, t.LastProven = is.Target, clip(is.Location), is.SentBytes, later(t.LastProven, is.LastProven)
+	if !TimeOf(is.LastFull).Before(TimeOf(t.LastFull)) {
+		t.LastFull = is.LastFull
+	}
+	if !TimeOf(is.LastIncremental).Before(TimeOf(t.LastIncremental)) {
+		t.LastIncremental = is.LastIncremental
+	}
+	t.RestorableUntil, t.Damaged = later(t.RestorableUntil, TimeOf(t.Newest())), firstNames(is.Damaged)
+	t.Continuous, t.UnprotectedFor, t.Gaps, t.Error = is.Log != nil, 0, nil, ""
+	failure := is.Error
+	if log := is.Log; log != nil {
+		t.UnprotectedFor, t.RestorableUntil, failure = log.UnprotectedFor, later(t.RestorableUntil, log.Time), cmp.Or(failure, log.Error)
+		t.Gaps = slices.Clone(log.Gaps[max(0, len(log.Gaps)-gapsMax):])
+		for i := range t.Gaps {
+			t.Gaps[i].Reason = clip(t.Gaps[i].Reason)
+		}
+	}
+	if failure != nil {
+		t.Error = clip(failure.Message)
+	}
+}
+
+func drillResultOf(target string, d *backup.Drill) DrillResult {
+	r := DrillResult{At: d.Time, Target: target, Ok: d.Error == "", Summary: clip(d.Summary), DurationInMs: d.Duration.Milliseconds()}
+	if !r.Ok {
+		r.Error = new(clip(d.Error))
+	}
+	return r
+}
+
+func verificationOf(v *backup.Verification) Verification {
+	return Verification{At: v.Time, Ok: v.Error == "", Files: int64(v.Files), Bytes: v.Bytes, Damaged: append([]string{}, firstNames(v.Damaged)...), Error: orNil(clip(v.Error))}
+}
+
+func firstNames(names []string) (first []string) {
+	for _, name := range names[:min(len(names), damagedMax)] {
+		first = append(first, clip(name))
+	}
+	return first
+}
+
+func clip(text string) string {
+	if len(text) <= textBytesMax {
+		return text
+	}
+	return strings.ToValidUTF8(text[:textBytesMax], "") + "…"
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,82 @@
+package schedule
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// WarningKind says what a warning is about.
+type WarningKind string
+
+// The kinds of warnings.
+const (
+	Failed       WarningKind = "Failed"
+	DrillFailed  WarningKind = "DrillFailed"
+	VerifyFailed WarningKind = "VerifyFailed"
+	Unprotected  WarningKind = "Unprotected"
+	NotRunning   WarningKind = "NotRunning"
+	Gap          WarningKind = "Gap"
+	NoSchedule   WarningKind = "NoSchedule"
+	NotProven    WarningKind = "NotProven"
+)
+
+var worstFirst = []WarningKind{Failed, DrillFailed, VerifyFailed, Unprotected, NotRunning, Gap, NoSchedule, NotProven}
+
+// Warning is something about backups that an operator should look into.
+type Warning struct {
+	Kind   WarningKind
+	TaskID uint64 `json:"TaskId"` // 0: it is about the database
+	Text   string // in sentences
+}
+
+// SortWarnings puts the worst first.
+func SortWarnings(list []Warning) {
+	slices.SortStableFunc(list, func(a, b Warning) int { return slices.Index(worstFirst, a.Kind) - slices.Index(worstFirst, b.Kind) })
+}
+
+// Warnings returns what is wrong with a task that is enabled: one warning of a kind at most.
+func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
+	add := func(kind WarningKind, format string, args ...any) {
+		if !slices.ContainsFunc(list, func(w Warning) bool { return w.Kind == kind }) {
+			text := fmt.Sprintf("Backup task %q: ", name) + fmt.Sprintf(format, args...)
+			list = append(list, Warning{Kind: kind, TaskID: s.ID, Text: strings.TrimSuffix(text, ".") + "."})
+		}
+	}
+	if s.Error != nil {
+		add(Failed, "the last backup failed: %s", s.Error.Message)
+	}
+	for _, t := range s.Targets {
+		if t.LastDrill.Error != nil {
+			add(DrillFailed, "the restore drill from %s failed: %s", t.Location, *t.LastDrill.Error)
+		}
+		if len(t.Damaged) > 0 {
+			add(VerifyFailed, "files in %s are damaged or missing, such as %s. Run a full backup", t.Location, t.Damaged[0])
+		} else if t.VerifyError != "" {
+			add(VerifyFailed, "the verification of %s failed: %s", t.Location, t.VerifyError)
+		}
+		if t.UnprotectedFor >= unprotectedMax {
+			add(Unprotected, "the writes of the last %v are not in %s yet. %s", t.UnprotectedFor.Round(time.Second), t.Location, cmp.Or(t.Error, s.whyBehind()))
+		}
+		switch n := len(t.Gaps); {
+		case n == 0:
+		case t.Gaps[n-1].To.IsZero():
+			add(Gap, "the log in %s has a gap since %s: %s", t.Location, clock(t.Gaps[n-1].From), t.Gaps[n-1].Reason)
+		case now.Sub(t.Gaps[n-1].To) < gapShownFor:
+			add(Gap, "the log in %s has a gap from %s to %s: %s", t.Location, clock(t.Gaps[n-1].From), clock(t.Gaps[n-1].To), t.Gaps[n-1].Reason)
+		}
+	}
+	SortWarnings(list)
+	return list
+}
+
+func (s *Status) whyBehind() string {
+	if s.Running != nil && s.Running.Kind.isBackup() {
+		return "A backup is running"
+	}
+	return "Check the speed of the target"
+}
+
+func clock(t time.Time) string { return t.UTC().Format(time.RFC3339) }
