@@ -45,9 +45,14 @@ func OpenReadOnly(o Options) (*DB, error) {
 
 // OpenCopy is OpenReadOnly of a copy of this database's files, with its key and under its ID.
 func (db *DB) OpenCopy(fsys vfs.FS, dir string) (*DB, error) {
+	return OpenReadOnly(db.CopyOptions(fsys, dir))
+}
+
+// CopyOptions returns the options of a scratch database in dir, with this one's key and ID.
+func (db *DB) CopyOptions(fsys vfs.FS, dir string) Options {
 	o := db.options
 	o.FS, o.Dir, o.Rand = fsys, dir, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
-	return OpenReadOnly(o)
+	return o
 }
 
 // openExisting opens the environment without anything in the background.

@@ -64,7 +64,7 @@ func List(ctx context.Context, t target.Target, key *Key) (*Catalog, error) {
 
 // ListOwn is List for one task: it leaves out the files of others, and does not fetch their manifests.
 func ListOwn(ctx context.Context, t target.Target, key *Key, o Owner) (*Catalog, error) {
-	tag := ID(o.tag())
+	tag := ID(o.Tag())
 	return list(ctx, t, key, func(id ID) bool { return id[ownerTagOff:randomOff-1] == tag })
 }
 
@@ -306,3 +306,21 @@ func (c *Catalog) Log(timeline string) *LogFolder {
 
 // ReadmeName returns the name of the README.txt in a chain's folder.
 func ReadmeName(folder string) string { return join(folder, readmeFile) }
+
+// WithFaults returns a catalog that has these faults in the place of its own.
+func (c *Catalog) WithFaults(faults ...*DamagedError) *Catalog {
+	with := *c
+	with.Backups, with.Logs = nil, nil
+	within := func(prefix string) []*DamagedError {
+		return slices.DeleteFunc(slices.Clone(faults), func(f *DamagedError) bool { return !strings.HasPrefix(f.Name, prefix) })
+	}
+	for _, b := range c.Backups {
+		with.Backups = append(with.Backups, &Backup{Manifest: b.Manifest, File: b.File, Faults: within(b.name("."))})
+	}
+	for _, log := range c.Logs {
+		copied := *log
+		copied.Faults = within(log.Folder + "/")
+		with.Logs = append(with.Logs, &copied)
+	}
+	return &with
+}

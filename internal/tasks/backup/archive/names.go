@@ -39,10 +39,11 @@ func NewID(o Owner, now time.Time, random io.Reader) ID {
 	var b [5]byte
 	fill(random, b[:])
 	stamp := strings.Replace(now.UTC().Format(stampLayout), ".", "-", 1)
-	return ID(stamp + "-" + o.tag() + "-" + tagEncoding.EncodeToString(b[:]))
+	return ID(stamp + "-" + o.Tag() + "-" + tagEncoding.EncodeToString(b[:]))
 }
 
-func (o Owner) tag() string {
+// Tag returns what stands for the owner in names.
+func (o Owner) Tag() string {
 	database := sha256.Sum256([]byte(o.DatabaseID))
 	task := binary.BigEndian.AppendUint32(nil, uint32(o.Task<<12))
 	return tagEncoding.EncodeToString(database[:4])[:databaseTagBytes] + tagEncoding.EncodeToString(task)[:ownerTagBytes-databaseTagBytes]
@@ -63,12 +64,12 @@ func (id ID) Short() string { return string(id[min(len(id), randomOff):]) }
 
 // IsOf says whether the ID has the tag of o.
 func (id ID) IsOf(o Owner) bool {
-	return len(id) == idBytes && string(id[ownerTagOff:randomOff-1]) == o.tag()
+	return len(id) == idBytes && string(id[ownerTagOff:randomOff-1]) == o.Tag()
 }
 
 // IsOfDatabase says whether the ID has the tag of some task of that database.
 func (id ID) IsOfDatabase(databaseID string) bool {
-	return len(id) == idBytes && string(id[ownerTagOff:][:databaseTagBytes]) == Owner{DatabaseID: databaseID}.tag()[:databaseTagBytes]
+	return len(id) == idBytes && string(id[ownerTagOff:][:databaseTagBytes]) == Owner{DatabaseID: databaseID}.Tag()[:databaseTagBytes]
 }
 
 func (id ID) valid() bool {

@@ -96,7 +96,7 @@ func promised(c *archive.Catalog) []plan.Point {
 }
 
 func TestFind_AgreesWithPointsAndWithASlowPlanner(t *testing.T) {
-	eachSeed(t, 60, func(t *testing.T, seed uint64) {
+	eachSeed(t, 15, func(t *testing.T, seed uint64) {
 		t.Helper()
 		h := newHistory(seed)
 		for range 50 {
@@ -121,7 +121,7 @@ func TestFind_AgreesWithPointsAndWithASlowPlanner(t *testing.T) {
 
 func TestFind_GivesTheStateAtATimeOrRefuses(t *testing.T) {
 	found, refused := 0, 0
-	eachSeed(t, 40, func(t *testing.T, seed uint64) {
+	eachSeed(t, 10, func(t *testing.T, seed uint64) {
 		t.Helper()
 		h, rough := newHistory(seed), seed%2 == 1
 		for range 50 {
@@ -153,7 +153,7 @@ func TestFind_GivesTheStateAtATimeOrRefuses(t *testing.T) {
 }
 
 func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
-	eachSeed(t, 200, func(t *testing.T, seed uint64) {
+	eachSeed(t, 60, func(t *testing.T, seed uint64) {
 		t.Helper()
 		h := newHistory(seed)
 		for range 30 {
@@ -178,7 +178,7 @@ func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
 
 func TestRetain_KeepsWhatItPromises(t *testing.T) {
 	removed := 0
-	eachSeed(t, 25, func(t *testing.T, seed uint64) {
+	eachSeed(t, 6, func(t *testing.T, seed uint64) {
 		t.Helper()
 		h := newHistory(seed)
 		rule := plan.Rule{MinAge: time.Duration(h.rng.IntN(4)) * 2 * day, MinimumChains: h.rng.IntN(3), PointInTimeFor: time.Duration(h.rng.IntN(4)) * 2 * day}

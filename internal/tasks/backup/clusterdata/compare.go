@@ -1,0 +1,56 @@
+package clusterdata
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+)
+
+// Comparison is what Compare found.
+type Comparison struct {
+	Values, Identities int // are equal
+	Changed            int // were changed or deleted after the capture, so nothing can be said of them
+	Different          int // values that the capture should have as they are now, or should not have
+}
+
+// Compare holds the data against the cluster as it is now. A value that was last written before the capture must be in it.
+func (d *Data) Compare(src Source) (c Comparison, err error) {
+	err = src.view(func(_ *state.State, db *state.Database, v *values.View) error {
+		count, identities, _ := d.Counts()
+		index, err := v.Index()
+		if err != nil || db.ID != d.head.DatabaseID || index < d.head.Index { // it is another log
+			c.Changed = count + identities
+			return err
+		}
+		for value, err := range v.All() {
+			if err != nil {
+				return err
+			}
+			if value.Index > d.head.Index || values.IsGuardKey(value.Key) {
+				continue
+			}
+			var x exchange
+			if json.Unmarshal(d.get(valueKind, value.Key), &x) == nil && bytes.Equal(x.Value, bytes.TrimSpace(value.Value)) && x.Expires.Equal(value.Expires) {
+				c.Values++
+			} else {
+				c.Different++
+			}
+		}
+		for identity, err := range v.Identities() {
+			if err != nil {
+				return err
+			}
+			if bytes.Equal(d.get(identityKind, identity.Name), state.MustMarshal(identity.Last)) {
+				c.Identities++
+			}
+		}
+		if c.Different == 0 && src.Cluster.ValuesChanged(db.ID) <= d.head.Index {
+			c.Different = count - c.Values
+		}
+		c.Changed = max(count+identities-c.Values-c.Identities-c.Different, 0)
+		return nil
+	})
+	return c, err
+}

@@ -1,0 +1,96 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// Loss is the restore points that depend on a file.
+type Loss struct {
+	Backups      []string `json:",omitempty"` // by their file names
+	Transactions []Range  `json:",omitempty"`
+}
+
+// Range is the transactions of a timeline from First to Last.
+type Range struct {
+	Timeline    string
+	First, Last storage.TxID
+}
+
+// String is empty if nothing is lost.
+func (l Loss) String() string {
+	var words []string
+	switch n := len(l.Backups); {
+	case n == 1:
+		words = append(words, "backup "+l.Backups[0])
+	case n > 1:
+		words = append(words, fmt.Sprintf("the %d backups from %s to %s", n, l.Backups[0], l.Backups[n-1]))
+	}
+	for _, r := range l.Transactions {
+		words = append(words, fmt.Sprintf("transactions %d to %d of timeline %s", r.First, r.Last, r.Timeline))
+	}
+	return strings.Join(words, ", ")
+}
+
+// LossOf returns what could be restored if no file of a backup or a log were damaged, but not if this one is.
+func LossOf(c *archive.Catalog, f *archive.DamagedError) Loss {
+	before, after := Points(c.WithFaults()), Points(c.WithFaults(f))
+	var loss Loss
+	for i, b := range after.Backups {
+		if b.Problem != nil && before.Backups[i].Problem == nil {
+			loss.Backups = append(loss.Backups, b.FileName())
+		}
+	}
+	for _, s := range before.Spans {
+		r := Range{s.From.Timeline, s.From.Tx, s.To.Tx}
+		for _, left := range after.Spans {
+			if left.From.Timeline != r.Timeline || left.To.Tx < r.First || left.From.Tx > r.Last {
+				continue
+			}
+			if left.From.Tx > r.First {
+				loss.Transactions = append(loss.Transactions, Range{r.Timeline, r.First, left.From.Tx - 1})
+			}
+			r.First = left.To.Tx + 1
+		}
+		if r.First <= r.Last {
+			loss.Transactions = append(loss.Transactions, r)
+		}
+	}
+	return loss
+}
+
+// LossOfManifest returns the backups that cannot be restored without the manifest of the backup with this ID.
+func LossOfManifest(c *archive.Catalog, id archive.ID) Loss {
+	lost := []archive.ID{id}
+	loss := Loss{Backups: []string{string(id)}}
+	for _, b := range c.Backups {
+		if slices.Contains(lost, b.Parent) {
+			lost, loss.Backups = append(lost, b.ID), append(loss.Backups, b.FileName())
+		}
+	}
+	return loss
+}
+
+// LossOfLog returns the transactions that cannot be restored when the log of a timeline lacks first.
+func LossOfLog(c *archive.Catalog, log *archive.LogFolder, first, last storage.TxID) Loss {
+	for _, f := range log.Files {
+		last = max(last, f.Last)
+	}
+	for _, s := range Points(c).Spans {
+		switch {
+		case s.From.Timeline != log.ID.Short() || s.To.Tx < first:
+		case s.From.Tx <= first:
+			first = s.To.Tx + 1
+		default:
+			last = min(last, s.From.Tx-1)
+		}
+	}
+	if first > last {
+		return Loss{}
+	}
+	return Loss{Transactions: []Range{{log.ID.Short(), first, last}}}
+}

@@ -1,0 +1,80 @@
+package verify
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// appendList appends the list of attachments of a document or a revision, if it has one.
+func appendList(lists [][]byte, c *bundle.Change) [][]byte {
+	if c.Kind != bundle.Documents && c.Kind != bundle.Revisions && c.Kind != bundle.Conflicts {
+		return lists
+	}
+	if _, e, _ := docrow.DecodeFlags(c.Row.Field(docrow.FieldFlags)); len(e.Attachments) > 0 {
+		return append(lists, bytes.Clone(e.Attachments))
+	}
+	return lists
+}
+
+// verifyContents reads the attachments of some lists from the copy. The lists have their SHA-256, and were compared with the database's.
+func (d *drill) verifyContents(ctx context.Context, lists [][]byte) error {
+	for _, text := range lists {
+		list, err := attachment.ParseList(text)
+		if err != nil {
+			return mismatchf("a list of attachments cannot be read")
+		}
+		for _, a := range list {
+			if d.verified[a.Hash] {
+				continue
+			}
+			if err := d.restored.View(func(tx *storage.ReadTx) error { return d.verifyContent(ctx, tx, a.Hash) }); err != nil {
+				return err
+			}
+			if len(d.verified) == contentsMax {
+				clear(d.verified)
+			}
+			d.verified[a.Hash] = true
+		}
+	}
+	return ctx.Err()
+}
+
+func (d *drill) verifyContent(ctx context.Context, tx *storage.ReadTx, hash blob.Hash) error {
+	blobs := d.restored.Store().Blobs()
+	b, ok, err := blobs.Get(tx, hash)
+	if err != nil {
+		return err
+	}
+	if !ok { // a revision from another replica can name a content that never came
+		return d.DB.View(func(tx *storage.ReadTx) error {
+			if has, err := d.DB.Store().HasContent(tx, hash); err != nil || !has {
+				return err
+			}
+			return mismatchf("it lacks the content of an attachment")
+		})
+	}
+	h := sha256.New()
+	for place := range int64(b.Chunks()) {
+		chunk, err := blobs.Chunk(tx, b, place)
+		if err != nil {
+			return err
+		}
+		h.Write(chunk)
+		tx.Forget()
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+	}
+	if blob.Hash(h.Sum(nil)) != hash {
+		return mismatchf("the content of an attachment of %d bytes does not match its hash", b.Length)
+	}
+	d.Compared.Attachments++
+	return nil
+}

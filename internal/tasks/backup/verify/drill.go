@@ -1,0 +1,341 @@
+package verify
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/browse"
+	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
+	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// DrillOptions says what a drill restores, and where.
+type DrillOptions struct {
+	Target target.Target
+	Key    *archive.Key
+	Owner  archive.Owner
+	Want   plan.Want // the zero value is the newest point
+
+	DB      *database.DB       // the running database; the copy is encrypted with its key, if it has one
+	Cluster clusterdata.Source // without its Cluster, cluster data is read but not compared
+
+	FS      vfs.FS
+	TempDir string // the copy is made in ScratchDir below it, and removed whatever happens
+
+	BytesPerSecond   int64 // read from and written to the copy; default DrillBytesPerSecond, negative: no limit
+	SampleAboveBytes int64 // default SampleAboveBytes
+	Round            int   // which sample is taken: count it up from drill to drill, and 16 of them cover everything
+
+	Now      func() time.Time   // default time.Now
+	Progress func(stage string) // may be nil
+}
+
+// Compared counts what is equal in the restored copy and in the running database.
+type Compared struct {
+	Documents   int64
+	Other       int64 // revisions, tombstones, conflicts, attachments, counters and time series, as they are stored
+	Attachments int64 // contents that were read, and have their hash
+	Values      int   // compare-exchange values
+	Identities  int
+}
+
+// DrillResult is what a drill has shown.
+type DrillResult struct {
+	// Proven says that the point was restored, and that all that was compared is equal. It is false after an error, and if nothing could
+	// be compared.
+	Proven  bool
+	Sampled bool   // only a sixteenth was read
+	Summary string // for people: what was proven, or why nothing was
+
+	Backup   archive.ID // the last one that the point builds on
+	FileName string     // of that backup
+	Point    plan.Point
+
+	Compared     Compared
+	ChangedSince int64 // were changed or deleted after the point, and so not compared; of a logical backup only documents are counted
+	Notes        []string
+
+	Started  time.Time
+	Duration time.Duration
+}
+
+// drill is one on its way.
+type drill struct {
+	DrillOptions
+	DrillResult
+	path     plan.Path
+	scratch  database.Options
+	limiter  *target.Limiter
+	restored *database.DB
+	verified map[[32]byte]bool // contents of attachments
+	unproven string            // why nothing can be compared
+}
+
+// Drill restores a point aside, checks it, and compares it with the running database, which may be written to meanwhile. Errors are
+// *MismatchError, *NoRoomError, and those of the packages plan, archive and target.
+func Drill(ctx context.Context, o DrillOptions) (DrillResult, error) {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	d := &drill{DrillOptions: o, limiter: target.NewLimiter(cmp.Or(o.BytesPerSecond, DrillBytesPerSecond)), verified: map[[32]byte]bool{}}
+	d.Started = o.Now()
+	err := d.run(ctx)
+	if err != nil && ctx.Err() != nil { // a read that was refused looks like damage
+		err = context.Cause(ctx)
+	}
+	d.Duration = o.Now().Sub(d.Started)
+	if err != nil {
+		err = fmt.Errorf("restore drill from %s: %w", o.Target.Location(), err)
+	}
+	d.conclude(err)
+	return d.DrillResult, err
+}
+
+func (d *drill) run(ctx context.Context) (err error) {
+	if err := d.plan(ctx); err != nil {
+		return err
+	}
+	s, err := openScratch(d.FS, ScratchDir(d.TempDir, d.Owner))
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if d.restored != nil {
+			_ = d.restored.Close() // it has said what it had to
+		}
+		err = errors.Join(err, s.close())
+	}()
+	d.scratch = d.DB.CopyOptions(pacedFS{d.FS, func(n int) error { return d.limiter.Wait(ctx, n) }}, s.copyDir())
+	d.scratch.Storage.NoMapping, d.scratch.Storage.IgnoreInvalidJournal, d.scratch.Storage.SlowIOAfter = true, false, time.Hour
+	if err := d.chooseSample(s.dir); err != nil {
+		return err
+	}
+	d.tell("Restoring")
+	if err := d.restore(ctx); err != nil {
+		return err
+	}
+	d.tell("Checking")
+	if err := d.check(); err != nil {
+		return err
+	}
+	d.tell("Comparing")
+	if err := d.compareCluster(ctx); err != nil {
+		return err
+	}
+	return d.compare(ctx)
+}
+
+func (d *drill) tell(stage string) {
+	if d.Progress != nil {
+		d.Progress(stage)
+	}
+}
+
+func (d *drill) plan(ctx context.Context) error {
+	c, err := archive.ListOwn(ctx, d.Target, d.Key, d.Owner)
+	if err != nil {
+		return err
+	}
+	if d.path, err = plan.Find(c, d.Want); err != nil {
+		return err
+	}
+	last := d.path.Last()
+	d.Backup, d.FileName, d.Point, d.Notes = last.ID, last.FileName(), d.path.Point, d.path.Notes
+	if !last.Encrypted {
+		d.Key = nil
+	}
+	if len(last.Faults) > 0 { // of an index, without which a restore would do
+		return last.Faults[0]
+	}
+	return nil
+}
+
+// chooseSample decides between a whole copy and a sample, for which a snapshot needs no room but that of its log.
+func (d *drill) chooseSample(dir string) error {
+	free, known := vfs.FreeBytes(d.FS, dir)
+	withReserve := func(n int64) int64 { return n + n/10 + reserveBytes }
+	needed := restore.Room(d.path)
+	if d.path.Last().Kind == archive.Logical {
+		needed = max(needed, d.DB.DiskBytes())
+	} else if d.path.Documents.DataBytes > cmp.Or(d.SampleAboveBytes, SampleAboveBytes) || known && free < withReserve(needed) {
+		d.Sampled, needed = true, 0
+		for _, f := range d.path.Log.Files {
+			needed += 8 * f.Size // as journals, and as pages
+		}
+	}
+	if known && free < withReserve(needed) {
+		return &NoRoomError{Dir: d.TempDir, Needed: withReserve(needed), Free: free}
+	}
+	return nil
+}
+
+func (d *drill) restore(ctx context.Context) (err error) {
+	switch {
+	case d.path.Last().Kind == archive.Logical:
+		var files []logical.File
+		for _, b := range d.path.Backups {
+			files = append(files, func() (io.ReadCloser, error) { return archive.OpenStream(ctx, d.Target, d.Key, *b.Export) })
+		}
+		if d.restored, err = database.Open(d.scratch); err != nil {
+			return err
+		}
+		return logical.Restore(ctx, d.restored, logical.RestoreOptions{}, files...)
+	case d.Sampled:
+		b, err := browse.Open(ctx, browse.Options{Target: target.Throttle(d.Target, d.limiter), Key: d.Key, Path: d.path, Database: d.scratch})
+		if err != nil {
+			return err
+		}
+		d.restored = b.DB
+	default:
+		if _, err := restore.Files(ctx, d.Target, d.path, d.Key, d.scratch.FS, d.scratch.Dir, nil); err != nil {
+			return err
+		}
+		if d.restored, err = database.OpenReadOnly(d.scratch); err != nil {
+			return err
+		}
+	}
+	tx := d.restored.Env().LastCommit().Tx
+	if tx != d.Point.Tx && d.path.Log.NotAfter.IsZero() {
+		return mismatchf("it ends with transaction %d instead of %d", tx, d.Point.Tx)
+	}
+	d.Point.Tx = tx
+	return nil
+}
+
+// check walks all pages of the copy and of its indexes.
+func (d *drill) check() error {
+	if d.Sampled {
+		return nil
+	}
+	if err := checkPages(d.restored.Env()); err != nil {
+		return err
+	}
+	for _, e := range d.path.Indexes {
+		o := &d.scratch
+		env, err := storage.Open(storage.Options{
+			FS: o.FS, Dir: database.IndexDir(o.Dir, e.Name), Logger: o.Logger, Now: o.Now, Rand: o.Rand, Encryption: o.Encryption,
+			NoMapping: true, ManualFlush: true, SlowIOAfter: o.Storage.SlowIOAfter, JournalBytesMin: o.Storage.JournalBytesMin,
+		})
+		if err == nil {
+			err = errors.Join(checkPages(env), env.Close())
+		}
+		if err != nil {
+			return fmt.Errorf("index %s: %w", e.Name, err)
+		}
+	}
+	return nil
+}
+
+func checkPages(env *storage.Env) error {
+	return env.View(func(tx *storage.ReadTx) error {
+		for problem := range storage.Check(tx) {
+			return mismatchf("%v", problem)
+		}
+		return nil
+	})
+}
+
+func (d *drill) compareCluster(ctx context.Context) error {
+	var data clusterdata.Data
+	for _, f := range d.path.Cluster {
+		b, err := archive.ReadClusterFile(ctx, d.Target, d.Key, f)
+		if err == nil {
+			err = data.Add(bytes.NewReader(b))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if own := d.path.Last().Cluster; len(d.path.Cluster) == 0 {
+		if own == nil {
+			return nil
+		}
+		r, err := archive.OpenStream(ctx, d.Target, d.Key, *own)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(data.Add(r), r.Close()); err != nil {
+			return err
+		}
+	}
+	if d.Cluster.Cluster == nil {
+		return nil
+	}
+	c, err := data.Compare(d.Cluster)
+	if err == nil && c.Different > 0 {
+		err = mismatchf("%d compare-exchange values differ", c.Different)
+	}
+	d.Compared.Values, d.Compared.Identities, d.ChangedSince = c.Values, c.Identities, int64(c.Changed)
+	return err
+}
+
+func (d *drill) compare(ctx context.Context) error {
+	last := d.path.Last()
+	var at logical.Point
+	var err error
+	if last.Kind == archive.Logical {
+		err = json.Unmarshal(last.Resume, &at)
+	} else {
+		at.Replica = last.ReplicaID
+		at.Etag, err = lastEtag(d.restored)
+	}
+	if err != nil {
+		return fmt.Errorf("find the last etag of %s: %w", d.FileName, err)
+	}
+	now, err := lastEtag(d.DB)
+	switch {
+	case err != nil:
+		return err
+	case at.Replica != d.DB.ID():
+		d.unproven = "another replica made the backup, so it cannot be compared with this one"
+	case now < at.Etag:
+		d.unproven = "the backup is ahead of the database, so they cannot be compared"
+	case last.Kind == archive.Logical:
+		return d.compareItems(ctx, at.Etag)
+	default:
+		return d.compareRows(ctx, at.Etag)
+	}
+	return nil
+}
+
+func lastEtag(db *database.DB) (etag int64, err error) {
+	err = db.View(func(tx *storage.ReadTx) (err error) {
+		etag, err = db.Store().LastEtag(tx)
+		return err
+	})
+	return etag, err
+}
+
+func (d *drill) conclude(err error) {
+	c := d.Compared
+	if d.unproven == "" && c.Documents+c.Other == 0 && (d.Sampled || d.ChangedSince > 0 && c.Values == 0) {
+		d.unproven = "all that was read of it has changed since, so nothing could be compared"
+	}
+	switch {
+	case err != nil:
+		d.Summary = "Failed: " + err.Error()
+	case d.unproven != "":
+		d.Summary = fmt.Sprintf("Restored %s, but %s.", d.Point, d.unproven)
+	default:
+		what := "Restored and checked"
+		if d.Sampled {
+			what = fmt.Sprintf("Read a sample, 1/%d, of", samplePart)
+		}
+		d.Proven = true
+		d.Summary = fmt.Sprintf("%s %s. Equal to the database: %d documents, %d other items, %d attachment contents, %d compare-exchange values. Changed since, and not compared: %d.",
+			what, d.Point, c.Documents, c.Other, c.Attachments, c.Values, d.ChangedSince)
+	}
+}

@@ -1,0 +1,341 @@
+package verify_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
+)
+
+// command is a write of any kind.
+type command func(tx *storage.WriteTx, s *bundle.Store) error
+
+func (c command) Run(tx *storage.WriteTx, s *bundle.Store) error { return c(tx, s) }
+func (command) SizeBytes() int                                   { return 0 }
+
+func (f *fixture) do(c command) { ok(f.t, f.db.Do(f.t.Context(), c)) }
+
+func (f *fixture) store(id, text string) {
+	f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+		_, err := s.Put(tx, docstore.Put{ID: id, Data: must(jsondoc.Parse([]byte(text)))})
+		return err
+	})
+}
+
+func (f *fixture) backup(kind archive.Kind, full bool) *archive.Manifest {
+	if kind == archive.Logical {
+		return f.logical(full)
+	}
+	return f.snapshot(full)
+}
+
+func wantError[E error](t *testing.T, err error, phrase string) {
+	t.Helper()
+	if _, is := errors.AsType[E](err); !is || !strings.Contains(err.Error(), phrase) {
+		t.Errorf("got %v, want a %T with %q", err, *new(E), phrase)
+	}
+}
+
+func TestDrill_RaisesNoFalseAlarm(t *testing.T) {
+	for seed := range uint64(count("ROOKERY_DRILL_SEEDS", 2, 12)) {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			kind := [...]archive.Kind{archive.Snapshot, archive.Logical}[seed%2]
+			f := newFixture(t, seed, seed%3 == 0)
+			f.cluster = backuptest.Cluster(t, "shop")
+			if testing.Short() {
+				backuptest.Configure(t, f.db)
+				f.change(30)
+			} else {
+				backuptest.Fill(t, f.db, f.rng)
+			}
+			backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 10)
+			f.store("stays", `{}`)
+			f.backup(kind, true)
+			stats := must(f.db.Stats())
+			if r := f.proven(); r.Compared.Documents != stats.Documents.Documents || r.ChangedSince != 0 || r.Compared.Other == 0 || r.Sampled {
+				t.Fatalf("of %d documents: %+v", stats.Documents.Documents, r)
+			}
+			f.change(20)
+			f.backup(kind, false)
+			backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 5)
+			for range count("", 1, 4) {
+				f.change(20)
+				stop := f.keepWriting()
+				_, err := f.drill()
+				stop()
+				ok(t, err)
+			}
+			if r := f.proven(); r.ChangedSince == 0 {
+				t.Error(r.Summary)
+			}
+		})
+	}
+}
+
+// keepWriting writes, deletes and purges for a while.
+func (f *fixture) keepWriting() (stop func()) {
+	ctx, cancel := context.WithCancel(f.t.Context())
+	rng := rand.New(rand.NewPCG(f.rng.Uint64(), 0))
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for i := 0; i < count("", 10, 200) && ctx.Err() == nil; i++ {
+			err := backuptest.ChangeOnce(f.t.Context(), f.db, rng)
+			if err == nil && i%10 == 0 {
+				err = f.db.Do(f.t.Context(), command(func(tx *storage.WriteTx, s *bundle.Store) error {
+					_, err := s.Forget(tx, bundle.UptoEtag(1<<60), 1000)
+					return err
+				}))
+			}
+			if err != nil {
+				f.t.Error(err)
+			}
+		}
+	})
+	return func() { cancel(); wg.Wait() }
+}
+
+func TestDrill_KnowsWhatChangesWithoutAnEtag(t *testing.T) {
+	f := newFixture(t, 1, false)
+	f.store("a", `{"@metadata":{"@expires":"2999-01-01T00:00:00.0000000Z"}}`)
+	add := func(from, to int) {
+		for i := from; i < to; i++ {
+			f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+				_, err := s.ChangeCounters(tx, "b", []counter.Op{{Act: counter.Increment, Name: fmt.Sprintf("%0200d", i), Value: 1}})
+				return err
+			})
+		}
+	}
+	f.store("b", `{}`)
+	add(0, 1)
+	for i := 1; must(f.db.Stats()).Counters == 1; i++ { // until the group is split
+		f.snapshot(true)
+		add(i, i+1)
+	}
+	f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+		_, _, err := s.TrackDates(tx, 0, 100)
+		return err
+	})
+	if r := f.proven(); r.Compared.Documents != 1 || r.Compared.Other != 1 {
+		t.Error(r.Summary)
+	}
+}
+
+// The backup is of a twin that has the same replica ID, and differs in one write.
+func TestDrill_FindsWhatDiffers(t *testing.T) {
+	increment := func(by int64) func(*fixture) {
+		return func(f *fixture) {
+			f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+				_, err := s.ChangeCounters(tx, "a", []counter.Op{{Act: counter.Increment, Name: "n", Value: by}})
+				return err
+			})
+		}
+	}
+	store := func(id, text string) func(*fixture) { return func(f *fixture) { f.store(id, text) } }
+	remove := func(f *fixture) {
+		f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+			_, _, err := s.Delete(tx, "a", docstore.Any())
+			return err
+		})
+	}
+	skip := func(f *fixture) {
+		f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
+			_, _, err := s.TakeEtag(tx)
+			return err
+		})
+	}
+	c := backuptest.Cluster(t, "shop")
+	for _, test := range []struct {
+		kind         archive.Kind
+		real, copied func(*fixture)
+		want         string
+	}{
+		{archive.Snapshot, store("b", `{"N":1}`), store("b", `{"N":2}`), "its document with etag 2 differs"},
+		{archive.Snapshot, store("b", `{}`), skip, "it lacks the document with etag 2"},
+		{archive.Snapshot, skip, store("b", `{}`), "a document with etag 2 that the database did not have"},
+		{archive.Snapshot, remove, skip, "it lacks the tombstone"},
+		{archive.Snapshot, increment(1), increment(2), "its counter group"},
+		{archive.Logical, store("b", `{"N":1}`), store("b", `{"N":2}`), "document with etag 2"},
+		{archive.Logical, store("b", `{}`), skip, "document with etag 2"},
+		{archive.Logical, increment(1), increment(2), "counter group"},
+	} {
+		f, twin := newFixture(t, 1, false, stopClock), newFixture(t, 1, false, stopClock)
+		f.store("a", `{}`)
+		twin.store("a", `{}`)
+		test.real(f)
+		test.copied(twin)
+		twin.target, twin.cluster = f.target, c
+		twin.backup(test.kind, true)
+		f.store("later", `{}`)
+		_, err := f.drill()
+		wantError[*verify.MismatchError](t, err, test.want)
+	}
+}
+
+func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
+	f := newFixture(t, 2, false)
+	f.change(20)
+	backuptest.AddIndexes(t, f.db)
+	backuptest.IndexDigest(t, f.db)
+	f.follow()
+	m := f.snapshot(true)
+	f.change(5)
+	log := f.ship()
+	if r := f.proven(); r.Point.Tx != log.Last || r.Backup != m.ID {
+		t.Errorf("got %+v", r)
+	}
+	for _, name := range []string{m.Documents.Parts[0].Name, m.Indexes[0].Parts[0].Name, log.Name, m.Name()} {
+		before := f.target.File(name)
+		for _, after := range [][]byte{before[1:], append([]byte{0}, before[1:]...)} {
+			f.target.SetFile(name, after)
+			_, err := f.drill()
+			wantError[*archive.DamagedError](t, err, name)
+		}
+		f.target.SetFile(name, before)
+	}
+	f.skip = func(no storage.PageNo) bool { return no > 8 }
+	f.snapshot(true)
+	if _, err := f.drill(); err == nil {
+		t.Error("a backup without most of its pages has passed")
+	}
+}
+
+func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
+	f := newFixture(t, 1, false)
+	f.snapshot(true)
+	f.proven() // there is nothing to differ
+	f.store("a", `{}`)
+	f.snapshot(true)
+	other := backuptest.Open(t, f.temp, "other")
+	if r, err := f.drill(func(o *verify.DrillOptions) { o.DB = other }); err != nil || r.Proven || !strings.Contains(r.Summary, "another replica") {
+		t.Error(r.Summary)
+	}
+	f.store("a", `{}`)
+	if r, err := f.drill(); err != nil || r.Proven || r.ChangedSince != 1 {
+		t.Error(r.Summary)
+	}
+}
+
+func TestDrill_SixteenSamplesCoverEverything(t *testing.T) {
+	f := newFixture(t, 3, true)
+	f.change(60)
+	f.snapshot(true)
+	whole := f.proven().Compared
+	var sum verify.Compared
+	for round := range 16 {
+		r, err := f.drill(func(o *verify.DrillOptions) { o.SampleAboveBytes, o.Round = 1, round })
+		if err != nil || !r.Sampled || r.Proven != (r.Compared.Documents+r.Compared.Other > 0) {
+			t.Fatal(r.Summary)
+		}
+		sum.Documents, sum.Other = sum.Documents+r.Compared.Documents, sum.Other+r.Compared.Other
+	}
+	if sum.Documents != whole.Documents || sum.Other != whole.Other {
+		t.Errorf("got %+v, want %+v", sum, whole)
+	}
+}
+
+func TestDrill_EndsWhenItIsCanceledOrTheTargetFails(t *testing.T) {
+	f := newFixture(t, 4, false)
+	f.change(10)
+	f.snapshot(true)
+	ok(t, f.temp.MkdirAll(verify.ScratchDir("temp", owner)+"/copy/journals")) // left by a crash
+	for _, stage := range []string{"Restoring", "Checking", "Comparing"} {
+		ctx, cancel := context.WithCancel(t.Context())
+		r, err := verify.Drill(ctx, verify.DrillOptions{Target: f.target, Owner: owner, DB: f.db, FS: f.temp, TempDir: "temp", Progress: func(now string) {
+			if now == stage {
+				cancel()
+			}
+		}})
+		cancel()
+		if !errors.Is(err, context.Canceled) || r.Proven || len(must(f.temp.List("temp"))) > 0 {
+			t.Errorf("%s: %v", stage, err)
+		}
+	}
+	for no := range 3 {
+		m := f.target.Clone()
+		m.SetFaults(targettest.At(no, targettest.FailAfter))
+		if _, err := f.drill(func(o *verify.DrillOptions) { o.Target = m }); !errors.Is(err, targettest.ErrInjected) {
+			t.Errorf("call %d: %v", no, err)
+		}
+	}
+}
+
+func stopClock(o *database.Options) {
+	o.Now = func() time.Time { return time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC) }
+}
+
+// smallDisk says how much room it has, and has every file that was written to it looked at.
+type smallDisk struct {
+	vfs.FS
+	free    int64
+	written func([]byte)
+}
+
+func (d smallDisk) FreeBytes(string) (int64, bool) { return d.free, true }
+
+func (d smallDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {
+	f, err := d.FS.Open(name, mode)
+	return watchedFile{f, d.written}, err
+}
+
+type watchedFile struct {
+	vfs.File
+	written func([]byte)
+}
+
+func (f watchedFile) WriteAt(b []byte, off int64) (int, error) {
+	f.written(b)
+	return f.File.WriteAt(b, off)
+}
+
+func TestDrill_LooksForRoomAndWritesNoClearText(t *testing.T) {
+	const text = "the clear text of a document"
+	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
+		f := newFixture(t, 1, true)
+		f.cluster = backuptest.Cluster(t, "shop")
+		f.store("a", `{"Text":"`+text+`"}`)
+		f.backup(kind, true)
+		disk := smallDisk{FS: f.temp, free: 1 << 30, written: func(b []byte) {
+			if bytes.Contains(b, []byte(text)) {
+				t.Errorf("a drill of a backup of kind %s writes clear text", kind)
+			}
+		}}
+		onDisk := func(o *verify.DrillOptions) { o.FS = disk }
+		f.proven(onDisk)
+		if disk.free = 256<<20 + 1; kind == archive.Snapshot && !f.proven(onDisk).Sampled {
+			t.Error("without room for a copy, no sample is taken")
+		}
+		disk.free = 1 << 20
+		_, err := f.drill(onDisk)
+		wantError[*verify.NoRoomError](t, err, "only 1 MiB are free")
+	}
+}
+
+func TestDrill_ComparesClusterValues(t *testing.T) {
+	f, twin := newFixture(t, 1, false), backuptest.Cluster(t, "shop")
+	f.cluster = backuptest.Cluster(t, "shop")
+	backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 30)
+	backuptest.ChangeCluster(t, twin, "shop", f.rng, 45)
+	f.snapshot(true)
+	if r := f.proven(); r.Compared.Values == 0 {
+		t.Error(r.Summary)
+	}
+	_, err := f.drill(func(o *verify.DrillOptions) { o.Cluster.Cluster = twin })
+	wantError[*verify.MismatchError](t, err, "compare-exchange values differ")
+}

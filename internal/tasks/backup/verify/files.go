@@ -1,0 +1,207 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Options says which files are verified. The zero value is all. To pace it, give Files a throttled target.
+type Options struct {
+	Owner *archive.Owner // only those of this task
+
+	// BudgetBytes, if above 0, ends the reading after about so many bytes. Cursor is that of the report before: reading goes on there.
+	// Manifests, and the presence and size of all files, are verified each time.
+	BudgetBytes int64
+	Cursor      string
+
+	Expect   Expect
+	Progress func(bytes, totalBytes int64) // may be nil
+}
+
+// Expect is what the writer knows to have stored. No file speaks of the newest files, so only this can show that they are lost.
+type Expect struct {
+	Backups      []string // names of manifests
+	Timeline     string
+	Tx           storage.TxID // the last that was shipped to Timeline's log
+	ClusterIndex uint64       // of the last cluster data beside that log
+	// LogSince is the time after which retention deletes no log. If it is zero, a log may begin anywhere.
+	LogSince time.Time
+}
+
+// Problem is a file that is not what was written.
+type Problem struct {
+	File    string // its name within the target; it ends with "*" if only the start is known
+	Damage  archive.Damage
+	Affects plan.Loss // what cannot be restored because of it
+	Message string    // all of this, for people
+}
+
+// Report is what Files found.
+type Report struct {
+	Location          string
+	Files, TotalFiles int // read by this call, and stored; without manifests
+	Bytes, TotalBytes int64
+	Cursor            string // for the next call; empty when the last file has been read
+
+	ProblemCount int
+	Problems     []Problem // the first ProblemsMax
+	Warnings     []string  // what could not be verified, or may be in order
+}
+
+// Err returns a *FailedError if there are problems.
+func (r *Report) Err() error {
+	if r.ProblemCount == 0 {
+		return nil
+	}
+	return &FailedError{Location: r.Location, Count: r.ProblemCount, First: r.Problems[0]}
+}
+
+// Files verifies what a target holds. Damage is in the report; an error means that the target could not be read, or that the key opens
+// none of its backups. Backups and retention may run meanwhile.
+func Files(ctx context.Context, t target.Target, key *archive.Key, o Options) (Report, error) {
+	r := Report{Location: t.Location()}
+	c, err := o.list(ctx, t, key)
+	if err != nil {
+		return r, err
+	}
+	found, err := o.Expect.survey(ctx, t, c)
+	if err != nil {
+		return r, err
+	}
+	read, err := r.read(ctx, t, c, found, o)
+	if err != nil {
+		return r, err
+	}
+	if len(found)+len(read) > 0 {
+		// A listing is not one moment, and retention may have been at work. Only what a second one confirms is a problem.
+		if c, err = o.list(ctx, t, key); err != nil {
+			return r, err
+		}
+		again, err := o.Expect.survey(ctx, t, c)
+		if err != nil {
+			return r, err
+		}
+		r.add(c, confirmed(c, found, again, read))
+	}
+	return r, r.warn(c)
+}
+
+func (o *Options) list(ctx context.Context, t target.Target, key *archive.Key) (*archive.Catalog, error) {
+	if o.Owner != nil {
+		return archive.ListOwn(ctx, t, key, *o.Owner)
+	}
+	return archive.List(ctx, t, key)
+}
+
+// objects returns all files that have a hash elsewhere, by name.
+func objects(c *archive.Catalog) []archive.Object {
+	var all []archive.Object
+	for _, b := range c.Backups {
+		all = append(all, b.Objects()...)
+	}
+	for _, log := range c.Logs {
+		for _, f := range log.Files {
+			all = append(all, f.Object)
+		}
+		for _, f := range log.Cluster {
+			all = append(all, f.Object)
+		}
+	}
+	slices.SortFunc(all, func(a, b archive.Object) int { return cmp.Compare(a.Name, b.Name) })
+	return slices.Compact(all)
+}
+
+func namesOf(findings []finding) map[string]bool {
+	names := map[string]bool{}
+	for _, f := range findings {
+		names[f.Name] = true
+	}
+	return names
+}
+
+func (r *Report) read(ctx context.Context, t target.Target, c *archive.Catalog, known []finding, o Options) ([]finding, error) {
+	all, skip := objects(c), namesOf(known)
+	for _, file := range all {
+		r.TotalFiles, r.TotalBytes = r.TotalFiles+1, r.TotalBytes+file.Size
+	}
+	var found []finding
+	for i, file := range all {
+		if file.Name <= o.Cursor || skip[file.Name] {
+			continue
+		}
+		if o.BudgetBytes > 0 && r.Bytes >= o.BudgetBytes {
+			r.Cursor = all[i-1].Name
+			break
+		}
+		err := archive.Check(ctx, t, file)
+		if _, is := errors.AsType[*archive.DamagedError](err); is { // it may have happened on the way
+			err = archive.Check(ctx, t, file)
+		}
+		if damage, is := errors.AsType[*archive.DamagedError](err); is {
+			found = append(found, ofFile(damage))
+		} else if err != nil {
+			return nil, err
+		}
+		if r.Files, r.Bytes = r.Files+1, r.Bytes+file.Size; o.Progress != nil {
+			o.Progress(r.Bytes, r.TotalBytes)
+		}
+	}
+	return found, nil
+}
+
+// confirmed returns what two surveys agree on, and the files that could not be read but are still needed.
+func confirmed(c *archive.Catalog, first, second, read []finding) []finding {
+	before, now, needed := namesOf(first), namesOf(second), objects(c)
+	all := slices.DeleteFunc(second, func(f finding) bool { return !before[f.Name] })
+	for _, f := range read {
+		if _, is := slices.BinarySearchFunc(needed, f.Name, func(o archive.Object, name string) int { return cmp.Compare(o.Name, name) }); is || now[f.Name] {
+			all = append(all, f)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b finding) int { return cmp.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(all, func(a, b finding) bool { return a.Name == b.Name })
+}
+
+func (r *Report) add(c *archive.Catalog, findings []finding) {
+	r.ProblemCount = len(findings)
+	for _, f := range findings[:min(len(findings), ProblemsMax)] {
+		p := Problem{File: f.Name, Damage: f.Damage, Affects: f.loss(c), Message: f.Error() + "."}
+		if lost := p.Affects.String(); lost != "" {
+			p.Message += " These cannot be restored: " + lost + "."
+		}
+		r.Problems = append(r.Problems, p)
+	}
+}
+
+func (r *Report) warn(c *archive.Catalog) error {
+	unreadable := map[archive.ID]bool{}
+	for _, u := range c.Unreadable {
+		unreadable[u.ID] = true
+		if _, is := errors.AsType[*archive.DamagedError](u.Err); is {
+			continue
+		}
+		if len(c.Backups) == 0 {
+			return u.Err
+		}
+		r.Warnings = append(r.Warnings, fmt.Sprintf("Not verified: %v.", u.Err))
+	}
+	for _, loose := range c.Loose {
+		if !unreadable[loose.ID] && !slices.ContainsFunc(c.Backups, func(b *archive.Backup) bool { return b.ID == loose.ID }) {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("Backup %s has no manifest: it is not finished, or its manifest was deleted.", loose.ID))
+		}
+	}
+	if len(c.Backups) == 0 {
+		r.Warnings = append(r.Warnings, "There is no backup that could be restored.")
+	}
+	r.Warnings = r.Warnings[:min(len(r.Warnings), ProblemsMax)]
+	return nil
+}

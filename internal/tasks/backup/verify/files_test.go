@@ -1,0 +1,172 @@
+package verify_test
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
+)
+
+// everything returns a target with each kind of file.
+func everything(t *testing.T, encrypted bool) *fixture {
+	t.Helper()
+	f := newFixture(t, 1, encrypted)
+	f.cluster, f.expect.LogSince = backuptest.Cluster(t, "shop"), time.Now()
+	f.change(5)
+	f.follow()
+	for i := range 4 {
+		f.snapshot(i%3 == 0)
+		if i < 2 {
+			f.logical(i == 0)
+		}
+		for range 2 {
+			f.change(3)
+			f.ship()
+		}
+		backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 2)
+		f.shipCluster()
+	}
+	return f
+}
+
+func (f *fixture) verify() verify.Report {
+	return must(verify.Files(f.t.Context(), f.target, f.key, verify.Options{Expect: f.expect}))
+}
+
+// spoil returns the bytes of a file after a random fault; nil if it is deleted.
+func (f *fixture) spoil(b []byte, names []string) []byte {
+	switch at := f.rng.IntN(len(b)); f.rng.IntN(8) {
+	case 0, 1:
+		return nil
+	case 2:
+		return b[:at]
+	case 3:
+		return append(b, byte(at))
+	case 4:
+		clear(b[at:min(at+512, len(b))])
+	case 5:
+		return f.target.File(names[f.rng.IntN(len(names))])
+	default:
+		b[at] ^= 1 << f.rng.IntN(8)
+	}
+	return b
+}
+
+func TestFiles_FindsEachFault(t *testing.T) {
+	for _, encrypted := range []bool{false, true} {
+		f := everything(t, encrypted)
+		if r := f.verify(); r.Err() != nil || len(r.Warnings) > 0 || r.Files != r.TotalFiles || r.Files == 0 {
+			t.Fatalf("without a fault: %+v", r)
+		}
+		names := slices.DeleteFunc(f.target.Names(), func(name string) bool { return path.Base(name) == "README.txt" })
+		for n := count("ROOKERY_VERIFY_FAULTS", 30, 5000) / 2; n > 0; {
+			name := names[f.rng.IntN(len(names))]
+			before := f.target.File(name)
+			after := f.spoil(slices.Clone(before), names)
+			if slices.Equal(after, before) {
+				continue
+			}
+			f.target = f.target.Clone() // without its list of calls
+			f.target.SetFile(name, after)
+			r := f.verify()
+			if r.ProblemCount != 1 || r.Err() == nil || !must(path.Match(r.Problems[0].File, name)) || (after == nil) != (r.Problems[0].Damage == archive.Missing) {
+				t.Fatalf("%s has %d bytes in the place of %d, and the report: %+v", name, len(after), len(before), r)
+			}
+			f.target.SetFile(name, before)
+			n--
+		}
+	}
+}
+
+func TestFiles_SaysWhatDependsOnAFile(t *testing.T) {
+	f := everything(t, false)
+	c := must(archive.List(t.Context(), f.target, nil))
+	snapshots := slices.DeleteFunc(c.Backups, func(b *archive.Backup) bool { return b.Kind != archive.Snapshot })
+	log, end := c.Logs[0].Files, func(i int) uint64 { return uint64(snapshots[i].Documents.End.Tx) }
+	span := func(first, last uint64) string {
+		return fmt.Sprintf("transactions %d to %d of timeline %s", first, last, f.line.Name())
+	}
+	for _, c := range []struct{ name, want string }{
+		{snapshots[0].Documents.Parts[0].Name, fmt.Sprintf("the 3 backups from %s to %s, %s", snapshots[0].FileName(), snapshots[2].FileName(), span(end(0), end(3)-1))},
+		{snapshots[1].Cluster.Name, "backup " + snapshots[1].FileName()},
+		{snapshots[1].Name(), fmt.Sprintf("the 2 backups from %s to %s", snapshots[1].ID, snapshots[2].FileName())},
+		{log[1].Name, span(uint64(log[1].First), end(1)-1)},
+	} {
+		before := f.target.File(c.name)
+		for _, after := range [][]byte{nil, before[1:], append([]byte{0}, before[1:]...)} {
+			f.target.SetFile(c.name, after)
+			if r := f.verify(); r.ProblemCount != 1 || r.Problems[0].Affects.String() != c.want || !strings.Contains(r.Err().Error(), c.want) {
+				t.Errorf("%s: got %+v, want %s", c.name, r.Problems, c.want)
+			}
+		}
+		f.target.SetFile(c.name, before)
+	}
+
+	t.Run("rolling", func(t *testing.T) {
+		whole, files, calls := f.verify(), 0, 0
+		o := verify.Options{Owner: &owner, BudgetBytes: 1}
+		for calls == 0 || o.Cursor != "" {
+			r := must(verify.Files(t.Context(), f.target, nil, o))
+			o.Cursor, files, calls = r.Cursor, files+r.Files, calls+1
+		}
+		if files != whole.Files || calls != files {
+			t.Errorf("%d of %d files in %d calls", files, whole.Files, calls)
+		}
+	})
+
+	t.Run("a bad download is no damage", func(t *testing.T) {
+		for _, fault := range []targettest.Fault{targettest.Flip, targettest.Lose, targettest.Stale, targettest.FailAfter} {
+			for no := 0; no < 40; no += 7 {
+				m := f.target.Clone()
+				m.SetFaults(targettest.At(no, fault))
+				if r, err := verify.Files(t.Context(), m, nil, verify.Options{Expect: f.expect}); r.Err() != nil || err != nil && !errors.Is(err, targettest.ErrInjected) {
+					t.Errorf("fault %d in call %d: %v, %v", fault, no, r.Err(), err)
+				}
+			}
+		}
+	})
+
+	t.Run("nor is retention", func(t *testing.T) {
+		now := time.Now().Add(time.Hour)
+		files := plan.Retain(must(archive.List(t.Context(), f.target, nil)), plan.Rule{MinimumChains: 1, PointInTimeFor: time.Second}, plan.Own{Owner: owner, Timeline: f.line.Name()}, now).Files()
+		for no := 0; no < 45; no += 4 {
+			m := f.target.Clone()
+			m.SetFaults(func(c targettest.Call) targettest.Fault {
+				for i := 0; c.No == no && i < len(files)*(no+5)/45; i++ {
+					m.SetFile(files[min(i, len(files)-1)], nil)
+				}
+				return targettest.None
+			})
+			if r := must(verify.Files(t.Context(), m, nil, verify.Options{Expect: verify.Expect{Timeline: f.expect.Timeline, Tx: f.expect.Tx, LogSince: now}})); r.Err() != nil || len(files) == 0 {
+				t.Errorf("%d files to delete in call %d: %v", len(files), no, r.Err())
+			}
+		}
+	})
+}
+
+func TestFiles_TellsAGapFromALostFileAndNeedsTheKey(t *testing.T) {
+	f := newFixture(t, 1, true)
+	f.follow()
+	f.snapshot(true)
+	for range 2 {
+		f.change(3)
+		f.follow() // the log before is not shipped
+		f.change(3)
+		f.ship()
+	}
+	if r := f.verify(); r.Err() != nil {
+		t.Error(r.Err())
+	}
+	if _, err := verify.Files(t.Context(), f.target, nil, verify.Options{}); err == nil || !strings.Contains(err.Error(), "no key was given") {
+		t.Errorf("without the key: %v", err)
+	}
+}

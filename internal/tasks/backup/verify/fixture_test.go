@@ -1,0 +1,251 @@
+package verify_test
+
+import (
+	"bytes"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"io"
+	mathrand "math/rand/v2"
+	"os"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
+	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
+)
+
+var owner = archive.Owner{DatabaseID: "shop-id", Task: 3}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func ok(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// count returns how often a test repeats: short under -short, else whole, or what the environment variable says.
+func count(variable string, short, whole int) int {
+	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
+		return n
+	}
+	if testing.Short() {
+		return short
+	}
+	return whole
+}
+
+// fixture is a database, and a plain way to back it up that a test can make go wrong.
+type fixture struct {
+	t       *testing.T
+	rng     *mathrand.Rand
+	db      *database.DB
+	cluster *cluster.Cluster // may be nil
+	target  *targettest.Memory
+	key     *archive.Key
+	temp    vfs.FS
+	line    archive.Timeline
+	hold    *storage.LogHold
+	mark    *clusterdata.Mark
+	index   uint64
+	last    map[archive.Kind]*archive.Manifest
+	expect  verify.Expect
+	// skip leaves pages out of a snapshot.
+	skip func(storage.PageNo) bool
+}
+
+func newFixture(t *testing.T, seed uint64, encrypted bool, change ...func(*database.Options)) *fixture {
+	t.Helper()
+	f := &fixture{t: t, rng: mathrand.New(mathrand.NewPCG(seed, 0)), target: targettest.New(), temp: memfs.New(), last: map[archive.Kind]*archive.Manifest{}}
+	f.db = backuptest.Open(t, memfs.New(), "shop", append(change, func(o *database.Options) {
+		if encrypted {
+			f.key = archive.NewKey(&[archive.KeyBytes]byte{7})
+			o.Encryption = &storage.Encryption{Key: must(secret.Seal(&[secret.KeyBytes]byte{1}, rand.Reader, secret.Options{})), Memory: secret.NewArena(secret.Options{}), Random: rand.Reader}
+		}
+	})...)
+	f.line = archive.Timeline{Owner: owner, Database: "shop", Node: "A", Encrypted: encrypted}
+	f.line.Start(time.Now(), nil)
+	return f
+}
+
+func (f *fixture) put(o archive.Object, b []byte) {
+	ok(f.t, archive.PutBytes(f.t.Context(), f.target, o, b, time.Time{}))
+}
+
+func (f *fixture) source() clusterdata.Source {
+	return clusterdata.Source{Cluster: f.cluster, Database: "shop", Encrypted: f.key != nil}
+}
+
+func (f *fixture) begin(kind archive.Kind, full bool) *archive.Manifest {
+	m := &archive.Manifest{Kind: kind, Owner: owner, Database: "shop", Node: "A", ReplicaID: f.db.ID(), Encrypted: f.key != nil}
+	now := f.line.ID.Time().Add(time.Duration(len(f.expect.Backups)) * time.Millisecond) // IDs are in order, however fast the test is
+	if full {
+		m.StartChain(now, nil)
+	} else {
+		m.Follow(f.last[kind], now, nil)
+	}
+	return m
+}
+
+func (f *fixture) finish(m *archive.Manifest) *archive.Manifest {
+	if m.Time = time.Now(); f.cluster != nil {
+		var b bytes.Buffer
+		w := archive.NewStreamWriter(&b, archive.Packing{Key: f.key})
+		m.ClusterIndex = must(clusterdata.Capture(f.source(), nil, 0, w)).Index()
+		s := must(w.Finish())
+		s.Name, m.Cluster = m.ClusterName(s), &s
+		f.put(s.Object, b.Bytes())
+	}
+	ok(f.t, m.Put(f.t.Context(), f.target, f.key))
+	f.last[m.Kind], f.expect.Backups = m, append(f.expect.Backups, m.Name())
+	return m
+}
+
+func (f *fixture) snapshot(full bool) *archive.Manifest {
+	m := f.begin(archive.Snapshot, full)
+	var since storage.TxID
+	if !full {
+		since = f.last[archive.Snapshot].Documents.Start.Tx
+	}
+	for _, e := range f.db.Environments() {
+		if e.Env() != f.db.Env() {
+			index := f.export(m, e.Env(), 0)
+			index.Name = strconv.Itoa(len(m.Indexes))
+			m.Indexes = append(m.Indexes, *index)
+		}
+	}
+	m.Timeline, m.Documents = f.line.Name(), f.export(m, f.db.Env(), since)
+	return f.finish(m)
+}
+
+func (f *fixture) export(m *archive.Manifest, env *storage.Env, since storage.TxID) *archive.Environment {
+	x := must(env.Export())
+	defer x.Close()
+	e := &archive.Environment{Identity: env.Identity(), Header: x.Header(), Since: since, Start: x.Start(), End: x.Start(), DataBytes: int64(x.Pages()) * archive.PageBytes}
+	w, buf := archive.NewPartWriter(archive.Packing{Key: f.key}), make([]byte, archive.FrameBytes)
+	for done := false; !done; {
+		no, pages, err := x.Next(since, buf)
+		if done = errors.Is(err, io.EOF); !done && len(must(pages, err)) > 0 && (f.skip == nil || !f.skip(no)) {
+			ok(f.t, w.Add(no, pages))
+		}
+		if w.Pages() >= 32 || done && w.Pages() > 0 {
+			part, b := w.Finish()
+			part.Name = m.PartName(part)
+			f.put(part.Object, b)
+			e.Parts = append(e.Parts, part)
+		}
+	}
+	log := archive.NewLogWriter(archive.Packing{Key: f.key})
+	for r, err := range x.Tail() {
+		ok(f.t, errors.Join(err, log.Add(r)))
+		e.End = r.LogPoint
+	}
+	if log.Bytes() > 0 {
+		tail, b := log.Finish()
+		tail.Name = m.TailName(tail)
+		f.put(tail.Object, b)
+		e.Tail = append(e.Tail, tail)
+	}
+	return e
+}
+
+func (f *fixture) logical(full bool) *archive.Manifest {
+	m := f.begin(archive.Logical, full)
+	var after logical.Point
+	if !full {
+		ok(f.t, json.Unmarshal(f.last[archive.Logical].Resume, &after))
+	}
+	var b bytes.Buffer
+	w := archive.NewStreamWriter(&b, archive.Packing{Compression: archive.NoCompression, Key: f.key})
+	src := logical.Source{DB: f.db, Cluster: f.cluster, Holds: []string{"test"}, Encrypted: f.key != nil}
+	result := must(logical.Write(f.t.Context(), src, after, func(uint64) (io.Writer, error) { return w, nil }))
+	ok(f.t, logical.Advance(f.t.Context(), f.db, "test", result.Point))
+	s := must(w.Finish())
+	s.Name, m.Export, m.Resume = m.ExportName(), &s, must(json.Marshal(result.Point))
+	f.put(s.Object, b.Bytes())
+	return f.finish(m)
+}
+
+// follow begins the log.
+func (f *fixture) follow() {
+	f.hold = must(f.db.Env().HoldLog("test", f.db.Env().LastCommit()))
+	ok(f.t, f.line.Put(f.t.Context(), f.target, f.key, time.Time{}))
+}
+
+func (f *fixture) ship() archive.LogFile {
+	w := archive.NewLogWriter(archive.Packing{Key: f.key})
+	var at storage.LogPoint
+	for r, err := range f.hold.Records() {
+		ok(f.t, errors.Join(err, w.Add(r)))
+		at = r.LogPoint
+	}
+	if w.Bytes() == 0 {
+		return archive.LogFile{}
+	}
+	file, b := w.Finish()
+	file.AfterGap = f.expect.Tx+1 != file.First
+	file.Name = f.line.LogName(file)
+	f.put(file.Object, b)
+	ok(f.t, f.hold.Advance(at))
+	f.expect.Timeline, f.expect.Tx = f.line.Name(), at.Tx
+	return file
+}
+
+func (f *fixture) shipCluster() {
+	var data bytes.Buffer
+	delta := f.mark != nil
+	if f.mark = must(clusterdata.Capture(f.source(), f.mark, 0, &data)); f.mark.Index() == f.index {
+		f.t.Fatal("the cluster has not changed")
+	}
+	file, b, err := f.line.PackCluster(archive.ClusterFile{Index: f.mark.Index(), Previous: f.index, Delta: delta, Time: time.Now(), Tx: f.db.Env().LastCommit().Tx}, data.Bytes(), archive.Packing{Key: f.key})
+	ok(f.t, err)
+	f.put(file.Object, b)
+	f.index, f.expect.ClusterIndex = file.Index, file.Index
+}
+
+// drill runs one, and sees to it that it leaves nothing.
+func (f *fixture) drill(change ...func(*verify.DrillOptions)) (verify.DrillResult, error) {
+	f.t.Helper()
+	o := verify.DrillOptions{Target: f.target, Key: f.key, Owner: owner, DB: f.db, Cluster: f.source(), FS: f.temp, TempDir: "temp", BytesPerSecond: -1}
+	for _, c := range change {
+		c(&o)
+	}
+	r, err := verify.Drill(f.t.Context(), o)
+	if left, _ := f.temp.List("temp"); len(left) > 0 || err != nil && r.Proven {
+		f.t.Fatalf("after %v: proven %t, and %q is left", err, r.Proven, left)
+	}
+	return r, err
+}
+
+func (f *fixture) proven(change ...func(*verify.DrillOptions)) verify.DrillResult {
+	f.t.Helper()
+	r, _ := f.drill(change...)
+	if !r.Proven {
+		f.t.Fatal(r.Summary)
+	}
+	return r
+}
+
+// change makes random changes, of which some may do nothing, and one that commits for sure.
+func (f *fixture) change(n int) {
+	backuptest.Change(f.t, f.db, f.rng, n)
+	f.store("changed", `{}`)
+}

@@ -1,0 +1,208 @@
+package verify
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/zeebo/xxh3"
+)
+
+// item is something of the running database that a logical backup must have. Its rows are others there, so it is looked up by name.
+type item struct {
+	rowPlace
+	id       string
+	name     string // of a counter or a time series; the change vector of a revision or a version in conflict
+	from, to timeseries.Instant
+	sum      xxh3.Uint128
+}
+
+// compareItems compares a restored logical backup that has all up to an etag. The restore itself has compared the numbers of documents,
+// revisions and conflicts with those of the backup, so the copy has none too many.
+func (d *drill) compareItems(ctx context.Context, last int64) error {
+	kinds := bundle.KindsOf(bundle.Documents, bundle.Revisions, bundle.Conflicts, bundle.Counters, bundle.TimeSeries)
+	for after := int64(0); after < last; {
+		var items []item
+		var lists [][]byte
+		var err error
+		after, err = visit(d.DB, after, last, kinds, func(tx *storage.ReadTx, c *bundle.Change) (err error) {
+			lists = appendList(lists, c)
+			items, err = appendItems(items, d.DB.Store(), tx, c, last)
+			return err
+		})
+		for i := 0; err == nil && i < len(items); i++ {
+			err = d.find(&items[i], last)
+		}
+		if err == nil {
+			err = d.verifyContents(ctx, lists)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	stats, err := d.restored.Stats()
+	d.ChangedSince += stats.Documents.Documents - d.Compared.Documents
+	return err
+}
+
+func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change, last int64) ([]item, error) {
+	it := item{rowPlace: rowPlace{c.Etag, c.Kind}}
+	if c.Kind != bundle.Counters && c.Kind != bundle.TimeSeries {
+		doc, err := s.DocumentOfRow(tx, &c.Row)
+		it.id, it.name, it.sum = doc.ID, doc.ChangeVector, sumOfDocument(c.Kind, &doc)
+		return append(items, it), err
+	}
+	key, _, _ := bytes.Cut(c.Row.Field(0), []byte{0}) // both kinds of row begin with the document's ID
+	it.id = string(key)
+	// What a deleted document has left is in no backup, and counts again when the document comes back.
+	doc, ok, err := s.Get(tx, it.id)
+	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
+		return items, nil
+	}
+	if err != nil || !ok || doc.Etag > last {
+		return items, err
+	}
+	var names []string
+	if c.Kind == bundle.TimeSeries {
+		segment, err := timeseries.Open(c.Row.Field(seriesrow.FieldData))
+		if err != nil {
+			return nil, err
+		}
+		_, name, _ := seriesrow.SplitPlace(c.Row.Field(seriesrow.FieldPlace))
+		names, it.from, it.to = []string{name}, segment.Start(), segment.End()
+	} else if group := new(countrow.Group); group.Decode(c.Row.Field(countrow.FieldCounters), "") {
+		for e, rest, ok := countrow.NextEntry(group.Entries); ok; e, rest, ok = countrow.NextEntry(rest) {
+			names = append(names, string(e.Name))
+		}
+	}
+	for _, it.name = range names {
+		if it.sum, err = it.sumIn(s, tx); err != nil {
+			return nil, err
+		}
+		items = append(items, it)
+	}
+	return items, nil
+}
+
+// find compares an item with the copy's.
+func (d *drill) find(it *item, last int64) error {
+	var sum xxh3.Uint128
+	err := d.restored.View(func(tx *storage.ReadTx) (err error) {
+		sum, err = it.sumIn(d.restored.Store(), tx)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if sum == it.sum {
+		d.count(it.kind)
+		return nil
+	}
+	if it.kind == bundle.TimeSeries {
+		if changed, err := d.seriesChanged(it, last); changed || err != nil {
+			return err
+		}
+	}
+	return mismatchf("the database's %s with etag %d is missing in it, or differs", kindWords[it.kind], it.etag)
+}
+
+// seriesChanged says whether a time series has a later segment. In an incremental one, that can have entries at the first or the last
+// time of an earlier segment.
+func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
+	upTo, err := lastEtag(d.DB)
+	for err == nil && !changed && after < upTo {
+		after, err = visit(d.DB, after, upTo, bundle.KindsOf(bundle.TimeSeries, bundle.DeletedRanges), func(_ *storage.ReadTx, c *bundle.Change) error {
+			id, name, _ := seriesrow.SplitPlace(c.Row.Field(seriesrow.FieldPlace))
+			changed = changed || id == it.id && name == it.name
+			return nil
+		})
+	}
+	return changed, err
+}
+
+// sumIn returns the sum of the item as a database has it; zero if it does not.
+func (it *item) sumIn(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
+	switch it.kind {
+	case bundle.Counters:
+		c, ok, err := s.Counter(tx, it.id, it.name)
+		if ok {
+			sum = xxh3.HashString128(fmt.Sprint(c.Total))
+		}
+		return sum, err
+	case bundle.TimeSeries:
+		return it.sumOfEntries(s, tx)
+	case bundle.Revisions:
+		if doc, ok, err := s.RevisionAt(tx, it.name); err != nil || ok && sumOfDocument(it.kind, &doc) == it.sum {
+			return it.sum, err
+		}
+		for doc, err := range s.Revisions(tx, it.id) { // several can have one change vector
+			if err != nil || sumOfDocument(it.kind, &doc) == it.sum {
+				return it.sum, err
+			}
+		}
+	case bundle.Conflicts:
+		for v, err := range s.Versions(tx, it.id) {
+			if err != nil || v.ChangeVector == it.name {
+				return sumOfDocument(it.kind, &v.Document), err
+			}
+		}
+	default:
+		doc, ok, err := s.Get(tx, it.id)
+		if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict || !ok && err == nil {
+			return sum, nil
+		}
+		return sumOfDocument(it.kind, &doc), err
+	}
+	return sum, nil
+}
+
+func (it *item) sumOfEntries(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
+	view, _, ok, err := s.Series(tx, it.id, it.name)
+	if err != nil || !ok {
+		return sum, err
+	}
+	var text []byte
+	for e, err := range view.Range(it.from, it.to) {
+		if err != nil {
+			return sum, err
+		}
+		text = fmt.Appendf(text, "\n%d %q", e.At, e.Tag)
+		for _, v := range e.Values {
+			if math.IsNaN(v) {
+				v = math.NaN() // an export knows only one
+			}
+			text = fmt.Appendf(text, " %x", math.Float64bits(v))
+		}
+	}
+	if len(text) > 0 {
+		sum = xxh3.Hash128(text)
+	}
+	return sum, nil
+}
+
+func sumOfDocument(kind bundle.Kind, d *docstore.Document) xxh3.Uint128 {
+	h := xxh3.New()
+	fmt.Fprintf(h, "%q %q %s %d ", strings.ToLower(d.ID), strings.ToLower(d.Collection), d.ChangeVector, d.LastModified.UnixNano())
+	if len(d.Data) > 0 {
+		_, _ = h.Write(d.Data.Text()) // a hash takes everything
+	}
+	if kind != bundle.Conflicts { // theirs change without an etag
+		list, _ := attachment.ParseList(d.Extensions.Attachments) // verifyContents reports one that is invalid
+		slices.SortFunc(list, func(a, b attachment.Attachment) int { return strings.Compare(a.Name, b.Name) })
+		for _, a := range list {
+			fmt.Fprintf(h, "%q %q %d %s", a.Name, a.ContentType, a.Length, a.Hash)
+		}
+	}
+	return h.Sum128()
+}

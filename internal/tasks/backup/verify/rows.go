@@ -1,0 +1,202 @@
+package verify
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/zeebo/xxh3"
+)
+
+var kindWords = map[bundle.Kind]string{
+	bundle.Documents: "document", bundle.Tombstones: "tombstone", bundle.Revisions: "revision", bundle.Conflicts: "conflicting version",
+	bundle.Attachments: "attachment", bundle.Counters: "counter group", bundle.TimeSeries: "time series segment",
+	bundle.DeletedRanges: "deleted time series range", bundle.RemovedRevisions: "revision tombstone", bundle.Receipts: "receipt",
+}
+
+// visit gives read the changes after one etag and up to another, as many as one short transaction may take. It returns how far it came.
+func visit(db *database.DB, after, upTo int64, kinds bundle.Kinds, read func(*storage.ReadTx, *bundle.Change) error) (reached int64, err error) {
+	reached = upTo
+	err = db.View(func(tx *storage.ReadTx) error {
+		rows, size, last := 0, 0, after
+		for c, err := range db.Store().Feed(tx, after, kinds) {
+			if err != nil || c.Etag > upTo {
+				return err
+			}
+			if rows > 0 && c.Etag > last && (rows >= visitRows || size >= visitBytes || tx.HeldBytes() >= visitBytes) {
+				reached = last
+				return nil
+			}
+			if err := read(tx, &c); err != nil {
+				return err
+			}
+			rows, size, last = rows+1, size+c.Row.FieldBytes(), c.Etag
+		}
+		return nil
+	})
+	return reached, err
+}
+
+// rowPlace tells a row from all others of a database.
+type rowPlace struct {
+	etag int64
+	kind bundle.Kind
+}
+
+// rowDigest is what is kept of a row after its transaction.
+type rowDigest struct {
+	rowPlace
+	sum      xxh3.Uint128
+	id       string          // of a document in the copy, in lower case
+	counters *countrow.Group // compared on their own
+}
+
+// digestOf leaves out the three things that the database changes without a new etag: the flag that says that a document's expiration
+// is tracked, the attachments of a version in conflict, and the counters that leave a group when it is split.
+func digestOf(h *xxh3.Hasher, c *bundle.Change) rowDigest {
+	d := rowDigest{rowPlace: rowPlace{c.Etag, c.Kind}}
+	h.Reset()
+	for i := range c.Row.Fields() {
+		field := c.Row.Field(i)
+		switch {
+		case c.Kind == bundle.Documents && i == docrow.FieldFlags && len(field) > 0:
+			_, _ = h.Write([]byte{field[0] &^ byte(docrow.Dated>>24)})
+			field = field[1:]
+		case c.Kind == bundle.Conflicts && i == docrow.FieldFlags, c.Kind == bundle.Counters && i == countrow.FieldFirst:
+			continue
+		case c.Kind == bundle.Counters && i == countrow.FieldCounters:
+			if group := new(countrow.Group); group.Decode(bytes.Clone(field), "") {
+				d.counters = group
+				continue
+			}
+		}
+		var length [4]byte
+		binary.LittleEndian.PutUint32(length[:], uint32(len(field)))
+		_, _ = h.Write(length[:]) // a hash takes everything
+		_, _ = h.Write(field)
+	}
+	d.sum = h.Sum128()
+	return d
+}
+
+// isIn says whether a row of the running database is as the copy has it.
+func (d rowDigest) isIn(copied rowDigest) bool {
+	now, then := d.counters, copied.counters
+	if now == nil || then == nil {
+		return d.sum == copied.sum && now == then
+	}
+	return d.sum == copied.sum && bytes.Contains(then.Entries, now.Entries) && len(then.Copies) <= len(now.Copies) && slices.Equal(then.Copies, now.Copies[:len(then.Copies)])
+}
+
+// compareRows compares a restored snapshot, whose last etag is last.
+func (d *drill) compareRows(ctx context.Context, last int64) error {
+	if !d.Sampled {
+		return d.compareWindow(ctx, 0, last, last)
+	}
+	window := min(max(last/(16*samplePart), 1), windowEtags)
+	for after := int64(uint(d.Round)%samplePart) * window; after < last; after += samplePart * window {
+		if err := d.compareWindow(ctx, after, min(after+window, last), last); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// compareWindow reads the copy first, and never during a visit to the running database: the copy is paced, and may be far away.
+func (d *drill) compareWindow(ctx context.Context, after, upTo, last int64) error {
+	h, copied := xxh3.New(), map[rowPlace]rowDigest{}
+	for after < upTo {
+		clear(copied)
+		var lists [][]byte
+		reached, err := visit(d.restored, after, upTo, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error {
+			row := digestOf(h, c)
+			if c.Kind == bundle.Documents {
+				row.id = string(c.Row.Field(docrow.FieldKey))
+			}
+			copied[row.rowPlace], lists = row, appendList(lists, c)
+			return nil
+		})
+		for err == nil && after < reached {
+			after, err = visit(d.DB, after, reached, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error { return d.take(copied, digestOf(h, c)) })
+		}
+		if err == nil {
+			err = d.explain(copied, last)
+		}
+		if err == nil {
+			err = d.verifyContents(ctx, lists)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// take finds a row of the running database among those of the copy, and removes it there.
+func (d *drill) take(copied map[rowPlace]rowDigest, row rowDigest) error {
+	then, ok := copied[row.rowPlace]
+	if !ok {
+		return mismatchf("it lacks the %s with etag %d", kindWords[row.kind], row.etag)
+	}
+	if !row.isIn(then) {
+		return mismatchf("its %s with etag %d differs from the database's", kindWords[row.kind], row.etag)
+	}
+	delete(copied, row.rowPlace)
+	d.count(row.kind)
+	return nil
+}
+
+func (d *drill) count(kind bundle.Kind) {
+	if kind == bundle.Documents {
+		d.Compared.Documents++
+	} else {
+		d.Compared.Other++
+	}
+}
+
+// explain judges the rows that only the copy has. A document must have been written or deleted since. Other rows can go without a
+// trace, as revisions do when they are purged, but not without a commit.
+func (d *drill) explain(left map[rowPlace]rowDigest, last int64) error {
+	d.ChangedSince += int64(len(left))
+	commit := d.restored.Env().LastCommit()
+	for _, row := range left {
+		if now := d.DB.Env().LastCommit(); now.Tx == commit.Tx && now.Hash == commit.Hash {
+			return mismatchf("it has a %s with etag %d that the database does not have", kindWords[row.kind], row.etag)
+		}
+		if row.kind != bundle.Documents {
+			continue
+		}
+		err := d.DB.View(func(tx *storage.ReadTx) error {
+			written, err := writtenAfter(d.DB.Store(), tx, row.id, last)
+			if err == nil && !written {
+				return mismatchf("it has a document with etag %d that the database did not have", row.etag)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writtenAfter says whether a document was written or deleted after an etag, or may have been.
+func writtenAfter(s *bundle.Store, tx storage.Tx, id string, etag int64) (bool, error) {
+	for _, err := range s.Versions(tx, id) {
+		return true, err
+	}
+	if doc, ok, err := s.Get(tx, id); ok || err != nil {
+		return doc.Etag > etag, err
+	}
+	if gone, ok, err := s.Tombstone(tx, id); ok || err != nil {
+		return gone.Etag > etag, err
+	}
+	forgotten, err := s.Documents().Forgotten(tx)
+	return forgotten > etag, err
+}

@@ -1,0 +1,82 @@
+package verify
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// scratch is the directory of a drill. A task always has the same one, so the next drill removes what a crash has left.
+type scratch struct {
+	fs   vfs.FS
+	dir  string
+	lock io.Closer
+}
+
+// ScratchDir returns the directory below tempDir that the drills of a task use.
+func ScratchDir(tempDir string, o archive.Owner) string { return path.Join(tempDir, "drill-"+o.Tag()) }
+
+func openScratch(fsys vfs.FS, dir string) (*scratch, error) {
+	s := &scratch{fs: fsys, dir: dir}
+	err := fsys.MkdirAll(dir)
+	if err == nil {
+		s.lock, err = fsys.Lock(path.Join(dir, "lock"))
+	}
+	if _, busy := errors.AsType[*vfs.LockedError](err); busy {
+		return nil, fmt.Errorf("another restore drill of this task is running: %w", err)
+	}
+	if err != nil {
+		return nil, errors.Join(err, fsys.RemoveAll(dir))
+	}
+	if err := fsys.RemoveAll(s.copyDir()); err != nil {
+		return nil, errors.Join(err, s.close())
+	}
+	return s, nil
+}
+
+func (s *scratch) copyDir() string { return path.Join(s.dir, "copy") }
+
+func (s *scratch) close() error {
+	return errors.Join(s.fs.RemoveAll(s.copyDir()), s.lock.Close(), s.fs.RemoveAll(s.dir))
+}
+
+// pacedFS waits before each read and write. All work of a drill goes through it, also that of code that knows no context, such as
+// storage.Check: an error of wait ends that.
+type pacedFS struct {
+	vfs.FS
+	wait func(bytes int) error
+}
+
+func (p pacedFS) Open(name string, mode vfs.Mode) (vfs.File, error) {
+	f, err := p.FS.Open(name, mode)
+	if err != nil {
+		return nil, err
+	}
+	return pacedFile{File: f, wait: p.wait}, nil
+}
+
+type pacedFile struct {
+	vfs.File
+	wait func(bytes int) error
+}
+
+func (f pacedFile) ReadAt(b []byte, off int64) (int, error) {
+	if err := f.wait(len(b)); err != nil {
+		return 0, err
+	}
+	return f.File.ReadAt(b, off)
+}
+
+func (f pacedFile) WriteAt(b []byte, off int64) (int, error) {
+	if err := f.wait(len(b)); err != nil {
+		return 0, err
+	}
+	return f.File.WriteAt(b, off)
+}
+
+// Sync does nothing: nobody wants the copy after a crash, and a large sync would hold up the commits of a database on the same disk.
+func (pacedFile) Sync() error { return nil }

@@ -1,0 +1,132 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// finding is a damaged file, and how to find what depends on it.
+type finding struct {
+	*archive.DamagedError
+	loss func(*archive.Catalog) plan.Loss
+}
+
+func ofFile(d *archive.DamagedError) finding {
+	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOf(c, d) }}
+}
+
+func ofManifest(d *archive.DamagedError, id archive.ID) finding {
+	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfManifest(c, id) }}
+}
+
+// harmless is for a file whose loss takes no backup and no transaction away, or none that can be named.
+func harmless(d *archive.DamagedError) finding {
+	return finding{d, func(*archive.Catalog) plan.Loss { return plan.Loss{} }}
+}
+
+// survey returns the damage that shows without reading more than the catalog has.
+func (e Expect) survey(ctx context.Context, t target.Target, c *archive.Catalog) ([]finding, error) {
+	var found []finding
+	known := map[archive.ID]bool{}
+	for _, u := range c.Unreadable {
+		known[u.ID] = true
+		if d, is := errors.AsType[*archive.DamagedError](u.Err); is && u.Timeline {
+			found = append(found, harmless(d))
+		} else if is {
+			found = append(found, ofManifest(d, u.ID))
+		}
+	}
+	for _, name := range e.Backups {
+		if slices.ContainsFunc(c.Backups, func(b *archive.Backup) bool { return b.File.Name == name }) {
+			continue
+		}
+		if there, err := archive.Exists(ctx, t, name); err != nil {
+			return nil, err
+		} else if id := archive.FolderID(path.Base(name)); !there {
+			found, known[id] = append(found, ofManifest(&archive.DamagedError{Name: name, Damage: archive.Missing}, id)), true
+		}
+	}
+	for _, b := range c.Backups {
+		if !b.Full() && !known[b.Parent] {
+			found = append(found, ofManifest(archive.MissingManifest(b.Folder, b.Parent), b.Parent))
+		}
+		known[b.ID] = true
+		for _, f := range b.Faults {
+			found = append(found, ofFile(f))
+		}
+	}
+	for _, log := range c.Logs {
+		found = slices.Concat(found, e.surveyLog(c, log), e.surveyCluster(log))
+	}
+	if e.Tx > 0 && c.Log(e.Timeline) == nil {
+		found = append(found, harmless(&archive.DamagedError{Name: "*-" + e.Timeline + ".*", Damage: archive.Missing, Detail: "it is the whole log of timeline " + e.Timeline}))
+	}
+	return found, nil
+}
+
+func (e Expect) surveyLog(c *archive.Catalog, log *archive.LogFolder) []finding {
+	var found []finding
+	for _, f := range log.Faults {
+		found = append(found, ofFile(f))
+	}
+	if log.File.Name == "" {
+		line := archive.Timeline{Folder: log.Folder}
+		found = append(found, harmless(&archive.DamagedError{Name: line.FileName(), Damage: archive.Missing}))
+	}
+	hole := func(first, last storage.TxID) {
+		d := &archive.DamagedError{Name: fmt.Sprintf("%s/*/%016d-*", log.Folder, first), Damage: archive.Missing, Detail: fmt.Sprintf("no file has transactions %d to %d", first, last)}
+		found = append(found, finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfLog(c, log, first, last) }})
+	}
+	// Retention deletes the log up to a snapshot that is older than LogSince. So it is needed from the last such one, or else the first.
+	var at storage.TxID
+	started := false
+	for _, b := range c.Backups {
+		if b.Timeline == log.ID.Short() && (!started || !b.Time.After(e.LogSince)) {
+			at, started = max(at, b.Documents.End.Tx), true
+		}
+	}
+
+	if started = started && !e.LogSince.IsZero(); len(log.Files) > 0 && (!started || log.Files[0].First <= at) {
+		at = log.Files[0].First - 1
+	}
+	for _, f := range log.Files {
+		if f.First > at+1 && !f.AfterGap {
+			hole(at+1, f.First-1)
+		}
+		at = max(at, f.Last)
+	}
+	if len(log.Files) == 0 { // then the newest snapshot can have made all of it superfluous
+		for _, b := range c.Backups {
+			if b.Timeline == log.ID.Short() {
+				at = max(at, b.Documents.End.Tx)
+			}
+		}
+	}
+	if log.ID.Short() == e.Timeline && e.Tx > at {
+		hole(at+1, e.Tx)
+	}
+	return found
+}
+
+func (e Expect) surveyCluster(log *archive.LogFolder) []finding {
+	var found []finding
+	there := map[uint64]bool{0: true}
+	for i, f := range log.Cluster {
+		if !there[f.Previous] && (f.Delta || i > 0) {
+			found = append(found, harmless(plan.MissingCluster(log, f)))
+		}
+		there[f.Index] = true
+	}
+	if n := len(log.Cluster); log.ID.Short() == e.Timeline && e.ClusterIndex > 0 && (n == 0 || log.Cluster[n-1].Index < e.ClusterIndex) {
+		found = append(found, harmless(plan.MissingCluster(log, archive.ClusterFile{Previous: e.ClusterIndex})))
+	}
+	return found
+}
