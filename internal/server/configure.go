@@ -47,7 +47,7 @@ func (u *unit) tell(s *Server) {
 	defer u.configuring.Unlock()
 	record, store := u.latest.Load(), u.db.Store()
 	// A member that cannot be followed was put by another version, or with the record.
-	if policies, err := docstore.ParseRevisionPolicies(record.Field("Revisions")); err != nil {
+	if policies, err := revisionPoliciesOf(record); err != nil {
 		s.log.Error("failed to apply the revisions configuration", "db", record.Name, "err", err)
 	} else {
 		store.SetRevisionPolicies(policies)

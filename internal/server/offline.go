@@ -67,6 +67,8 @@ func (w *offlineWork) refusal(record *state.Database, u *unit) error {
 	switch {
 	case record.Deletion != state.NotDeleting:
 		return &state.DatabaseMissingError{Name: w.name}
+	case record.IsRestoring():
+		return &state.RestoringError{Name: record.Name}
 	case u != nil && u.offline != nil && !u.hasEnded():
 		return u.offline.reason
 	}

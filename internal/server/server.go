@@ -107,6 +107,7 @@ type Server struct {
 	backupTurns    chan struct{}                   // holds one element for each backup or drill that runs
 	backupProblems atomic.Pointer[[]peers.Problem] // of the backup tasks that this node holds
 
+	restores  restores
 	directory atomic.Pointer[directory]
 	loads     chan struct{} // holds one element for each database that is being opened
 

@@ -187,7 +187,7 @@ func (s *Server) SettleTransactions(ctx context.Context) {
 	}
 	for d := range s.cluster.State().Databases() {
 		index, ok := first[d.ID]
-		if !ok || !d.Topology.Has(s.NodeTag()) {
+		if !ok || !d.Topology.Has(s.NodeTag()) || d.IsRestoring() {
 			continue
 		}
 		if err := s.settle(ctx, d, index); err != nil && ctx.Err() == nil {

@@ -64,13 +64,14 @@ type unit struct {
 
 // aim is what a record asks of a node. Units differ when their aims do.
 type aim struct {
-	id       string
-	disabled bool
-	deletion state.Deletion
+	id        string
+	disabled  bool
+	deletion  state.Deletion
+	restoring bool
 }
 
 func aimOf(d *state.Database) aim {
-	return aim{id: d.ID, disabled: d.Disabled, deletion: d.Deletion}
+	return aim{id: d.ID, disabled: d.Disabled, deletion: d.Deletion, restoring: d.IsRestoring()}
 }
 
 func newUnit(record *state.Database, before *unit) *unit {
@@ -117,12 +118,16 @@ func (u *unit) reach(ctx context.Context, s *Server) {
 		u.err = &ClosedError{}
 	case u.record.Deletion != state.NotDeleting:
 		u.err = &state.DatabaseMissingError{Name: u.record.Name}
+		s.restores.stop(u.record.ID)
 		if err := u.remove(ctx, s); err != nil && ctx.Err() == nil {
 			u.err = &DatabaseEraseError{Name: u.record.Name, Cause: err}
 			if !u.again {
 				s.log.Error("failed to delete database files", "db", u.record.Name, "err", err)
 			}
 		}
+	case u.record.IsRestoring():
+		u.err = &state.RestoringError{Name: u.record.Name}
+		s.units.Go(func() { s.watchRestore(ctx, u.record) })
 	case u.record.Disabled:
 		u.err = &DatabaseDisabledError{Name: u.record.Name}
 	default:
@@ -297,7 +302,7 @@ func (u *unit) status() DatabaseStatus {
 	select {
 	case <-u.settled:
 		st.Loaded = u.db != nil
-		if !st.Loaded && !st.Disabled {
+		if !st.Loaded && !st.Disabled && !u.record.IsRestoring() {
 			st.Err = u.err
 		}
 		if st.Loaded {

@@ -38,6 +38,9 @@ func (s *Server) expireLoop(ctx context.Context, every time.Duration) {
 // next time. Nothing is proposed where nothing is due.
 func (s *Server) ExpireValues(ctx context.Context) {
 	for d := range s.cluster.State().Databases() {
+		if d.KeepsExpired() {
+			continue
+		}
 		if err := s.expireValues(ctx, d.Name); err != nil && ctx.Err() == nil {
 			s.log.Warn("failed to delete expired compare-exchange values", "db", d.Name, "err", err)
 		}

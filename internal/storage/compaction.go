@@ -142,6 +142,9 @@ func (c *Compaction) closeTarget() error {
 	return target.Close()
 }
 
+// CheckAll is Check for a copy that was made elsewhere. It asks stop before each page, and its first problem is a *CopyError.
+func (e *Env) CheckAll(stop func() error) error { return checkAll(e, stop) }
+
 // checkAll is Check that can be stopped, and whose first problem is an error.
 func checkAll(env *Env, stop func() error) error {
 	tx, err := env.Read()

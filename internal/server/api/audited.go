@@ -136,6 +136,9 @@ func (r *request) auditBody(text []byte) {
 	if err != nil || doc.Root().Kind() != jsondoc.Object {
 		return
 	}
+	if strings.HasPrefix(r.route.path, "/admin/restore/") {
+		add(auditedSource(text))
+	}
 	for name, value := range doc.Root().Fields() {
 		switch {
 		case len(r.audit.Target) > audit.TargetBytesMax:

@@ -67,7 +67,7 @@ func (r *reply) databaseEntry(db *state.Database, backups []byte) {
 	r.str(`,"Backup":`)
 	r.raw(backups)
 	r.str(`,"NodesTopology":`)
-	r.body = db.Topology.AppendJSON(r.body)
+	r.body = db.AppendRestore(db.Topology.AppendJSON(r.body))
 	r.str(`}`)
 }
 

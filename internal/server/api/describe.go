@@ -27,6 +27,7 @@ func descriptions() []openapi.Group {
 		{Name: "Revisions", Routes: describeRevisions()},
 		{Name: "IDs and compare-exchange", Routes: describeIDs()},
 		{Name: "Export and import", Routes: describeTransfer()},
+		{Name: "Restore", Routes: describeRestore()},
 		{Name: "Database management", Routes: describeDatabase()},
 		{Name: "Tasks", Routes: append(describeTasks(), describeOngoingTasks()...)},
 		{Name: "Subscriptions", Routes: append(describeSubscriptions(), describeWorkers()...)},

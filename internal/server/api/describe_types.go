@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/server/openapi"
@@ -8,7 +9,7 @@ import (
 
 // types are those that several routes share, or that would make a long line.
 func types() []openapi.Type {
-	return append(append(indexTypes(), subscriptionTypes()...), []openapi.Type{
+	return append(slices.Concat(indexTypes(), subscriptionTypes(), restoreTypes()), []openapi.Type{
 		{Name: "Failure", Means: "An error. The last segment of Type identifies the kind of error.", Is: `{Url: string, Type: string, Message: string, Error: string,
 			type: string, title: string, status: int, detail: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object}`},
@@ -83,7 +84,7 @@ func types() []openapi.Type {
 
 		{Name: "Decided", Means: "The index of the cluster's decision.", Is: `{RaftCommandIndex: int}`},
 		{Name: "Size", Is: `{SizeInBytes: int, HumaneSize: string}`},
-		{Name: "DatabaseRecord", Is: `{DatabaseName?: string, Disabled?: bool, Encrypted?: bool, Settings?: {[key]: string | null} | null, ...}`},
+		{Name: "DatabaseRecord", Is: `{DatabaseName?: string, Disabled?: bool, Encrypted?: bool, Settings?: {[key]: string | null} | null, RestoredFrom?: RestoredFrom | null, ...}`},
 		{Name: "ReplicaStatus", Is: `'Ok' | 'NotResponding' | 'Faulted' | 'WaitingForResponse' | 'ChangeVectorNotMerged' | 'IndexNotUpToDate'`},
 		{Name: "DatabaseTopology", Is: `{Members: string[], Promotables: string[], Rehabs: string[], ReplicationFactor: int, ...}`},
 		{Name: "Names", Is: `{DatabaseNames: string[]}`},

@@ -170,7 +170,7 @@ func (h *handler) fail(r *request, err error) {
 	if missing, ok := errors.AsType[*state.DatabaseMissingError](err); ok {
 		r.set("Database-Missing", strings.Map(headerRune, missing.Name))
 	}
-	if is[*server.DatabaseCompactingError](err) {
+	if is[*server.DatabaseCompactingError](err) || is[*state.RestoringError](err) {
 		r.set("Retry-After", retryAfterSeconds)
 	}
 	if moved, ok := errors.AsType[*otherOwnerError](err); ok {

@@ -14,8 +14,6 @@ var missingFeatures = map[string]string{
 	"{db}/admin/ai":                          "AI agents",
 	"{db}/ai":                                "AI agents",
 	"{db}/admin/attachments/remote":          "remote attachments",
-	"/admin/restore":                         "restoring backups",
-	"{db}/admin/restore":                     "restoring backups",
 	"{db}/admin/connection-strings":          "connection strings",
 	"{db}/admin/etl":                         "ETL",
 	"{db}/etl":                               "ETL",

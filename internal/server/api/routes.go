@@ -116,6 +116,9 @@ func routes() []route {
 		{"POST", "/admin/databases/reorder", isOperator, (*handler).reorderMembers},
 		{"POST", "/admin/databases/topology/modify", isOperator, (*handler).modifyTopology},
 		{"POST", "/admin/compact", isOperator, (*handler).postCompact},
+		{"POST", "/admin/restore/points", isOperator, (*handler).postRestorePoints},
+		{"POST", "/admin/restore/database", isOperator, (*handler).postRestore},
+		{"POST", "/databases/{db}/admin/restore/resume-tasks", mayAdmin, (*handler).resumeRestoredTasks},
 
 		{"GET", "/operations/state", isOperator, (*handler).getOperationState},
 		{"GET", "/admin/operations", isOperator, (*handler).getOperations},

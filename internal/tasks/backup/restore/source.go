@@ -45,7 +45,10 @@ func (s *Source) Destination() (d target.Destination, file string, err error) {
 	switch strings.ToLower(s.Type) {
 	case "", "local":
 		if s.BackupLocation == "" {
-			return d, "", Invalidf("BackupLocation is missing: give the folder of the backups on the server")
+			return d, "", Invalidf("BackupLocation is missing: give the folder of the backups on the server, or Type and Settings for a remote target")
+		}
+		if strings.Contains(s.BackupLocation, "://") { // not quoted: it may have a password
+			return d, "", Invalidf("BackupLocation is a folder on the server, not a URL: give Type and Settings for a remote target")
 		}
 		d = target.InFolder(filepath.ToSlash(s.BackupLocation))
 		file = cutFile(&d.Local.FolderPath, ".")

@@ -38,6 +38,7 @@ func TestSource_Destination(t *testing.T) {
 	f(`{"BackupLocation":"/2030.ravendb-full-backup"}`, "/ | 2030.ravendb-full-backup.")
 	f(`{"Type":"S3","Settings":{"BucketName":"b","RemoteFolderName":"c/2030.ravendb-encrypted-incremental-backup"}}`, "s3://b/c | 2030.ravendb-encrypted-incremental-backup.")
 	f(`{}`, "BackupLocation is missing")
+	f(`{"BackupLocation":"sftp://me:secret@host/b"}`, "not a URL")
 	f(`{"Type":"S3"}`, "needs Settings")
 	f(`{"Type":"Sftp","Settings":{"Port":"22"}}`, "Port is string, expected an integer")
 	f(`{"Type":"GoogleCloud"}`, "not supported")

@@ -1,0 +1,85 @@
+package restore_test
+
+import (
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// BenchmarkFiles restores a snapshot from a folder, and in turn copies the restored data file, with a sync at the end of both. The sources of both are in the page cache.
+// "of-copy" is the rate of the restore as a part of that of the copy. ROOKERY_RESTORE_DOCUMENTS sets how many orders of about 1 KB the database has.
+func BenchmarkFiles(b *testing.B) {
+	count, err := strconv.Atoi(os.Getenv("ROOKERY_RESTORE_DOCUMENTS"))
+	if err != nil {
+		count = 20_000
+	}
+	dir := filepath.ToSlash(b.TempDir())
+	db := backuptest.Open(b, vfs.OS(), "Shop", func(o *database.Options) { o.Dir, o.Storage = dir+"/shop", database.StorageOptions{} })
+	putOrders(b, db, count)
+	folder := target.NewFolder(vfs.OS(), dir+"/backups")
+	snapshot(b, db.Env(), folder, nil, archive.PartPages, func() {})
+	must(b, db.Close())
+	p := newest(b, folder)
+	var restoring, copying time.Duration
+	var bytes int64
+	for b.Loop() {
+		began := time.Now()
+		_, err := restore.Files(b.Context(), folder, p, nil, vfs.OS(), dir+"/restored", nil)
+		must(b, err)
+		restoring += time.Since(began)
+		began = time.Now()
+		bytes += copyFile(b, dir+"/restored/"+storage.DataFileName, dir+"/restored/copy")
+		copying += time.Since(began)
+		must(b, os.RemoveAll(dir+"/restored"))
+	}
+	b.ReportMetric(float64(bytes)/1e6/restoring.Seconds(), "restore-MB/s")
+	b.ReportMetric(float64(bytes)/1e6/copying.Seconds(), "copy-MB/s")
+	b.ReportMetric(copying.Seconds()/restoring.Seconds(), "of-copy")
+}
+
+func putOrders(b *testing.B, db *database.DB, count int) {
+	b.Helper()
+	rng, batch := rand.New(rand.NewPCG(1, 2)), &database.Batch{Failed: -1}
+	for i := range count {
+		text := fmt.Appendf(nil, `{"@metadata":{"@collection":"Orders"},"Company":"companies/%d","Lines":[0`, rng.IntN(1000))
+		for range 10 {
+			text = fmt.Appendf(text, `,{"Product":"products/%d","Name":"Product %x","PricePerUnit":%.2f,"Quantity":%d,"Discount":0}`, rng.IntN(80), rng.IntN(80), rng.Float64()*99, rng.IntN(50))
+		}
+		doc, err := jsondoc.Parse(append(text, "]}"...))
+		must(b, err)
+		if batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint("orders/", i), Data: doc}}); len(batch.Commands) == 2000 || i == count-1 {
+			must(b, db.Do(b.Context(), batch))
+			batch = &database.Batch{Failed: -1}
+		}
+	}
+}
+
+// copyFile reads and writes each byte: the system's own copy may share the blocks instead.
+func copyFile(b *testing.B, from, to string) int64 {
+	b.Helper()
+	in, err := os.Open(from)
+	must(b, err)
+	defer in.Close()
+	out, err := os.Create(to)
+	must(b, err)
+	defer out.Close()
+	n, err := io.CopyBuffer(struct{ io.Writer }{out}, struct{ io.Reader }{in}, make([]byte, 1<<20))
+	must(b, err)
+	must(b, out.Sync())
+	return n
+}

@@ -1,0 +1,245 @@
+package backup_test
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
+)
+
+// restoreFails checks that a restore is refused, or fails, with all parts in its error, and leaves nothing.
+func (n *testNode) restoreFails(name, folder string, more object, parts ...string) {
+	n.t.Helper()
+	status, answer, err := n.try("POST", restoreRoute, restoreRequest(name, folder, more))
+	if must(n.t, err); status == http.StatusAccepted {
+		ended := n.awaitOperation("", answer)
+		if answer = string(ended.Result); ended.Status != "Faulted" {
+			n.t.Fatalf("the restore is %s, though it should fail with %q: %s", ended.Status, parts, answer)
+		}
+	}
+	wantParts(n.t, answer, parts...)
+	n.wantNoTrace(name)
+}
+
+func TestRestore_NamesADamagedFile(t *testing.T) {
+	for _, kind := range backupKinds {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			n := startNode(t)
+			s := newShop(n, "Shop", t.TempDir(), kind, nil, object{"SnapshotSettings": object{"ExcludeIndexes": true}})
+			s.chain()
+			for _, name := range filesBelow(t, s.folder) {
+				// A restore reads only the last backup's tail and cluster data, and no timeline.
+				if !needsFile(t, n, s.folder, name) {
+					continue
+				}
+				whole, err := os.ReadFile(name)
+				must(t, err)
+				flipped := append([]byte(nil), whole...)
+				flipped[len(whole)/2] ^= 4
+				for _, damaged := range [][]byte{flipped, whole[:len(whole)-1], whole[:len(whole)/2]} {
+					must(t, os.WriteFile(name, damaged, 0o600))
+					n.restoreFails("Copy", s.folder, nil, filepath.Base(name))
+				}
+				must(t, os.WriteFile(name, whole, 0o600))
+			}
+			n.restore("Copy", s.folder, nil)
+			backuptest.Equal(t, n.contents("Copy"), n.contents("Shop"))
+		})
+	}
+}
+
+// needsFile tells whether a restore of the newest point reads a file.
+func needsFile(t *testing.T, n *testNode, folder, name string) bool {
+	t.Helper()
+	b, err := n.Server.OpenBackup(t.Context(), restore.Source{BackupLocation: folder})
+	must(t, err)
+	defer b.Close()
+	p, err := b.Find()
+	must(t, err)
+	all := p.Objects()
+	for _, link := range p.Backups {
+		all = append(all, link.File)
+	}
+	return slices.ContainsFunc(all, func(o archive.Object) bool { return filepath.Join(folder, o.Name) == name })
+}
+
+func TestRestore_RebuildsADamagedIndex(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	s := newShop(n, "Shop", t.TempDir(), "Snapshot", nil, nil)
+	want := backuptest.IndexDigest(t, n.db("Shop"))
+	s.backUp(true)
+	b, err := n.Server.OpenBackup(t.Context(), restore.Source{BackupLocation: s.folder})
+	must(t, err)
+	defer b.Close()
+	part := b.Catalog.Backups[0].Indexes[0].Parts[0]
+	must(t, os.WriteFile(filepath.Join(s.folder, part.Name), make([]byte, part.Size), 0o600))
+	wantParts(t, strings.Join(n.restore("Copy", s.folder, nil).Notes, " "), "rebuilt", part.Name)
+	backuptest.Equal(t, backuptest.IndexDigest(t, n.db("Copy")), want)
+	if log := n.log(); strings.Contains(log, "index belongs to other data") {
+		t.Errorf("the other index was not kept:\n%s", log)
+	}
+}
+
+func TestRestore_RefusesBeforeTheFirstByte(t *testing.T) {
+	t.Parallel()
+	root, key := t.TempDir(), keyOfByte(1)
+	n := startNode(t, "--Backup.LocalRootPath="+root)
+	n.ok("POST", "/admin/secrets?name=Shop", key)
+	newShop(n, "Shop", "shop", "Snapshot", object{"Encrypted": true}, nil).backUp(true)
+	n.create("Kept", 1, nil)
+	n.ok("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Kept"}, "HardDelete": false})
+	f := func(n *testNode, status int, more object, parts ...string) {
+		t.Helper()
+		request := merged(restoreRequest("Copy", "shop", object{"BackupEncryptionSettings": object{"Key": key}}), more)
+		n.refused(status, "POST", restoreRoute, request, parts...)
+		n.wantNoTrace("Copy")
+	}
+	f(n, http.StatusConflict, object{"DatabaseName": "shop"}, "already exists")
+	f(n, http.StatusBadRequest, object{"DatabaseName": "Kept"}, "files of a deleted database")
+	f(n, http.StatusBadRequest, object{"DatabaseName": nil}, "DatabaseName is missing")
+	f(n, http.StatusBadRequest, object{"BackupEncryptionSettings": nil}, "no key was given")
+	f(n, http.StatusBadRequest, object{"BackupEncryptionSettings": object{"Key": keyOfByte(2)}}, "wrong key")
+	f(n, http.StatusBadRequest, object{"EncryptionKey": "short"}, "EncryptionKey must be 32 bytes")
+	f(n, http.StatusBadRequest, object{"EncryptionKey": key, "Encrypted": false}, "key of the new database")
+	f(n, http.StatusBadRequest, object{"BackupLocation": "../" + filepath.Base(n.dir)}, "outside Backup.LocalRootPath")
+	f(n, http.StatusNotFound, object{"BackupLocation": "empty"}, "has no backups")
+	f(n, http.StatusBadRequest, object{"ReplicationFactor": 2}, "number of nodes")
+	f(n, http.StatusBadRequest, object{"DataDirectory": "/elsewhere"}, "DataDirectory is not supported")
+	f(n, http.StatusBadRequest, object{"ShardRestoreSettings": object{}}, "ShardRestoreSettings", "not supported")
+	f(n, http.StatusBadRequest, object{"PointInTim": "2030-01-01T00:00:00Z"}, "PointInTim", "spelling")
+	f(n, http.StatusBadRequest, object{"Transaction": "7"}, "property Transaction is string, expected an integer")
+	f(n, http.StatusBadRequest, object{"Type": "GoogleCloud"}, "not supported")
+	if !n.points(object{"BackupLocation": "shop"}).NeedsKey {
+		t.Error("the list of points does not ask for the key")
+	}
+	strict := startNode(t, "--Backup.LocalRootPath="+root, "--Security.UnsecuredEncryption.Allowed=false")
+	f(strict, http.StatusBadRequest, nil, "unless Encrypted is false")
+	small := startNodeOn(t, smallDisk{vfs.OS()}, t.TempDir(), "--Backup.LocalRootPath="+root)
+	f(small, http.StatusInternalServerError, nil, "DiskFullException", "are free")
+	n.restore("Official", "shop", object{"EncryptionKey": key, "BackupEncryptionSettings": object{"EncryptionMode": "UseDatabaseKey"}, "ShardRestoreSettings": nil})
+}
+
+// smallDisk says that it has little room.
+type smallDisk struct{ vfs.FS }
+
+func (smallDisk) FreeBytes(string) (int64, bool) { return 1 << 20, true }
+
+// gatedDisk stops whoever opens the data file of the database Copy, until the test lets it go on.
+type gatedDisk struct {
+	vfs.FS
+	reached, proceed chan struct{}
+}
+
+func (d gatedDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {
+	if strings.Contains(name, "/copy/data") {
+		select {
+		case d.reached <- struct{}{}:
+			<-d.proceed
+		case <-d.proceed:
+		}
+	}
+	return d.FS.Open(name, mode)
+}
+
+func TestRestore_IsCanceledOrDeleted(t *testing.T) {
+	for _, kind := range backupKinds {
+		for _, how := range []string{"cancel", "delete"} {
+			t.Run(kind+"/"+how, func(t *testing.T) {
+				t.Parallel()
+				disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}
+				n, proceed := startNodeOn(t, disk, t.TempDir()), sync.OnceFunc(func() { close(disk.proceed) })
+				defer proceed()
+				s := newShop(n, "Shop", t.TempDir(), kind, nil, nil)
+				s.backUp(true)
+				begun := n.ok("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
+				id := decode[struct{ OperationID int64 }](t, begun).OperationID
+				<-disk.reached
+				wantParts(t, n.ok("GET", "/admin/databases?name=Copy", nil), `"DatabaseState":"RestoreInProgress"`)
+				wantParts(t, n.ok("GET", fmt.Sprint("/operations/state?id=", id), nil), `"Stage":"Copying"`)
+				n.refused(http.StatusServiceUnavailable, "GET", "/databases/Copy/docs?id=word", nil, "is being restored")
+				n.refused(http.StatusServiceUnavailable, "PUT", "/databases/Copy/cmpxchg?key=a&index=0", object{"Object": 1}, "is being restored")
+				n.refused(http.StatusConflict, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
+				wantParts(t, string(n.awaitOperation("", n.ok("POST", "/admin/compact", object{"DatabaseName": "Copy", "Documents": true})).Result), "is being restored")
+				if how == "cancel" {
+					n.ok("POST", fmt.Sprint("/admin/operations/kill?id=", id), nil)
+				} else {
+					n.ok("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Copy"}, "HardDelete": false, "TimeToWaitForConfirmation": 1})
+				}
+				proceed()
+				if ended := n.awaitOperation("", begun); ended.Status == "Completed" || how == "cancel" && ended.Status != "Canceled" {
+					t.Errorf("the restore is %s: %s", ended.Status, ended.Result)
+				}
+				n.wantNoTrace("Copy")
+				n.restore("Copy", s.folder, nil)
+				backuptest.Equal(t, n.contents("Copy"), n.contents("Shop"))
+			})
+		}
+	}
+}
+
+// The power is cut at steps all over one restore; ROOKERY_RESTORE_CUTS=100000 takes each. Afterwards the database is whole, or it goes away with all its files.
+func TestRestore_PowerCuts(t *testing.T) {
+	seed := uint64(countFrom("SEED", int(time.Now().UnixNano()%1e9)))
+	for name, c := range map[string]struct {
+		kind string
+		more object
+	}{"snapshot": {"Snapshot", nil}, "converted": {"Snapshot", object{"Encrypted": true}}, "logical": {"Backup", nil}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			t.Logf("SEED=%d", seed)
+			disk, rng := memfs.New(memfs.Record()), rand.New(rand.NewPCG(seed, 0))
+			n := startNodeOn(t, disk, "/data")
+			s := newShop(n, "Shop", "/backups", c.kind, nil, nil)
+			s.chain()
+			want := n.contents("Shop")
+			n.ok("DELETE", "/admin/databases", object{"DatabaseNames": []string{"Shop"}, "HardDelete": true})
+			first := disk.OpCount()
+			n.restore("Copy", "/backups", c.more)
+			last := disk.OpCount()
+			n.kill()
+			step, whole := max(1, (last-first)/countFrom("ROOKERY_RESTORE_CUTS", 24)), 0
+			cuts := []int{last}
+			for op := first + rng.IntN(step); op < last; op += step {
+				cuts = append(cuts, op)
+			}
+			for _, op := range cuts {
+				modes := memfs.CrashModes()
+				left := disk.CrashAt(op, modes[rng.IntN(len(modes))], rng.Uint64())
+				after, finished := startNodeOn(t, left, "/data"), false
+				await(t, fmt.Sprintf("the restore that was cut at operation %d is whole or gone", op), func() bool {
+					now := after.Server.Cluster().State()
+					d, lives := now.Database("Copy")
+					_, taken := now.DatabaseID("Copy")
+					finished = lives && !d.IsRestoring()
+					return finished || !taken
+				})
+				if _, err := left.Stat(server.DatabaseDir("/data", "Copy")); !finished && (op == last || !errors.Is(err, fs.ErrNotExist)) {
+					t.Fatalf("cut at operation %d of %d: the database is gone, and its directory gives %v", op, last, err)
+				}
+				if finished {
+					whole++
+					backuptest.Equal(t, after.contents("Copy"), want)
+				}
+				after.kill()
+			}
+			t.Logf("%d cuts in %d operations, %d after the end of the restore", len(cuts), last-first, whole)
+		})
+	}
+}

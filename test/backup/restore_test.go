@@ -1,0 +1,458 @@
+package backup_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+const (
+	restoreRoute = "/admin/restore/database"
+	// plainWord is in a document of each shop, where nothing compresses it.
+	plainWord = "Qz7pVx19LmTa4kEw"
+)
+
+var backupKinds = []string{"Snapshot", "Backup"}
+
+// keyOfByte returns an encryption key as requests have it.
+func keyOfByte(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
+
+// shop is a database with content of every kind, and a backup task that runs only when it is asked to.
+type shop struct {
+	*testNode
+	name, folder string
+	task         uint64
+	rng          *rand.Rand
+}
+
+// newShop makes one. record and definition have further members, and may be nil.
+func newShop(n *testNode, name, folder, kind string, record, definition object) *shop {
+	n.t.Helper()
+	s := &shop{testNode: n, name: name, folder: folder, rng: rand.New(rand.NewPCG(7, uint64(len(name))))}
+	n.create(name, 1, merged(decode[object](n.t, backuptest.Record), record))
+	backuptest.Fill(n.t, n.db(name), s.rng)
+	n.ok("PUT", "/databases/"+name+"/docs?id=word", object{"Word": plainWord})
+	s.change()
+	s.task = decode[struct{ TaskID uint64 }](n.t, n.ok("POST", "/databases/"+name+"/admin/periodic-backup", merged(object{
+		"Name": "nightly", "BackupType": kind, "FullBackupFrequency": "0 0 29 2 *", "IncrementalBackupFrequency": "1 0 29 2 *", "SkipDrill": true,
+		"LocalSettings": object{"FolderPath": folder},
+	}, definition))).TaskID
+	return s
+}
+
+func merged(to, more object) object {
+	for member, value := range more {
+		if to[member] = value; value == nil {
+			delete(to, member)
+		}
+	}
+	return to
+}
+
+func (s *shop) change() {
+	s.t.Helper()
+	backuptest.Change(s.t, s.db(s.name), s.rng, 30)
+	backuptest.ChangeCluster(s.t, s.Server.Cluster(), s.name, s.rng, 5)
+}
+
+func (s *shop) backUp(full bool) {
+	s.t.Helper()
+	s.completed(s.name, s.ok("POST", fmt.Sprintf("/databases/%s/admin/backup/database?taskId=%d&isFullBackup=%t", s.name, s.task, full), nil))
+}
+
+// chain makes a full backup and an increment.
+func (s *shop) chain() {
+	s.t.Helper()
+	s.backUp(true)
+	s.change()
+	s.backUp(false)
+}
+
+// contents returns the digests of a database's documents and of what the cluster keeps for it.
+func (n *testNode) contents(name string) backuptest.Contents {
+	n.t.Helper()
+	all := backuptest.Digest(n.t, n.db(name))
+	for key, value := range backuptest.ClusterDigest(n.t, n.Server.Cluster(), name) {
+		all["cluster "+key] = value
+	}
+	return all
+}
+
+// wantNoTrace checks that the name is free, and that no file is left.
+func (n *testNode) wantNoTrace(name string) {
+	n.t.Helper()
+	if _, taken := n.Server.Cluster().State().DatabaseID(name); taken {
+		n.t.Fatalf("database %q is still there", name)
+	}
+	if left := filesBelow(n.t, server.DatabaseDir(n.dir, name)); len(left) > 0 {
+		n.t.Fatalf("files are left: %v", left)
+	}
+}
+
+func filesBelow(t testing.TB, dir string) (names []string) {
+	t.Helper()
+	must(t, filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			names = append(names, name)
+		}
+		if os.IsNotExist(err) {
+			return nil
+		}
+		return err
+	}))
+	return names
+}
+
+func hasPlainWord(t testing.TB, dir string) bool {
+	t.Helper()
+	return slices.ContainsFunc(filesBelow(t, dir), func(name string) bool {
+		b, _ := os.ReadFile(name) // an open database may have removed it
+		return bytes.Contains(b, []byte(plainWord))
+	})
+}
+
+func TestRestore_EachKindAndEncryption(t *testing.T) {
+	databaseKey, backupKey, newKey := keyOfByte(1), keyOfByte(2), keyOfByte(3)
+	sources := []struct {
+		name      string
+		encrypted bool
+		settings  object // of the backup
+		key       string // that a restore needs
+	}{
+		{"plain", false, nil, ""},
+		{"plain-sealed", false, object{"EncryptionMode": "UseProvidedKey", "Key": backupKey}, backupKey},
+		{"own-key", true, nil, databaseKey},
+		{"other-key", true, object{"EncryptionMode": "UseProvidedKey", "Key": backupKey}, backupKey},
+		{"not-sealed", true, object{"EncryptionMode": "None"}, databaseKey},
+	}
+	for _, kind := range backupKinds {
+		for _, source := range sources {
+			t.Run(kind+"/"+source.name, func(t *testing.T) {
+				t.Parallel()
+				from, to, definition := startNode(t), startNode(t), object{}
+				if source.encrypted {
+					from.ok("POST", "/admin/secrets?name=Shop", databaseKey)
+				}
+				if source.settings != nil {
+					definition["BackupEncryptionSettings"] = source.settings
+				}
+				s := newShop(from, "Shop", t.TempDir(), kind, object{"Encrypted": source.encrypted}, definition)
+				s.chain()
+				want, indexed := from.contents("Shop"), backuptest.IndexDigest(t, from.db("Shop"))
+				encrypted := map[string]bool{"Same": source.encrypted, "Plain": false, "Rekeyed": true}
+				for name, more := range map[string]object{"Same": {}, "Plain": {"Encrypted": false}, "Rekeyed": {"EncryptionKey": newKey}} {
+					more["BackupEncryptionSettings"] = object{"Key": source.key}
+					got := to.restore(name, s.folder, more)
+					if got.Encrypted != encrypted[name] || got.DatabaseID == from.db("Shop").GroupID() || got.SourceDatabase != "Shop" || got.Time.IsZero() {
+						t.Errorf("%s: %+v", name, got)
+					}
+				}
+				to.kill()
+				to = startNodeOn(t, nil, to.dir)
+				for name := range encrypted {
+					backuptest.Equal(t, to.contents(name), want)
+					backuptest.Equal(t, backuptest.IndexDigest(t, to.db(name)), indexed)
+					if plain := hasPlainWord(t, server.DatabaseDir(to.dir, name)); plain == encrypted[name] {
+						t.Errorf("%s: clear text on the disk: %t", name, plain)
+					}
+				}
+			})
+		}
+	}
+}
+
+type restorePoints struct {
+	NeedsKey  bool
+	Databases []struct {
+		Name    string
+		Backups []struct{ Chain, FileName string }
+		Spans   []struct{ To struct{ Transaction uint64 } }
+	}
+	List []struct{ Location, FileName string }
+}
+
+func (n *testNode) points(source object) restorePoints {
+	n.t.Helper()
+	return decode[restorePoints](n.t, n.ok("POST", "/admin/restore/points", source))
+}
+
+func TestRestore_EachWayToNameABackup(t *testing.T) {
+	for _, kind := range backupKinds {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			n := startNode(t)
+			s := newShop(n, "Shop", t.TempDir(), kind, nil, nil)
+			s.backUp(true)
+			first := n.contents("Shop")
+			s.change()
+			s.backUp(false)
+			second := n.contents("Shop")
+			newShop(n, "Other", s.folder, kind, nil, nil).backUp(true)
+
+			if all := n.points(object{"BackupLocation": s.folder}); len(all.Databases) != 2 || len(all.List) != 3 {
+				t.Fatalf("points: %+v", all)
+			}
+			wantParts(t, n.ok("POST", "/admin/restore/points?type=Local", object{"FolderPath": s.folder}), `"DatabaseName":"Other"`)
+			n.refused(http.StatusBadRequest, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil), "several databases", "Shop", "Other")
+			full := n.points(object{"BackupLocation": s.folder, "SourceDatabase": "shop"}).List[1]
+			for i, c := range []struct {
+				location string
+				more     object
+				want     backuptest.Contents
+			}{
+				{s.folder, object{"SourceDatabase": "shop"}, second},
+				{full.Location, nil, second},
+				{filepath.Join(full.Location, full.FileName), nil, first},
+				{s.folder, object{"LastFileNameToRestore": full.FileName}, first},
+				{"", object{"FromTask": object{"Database": "Shop", "TaskId": s.task}}, second},
+			} {
+				name := fmt.Sprint("Copy", i)
+				n.restore(name, c.location, c.more)
+				backuptest.Equal(t, n.contents(name), c.want)
+			}
+			n.restore("Bare", full.Location, object{"SkipIndexes": true})
+			if all := n.db("Bare").Indexes().All(); len(all) > 0 {
+				t.Errorf("%d indexes were restored", len(all))
+			}
+		})
+	}
+}
+
+func TestRestore_ToATransactionOrATime(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	s := newShop(n, "Shop", t.TempDir(), "Snapshot", nil, object{"Continuous": true})
+	reaches := func(tx uint64) bool {
+		all := n.points(object{"BackupLocation": s.folder}).Databases
+		return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= tx
+	}
+	await(t, "the first snapshot is there", func() bool { return reaches(1) })
+	s.change()
+	n.ok("PUT", "/databases/Shop/docs?id=last", object{})
+	point, want := n.db("Shop").Env().LastCommit(), backuptest.ExactDigest(t, n.db("Shop"))
+	s.change()
+	end := uint64(n.db("Shop").Env().LastCommit().Tx)
+	await(t, "the log is shipped", func() bool { return reaches(end) })
+	for name, at := range map[string]object{"ByTx": {"Transaction": point.Tx}, "ByTime": {"PointInTime": point.Time}} {
+		got := n.restore(name, s.folder, at)
+		if !got.Time.Equal(point.Time) || got.Transaction < uint64(point.Tx) || name == "ByTx" && got.Transaction != uint64(point.Tx) || got.Timeline == "" {
+			t.Fatalf("%s: got %+v, want %+v", name, got, point)
+		}
+		if got.Transaction == uint64(point.Tx) { // else the clock is too coarse to tell two commits apart
+			backuptest.Equal(t, backuptest.ExactDigest(t, n.db(name)), want)
+		}
+		wantParts(t, n.ok("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`, fmt.Sprintf(`"Transaction":%d`, got.Transaction), got.Timeline)
+	}
+	n.refused(http.StatusNotFound, "POST", restoreRoute, restoreRequest("Late", s.folder, object{"Transaction": end + 1000}), "nearest earlier restore point")
+}
+
+func TestRestore_ExportsWithoutManifests(t *testing.T) {
+	t.Parallel()
+	n, folder := startNode(t), filepath.Join(t.TempDir(), "2030-01-01-00-00-00.ravendb-Old-A-backup")
+	must(t, os.Mkdir(folder, 0o700))
+	n.create("Old", 1, decode[object](t, backuptest.Record))
+	export := func(name string) string {
+		name = filepath.Join(folder, name)
+		must(t, os.WriteFile(name, []byte(n.ok("POST", "/databases/Old/smuggler/export", `{"OperateOnTypes":"Documents,Tombstones,Indexes,DatabaseRecord,Identities"}`)), 0o600))
+		return name
+	}
+	n.ok("PUT", "/databases/Old/docs?id=gone", object{})
+	n.ok("PUT", "/databases/Old/docs?id=users|", object{"@metadata": object{"@collection": "Users"}})
+	export("2030-01-01-00-00-00.ravendb-full-backup")
+	n.ok("DELETE", "/databases/Old/docs?id=gone", nil)
+	last := export("2030-01-02-00-00-00.ravendb-incremental-backup")
+	if got := n.restore("Copy", filepath.Dir(folder), nil); got.SourceDatabase != "Old" || got.LastFileName != filepath.Base(last) {
+		t.Errorf("got %+v", got)
+	}
+	n.refused(http.StatusNotFound, "GET", "/databases/Copy/docs?id=gone", nil)
+	wantParts(t, n.ok("PUT", "/databases/Copy/docs?id=users|", object{}), "users/2")
+	backuptest.Equal(t, backuptest.IndexDigest(t, n.db("Copy")), backuptest.IndexDigest(t, n.db("Old")))
+
+	info, err := os.Stat(last)
+	must(t, err)
+	must(t, os.Truncate(last, info.Size()-3))
+	n.restoreFails("Cut", folder, nil, filepath.Base(last))
+
+	s := newShop(n, "Shop", t.TempDir(), "Backup", nil, nil)
+	s.chain()
+	for _, name := range filesBelow(t, s.folder) {
+		if !strings.HasSuffix(name, "-backup") {
+			must(t, os.Remove(name))
+		}
+	}
+	n.restore("Bare", s.folder, nil)
+	backuptest.Equal(t, backuptest.Digest(t, n.db("Bare")), backuptest.Digest(t, n.db("Shop")))
+}
+
+func TestRestore_StartsWithItsTasksOff(t *testing.T) {
+	for _, kind := range backupKinds {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			n := startNode(t)
+			s := newShop(n, "Shop", t.TempDir(), kind, object{
+				"Expiration": object{"DeleteFrequencyInSec": 86400}, "Refresh": object{"RefreshFrequencyInSec": 86400},
+				"TimeSeries": object{"Collections": object{"None": object{"RawPolicy": object{"RetentionTime": object{"Value": 60, "Unit": "Second"}}}}},
+			}, nil)
+			await(t, "the original has looked for expired documents", func() bool {
+				jobs, err := n.Server.Jobs(t.Context(), "Shop")
+				must(t, err)
+				return slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == "Expiration" && !j.Last.Start.IsZero() })
+			})
+			past := object{"@expires": "2001-01-01T00:00:00.0000000Z"}
+			n.ok("PUT", "/databases/Shop/docs?id=expired", object{"@metadata": past})
+			n.ok("PUT", "/databases/Shop/cmpxchg?key=expired&index=0", object{"Object": 1, "@metadata": past})
+			n.ok("PUT", "/databases/Shop/subscriptions", object{"Name": "on", "Query": "from Users"})
+			n.ok("PUT", "/databases/Shop/subscriptions", object{"Name": "off", "Query": "from Users", "Disabled": true})
+			s.backUp(true)
+
+			wantOff := []string{"Expiration", "Refresh", "TimeSeriesPolicies", "on"}
+			if got := n.restore("Copy", s.folder, nil).TasksOff; !slices.Equal(slices.Sorted(slices.Values(got)), wantOff) {
+				t.Errorf("the tasks %v are off, want %v", got, wantOff)
+			}
+			running := func() (names []string) {
+				for _, task := range decode[struct {
+					Tasks []struct{ Name, State string }
+				}](t, n.ok("GET", "/databases/Copy/tasks/status", nil)).Tasks {
+					if task.State != "Paused" {
+						names = append(names, task.Name)
+					}
+				}
+				return slices.Sorted(slices.Values(names))
+			}
+			revisions := func() int {
+				n.ok("PUT", "/databases/Copy/docs?id=users/often", object{"N": s.rng.Int(), "@metadata": object{"@collection": "Users"}})
+				return decode[struct{ RevisionsCount int }](t, n.ok("GET", "/databases/Copy/revisions/count?id=users/often", nil)).RevisionsCount
+			}
+			for range 4 {
+				revisions()
+			}
+			n.Server.ExpireValues(t.Context())
+			if on, kept := running(), revisions(); len(on) > 0 || kept != 5 || n.contents("Copy")["cluster value expired"] == "" {
+				t.Errorf("the tasks %v are on, %d of 5 revisions are left, or a value has expired", on, kept)
+			}
+			n.ok("GET", "/databases/Copy/docs?id=expired", nil)
+			wantParts(t, n.ok("GET", "/databases", nil), `"TasksOff":true`)
+
+			wantParts(t, n.ok("POST", "/databases/Copy/admin/restore/resume-tasks", nil), `"Expiration"`)
+			n.Server.ExpireValues(t.Context())
+			if on, kept := running(), revisions(); !slices.Equal(on, wantOff) || kept != 3 || n.contents("Copy")["cluster value expired"] != "" {
+				t.Errorf("the tasks %v are on, %d revisions are kept, or a value has not expired", on, kept)
+			}
+			await(t, "the document has expired", func() bool {
+				status, _, _ := n.try("GET", "/databases/Copy/docs?id=expired", nil)
+				return status == http.StatusNotFound
+			})
+		})
+	}
+}
+
+func TestRestore_IntoThreeNodes(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 3)
+	a, b := nodes[0], nodes[1]
+	decide := func(n *testNode, database, vector string) (int, string) {
+		put := object{"Type": "PUT", "Id": "decided", "OriginalChangeVector": vector, "Document": object{"At": n.url}}
+		status, answer, err := n.try("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": []object{put}})
+		must(t, err)
+		return status, answer
+	}
+	vectorOf := func(n *testNode, database, id string) string {
+		type metadata struct {
+			Vector string `json:"@change-vector"`
+		}
+		return decode[struct {
+			Results []struct {
+				Metadata metadata `json:"@metadata"`
+			}
+		}](t, n.ok("GET", "/databases/"+database+"/docs?txMode=ClusterWide&id="+id, nil)).Results[0].Metadata.Vector
+	}
+	for _, kind := range backupKinds {
+		name, key := "Copy"+kind, keyOfByte(9)
+		s := newShop(a, kind, t.TempDir(), kind, nil, nil)
+		if status, answer := decide(a, kind, ""); status >= 300 {
+			t.Fatal(answer)
+		}
+		s.chain()
+		b.catchUp(a)
+		b.restore(name, s.folder, object{"ReplicationFactor": 3, "EncryptionKey": key})
+		backuptest.Equal(t, backuptest.Digest(t, b.db(name)), backuptest.Digest(t, a.db(kind)))
+		want := a.replicated(kind)
+		for _, n := range nodes {
+			await(t, "all replicas are members", func() bool {
+				d, ok := n.Server.Cluster().State().Database(name)
+				return ok && len(d.Topology.Members) == 3
+			})
+			backuptest.Equal(t, n.replicated(name), want)
+		}
+		equal := func() bool {
+			first := a.replicated(name)
+			return first.Diff(b.replicated(name)) == "" && first.Diff(nodes[2].replicated(name)) == ""
+		}
+		stats, err := b.db(name).Stats()
+		must(t, err)
+		for i, n := range nodes {
+			n.ok("PUT", "/databases/"+name+"/docs?id=word", object{"Turn": i})
+			seen := vectorOf(n, name, "decided")
+			if status, answer := decide(n, name, seen); status >= 300 {
+				t.Fatalf("a cluster-wide transaction on node %d: %s", i, answer)
+			}
+			if status, _ := decide(n, name, seen); status != http.StatusConflict {
+				t.Errorf("a stale cluster-wide transaction got %d", status)
+			}
+			await(t, "the replicas are equal", equal)
+		}
+		after, err := a.db(name).Stats()
+		if must(t, err); after.Documents.Conflicts != stats.Documents.Conflicts || after.Documents.Revisions != stats.Documents.Revisions {
+			t.Errorf("new writes were in conflict: before %+v, after %+v", stats.Documents, after.Documents)
+		}
+		wantParts(t, a.ok("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
+		if kind == "Snapshot" { // what tells a subscription or a client that this database has the original's writes
+			wantKnown(t, b, name, a.db(kind).ID())
+		}
+		audit := b.ok("GET", "/admin/audit", nil)
+		if wantParts(t, audit, restoreRoute, name, filepath.Base(filepath.Dir(s.folder))); strings.Contains(audit+b.log(), key) {
+			t.Error("the key is in a log")
+		}
+	}
+}
+
+// replicated returns the digest of a database without the flags of documents. Each replica derives those, and they differ for a document whose revisions are from an earlier collection.
+func (n *testNode) replicated(name string) backuptest.Contents {
+	n.t.Helper()
+	all := backuptest.Digest(n.t, n.db(name))
+	for key, value := range all {
+		all[key] = documentFlags.ReplaceAllString(value, "")
+	}
+	return all
+}
+
+var documentFlags = regexp.MustCompile(`flags="[^"]*"`)
+
+// catchUp returns when n knows all that the other node has seen decided.
+func (n *testNode) catchUp(with *testNode) {
+	n.t.Helper()
+	must(n.t, n.Server.AwaitIndex(n.t.Context(), with.Server.Cluster().State().Index))
+}
+
+func wantKnown(t *testing.T, n *testNode, database, replicaID string) {
+	t.Helper()
+	must(t, n.db(database).View(func(tx *storage.ReadTx) error {
+		known, err := n.db(database).Store().Known(tx)
+		wantParts(t, known.String(), replicaID)
+		return err
+	}))
+}
