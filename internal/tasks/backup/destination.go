@@ -34,7 +34,7 @@ type destination struct {
 // base is the backup in a target on which the next increment and the log build.
 type base struct {
 	id         archive.ID
-	folder     string
+	name, folder string
 	end        storage.LogPoint
 	time       time.Time
 	chainStart time.Time
@@ -43,7 +43,7 @@ type base struct {
 }
 
 func baseOf(m *archive.Manifest, chainStart time.Time) *base {
-	b := &base{id: m.ID, folder: m.Folder, time: m.Time, chainStart: chainStart, keepUntil: m.KeepUntil}
+	b := &base{id: m.ID, name: m.Name(), folder: m.Folder, time: m.Time, chainStart: chainStart, keepUntil: m.KeepUntil}
 	if m.Documents != nil {
 		b.end = m.Documents.End
 	}

@@ -16,6 +16,7 @@ import (
 // Reasons for gaps, beside those for a new timeline.
 const (
 	damagedLog = "a log file in the target is damaged"
+	damagedChain = "a file of a backup in the target is damaged or missing"
 	missingLog = "a log file is missing from the target"
 	goneLog    = "the node could not keep its journals until they were shipped"
 )

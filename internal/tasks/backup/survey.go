@@ -48,7 +48,7 @@ func (r *Runner) survey(ctx context.Context, d *destination, l *archive.Timeline
 		return nil, err
 	}
 	r.mu.Lock()
-	sets := d.baseSets
+	known, sets := d.base, d.baseSets
 	r.mu.Unlock()
 	s := &survey{target: t, catalog: &archive.Catalog{}, timeline: l}
 	if r.c.TaskID == 0 {
@@ -57,10 +57,17 @@ func (r *Runner) survey(ctx context.Context, d *destination, l *archive.Timeline
 	if s.catalog, err = archive.ListOwn(ctx, t, r.c.Key, r.owner); err != nil {
 		return nil, err
 	}
+	behind := false // a listing can be older than the target
+	if known != nil && !slices.ContainsFunc(s.catalog.Backups, func(b *archive.Backup) bool { return b.ID == known.id }) &&
+		!slices.ContainsFunc(s.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == known.id }) {
+		if behind, err = archive.Exists(ctx, t, known.name); err != nil {
+			return nil, err
+		}
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s.read(d.memory.Damaged)
-	if head := s.head(); sets == d.baseSets && l == r.memory.Timeline {
+	if head := s.head(); !behind && sets == d.baseSets && l == r.memory.Timeline {
 		if head == nil {
 			d.loseBase()
 		} else if d.base == nil || d.base.id != head.ID {
@@ -70,12 +77,16 @@ func (r *Runner) survey(ctx context.Context, d *destination, l *archive.Timeline
 	return s, nil
 }
 
-// loseBase notes that nothing can be restored any more from the chain that was built on.
+// loseBase notes that the chain that was built on cannot be relied on any more.
 func (d *destination) loseBase() {
-	if d.base != nil {
-		d.memory.Safe, d.memory.SafeAt = storage.LogPoint{}, d.base.chainStart
-		d.setBase(nil)
+	if d.base == nil {
+		return
 	}
+	if d.shipper != nil {
+		d.memory.openGap(Gap{From: d.base.chainStart, Reason: damagedChain})
+	}
+	d.memory.Safe, d.memory.SafeAt = storage.LogPoint{}, d.base.chainStart
+	d.setBase(nil)
 }
 
 // read looks for the timeline in the catalog. damaged is sorted.

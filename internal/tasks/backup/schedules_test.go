@@ -1,0 +1,253 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+// trouble is faults in random calls of the targets, and a power cut in one of them.
+type trouble struct {
+	*world
+	seen map[string]int
+
+	mu      sync.Mutex // guards what follows
+	chance  *rand.Rand
+	faults  []targettest.Fault
+	percent int
+	cutIn   int // calls until the power is cut; below 0: never
+	cut     *image
+	damaged bool // a target has stored wrong bytes
+}
+
+// image is what is left of a node and its targets, and what the node had promised until then.
+type image struct {
+	status  Status
+	disk    *memfs.FS
+	targets []*targettest.Memory
+}
+
+func (x *trouble) fault(c targettest.Call) targettest.Fault {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.cutIn--; x.cutIn == -1 {
+		x.cutPower()
+	}
+	if x.chance.IntN(100) >= x.percent {
+		return targettest.None
+	}
+	f := x.faults[x.chance.IntN(len(x.faults))]
+	if f == targettest.Lose && c.Verb != targettest.Put || c.Verb == targettest.Get && (f == targettest.Flip || f == targettest.Shorten) && x.chance.IntN(2) == 0 {
+		return targettest.None
+	}
+	x.damaged = x.damaged || f == targettest.Flip || f == targettest.Shorten
+	return f
+}
+
+func (x *trouble) cutPower() {
+	x.cut = &image{status: x.runner.Status(), disk: x.disk.AfterCrash(memfs.CrashModes()[x.chance.IntN(4)], x.chance.Uint64())}
+	for _, m := range x.targets {
+		x.cut.targets = append(x.cut.targets, m.Clone())
+	}
+}
+
+func (x *trouble) isCut() bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.cut != nil
+}
+
+// life runs the node from a start to a power cut.
+func (x *trouble) life() {
+	x.start()
+	x.mu.Lock()
+	x.cutIn, x.cut = x.chance.IntN(120), nil
+	x.mu.Unlock()
+	for _, m := range x.targets {
+		m.SetFaults(x.fault)
+	}
+	for steps := 0; steps < 12 && !x.isCut(); steps++ {
+		x.step()
+	}
+	x.mu.Lock()
+	if x.cutIn = -1; x.cut == nil {
+		x.cutPower()
+	} else {
+		x.seen["a power cut in a call"]++
+	}
+	cut := x.cut
+	x.mu.Unlock()
+	x.shutDown()
+	x.disk, x.targets = cut.disk, cut.targets
+	x.wantPromises(cut.status)
+	if x.wait(time.Second); x.rng.IntN(10) == 0 {
+		_, err := database.Compact(x.t.Context(), x.options(x.disk), nil)
+		must(x.t, err)
+	}
+}
+
+func (x *trouble) step() {
+	switch x.rng.IntN(7) {
+	case 0, 1:
+		ctx, cancel := context.WithTimeout(x.t.Context(), []time.Duration{time.Second, time.Hour}[x.rng.IntN(2)])
+		defer cancel()
+		x.note()
+		result, _ := x.runner.Backup(ctx, x.rng.IntN(3) == 0, nil)
+		for _, t := range result.Targets {
+			if t.Error == "" {
+				x.seen[string(t.Method)]++
+			}
+			if t.Resumed {
+				x.seen["a resumed backup"]++
+			}
+			if t.Removed > 0 {
+				x.seen["a removal"]++
+			}
+		}
+	case 2:
+		x.change(12)
+		must(x.t, errors.Join(x.db.Env().Flush(), x.db.Env().Sync()))
+	case 3:
+		if x.cluster != nil {
+			backuptest.ChangeCluster(x.t, x.cluster, dbName, x.rng, 2)
+		}
+		fallthrough
+	default:
+		x.change(1)
+		x.wait(time.Duration(x.rng.IntN(8000)) * time.Millisecond)
+	}
+}
+
+// wantPromises restores what the status has called safe, and a point that the listing offers.
+func (x *trouble) wantPromises(s Status) {
+	for i, t := range s.Targets {
+		m := x.targets[i]
+		var wants []plan.Want
+		if last := t.LastFull; t.Log == nil && last != nil {
+			if next := t.LastIncremental; next != nil && !next.Time.Before(last.Time) && next.Folder == last.Folder {
+				last = next
+			}
+			wants = append(wants, plan.Want{LastFileName: last.File})
+		}
+		if t.Log != nil && t.Log.Tx != 0 {
+			wants = append(wants, plan.Want{Timeline: s.Timeline, Tx: t.Log.Tx})
+			x.seen["a gap"] += len(t.Log.Gaps)
+		}
+		for _, want := range wants {
+			r, err := x.tryRestore(m, want)
+			if err != nil && want.LastFileName != "" && x.isSuperseded(m, want.LastFileName) {
+				continue
+			}
+			if err != nil || want.Tx != 0 && r.point.Tx != want.Tx {
+				x.t.Fatalf("%s: restore %+v: transaction %d, %v\nstatus %+v\nlog %+v", t.Location, want, r.point.Tx, err, t, t.Log)
+			}
+			if x.wantSound(r) {
+				x.seen["a promise compared"]++
+			}
+		}
+		x.wantOffer(m)
+	}
+}
+
+// isSuperseded says whether a target has a later backup, for which retention may have removed this one.
+func (x *trouble) isSuperseded(m *targettest.Memory, file string) bool {
+	all := x.catalog(m).Backups
+	return x.config.Retention != plan.Rule{} && len(all) > 0 && all[len(all)-1].FileName() > file
+}
+
+func (x *trouble) wantOffer(m *targettest.Memory) {
+	points := plan.Points(x.catalog(m))
+	for _, b := range points.Backups {
+		if len(b.Faults) > 0 {
+			x.t.Fatalf("%s: manifest %s is there, but %v", m.Location(), b.Name(), b.Faults[0])
+		}
+	}
+	if len(points.Spans) == 0 {
+		return
+	}
+	span := points.Spans[x.rng.IntN(len(points.Spans))]
+	want := plan.Want{Timeline: span.From.Timeline, Tx: span.From.Tx + storage.TxID(x.rng.Uint64N(uint64(span.To.Tx-span.From.Tx)+1))}
+	r, err := x.tryRestore(m, want)
+	if is[*archive.DamagedError](err) && x.damaged { // a listing cannot know
+		return
+	}
+	if err != nil || r.point.Tx != want.Tx {
+		x.t.Fatalf("%s: restore %+v: transaction %d, %v", m.Location(), want, r.point.Tx, err)
+	}
+	x.wantSound(r)
+}
+
+// ROOKERY_BACKUP_SCHEDULES says how many, and SEED which is the first.
+func TestRunner_KeepsItsPromisesUnderFaults(t *testing.T) {
+	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
+	schedules, seen := count(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
+	for seed := first; seed < first+uint64(schedules) && !t.Failed(); seed++ {
+		inWorld(t, seed, 1+int(seed%2), func(w *world) {
+			x := &trouble{world: w, seen: seen, chance: rand.New(rand.NewPCG(seed, 3)), percent: []int{0, 2, 5, 15}[w.rng.IntN(4)]}
+			x.faults = []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Stale, targettest.Refuse, targettest.Hang}
+			if w.rng.IntN(2) == 0 {
+				x.faults = append(x.faults, targettest.Flip, targettest.Shorten)
+			}
+			x.configure()
+			for range 2 {
+				x.life()
+			}
+			// Once the faults end, all becomes well without help.
+			w.start()
+			w.change(1)
+			if w.config.Continuous {
+				w.wait(time.Minute)
+				w.note()
+				w.wantProtected()
+			} else {
+				w.backUp(false)
+				w.wantNewest()
+			}
+			if w.cluster != nil {
+				w.wantClusterData(w.targets[0])
+			}
+			w.stop()
+			if w.runner.Forget(); len(w.db.Env().LogHolds()) > 0 {
+				w.t.Errorf("%q are still held", w.db.Env().LogHolds())
+			}
+		})
+	}
+	t.Log(seen)
+	if schedules < 300 || t.Failed() { // goroutines take their calls in any order, so a few schedules may miss something
+		return
+	}
+	for _, rare := range []string{"a power cut in a call", "a resumed backup", "a removal", "a gap", "a promise compared", "Incremental", "Log", "Unchanged"} {
+		if seen[rare] == 0 {
+			t.Errorf("no schedule had %s", rare)
+		}
+	}
+}
+
+func (x *trouble) configure() {
+	x.config.Continuous = x.rng.IntN(3) > 0
+	x.storage.HeldLogBytesMax = []int64{128 << 10, 0}[x.rng.IntN(2)]
+	x.tuning.replayBytesMax = []int64{20_000, replayBytesMax}[x.rng.IntN(2)]
+	x.tuning.partPages = []int{8, 64}[x.rng.IntN(2)]
+	if x.rng.IntN(2) == 0 {
+		x.config.Retention = plan.Rule{MinimumChains: 1}
+	}
+	if x.rng.IntN(2) == 0 {
+		x.cluster = backuptest.Cluster(x.t, dbName)
+	}
+	if x.rng.IntN(2) == 0 {
+		x.config.Key, x.encrypted = testKey(), x.rng.IntN(2) == 0
+	}
+}

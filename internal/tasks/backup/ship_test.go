@@ -1,0 +1,279 @@
+package backup
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+// promised is the time within which a commit is in each target.
+const promised = 10 * time.Second
+
+// ship starts a continuous task, and waits for its first backup.
+func (w *world) ship() {
+	w.t.Helper()
+	w.config.Continuous = true
+	w.start()
+	w.wait(promised)
+}
+
+// wantProtected wants each target to say that it has all, and to have it.
+func (w *world) wantProtected() {
+	w.t.Helper()
+	for i := range w.targets {
+		if s := w.status(i).Log; s.UnprotectedFor != 0 || s.Error != nil || s.HeldBytes != 0 || slices.ContainsFunc(s.Gaps, func(g Gap) bool { return g.To.IsZero() }) {
+			w.t.Fatalf("target %d: %+v, error %+v", i, s, s.Error)
+		}
+	}
+	w.wantNewest()
+}
+
+func (w *world) wantBackups(i, n int) {
+	w.t.Helper()
+	if got := len(w.catalog(w.targets[i]).Backups); got != n {
+		w.t.Fatalf("target %d has %d backups, want %d", i, got, n)
+	}
+}
+
+func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
+	points := count(t, "ROOKERY_BACKUP_POINTS", 4, 200)
+	for seed := uint64(0); points > 0; seed, points = seed+1, points-50 {
+		inWorld(t, seed, 1, func(w *world) {
+			if w.encrypted = seed%4 == 3; seed%2 == 1 {
+				w.config.Key = testKey()
+			}
+			w.tuning.replayBytesMax = 100_000
+			w.ship()
+			type moment struct {
+				at    time.Time
+				point storage.LogPoint
+			}
+			var moments []moment
+			for range min(points, 50) {
+				w.change(1 + w.rng.IntN(2))
+				w.wait(time.Duration(1+w.rng.IntN(3000)) * time.Millisecond)
+				moments = append(moments, moment{time.Now(), w.note()})
+				switch w.wait(time.Microsecond); w.rng.IntN(20) {
+				case 0:
+					w.backUp(w.rng.IntN(2) == 0)
+				case 1:
+					w.restart()
+				case 2:
+					disk := w.disk.AfterCrash(memfs.RandomSubset, w.rng.Uint64())
+					w.shutDown()
+					w.disk = disk
+					w.start()
+				}
+			}
+			w.change(1)
+			w.wait(promised)
+			if w.wantProtected(); len(w.status(0).Log.Gaps) > 0 {
+				w.t.Errorf("gaps: %+v", w.status(0).Log.Gaps)
+			}
+			for i, m := range moments {
+				if want := (plan.Want{Time: m.at}); i%4 != 3 {
+					w.wantPoint(w.targets[0], want, m.point)
+				} else {
+					w.wantPoint(w.targets[0], plan.Want{Tx: m.point.Tx}, m.point)
+				}
+			}
+		})
+	}
+}
+
+func TestShip_KeepsUpAndThenUploadsNothing(t *testing.T) {
+	inWorld(t, 1, 1, func(w *world) {
+		w.cluster = backuptest.Cluster(w.t, dbName)
+		w.ship()
+		m := w.targets[0]
+		for range 3 {
+			backuptest.ChangeCluster(w.t, w.cluster, dbName, w.rng, 4)
+			w.wait(promised)
+			w.wantClusterData(m)
+		}
+		m.SetFaults(onPut(".log", 0, targettest.FailBefore, false))
+		w.change(2)
+		w.wait(promised)
+		w.wantProtected()
+		calls := len(m.Calls())
+		w.wait(auditEvery + time.Minute)
+		w.restart()
+		w.wait(time.Minute)
+		if w.wantBackups(0, 1); len(puts(m, calls)) > 0 {
+			w.t.Errorf("an idle database uploaded %q", puts(m, calls))
+		}
+	})
+}
+
+func TestShip_OutlastsAnOutage(t *testing.T) {
+	long(t)
+	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Hang} {
+		inWorld(t, 2, 2, func(w *world) {
+			w.ship()
+			w.targets[0].SetFaults(targettest.Every(targettest.Put, fault))
+			w.wait(time.Hour)
+			middle := w.change(5)
+			w.wait(5 * time.Minute)
+			w.wantPoint(w.targets[1], plan.Want{}, middle)
+			if s := w.status(0).Log; (s.UnprotectedFor-5*time.Minute).Abs() > pollEvery || s.Error == nil || s.HeldBytes == 0 || w.status(1).Log.UnprotectedFor != 0 {
+				w.t.Errorf("fault %d: %+v, and of the other target %+v", fault, s, w.status(1).Log)
+			}
+			w.restart()
+			w.change(5)
+			w.targets[0].SetFaults(nil)
+			w.wait(stallMax + promised)
+			w.wantProtected()
+			w.wantPoint(w.targets[0], plan.Want{Tx: middle.Tx}, middle)
+			w.wantBackups(0, 1)
+		})
+	}
+}
+
+func TestShip_NamesAndClosesAGap(t *testing.T) {
+	long(t)
+	for _, fault := range []targettest.Fault{targettest.FailBefore, targettest.Hang} {
+		inWorld(t, 3, 1, func(w *world) {
+			w.storage.HeldLogBytesMax = 256 << 10
+			w.ship()
+			before := w.change(1)
+			w.wait(promised)
+			m, from := w.targets[0], time.Now()
+			m.SetFaults(targettest.From(0, fault))
+			inGap := w.change(1)
+			w.wait(promised)
+			for range 6 {
+				w.change(20)
+				must(w.t, errors.Join(w.db.Env().Flush(), w.db.Env().Sync()))
+			}
+			w.wait(time.Minute)
+			s := w.status(0).Log
+			if len(s.Gaps) != 1 || s.Gaps[0].AfterTx != before.Tx || s.Gaps[0].From.Sub(from).Abs() > shipEvery || !s.Gaps[0].To.IsZero() || s.HeldBytes != 0 {
+				w.t.Fatalf("fault %d: %+v", fault, s)
+			}
+			m.SetFaults(nil)
+			w.wait(stallMax + promised)
+			w.change(1)
+			w.wait(promised)
+			w.wantProtected()
+			if all := w.catalog(m).Backups; len(all) != 2 || all[1].Full() || len(w.status(0).Log.Gaps) != 1 {
+				w.t.Errorf("%d backups and the gaps %+v, want an increment and one gap", len(all), w.status(0).Log.Gaps)
+			}
+			w.wantPoint(m, plan.Want{Tx: before.Tx}, before)
+			if _, err := w.tryRestore(m, plan.Want{Tx: inGap.Tx}); !is[*plan.NoPointError](err) {
+				w.t.Errorf("a restore into the gap: %v", err)
+			}
+		})
+	}
+}
+
+func TestShip_NoticesWhatTheTargetLoses(t *testing.T) {
+	long(t)
+	for name, lose := range map[string]func(w *world, m *targettest.Memory){
+		"a log file is damaged on its way": func(w *world, m *targettest.Memory) { m.SetFaults(onPut(".log", 0, targettest.Flip, false)); w.change(1) },
+		"a log file is deleted":            func(w *world, m *targettest.Memory) { m.SetFile(newest(m, ".log"), nil); w.change(1) },
+		"the last log file is deleted":     func(_ *world, m *targettest.Memory) { m.SetFile(newest(m, ".log"), nil) },
+		"the last log file is damaged": func(w *world, m *targettest.Memory) {
+			flip(m, newest(m, ".log"))
+			w.restart()
+		},
+		"everything is deleted": func(_ *world, m *targettest.Memory) {
+			for _, name := range m.Names() {
+				m.SetFile(name, nil)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, 4, 1, func(w *world) {
+				w.ship()
+				for range 2 {
+					w.change(2)
+					w.wait(promised)
+				}
+				lose(w, w.targets[0])
+				w.wait(2*auditEvery + time.Minute)
+				if w.wantProtected(); len(w.status(0).Log.Gaps) != 1 {
+					w.t.Errorf("gaps: %+v", w.status(0).Log.Gaps)
+				}
+			})
+		})
+	}
+}
+
+func TestShip_BeginsATimeline(t *testing.T) {
+	long(t)
+	for name, upset := range map[string]func(w *world, older *memfs.FS){
+		"after a compaction": func(w *world, _ *memfs.FS) {
+			w.shutDown()
+			_, err := database.Compact(w.t.Context(), w.options(w.disk), nil)
+			must(w.t, err)
+		},
+		"after the task was elsewhere": func(w *world, _ *memfs.FS) {
+			w.stop()
+			if w.runner.Forget(); len(w.db.Env().LogHolds()) > 0 {
+				w.t.Errorf("%q are still held", w.db.Env().LogHolds())
+			}
+		},
+		"after older files were put back": func(w *world, older *memfs.FS) { w.shutDown(); w.disk = older },
+		"after they were written beyond the log": func(w *world, older *memfs.FS) {
+			w.shutDown()
+			w.disk = older
+			w.open()
+			w.change(20)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, 5, 1, func(w *world) {
+				w.ship()
+				m, timeline, older := w.targets[0], w.runner.Status().Timeline, w.disk.AfterCrash(memfs.AllWritten, 0)
+				last := w.change(4)
+				w.wait(promised)
+				calls, names := len(m.Calls()), m.Names()
+				upset(w, older)
+				w.ship()
+				w.change(2)
+				w.wait(promised)
+				if w.wantProtected(); w.runner.Status().Timeline == timeline {
+					w.t.Error("the timeline is the same")
+				}
+				if slices.ContainsFunc(puts(m, calls), func(name string) bool { return slices.Contains(names, name) }) {
+					w.t.Errorf("a name was used again: %q", puts(m, calls))
+				}
+				w.wantPoint(m, plan.Want{Timeline: timeline, Tx: last.Tx}, last)
+			})
+		})
+	}
+}
+
+func TestBackup_IncrementIsTheLogsEnd(t *testing.T) {
+	long(t)
+	inWorld(t, 6, 1, func(w *world) {
+		w.config.Retention = plan.Rule{MinAge: 30 * 24 * time.Hour, PointInTimeFor: 2 * time.Hour}
+		w.ship()
+		if p := w.change(1); w.backUp(false, MethodLog).Targets[0].Tx != p.Tx {
+			w.t.Errorf("the increment does not end with transaction %d", p.Tx)
+		}
+		w.wantProtected()
+
+		w.runner.tuning.weighBytesMin = 1
+		for range 300 { // much log, few pages
+			must(w.t, w.db.Do(w.t.Context(), put(w.t, "hot/1", `{"N":1}`)))
+		}
+		w.wait(promised)
+		w.backUp(false, MethodIncremental)
+		must(w.t, w.db.Do(w.t.Context(), put(w.t, "hot/1", `{"N":2}`)))
+		w.wait(promised)
+		w.backUp(false, MethodLog)
+
+		w.wait(2 * time.Hour)
+		w.backUp(false, MethodIncremental) // the log will be removed before the backups
+		w.wantProtected()
+	})
+}

@@ -1,0 +1,341 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+const dbName = "shop"
+
+// world is a node with a database and a backup task, and the task's targets, in virtual time.
+type world struct {
+	t       *testing.T
+	rng     *rand.Rand
+	disk    *memfs.FS
+	cluster *cluster.Cluster // nil unless a test wants one
+	targets []*targettest.Memory
+	config  Config
+
+	// What the next start uses.
+	encrypted bool
+	storage   database.StorageOptions
+	tuning    tuning
+	confirm   func(context.Context) error
+
+	db     *database.DB
+	runner *Runner
+	stop   func() // ends the runner
+	states map[uint64]backuptest.Contents // by the hash of a commit
+}
+
+// inWorld runs a test in a world that is not started yet.
+func inWorld(t *testing.T, seed uint64, targets int, test func(w *world)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{
+			t: t, rng: rand.New(rand.NewPCG(seed, 21)), disk: memfs.New(), states: map[uint64]backuptest.Contents{}, stop: func() {},
+			config:  Config{TaskID: 7, Name: "nightly", Kind: archive.Snapshot},
+			storage: database.StorageOptions{JournalBytesMin: 64 << 10, JournalBytesMax: 64 << 10},
+			tuning:  tuning{partPages: 16, logFileBytes: 32 << 10, tailBytesMax: 128 << 10, replayBytesMax: replayBytesMax, weighBytesMin: weighBytesMin},
+		}
+		for i := range targets {
+			w.targets = append(w.targets, targettest.Named(fmt.Sprint("/target", i)))
+		}
+		defer func() {
+			if w.shutDown(); t.Failed() {
+				t.Logf("seed %d", seed)
+			}
+		}()
+		test(w)
+	})
+}
+
+func (w *world) options(disk *memfs.FS) database.Options {
+	o := backuptest.Options(disk, dbName)
+	o.Storage, o.Rand = w.storage, rand.New(rand.NewPCG(w.rng.Uint64(), 1))
+	if w.encrypted {
+		o.Encryption = storagetest.Encryption(0, byte(w.rng.Uint32()))
+	}
+	return o
+}
+
+// open opens the database without its task. A new one gets some contents.
+func (w *world) open() database.Options {
+	w.t.Helper()
+	o := w.options(w.disk)
+	db, err := database.Open(o)
+	must(w.t, err)
+	w.db = db
+	backuptest.Configure(w.t, db)
+	if len(w.states) == 0 {
+		backuptest.Change(w.t, db, w.rng, 25)
+	}
+	w.note()
+	return o
+}
+
+// start opens the database if it is closed, and runs the task.
+func (w *world) start() {
+	w.t.Helper()
+	if w.db == nil {
+		w.open()
+	}
+	w.config.Destinations = nil
+	for _, m := range w.targets {
+		w.config.Destinations = append(w.config.Destinations, m.Destination())
+	}
+	o := Options{DB: w.db, Cluster: w.cluster, NodeTag: "A", Open: targettest.Opener(w.targets...), FS: w.disk, Dir: dbName, Confirm: w.confirm}
+	if w.encrypted {
+		o.DatabaseKey = storagetest.Encryption(0, 0).Key
+	}
+	r := New(o, w.config)
+	r.tuning = w.tuning
+	ctx, cancel := context.WithCancel(w.t.Context())
+	var wg sync.WaitGroup
+	if w.config.Continuous {
+		wg.Go(func() {
+			if err := r.Ship(ctx); err != nil {
+				w.t.Error(err)
+			}
+		})
+	}
+	w.runner, w.stop = r, sync.OnceFunc(func() { cancel(); wg.Wait(); r.Close() })
+	synctest.Wait()
+}
+
+func (w *world) shutDown() {
+	w.t.Helper()
+	if w.stop(); w.db != nil {
+		must(w.t, w.db.Close())
+		w.db = nil
+	}
+}
+
+func (w *world) restart() {
+	w.t.Helper()
+	w.shutDown()
+	w.start()
+}
+
+// note remembers what the last commit holds.
+func (w *world) note() (p storage.LogPoint) {
+	w.t.Helper()
+	must(w.t, w.db.View(func(tx *storage.ReadTx) error {
+		if p = tx.Point(); w.states[p.Hash] == nil {
+			w.states[p.Hash] = backuptest.DigestOf(w.t, w.db.Store(), tx, false)
+		}
+		return nil
+	}))
+	return p
+}
+
+// change makes n changes, and notes the state after the last.
+func (w *world) change(n int) storage.LogPoint {
+	w.t.Helper()
+	for before := w.db.Env().LastCommit(); before.Tx == w.db.Env().LastCommit().Tx; n = 1 {
+		backuptest.Change(w.t, w.db, w.rng, n)
+	}
+	synctest.Wait()
+	return w.note()
+}
+
+func (w *world) wait(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
+}
+
+// backUp wants a backup that succeeds in each target with these methods.
+func (w *world) backUp(full bool, methods ...Method) Result {
+	w.t.Helper()
+	synctest.Wait()
+	w.note()
+	result, err := w.runner.Backup(w.t.Context(), full, nil)
+	must(w.t, err)
+	for i, want := range methods {
+		if got := result.Targets[i].Method; got != want {
+			w.t.Fatalf("target %d got a backup of the kind %s, want %s", i, got, want)
+		}
+	}
+	return result
+}
+
+func (w *world) status(i int) TargetStatus { return w.runner.Status().Targets[i] }
+
+func (w *world) catalog(m *targettest.Memory) *archive.Catalog {
+	w.t.Helper()
+	c, err := archive.List(w.t.Context(), m.Clone(), w.config.Key)
+	must(w.t, err)
+	return c
+}
+
+// restored is a database that was restored aside. Close it.
+type restored struct {
+	*database.DB
+	path  plan.Path
+	point storage.LogPoint
+}
+
+func (w *world) tryRestore(m *targettest.Memory, want plan.Want) (r restored, err error) {
+	w.t.Helper()
+	if r.path, err = plan.Find(w.catalog(m), want); err != nil {
+		return r, err
+	}
+	disk := memfs.New(memfs.WithoutCrashes())
+	result, err := restore.Files(w.t.Context(), m.Clone(), r.path, w.config.Key, disk, dbName, nil)
+	if err != nil {
+		return r, err
+	}
+	o := backuptest.Options(disk, dbName)
+	if w.encrypted {
+		o.Encryption = storagetest.Encryption(0, 9)
+	}
+	r.point = result.Point
+	r.DB, err = database.OpenReadOnly(o)
+	return r, err
+}
+
+// wantSound checks a restored database, compares it with the original if that state was noted, and closes it.
+func (w *world) wantSound(r restored) (compared bool) {
+	w.t.Helper()
+	defer r.Close()
+	must(w.t, r.View(func(tx *storage.ReadTx) error {
+		if got := tx.Point(); !samePoint(got, r.point) {
+			return fmt.Errorf("the restored database is at %+v, want %+v", got, r.point)
+		}
+		return nil
+	}))
+	got := backuptest.Digest(w.t, r.DB)
+	want, compared := w.states[r.point.Hash]
+	if compared {
+		backuptest.Equal(w.t, got, want)
+	}
+	return compared
+}
+
+// wantPoint restores, and wants the state that was noted at p.
+func (w *world) wantPoint(m *targettest.Memory, want plan.Want, p storage.LogPoint) {
+	w.t.Helper()
+	r, err := w.tryRestore(m, want)
+	if err != nil {
+		w.t.Fatalf("restore %+v from %s: %v", want, m.Location(), err)
+	}
+	if compared := w.wantSound(r); !compared || !samePoint(r.point, p) {
+		w.t.Fatalf("restore %+v from %s gave transaction %d, want %d (noted: %v)", want, m.Location(), r.point.Tx, p.Tx, compared)
+	}
+}
+
+// wantNewest wants the newest point of each target to be the database as it is.
+func (w *world) wantNewest() {
+	w.t.Helper()
+	for _, m := range w.targets {
+		w.wantPoint(m, plan.Want{}, w.note())
+	}
+}
+
+// wantClusterData wants the newest point of a target to have the cluster data as it is.
+func (w *world) wantClusterData(m *targettest.Memory) {
+	w.t.Helper()
+	b := restore.Backup{Target: m.Clone(), Key: w.config.Key}
+	p, err := plan.Find(w.catalog(m), plan.Want{})
+	must(w.t, err)
+	var got clusterdata.Data
+	must(w.t, b.ClusterData(w.t.Context(), p, got.Add))
+	var now strings.Builder
+	_, err = clusterdata.Capture(w.runner.source(), nil, 0, &now)
+	must(w.t, err)
+	want, err := clusterdata.Read(strings.NewReader(now.String()))
+	must(w.t, err)
+	if got.Digest() != want.Digest() {
+		w.t.Fatalf("%s has other cluster data than the cluster", m.Location())
+	}
+}
+
+// puts returns the names of the uploads from call number from on.
+func puts(m *targettest.Memory, from int) (names []string) {
+	for _, c := range m.Calls()[from:] {
+		if c.Verb == targettest.Put {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// onPut is a fault in the nth upload, from 0, whose name has a text; and with all in those after it.
+func onPut(text string, n int, f targettest.Fault, all bool) func(targettest.Call) targettest.Fault {
+	var mu sync.Mutex
+	return func(c targettest.Call) targettest.Fault {
+		mu.Lock()
+		defer mu.Unlock()
+		if c.Verb == targettest.Put && strings.Contains(c.Name, text) {
+			if n--; n == -1 || n < 0 && all {
+				return f
+			}
+		}
+		return targettest.None
+	}
+}
+
+func newest(m *targettest.Memory, ending string) (name string) {
+	for _, n := range m.Names() {
+		if strings.HasSuffix(n, ending) {
+			name = n
+		}
+	}
+	return name
+}
+
+func flip(m *targettest.Memory, name string) {
+	b := m.File(name)
+	b[len(b)/2] ^= 1
+	m.SetFile(name, b)
+}
+
+func testKey() *archive.Key { return archive.NewKey(&[archive.KeyBytes]byte{7}) }
+
+// count is short under -short, else usual, unless the environment says more.
+func count(t *testing.T, variable string, short, usual int) int {
+	t.Helper()
+	if text := os.Getenv(variable); text != "" {
+		n, err := strconv.Atoi(text)
+		must(t, err)
+		return n
+	}
+	if testing.Short() {
+		return short
+	}
+	return usual
+}
+
+func long(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("part of make backups")
+	}
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
