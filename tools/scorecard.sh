@@ -26,11 +26,12 @@ packages() {
 		decide-twice | lease-moves | keep-old-date | forget-version | miss-conflict | roll-up-rest | restore-anew | forget-waiter | forget-early) echo "./internal/database" ;;
 	ignore-key | forget-waiting | drop-lost | pass-failed | forget-retry) echo "./internal/tasks/subscription" ;;
 	mark-early) echo "./internal/tasks/transfer" ;;
+	manifest-early | ship-unconfirmed | retain-unproven | resume-blind | keep-timeline) echo "./internal/tasks/backup" ;;
 	reuse-id | repeat-uncertain | trust-change) echo "./internal/cluster" ;;
 	promise-early | reuse-context | stale-read) echo "./internal/cluster/raft" ;;
 	take-older | keep-removed | keep-life | forget-age | send-in-order) echo "./internal/cluster/peers" ;;
 	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "./internal/tasks/feed" ;;
-	none) echo "./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./internal/tasks/transfer ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
+	none) echo "./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./internal/tasks/transfer ./internal/tasks/backup ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
 	*) echo "./internal/storage" ;;
 	esac
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 )
 
 // Backup makes a backup in each target; then, where it succeeded, the drill of a full one, and retention. An increment that has no chain to build
@@ -94,7 +95,7 @@ func (u *run) pass(ctx context.Context, legs []*leg) {
 	for _, l := range alive(legs) {
 		if u.c.Drill && l.result.Method == MethodFull {
 			u.begin(StageDrill, 0, 0)
-			l.err = u.drillAfter(ctx, l)
+			l.err = u.drill(ctx, l.destination, plan.Want{LastFileName: l.result.File})
 		}
 	}
 	u.begin(StageRetention, 0, 0)
@@ -267,7 +268,7 @@ func (u *run) noteOutcomes(ctx context.Context, legs []*leg) {
 		case l.err != nil:
 			l.result.Error = l.err.Error()
 		case summary.Method == MethodFull:
-			l.memory.LastFull = &summary
+			l.memory.LastFull, l.memory.Undrilled = &summary, true
 		default:
 			l.memory.LastIncremental = &summary
 		}

@@ -188,9 +188,11 @@ func TestBackup_TargetsDoNotStopEachOther(t *testing.T) {
 	long(t)
 	never := make(chan struct{})
 	for name, faults := range map[string]func() func(targettest.Call) targettest.Fault{
-		"fails":       func() func(targettest.Call) targettest.Fault { return onPut(".part", 1, targettest.FailBefore, true) },
-		"hangs":       func() func(targettest.Call) targettest.Fault { return onPut(".part", 1, targettest.Hang, true) },
-		"never lists": func() func(targettest.Call) targettest.Fault { return targettest.Every(targettest.List, targettest.Hang) },
+		"fails": func() func(targettest.Call) targettest.Fault { return onPut(".part", 1, targettest.FailBefore, true) },
+		"hangs": func() func(targettest.Call) targettest.Fault { return onPut(".part", 1, targettest.Hang, true) },
+		"never lists": func() func(targettest.Call) targettest.Fault {
+			return targettest.Every(targettest.List, targettest.Hang)
+		},
 		"ignores its context": func() func(targettest.Call) targettest.Fault {
 			never = make(chan struct{})
 			return func(c targettest.Call) targettest.Fault {
@@ -388,7 +390,9 @@ func (w *world) wantLogical(m *targettest.Memory) {
 	must(w.t, err)
 	var files []logical.File
 	for _, b := range p.Backups {
-		files = append(files, func() (io.ReadCloser, error) { return archive.OpenStream(w.t.Context(), m.Clone(), w.config.Key, *b.Export) })
+		files = append(files, func() (io.ReadCloser, error) {
+			return archive.OpenStream(w.t.Context(), m.Clone(), w.config.Key, *b.Export)
+		})
 	}
 	db := backuptest.Open(w.t, memfs.New(memfs.WithoutCrashes()), "copy")
 	must(w.t, logical.Restore(w.t.Context(), db, logical.RestoreOptions{}, files...))

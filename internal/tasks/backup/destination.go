@@ -33,13 +33,13 @@ type destination struct {
 
 // base is the backup in a target on which the next increment and the log build.
 type base struct {
-	id         archive.ID
+	id           archive.ID
 	name, folder string
-	end        storage.LogPoint
-	time       time.Time
-	chainStart time.Time
-	keepUntil  time.Time
-	mark       *clusterdata.Mark // of its cluster data, if this Runner wrote that
+	end          storage.LogPoint
+	time         time.Time
+	chainStart   time.Time
+	keepUntil    time.Time
+	mark         *clusterdata.Mark // of its cluster data, if this Runner wrote that
 }
 
 func baseOf(m *archive.Manifest, chainStart time.Time) *base {

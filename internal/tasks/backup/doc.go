@@ -10,5 +10,5 @@
 // Goroutines: a backup packs in its caller's, and starts one for each file and target, of two files at a time. Ship has one for each target, one
 // that makes the backups which the log needs, and watches the clock in its caller's. A call of a target runs in one of its own (watchdog.go).
 //
-// Locks, in their order: Runner.turn (one backup, drill or verification at a time), shipper.turn, Runner.saving, Runner.mu.
+// Locks, in their order: Runner.turn (one backup or drill at a time), shipper.turn, Runner.saving, Runner.mu.
 package backup

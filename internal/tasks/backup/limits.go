@@ -23,7 +23,8 @@ const (
 	pollEvery = time.Second
 	// shipEvery leaves more than half of the promised 10 seconds for the upload.
 	shipEvery    = 4 * time.Second
-	logFileBytes = 4 << 20 // of records; each target has one such file in memory
+	logFileBytes = 4 << 20         // of records; each target has one such file in memory
+	finishWithin = 2 * time.Second // for the last commits, when the task stops
 	auditEvery   = 10 * time.Minute
 	// replayBytesMax, of packed log since the last snapshot, takes about two minutes to restore.
 	replayBytesMax = 2 << 30
@@ -64,7 +65,9 @@ const (
 
 // Verification, and what is remembered.
 const (
-	watchEvery   = time.Hour
+	watchEvery   = 10 * time.Minute
+	verifyEvery  = time.Hour
+	drillRetry   = 6 * time.Hour
 	drillEvery   = 24 * time.Hour
 	verifyWithin = 30 * 24 * time.Hour
 	sweepAfter   = 24 * time.Hour

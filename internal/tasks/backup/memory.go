@@ -45,9 +45,12 @@ type targetMemory struct {
 
 	Damaged          []string      `json:",omitempty"`
 	LastDrill        *Drill        `json:",omitempty"`
+	Drills           int           `json:",omitempty"`
+	Undrilled        bool          `json:",omitempty"` // no drill has ended since the last full backup
 	LastProven       time.Time     `json:",omitzero"`
 	Proven           archive.ID    `json:",omitempty"` // the backup that was restored then
 	LastVerification *Verification `json:",omitempty"`
+	StoredBytes      int64         `json:",omitempty"`
 	VerifiedUpTo     string        `json:",omitempty"`
 }
 
@@ -139,11 +142,13 @@ func removeMemories(fsys vfs.FS, dir string, unwanted func(name string) bool) er
 }
 
 // noteDamage keeps the newest names: only they can be of the chain that is built on.
-func (m *targetMemory) noteDamage(name string) {
-	if at, known := slices.BinarySearch(m.Damaged, name); !known {
+func (m *targetMemory) noteDamage(name string) (isNew bool) {
+	at, known := slices.BinarySearch(m.Damaged, name)
+	if !known {
 		m.Damaged = slices.Insert(m.Damaged, at, name)
 		m.Damaged = m.Damaged[max(0, len(m.Damaged)-damagedMax):]
 	}
+	return !known
 }
 
 // openGap does nothing but widen a gap that is open.

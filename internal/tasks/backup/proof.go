@@ -2,33 +2,242 @@ package backup
 
 import (
 	"context"
-	"strings"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
+
+// Drill restores the newest point of each target aside, and compares it with the database. It waits while a backup runs. The error joins a
+// *TargetError for each target that fails; Status tells of all.
+func (r *Runner) Drill(ctx context.Context) error {
+	if err := r.check(); err != nil {
+		return err
+	}
+	if err := r.turn.take(ctx); err != nil {
+		return err
+	}
+	defer r.turn.give()
+	var failures []error
+	for _, d := range r.destinations {
+		if err := r.drill(ctx, d, plan.Want{}); err != nil {
+			failures = append(failures, &TargetError{Location: d.Location(), Err: err})
+		}
+	}
+	return errors.Join(failures...)
+}
+
+// drill needs the turn, so that retention removes nothing under it.
+func (r *Runner) drill(ctx context.Context, d *destination, want plan.Want) error {
+	r.mu.Lock()
+	round := d.memory.Drills
+	r.mu.Unlock()
+	var result verify.DrillResult
+	t, err := r.open(ctx, d)
+	if err == nil {
+		result, err = verify.Drill(ctx, verify.DrillOptions{
+			Target: t, Key: r.c.Key, Owner: r.owner, Want: want, DB: r.o.DB, Cluster: r.source(), FS: r.o.TempFS, TempDir: r.o.TempDir, Round: round, Now: r.o.Now,
+		})
+	}
+	if err != nil && (ctx.Err() != nil || r.unlessClosed() != nil) {
+		return err // it says nothing of the backup
+	}
+	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
+		r.noteFinding(d, damage.Name, damage.Damage)
+	}
+	outcome := &Drill{Time: r.o.Now(), Duration: result.Duration, Summary: result.Summary}
+	r.mu.Lock()
+	m, b := d.memory, d.base
+	if m.LastDrill, m.Drills, m.Undrilled = outcome, round+1, false; err != nil {
+		outcome.Error = err.Error()
+	} else if result.Proven {
+		m.LastProven, m.Proven = outcome.Time, result.Backup
+	}
+	r.mu.Unlock()
+	if is[*verify.MismatchError](err) && b != nil && b.id == result.Backup {
+		r.noteDamage(d, b.name) // no file is to blame, but an increment on it would be as wrong
+	}
+	r.save()
+	return err
+}
+
+// Verify reads the task's files in each target again, and compares them with their hashes: all of them, or with budgetBytes about so many in each
+// target, from where the last such call ended. The next backup does not build on what is damaged. Backups go on meanwhile.
+//
+// The error joins a *TargetError for each target that has damage or cannot be read. The result is of all targets together.
+func (r *Runner) Verify(ctx context.Context, budgetBytes int64) (Verification, error) {
+	if err := r.check(); err != nil {
+		return Verification{}, err
+	}
+	all := Verification{Time: r.o.Now()}
+	var failures []error
+	for _, d := range r.destinations {
+		v, err := r.verify(ctx, d, budgetBytes)
+		all.Files, all.Bytes, all.Damaged = all.Files+v.Files, all.Bytes+v.Bytes, append(all.Damaged, v.Damaged...)
+		if err != nil {
+			failures = append(failures, &TargetError{Location: d.Location(), Err: err})
+		}
+	}
+	err := errors.Join(failures...)
+	if err != nil {
+		all.Error = err.Error()
+	}
+	return all, err
+}
+
+func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) (Verification, error) {
+	o := verify.Options{Owner: &r.owner, BudgetBytes: budgetBytes}
+	r.mu.Lock()
+	if budgetBytes > 0 {
+		o.Cursor = d.memory.VerifiedUpTo
+	}
+	b := d.base
+	if s := d.shipper; s.isConnected() && s.isWhole() && s.position.Tx > b.end.Tx {
+		o.Expect.Timeline, o.Expect.Tx, s.verified = s.timeline.Name(), s.position.Tx, s.position.Tx
+	}
+	r.mu.Unlock()
+	if b != nil {
+		o.Expect.Backups = []string{b.name}
+	}
+	var report verify.Report
+	t, err := r.open(ctx, d)
+	if err == nil {
+		report, err = verify.Files(ctx, t, r.c.Key, o)
+	}
+	if ctx.Err() != nil {
+		return Verification{}, context.Cause(ctx)
+	}
+	read := err == nil
+	if read && report.ProblemCount > 0 && !r.hasBase(d, b) { // retention may have removed what was expected
+		o.Expect = verify.Expect{}
+		report, err = verify.Files(ctx, t, r.c.Key, o)
+		read = err == nil
+	}
+	v := Verification{Time: r.o.Now(), Files: report.Files, Bytes: report.Bytes}
+	for i, p := range report.Problems {
+		if r.noteFinding(d, p.File, p.Damage); i < namesShown {
+			v.Damaged = append(v.Damaged, p.File)
+		}
+	}
+	if read {
+		err = report.Err()
+	}
+	if err != nil {
+		v.Error = err.Error()
+	}
+	r.mu.Lock()
+	if d.memory.LastVerification = &v; read {
+		d.memory.VerifiedUpTo, d.memory.StoredBytes = report.Cursor, report.TotalBytes
+	}
+	r.mu.Unlock()
+	r.save()
+	return v, err
+}
+
+func (r *Runner) hasBase(d *destination, b *base) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return b == nil || d.base == nil || d.base.id == b.id
+}
+
+// noteFinding is noteDamage for a file that may be missing. That needs no remembering: each listing shows it, until the file is put back.
+func (r *Runner) noteFinding(d *destination, name string, damage archive.Damage) {
+	if damage != archive.Missing && name != "" {
+		r.noteDamage(d, name)
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	d.shipper.suspect(name)
+}
 
 // noteDamage remembers a file that is not as it was written, so that nothing is built on it.
 func (r *Runner) noteDamage(d *destination, name string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	d.memory.noteDamage(name)
+	if !d.memory.noteDamage(name) {
+		return
+	}
 	if d.base != nil && inFolder(name, d.base.folder) {
 		d.loseBase()
 	}
-	if s := d.shipper; s.isConnected() && inFolder(name, s.timeline.Folder) {
-		s.stale = s.stale || strings.Contains(name, "/cluster/")
+	d.shipper.suspect(name)
+}
+
+// suspect has the target listed at once. It needs Runner.mu.
+func (s *shipper) suspect(name string) {
+	if !s.isConnected() {
+		return
+	}
+	s.doubted = true
+	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.badCluster, name) && len(s.badCluster) < damagedMax {
+		s.stale, s.badCluster = true, append(s.badCluster, name) // a snapshot has all cluster data
 	}
 }
 
-func (u *run) drillAfter(context.Context, *leg) error { return nil }
-
-// Drill restores the newest point of each target aside, and compares it with the database.
-func (r *Runner) Drill(context.Context) error {
-	return &InvalidError{Reason: "restore drills are not available"}
+// damaged returns the first names of what is known to be damaged or missing.
+func (m *targetMemory) damaged() []string {
+	names := slices.Clone(m.Damaged)
+	if m.LastVerification != nil {
+		names = append(names, m.LastVerification.Damaged...)
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	return names[max(0, len(names)-namesShown):]
 }
 
-// Verify reads files of each target again, up to budgetBytes in each (0: all), and goes on where the last call ended.
-func (r *Runner) Verify(context.Context, int64) (Verification, error) {
-	return Verification{}, &InvalidError{Reason: "verification is not available"}
+// Watch keeps the backups proven until ctx ends. Each hour it verifies some files, so that each is read again within 30 days. With Config.Drill it
+// makes a drill each day if the task is continuous, and makes up for one that was interrupted or has failed. Status has the outcomes.
+func (r *Runner) Watch(ctx context.Context) {
+	for r.check() == nil && pause(ctx, watchEvery) {
+		for _, d := range r.destinations {
+			budgetBytes, drill := r.due(d)
+			if budgetBytes > 0 {
+				if _, err := r.verify(ctx, d, budgetBytes); err != nil && ctx.Err() == nil {
+					r.o.Logger.Warn("the verification of backup files has failed", "target", d.Location(), "err", err)
+				}
+			}
+			if !drill {
+				continue
+			}
+			done, err := r.takeTurns(ctx)
+			if err != nil {
+				continue
+			}
+			if _, drill = r.due(d); drill { // unless a full backup has had the turn
+				err = r.drill(ctx, d, plan.Want{})
+			}
+			if done(); err != nil && ctx.Err() == nil {
+				r.o.Logger.Warn("a restore drill has failed", "target", d.Location(), "err", err)
+			}
+		}
+	}
 }
 
-// Watch verifies some files each hour and makes the daily drill, until ctx ends.
-func (r *Runner) Watch(ctx context.Context) { <-ctx.Done() }
+// due returns how many bytes of a target are to be verified now, and whether it needs a drill.
+func (r *Runner) due(d *destination) (budgetBytes int64, drill bool) {
+	now := r.o.Now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	m := d.memory
+	if m.LastFull == nil {
+		return 0, false
+	}
+	isOlder := func(t time.Time, age time.Duration) bool { return now.Sub(t).Abs() >= age } // the clock may have been ahead
+	if v := m.LastVerification; v == nil || isOlder(v.Time, verifyEvery) {
+		budgetBytes = 1 + m.StoredBytes/int64(verifyWithin/verifyEvery)*2 // twice, since new files come meanwhile
+	}
+	switch last := m.LastDrill; {
+	case !r.c.Drill || r.c.Continuous && (!d.shipper.isConnected() || d.shipper.needsBackup()):
+	case last == nil || m.Undrilled:
+		drill = true
+	case last.Error != "":
+		drill = isOlder(last.Time, drillRetry)
+	default:
+		drill = r.c.Continuous && isOlder(last.Time, drillEvery)
+	}
+	return budgetBytes, drill
+}

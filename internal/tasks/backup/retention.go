@@ -100,6 +100,9 @@ func (u *run) remove(ctx context.Context, l *leg, removal plan.Removal) error {
 			return err
 		}
 		l.result.Removed++
+		u.mu.Lock()
+		l.memory.Damaged = slices.DeleteFunc(l.memory.Damaged, func(damaged string) bool { return damaged == name })
+		u.mu.Unlock()
 		if i == 0 && len(removal.Files) > 1 { // a target that only says that it has removed a manifest would be left with a backup without files
 			if there, err := archive.Exists(ctx, l.target, name); err != nil {
 				return err

@@ -21,8 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Runner does the work of one backup task on one open database. Its methods may be called by several goroutines; backups, drills and verifications
-// take turns.
+// Runner does the work of one backup task on one open database. Its methods may be called by several goroutines; backups and drills take
+// turns.
 type Runner struct {
 	o            Options
 	c            Config
@@ -138,7 +138,7 @@ func (r *Runner) Status() Status {
 		m := d.memory
 		t := TargetStatus{
 			Target: string(d.Kind()), Location: d.Location(), LastFull: m.LastFull, LastIncremental: m.LastIncremental, Error: m.Error, SentBytes: d.sent.Load(),
-			LastDrill: m.LastDrill, LastProven: m.LastProven, LastVerification: m.LastVerification, Damaged: slices.Clone(m.Damaged[:min(len(m.Damaged), namesShown)]),
+			LastDrill: m.LastDrill, LastProven: m.LastProven, LastVerification: m.LastVerification, Damaged: m.damaged(),
 		}
 		if r.c.Continuous {
 			t.Log = r.logStatus(d, last, now)

@@ -177,9 +177,12 @@ func TestShip_NamesAndClosesAGap(t *testing.T) {
 func TestShip_NoticesWhatTheTargetLoses(t *testing.T) {
 	long(t)
 	for name, lose := range map[string]func(w *world, m *targettest.Memory){
-		"a log file is damaged on its way": func(w *world, m *targettest.Memory) { m.SetFaults(onPut(".log", 0, targettest.Flip, false)); w.change(1) },
-		"a log file is deleted":            func(w *world, m *targettest.Memory) { m.SetFile(newest(m, ".log"), nil); w.change(1) },
-		"the last log file is deleted":     func(_ *world, m *targettest.Memory) { m.SetFile(newest(m, ".log"), nil) },
+		"a log file is damaged on its way": func(w *world, m *targettest.Memory) {
+			m.SetFaults(onPut(".log", 0, targettest.Flip, false))
+			w.change(1)
+		},
+		"a log file is deleted":        func(w *world, m *targettest.Memory) { m.SetFile(newest(m, ".log"), nil); w.change(1) },
+		"the last log file is deleted": func(_ *world, m *targettest.Memory) { m.SetFile(newest(m, ".log"), nil) },
 		"the last log file is damaged": func(w *world, m *targettest.Memory) {
 			flip(m, newest(m, ".log"))
 			w.restart()
@@ -234,7 +237,7 @@ func TestShip_BeginsATimeline(t *testing.T) {
 				w.ship()
 				m, timeline, older := w.targets[0], w.runner.Status().Timeline, w.disk.AfterCrash(memfs.AllWritten, 0)
 				last := w.change(4)
-				w.wait(promised)
+				w.stop()
 				calls, names := len(m.Calls()), m.Names()
 				upset(w, older)
 				w.ship()

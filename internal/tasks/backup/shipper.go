@@ -15,10 +15,10 @@ import (
 
 // Reasons for gaps, beside those for a new timeline.
 const (
-	damagedLog = "a log file in the target is damaged"
+	damagedLog   = "a log file in the target is damaged"
 	damagedChain = "a file of a backup in the target is damaged or missing"
-	missingLog = "a log file is missing from the target"
-	goneLog    = "the node could not keep its journals until they were shipped"
+	missingLog   = "a log file is missing from the target"
+	goneLog      = "the node could not keep its journals until they were shipped"
 )
 
 // shipper sends the log to one target. It does not wait for backups: after a gap it goes on with the newest commit, and the log is whole again once
@@ -46,6 +46,10 @@ type shipper struct {
 	bytes    int64     // of log since the base
 	stale    bool      // a snapshot is needed although the log is whole
 	failure  *Failure
+
+	doubted    bool         // damage was found, so the audit is due
+	verified   storage.TxID // the position when the last verification began
+	badCluster []string     // files of cluster data that a snapshot has made up for
 }
 
 type packedLog struct {
@@ -85,6 +89,7 @@ func (s *shipper) settle() {
 }
 
 func (s *shipper) run(ctx context.Context) {
+	defer s.finish(ctx)
 	for ctx.Err() == nil {
 		if s.turn.take(ctx) != nil {
 			return
@@ -94,6 +99,18 @@ func (s *shipper) run(ctx context.Context) {
 		}
 		s.turn.give()
 		pause(ctx, pollEvery)
+	}
+}
+
+// finish gives a target that works the last commits. After a compaction or a change of owner, nobody else would ship them.
+func (s *shipper) finish(ctx context.Context) {
+	s.r.mu.Lock()
+	works := s.isConnected() && s.failure == nil
+	s.r.mu.Unlock()
+	if works {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
+		defer cancel()
+		_ = s.work(ctx) // the hold keeps what is left
 	}
 }
 
@@ -150,6 +167,11 @@ func (s *shipper) ship(ctx context.Context) error {
 	if err := cmp.Or(clusterErr, s.shipCluster(ctx)); err != nil {
 		return err
 	}
+	s.r.mu.Lock()
+	if s.doubted {
+		s.doubted, s.audited, s.expected, s.cluster.wholeAt = false, time.Time{}, max(s.expected, s.verified), time.Time{}
+	}
+	s.r.mu.Unlock()
 	if time.Since(s.audited) < auditEvery {
 		return nil
 	}
@@ -234,7 +256,7 @@ func (s *shipper) begin(v *survey, hold *storage.LogHold, at, end storage.LogPoi
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
 	s.timeline, s.hold, s.position, s.upTo, s.bytes, s.after = v.timeline, hold, at, at.Time, v.log.bytes, at.Tx
-	if v.timeline != s.r.memory.Timeline {
+	if s.verified = 0; v.timeline != s.r.memory.Timeline {
 		return
 	}
 	gap := v.log.broken

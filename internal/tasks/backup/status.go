@@ -97,7 +97,7 @@ type TargetStatus struct {
 	LastDrill        *Drill        `json:",omitempty"`
 	LastProven       time.Time     `json:",omitzero"` // when a drill last passed
 	LastVerification *Verification `json:",omitempty"`
-	Damaged          []string      `json:",omitempty"` // the first of the files that were found damaged or missing, and are not removed yet
+	Damaged          []string      `json:",omitempty"` // the newest of the files that were found damaged or missing
 }
 
 // LogStatus says how far the continuous log is in one target.

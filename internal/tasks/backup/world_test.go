@@ -44,7 +44,7 @@ type world struct {
 
 	db     *database.DB
 	runner *Runner
-	stop   func() // ends the runner
+	stop   func()                         // ends the runner
 	states map[uint64]backuptest.Contents // by the hash of a commit
 }
 

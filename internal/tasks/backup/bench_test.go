@@ -1,0 +1,182 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+// order returns a document of about 1.2 KB.
+func order(b *testing.B, r *rand.Rand, no int) *database.Put {
+	b.Helper()
+	var text strings.Builder
+	fmt.Fprintf(&text, `{"@metadata":{"@collection":"Orders"},"Company":"companies/%d","OrderedAt":"2026-%02d-%02dT%02d:00:00Z","Lines":[`, r.IntN(5000), 1+r.IntN(12), 1+r.IntN(28), r.IntN(24))
+	for range 10 {
+		product := r.IntN(800)
+		fmt.Fprintf(&text, `{"Product":"products/%d","ProductName":"Product number %d of the catalog","PricePerUnit":%d.5,"Quantity":%d},`, product, product, product%90, r.IntN(40))
+	}
+	fmt.Fprintf(&text, `{}],"Freight":%d}`, r.IntN(100))
+	return put(b, fmt.Sprint("orders/", no), text.String())
+}
+
+func openOrders(b *testing.B, fsys vfs.FS, dir string, documents int, r *rand.Rand) *database.DB {
+	b.Helper()
+	db := backuptest.Open(b, fsys, dbName, func(o *database.Options) { o.Dir, o.Storage = dir, database.StorageOptions{} })
+	for no := 0; no < documents; no += 500 {
+		var batch database.Batch
+		for i := range 500 {
+			batch.Commands = append(batch.Commands, order(b, r, no+i))
+		}
+		must(b, db.Do(b.Context(), &batch))
+	}
+	must(b, db.Env().Flush())
+	must(b, db.Env().Sync())
+	return db
+}
+
+// BenchmarkThirtyDays measures the storage of a full backup of 50,000 documents and of 30 daily increments. Each day rewrites 1 % of the documents,
+// chosen at random, each in a transaction of its own. Run it with -benchtime 1x.
+func BenchmarkThirtyDays(b *testing.B) {
+	const documents, days = 50_000, 30
+	configs := map[string]Config{
+		"pages":   {TaskID: 1, Kind: archive.Snapshot},
+		"log":     {TaskID: 2, Kind: archive.Snapshot, Continuous: true},
+		"logical": {TaskID: 3, Kind: archive.Logical, Incremental: true},
+	}
+	for b.Loop() {
+		r, disk, c := rand.New(rand.NewPCG(1, 2)), memfs.New(memfs.WithoutCrashes()), backuptest.Cluster(b, dbName)
+		db := openOrders(b, disk, dbName, documents, r)
+		ctx, cancel := context.WithCancel(b.Context())
+		var wg sync.WaitGroup
+		runners, targets := map[string]*Runner{}, map[string]*targettest.Memory{}
+		for name, config := range configs {
+			targets[name] = targettest.New()
+			config.Destinations = []target.Destination{targets[name].Destination()}
+			runner := New(Options{DB: db, Cluster: c, NodeTag: "A", Open: targettest.Opener(targets[name]), FS: disk, Dir: dbName}, config)
+			if runners[name] = runner; config.Continuous {
+				wg.Go(func() { _ = runner.Ship(ctx) })
+			}
+		}
+		full := map[string]float64{}
+		for day := range days + 1 {
+			for name, runner := range runners {
+				_, err := runner.Backup(ctx, false, nil)
+				if must(b, err); day == 0 {
+					full[name] = storedMB(b, targets[name])
+				} else if day == days {
+					b.ReportMetric(full[name], name+"-full-MB")
+					b.ReportMetric(storedMB(b, targets[name])-full[name], name+"-increments-MB")
+				}
+			}
+			for i := 0; i < documents/100 && day < days; i++ {
+				must(b, db.Do(ctx, order(b, r, r.IntN(documents))))
+			}
+		}
+		b.ReportMetric(float64(db.StorageStats().UsedPages)*archive.PageBytes/1e6, "database-MB")
+		cancel()
+		wg.Wait()
+	}
+}
+
+func storedMB(b *testing.B, t target.Target) (mb float64) {
+	b.Helper()
+	for o, err := range t.List(b.Context(), "") {
+		must(b, err)
+		mb += float64(o.Size) / 1e6
+	}
+	return mb
+}
+
+// onDisk is a database of 150,000 documents, and a way to make a snapshot of it on the same disk.
+func onDisk(b *testing.B) (db *database.DB, dir string, snapshot func(context.Context) error) {
+	b.Helper()
+	dir = filepath.ToSlash(b.TempDir())
+	db = openOrders(b, vfs.OS(), dir+"/db", 150_000, rand.New(rand.NewPCG(1, 2)))
+	return db, dir, func(ctx context.Context) error {
+		r := New(Options{DB: db, NodeTag: "A", Open: target.Options{}.Open, FS: vfs.OS(), Dir: dir + "/db"},
+			Config{Kind: archive.Snapshot, Destinations: []target.Destination{target.InFolder(dir + "/backups")}})
+		defer r.Close()
+		_, err := r.Backup(ctx, true, nil)
+		return err
+	}
+}
+
+// BenchmarkSnapshot compares a full snapshot of an idle database, read back, with a copy of its pages that is synced.
+func BenchmarkSnapshot(b *testing.B) {
+	db, dir, snapshot := onDisk(b)
+	size := int64(db.StorageStats().UsedPages) * archive.PageBytes
+	b.SetBytes(size)
+	var copying time.Duration
+	for b.Loop() {
+		must(b, snapshot(b.Context()))
+		b.StopTimer()
+		start := time.Now()
+		from, err := os.Open(dir + "/db/data")
+		must(b, err)
+		to, err := os.Create(dir + "/copy")
+		must(b, err)
+		_, err = io.CopyN(to, from, size)
+		must(b, err)
+		must(b, to.Sync())
+		copying += time.Since(start)
+		from.Close()
+		to.Close()
+		os.Remove(dir + "/copy")
+		os.RemoveAll(dir + "/backups")
+		b.StartTimer()
+	}
+	b.ReportMetric(copying.Seconds()/b.Elapsed().Seconds(), "rate/copy")
+}
+
+// BenchmarkPutBesideSnapshot times the puts of one client, in turn during a snapshot and for as long without one.
+func BenchmarkPutBesideSnapshot(b *testing.B) {
+	db, _, snapshot := onDisk(b)
+	r := rand.New(rand.NewPCG(3, 4))
+	putUntil := func(done <-chan time.Time) (took []time.Duration) {
+		for len(done) == 0 {
+			cmd := order(b, r, r.IntN(150_000))
+			start := time.Now()
+			must(b, db.Do(b.Context(), cmd))
+			took = append(took, time.Since(start))
+		}
+		return took
+	}
+	var alone, beside []time.Duration
+	var backingUp time.Duration
+	for b.Loop() {
+		start, done := time.Now(), make(chan time.Time, 1)
+		go func() {
+			if err := snapshot(b.Context()); err != nil {
+				b.Error(err)
+			}
+			done <- time.Now()
+		}()
+		beside = append(beside, putUntil(done)...)
+		took := (<-done).Sub(start)
+		time.AfterFunc(took, func() { done <- time.Now() })
+		alone, backingUp = append(alone, putUntil(done)...), backingUp+took
+	}
+	p99 := func(all []time.Duration) float64 {
+		slices.Sort(all)
+		return float64(all[len(all)*99/100].Microseconds())
+	}
+	b.ReportMetric(p99(alone), "p99-µs-alone")
+	b.ReportMetric(p99(beside), "p99-µs-beside")
+	b.ReportMetric(backingUp.Seconds()/float64(b.N), "s/snapshot")
+}

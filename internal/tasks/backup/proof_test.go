@@ -1,0 +1,174 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+func TestRetention_WaitsForProof(t *testing.T) {
+	inWorld(t, 1, 1, func(w *world) {
+		w.config.Retention, w.config.Drill = plan.Rule{MinimumChains: 1}, true
+		w.tuning.partPages = 1000
+		w.start()
+		m := w.targets[0]
+		if w.backUp(true); w.status(0).LastProven.IsZero() {
+			w.t.Fatalf("the drill: %+v", w.status(0).LastDrill)
+		}
+		w.config.Drill = false // an unproven chain that the rule lets go
+		w.restart()
+		w.backUp(true)
+		w.config.Drill = true
+		w.restart()
+
+		stored := false
+		m.SetFaults(func(c targettest.Call) targettest.Fault {
+			if stored = stored || c.Verb == targettest.Put && strings.HasSuffix(c.Name, "-snapshot"); stored && strings.HasSuffix(c.Name, ".part") {
+				return targettest.FailBefore
+			}
+			return targettest.None
+		})
+		if r, err := w.runner.Backup(w.t.Context(), true, nil); err == nil || r.Targets[0].Error != "" || w.status(0).LastDrill.Error == "" {
+			w.t.Fatalf("got %v and %+v", err, r)
+		}
+		m.SetFaults(nil)
+		if r := w.backUp(false).Targets[0]; r.Removed > 0 || r.RetentionError == "" {
+			w.t.Fatalf("after a failed drill: %+v", r)
+		}
+		w.wantBackups(0, 3)
+		must(w.t, w.runner.Drill(w.t.Context()))
+		w.backUp(false)
+		w.wantBackups(0, 1)
+		w.wantNewest()
+	})
+}
+
+func TestRetention_RemovesOnlyWhatItMay(t *testing.T) {
+	long(t)
+	inWorld(t, 2, 1, func(w *world) {
+		m, other := w.targets[0], w.config
+		w.config.TaskID++
+		w.start()
+		w.backUp(true)
+		foreign := m.Names()
+		w.stop()
+
+		fenced := errors.New("another node runs the task")
+		w.config, w.confirm = other, func(context.Context) error { return fenced }
+		w.config.Retention, w.config.LockFor, w.config.FullEvery = plan.Rule{MinAge: time.Minute}, time.Hour, time.Hour
+		w.start()
+		w.backUp(true)
+		w.wait(4 * time.Hour)
+		if r := w.backUp(true).Targets[0]; r.Removed > 0 || !strings.Contains(r.RetentionError, fenced.Error()) {
+			w.t.Errorf("without confirmation: %+v", r)
+		}
+		fenced = nil
+		m.SetFaults(targettest.Every(targettest.Put, targettest.FailBefore))
+		if r, err := w.runner.Backup(w.t.Context(), true, nil); err == nil || r.Targets[0].Removed > 0 {
+			w.t.Errorf("after a failed backup: %v, %+v", err, r)
+		}
+		m.SetFaults(targettest.Every(targettest.Remove, targettest.Refuse))
+		if r := w.backUp(false).Targets[0]; r.Removed > 0 || len(r.Refused) != 1 || r.RefusedCount < 3 || r.RetentionError != "" {
+			w.t.Errorf("without the right to delete: %+v", r)
+		}
+		m.SetFaults(targettest.Every(targettest.Remove, targettest.Lose))
+		if r := w.backUp(false).Targets[0]; r.RetentionError == "" {
+			w.t.Errorf("with a target that only pretends: %+v", r)
+		}
+		w.wantBackups(0, 3)
+		m.SetFaults(nil)
+		w.backUp(false)
+		if w.wantBackups(0, 2); slices.ContainsFunc(foreign, func(name string) bool { return m.File(name) == nil }) {
+			w.t.Error("a file of another task is gone")
+		}
+		w.wantNewest()
+	})
+}
+
+func TestVerify_NextBackupIsWholeAgain(t *testing.T) {
+	long(t)
+	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
+		inWorld(t, 3, 2, func(w *world) {
+			w.cluster, w.config.Kind, w.config.Incremental = backuptest.Cluster(w.t, dbName), kind, true
+			w.config.Drill, w.config.Retention = true, plan.Rule{MinimumChains: 2}
+			w.start()
+			w.backUp(true)
+			sound := w.status(0).LastFull.Folder
+			w.wait(time.Second)
+			w.backUp(true)
+			m := w.targets[0]
+			name := newest(m, map[archive.Kind]string{archive.Snapshot: ".part", archive.Logical: "-full-backup"}[kind])
+			flip(m, name)
+			if v, err := w.runner.Verify(w.t.Context(), 0); err == nil || !slices.Equal(v.Damaged, []string{name}) {
+				w.t.Fatalf("got %v and %+v, want %s", err, v, name)
+			}
+			w.restart()
+			w.change(2)
+			w.backUp(false, MethodFull, MethodIncremental)
+			must(w.t, w.runner.Drill(w.t.Context()))
+			if !slices.ContainsFunc(w.catalog(m).Backups, func(b *archive.Backup) bool { return b.Folder == sound }) {
+				w.t.Error("retention has kept the damaged chain in the place of a sound one")
+			}
+		})
+	}
+}
+
+func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
+	long(t)
+	for _, ending := range []string{".part", ".log", ".cluster"} {
+		t.Run(ending, func(t *testing.T) {
+			inWorld(t, 4, 1, func(w *world) {
+				w.cluster, w.config.Drill, w.tuning.partPages = backuptest.Cluster(w.t, dbName), true, 1000
+				w.ship()
+				w.change(3)
+				backuptest.ChangeCluster(w.t, w.cluster, dbName, w.rng, 4)
+				w.wait(promised)
+				m, name := w.targets[0], ""
+				for _, n := range m.Names() {
+					if strings.HasSuffix(n, ending) && (ending == ".part" || strings.Contains(n, "-log/")) {
+						name = n
+					}
+				}
+				flip(m, name)
+				ctx, cancel := context.WithCancel(w.t.Context())
+				var wg sync.WaitGroup
+				defer wg.Wait()
+				defer cancel()
+				wg.Go(func() { w.runner.Watch(ctx) })
+				for i := 0; i < 10 && len(w.status(0).Damaged) == 0; i++ {
+					w.runner.mu.Lock()
+					w.runner.destinations[0].memory.LastVerification = nil // so it is due
+					w.runner.mu.Unlock()
+					w.wait(watchEvery + time.Minute)
+				}
+				if s := w.status(0); !slices.Equal(s.Damaged, []string{name}) {
+					w.t.Fatalf("got %q, want %s", s.Damaged, name)
+				}
+				w.wantProtected()
+				w.wantClusterData(m)
+				w.wantBackups(0, 2)
+				if ending != ".log" {
+					return
+				}
+				w.change(1)
+				w.runner.mu.Lock() // a whole day of ticks takes seconds
+				w.runner.destinations[0].memory.LastDrill = &Drill{Time: time.Now().Add(-drillEvery)}
+				w.runner.mu.Unlock()
+				w.wait(watchEvery)
+				if s := w.status(0); time.Since(s.LastProven) > watchEvery || s.LastDrill.Error != "" {
+					w.t.Errorf("the daily drill: %+v", s.LastDrill)
+				}
+				w.wantBackups(0, 2)
+			})
+		})
+	}
+}
