@@ -256,8 +256,8 @@ histories: ## check what clients of three real nodes see in HISTORY_ROUNDS of ki
 		-binary $(CURDIR)/bin/histories/rookery -out $(CURDIR)/bin/histories -rounds $(HISTORY_ROUNDS) $(if $(SEED),-seed $(SEED))
 	go test -count=1 -vet=off $(TAGS) -run TestMatrix_SeveralNodes ./test/isolation
 
-# The first commit that builds and replicates databases, the last one without a cluster version, and one with version 2.
-OLD ?= 9d545a88 d2d8c154 207e5875
+# The first commit that builds and replicates databases, one with cluster version 2, and one with version 3.
+OLD ?= 9d545a88 207e5875 e486281f
 
 .PHONY: upgrade
 upgrade: ## upgrade three real nodes under load from each commit in OLD, roll back, and switch on; prints the longest pause of each step

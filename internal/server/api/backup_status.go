@@ -41,7 +41,7 @@ func (h *handler) getBackups(r *request) error {
 		tasks[i] = backupFigures{
 			TaskID: t.ID, Name: t.Name, ServerWide: t.ServerWide, Disabled: shown.Disabled, Live: t.Live, State: t.Task.State, Owner: optional(t.Task.Owner.Tag), Why: t.Task.Owner.Why,
 			Definition: shown, LastFull: moment(s.LastFull()), LastIncremental: moment(s.LastIncremental()), LastProven: moment(s.LastProven()),
-			LastError: s.Error, Running: s.Running, Targets: s.Report(), Drills: append([]schedule.DrillResult{}, s.Drills...), Verification: s.Verification,
+			LastError: s.Failure(h.now()), Running: s.Running, Targets: s.Report(), Drills: append([]schedule.DrillResult{}, s.Drills...), Verification: s.Verification,
 		}
 		told := &tasks[i]
 		if times, err := shown.Timetable(); err == nil && !shown.Disabled {
@@ -51,7 +51,7 @@ func (h *handler) getBackups(r *request) error {
 				told.RetryAt = moment(ahead.RetryAt)
 			}
 		}
-		if told.State == job.Active && s.Error != nil { // the owner has yet to save that
+		if told.State == job.Active && told.LastError != nil { // the owner has yet to save that
 			told.State = job.Failing
 		}
 	}
@@ -183,8 +183,8 @@ func (h *handler) ongoingBackup(d *state.Database, t server.BackupTask) map[stri
 	case t.Live:
 		told["TaskConnectionStatus"] = "Active"
 	}
-	if s.Error != nil {
-		told["Error"] = s.Error.Message
+	if f := s.Failure(now); f != nil {
+		told["Error"] = f.Message
 	}
 	if run := s.Running; run != nil && (run.Kind == schedule.Full || run.Kind == schedule.Incremental) {
 		told["OnGoingBackup"] = map[string]any{"StartTime": clientTime(run.Started), "IsFull": run.Kind == schedule.Full, "RunningBackupTaskId": cmp.Or(uint64(run.OperationID), t.ID)}

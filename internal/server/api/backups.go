@@ -266,11 +266,11 @@ func (h *handler) switchServerWideBackup(r *request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.server.SwitchServerWideBackup(r.http.Context(), name, disable, r.backupChange())
-	if err != nil {
+	if _, err := h.server.SwitchServerWideBackup(r.http.Context(), name, disable, r.backupChange()); err != nil {
 		return err
 	}
-	return r.changedBackup(done)
+	r.noContent() // some clients fail on a body
+	return nil
 }
 
 func (h *handler) deleteServerWideBackup(r *request) error {

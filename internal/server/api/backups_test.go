@@ -135,7 +135,7 @@ func TestBackups_ServerWide(t *testing.T) {
 	}
 	n.want(http.StatusConflict, "POST", putBackup, fmt.Sprintf(`{"TaskId":%v,%s}`, id, rarely))
 	n.want(http.StatusConflict, "DELETE", fmt.Sprint("/databases/db1/admin/tasks?type=Backup&id=", id), "")
-	n.want(http.StatusOK, "POST", wide+"state?type=Backup&disable=true&name=ALL", "")
+	n.want(http.StatusNoContent, "POST", wide+"state?type=Backup&disable=true&name=ALL", "")
 	def := n.want(http.StatusOK, "GET", wide+"tasks?type=Backup&name=all", "").get(t, "Results", 0).(map[string]any)
 	def["ExcludedDatabases"] = []string{"DB1"}
 	text, _ := json.Marshal(def)

@@ -56,7 +56,7 @@ func describeBackups() []openapi.Route {
 		},
 		{
 			At: "POST /admin/configuration/server-wide/state", Does: "Disables or enables a server-wide backup task.",
-			Query: []openapi.Param{kind, name, {"disable!", "bool", "false enables it"}, requestID}, Gives: []string{"200 " + changed},
+			Query: []openapi.Param{kind, name, {"disable!", "bool", "false enables it"}, requestID}, Gives: []string{"204"},
 		},
 		{
 			At: "DELETE /admin/configuration/server-wide/task", Does: "Deletes a server-wide backup task. Its backups stay.",

@@ -26,6 +26,7 @@ func (k Kind) isBackup() bool { return k == Full || k == Incremental }
 // Status is how a task stands, and what its next owner goes on from. It has no secrets. Its slices are replaced, never changed, so a copy is safe to keep.
 type Status struct {
 	ID, Etag uint64 // of the schedule that it was last run by
+	Node     string `json:",omitempty"` // that ran it
 
 	// The times that the schedule names up to these have had their run.
 	FullUntil, IncrementalUntil time.Time
@@ -80,6 +81,7 @@ type Target struct {
 	UnprotectedFor            time.Duration   `json:",omitempty"`
 	Gaps                      []backup.Gap    `json:",omitempty"`
 	Damaged                   []string        `json:",omitempty"`
+	LogFailsSince             time.Time       `json:",omitzero"`
 	VerifyError               string          `json:",omitempty"`
 	SentBytes                 int64           `json:",omitempty"`
 	Error                     string          `json:",omitempty"` // of the last backup, else of the log
@@ -200,10 +202,13 @@ func (t *Target) observe(is backup.TargetStatus) {
 		t.LastIncremental = is.LastIncremental
 	}
 	t.RestorableUntil, t.Damaged = later(t.RestorableUntil, TimeOf(t.Newest())), firstNames(is.Damaged)
-	t.Continuous, t.UnprotectedFor, t.Gaps, t.Error = is.Log != nil, 0, nil, ""
+	t.Continuous, t.UnprotectedFor, t.Gaps, t.Error, t.LogFailsSince = is.Log != nil, 0, nil, "", time.Time{}
 	failure := is.Error
 	if log := is.Log; log != nil {
 		t.UnprotectedFor, t.RestorableUntil, failure = log.UnprotectedFor, later(t.RestorableUntil, log.Time), cmp.Or(failure, log.Error)
+		if log.Error != nil {
+			t.LogFailsSince = log.Error.Since
+		}
 		t.Gaps = slices.Clone(log.Gaps[max(0, len(log.Gaps)-gapsMax):])
 		for i := range t.Gaps {
 			t.Gaps[i].Reason = clip(t.Gaps[i].Reason)

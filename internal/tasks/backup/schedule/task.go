@@ -27,7 +27,7 @@ type task struct {
 	runner   Runner     // nil until it is open, and when it has ended
 	broken   error      // why it is not open
 	status   Status
-	told     Status // what the hold has
+	told     string // the news that the hold has
 	toldAt   time.Time
 	ownSince time.Time // when the Runner was last seen without a backup
 	requests []request
@@ -44,9 +44,8 @@ type request struct {
 
 func newTask(o *Options, b state.Backup, hold Hold) *task {
 	t := &task{o: o, def: b, hold: hold, opened: make(chan struct{}), wake: make(chan struct{}, 1)}
-	t.told = ParseStatus(hold.Position(), b.ID)
-	t.status = t.told.Follow(b, t.now())
-	t.status.Running = nil // if there was one, it has died with its owner, and is still due
+	t.status = ParseStatus(hold.Position(), b.ID).Follow(b, t.now())
+	t.status.Node, t.status.Running = o.NodeTag, nil // if there was one, it has died with its owner, and is still due
 	return t
 }
 
@@ -284,15 +283,15 @@ func (t *task) change(to func(*Status)) Status {
 		own = now.Running
 	}
 	to(s)
-	if now := t.now(); s.news() != t.told.news() || now.Sub(t.toldAt).Abs() >= saveEvery {
-		t.told, t.toldAt = *s, now
+	if news, now := s.news(), t.now(); news != t.told || now.Sub(t.toldAt).Abs() >= saveEvery {
+		t.told, t.toldAt = news, now
 		t.hold.Advance(s.position())
-		if s.Error == nil {
-			t.hold.Report(nil)
-		} else {
-			t.hold.Report(errors.New(s.Error.Message))
-		}
 	}
+	var failure error
+	if f := s.Failure(t.now()); f != nil {
+		failure = errors.New(f.Message)
+	}
+	t.hold.Report(failure) // which costs nothing while it stays the same
 	shown := *s
 	if own == nil || t.ownSince.IsZero() {
 		t.ownSince = t.now()

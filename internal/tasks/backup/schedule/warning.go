@@ -45,8 +45,14 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 			list = append(list, Warning{Kind: kind, TaskID: s.ID, Text: strings.TrimSuffix(text, ".") + "."})
 		}
 	}
-	if s.Error != nil {
-		add(Failed, "the last backup failed: %s", s.Error.Message)
+	switch f := s.Failure(now); {
+	case f == nil:
+	case s.Unopened:
+		add(Failed, "it cannot start: %s", f.Message)
+	case f == s.Error:
+		add(Failed, "the last backup failed: %s", f.Message)
+	default:
+		add(Failed, "the log cannot be shipped: %s", f.Message)
 	}
 	for _, t := range s.Targets {
 		if t.LastDrill.Error != nil {
@@ -70,6 +76,19 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 	}
 	SortWarnings(list)
 	return list
+}
+
+// Failure returns why the task is failing, or nil. The continuous log may fail for a moment, unless it has never worked.
+func (s *Status) Failure(now time.Time) *Failure {
+	if s.Error != nil {
+		return s.Error
+	}
+	for _, t := range s.Targets {
+		if !t.LogFailsSince.IsZero() && (t.LastFull == nil || now.Sub(t.LogFailsSince) >= unprotectedMax) {
+			return &Failure{At: t.LogFailsSince, Node: s.Node, Message: t.Error}
+		}
+	}
+	return nil
 }
 
 func (s *Status) whyBehind() string {

@@ -1,0 +1,292 @@
+package backup_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+// hardlyEver is February 29 when that is a Sunday.
+const hardlyEver = "0 0 29 2 */7"
+
+// taskState is a part of what GET /databases/{db}/admin/backups tells of a task.
+type taskState struct {
+	TaskID               uint64
+	Owner                string
+	Live                 bool
+	LastFull, LastProven *time.Time
+	NextFull             time.Time
+	Running              *struct{ Progress struct{ Phase string } }
+	Targets              []struct{ UnprotectedSec *float64 }
+}
+
+func (n *testNode) schedule(database string, definition object) (id uint64) {
+	n.t.Helper()
+	return decode[taskState](n.t, n.ok("POST", "/databases/"+database+"/admin/periodic-backup", definition)).TaskID
+}
+
+func (n *testNode) taskState(database string, id uint64) taskState {
+	n.t.Helper()
+	tasks := decode[struct{ Tasks []taskState }](n.t, n.ok("GET", "/databases/"+database+"/admin/backups", nil)).Tasks
+	return tasks[slices.IndexFunc(tasks, func(t taskState) bool { return t.TaskID == id })]
+}
+
+func (n *testNode) runNow(database string, id uint64) (answer string) {
+	n.t.Helper()
+	return n.ok("POST", fmt.Sprintf("/databases/%s/admin/backup/database?isFullBackup=true&taskId=%d", database, id), nil)
+}
+
+// awaitText waits until the answer to a GET has a text.
+func (n *testNode) awaitText(path, text string) {
+	n.t.Helper()
+	await(n.t, path+" says "+text, func() bool { return strings.Contains(n.ok("GET", path, nil), text) })
+}
+
+// securedOn starts a secured node whose clock is ahead by some time. It founds a cluster, or joins that of first.
+func securedOn(t *testing.T, ahead *atomic.Int64, first *nodetest.Node, settings ...string) (*testNode, *nodetest.Node) {
+	t.Helper()
+	skipIfShort(t)
+	setClock := func(o *node.Options) {
+		o.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+	}
+	var one *nodetest.Node
+	if first != nil {
+		one = first.Invite(t.TempDir(), first.Token("{}"), setClock, settings...)
+	} else {
+		var err error
+		one, err = nodetest.TryStart(t, t.TempDir(), setClock, settings...)
+		must(t, err)
+	}
+	n := &testNode{
+		Node: one.Node, t: t, url: one.URL, dir: one.Dir, http: &http.Transport{TLSClientConfig: one.TLS(one.Admin)}, kill: one.Close,
+		log: func() string { return one.Log.Await(t, "") },
+	}
+	t.Cleanup(n.end)
+	return n, one
+}
+
+// wantNowhere looks for a secret in the files below a directory, and in texts.
+func wantNowhere(t *testing.T, secret, dir string, texts ...string) {
+	t.Helper()
+	var forms []string // as it is, and inside Base64 at each offset
+	for i := range 3 {
+		forms = append(forms, base64.StdEncoding.EncodeToString([]byte(secret[i:i+(len(secret)-i)/3*3])))
+	}
+	has := func(text []byte) bool {
+		return slices.ContainsFunc(append(forms, secret), func(form string) bool { return bytes.Contains(text, []byte(form)) })
+	}
+	must(t, filepath.WalkDir(dir, func(name string, e fs.DirEntry, err error) error {
+		if content, _ := os.ReadFile(name); has(content) { // a file may go meanwhile
+			t.Errorf("%s has the secret", name)
+		}
+		return nil
+	}))
+	for _, text := range texts {
+		if has([]byte(text)) {
+			t.Errorf("the secret is in %s", text)
+		}
+	}
+}
+
+func TestSchedule_GoesOnWhenItsOwnerIsKilled(t *testing.T) {
+	t.Parallel()
+	var ahead atomic.Int64 // so that a minute begins soon after the kill, unless the machine is busy
+	ahead.Store(int64(time.Until(time.Now().Truncate(time.Minute).Add(2*time.Minute - 8*time.Second))))
+	a, first := securedOn(t, &ahead, nil)
+	b, _ := securedOn(t, &ahead, first)
+	first.AwaitVoters(2)
+	c, last := securedOn(t, &ahead, first)
+	last.AwaitVoters(3)
+	first.AwaitVoters(3)
+	a.create("shop", 3, nil)
+	logs, minutes := t.TempDir(), t.TempDir()
+	continuous := a.schedule("shop", object{"BackupType": "Snapshot", "Continuous": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": logs}})
+	minutely := b.schedule("shop", object{"FullBackupFrequency": "* * * * *", "SkipDrill": true, "MentorNode": "C", "LocalSettings": object{"FolderPath": minutes}})
+	await(t, "C has made a full backup", func() bool { s := a.taskState("shop", continuous); return s.LastFull != nil && s.Owner == "C" })
+	a.ok("PUT", "/databases/shop/docs?id=before", "{}")
+
+	c.kill()
+	killed := time.Now().Add(time.Duration(ahead.Load()))
+	for _, id := range []uint64{continuous, minutely} {
+		await(t, "another node has made a full backup", func() bool {
+			s := b.taskState("shop", id)
+			return s.Owner != "C" && s.LastFull != nil && s.LastFull.After(killed) && s.Running == nil
+		})
+	}
+	type points struct {
+		Databases []struct{ Backups []struct{ Time time.Time } }
+	}
+	seen := map[int64]bool{}
+	for _, made := range decode[points](t, a.ok("POST", "/admin/restore/points", object{"BackupLocation": minutes})).Databases[0].Backups {
+		if minute := made.Time.Unix() / 60; made.Time.After(killed) {
+			if seen[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 { // one that moves again may repeat what it could not save
+				t.Errorf("the minute of %v has two backups", made.Time)
+			}
+			seen[minute] = true
+		}
+	}
+
+	// Any member takes requests, and tells of the owner's operation.
+	owner, other := a, b
+	if a.taskState("shop", continuous).Owner == "B" {
+		owner, other = b, a
+	}
+	owner.ok("PUT", "/databases/shop/docs?id=after", "{}")
+	await(t, "a backup was made on request", func() bool { // on a busy machine the task may lose its leader
+		return other.awaitOperation("shop", other.runNow("shop", continuous)).Status == "Completed"
+	})
+	a.restore("copy", logs, nil)
+	a.ok("GET", "/databases/copy/docs?id=before", nil)
+}
+
+func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 2, "--Cluster.ElectionTimeoutInMs=3000", "--Backup.MaxNumberOfConcurrentBackups=1") // so that it stays on its node
+	a, b := nodes[0], nodes[1]
+	a.create("shop", 2, nil)
+	slow := func() uint64 {
+		return a.schedule("shop", object{"BackupType": "Snapshot", "FullBackupFrequency": hardlyEver, "MaxBytesPerSec": 1, "MentorNode": "B", "PinToMentorNode": true, "LocalSettings": object{"FolderPath": t.TempDir()}})
+	}
+	isBeyond := func(id uint64, phase string) func() bool {
+		return func() bool { r := a.taskState("shop", id).Running; return r != nil && r.Progress.Phase != phase }
+	}
+	first, second := slow(), slow()
+	running := a.runNow("shop", first)
+	await(t, "the first backup runs", isBeyond(first, "Waiting"))
+	waiting := b.runNow("shop", second)
+	await(t, "the second has its operation", isBeyond(second, ""))
+	if isBeyond(second, "Waiting")() {
+		t.Error("two backups run at a time")
+	}
+	a.ok("POST", fmt.Sprint("/databases/shop/operations/kill?id=", decode[struct{ OperationID int64 }](t, running).OperationID), nil)
+	await(t, "the second has its turn", isBeyond(second, "Waiting"))
+	a.ok("POST", fmt.Sprintf("/admin/backup-task/delay?database=shop&taskId=%d&duration=01:00:00", second), nil)
+	for _, answer := range []string{running, waiting} {
+		if state := a.awaitOperation("shop", answer); state.Status != "Canceled" {
+			t.Errorf("the operation is %s: %s", state.Status, state.Result)
+		}
+	}
+	if next := time.Until(a.taskState("shop", second).NextFull); next < 50*time.Minute || next > time.Hour {
+		t.Errorf("the delayed backup is due in %v", next)
+	}
+}
+
+func TestSchedule_KeepsAdministratorsOfADatabaseInsideIt(t *testing.T) {
+	t.Parallel()
+	const put, secret = "/databases/shop/admin/periodic-backup", "canary-of-the-schedule"
+	for _, root := range []string{"", t.TempDir()} {
+		n, secured := securedOn(t, new(atomic.Int64), nil, "--Backup.LocalRootPath="+root, "--Backup.AllowedPrograms=credentials", "--Storage.CompressTxAboveSizeInKb=1024")
+		n.create("shop", 1, nil)
+		n.create("other", 1, nil)
+		admin := secured.Register(nodetest.Stranger(t, time.Now().Add(-time.Minute)), access.Grant{Clearance: access.ValidUser, Databases: map[string]access.Level{"shop": access.Admin}})
+		with := func(members string) string { return `{"FullBackupFrequency":"` + hardlyEver + `",` + members + "}" }
+		folder := filepath.Join(t.TempDir(), "untouched")
+		anywhere := fmt.Sprintf(`"LocalSettings":{"FolderPath":%q}`, folder)
+		for _, path := range []string{put, "/databases/shop/admin/backup", "/databases/shop/admin/backups/test"} {
+			secured.Want(admin, http.StatusForbidden, "POST", path, with(`"LocalSettings":{"GetBackupConfigurationScript":{"Exec":"credentials"}}`))
+			secured.Want(admin, http.StatusForbidden, "POST", path, with(`"S3Settings":{"Disabled":true,"SecretName":"backup/s3"}`))
+			switch {
+			case root == "":
+				secured.Want(admin, http.StatusForbidden, "POST", path, with(anywhere))
+			case strings.HasSuffix(path, "test"):
+				wantParts(t, secured.Want(admin, http.StatusOK, "POST", path, with(anywhere)), "outside Backup.LocalRootPath")
+			default:
+				secured.Want(admin, http.StatusBadRequest, "POST", path, with(anywhere))
+			}
+		}
+		if _, err := os.Stat(folder); err == nil {
+			t.Errorf("%s was made", folder)
+		}
+		secured.Want(admin, http.StatusForbidden, "GET", "/periodic-backup/status?name=other&taskId=1", "")
+		secured.Want(admin, http.StatusForbidden, "GET", "/periodic-backup?name=other&taskId=1", "")
+
+		// What is allowed, or what an operator has defined, they may change and run.
+		who, place := admin, "shop"
+		if root == "" {
+			who, place = secured.Admin, folder
+		}
+		id := decode[taskState](t, secured.Want(who, http.StatusCreated, "POST", put,
+			with(fmt.Sprintf(`"LocalSettings":{"FolderPath":%q},"SftpSettings":{"Disabled":true,"Host":"one","Password":%q}`, place, secret)))).TaskID
+		shown := secured.Want(admin, http.StatusOK, "GET", fmt.Sprint("/periodic-backup?name=shop&taskId=", id), "")
+		secured.Want(admin, http.StatusBadRequest, "POST", put, strings.Replace(shown, `"one"`, `"two"`, 1))
+		secured.Want(admin, http.StatusCreated, "POST", put, strings.Replace(shown, "29 2", "29 FEB", 1))
+		n.completed("shop", secured.Want(admin, http.StatusOK, "POST", fmt.Sprint("/databases/shop/admin/backup/database?taskId=", id), ""))
+		audit := n.ok("GET", "/admin/audit", nil)
+		wantParts(t, audit, "periodic-backup", "Target=")
+		wantNowhere(t, secret, filepath.Dir(n.dir), shown, audit, n.log(), n.ok("GET", "/admin/databases?name=shop", nil), n.ok("GET", "/admin/cluster/log", nil))
+	}
+}
+
+func TestSchedule_BacksUpAnEncryptedDatabaseInClearOnlyIfAsked(t *testing.T) {
+	t.Parallel()
+	const secret = "canary-of-the-schedule"
+	n := startNode(t, "--Storage.CompressTxAboveSizeInKb=1024")
+	n.create("vault", 1, object{"Encrypted": true})
+	n.ok("PUT", "/databases/vault/docs?id=a", "{}")
+	for _, settings := range []object{nil, {}, {"EncryptionMode": "None"}} {
+		folder := t.TempDir()
+		id := n.schedule("vault", object{
+			"FullBackupFrequency": hardlyEver, "BackupEncryptionSettings": settings, "LocalSettings": object{"FolderPath": folder}, "SftpSettings": object{"Disabled": true, "Password": secret},
+		})
+		if result := n.completed("vault", n.runNow("vault", id)); strings.Contains(result, "ravendb-encrypted") != (len(settings) == 0) {
+			t.Errorf("with %v the backup is %s", settings, result)
+		}
+		n.completed("", n.ok("POST", "/admin/restore/database", object{"DatabaseName": fmt.Sprint("copy", id), "FromTask": object{"Database": "vault", "TaskId": id}}))
+	}
+	wantNowhere(t, secret, n.dir)
+}
+
+func TestSchedule_WarnsAndReleases(t *testing.T) {
+	t.Parallel()
+	var ahead atomic.Int64
+	n, _ := securedOn(t, &ahead, nil)
+	n.create("shop", 1, nil)
+	n.create("bare", 1, nil)
+	blocked := filepath.Join(t.TempDir(), "file")
+	must(t, os.WriteFile(blocked, nil, 0o600))
+	definition := object{"Name": "log", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": filepath.Join(blocked, "below")}}
+	id := n.schedule("shop", definition)
+	n.ok("PUT", "/databases/shop/docs?id=a", "{}")
+	n.awaitText("/admin/cluster/events", "reports a failed backup in database shop")
+	wantParts(t, n.ok("GET", "/databases", nil), "the log cannot be shipped", "has no backup task")
+	wantParts(t, n.ok("GET", "/databases/shop/tasks/status", nil), "Failing")
+	if strings.Contains(n.log(), "without a recent proven backup") {
+		t.Error("a newcomer is warned at once")
+	}
+	ahead.Store(int64(time.Hour))
+	n.awaitText("/admin/cluster/events", "reports unprotected writes")
+	n.awaitText("/admin/cluster/events", "without a recent proven backup: bare")
+	if log := n.log(); strings.Count(log, `msg="backup problem"`) != 2 || strings.Count(log, "without a recent proven backup") != 1 {
+		t.Errorf("the log has:\n%s", log)
+	}
+
+	definition["TaskId"], definition["LocalSettings"] = id, object{"FolderPath": t.TempDir()}
+	n.schedule("shop", definition)
+	n.awaitText("/databases/shop/admin/backups", `"Warnings":[]`)
+	n.awaitText("/admin/cluster/events", "no longer reports a failed backup")
+	n.awaitText("/admin/stats", `"LastProvenRestore":"`)
+	holds := func(want int) {
+		t.Helper()
+		await(t, fmt.Sprint(want, " tasks hold journals"), func() bool { return len(n.db("shop").Env().LogHolds()) == want })
+	}
+	holds(1)
+	n.ok("POST", "/databases/shop/admin/tasks/pause?name=log", nil)
+	holds(0)
+	n.ok("POST", fmt.Sprint("/databases/shop/admin/tasks/state?type=Backup&disable=false&key=", id), nil)
+	holds(1)
+	n.ok("DELETE", fmt.Sprint("/databases/shop/admin/tasks?type=Backup&id=", id), nil)
+	holds(0)
+}
