@@ -31,6 +31,7 @@ const convertedName = "restore"
 func (r *restoration) write(ctx context.Context) (err error) {
 	defer close(r.running.idle)
 	defer r.release()
+	defer r.offerReads(ctx)()
 	r.stage("Copying")
 	data, err := r.readClusterData(ctx) // first: it is small, and should not fail after hours
 	if err != nil {

@@ -25,6 +25,7 @@ type runningRestore struct {
 	stop    context.CancelFunc
 	idle    chan struct{} // closed when it has nothing open, and will write nothing more
 	ended   chan struct{} // closed when it will propose nothing more
+	reads   restoreReads
 }
 
 // begin must come before the cluster hears of the database.

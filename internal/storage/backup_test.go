@@ -271,3 +271,35 @@ func TestRecovery_EncryptsNoPageWithoutItsHeader(t *testing.T) {
 		}
 	}
 }
+
+// BenchmarkExport reads 64 MiB from the page cache, in the units that backups use.
+func BenchmarkExport(b *testing.B) {
+	for _, kind := range []string{"plain", "encrypted"} {
+		b.Run(kind, func(b *testing.B) {
+			opts := storagetest.InMemory()
+			opts.FS, opts.Dir = vfs.OS(), b.TempDir()
+			exportKinds[kind](&opts)
+			env := storagetest.NewEnvWith(b, opts)
+			defer env.Close()
+			env.MustUpdate(b, func(tx *storage.WriteTx) error {
+				tree, err := tx.WriteTree("values")
+				for i := 0; i < 64<<10 && err == nil; i++ {
+					err = tree.Put([]byte{byte(i >> 8), byte(i)}, make([]byte, 1000))
+				}
+				return err
+			})
+			buf := make([]byte, 64<<10)
+			for b.Loop() {
+				x, err := env.Export()
+				for err == nil {
+					_, _, err = x.Next(0, buf)
+				}
+				if !errors.Is(err, io.EOF) {
+					b.Fatal(err)
+				}
+				b.SetBytes(x.ReadBytes())
+				x.Close()
+			}
+		})
+	}
+}

@@ -103,6 +103,10 @@ func (x *Export) Next(since TxID, buf []byte) (no PageNo, pages []byte, err erro
 	if err := x.env.unlessEnded(); err != nil {
 		return 0, nil, err
 	}
+	if v := x.env.vault; v != nil { // derive the keys once, and not for each page
+		v.open()
+		defer v.close()
+	}
 	pages = buf[:0]
 	for from := x.next; x.next < x.Pages(); {
 		if len(pages) == 0 && x.next-from >= exportWindowBytes/pageBytes {

@@ -148,7 +148,7 @@ type gatedDisk struct {
 }
 
 func (d gatedDisk) Open(name string, mode vfs.Mode) (vfs.File, error) {
-	if strings.Contains(name, "/copy/data") {
+	if strings.Contains(name, "/Databases/copy/data") { // not that of a restore drill
 		select {
 		case d.reached <- struct{}{}:
 			<-d.proceed
@@ -173,7 +173,7 @@ func TestRestore_IsCanceledOrDeleted(t *testing.T) {
 				<-disk.reached
 				wantParts(t, n.ok("GET", "/admin/databases?name=Copy", nil), `"DatabaseState":"RestoreInProgress"`)
 				wantParts(t, n.ok("GET", fmt.Sprint("/operations/state?id=", id), nil), `"Stage":"Copying"`)
-				n.refused(http.StatusServiceUnavailable, "GET", "/databases/Copy/docs?id=word", nil, "is being restored")
+				n.refused(http.StatusServiceUnavailable, "GET", "/databases/Copy/docs?startsWith=word", nil, "is being restored")
 				n.refused(http.StatusServiceUnavailable, "PUT", "/databases/Copy/cmpxchg?key=a&index=0", object{"Object": 1}, "is being restored")
 				n.refused(http.StatusConflict, "POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
 				wantParts(t, string(n.awaitOperation("", n.ok("POST", "/admin/compact", object{"DatabaseName": "Copy", "Documents": true})).Result), "is being restored")

@@ -19,6 +19,10 @@ func describeRestore() []openapi.Route {
 			Gives: []string{"202 Begun", "404 Failure", "409 Failure"},
 		},
 		{
+			At: "POST /admin/restore/documents", Does: "Previews documents of a backup, or starts an operation that restores them into a database as new versions.",
+			Takes: []string{"DocumentsRestoreRequest"}, Gives: []string{"200 DocumentsPreview", "202 Begun", "404 Failure"},
+		},
+		{
 			At: "POST /databases/{db}/admin/restore/resume-tasks", Does: "Turns on the tasks that were turned off when the database was restored.",
 			Query: []openapi.Param{requestID}, Gives: []string{"200 {RaftCommandIndex: int, Resumed: string[]}"},
 		},
@@ -32,6 +36,15 @@ func restoreTypes() []openapi.Type {
 			Name: "RestoreRequest", Means: "A BackupSource, and the database to create. EncryptionKey is the key of the new database.",
 			Is: `{DatabaseName: string, ReplicationFactor?: int | null, SkipIndexes?: bool | null, Encrypted?: bool | null, EncryptionKey?: string | null, DisableOngoingTasks?: bool | null,
 			` + backupSourceMembers + "}",
+		},
+		{
+			Name: "DocumentsRestoreRequest", Means: "A BackupSource, either Ids or Collection, and the database Into. A preview needs no Into. With OnlyMissing, documents that exist stay as they are.",
+			Is: `{Ids?: string[] | null, Collection?: string | null, Into?: string | null, Preview?: bool | null, OnlyMissing?: bool | null, ` + backupSourceMembers + "}",
+		},
+		{
+			Name: "DocumentsPreview", Means: "Documents as the backup has them, and as they are now. Total is how many the backup has; of a collection, the first 25 are shown.",
+			Is: `{SourceDatabase: string, Kind: 'Snapshot' | 'Logical', Timeline: string, Transaction: int, Time: time, Notes: string[], Total: int,
+			Documents: {Id: string, Backup: object | null, Current: object | null, BackupInConflict?: bool, CurrentInConflict?: bool}[]}`,
 		},
 		{
 			Name: "RestorePoints", Means: "Every transaction in a span can be restored, and none inside a gap. List has the backups in the form of RavenDB's API.",

@@ -225,7 +225,7 @@ func (h *handler) dispatch(r *request) error {
 		r.dbName = name
 		db, err := h.server.DatabaseAt(r.http.Context(), name, known)
 		if err != nil {
-			return err
+			return h.unlessRestoring(r, err)
 		}
 		r.db, r.source = db, db
 		h.addRefreshHeaders(r)

@@ -118,6 +118,7 @@ func routes() []route {
 		{"POST", "/admin/compact", isOperator, (*handler).postCompact},
 		{"POST", "/admin/restore/points", isOperator, (*handler).postRestorePoints},
 		{"POST", "/admin/restore/database", isOperator, (*handler).postRestore},
+		{"POST", "/admin/restore/documents", isOperator, (*handler).postRestoreDocuments},
 		{"POST", "/databases/{db}/admin/restore/resume-tasks", mayAdmin, (*handler).resumeRestoredTasks},
 
 		{"GET", "/operations/state", isOperator, (*handler).getOperationState},

@@ -1,0 +1,43 @@
+package vfs
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestReadOnce_LeavesThePageCacheAsItWas(t *testing.T) {
+	const half = 4 << 20 // a multiple of the largest unit that the cache has
+	name, want := filepath.Join(t.TempDir(), "file"), bytes.Repeat([]byte("12345678"), 2*half/8)
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	check(WriteFileDurable(OS(), name, want))
+	plain, err := os.Open(name)
+	check(err)
+	defer plain.Close()
+	cachedPages := func(from int64) int {
+		cached := make([]byte, half/os.Getpagesize())
+		check(lookAtCache(int(plain.Fd()), from, os.Getpagesize(), cached))
+		return len(cached) - bytes.Count(cached, []byte{0})
+	}
+	if check(unix.Fadvise(int(plain.Fd()), half, half, unix.FADV_DONTNEED)); cachedPages(half) > 0 {
+		t.Skip("the file system keeps its files in memory")
+	}
+	f, err := OS().Open(name, ReadOnce)
+	check(err)
+	got := make([]byte, len(want))
+	_, err = f.ReadAt(got, 0)
+	check(errors.Join(err, f.Close()))
+	if !bytes.Equal(got, want) || cachedPages(half) > 0 { // what was cached is not asserted: the system may drop it at any time
+		t.Errorf("equal: %t; %d pages stay in the cache", bytes.Equal(got, want), cachedPages(half))
+	}
+	t.Logf("%d pages that were cached are still", cachedPages(0))
+}
