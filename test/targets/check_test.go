@@ -5,13 +5,14 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-func httpClient() *http.Client { return &http.Client{Transport: onlyHere().Transport(nil)} }
+var httpClient = sync.OnceValue(func() *http.Client { return &http.Client{Transport: onlyHere().Transport(nil)} })
 
 func must(t *testing.T, err error) {
 	t.Helper()

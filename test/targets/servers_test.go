@@ -123,7 +123,7 @@ func (s *server) place(t *testing.T) target.Destination {
 }
 
 // start runs a program until it listens. The port that was free may be taken before the program binds it, so it gets three tries.
-func start(t *testing.T, command func(port string) *exec.Cmd) (address string, stop func()) {
+func start(t *testing.T, command func(port string) *exec.Cmd) (address string, stop func() (output string)) {
 	t.Helper()
 	var output strings.Builder
 	for range 3 {
@@ -138,9 +138,10 @@ func start(t *testing.T, command func(port string) *exec.Cmd) (address string, s
 			defer close(ended)
 			_ = cmd.Wait() // it is killed
 		}()
-		stop = func() {
+		stop = func() string {
 			_ = cmd.Process.Kill() // fails if it has ended already
 			<-ended
+			return output.String()
 		}
 		if listens(t, address, ended) {
 			return address, stop

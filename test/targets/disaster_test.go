@@ -1,0 +1,193 @@
+package targets_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+)
+
+type object = map[string]any
+
+// node is the real binary.
+type node struct {
+	t        *testing.T
+	url, dir string
+	kill     func()
+}
+
+func startNode(t *testing.T, settings ...string) *node {
+	t.Helper()
+	if os.Getenv("ROOKERY_BIN") == "" {
+		t.Skip("needs the binary: run make targets")
+	}
+	n := &node{t: t, dir: t.TempDir()}
+	address, stop := start(t, func(port string) *exec.Cmd {
+		return exec.Command(os.Getenv("ROOKERY_BIN"), append([]string{
+			"serve", "--DataDir=" + n.dir, "--ServerUrl=http://127.0.0.1:" + port, "--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1",
+		}, settings...)...)
+	})
+	n.url, n.kill = "http://"+address, sync.OnceFunc(func() { wantNoSecret(t, stop()) })
+	t.Cleanup(n.kill)
+	return n
+}
+
+// ok sends a request such as "GET /databases" that must succeed. body is bytes, or has a JSON form.
+func (n *node) ok(request string, body any) []byte {
+	n.t.Helper()
+	sent, raw := body.([]byte)
+	if !raw && body != nil {
+		sent, _ = json.Marshal(body)
+	}
+	method, path, _ := strings.Cut(request, " ")
+	req, err := http.NewRequestWithContext(n.t.Context(), method, n.url+path, bytes.NewReader(sent))
+	must(n.t, err)
+	resp, err := httpClient().Do(req)
+	must(n.t, err)
+	defer resp.Body.Close()
+	answer, err := io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode >= 300 {
+		n.t.Fatalf("%s: %d %s %v", request, resp.StatusCode, answer, err)
+	}
+	return answer
+}
+
+func decode[T any](t *testing.T, text []byte) (v T) {
+	t.Helper()
+	must(t, json.Unmarshal(text, &v))
+	return v
+}
+
+// complete waits for the operation that an answer has begun. scope is the path of its database, or empty.
+func (n *node) complete(scope string, answer []byte) {
+	n.t.Helper()
+	id := decode[struct{ OperationID int64 }](n.t, answer).OperationID
+	await(n.t, "the operation has ended", func() bool {
+		answer = n.ok(fmt.Sprintf("GET %s/operations/state?id=%d", scope, id), nil)
+		return decode[struct{ Status string }](n.t, answer).Status != "InProgress"
+	})
+	if decode[struct{ Status string }](n.t, answer).Status != "Completed" {
+		n.t.Fatalf("%s", answer)
+	}
+}
+
+// documents returns the IDs and names of all documents.
+func (n *node) documents(database string) (all []string) {
+	n.t.Helper()
+	type document struct {
+		Name     string
+		Metadata struct {
+			ID string `json:"@id"`
+		} `json:"@metadata"`
+	}
+	for _, d := range decode[struct{ Results []document }](n.t, n.ok("GET /databases/"+database+"/docs?pageSize=1000", nil)).Results {
+		all = append(all, d.Metadata.ID+"="+d.Name)
+	}
+	slices.Sort(all)
+	return all
+}
+
+func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
+	for _, kind := range []string{"Snapshot", "Backup"} {
+		t.Run(kind, func(t *testing.T) {
+			s3, azure, sftp := s3Server.place(t).S3, azureServer.place(t).Azure, sftpServer.place(t).SFTP
+			encryption := object{"EncryptionMode": "UseProvidedKey", "Key": base64.StdEncoding.EncodeToString(targettest.Random(1, 32))}
+			attachment := targettest.Random(2, target.PartBytesDefault+1000)
+			first := startNode(t)
+			first.backUp(object{
+				"Name": "offsite", "BackupType": kind, "Continuous": kind == "Snapshot", "FullBackupFrequency": "0 0 29 2 *",
+				"BackupEncryptionSettings": encryption, "S3Settings": s3, "AzureSettings": azure, "SftpSettings": sftp,
+			}, attachment)
+			want := first.documents("Shop")
+			first.kill()
+			must(t, os.RemoveAll(first.dir))
+
+			second := startNode(t)
+			for name, settings := range (object{"S3": s3, "Azure": azure, "Sftp": sftp}) {
+				second.complete("", second.ok("POST /admin/restore/database", object{"Type": name, "DatabaseName": name, "Settings": settings, "BackupEncryptionSettings": encryption}))
+				if got := second.documents(name); !slices.Equal(got, want) {
+					t.Errorf("restored from %s: %q, want %q", name, got, want)
+				}
+				if !bytes.Equal(second.ok("GET /databases/"+name+"/attachments?id=users/0&name=film", nil), attachment) {
+					t.Errorf("the attachment from %s differs", name)
+				}
+			}
+		})
+	}
+}
+
+// backUp fills the database Shop in steps: before a full backup, before an incremental one, and for a continuous task after both.
+func (n *node) backUp(definition object, attachment []byte) {
+	n.t.Helper()
+	const shop = "/databases/Shop"
+	write := func(from int, name string) {
+		for i := range 20 {
+			n.ok(fmt.Sprintf("PUT %s/docs?id=users/%d", shop, from+i), object{"Name": name, "@metadata": object{"@collection": "Users"}})
+		}
+	}
+	n.ok("PUT /admin/databases?name=Shop", object{"DatabaseName": "Shop"})
+	write(0, "first")
+	n.ok("PUT "+shop+"/attachments?id=users/0&name=film", attachment)
+	id := decode[struct{ TaskID int64 }](n.t, n.ok("POST "+shop+"/admin/periodic-backup", definition)).TaskID
+	run := fmt.Sprintf("POST %s/admin/backup/database?taskId=%d&isFullBackup=", shop, id)
+	n.complete(shop, n.ok(run+"true", nil))
+	write(10, "second")
+	n.ok("DELETE "+shop+"/docs?id=users/1", nil)
+	n.complete(shop, n.ok(run+"false", nil))
+	if definition["Continuous"] == true {
+		write(25, "third")
+		written := time.Now()
+		n.ok("PUT "+shop+"/docs?id=users/44", object{"Name": "third", "@metadata": object{"@collection": "Users"}}) // changes nothing, but is a later commit
+		await(n.t, "the log has reached all targets", func() bool {
+			type reach struct{ RestorableUntil time.Time }
+			targets := decode[struct{ Tasks []struct{ Targets []reach } }](n.t, n.ok("GET "+shop+"/admin/backups", nil)).Tasks[0].Targets
+			return len(targets) == 3 && !slices.ContainsFunc(targets, func(r reach) bool { return r.RestorableUntil.Before(written) })
+		})
+	}
+	wantNoSecret(n.t, string(n.ok("GET "+shop+"/admin/backups", nil))+string(n.ok("GET /admin/databases?name=Shop", nil)))
+}
+
+func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
+	s3Server.place(t)
+	d, secrets := newBucketWith(t, s3Server.address, minio.MakeBucketOptions{ObjectLocking: true}), t.TempDir()
+	role := assumeRole(t, d, "s3:PutObject", "s3:PutObjectRetention", "s3:GetObject", "s3:ListBucket", "s3:AbortMultipartUpload").S3
+	text, _ := json.Marshal(object{"AwsAccessKey": role.AwsAccessKey, "AwsSecretKey": role.AwsSecretKey, "AwsSessionToken": role.AwsSessionToken})
+	must(t, os.Mkdir(secrets+"/backup", 0o700))
+	must(t, os.WriteFile(secrets+"/backup/s3", text, 0o600))
+	startNode(t, "--Security.SecretsDirectory="+secrets).backUp(object{
+		"Name": "locked", "BackupType": "Snapshot", "FullBackupFrequency": "0 0 29 2 *", "ObjectLockFor": "01:00:00",
+		"S3Settings": target.S3Settings{CustomServerURL: role.CustomServerURL, BucketName: role.BucketName, RemoteFolderName: role.RemoteFolderName, SecretName: "backup/s3"},
+	}, []byte("x"))
+	to := open(t, options(), d)
+	names, err := list(t, to)
+	if err != nil || len(names) == 0 {
+		t.Fatalf("listed %q, %v", names, err)
+	}
+	for _, name := range names {
+		if err := to.Remove(t.Context(), name); err == nil && strings.Contains(name, ".ravendb-") {
+			t.Errorf("%s was not locked", name)
+		}
+	}
+}
+
+func TestServer_ShowsTheHostKeyWhenATargetIsTested(t *testing.T) {
+	s := sftpServer.place(t).SFTP
+	s.HostKeyFingerprint = ""
+	if answer := startNode(t).ok("POST /admin/backups/test", object{"SftpSettings": s}); !strings.Contains(fmt.Sprint(decode[any](t, answer)), hostKey.fingerprint()) {
+		t.Errorf("%s", answer)
+	}
+}
