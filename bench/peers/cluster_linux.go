@@ -124,6 +124,15 @@ func (cl *cluster) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
+// client runs a program of PostgreSQL that connects to the server, as the user who runs the benchmark.
+func (cl *cluster) client(name string, args ...string) error {
+	args = append([]string{"--host=127.0.0.1", "--port=" + strconv.Itoa(cl.port), "--username=bench"}, args...)
+	if out, err := exec.Command(filepath.Join(cl.bin, name), args...).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", name, err, out)
+	}
+	return nil
+}
+
 // start starts the server and waits until it takes connections.
 func (cl *cluster) start() error {
 	args := []string{"-D", cl.dir}

@@ -16,6 +16,7 @@ var errLinuxOnly = errors.New("PostgreSQL is measured on Linux only: its memory 
 
 func newCluster(string) (*cluster, error) { return nil, errLinuxOnly }
 
+func (cl *cluster) client(string, ...string) error { return errLinuxOnly }
 func (cl *cluster) start() error                   { return errLinuxOnly }
 func (cl *cluster) dial() (*pgconn.PgConn, error)  { return nil, errLinuxOnly }
 func (cl *cluster) Started() time.Duration         { return 0 }

@@ -45,7 +45,7 @@ func compare(args []string) error {
 	config := workload.Flags(flags)
 	bench := flags.String("bench", "bin/rookery-bench", "the rookery-bench program")
 	server := flags.String("rookery", "bin/rookery", "the rookery program")
-	kind := flags.String("kind", "", "engine, http, text, cluster or subscriptions; all when empty")
+	kind := flags.String("kind", "", "engine, http, text, cluster, subscriptions or backups; all when empty")
 	history := flags.String("history", "", "file with the medians of earlier runs; a ratio that is worse than its last one is an error")
 	tolerance := flags.Float64("tolerance", 0.3, "share by which a ratio may be worse than its last one")
 	record := flags.String("record", "", "add this run to the history, as one of this commit")
@@ -78,6 +78,8 @@ func compare(args []string) error {
 		{"cluster", "mongodb", []string{self, "mongodb"}, puts},
 		{"subscriptions", "rookery", []string{*bench, "subscriptions", "-bin", *server}, nil},
 		{"subscriptions", "mongodb", []string{self, "change-stream"}, []string{workload.ReadRaw, workload.ReadDecoded}},
+		{"backups", "rookery", []string{*bench, "backups", "-bin", *server}, nil},
+		{"backups", "postgres", []string{self, "pg-dump"}, []string{workload.BackupLogical, workload.RestoreLogical, workload.SizeLogical}},
 	}, func(s subject) bool {
 		return *kind != "" && s.kind != *kind || len(config.Only) > 0 && s.only(config.Only) == ""
 	})

@@ -23,7 +23,7 @@ type goal struct {
 }
 
 // goals are the lines that the table shows, in its order. E1 to E8 are those of the storage engine, H1 to H13 those of a server, C1 to C7 those of a cluster,
-// S1 to S4 those of subscriptions.
+// S1 to S4 those of subscriptions, B1 to B3 those of backups.
 var goals = []goal{
 	{label: "E1", kind: "engine", name: workload.Put1, peer: "limit", atLeast: 0.85},
 	{label: "E1", kind: "engine", name: workload.Put1, peer: "bbolt", atLeast: 2.2},
@@ -106,6 +106,12 @@ var goals = []goal{
 	{label: "S4", kind: "subscriptions", name: workload.BacklogSteady, atLeast: 0.7},
 	{kind: "subscriptions", name: workload.PutMany, other: workload.PutWithout},
 	{kind: "subscriptions", name: workload.PutManyWorkers, other: workload.PutWithout},
+	{label: "B1", kind: "backups", name: workload.BackupSnapshot, other: workload.CopyFiles, atLeast: 0.8},
+	{label: "B1", kind: "backups", name: workload.RestoreSnapshot, other: workload.CopyFiles, atLeast: 0.8},
+	{label: "B2", kind: "backups", name: workload.BackupLogical, peer: "postgres", atLeast: 2},
+	{label: "B2", kind: "backups", name: workload.RestoreLogical, peer: "postgres", atLeast: 2},
+	{label: "B3", kind: "backups", name: workload.BackupP99During, other: workload.BackupP99Alone, atMost: 1.2},
+	{label: "B3", kind: "backups", name: workload.BackupP99Log, other: workload.BackupP99Alone, atMost: 1.2},
 }
 
 // absent are peers that this program cannot run: libraries that would have to be linked from C, and a server that only one goal names.

@@ -2,7 +2,7 @@
 //
 //	peers engine  -subject bbolt|pebble|limit [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
-//	peers bleve|etcd|mongodb|change-stream [the same]
+//	peers pg-dump|bleve|etcd|mongodb|change-stream [the same]
 //	peers serve   [--durable]     a bare net/http server, started by "rookery-bench http -subject nethttp -bin peers"
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
 //	              [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]     beside the ratios of earlier runs
@@ -51,13 +51,15 @@ func (e *missingError) Error() string { return strings.TrimSpace(e.notes) }
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("say what to do: engine, postgres, bleve, etcd, mongodb, change-stream, serve or compare")
+		return fmt.Errorf("say what to do: engine, postgres, pg-dump, bleve, etcd, mongodb, change-stream, serve or compare")
 	}
 	switch args[0] {
 	case "engine":
 		return runEngine(args[1:])
 	case "postgres":
 		return runPostgres(args[1:])
+	case "pg-dump":
+		return runPgDump(args[1:])
 	case "bleve":
 		return runBleve(args[1:])
 	case "etcd":
@@ -73,7 +75,7 @@ func run(args []string) error {
 	case "compare":
 		return compare(args[1:])
 	}
-	return fmt.Errorf("there is no %q; there are engine, postgres, bleve, etcd, mongodb, change-stream, serve and compare", args[0])
+	return fmt.Errorf("there is no %q; there are engine, postgres, pg-dump, bleve, etcd, mongodb, change-stream, serve and compare", args[0])
 }
 
 func runEngine(args []string) error {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"sync/atomic"
 	"time"
 )
 
@@ -18,12 +17,7 @@ const (
 	CatchUpIdle      = "catch-up/idle" // and without
 )
 
-const (
-	fedName         = "fed"
-	catchUpClients  = 16
-	catchUpRequests = 1000 // per second
-	catchUpPutEvery = 5
-)
+const fedName = "fed"
 
 // RunCatchUp measures on three nodes of s.Bin what it costs the clients of a mentor that it fills a new replica.
 func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
@@ -38,7 +32,7 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 	all := results{subject: subject}
 	for round := range c.Rounds {
 		n := &nodes{server: s, dir: fmt.Sprint(dir, "/", round), orders: newDocuments(orderBytes).appendTo}
-		r := &catchUpRound{config: c, nodes: n, count: c.bulkCount() / 40}
+		r := &catchUpRound{config: c, nodes: n, steadyClients: steadyClients{count: c.bulkCount() / 40}}
 		if err = n.start(); err == nil {
 			err = r.run(&all)
 		}
@@ -53,9 +47,7 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 type catchUpRound struct {
 	config *Config
 	nodes  *nodes
-	count  uint64 // of orders at the start
-	conns  []*httpConn
-	steps  atomic.Uint64
+	steadyClients
 }
 
 func (r *catchUpRound) run(all *results) error {
@@ -89,7 +81,7 @@ func (r *catchUpRound) load() error {
 	if err := r.nodes.on(0, fedName).createOn(`"A","B"`); err != nil {
 		return err
 	}
-	for range catchUpClients {
+	for range steadyConns {
 		c, err := r.nodes.connect(0, fedName)
 		if err != nil {
 			return err
@@ -106,22 +98,6 @@ func (r *catchUpRound) load() error {
 func (r *catchUpRound) hasAll(node int) bool {
 	var stats struct{ CountOfDocuments uint64 }
 	return r.nodes.on(node, fedName).json("GET", "/collections/stats", "", &stats) == nil && stats.CountOfDocuments >= r.count
-}
-
-// serve lets the clients work for a span, and adds how long they waited to times.
-func (r *catchUpRound) serve(span time.Duration, times *latencies) error {
-	more, err := openLoop(span, catchUpRequests, len(r.conns), func(g int) func() error {
-		return func() error {
-			step := r.steps.Add(1)
-			order := mix(step)%r.count + 1
-			if step%catchUpPutEvery != 0 {
-				return r.conns[g].Get(order)
-			}
-			return r.conns[g].Batch(order, 1)
-		}
-	})
-	times.of = slices.Concat(times.of, more.of)
-	return err
 }
 
 // fill adds a replica on C with A as its mentor, and does something again and again until it has all orders.

@@ -120,14 +120,21 @@ func (d *httpDatabase) DefineAs(language Language, field string) error {
 	return d.ask(query)
 }
 
-// PatchAll starts an operation, and asks for its state until it has ended.
 func (d *httpDatabase) PatchAll() error {
+	return d.operate("PATCH", "/queries", `{"Query":{"Query":"from Orders update { this.Freight += 1 }"}}`)
+}
+
+// operate starts an operation, and asks for its state until it has ended.
+func (d *httpDatabase) operate(method, path, body string) error {
 	var begun struct{ OperationId int64 } //nolint:revive // as the protocol has it
-	if err := d.json("PATCH", "/queries", `{"Query":{"Query":"from Orders update { this.Freight += 1 }"}}`, &begun); err != nil {
+	if err := d.json(method, path, body, &begun); err != nil {
 		return err
 	}
 	for {
-		var operation struct{ Status string }
+		var operation struct {
+			Status string
+			Result json.RawMessage
+		}
 		if err := d.json("GET", fmt.Sprintf("/operations/state?id=%d", begun.OperationId), "", &operation); err != nil {
 			return err
 		}
@@ -137,7 +144,7 @@ func (d *httpDatabase) PatchAll() error {
 		case "InProgress":
 			<-time.After(pollTime)
 		default:
-			return fmt.Errorf("the operation is %s", operation.Status)
+			return fmt.Errorf("the operation is %s: %s", operation.Status, operation.Result)
 		}
 	}
 }

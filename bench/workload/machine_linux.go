@@ -87,6 +87,9 @@ func AllocatedBytes(dir string) (total int64, err error) {
 	return total, err
 }
 
+// syncDisks writes what the system has yet to write.
+func syncDisks() { syscall.Sync() }
+
 // procField returns what stands behind "name:" in a file of lines.
 func procField(file, name string) string {
 	f, err := os.Open(file)

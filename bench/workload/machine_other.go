@@ -13,6 +13,8 @@ func processor() string { return "unnamed processor" }
 
 func memory() string { return "unknown memory" }
 
+func syncDisks() {}
+
 func bytesToDisk() (int64, bool) { return 0, false }
 
 func anonymousBytes() (int64, bool) { return 0, false }

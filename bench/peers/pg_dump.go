@@ -1,0 +1,47 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/rookerydb/rookery/bench/workload"
+)
+
+func runPgDump(args []string) error {
+	flags := flag.NewFlagSet("peers pg-dump", flag.ExitOnError)
+	config := workload.Flags(flags)
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	list, err := workload.RunBackups(config, "postgres", func(dir string, orders workload.Orders) (workload.Dumper, error) {
+		db, err := openPostgres(dir, orders)
+		dumper, _ := db.(workload.Dumper) // nil after an error
+		return dumper, err
+	})
+	if err != nil {
+		return err
+	}
+	return workload.Print(os.Stdout, list, config.JSON)
+}
+
+// Dump uses the fastest level of compression. More jobs would not help: pg_dump gives each table to one of them.
+func (db *postgres) Dump(folder string) error {
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return err
+	}
+	return db.client("pg_dump", "--format=custom", "--compress=1", "--file="+filepath.Join(folder, "dump"), "postgres")
+}
+
+// RestoreDump restores the table with its primary key.
+func (db *postgres) RestoreDump(folder string, count uint64) error {
+	if err := db.run("create database restored"); err != nil {
+		return err
+	}
+	if err := db.client("pg_restore", "--exit-on-error", "--dbname=restored", filepath.Join(folder, "dump")); err != nil {
+		return err
+	}
+	// The last order stands for all: counting them would read the table once more, within the time that is measured.
+	return db.client("psql", "--dbname=restored", "--command", fmt.Sprintf("select 1 / count(*) from orders where id = 'orders/%d'", count))
+}

@@ -1,0 +1,68 @@
+package workload
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+)
+
+// RunServerBackups measures the backups of s.Bin.
+func RunServerBackups(c *Config, subject string, s Server) ([]Result, error) {
+	if s.Bin == "" {
+		return nil, errors.New("give -bin of the program to start")
+	}
+	return RunBackups(c, subject, func(dir string, orders Orders) (Dumper, error) {
+		db, err := startHTTPDatabase(s, dir, orders)
+		return &snapshotter{db}, err
+	})
+}
+
+// snapshotter is a database of Rookery, with both kinds of backup. They leave out the restore drill, which is a restore, and is measured as one.
+type snapshotter struct{ *localHTTPDatabase }
+
+func (s *snapshotter) dataFile() string { return filepath.Join(s.dir, "Databases", s.name, "data") }
+
+func (s *snapshotter) Dump(folder string) error { return s.backup("Backup", folder) }
+
+func (s *snapshotter) backup(kind, folder string) error {
+	return s.operate("POST", "/admin/backup", fmt.Sprintf(`{"BackupType":%q,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, kind, folder))
+}
+
+// RestoreDump takes backups of both kinds.
+func (s *snapshotter) RestoreDump(folder string, count uint64) error {
+	name := "restored-" + filepath.Base(folder)
+	if err := (&httpDatabase{host: s.host}).operate("POST", "/admin/restore/database", fmt.Sprintf(`{"DatabaseName":%q,"BackupLocation":%q}`, name, folder)); err != nil {
+		return err
+	}
+	var stats struct{ CountOfDocuments uint64 }
+	if err := (&httpDatabase{host: s.host, base: "/databases/" + name}).json("GET", "/collections/stats", "", &stats); err != nil {
+		return err
+	}
+	if stats.CountOfDocuments != count {
+		return fmt.Errorf("%d of %d orders were restored", stats.CountOfDocuments, count)
+	}
+	return nil
+}
+
+// shipLog defines a continuous backup, and returns when its first snapshot is done.
+func (s *snapshotter) shipLog(folder string) error {
+	definition := fmt.Sprintf(`{"Name":"log","BackupType":"Snapshot","Continuous":true,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, folder)
+	if err := s.json("POST", "/admin/periodic-backup", definition, &struct{}{}); err != nil {
+		return err
+	}
+	return s.awaitShipped(time.Time{})
+}
+
+// awaitShipped returns when the database can be restored to a time after since.
+func (s *snapshotter) awaitShipped(since time.Time) error {
+	return Until("the log is shipped", func() bool {
+		var state struct {
+			Tasks []struct {
+				Targets []struct{ RestorableUntil time.Time }
+			}
+		}
+		err := s.json("GET", "/admin/backups", "", &state)
+		return err == nil && len(state.Tasks) == 1 && len(state.Tasks[0].Targets) == 1 && state.Tasks[0].Targets[0].RestorableUntil.After(since)
+	})
+}

@@ -1,0 +1,91 @@
+package workload
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+)
+
+// snapshots measures what only Rookery has: snapshots beside a copy of the data file, and what they cost the clients.
+func (r *backupRound) snapshots(s *snapshotter) error {
+	if !r.config.wantsOtherThan(BackupLogical, RestoreLogical, SizeLogical) {
+		return nil
+	}
+	folder := filepath.Join(r.dir, "snapshot")
+	if err := r.rate(CopyFiles, func() error { return copyFile(s.dataFile(), filepath.Join(r.dir, "copy")) }); err != nil {
+		return err
+	}
+	if err := r.rate(BackupSnapshot, func() error { return s.backup("Snapshot", folder) }); err != nil {
+		return err
+	}
+	if err := r.rate(RestoreSnapshot, func() error { return s.RestoreDump(folder, r.count) }); err != nil {
+		return err
+	}
+	if err := errors.Join(r.size(SizeData, s.dataFile()), r.size(SizeSnapshot, folder), os.RemoveAll(r.dir)); err != nil {
+		return err
+	}
+	if !r.config.wants(BackupP99Alone, BackupP99During, BackupP99Log, BackupBusy) {
+		return nil
+	}
+	return r.beside(s)
+}
+
+// copyFile copies as cp does, and makes the copy durable.
+func copyFile(from, to string) error {
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
+	source, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	copied, err := os.Create(to)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(copied, source)
+	return errors.Join(err, copied.Sync(), copied.Close())
+}
+
+// beside measures the clients alone, during a snapshot, alone again, and beside a continuous log.
+func (r *backupRound) beside(s *snapshotter) error {
+	clients, span := &steadyClients{count: r.count}, r.config.span()
+	for range steadyConns {
+		conn, err := s.Connect()
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		clients.conns = append(clients.conns, conn)
+	}
+	syncDisks()
+	var alone, during, shipping latencies
+	var busy time.Duration
+	snapshot := func() error {
+		began := time.Now()
+		defer func() { busy = time.Since(began) }()
+		return s.backup("Snapshot", filepath.Join(r.dir, "busy"))
+	}
+	for _, step := range []func() error{
+		func() error { return clients.serve(span, &latencies{}) },
+		func() error { return clients.serve(2*span, &alone) },
+		func() error { return clients.during(snapshot, &during) },
+		func() error { return clients.serve(2*span, &alone) },
+		func() error { return s.shipLog(filepath.Join(r.dir, "log")) },
+		func() error { syncDisks(); return clients.serve(4*span, &shipping) },
+		func() error { return s.awaitShipped(time.Now().Add(-span)) },
+	} {
+		if err := step(); err != nil {
+			return fmt.Errorf("clients beside a backup: %w", err)
+		}
+	}
+	r.results.add(BackupP99Alone, "µs", float64(alone.percentile(99).Microseconds()))
+	r.results.add(BackupP99During, "µs", float64(during.percentile(99).Microseconds()))
+	r.results.add(BackupP99Log, "µs", float64(shipping.percentile(99).Microseconds()))
+	r.results.add(BackupBusy, "1/s", float64(r.count)/busy.Seconds())
+	return nil
+}

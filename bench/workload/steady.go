@@ -1,0 +1,47 @@
+package workload
+
+import (
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	steadyConns    = 16
+	steadyRequests = 1000 // per second
+	steadyPutEvery = 5
+)
+
+// steadyClients read and overwrite orders at a fixed rate.
+type steadyClients struct {
+	conns []Conn
+	count uint64
+	steps atomic.Uint64
+}
+
+// serve lets the clients work for a span, and adds how long they waited to times.
+func (c *steadyClients) serve(span time.Duration, times *latencies) error {
+	more, err := openLoop(span, steadyRequests, len(c.conns), func(g int) func() error {
+		return func() error {
+			step := c.steps.Add(1)
+			order := mix(step)%c.count + 1
+			if step%steadyPutEvery != 0 {
+				return c.conns[g].Get(order)
+			}
+			return c.conns[g].Batch(order, 1)
+		}
+	})
+	times.of = slices.Concat(times.of, more.of)
+	return err
+}
+
+// during serves until work has ended.
+func (c *steadyClients) during(work func() error, times *latencies) (err error) {
+	done := make(chan error, 1)
+	go func() { done <- work() }()
+	for err == nil && len(done) == 0 {
+		err = c.serve(100*time.Millisecond, times)
+	}
+	return errors.Join(err, <-done)
+}
