@@ -15,6 +15,8 @@ type Operation struct {
 	store *Store
 	node  string // its address: others do not know the operation
 	id    int64
+
+	serverWide bool // it does not belong to the store's database
 }
 
 // OperationState is how far an operation is.
@@ -58,12 +60,16 @@ func (o *Operation) Wait(ctx context.Context) (json.RawMessage, error) {
 
 // Kill asks the operation to end. It may still complete before it notices.
 func (o *Operation) Kill(ctx context.Context) error {
-	_, err := o.store.do(ctx, o.call(http.MethodPost, "/admin/operations/kill", repeatable))
+	path := "/operations/kill"
+	if o.serverWide {
+		path = "/admin" + path
+	}
+	_, err := o.store.do(ctx, o.call(http.MethodPost, path, repeatable))
 	return err
 }
 
 func (o *Operation) call(method, path string, e effect) *call {
-	return &call{method: method, path: path, query: url.Values{"id": {strconv.FormatInt(o.id, 10)}}, effect: e, serverWide: true, node: o.node}
+	return &call{method: method, path: path, query: url.Values{"id": {strconv.FormatInt(o.id, 10)}}, effect: e, serverWide: o.serverWide, node: o.node}
 }
 
 // state asks once; text is the whole answer.
@@ -93,13 +99,31 @@ func (s *Store) Compact(ctx context.Context, database string) (*Operation, error
 		Documents    bool
 		Indexes      []string
 	}{database, true, []string{}})
-	a, err := s.do(ctx, &call{method: http.MethodPost, path: "/admin/compact", body: body, serverWide: true, effect: once})
+	return s.begin(ctx, &call{method: http.MethodPost, path: "/admin/compact", body: body, serverWide: true})
+}
+
+// begin sends a request that starts an operation.
+func (s *Store) begin(ctx context.Context, c *call) (*Operation, error) {
+	c.effect = once
+	var begun struct{ OperationID int64 }
+	node, err := s.decode(ctx, c, &begun)
 	if err != nil {
 		return nil, err
 	}
-	var begun struct{ OperationID int64 }
-	if err := json.Unmarshal(a.body, &begun); err != nil {
-		return nil, &AnswerError{a.url, err}
+	return &Operation{store: s, node: node, id: begun.OperationID, serverWide: c.serverWide}, nil
+}
+
+// decode sends c, decodes the response, and returns the address of the node that gave it. What is not found is an error.
+func (s *Store) decode(ctx context.Context, c *call, into any) (node string, err error) {
+	a, err := s.do(ctx, c)
+	switch {
+	case err != nil:
+		return "", err
+	case !a.found():
+		return "", serverError(a.status, a.header, a.body, a.url, "")
 	}
-	return &Operation{store: s, node: a.node, id: begun.OperationID}, nil
+	if err := json.Unmarshal(a.body, into); err != nil {
+		return "", &AnswerError{a.url, err}
+	}
+	return a.node, nil
 }

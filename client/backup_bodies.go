@@ -1,0 +1,116 @@
+package client
+
+// S3Target is a folder in a bucket of Amazon S3, or of a service with its API.
+type S3Target struct {
+	Bucket       string `json:"BucketName"`
+	Folder       string `json:"RemoteFolderName"`
+	Region       string `json:"AwsRegionName"`
+	Endpoint     string `json:"CustomServerUrl"` // of a service other than Amazon's
+	PathStyle    bool   `json:"ForcePathStyle"`
+	AccessKey    string `json:"AwsAccessKey"`
+	SecretKey    string `json:"AwsSecretKey"`
+	SessionToken string `json:"AwsSessionToken"`
+	SecretName   string // a secret of the server, instead of SecretKey
+}
+
+// AzureTarget is a folder in a container of Azure Blob Storage.
+type AzureTarget struct {
+	Account    string `json:"AccountName"`
+	Container  string `json:"StorageContainer"`
+	Folder     string `json:"RemoteFolderName"`
+	Endpoint   string `json:"CustomServerUrl"` // of the account, if it is not the usual one
+	AccountKey string
+	SASToken   string `json:"SasToken"`
+	SecretName string // a secret of the server, instead of AccountKey or SASToken
+}
+
+// SFTPTarget is a folder on an SSH server.
+type SFTPTarget struct {
+	Host               string
+	Port               int    // 0: 22
+	Folder             string `json:"RemoteFolderName"`
+	HostKeyFingerprint string // required: "SHA256:..."
+	User               string `json:"UserName"`
+	Password           string
+	PrivateKey         string // PEM
+	Passphrase         string `json:"PrivateKeyPassphrase"`
+	SecretName         string // a secret of the server, instead of Password or PrivateKey
+}
+
+// targets returns the settings of each target, by its kind.
+func (b Backup) targets() map[string]any {
+	all := map[string]any{}
+	if b.Folder != "" {
+		all["Local"] = map[string]string{"FolderPath": b.Folder}
+	}
+	if b.S3 != nil {
+		all["S3"] = b.S3
+	}
+	if b.Azure != nil {
+		all["Azure"] = b.Azure
+	}
+	if b.SFTP != nil {
+		all["Sftp"] = b.SFTP
+	}
+	return all
+}
+
+// withKey adds the key to a request. One that is empty but not nil is sent, and refused: the caller wanted encryption.
+func (b Backup) withKey(body map[string]any) map[string]any {
+	if b.Key != nil {
+		body["BackupEncryptionSettings"] = map[string]any{"EncryptionMode": "UseProvidedKey", "Key": b.Key}
+	}
+	return body
+}
+
+func (b Backup) body() map[string]any {
+	body := map[string]any{"BackupType": "Snapshot", "SkipDrill": b.SkipDrill, "MaxBytesPerSec": b.BytesPerSecond}
+	if b.Logical {
+		body["BackupType"] = "Backup"
+	}
+	for kind, settings := range b.targets() {
+		body[kind+"Settings"] = settings
+	}
+	return b.withKey(body)
+}
+
+func (s BackupSchedule) body() map[string]any {
+	body := s.Backup.body()
+	body["TaskId"], body["Name"], body["Disabled"], body["MentorNode"] = s.ID, s.Name, s.Disabled, s.MentorNode
+	body["FullBackupFrequency"], body["IncrementalBackupFrequency"], body["TimeZone"], body["Continuous"] = s.Full, s.Incremental, s.TimeZone, s.Continuous
+	if s.ObjectLock != 0 {
+		body["ObjectLockFor"] = span(s.ObjectLock)
+	}
+	if s.Keep != 0 {
+		body["RetentionPolicy"] = struct {
+			MinimumBackupAgeToKeep span
+			PointInTimeFor         span `json:",omitempty"`
+		}{span(s.Keep), span(s.KeepLog)}
+	}
+	return body
+}
+
+func (r Restore) body() (map[string]any, error) {
+	targets := r.From.targets()
+	if len(targets) != 1 {
+		return nil, &UsageError{"Restore.From does not name exactly one target", "set Folder, S3, Azure or SFTP"}
+	}
+	body := map[string]any{"DatabaseName": r.Database, "ReplicationFactor": max(r.ReplicationFactor, 1), "SourceDatabase": r.SourceDatabase, "Timeline": r.Timeline}
+	for kind, settings := range targets {
+		if body["Type"] = kind; r.From.Folder != "" {
+			body["BackupLocation"] = r.From.Folder
+		} else {
+			body["Settings"] = settings
+		}
+	}
+	if !r.Time.IsZero() {
+		body["PointInTime"] = r.Time.UTC().Format("2006-01-02T15:04:05.999999999Z")
+	}
+	if r.Transaction != 0 {
+		body["Transaction"] = r.Transaction
+	}
+	if r.Key != nil {
+		body["Encrypted"], body["EncryptionKey"] = true, r.Key
+	}
+	return r.From.withKey(body), nil
+}

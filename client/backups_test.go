@@ -1,0 +1,53 @@
+package client_test
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/rookerytest"
+)
+
+func TestBackups_AreScheduledAndRestored(t *testing.T) {
+	ctx, node := t.Context(), rookerytest.Node(t)
+	store := rookerytest.Open(t, node, client.Config{})
+	wait := func(o *client.Operation, err error) {
+		t.Helper()
+		must(t, err)
+		_, err = o.Wait(ctx)
+		must(t, err)
+	}
+	target := client.Backup{Folder: t.TempDir(), Key: bytes.Repeat([]byte{7}, 32)}
+	storeMembers(t, store, "ash")
+	id, err := store.Backups().Schedule(ctx, client.BackupSchedule{Backup: target, Name: "yearly", Full: "0 0 29 2 *", Keep: 48 * time.Hour})
+	must(t, err)
+	wait(store.Backups().Run(ctx, id, true))
+	storeMembers(t, store, "birch")
+	wait(store.Backups().Run(ctx, id, false))
+	wait(store.Backups().Drill(ctx, id))
+	status, err := store.Backups().Status(ctx)
+	if must(t, err); status.LastProven.IsZero() || len(status.Schedules) != 1 || status.Schedules[0].ID != id || status.Schedules[0].LastIncremental.IsZero() {
+		t.Errorf("the status is %+v", status)
+	}
+	must(t, store.Backups().Delete(ctx, id))
+	if _, err := store.Backups().Run(ctx, id, true); err == nil {
+		t.Error("a deleted schedule runs")
+	}
+
+	if _, err := store.Restore(ctx, client.Restore{From: client.Backup{Folder: target.Folder}, Database: "copy"}); err == nil || !strings.Contains(err.Error(), "key") {
+		t.Errorf("without the key: %v", err)
+	}
+	if _, err := store.Restore(ctx, client.Restore{Database: "copy"}); !errors.As(err, new(*client.UsageError)) {
+		t.Errorf("without a target: %v", err)
+	}
+	wait(store.Restore(ctx, client.Restore{From: target, Database: "copy"}))
+	restored := rookerytest.Open(t, node, client.Config{Database: "copy"})
+	must(t, restored.Backups().ResumeTasks(ctx))
+	stats, err := restored.Stats(ctx)
+	if must(t, err); stats.CountOfDocuments != 2 {
+		t.Errorf("the copy has %d documents", stats.CountOfDocuments)
+	}
+}
