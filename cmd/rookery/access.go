@@ -100,6 +100,20 @@ var commandsAccess = map[string]commandAccess{
 	"import":      callsAPI("POST /databases/{db}/smuggler/import", access.AdminDatabase),
 	"healthcheck": callsAPI("GET /databases/{db}/healthcheck", access.ReadDatabase),
 
+	"backup create":   callsAPI("POST /databases/{db}/admin/backup", access.AdminDatabase),
+	"backup schedule": callsAPI("POST /databases/{db}/admin/periodic-backup", access.AdminDatabase),
+	"backup status":   callsAPI("GET /databases/{db}/admin/backups", access.AdminDatabase),
+	"backup run":      callsAPI("POST /databases/{db}/admin/backup/database", access.AdminDatabase),
+	"backup drill":    callsAPI("POST /databases/{db}/admin/backups/drill", access.AdminDatabase),
+	"backup verify":   callsAPI("POST /databases/{db}/admin/backups/verify", access.AdminDatabase),
+	"backup enable":   callsAPI("POST /databases/{db}/admin/tasks/state", access.AdminDatabase),
+	"backup disable":  callsAPI("POST /databases/{db}/admin/tasks/state", access.AdminDatabase),
+	"backup delete":   callsAPI("DELETE /databases/{db}/admin/tasks", access.AdminDatabase),
+	"backup points":   callsAPI("POST /admin/restore/points", access.Operate),
+	"restore":         callsAPI("POST /admin/restore/database", access.Operate),
+
+	"task resume-restored": callsAPI("POST /databases/{db}/admin/restore/resume-tasks", access.AdminDatabase),
+
 	"task list":     callsAPI("GET /admin/cluster/tasks", access.Operate),
 	"task pause":    callsAPI("POST /databases/{db}/admin/tasks/pause", access.AdminDatabase),
 	"task resume":   callsAPI("POST /databases/{db}/admin/tasks/resume", access.AdminDatabase),

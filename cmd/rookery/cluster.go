@@ -38,7 +38,7 @@ func newClusterCommand() *cobra.Command {
 	add.Flags().BoolVar(&watcher, "watcher", false, "the node follows the cluster, and does not vote")
 	cmd.AddCommand(
 		withOutput(&cobra.Command{Use: "status URL", Short: "Show the nodes with their load and problems, replication lag and recent events", Args: cobra.ExactArgs(1), RunE: clusterStatus}), add,
-		newNodeCommand("remove", "Remove a node, after it has handed over its writes if it is reachable", http.MethodDelete, "/admin/cluster/node", "removed"),
+		guardLastCopies(newNodeCommand("remove", "Remove a node, after it has handed over its writes if it is reachable", http.MethodDelete, "/admin/cluster/node", "removed")),
 		newNodeCommand("promote", "Let a watcher vote", http.MethodPost, "/admin/cluster/promote", "promoted"),
 		newNodeCommand("demote", "Make a node a watcher", http.MethodPost, "/admin/cluster/demote", "demoted"),
 		&cobra.Command{

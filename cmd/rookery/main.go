@@ -83,6 +83,8 @@ func newRootCommand() *cobra.Command {
 		newTaskCommand(),
 		newSubscribeCommand(),
 		newSubscriptionCommand(),
+		newBackupCommand(),
+		newRestoreCommand(),
 		newExportCommand(),
 		newImportCommand(),
 		newHealthcheckCommand(),

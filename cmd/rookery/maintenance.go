@@ -47,7 +47,7 @@ func newMaintenanceCommand() *cobra.Command {
 		},
 	}
 	replace.Flags().StringVar(&newURL, "new-url", "", "URL of the new node, if it differs from that of the old one")
-	cmd.AddCommand(drain, replace, &cobra.Command{
+	cmd.AddCommand(drain, guardLastCopies(replace), &cobra.Command{
 		Use: "resume URL TAG", Short: "Put a drained node back into service", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeNodes(cmd, http.MethodDelete, nodeRoute(args[0], "drain", args[1]), "resumed")

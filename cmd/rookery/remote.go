@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"time"
 )
 
 // remoteDatabase is a database of a running node, asked over HTTP like by any client.
@@ -92,6 +93,11 @@ func (d remoteDatabase) get(ctx context.Context, path string, params url.Values,
 	}
 	defer func() { _ = resp.Body.Close() }()
 	return json.NewDecoder(resp.Body).Decode(into)
+}
+
+// timeSpan writes a duration as the protocol does.
+func timeSpan(d time.Duration) string {
+	return fmt.Sprintf("%d.%02d:%02d:%02d.%07d", d/(24*time.Hour), d/time.Hour%24, d/time.Minute%60, d/time.Second%60, d%time.Second/100)
 }
 
 // transferFlags are what export and import have in common: the options of the protocol.

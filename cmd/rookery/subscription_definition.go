@@ -80,7 +80,7 @@ func definitionValue(cmd *cobra.Command, name string, zero any) (any, error) {
 		if d < 0 {
 			err = fmt.Errorf("--%s is negative: expected a duration such as 30s", name)
 		}
-		return fmt.Sprintf("%d.%02d:%02d:%02d.%07d", d/(24*time.Hour), d/time.Hour%24, d/time.Minute%60, d/time.Second%60, d%time.Second/100), err
+		return timeSpan(d), err
 	}
 	text, err := cmd.Flags().GetString(name)
 	if name == "from" {

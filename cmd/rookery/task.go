@@ -26,7 +26,7 @@ func newTaskCommand() *cobra.Command {
 	assign := onTask("assign URL/DATABASE TASK NODE", "Set the preferred node of a task", "assign", "assigned", 3)
 	assign.Flags().Bool("pin", false, "never run the task on another node")
 	cmd.AddCommand(
-		newTaskListCommand(), restart, assign,
+		newTaskListCommand(), restart, assign, newResumeRestoredCommand(),
 		onTask("pause URL/DATABASE TASK", "Pause a task", "pause", "paused", 2),
 		onTask("resume URL/DATABASE TASK", "Resume a paused task", "resume", "resumed", 2),
 		onTask("unassign URL/DATABASE TASK", "Remove the preferred node of a task", "assign", "unassigned", 2),

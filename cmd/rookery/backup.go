@@ -1,0 +1,123 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+func newBackupCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "backup",
+		Short: "Create, schedule and verify backups",
+		Example: `  rookery backup create http://127.0.0.1:8080/shop /backups
+  rookery backup schedule http://127.0.0.1:8080/shop nightly s3://backups/shop --keep 30d
+  rookery backup status http://127.0.0.1:8080/shop
+  rookery backup points http://127.0.0.1:8080 /backups`,
+	}
+	var incremental bool
+	run := onSchedule("run", "Run a schedule now, and wait for it", func(cmd *cobra.Command, db remoteDatabase, id string) error {
+		params := url.Values{"taskId": {id}, "isFullBackup": {strconv.FormatBool(!incremental)}}
+		return runBackup(cmd, remoteOperation{name: "backup", on: db, path: "/admin/backup/database", params: params})
+	})
+	run.Flags().BoolVar(&incremental, "incremental", false, "back up only what has changed since the last backup")
+	cmd.AddCommand(
+		newBackupCreateCommand(), newBackupScheduleCommand(), newBackupStatusCommand(), newBackupPointsCommand(), run,
+		onSchedule("drill", "Restore the newest backup aside, and compare it with the database", runDrill),
+		onSchedule("verify", "Read all files of a schedule, and compare them with their hashes", runVerify),
+		newBackupSwitchCommand("enable", "Enable a schedule", false),
+		newBackupSwitchCommand("disable", "Disable a schedule", true),
+		onSchedule("delete", "Delete a schedule, and keep its files", func(cmd *cobra.Command, db remoteDatabase, id string) error {
+			if err := db.exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", url.Values{"id": {id}, "type": {"Backup"}}, nil, nil); err != nil {
+				return err
+			}
+			_, err := fmt.Fprintln(cmd.OutOrStdout(), "Schedule deleted. Its files stay in the targets.")
+			return err
+		}),
+	)
+	return cmd
+}
+
+// onSchedule returns a command about one schedule of a database.
+func onSchedule(verb, short string, do func(cmd *cobra.Command, db remoteDatabase, id string) error) *cobra.Command {
+	return onIndexes(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+		all, err := db.backups(cmd.Context())
+		if err != nil {
+			return err
+		}
+		task := all.find(args[0])
+		if task == nil {
+			return fmt.Errorf("database %s has no backup schedule %q: it has %s", db.name, args[0], orNone(all.names()))
+		}
+		return do(cmd, db, task.TaskID.String())
+	})
+}
+
+func newBackupSwitchCommand(verb, short string, disable bool) *cobra.Command {
+	return onSchedule(verb, short, func(cmd *cobra.Command, db remoteDatabase, id string) error {
+		params := url.Values{"key": {id}, "type": {"Backup"}, "disable": {strconv.FormatBool(disable)}}
+		if err := db.exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintf(cmd.OutOrStdout(), "Schedule %sd.\n", verb)
+		return err
+	})
+}
+
+// runBackup waits for a backup, and says where it is.
+func runBackup(cmd *cobra.Command, o remoteOperation) error {
+	var result struct {
+		Kind         string
+		DurationInMs int64
+		Targets      []remoteTarget
+		Drill        *remoteDrill
+	}
+	if err := o.run(cmd, &result); err != nil {
+		return err
+	}
+	out := cmd.OutOrStdout()
+	fmt.Fprintf(out, "%s backup of %s written and verified in %v:\n", result.Kind, o.on.name, time.Duration(result.DurationInMs)*time.Millisecond)
+	for _, t := range result.Targets {
+		fmt.Fprintf(out, "  %s/%s\n", oneLine(t.Location), oneLine(t.Folder))
+	}
+	if result.Drill == nil {
+		return nil
+	}
+	return result.Drill.print(out)
+}
+
+// remoteDrill is the result of a restore drill.
+type remoteDrill struct {
+	Ok             bool
+	Summary, Error string
+}
+
+func (d *remoteDrill) print(out io.Writer) error {
+	if !d.Ok {
+		return fmt.Errorf("the restore drill failed: %s", oneLine(d.Error))
+	}
+	_, err := fmt.Fprintf(out, "Restore drill passed: %s\n", oneLine(d.Summary))
+	return err
+}
+
+func runDrill(cmd *cobra.Command, db remoteDatabase, id string) error {
+	var drill remoteDrill
+	if err := (remoteOperation{name: "restore drill", on: db, path: "/admin/backups/drill", params: url.Values{"taskId": {id}}}).run(cmd, &drill); err != nil {
+		return err
+	}
+	return drill.print(cmd.OutOrStdout())
+}
+
+func runVerify(cmd *cobra.Command, db remoteDatabase, id string) error {
+	var verified struct{ Files, Bytes int64 } // a damaged file fails the operation
+	if err := (remoteOperation{name: "verification", on: db, path: "/admin/backups/verify", params: url.Values{"taskId": {id}}}).run(cmd, &verified); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(cmd.OutOrStdout(), "All %d files are intact (%s).\n", verified.Files, sizeText(verified.Bytes))
+	return err
+}

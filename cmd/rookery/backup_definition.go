@@ -1,0 +1,139 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// backupFlags are what one-time and scheduled backups have in common.
+type backupFlags struct {
+	targetFlags
+	logical, noDrill bool
+	rate             float64
+}
+
+func (f *backupFlags) register(cmd *cobra.Command) {
+	f.targetFlags.register(cmd)
+	cmd.Flags().BoolVar(&f.logical, "logical", false, "write an export file, which any version reads, instead of a snapshot")
+	cmd.Flags().BoolVar(&f.noDrill, "no-drill", false, "skip the restore drill after a full backup")
+	cmd.Flags().Float64Var(&f.rate, "max-rate", 0, "upload at most so many `megabytes` per second")
+}
+
+func (f *backupFlags) definition(cmd *cobra.Command, db remoteDatabase, locations []string) (map[string]any, error) {
+	body, err := f.targetFlags.definition(cmd, db.base, locations)
+	if err != nil {
+		return nil, err
+	}
+	body["BackupType"], body["SkipDrill"], body["MaxBytesPerSec"] = "Snapshot", f.noDrill, int64(f.rate*1e6)
+	if f.logical {
+		body["BackupType"] = "Backup"
+	}
+	return body, nil
+}
+
+func newBackupCreateCommand() *cobra.Command {
+	var flags backupFlags
+	cmd := onIndexes("create URL/DATABASE TARGET...", "Back up a database once", cobra.MinimumNArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+		body, err := flags.definition(cmd, db, args)
+		if err != nil {
+			return err
+		}
+		return runBackup(cmd, remoteOperation{name: "backup", on: db, path: "/admin/backup", body: body})
+	})
+	flags.register(cmd)
+	return cmd
+}
+
+type scheduleFlags struct {
+	backupFlags
+	full, incremental, zone string
+	noLog, replace          bool
+	keep, keepLog, lock     days
+}
+
+func newBackupScheduleCommand() *cobra.Command {
+	var f scheduleFlags
+	cmd := onIndexes("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule", cobra.MinimumNArgs(3), f.schedule)
+	cmd.Long = "Create or replace a backup schedule. By default it takes a snapshot now and every night, ships the log continuously,\nand removes nothing."
+	f.register(cmd)
+	cmd.Flags().StringVar(&f.full, "full", "0 2 * * *", "cron expression for full backups")
+	cmd.Flags().StringVar(&f.incremental, "incremental", "", "cron expression for incremental backups")
+	cmd.Flags().StringVar(&f.zone, "time-zone", "UTC", "time zone of the cron expressions, such as Europe/Berlin")
+	cmd.Flags().BoolVar(&f.noLog, "no-continuous", false, "do not ship the log between snapshots")
+	cmd.Flags().BoolVar(&f.replace, "replace", false, "replace the schedule that has this name, with all its options")
+	cmd.Flags().Var(&f.keep, "keep", "remove backups that are older than this, such as 30d")
+	cmd.Flags().Var(&f.keepLog, "keep-log", "with --keep: how far back every transaction can be restored")
+	cmd.Flags().Var(&f.lock, "object-lock", "have S3 or Azure refuse to delete files for this long")
+	return cmd
+}
+
+func (f *scheduleFlags) schedule(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	if f.keepLog > 0 && f.keep == 0 {
+		return &usageError{"--keep-log needs --keep"}
+	}
+	body, err := f.definition(cmd, db, args[1:])
+	if err != nil {
+		return err
+	}
+	all, err := db.backups(cmd.Context())
+	if err != nil {
+		return err
+	}
+	did := "created"
+	if old := all.find(args[0]); old != nil {
+		if !f.replace { // options that are left out, such as the key, would be lost
+			return fmt.Errorf("the schedule %q exists: to replace it with all its options, add --replace", old.Name)
+		}
+		body["TaskId"], did = old.TaskID, "replaced"
+	}
+	body["Name"], body["Continuous"], body["TimeZone"], body["ObjectLockFor"] = args[0], !f.logical && !f.noLog, f.zone, f.lock
+	body["FullBackupFrequency"], body["IncrementalBackupFrequency"] = f.full, f.incremental
+	if f.keep > 0 {
+		body["RetentionPolicy"] = map[string]days{"MinimumBackupAgeToKeep": f.keep, "PointInTimeFor": f.keepLog}
+	}
+	if err := db.exchange(cmd.Context(), http.MethodPost, "/admin/periodic-backup", nil, body, nil); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Schedule %s %s. 'rookery backup status' shows its state.\n", args[0], did)
+	return err
+}
+
+// days is a flag for a duration that may be given in days.
+type days time.Duration
+
+func (d *days) Type() string { return "duration" }
+
+func (d *days) String() string {
+	if *d == 0 {
+		return "0"
+	}
+	return time.Duration(*d).String()
+}
+
+func (d *days) Set(text string) error {
+	value, err := time.ParseDuration(text)
+	if count, inDays := strings.CutSuffix(text, "d"); inDays {
+		var n uint64
+		n, err = strconv.ParseUint(count, 10, 16)
+		value = time.Duration(n) * 24 * time.Hour
+	}
+	if err != nil || value < 0 {
+		return &usageError{"expected a duration such as 30d or 12h"}
+	}
+	*d = days(value)
+	return nil
+}
+
+// MarshalJSON writes a time span of the protocol, or null for none.
+func (d days) MarshalJSON() ([]byte, error) {
+	if d == 0 {
+		return []byte("null"), nil
+	}
+	return json.Marshal(timeSpan(time.Duration(d)))
+}

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+type restoreFlags struct {
+	targetFlags
+	time, timeline, file, source string
+	transaction                  uint64
+
+	replicas             int
+	databaseKey          string
+	plain, skipIndexes   bool
+	ids                  []string
+	collection           string
+	preview, onlyMissing bool
+}
+
+func newRestoreCommand() *cobra.Command {
+	var f restoreFlags
+	cmd := onIndexes("restore URL/DATABASE TARGET", "Restore a database, or some documents, from a backup", cobra.ExactArgs(2), f.restore)
+	cmd.Long = `Restore a backup into a new database: the newest state, or the point that you name. An existing database is never overwritten.
+The new one starts with its tasks paused. With --id or --collection, documents come back into an existing database, as new versions.`
+	cmd.Example = `  rookery restore http://127.0.0.1:8080/shop-copy /backups
+  rookery restore http://127.0.0.1:8080/shop-copy s3://backups/shop --time "2030-05-01 14:29:30"
+  rookery restore http://127.0.0.1:8080/shop /backups --time 2h --id orders/1-A`
+	f.register(cmd)
+	set := cmd.Flags()
+	set.StringVar(&f.time, "time", "", "restore the state at this time, which is local unless it has a zone, or so long ago, such as 90m")
+	set.Uint64Var(&f.transaction, "transaction", 0, "restore the state after this transaction")
+	set.StringVar(&f.timeline, "timeline", "", "timeline of the point, if the target has several")
+	set.StringVar(&f.file, "file", "", "restore up to the backup with this file name")
+	set.StringVar(&f.source, "source", "", "name of the database that was backed up, if the target has several")
+	set.IntVar(&f.replicas, "replicas", 1, "replication factor of the new database")
+	set.StringVar(&f.databaseKey, "database-key", "", "`file` with the key that encrypts the new database")
+	set.BoolVar(&f.plain, "unencrypted", false, "do not encrypt the new database, even if the original was")
+	set.BoolVar(&f.skipIndexes, "skip-indexes", false, "leave out the indexes")
+	set.StringArrayVar(&f.ids, "id", nil, "restore only this document; can be repeated")
+	set.StringVar(&f.collection, "collection", "", "restore only this collection")
+	set.BoolVar(&f.preview, "preview", false, "with --id or --collection: print the documents as JSON, and change nothing")
+	set.BoolVar(&f.onlyMissing, "only-missing", false, "with --id or --collection: keep the documents that exist")
+	cmd.MarkFlagsMutuallyExclusive("time", "transaction", "file")
+	cmd.MarkFlagsMutuallyExclusive("database-key", "unencrypted", "id", "collection")
+	for _, whole := range []string{"replicas", "skip-indexes"} {
+		cmd.MarkFlagsMutuallyExclusive(whole, "id", "collection")
+	}
+	return cmd
+}
+
+func (f *restoreFlags) restore(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	body, err := f.targetFlags.source(cmd, db.base, args[0])
+	if err != nil {
+		return err
+	}
+	if f.time != "" {
+		if body["PointInTime"], err = parseMoment(f.time, time.Now()); err != nil {
+			return err
+		}
+	}
+	if cmd.Flags().Changed("transaction") {
+		body["Transaction"] = f.transaction
+	}
+	body["Timeline"], body["LastFileNameToRestore"], body["SourceDatabase"] = f.timeline, f.file, f.source
+	switch {
+	case len(f.ids) > 0 || cmd.Flags().Changed("collection"):
+		return f.documents(cmd, db, body)
+	case f.preview || f.onlyMissing:
+		return &usageError{"--preview and --only-missing need --id or --collection"}
+	}
+	return f.database(cmd, db, body)
+}
+
+func (f *restoreFlags) database(cmd *cobra.Command, db remoteDatabase, body map[string]any) (err error) {
+	body["DatabaseName"], body["ReplicationFactor"], body["SkipIndexes"] = db.name, f.replicas, f.skipIndexes
+	if f.plain {
+		body["Encrypted"] = false
+	} else if f.databaseKey != "" {
+		if body["EncryptionKey"], err = keyFromFile(cmd, f.databaseKey); err != nil {
+			return err
+		}
+	}
+	var result struct {
+		SourceDatabase  string
+		Documents       int64
+		TasksOff, Notes []string
+		remotePoint
+	}
+	if err := (remoteOperation{name: "restore", on: db.node(), path: "/admin/restore/database", body: body}).run(cmd, &result); err != nil {
+		return err
+	}
+	out, point := cmd.OutOrStdout(), exactTime(result.Time)
+	if result.Transaction > 0 {
+		point += fmt.Sprintf(" (transaction %d)", result.Transaction)
+	}
+	fmt.Fprintf(out, "Restored %s as of %s into %s: %d documents.\n", oneLine(result.SourceDatabase), point, db.name, result.Documents)
+	for _, note := range result.Notes {
+		fmt.Fprintln(out, oneLine(note))
+	}
+	_, err = fmt.Fprintf(out, "Paused tasks: %s. When the data is as you want it, run 'rookery task resume-restored'.\n", oneLine(orNone(result.TasksOff)))
+	return err
+}
+
+func (f *restoreFlags) documents(cmd *cobra.Command, db remoteDatabase, body map[string]any) error {
+	const path = "/admin/restore/documents"
+	body["Ids"], body["Collection"], body["Into"], body["Preview"], body["OnlyMissing"] = f.ids, f.collection, db.name, f.preview, f.onlyMissing
+	if f.preview {
+		var preview json.RawMessage
+		if err := db.node().exchange(cmd.Context(), http.MethodPost, path, nil, body, &preview); err != nil {
+			return err
+		}
+		return printRows(cmd.OutOrStdout(), "ndjson", []json.RawMessage{escapeControls(preview)})
+	}
+	var result struct {
+		Restored, Unchanged, Kept, Skipped int64
+		NotFound                           []string
+		remotePoint
+	}
+	if err := (remoteOperation{name: "restore", on: db.node(), path: path, body: body}).run(cmd, &result); err != nil {
+		return err
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "Restored %d of %d documents as of %s: %d were unchanged, %d kept, %d skipped.\n",
+		result.Restored, result.Restored+result.Unchanged+result.Kept+result.Skipped, exactTime(result.Time), result.Unchanged, result.Kept, result.Skipped)
+	if len(result.NotFound) > 0 {
+		return fmt.Errorf("not in the backup at that point: %s", oneLine(strings.Join(result.NotFound, ", ")))
+	}
+	return nil
+}
+
+// parseMoment reads a time as people type it, or how long ago it was.
+func parseMoment(text string, now time.Time) (time.Time, error) {
+	var ago days
+	if ago.Set(text) == nil {
+		return now.Add(-time.Duration(ago)), nil
+	}
+	exact := strings.ToUpper(strings.Replace(strings.TrimSpace(text), " ", "T", 1))
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04Z07:00", "2006-01-02T15:04", time.DateOnly} {
+		if t, err := time.ParseInLocation(layout, exact, now.Location()); err == nil {
+			return t, nil
+		}
+	}
+	return time.Time{}, &usageError{fmt.Sprintf(`--time %q is not a time: expected one such as "2030-05-01 14:29:30", 2030-05-01T12:29:30Z, or 90m`, text)}
+}
+
+func newResumeRestoredCommand() *cobra.Command {
+	return onIndexes("resume-restored URL/DATABASE", "Resume all that a restore has paused", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+		var result struct{ Resumed []string }
+		if err := db.exchange(cmd.Context(), http.MethodPost, "/admin/restore/resume-tasks", nil, nil, &result); err != nil {
+			return err
+		}
+		_, err := fmt.Fprintf(cmd.OutOrStdout(), "Resumed tasks: %s.\n", oneLine(orNone(result.Resumed)))
+		return err
+	})
+}
