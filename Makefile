@@ -291,6 +291,10 @@ simulation: bin/simulation.test ## whole nodes in virtual time, with all that ca
 subscription-failovers: bin/simulation.test ## lose the owner of a subscription FAILOVERS times in virtual time: nothing is missed; prints the gaps
 	bin/simulation.test -test.v -test.timeout 1h -test.run 'TestFailovers$$' -failovers $(or $(FAILOVERS),2000) -first $(FIRST)
 
+.PHONY: backups
+backups: $(BUILT) ## backups and restores of random databases, at random points, with power cuts and failing targets
+	ROOKERY_BIN=$(BIN) go test -count=1 -vet=off $(TAGS) -timeout 20m ./internal/tasks/backup/... ./test/backup
+
 .PHONY: released-data
 released-data: $(BUILT) ## that data of earlier releases opens whole
 	ROOKERY_BIN=$(BIN) go test -count=1 -vet=off -run Data ./test/released

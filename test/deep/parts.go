@@ -28,6 +28,11 @@ var parts = []part{
 		run:      []string{"make", "crash"},
 	},
 	{
+		name: "backups", proves: "every restore point gives the database as it was, whatever happens to nodes and targets; damaged files are found",
+		packages: []string{"./internal/tasks/backup/...", "./test/backup"},
+		run:      []string{"make", "backups"},
+	},
+	{
 		name: "answers", proves: "200,000 queries get the results that a scan without indexes gives",
 		packages: []string{"./internal/query", "./internal/server/api"},
 		run:      []string{"make", "answers"},
