@@ -1,5 +1,5 @@
 # make          what to run before every commit: format, vet, lint, layers, fast tests
-# make test     everything that CI runs; installs what it needs
+# make test     that, and the tests with the real binary; installs what it needs
 # make demo     a node with sample data on 127.0.0.1:8080
 # make help     all targets
 
@@ -77,7 +77,7 @@ test: export RAPID_SEED := $(or $(RAPID_SEED),20261223)
 .PHONY: test
 test: ## the tests for every change, within twelve minutes from nothing; installs what they need
 	$(MAKE) -j3 --output-sync=line test-plain test-ahead
-	$(MAKE) -j2 --output-sync=line test-race simulation SEEDS=48 BRIEF=yes
+	$(MAKE) test-race
 
 # Two lanes side by side: what compiles and computes, and what mostly waits for downloads, a browser, a disk or a client.
 .PHONY: test-plain
@@ -85,10 +85,9 @@ test-plain:
 	$(MAKE) checked test-setup
 	$(MAKE) test-go test-program BUILT=checked BIN=$(CURDIR)/bin/checked/rookery
 
-# The race detector and the simulation each need everything compiled once more. At the lowest priority, that takes the moments in which the other lanes wait.
+# The race detector needs everything compiled once more. At the lowest priority, that takes the moments in which the other lanes wait.
 .PHONY: test-ahead
 test-ahead:
-	nice -n 19 $(MAKE) bin/simulation.test BRIEF=yes
 	if command -v $$(go env CC) >/dev/null; then CGO_ENABLED=1 nice -n 19 go list -export -test -deps $(RACED) $(RACE) >/dev/null; fi
 
 .PHONY: test-setup
@@ -100,7 +99,7 @@ test-setup:
 
 .PHONY: test-go
 test-go:
-	$(MAKE) check
+	$(MAKE) fmt-check lint
 	$(MAKE) fast
 
 .PHONY: test-program

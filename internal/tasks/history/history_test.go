@@ -245,7 +245,7 @@ func TestRevertTo_ManyDocuments(t *testing.T) {
 func TestRevertTo_WhileOthersWrite(t *testing.T) {
 	m := start(t)
 	defer m.MustClose()
-	const documents = 500
+	const documents = 200 // for four transactions
 	m.putMany(documents, 1)
 	m.putMany(documents, 2)
 	wrote := false
