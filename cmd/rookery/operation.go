@@ -1,11 +1,9 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -29,25 +27,6 @@ func (d remoteDatabase) node() remoteDatabase {
 		return d
 	}
 	return remoteDatabase{base: d.base[:strings.LastIndex(d.base, "/databases/")]}
-}
-
-// exchange sends body as JSON, and decodes the response. Both may be nil.
-func (d remoteDatabase) exchange(ctx context.Context, method, path string, params url.Values, body, into any) error {
-	var text []byte
-	if body != nil {
-		var err error
-		if text, err = json.Marshal(body); err != nil {
-			return err
-		}
-	}
-	resp, err := d.send(ctx, method, path, params, bytes.NewReader(text), "application/json")
-	if err != nil {
-		return err
-	}
-	if into != nil {
-		err = json.NewDecoder(resp.Body).Decode(into)
-	}
-	return errors.Join(err, resp.Body.Close())
 }
 
 // remoteOperation is a request that starts an operation.

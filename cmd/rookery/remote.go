@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -92,6 +93,28 @@ func (d remoteDatabase) get(ctx context.Context, path string, params url.Values,
 		return err
 	}
 	defer func() { _ = resp.Body.Close() }()
+	return json.NewDecoder(resp.Body).Decode(into)
+}
+
+// exchange sends body as JSON, and decodes the response. Both may be nil.
+func (d remoteDatabase) exchange(ctx context.Context, method, path string, params url.Values, body, into any) error {
+	var content io.Reader
+	contentType := ""
+	if body != nil {
+		text, err := json.Marshal(body)
+		if err != nil {
+			return err
+		}
+		content, contentType = bytes.NewReader(text), "application/json"
+	}
+	resp, err := d.send(ctx, method, path, params, content, contentType)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if into == nil {
+		return nil
+	}
 	return json.NewDecoder(resp.Body).Decode(into)
 }
 

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -156,26 +155,4 @@ func said(cmd *cobra.Command, err error, format string, args ...any) error {
 		_, err = fmt.Fprintln(cmd.OutOrStdout(), fmt.Sprintf(format, args...))
 	}
 	return err
-}
-
-// exchange sends body as JSON, and decodes the response. Both may be nil.
-func (d remoteDatabase) exchange(ctx context.Context, method, path string, params url.Values, body, into any) error {
-	var content io.Reader
-	contentType := ""
-	if body != nil {
-		text, err := json.Marshal(body)
-		if err != nil {
-			return err
-		}
-		content, contentType = bytes.NewReader(text), "application/json"
-	}
-	resp, err := d.send(ctx, method, path, params, content, contentType)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	if into == nil {
-		return nil
-	}
-	return json.NewDecoder(resp.Body).Decode(into)
 }
