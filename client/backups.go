@@ -115,6 +115,7 @@ type Restore struct {
 	Time        time.Time
 	Transaction uint64
 	Timeline    string // of the point, if the target has several
+	OrEarlier   bool   // if the backups lack that point, take the nearest one before it
 
 	Database          string // must not exist
 	ReplicationFactor int    // 0: one

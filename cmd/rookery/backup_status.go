@@ -211,7 +211,7 @@ func newBackupPointsCommand() *cobra.Command {
 				printWarnings(cmd.ErrOrStderr(), []string{oneLine(problem)})
 			}
 			if len(points.Databases) == 0 {
-				return fmt.Errorf("no backups in %s", cmp.Or(points.Location, args[1]))
+				return fmt.Errorf("no readable backups in %s", cmp.Or(points.Location, args[1]))
 			}
 			return showWholeOr(cmd, text, points.rows())
 		},

@@ -30,7 +30,9 @@ func TestBackup_CreatesAndRestores(t *testing.T) {
 	f("shop,Snapshot,", "backup", "points", node, folder, "-o", "csv")
 	f("into copy: 3 documents", "restore", node+"/copy", folder)
 	f("Resumed tasks", "task", "resume-restored", node+"/copy")
-	f("error: ", "restore", address, folder)
+	f("already exists", "restore", address, folder)
+	f("add --or-earlier", "restore", node+"/later", folder, "--time", "2100-01-01")
+	f("into later: 3 documents", "restore", node+"/later", folder, "--time", "2100-01-01", "--or-earlier")
 	if _, err := call(t.Context(), http.MethodDelete, node+"/databases/shop/docs?id=herons/1", ""); err != nil {
 		t.Fatal(err)
 	}

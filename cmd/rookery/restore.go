@@ -13,6 +13,7 @@ import (
 type restoreFlags struct {
 	targetFlags
 	time, timeline, file, source string
+	orEarlier                    bool
 	transaction                  uint64
 
 	replicas             int
@@ -35,6 +36,7 @@ The new one starts with its tasks paused. With --id or --collection, documents c
 	set := cmd.Flags()
 	set.StringVar(&f.time, "time", "", "restore the state at this time, which is local unless it has a zone, or so long ago, such as 90m")
 	set.Uint64Var(&f.transaction, "transaction", 0, "restore the state after this transaction")
+	set.BoolVar(&f.orEarlier, "or-earlier", false, "if the backups lack that point, take the nearest one before it")
 	set.StringVar(&f.timeline, "timeline", "", "timeline of the point, if the target has several")
 	set.StringVar(&f.file, "file", "", "restore up to the backup with this file name")
 	set.StringVar(&f.source, "source", "", "name of the database that was backed up, if the target has several")
@@ -68,13 +70,19 @@ func (f *restoreFlags) restore(cmd *cobra.Command, db remoteDatabase, args []str
 		body["Transaction"] = f.transaction
 	}
 	body["Timeline"], body["LastFileNameToRestore"], body["SourceDatabase"] = f.timeline, f.file, f.source
+	body["OrEarlier"] = f.orEarlier
 	switch {
 	case len(f.ids) > 0 || cmd.Flags().Changed("collection"):
-		return f.documents(cmd, db, body)
+		err = f.documents(cmd, db, body)
 	case f.preview || f.onlyMissing:
 		return &usageError{"--preview and --only-missing need --id or --collection"}
+	default:
+		err = f.database(cmd, db, body)
 	}
-	return f.database(cmd, db, body)
+	if err != nil && strings.Contains(err.Error(), "nearest earlier") {
+		return fmt.Errorf("%w. To restore the earlier one, add --or-earlier", err)
+	}
+	return err
 }
 
 func (f *restoreFlags) database(cmd *cobra.Command, db remoteDatabase, body map[string]any) (err error) {
