@@ -15,7 +15,7 @@ const (
 	// FileBytesMax bounds a part, a log file or a file of cluster data, packed or not, since each is held in memory. It leaves room for
 	// the longest run of pages and the largest transaction.
 	FileBytesMax = 1 << 30
-	// ManifestBytesMax is enough for the parts of about 15 TB.
+	// ManifestBytesMax is enough for the parts of more than 4 TB, with long names.
 	ManifestBytesMax = 128 << 20
 	// FilesMax is how many files a listing may have: a log file every 5 seconds for 10 months.
 	FilesMax = 5_000_000

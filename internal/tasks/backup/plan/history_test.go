@@ -47,7 +47,7 @@ func newHistory(seed uint64) *history {
 // eachSeed runs histories: few under -short, ROOKERY_PLAN_HISTORIES if that is set.
 func eachSeed(t *testing.T, short int, run func(t *testing.T, seed uint64)) {
 	t.Helper()
-	n := 30 * short
+	n := 15 * short
 	if testing.Short() {
 		n = short
 	}

@@ -7,5 +7,5 @@
 // the database has up to the backup's last etag must be in the restored copy, and equal. What has changed since cannot be compared; it
 // is counted, and nothing is claimed of it.
 //
-// No message quotes a document or its ID, since the database may be encrypted.
+// A difference is named by its etag, not by a document or its ID, since the database may be encrypted.
 package verify

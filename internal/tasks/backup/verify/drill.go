@@ -242,6 +242,9 @@ func (d *drill) check() error {
 func checkPages(env *storage.Env) error {
 	return env.View(func(tx *storage.ReadTx) error {
 		for problem := range storage.Check(tx) {
+			if env.Identity().Encrypted { // the problem may quote a key
+				return mismatchf("the check of its pages fails in %q", problem.Name)
+			}
 			return mismatchf("%v", problem)
 		}
 		return nil

@@ -111,9 +111,9 @@ func (f *fixture) keepWriting() (stop func()) {
 	return func() { cancel(); wg.Wait() }
 }
 
-func TestDrill_KnowsWhatChangesWithoutAnEtag(t *testing.T) {
+func TestDrill_TakesASplitGroupOfCounters(t *testing.T) {
 	f := newFixture(t, 1, false)
-	f.store("a", `{"@metadata":{"@expires":"2999-01-01T00:00:00.0000000Z"}}`)
+	f.store("a", `{}`)
 	add := func(from, to int) {
 		for i := from; i < to; i++ {
 			f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
@@ -128,10 +128,6 @@ func TestDrill_KnowsWhatChangesWithoutAnEtag(t *testing.T) {
 		f.snapshot(true)
 		add(i, i+1)
 	}
-	f.do(func(tx *storage.WriteTx, s *bundle.Store) error {
-		_, _, err := s.TrackDates(tx, 0, 100)
-		return err
-	})
 	if r := f.proven(); r.Compared.Documents != 1 || r.Compared.Other != 1 {
 		t.Error(r.Summary)
 	}
@@ -234,7 +230,10 @@ func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 
 func TestDrill_SixteenSamplesCoverEverything(t *testing.T) {
 	f := newFixture(t, 3, true)
-	f.change(60)
+	for i := range 20 {
+		f.store(fmt.Sprint(i), `{}`)
+	}
+	f.change(count("", 5, 60))
 	f.snapshot(true)
 	whole := f.proven().Compared
 	var sum verify.Compared

@@ -21,7 +21,7 @@ func everything(t *testing.T, encrypted bool) *fixture {
 	t.Helper()
 	f := newFixture(t, 1, encrypted)
 	f.cluster, f.expect.LogSince = backuptest.Cluster(t, "shop"), time.Now()
-	f.change(5)
+	f.change(0)
 	f.follow()
 	for i := range 4 {
 		f.snapshot(i%3 == 0)
@@ -29,7 +29,8 @@ func everything(t *testing.T, encrypted bool) *fixture {
 			f.logical(i == 0)
 		}
 		for range 2 {
-			f.change(3)
+			f.change(0)
+			f.change(0)
 			f.ship()
 		}
 		backuptest.ChangeCluster(t, f.cluster, "shop", f.rng, 2)

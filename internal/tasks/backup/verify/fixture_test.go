@@ -55,7 +55,7 @@ func count(variable string, short, whole int) int {
 
 // fixture is a database, and a plain way to back it up that a test can make go wrong.
 type fixture struct {
-	t       *testing.T
+	t       testing.TB
 	rng     *mathrand.Rand
 	db      *database.DB
 	cluster *cluster.Cluster // may be nil
@@ -72,7 +72,7 @@ type fixture struct {
 	skip func(storage.PageNo) bool
 }
 
-func newFixture(t *testing.T, seed uint64, encrypted bool, change ...func(*database.Options)) *fixture {
+func newFixture(t testing.TB, seed uint64, encrypted bool, change ...func(*database.Options)) *fixture {
 	t.Helper()
 	f := &fixture{t: t, rng: mathrand.New(mathrand.NewPCG(seed, 0)), target: targettest.New(), temp: memfs.New(), last: map[archive.Kind]*archive.Manifest{}}
 	f.db = backuptest.Open(t, memfs.New(), "shop", append(change, func(o *database.Options) {

@@ -193,7 +193,10 @@ func (it *item) sumOfEntries(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, 
 
 func sumOfDocument(kind bundle.Kind, d *docstore.Document) xxh3.Uint128 {
 	h := xxh3.New()
-	fmt.Fprintf(h, "%q %q %s %d ", strings.ToLower(d.ID), strings.ToLower(d.Collection), d.ChangeVector, d.LastModified.UnixNano())
+	fmt.Fprintf(h, "%q %s %d ", strings.ToLower(d.ID), d.ChangeVector, d.LastModified.UnixNano())
+	if kind != bundle.Revisions { // the loser of a conflict is filed under the winner's collection, and by a restore under that of its body
+		fmt.Fprintf(h, "%q ", strings.ToLower(d.Collection))
+	}
 	if len(d.Data) > 0 {
 		_, _ = h.Write(d.Data.Text()) // a hash takes everything
 	}

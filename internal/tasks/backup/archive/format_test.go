@@ -1,0 +1,38 @@
+package archive
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+)
+
+func TestFormat_IsAsItsPageSays(t *testing.T) {
+	page := string(must(os.ReadFile("../../../../docs/format/backup.md")))
+	for _, field := range []struct {
+		from, to int
+		name     string
+	}{
+		{0, versionOff, fmt.Sprintf("magic: %q", magic)},
+		{versionOff, contentOff, fmt.Sprint("version: ", Version)},
+		{contentOff, cipherOff, fmt.Sprintf("content: %d pages, %d log, %d stream, %d manifest", pagesContent, logContent, streamContent, documentContent)},
+		{cipherOff, cipherOff + 1, "cipher"},
+		{keyIDOff, saltOff, "key ID"},
+		{saltOff, headSumOff, "salt"},
+		{headSumOff, headerBytes, "checksum"},
+		{frameSumOff, storedOff, "checksum"},
+		{storedOff, rawOff, "stored length"},
+		{rawOff, codecOff, "raw length"},
+		{codecOff, flagsOff, fmt.Sprintf("codec: %d none, %d an S2 block, %d a zstd frame", storedCodec, s2Codec, zstdCodec)},
+		{flagsOff, frameHeadBytes, "flags"},
+		{recordTxOff, recordHashOff, "transaction"},
+		{recordHashOff, recordPrevOff, "hash"},
+		{recordPrevOff, recordTimeOff, "hash of the record before"},
+		{recordTimeOff, recordLengthOff, "time"},
+		{recordLengthOff, recordHeadBytes, "length"},
+	} {
+		if row := fmt.Sprintf("| %d | %d | %s", field.from, field.to-field.from, field.name); !strings.Contains(page, row) {
+			t.Errorf("the page has no row %q", row)
+		}
+	}
+}

@@ -1,0 +1,44 @@
+package verify_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
+)
+
+// BenchmarkDrill has 40,000 documents of 1 KB in memory, and no pace. That is more than one transaction may hold here.
+func BenchmarkDrill(b *testing.B) {
+	const documents = 40_000
+	for _, encrypted := range []bool{false, true} {
+		f := newFixture(b, 1, encrypted, func(o *database.Options) { o.Storage.TxPageBytesMax = 32 << 20 })
+		f.cluster = backuptest.Cluster(b, "shop")
+		for from := 0; from < documents; from += 1000 {
+			f.do(func(tx *storage.WriteTx, s *bundle.Store) (err error) {
+				for i := from; i < from+1000 && err == nil; i++ {
+					_, err = s.Put(tx, docstore.Put{ID: fmt.Sprint("orders/", i), Data: must(jsondoc.Parse(fmt.Appendf(nil, `{"Text":"%01000d"}`, f.rng.Uint64())))})
+				}
+				return err
+			})
+		}
+		size := f.snapshot(true).Documents.DataBytes
+		for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
+			name := f.backup(kind, true).FileName()
+			b.Run(fmt.Sprintf("kind=%s/encrypted=%t", kind, encrypted), func(b *testing.B) {
+				b.SetBytes(size)
+				for b.Loop() {
+					if r, _ := f.drill(func(o *verify.DrillOptions) { o.Want.LastFileName = name }); r.Compared.Documents != documents {
+						b.Fatal(r.Summary)
+					}
+				}
+			})
+		}
+	}
+}

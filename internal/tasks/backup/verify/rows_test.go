@@ -1,0 +1,37 @@
+package verify
+
+import (
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage/table/row"
+	"github.com/zeebo/xxh3"
+)
+
+// Only documents of older versions get the flag Dated later, so the rows are made by hand.
+func TestDigest_IgnoresOnlyFlagsThatChangeWithoutAnEtag(t *testing.T) {
+	digest := func(kind bundle.Kind, flags docrow.Flags) rowDigest {
+		var fields [docrow.DocumentFields][]byte
+		fields[docrow.FieldFlags] = docrow.AppendFlags(nil, flags, docrow.Extensions{})
+		r, _, err := row.Decode(row.Append(nil, docrow.DocumentKind, fields[:]...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return digestOf(xxh3.New(), &bundle.Change{Kind: kind, Row: r})
+	}
+	for _, c := range []struct {
+		kind  bundle.Kind
+		flags docrow.Flags
+		same  bool
+	}{
+		{bundle.Documents, docrow.Dated, true},
+		{bundle.Documents, docrow.HasRevisions, false},
+		{bundle.Revisions, docrow.Dated, false},
+		{bundle.Conflicts, docrow.HasRevisions, true},
+	} {
+		if got := digest(c.kind, c.flags).isIn(digest(c.kind, 0)); got != c.same {
+			t.Errorf("%+v: got %t", c, got)
+		}
+	}
+}
