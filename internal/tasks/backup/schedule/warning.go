@@ -59,7 +59,7 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 			add(DrillFailed, "the restore drill from %s failed: %s", t.Location, *t.LastDrill.Error)
 		}
 		if len(t.Damaged) > 0 {
-			add(VerifyFailed, "files in %s are damaged or missing, such as %s. Run a full backup", t.Location, t.Damaged[0])
+			add(VerifyFailed, "files in %s are damaged or missing, so the restore points that need them are lost. The first is %s", t.Location, t.Damaged[0])
 		} else if t.VerifyError != "" {
 			add(VerifyFailed, "the verification of %s failed: %s", t.Location, t.VerifyError)
 		}
