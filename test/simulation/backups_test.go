@@ -4,8 +4,34 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
+
+// backupProposals are apart from the other proposals, each of which would else come up in too few seeds.
+var backupProposals = []func(c *client, name string) state.Command{
+	scheduleBackup,
+	scheduleServerWideBackup,
+	func(c *client, _ string) state.Command { // no node works on it, as after a crash: so its node abandons it
+		id := state.NewDatabaseID(c.rand)
+		return state.BeginRestore{Name: "restored", Tag: c.l.NodeTag(), DatabaseID: id, TopologyID: id, ClusterTransactionID: id}
+	},
+	func(c *client, name string) state.Command {
+		id, _ := c.l.Cluster().State().DatabaseID(name)
+		return state.FinishRestore{Name: name, DatabaseID: id}
+	},
+	func(_ *client, name string) state.Command { return state.ResumeTasks{Name: name} },
+}
+
+// administerBackups asks for one of them twice: the second time undoes or repeats the first.
+func administerBackups(c *client) {
+	proposal := backupProposals[c.rand.IntN(len(backupProposals))]
+	for range 2 {
+		if cmd := proposal(c, dbName); cmd != nil {
+			_, _ = c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd}) // the checks at the end see what has come of it
+		}
+	}
+}
 
 // yearly is never due in a run. So its task is claimed, moved and deleted, and writes no files.
 var yearly = json.RawMessage(`{"FullBackupFrequency":"0 0 1 7 *","LocalSettings":{"FolderPath":"/backups"}}`)
@@ -29,9 +55,12 @@ func scheduleBackup(c *client, _ string) state.Command {
 	return state.PutBackup{Name: d.Name, DatabaseID: d.ID, Backup: b, Paused: new(c.rand.IntN(4) == 0)}
 }
 
-func scheduleServerWideBackup(c *client, name string) state.Command {
+func scheduleServerWideBackup(c *client, _ string) state.Command {
 	if all := c.l.Cluster().State().ServerWideBackups; len(all) > 0 {
+		if c.rand.IntN(3) == 0 {
+			return nil
+		}
 		return state.DeleteServerWideBackup{ID: all[0].ID}
 	}
-	return state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: state.Backup{Name: "all", ByOperator: true, Definition: yearly}, Excluded: []string{name}}}
+	return state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: state.Backup{Name: "all", ByOperator: true, Definition: yearly}, Excluded: []string{"side0"}}}
 }

@@ -61,15 +61,6 @@ var proposals = []func(c *client, name string) state.Command{
 	func(_ *client, name string) state.Command {
 		return state.UpdateDatabase{Name: name, Record: json.RawMessage(fmt.Sprintf(`{"DatabaseName":%q}`, name))}
 	},
-	func(c *client, _ string) state.Command { // no node works on it, as after a crash: so its node abandons it
-		id := state.NewDatabaseID(c.rand)
-		return state.BeginRestore{Name: "restored", Tag: c.l.NodeTag(), DatabaseID: id, TopologyID: id, ClusterTransactionID: id}
-	},
-	func(c *client, name string) state.Command {
-		id, _ := c.l.Cluster().State().DatabaseID(name)
-		return state.FinishRestore{Name: name, DatabaseID: id}
-	},
-	func(_ *client, name string) state.Command { return state.ResumeTasks{Name: name} },
 	func(_ *client, name string) state.Command {
 		return state.DeleteDatabases{Names: []string{name}, HardDelete: true}
 	},
@@ -128,8 +119,6 @@ var proposals = []func(c *client, name string) state.Command{
 	func(c *client, _ string) state.Command {
 		return values.SeedIdentity{Name: dbName, Identity: "seeded|", Value: int64(c.number)}
 	},
-	scheduleBackup,
-	scheduleServerWideBackup,
 }
 
 func administer(c *client) error {
@@ -139,6 +128,7 @@ func administer(c *client) error {
 	}
 	c.about = " " + cmd.Type()
 	_, err := c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
+	administerBackups(c)
 	return c.live(err)
 }
 
