@@ -44,7 +44,6 @@ func TestRestore_NamesADamagedFile(t *testing.T) {
 			s := newShop(n, "Shop", t.TempDir(), kind, nil, object{"SnapshotSettings": object{"ExcludeIndexes": true}})
 			s.chain()
 			for _, name := range filesBelow(t, s.folder) {
-				// A restore reads only the last backup's tail and cluster data, and no timeline.
 				if !needsFile(t, n, s.folder, name) {
 					continue
 				}

@@ -161,6 +161,11 @@ func TestRestore_EachKindAndEncryption(t *testing.T) {
 						t.Errorf("%s: %+v", name, got)
 					}
 				}
+				if kind == "Snapshot" && source.name == "not-sealed" { // only its pages can tell
+					for _, encrypted := range []bool{true, false} {
+						to.restoreFails("Wrong", s.folder, object{"Encrypted": encrypted, "BackupEncryptionSettings": object{"Key": newKey}}, "wrong key")
+					}
+				}
 				to.kill()
 				to = startNodeOn(t, nil, to.dir)
 				for name := range encrypted {
@@ -257,7 +262,13 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		}
 		wantParts(t, n.ok("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`, fmt.Sprintf(`"Transaction":%d`, got.Transaction), got.Timeline)
 	}
-	n.refused(http.StatusNotFound, "POST", restoreRoute, restoreRequest("Late", s.folder, object{"Transaction": end + 1000}), "nearest earlier restore point")
+	n.ok("POST", "/databases/ByTx/admin/periodic-backup", object{"Name": "next", "BackupType": "Snapshot", "Continuous": true, "LocalSettings": object{"FolderPath": s.folder}})
+	await(t, "the timeline of the restored database names its parent", func() bool {
+		parent := fmt.Sprintf(`"Transaction":%d}}`, point.Tx)
+		_, lines, _ := strings.Cut(n.ok("POST", "/admin/restore/points", object{"BackupLocation": s.folder, "SourceDatabase": "ByTx"}), `"Parent":{`)
+		return strings.Contains(lines, parent)
+	})
+	n.refused(http.StatusNotFound, "POST", restoreRoute, restoreRequest("Late", s.folder, object{"SourceDatabase": "Shop", "Transaction": end + 1000}), "nearest earlier restore point")
 }
 
 func TestRestore_ExportsWithoutManifests(t *testing.T) {
