@@ -116,6 +116,12 @@ deep: ## the long tests: PARTS names some, "make deep-list" shows them; what pas
 deep-list: ## the parts of "make deep", and which of them have changed sources
 	go run ./test/deep -list
 
+.PHONY: release-check
+release-check: ## the gates of a release: all is committed, and every test has passed with these sources
+	test -z "$$(git status --porcelain)" || { echo "commit your changes first"; exit 1; }
+	$(MAKE) test
+	go run ./test/deep -stale
+
 .PHONY: ci
 ci: ## what CI runs, nothing else
 	.ci/run
