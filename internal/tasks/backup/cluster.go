@@ -171,5 +171,8 @@ func (s *shipper) shipCluster(ctx context.Context) error {
 	default:
 		*c = clusterLog{index: p.Index, mark: p.mark, wholeAt: p.Time, wholeBytes: p.Size}
 	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s.clusterIndex = p.Index
 	return nil
 }

@@ -50,6 +50,7 @@ type targetMemory struct {
 	LastProven       time.Time     `json:",omitzero"`
 	Proven           archive.ID    `json:",omitempty"` // the backup that was restored then
 	LastVerification *Verification `json:",omitempty"`
+	LogSince         time.Time     `json:",omitzero"` // retention has removed log before it, perhaps by an earlier rule
 	StoredBytes      int64         `json:",omitempty"`
 	VerifiedUpTo     string        `json:",omitempty"`
 }

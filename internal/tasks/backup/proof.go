@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
@@ -48,7 +49,7 @@ func (r *Runner) drill(ctx context.Context, d *destination, want plan.Want) erro
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		r.noteFinding(d, damage.Name, damage.Damage)
 	}
-	outcome := &Drill{Time: r.o.Now(), Duration: result.Duration, Summary: result.Summary}
+	outcome := &Drill{Time: r.o.Now(), Duration: result.Duration, Summary: strings.Join(append([]string{result.Summary}, result.Notes...), " ")}
 	r.mu.Lock()
 	m, b := d.memory, d.base
 	if m.LastDrill, m.Drills, m.Undrilled = outcome, round+1, false; err != nil {
@@ -77,6 +78,7 @@ func (r *Runner) Verify(ctx context.Context, budgetBytes int64) (Verification, e
 	for _, d := range r.destinations {
 		v, err := r.verify(ctx, d, budgetBytes)
 		all.Files, all.Bytes, all.Damaged = all.Files+v.Files, all.Bytes+v.Bytes, append(all.Damaged, v.Damaged...)
+		all.Warnings = append(all.Warnings, v.Warnings...)
 		if err != nil {
 			failures = append(failures, &TargetError{Location: d.Location(), Err: err})
 		}
@@ -95,13 +97,8 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 		o.Cursor = d.memory.VerifiedUpTo
 	}
 	b := d.base
-	if s := d.shipper; s.isConnected() && s.isWhole() && s.position.Tx > b.end.Tx {
-		o.Expect.Timeline, o.Expect.Tx, s.verified = s.timeline.Name(), s.position.Tx, s.position.Tx
-	}
+	o.Expect = r.expect(d)
 	r.mu.Unlock()
-	if b != nil {
-		o.Expect.Backups = []string{b.name}
-	}
 	var report verify.Report
 	t, err := r.open(ctx, d)
 	if err == nil {
@@ -116,7 +113,7 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 		report, err = verify.Files(ctx, t, r.c.Key, o)
 		read = err == nil
 	}
-	v := Verification{Time: r.o.Now(), Files: report.Files, Bytes: report.Bytes}
+	v := Verification{Time: r.o.Now(), Files: report.Files, Bytes: report.Bytes, Warnings: report.Warnings[:min(len(report.Warnings), namesShown)]}
 	for i, p := range report.Problems {
 		if r.noteFinding(d, p.File, p.Damage); i < namesShown {
 			v.Damaged = append(v.Damaged, p.File)
@@ -135,6 +132,29 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 	r.mu.Unlock()
 	r.save()
 	return v, err
+}
+
+// expect returns the files of which no other file tells. It needs Runner.mu.
+func (r *Runner) expect(d *destination) verify.Expect {
+	e := verify.Expect{LogSince: later(time.Unix(1, 0), later(d.memory.LogSince, r.logSince()))}
+	if d.base != nil {
+		e.Backups = []string{d.base.name}
+	}
+	if s := d.shipper; s.isConnected() {
+		e.Timeline, e.ClusterIndex = s.timeline.Name(), s.clusterIndex
+		if s.isWhole() && s.position.Tx > d.base.end.Tx { // else retention may have removed the last file
+			e.Tx, s.verified = s.position.Tx, s.position.Tx
+		}
+	}
+	return e
+}
+
+// logSince returns the time before which retention removes the log of chains that stay; zero if it does not.
+func (r *Runner) logSince() time.Time {
+	if r.c.Retention.PointInTimeFor == 0 {
+		return time.Time{}
+	}
+	return r.o.Now().Add(-r.c.Retention.PointInTimeFor)
 }
 
 func (r *Runner) hasBase(d *destination, b *base) bool {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,9 +31,12 @@ func TestRetention_WaitsForProof(t *testing.T) {
 		w.config.Drill = true
 		w.restart()
 
-		stored := false
+		var stored atomic.Bool
 		m.SetFaults(func(c targettest.Call) targettest.Fault {
-			if stored = stored || c.Verb == targettest.Put && strings.HasSuffix(c.Name, "-snapshot"); stored && strings.HasSuffix(c.Name, ".part") {
+			if c.Verb == targettest.Put && strings.HasSuffix(c.Name, "-snapshot") {
+				stored.Store(true)
+			}
+			if stored.Load() && strings.HasSuffix(c.Name, ".part") {
 				return targettest.FailBefore
 			}
 			return targettest.None
@@ -171,4 +175,48 @@ func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestVerify_MissesNoFileAndBlamesNoRetention(t *testing.T) {
+	long(t)
+	inWorld(t, 5, 1, func(w *world) {
+		w.cluster, w.config.Retention = backuptest.Cluster(w.t, dbName), plan.Rule{MinimumChains: 3, PointInTimeFor: time.Minute}
+		w.tuning.partPages = 1000
+		w.ship()
+		m, removed := w.targets[0], 0
+		work := func() {
+			w.change(2)
+			backuptest.ChangeCluster(w.t, w.cluster, dbName, w.rng, 4)
+			w.wait(promised)
+		}
+		for range 4 {
+			work()
+			w.wait(2 * time.Minute)
+			removed += w.backUp(true).Targets[0].Removed
+			_, err := w.runner.Verify(w.t.Context(), 0)
+			must(w.t, err)
+		}
+		w.config.Retention.PointInTimeFor = 0
+		w.restart()
+		work()
+		work()
+		if _, err := w.runner.Verify(w.t.Context(), 0); err != nil || removed == 0 {
+			w.t.Fatalf("after retention has removed %d files: %v", removed, err)
+		}
+		chain, log := w.status(0).LastFull.Folder, w.catalog(m).Logs[0]
+		lost := []string{log.Files[len(log.Files)-2].Name, log.Files[len(log.Files)-1].Name, log.Cluster[len(log.Cluster)-1].Name}
+		for _, name := range m.Names() {
+			if inFolder(name, chain) && name != archive.ReadmeName(chain) {
+				lost = append(lost, name)
+			}
+		}
+		for _, name := range lost {
+			b := m.File(name)
+			m.SetFile(name, nil)
+			if _, err := w.runner.Verify(w.t.Context(), 0); err == nil {
+				w.t.Errorf("%s is not missed", name)
+			}
+			m.SetFile(name, b)
+		}
+	})
 }

@@ -65,6 +65,9 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 			return fmt.Errorf("confirm that this node still runs the task: %w", err)
 		}
 	}
+	u.mu.Lock()
+	l.memory.LogSince = later(l.memory.LogSince, u.logSince())
+	u.mu.Unlock()
 	for _, removal := range expired.Remove {
 		if err := u.remove(ctx, l, removal); err != nil {
 			return err

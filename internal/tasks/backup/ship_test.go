@@ -280,3 +280,25 @@ func TestBackup_IncrementIsTheLogsEnd(t *testing.T) {
 		w.wantProtected()
 	})
 }
+
+func TestBackup_WorksOnAFullDisk(t *testing.T) {
+	long(t)
+	inWorld(t, 7, 1, func(w *world) {
+		w.ship()
+		w.change(3)
+		w.wait(promised)
+		w.stop()
+		w.change(3)
+		must(w.t, w.db.Env().Flush())
+		w.disk.SetSizeBytesMax(w.disk.UsedBytes())
+		for _, method := range []Method{MethodIncremental, MethodFull} {
+			w.runner = New(w.runner.o, w.runner.c) // without Ship, so that a backup has to look for the log's end itself
+			w.backUp(method == MethodFull, method)
+			w.wantNewest()
+			w.runner.Close()
+		}
+		w.disk.SetSizeBytesMax(0)
+		w.ship()
+		w.wantProtected()
+	})
+}

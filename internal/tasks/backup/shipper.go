@@ -47,9 +47,10 @@ type shipper struct {
 	stale    bool      // a snapshot is needed although the log is whole
 	failure  *Failure
 
-	doubted    bool         // damage was found, so the audit is due
-	verified   storage.TxID // the position when the last verification began
-	badCluster []string     // files of cluster data that a snapshot has made up for
+	clusterIndex uint64       // of the last cluster data that this shipper has stored
+	doubted      bool         // damage was found, so the audit is due
+	verified     storage.TxID // the position when the last verification began
+	badCluster   []string     // files of cluster data that a snapshot has made up for
 }
 
 type packedLog struct {
@@ -256,7 +257,7 @@ func (s *shipper) begin(v *survey, hold *storage.LogHold, at, end storage.LogPoi
 	s.r.mu.Lock()
 	defer s.r.mu.Unlock()
 	s.timeline, s.hold, s.position, s.upTo, s.bytes, s.after = v.timeline, hold, at, at.Time, v.log.bytes, at.Tx
-	if s.verified = 0; v.timeline != s.r.memory.Timeline {
+	if s.verified, s.clusterIndex = 0, 0; v.timeline != s.r.memory.Timeline {
 		return
 	}
 	gap := v.log.broken

@@ -135,9 +135,10 @@ type Drill struct {
 
 // Verification is the outcome of reading files again.
 type Verification struct {
-	Time    time.Time
-	Files   int
-	Bytes   int64
-	Damaged []string `json:",omitempty"` // the first of them
-	Error   string   `json:",omitempty"` // empty: all that was read is as it was written
+	Time     time.Time
+	Files    int
+	Bytes    int64
+	Damaged  []string `json:",omitempty"` // the first of them
+	Warnings []string `json:",omitempty"` // on what could not be verified
+	Error    string   `json:",omitempty"` // empty: all that was read is as it was written
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
@@ -201,6 +202,8 @@ func (r *Runner) diverged(ctx context.Context, d *destination, s *survey) (bool,
 	hold, err := r.env.HoldLog(d.hold+"/probe", end)
 	if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
 		return gone.Diverged, nil
+	} else if errors.Is(err, vfs.ErrNoSpace) { // the point was found, and only the hold could not be saved
+		return false, nil
 	} else if err != nil {
 		return false, err
 	}
