@@ -1,12 +1,14 @@
 package backup
 
 import (
+	"encoding/json"
 	"errors"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
@@ -99,6 +101,9 @@ func TestShip_KeepsUpAndThenUploadsNothing(t *testing.T) {
 			w.wait(promised)
 			w.wantClusterData(m)
 		}
+		backuptest.Propose(w.t, w.cluster, state.PutRecordFields{Name: dbName, Fields: json.RawMessage(`{"Expiration":{"Disabled":false}}`)})
+		w.wait(promised) // the record has changed, and no value
+		w.wantClusterData(m)
 		m.SetFaults(onPut(".log", 0, targettest.FailBefore, false))
 		w.change(2)
 		w.wait(promised)

@@ -55,7 +55,7 @@ type Manifest struct {
 	Export    *Stream       `json:",omitempty"` // of a logical backup
 
 	Cluster      *Stream `json:",omitempty"` // all cluster data, not a delta
-	ClusterIndex uint64  `json:",omitempty"` // the index of the cluster's log at which Cluster was read
+	ClusterIndex uint64  `json:",omitempty"` // orders Cluster among the timeline's files of cluster data
 
 	Counts map[string]int64 `json:",omitempty"`
 	Resume json.RawMessage  `json:",omitempty"` // where the next logical increment begins

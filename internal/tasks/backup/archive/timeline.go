@@ -91,7 +91,7 @@ func (l *Timeline) LogName(f LogFile) string {
 // ClusterFile describes a file of cluster data beside the log. All of this is in its name.
 type ClusterFile struct {
 	Object
-	Index    uint64       // of the cluster's log, when the data was read; it rises from file to file
+	Index    uint64       // rises with the cluster's log, and so from file to file
 	Previous uint64       // Index of the timeline's file before this one; 0 for the first
 	Delta    bool         // it has only the changes since Previous
 	Time     time.Time    // when the data was read

@@ -33,12 +33,13 @@ type Source struct {
 // Mark is what the next capture has to know of one. It is immutable, and takes some 50 bytes for each compare-exchange value.
 type Mark struct {
 	id, sum                     string
-	index                       uint64
+	index, stateIndex           uint64 // of the last entries of the cluster's log that the values and the state have
 	small, values, transactions versions
 }
 
-// Index returns the last entry of the cluster's log that the capture has seen.
-func (m *Mark) Index() uint64 { return m.index }
+// Index orders the captures of one node: a later one that differs has a higher one. Values and state each know only their own last entry of the cluster's log, and are not read at the
+// same instant, so it is the sum of both.
+func (m *Mark) Index() uint64 { return m.index + m.stateIndex }
 
 // versions tell by a number for each entry whether it has changed.
 type versions map[name]uint64
@@ -56,7 +57,7 @@ func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, 
 		if since == nil || since.id != d.ID {
 			since = &Mark{}
 		}
-		c.mark.id = d.ID
+		c.mark.id, c.mark.stateIndex = d.ID, now.Index
 		if c.mark.index, err = v.Index(); err != nil {
 			return err
 		}
