@@ -1,0 +1,4 @@
+package clusterdata
+
+// The lists of a record's members.
+var Carried, Secret, LeftOut = carried, secret, leftOut

@@ -1,0 +1,288 @@
+package logical_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
+	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
+	"github.com/rookerydb/rookery/internal/tasks/tombstone"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
+)
+
+func (c *chain) do(commands ...database.Command) {
+	c.t.Helper()
+	must(c.t, c.src.DB.Do(c.t.Context(), &database.Batch{Commands: commands}))
+}
+
+func put(id, text string) database.Command {
+	doc, err := jsondoc.Parse([]byte(text))
+	if err != nil {
+		panic(err)
+	}
+	return &database.Put{In: docstore.Put{ID: id, Data: doc}}
+}
+
+func measure(id string, from, count int) database.Command {
+	in := bundle.SeriesChange{ID: id, Name: "Pulse"}
+	for i := from; i < from+count; i++ {
+		in.Appends = append(in.Appends, timeseries.Entry{At: timeseries.Instant(i) * 1000, Values: []float64{math.Sqrt(float64(i))}})
+	}
+	return &database.ChangeSeries{In: in}
+}
+
+func (c *chain) attach(id string, size int64) {
+	c.t.Helper()
+	uploads := c.src.DB.NewUploads()
+	defer uploads.Close()
+	content, err := uploads.Read(c.t.Context(), io.LimitReader(rand.NewChaCha8([32]byte{}), size))
+	must(c.t, err)
+	c.do(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: "film", Content: content}})
+}
+
+func (c *chain) wantRestored() {
+	c.t.Helper()
+	backuptest.Equal(c.t, c.restored(len(c.files)), backuptest.Digest(c.t, c.src.DB))
+}
+
+const user = `{"@metadata":{"@collection":"Users"}}`
+
+func TestWrite_IncrementCostsWhatHasChanged(t *testing.T) {
+	c := newChain(t)
+	backuptest.Configure(t, c.src.DB)
+	c.do(put("users/1", user), measure("users/1", 0, 10_000))
+	c.attach("users/1", 500_000)
+	c.backUp()
+	if r := c.backUp(); !r.Unchanged {
+		t.Errorf("nothing has changed, but got %+v", r)
+	}
+	c.do(put("users/1", `{"N":2,"@metadata":{"@collection":"Users"}}`), measure("users/1", 10_000, 1))
+	if r := c.backUp(); r.Unchanged || r.TextBytes > 20_000 {
+		t.Errorf("a new revision and one entry give %+v", r)
+	}
+	c.wantRestored()
+}
+
+// deleteElsewhere is a delete on another replica, which has not seen the counters and time series.
+type deleteElsewhere struct{ id string }
+
+func (c deleteElsewhere) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	d, _, err := store.Get(tx, c.id)
+	if err != nil {
+		return err
+	}
+	v, err := changevector.Parse(d.ChangeVector)
+	if err == nil {
+		_, err = store.Documents().Apply(tx, docstore.Incoming{ID: c.id, ChangeVector: v.With("B", 1, strings.Repeat("B", 22)).String(), At: time.Now(), Collection: "Users"}, nil)
+	}
+	return err
+}
+
+func (deleteElsewhere) SizeBytes() int { return 0 }
+
+func TestRestore_HasWhatComesBackWithADocument(t *testing.T) {
+	for _, fullAfter := range []bool{false, true} {
+		c := newChain(t)
+		c.do(put("users/1", user), measure("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Act: counter.Put, Name: "Likes", Value: 7}}})
+		if !fullAfter {
+			c.backUp()
+		}
+		c.do(deleteElsewhere{"users/1"})
+		c.backUp()
+		c.backUp()
+		c.do(put("users/1", user))
+		if got := backuptest.Digest(t, c.src.DB)["counter Likes of users/1"]; got != "7" {
+			t.Fatalf("the counter has not come back: %q", got)
+		}
+		c.backUp()
+		c.wantRestored()
+	}
+}
+
+func TestWrite_AsksForAFullBackup(t *testing.T) {
+	f := func(why string, spoil func(c *chain)) {
+		t.Helper()
+		c := newChain(t)
+		c.do(put("users/1", user), put("users/2", user), put("users/3", user))
+		c.backUp()
+		c.do(&database.Delete{ID: "users/1"}, &database.Delete{ID: "users/2"})
+		spoil(c)
+		_, err := c.try()
+		if wantError[*logical.FullNeededError](t, err); !strings.Contains(err.Error(), why) {
+			t.Errorf("got %v, want %q", err, why)
+		}
+		c.point, c.files = logical.Point{}, nil
+		c.backUp()
+		c.do(&database.Delete{ID: "users/3"})
+		c.backUp()
+		c.wantRestored()
+	}
+	f("another replica", func(c *chain) { c.point.Replica = strings.Repeat("B", 22) })
+	f("does not know the last backup", func(c *chain) { c.point.Etag++ }) // as after older files were put back
+	f("no longer known", func(c *chain) { must(t, logical.Release(t.Context(), c.src.DB, func(string) bool { return true })) })
+	f("no longer known", func(c *chain) {
+		cleaner := tombstone.Cleaner{DB: c.src.DB, BackupHeldMax: 1}
+		_, _ = cleaner.Pass(t.Context())
+		if removed, err := cleaner.Pass(t.Context()); err != nil || removed != 2 {
+			t.Errorf("beyond the bound %d tombstones went: %v", removed, err)
+		}
+	})
+}
+
+type writerFunc func([]byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
+
+// While the file is written, writes take all memory for page versions. None is refused, and the backup starts over from a copy.
+func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes 20 MB")
+	}
+	for _, encryption := range []*storage.Encryption{nil, storagetest.Encryption(crypt.Preferred(), 1)} {
+		c := newChain(t, func(o *database.Options) { o.Storage.MaxUnflushedBytes, o.Encryption = 8<<20, encryption })
+		backuptest.Fill(t, c.src.DB, rand.New(rand.NewPCG(1, 2)))
+		noise := make([]byte, 15_000) // so that nothing can be compressed
+		_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
+		turn := 0
+		write := func() {
+			for range 20 {
+				turn++
+				c.do(put(fmt.Sprint("pads/", turn%200), fmt.Sprintf(`{"N":%d,"Pad":%q}`, turn, base64.StdEncoding.EncodeToString(noise))))
+			}
+		}
+		for range 10 {
+			write()
+		}
+		var want backuptest.Contents
+		c.writer = func(file io.Writer) io.Writer {
+			want = backuptest.Digest(t, c.src.DB)
+			return writerFunc(func(p []byte) (int, error) { write(); return file.Write(p) })
+		}
+		for range 2 { // full, then incremental
+			if r := c.backUp(); !r.Scratch {
+				t.Fatalf("after %d writes the backup has not given way", turn)
+			}
+			backuptest.Equal(t, c.restored(len(c.files)), want)
+		}
+		if left, err := c.src.FS.List("temp"); err != nil || len(left) > 0 || len(c.src.DB.Env().LogHolds()) > 0 {
+			t.Errorf("left behind: %v, %v", left, err)
+		}
+	}
+}
+
+func filledChain(t *testing.T) *chain {
+	t.Helper()
+	c, r := newChain(t), rand.New(rand.NewPCG(7, 7))
+	backuptest.Configure(t, c.src.DB)
+	for range 3 {
+		backuptest.Change(t, c.src.DB, r, 50)
+		c.backUp()
+	}
+	return c
+}
+
+func TestRestore_TakesSomeDocuments(t *testing.T) {
+	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
+		c := newChain(t)
+		backuptest.Fill(t, c.src.DB, r)
+		c.backUp()
+		backuptest.Change(t, c.src.DB, r, 30)
+		c.backUp()
+		all := backuptest.Digest(t, c.src.DB)
+		f := func(o logical.RestoreOptions, id, other string) {
+			t.Helper()
+			db, err := restore(t, o, c.files...)
+			must(t, err)
+			got, want := backuptest.Digest(t, db), maps.Clone(all)
+			for key := range got {
+				if strings.Contains(key, other) {
+					t.Errorf("%s came along", key)
+				}
+			}
+			isOther := func(key, _ string) bool { return !strings.Contains(key, id) }
+			maps.DeleteFunc(got, isOther)
+			maps.DeleteFunc(want, isOther)
+			backuptest.Equal(t, got, want)
+		}
+		f(logical.RestoreOptions{IDs: []string{"USERS/1", "users/none"}}, "users/1", "users/2")
+		f(logical.RestoreOptions{Collection: "things"}, "things/", "\x00")
+	})
+}
+
+func TestRestore_RefusesWhatIsNotTheChain(t *testing.T) {
+	c := filledChain(t)
+	full, first, second := c.files[0], c.files[1], c.files[2]
+	f := func(want string, files ...[]byte) {
+		t.Helper()
+		if _, err := restore(t, logical.RestoreOptions{}, files...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	without := func(file []byte, start string) []byte {
+		at := bytes.Index(file, []byte("\n"+start))
+		return append(bytes.Clone(file[:at]), file[at+1+bytes.IndexByte(file[at+1:], '\n'):]...)
+	}
+	f("file 1 of the backup: it is an incremental backup", first)
+	f("file 2 of the backup: it continues at etag", full, second)
+	f("it is a full backup", full, full)
+	f("it is an export", full, []byte(`{"BuildVersion":54117}`))
+	f("file 1 of the backup", full[:len(full)-3])
+	f("newer server", bytes.Replace(full, []byte(`"Version":1`), []byte(`"Version":2`), 1))
+	f("it should give", bytes.Replace(full, []byte(`"Documents":`), []byte(`"Documents":1`), 1))
+	f("content", without(full, `{"Hash":`))
+}
+
+func TestWrite_IsAnExport(t *testing.T) {
+	c := newChain(t)
+	r := rand.New(rand.NewPCG(3, 3))
+	backuptest.Fill(t, c.src.DB, r)
+	backuptest.ChangeCluster(t, c.src.Cluster, "shop", r, 10)
+	c.src.Compression = dump.Gzip
+	result := c.backUp()
+	db, cluster := open(t, "copy"), backuptest.Cluster(t, "copy")
+	o := transfer.ImportOptions{Options: dump.DefaultOptions(), Now: time.Now()}
+	report, err := transfer.Import(t.Context(), db, clusterdata.In(cluster, "copy"), bytes.NewReader(c.files[0]), o, func(transfer.Report) {})
+	must(t, err)
+	stats, err := db.Stats()
+	if got := stats.Documents; err != nil || len(report.Notes) > 0 || (logical.Counts{Documents: got.Documents, Revisions: got.Revisions, Versions: got.Versions}) != result.Counts {
+		t.Errorf("the import gave %+v with notes %q, want %+v: %v", got, report.Notes, result.Counts, err)
+	}
+	backuptest.Equal(t, backuptest.ClusterDigest(t, cluster, "copy"), backuptest.ClusterDigest(t, c.src.Cluster, "shop"))
+}
+
+// FuzzRestore wants an error, or a database that passes its check.
+func FuzzRestore(f *testing.F) {
+	c := newChain(f)
+	backuptest.Configure(f, c.src.DB)
+	c.do(put("users/1", user), put("users/2", user), measure("users/1", 0, 3), &database.ChangeCounters{ID: "users/1", Ops: []counter.Op{{Act: counter.Put, Name: "Likes", Value: 7}}})
+	c.attach("users/1", 10)
+	c.backUp()
+	c.do(&database.Delete{ID: "users/2"}, put("users/1", user), measure("users/1", 2, 3))
+	c.backUp()
+	f.Add(c.files[0], c.files[1])
+	f.Fuzz(func(t *testing.T, full, increment []byte) {
+		if db, err := restore(t, logical.RestoreOptions{}, full, increment); err == nil {
+			backuptest.Digest(t, db)
+		}
+	})
+}
