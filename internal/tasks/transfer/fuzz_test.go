@@ -91,6 +91,8 @@ func (d *decisions) Propose(_ context.Context, cmd state.Command) error {
 		d.record[name] = string(cmd.Fields)
 	case state.PutCode:
 		d.record[string(cmd.Kind)] = string(cmd.Put)
+	case state.PutBackup:
+		d.record["backup "+cmd.Backup.Name] = string(cmd.Backup.Definition)
 	case state.PutClientConfiguration:
 		d.record["Client"] = string(cmd.Configuration)
 	default:

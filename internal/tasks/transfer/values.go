@@ -78,7 +78,7 @@ func (e *exporter) ofCluster(kind dump.Kind, read func(v *values.View, add func(
 
 // recordParts are the members of a record that this version transfers, by what clients call them in OperateOnDatabaseRecordType. The compression of documents comes before them, their
 // revisions behind (finishRecord).
-var recordParts = []string{"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers), string(state.Sorters)}
+var recordParts = []string{"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers), string(state.Sorters), state.RecordBackups}
 
 // record writes the parts of the database record that were asked for.
 func (e *exporter) record() error {
@@ -97,6 +97,11 @@ func (e *exporter) record() error {
 		value := record.Field(part)
 		if part == "Client" && record.Client != nil {
 			value = record.Client.JSON
+		}
+		if part == state.RecordBackups {
+			if value, err = schedulesOf(record); err != nil {
+				return err
+			}
 		}
 		if len(value) > 0 && string(value) != "null" {
 			text = append(append(text, `,"`+part+`":`...), value...)
@@ -146,6 +151,10 @@ func (m *importer) takeRecord(ctx context.Context, record jsondoc.Value, note fu
 				return &dump.TooLargeError{What: "bytes of the configuration of revisions", Max: recordBytesMax}
 			}
 			m.revisionsConfiguration = slices.Clone(value.Raw())
+		case name == state.RecordBackups:
+			if err := m.takeSchedules(ctx, value, note); err != nil {
+				return err
+			}
 		case name == string(state.Analyzers), name == string(state.Sorters):
 			if err := m.takeCode(ctx, state.CodeKind(name), value, note); err != nil {
 				return err

@@ -165,7 +165,7 @@ func TestRecord_EachMemberIsCarriedOrLeftOutOnPurpose(t *testing.T) {
 	}
 	f(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups rest", "Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore")
 	f(reflect.TypeFor[state.Task](), "TaskName Paused Progress", "Mentor Pinned Home Term Holder Sequence")
-	f(reflect.TypeFor[state.Backup](), "Name Definition", "ID Etag CreatedAt ServerWide AnyFolder Secrets")
+	f(reflect.TypeFor[state.Backup](), "Name Definition", "ID Etag CreatedAt ServerWide ByOperator Secrets")
 }
 
 func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {

@@ -190,17 +190,6 @@ func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 	}
 }
 
-func filledChain(t *testing.T) *chain {
-	t.Helper()
-	c, r := newChain(t), rand.New(rand.NewPCG(7, 7))
-	backuptest.Configure(t, c.src.DB)
-	for range 3 {
-		backuptest.Change(t, c.src.DB, r, 50)
-		c.backUp()
-	}
-	return c
-}
-
 func TestRestore_TakesSomeDocuments(t *testing.T) {
 	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
 		c := newChain(t)
@@ -230,17 +219,19 @@ func TestRestore_TakesSomeDocuments(t *testing.T) {
 }
 
 func TestRestore_RefusesWhatIsNotTheChain(t *testing.T) {
-	c := filledChain(t)
+	c := newChain(t)
+	c.do(put("users/1", user))
+	c.attach("users/1", 10)
+	for range 3 {
+		c.do(put("users/1", user))
+		c.backUp()
+	}
 	full, first, second := c.files[0], c.files[1], c.files[2]
 	f := func(want string, files ...[]byte) {
 		t.Helper()
 		if _, err := restore(t, logical.RestoreOptions{}, files...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
-	}
-	without := func(file []byte, start string) []byte {
-		at := bytes.Index(file, []byte("\n"+start))
-		return append(bytes.Clone(file[:at]), file[at+1+bytes.IndexByte(file[at+1:], '\n'):]...)
 	}
 	f("file 1 of the backup: it is an incremental backup", first)
 	f("file 2 of the backup: it continues at etag", full, second)
@@ -249,7 +240,7 @@ func TestRestore_RefusesWhatIsNotTheChain(t *testing.T) {
 	f("file 1 of the backup", full[:len(full)-3])
 	f("newer server", bytes.Replace(full, []byte(`"Version":1`), []byte(`"Version":2`), 1))
 	f("it should give", bytes.Replace(full, []byte(`"Documents":`), []byte(`"Documents":1`), 1))
-	f("content", without(full, `{"Hash":`))
+	f("content", bytes.Replace(full, []byte(`"Attachments":[`), []byte(`"Others":[`), 1))
 }
 
 func TestWrite_IsAnExport(t *testing.T) {

@@ -36,7 +36,9 @@ func wantError[E error](t *testing.T, err error) {
 
 func open(t testing.TB, name string, change ...func(*database.Options)) *database.DB {
 	t.Helper()
-	return backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), name, change...)
+	db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), name, change...)
+	must(t, db.Indexes().Follow(nil, nil)) // until then all tombstones stay
+	return db
 }
 
 // chain is a database and its backups.

@@ -1,0 +1,74 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+)
+
+// schedulesOf returns the backup tasks of a database as clients define them, with masks in the place of secrets; nil when it has none of its own. What clients have put into the record
+// under the same name is left out: it never runs, and may have credentials in clear.
+func schedulesOf(d *state.Database) ([]byte, error) {
+	var list []definition.Task
+	for _, b := range d.Backups {
+		if b.ServerWide {
+			continue
+		}
+		stored, err := definition.Parse(b.Definition)
+		if err != nil {
+			return nil, fmt.Errorf("backup task %q: %w", b.Name, err)
+		}
+		task := definition.Task{TaskID: b.ID, Name: b.Name, Disabled: d.Task(b.Task()).Paused}
+		task.Definition, _ = stored.Split()
+		list = append(list, task)
+	}
+	if list == nil {
+		return nil, nil
+	}
+	return state.Marshal(list)
+}
+
+// takeSchedules creates backup tasks that are disabled, have no secrets whatever the file has, and are approved by no operator.
+func (m *importer) takeSchedules(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
+	if list.Kind() != jsondoc.Array {
+		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record are no array"}
+	}
+	for item := range list.Items() {
+		name, err := m.putSchedule(ctx, item)
+		switch kind := fault.Of(err); {
+		case err == nil:
+			note("backup task %q was imported disabled: check its targets, enter its credentials and key again if it has any, and enable it", name)
+		case kind == fault.Invalid || kind == fault.Conflict:
+			note("%v", &leftOutError{"backup task", textOf(item, "Name"), err})
+		default:
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *importer) putSchedule(ctx context.Context, item jsondoc.Value) (name string, err error) {
+	task, err := definition.Parse(item.Raw())
+	if err == nil {
+		err = task.Validate()
+	}
+	if err != nil {
+		return "", err
+	}
+	record, err := m.cluster.Record()
+	if err != nil {
+		return "", err
+	}
+	if name = task.Name; name == "" {
+		name = task.FreeName(func(string) bool { return false }) // so that a second import finds it
+	}
+	shown, _ := task.Split()
+	return name, m.cluster.Propose(ctx, state.PutBackup{
+		Name: record.Name, DatabaseID: record.ID, Backup: state.Backup{Name: name, Definition: state.MustMarshal(shown)}, Paused: new(true),
+	})
+}
