@@ -18,6 +18,10 @@
 //
 // NAME being that of the release or its commit. Whoever raises the version of a format does so as well (formats.go).
 //
+// testdata/backups has small backups of each kind, with what their restores have to answer. Whoever changes the format of backups adds those of the new one:
+//
+//	go run ./test/released/record -backups NAME
+//
 // A difference is a broken promise: the code is to be repaired, not the record. What may change are texts for people, times and
 // sizes, and an answer may have new members; a document may not.
 //

@@ -1,5 +1,5 @@
 // The command record writes what this checkout promises, for later releases to be compared with: go run ./test/released/record NAME.
-// It is run in the root of the checkout, takes some minutes, and needs sh and curl.
+// It is run in the root of the checkout, takes some minutes, and needs sh and curl. With -backups it records small backups of each kind instead.
 package main
 
 import (
@@ -10,11 +10,17 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: go run ./test/released/record NAME\n\nNAME is that of the release, or of its commit.")
+	var err error
+	switch args := os.Args[1:]; {
+	case len(args) == 2 && args[0] == "-backups":
+		err = released.RecordBackups(".", args[1], os.Getenv("ROOKERY_BIN"), os.Stdout)
+	case len(args) == 1 && args[0] != "-backups":
+		err = released.Record(".", args[0], os.Stdout)
+	default:
+		fmt.Fprintln(os.Stderr, "usage: go run ./test/released/record [-backups] NAME\n\nNAME is that of the release, or of its commit.")
 		os.Exit(2)
 	}
-	if err := released.Record(".", os.Args[1], os.Stdout); err != nil {
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

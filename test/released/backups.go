@@ -1,0 +1,267 @@
+package released
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// backupKey protects nothing but made-up data.
+const backupKey = "cm9va2VyeS1yZWxlYXNlZC1iYWNrdXBzLWtleS0zMmI="
+
+// recordedBackup is one folder of an archive of backups, with what its restores have to answer.
+type recordedBackup struct {
+	Folder, Database, Type string
+	Key                    string `json:",omitempty"`
+	FullFile               string
+	Full, Newest           map[string]json.RawMessage // by path below the database
+
+	task int64
+}
+
+// backupChanges are made before the full backups, before the incremental ones, and before the end of the log. An encrypted database, whose pages do not compress, gets the first of each.
+var backupChanges = [3][]string{{
+	`PUT /docs?id=users/1 {"Name":"Ada","Big":12345678901234567890,"@metadata":{"@collection":"Users"}}`,
+	`POST /admin/revisions/config {"Collections":{"Users":{"MinimumRevisionsToKeep":2}}}`,
+	`PUT /docs?id=users/2 {"Name":"Zoë 🐦","@metadata":{"@collection":"Users","Note":"kept"}}`,
+	`PUT /docs?id=users/3 {"Name":"Gone soon","@metadata":{"@collection":"Users"}}`,
+	`PUT /attachments?id=users/1&name=a.txt first`,
+	`POST /counters {"Documents":[{"DocumentId":"users/1","Operations":[{"Type":"Increment","CounterName":"Likes","Delta":3},{"Type":"Increment","CounterName":"Old","Delta":1}]}]}`,
+	`POST /timeseries?docId=users/1 {"Name":"Pulse","Appends":[{"Timestamp":"2026-01-01T00:00:00Z","Values":[60.5],"Tag":"watch"},{"Timestamp":"2026-01-02T00:00:00Z","Values":[61,2]}]}`,
+	`PUT /cmpxchg?key=first&index=0 {"Object":{"Exact":1.10},"@metadata":{"Note":"kept"}}`,
+	`POST /identity/seed?name=invoices&value=1990`,
+	`PUT /admin/indexes {"Indexes":[{"Name":"Users/ByName","Maps":["from u in docs.Users select new { u.Name }"]}]}`,
+	`PUT /subscriptions {"Name":"welcome","Query":"from Users","ChangeVector":"LastDocument"}`,
+}, {
+	`PUT /docs?id=users/1 {"Name":"Ada Lovelace","@metadata":{"@collection":"Users"}}`,
+	`DELETE /docs?id=users/3`,
+	`PUT /attachments?id=users/1&name=a.txt second`,
+	`POST /counters {"Documents":[{"DocumentId":"users/1","Operations":[{"Type":"Delete","CounterName":"Old"}]}]}`,
+	`POST /timeseries?docId=users/1 {"Name":"Pulse","Deletes":[{"From":"2026-01-02T00:00:00Z","To":null}],"Appends":[{"Timestamp":"2025-12-31T00:00:00Z","Values":[59]}]}`,
+	`PUT /cmpxchg?key=second&index=0 {"Object":2}`,
+}, {
+	`PUT /docs?id=users/4 {"Name":"Only in the log","@metadata":{"@collection":"Users"}}`,
+}}
+
+// backupQuestions are paths, and the member of each answer that a restore keeps.
+var backupQuestions = [][2]string{
+	{"/docs?startsWith=users/", "Results"},
+	{"/revisions?id=users/1", "Results"},
+	{"/revisions?id=users/3", "Results"},
+	{"/attachments?id=users/1&name=a.txt", ""},
+	{"/counters?docId=users/1", "Counters"},
+	{"/timeseries?docId=users/1&name=Pulse", "Entries"},
+	{"/cmpxchg?startsWith=", "Results"},
+	{"/debug/identities", ""},
+	{"/indexes", "Results"},
+	{"/subscriptions", "Results"},
+}
+
+// ofTheOriginal are members that differ in a restored copy.
+var ofTheOriginal = []string{"Index", "ChangeVector", "Etag", "SubscriptionId", "RaftCommandIndex", "Disabled", "NodeTag"}
+
+// RecordBackups writes testdata/backups/NAME.tar.gz: backups of each kind by a binary, which is that of the checkout if none is given.
+func RecordBackups(root, name, binary string, progress io.Writer) (err error) {
+	archive := filepath.Join(root, "test", "released", "testdata", "backups", name+".tar.gz")
+	if _, err := os.Stat(archive); err == nil || filepath.Base(name) != name {
+		return fmt.Errorf("%q is no new name for an archive: what is recorded stays", name)
+	}
+	temporary, err := os.MkdirTemp("", "rookery-record-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(temporary)
+	if binary == "" {
+		if binary, err = build(temporary); err != nil {
+			return err
+		}
+	}
+	dir := filepath.Join(temporary, "backups")
+	if err := errors.Join(writeBackups(binary, filepath.Join(temporary, "data"), dir), os.MkdirAll(filepath.Dir(archive), 0o755)); err != nil {
+		return err
+	}
+	if err := pack(dir, archive); err != nil {
+		return err
+	}
+	fmt.Fprintf(progress, "recorded: commit %s\n", archive)
+	return nil
+}
+
+func writeBackups(binary, data, dir string) error {
+	s, err := start(binary, data)
+	if err != nil {
+		return err
+	}
+	defer s.kill()
+	all := []recordedBackup{
+		{Folder: "logical", Database: "Shop", Type: "Backup"},
+		{Folder: "logical-encrypted", Database: "Shop", Type: "Backup", Key: backupKey},
+		{Folder: "snapshot", Database: "Shop", Type: "Snapshot"},
+		{Folder: "snapshot-encrypted", Database: "Shop", Type: "Snapshot", Key: backupKey},
+		{Folder: "snapshot-of-encrypted", Database: "Secret", Type: "Snapshot", Key: backupKey},
+	}
+	for _, r := range [][3]string{
+		{"PUT", "/admin/databases?name=Shop", "{}"},
+		{"POST", "/admin/secrets?name=Secret", backupKey},
+		{"PUT", "/admin/databases?name=Secret", `{"Encrypted":true}`},
+	} {
+		if _, err := s.must(r[0], r[1], r[2]); err != nil {
+			return err
+		}
+	}
+	for stage, changes := range backupChanges {
+		if err := errors.Join(s.change("Shop", changes), s.change("Secret", changes[:1])); err != nil {
+			return err
+		}
+		for i := range all {
+			if err := all[i].backUp(s, filepath.Join(dir, all[i].Folder), stage); err != nil {
+				return fmt.Errorf("%s: %w", all[i].Folder, err)
+			}
+		}
+	}
+	return errors.Join(s.stop(), writeRecords(filepath.Join(dir, "backups.ndjson"), all))
+}
+
+func (s *server) change(database string, lines []string) error {
+	for _, line := range lines {
+		method, rest, _ := strings.Cut(line, " ")
+		path, body, _ := strings.Cut(rest, " ")
+		if _, err := s.must(method, "/databases/"+database+path, body); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// backUp follows a stage of backupChanges. A snapshot task becomes continuous only after its increment, which would else be the end of the log.
+func (b *recordedBackup) backUp(s *server, dir string, stage int) (err error) {
+	if b.Newest, err = s.contents(b.Database); err != nil {
+		return err
+	}
+	isSnapshot := b.Type == "Snapshot"
+	switch {
+	case stage == 0:
+		b.Full = b.Newest
+		if err = b.define(s, dir, false); err == nil {
+			b.FullFile, err = b.run(s, true)
+		}
+		return err
+	case stage == 2 && isSnapshot:
+		return b.awaitLog(s)
+	}
+	if _, err = b.run(s, false); err != nil || !isSnapshot {
+		return err
+	}
+	return errors.Join(b.define(s, dir, true), b.awaitLog(s))
+}
+
+func (b *recordedBackup) define(s *server, dir string, continuous bool) error {
+	const rarely = "0 0 29 2 */7"
+	task := map[string]any{
+		"TaskId": b.task, "Name": b.Folder, "BackupType": b.Type, "FullBackupFrequency": rarely, "IncrementalBackupFrequency": rarely, "Continuous": continuous,
+		"LocalSettings": map[string]string{"FolderPath": dir},
+	}
+	if b.Key != "" {
+		task["BackupEncryptionSettings"] = map[string]string{"EncryptionMode": "UseProvidedKey", "Key": b.Key}
+	}
+	var made struct{ TaskID int64 }
+	err := s.post("/databases/"+b.Database+"/admin/periodic-backup", task, &made)
+	b.task = made.TaskID
+	return err
+}
+
+func (b *recordedBackup) run(s *server, full bool) (file string, err error) {
+	var result struct{ LocalBackup struct{ FileName string } }
+	base := "/databases/" + b.Database
+	err = s.operate(base, fmt.Sprintf("%s/admin/backup/database?taskId=%d&isFullBackup=%t", base, b.task, full), nil, &result)
+	return result.LocalBackup.FileName, err
+}
+
+// awaitLog returns when the target has all commits so far.
+func (b *recordedBackup) awaitLog(s *server) error {
+	now := time.Now()
+	return wait(func() bool {
+		var status struct {
+			Tasks []struct {
+				TaskID  int64
+				Targets []struct{ RestorableUntil time.Time }
+			}
+		}
+		_ = s.read("/databases/"+b.Database+"/admin/backups", &status) // it is asked again
+		for _, t := range status.Tasks {
+			if t.TaskID == b.task && len(t.Targets) > 0 {
+				return t.Targets[0].RestorableUntil.After(now)
+			}
+		}
+		return false
+	})
+}
+
+func (s *server) post(path string, body, into any) error {
+	text, err := json.Marshal(body)
+	if err == nil {
+		text, err = s.must("POST", path, string(text))
+	}
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
+}
+
+// operate begins an operation of the server, or of the database at base, and waits for its result.
+func (s *server) operate(base, path string, body, result any) error {
+	var begun struct{ OperationID int64 }
+	if err := s.post(path, body, &begun); err != nil {
+		return err
+	}
+	var state struct {
+		Status string
+		Result json.RawMessage
+	}
+	err := wait(func() bool {
+		return s.read(fmt.Sprint(base, "/operations/state?id=", begun.OperationID), &state) == nil && state.Status != "InProgress"
+	})
+	if err != nil || state.Status != "Completed" {
+		return errors.Join(err, fmt.Errorf("POST %s is %s: %s", path, state.Status, state.Result))
+	}
+	return json.Unmarshal(state.Result, result)
+}
+
+// contents asks backupQuestions. What is not found, or is no JSON, is told as a string.
+func (s *server) contents(database string) (map[string]json.RawMessage, error) {
+	all := map[string]json.RawMessage{}
+	for _, q := range backupQuestions {
+		status, text, err := s.request("GET", "/databases/"+database+q[0], "")
+		if err != nil || status != 200 && status != 404 {
+			return nil, errors.Join(err, fmt.Errorf("GET %s: %d %s", q[0], status, text))
+		}
+		var answer any
+		in := json.NewDecoder(bytes.NewReader(text))
+		switch in.UseNumber(); {
+		case status == 404:
+			answer = "not found"
+		case in.Decode(&answer) != nil:
+			answer = string(text)
+		case q[1] != "":
+			members, _ := answer.(map[string]any)
+			answer = members[q[1]]
+		}
+		list, _ := answer.([]any)
+		for _, item := range list {
+			members, _ := item.(map[string]any)
+			for _, name := range ofTheOriginal {
+				delete(members, name)
+			}
+		}
+		if all[q[0]], err = json.Marshal(answer); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}

@@ -1,0 +1,44 @@
+package released
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"testing"
+)
+
+func TestReleased_DataOfBackupsIsRestored(t *testing.T) {
+	binary := underTest(t)
+	archives, err := filepath.Glob(filepath.Join(testdata, "backups", "*.tar.gz"))
+	if err != nil || len(archives) == 0 {
+		t.Fatalf("found no recorded backups: %v", err)
+	}
+	for _, archive := range archives {
+		t.Run(filepath.Base(archive), func(t *testing.T) {
+			dir := t.TempDir()
+			must(t, unpack(archive, dir))
+			all, err := readRecords[recordedBackup](filepath.Join(dir, "backups.ndjson"))
+			must(t, err)
+			s, err := start(binary, t.TempDir())
+			must(t, err)
+			defer s.kill()
+			for _, b := range all {
+				for point, want := range map[string]map[string]json.RawMessage{b.FullFile: b.Full, "": b.Newest} {
+					name := fmt.Sprint(b.Folder, "-", point == "")
+					request := map[string]any{"DatabaseName": name, "BackupLocation": filepath.Join(dir, b.Folder), "LastFileNameToRestore": point}
+					if b.Key != "" {
+						request["BackupEncryptionSettings"] = map[string]string{"Key": b.Key}
+					}
+					must(t, s.operate("", "/admin/restore/database", request, new(any)))
+					got, err := s.contents(name)
+					must(t, err)
+					for path := range want {
+						if why := differ(path, want[path], got[path]); why != "" {
+							t.Errorf("%s, restored up to %q: %s", b.Folder, point, why)
+						}
+					}
+				}
+			}
+		})
+	}
+}
