@@ -88,7 +88,7 @@ func runBackup(cmd *cobra.Command, o remoteOperation) error {
 	if result.Drill == nil {
 		return nil
 	}
-	return result.Drill.print(out)
+	return result.Drill.report(out)
 }
 
 // remoteDrill is the result of a restore drill.
@@ -97,7 +97,7 @@ type remoteDrill struct {
 	Summary, Error string
 }
 
-func (d *remoteDrill) print(out io.Writer) error {
+func (d *remoteDrill) report(out io.Writer) error {
 	if !d.Ok {
 		return fmt.Errorf("the restore drill failed: %s", oneLine(d.Error))
 	}
@@ -110,7 +110,7 @@ func runDrill(cmd *cobra.Command, db remoteDatabase, id string) error {
 	if err := (remoteOperation{name: "restore drill", on: db, path: "/admin/backups/drill", params: url.Values{"taskId": {id}}}).run(cmd, &drill); err != nil {
 		return err
 	}
-	return drill.print(cmd.OutOrStdout())
+	return drill.report(cmd.OutOrStdout())
 }
 
 func runVerify(cmd *cobra.Command, db remoteDatabase, id string) error {

@@ -66,7 +66,7 @@ func withUsersIndexed(t *testing.T, o database.Options, commands ...database.Com
 	defer r.Close()
 	found, err := r.Rows.Search(t.Context(), inverted.Request{Query: inverted.All{}})
 	must(t, err)
-	return int(found.Total), db.Environments()[1].Env().Identity().ID
+	return found.Total, db.Environments()[1].Env().Identity().ID
 }
 
 func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {

@@ -31,7 +31,7 @@ type Backup struct {
 	CreatedAt  time.Time
 	ServerWide bool `json:",omitempty"`
 	// ByOperator says that an operator has approved what it asks of the node that runs it: any folder, a program, a secret of the server.
-	ByOperator  bool            `json:",omitempty"`
+	ByOperator bool            `json:",omitempty"`
 	Definition json.RawMessage // an object, without secrets; the cluster only keeps it
 	Secrets    []byte          `json:",omitempty"` // as the server has sealed them
 }

@@ -53,7 +53,7 @@ func (r *request) isAboutBackup() bool {
 }
 
 func backupRef(ref server.SubscriptionRef) server.BackupRef {
-	return server.BackupRef{ID: ref.ID, Name: ref.Name}
+	return server.BackupRef(ref)
 }
 
 func (h *handler) getOngoingBackup(r *request, ref server.BackupRef) error {

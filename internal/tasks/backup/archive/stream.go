@@ -145,7 +145,7 @@ func (s *streamReader) next() error {
 		if _, err = io.ReadFull(s.r, one[:]); err == nil {
 			return damaged(s.name, "bytes follow its last frame")
 		}
-		if err != io.EOF {
+		if !errors.Is(err, io.EOF) {
 			return err
 		}
 	}

@@ -124,6 +124,7 @@ func eachSeed(t *testing.T, test func(t *testing.T, db *database.DB, rng *rand.R
 
 func TestOpen_ShowsTheDatabase(t *testing.T) {
 	eachSeed(t, func(t *testing.T, db *database.DB, _ *rand.Rand, b *browse.Backup) {
+		t.Helper()
 		backuptest.Equal(t, backuptest.ExactDigest(t, b.DB), backuptest.ExactDigest(t, db))
 	})
 }
@@ -184,6 +185,7 @@ func recoverAll(t *testing.T, b *browse.Backup, into *database.DB, onlyMissing b
 
 func TestRecover_BringsEverythingBackOnce(t *testing.T) {
 	eachSeed(t, func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup) {
+		t.Helper()
 		want := contents(t, b.DB, all)
 		inBackup := func(id string) bool { return want[id] != "" }
 		backuptest.Change(t, db, rng, 60)

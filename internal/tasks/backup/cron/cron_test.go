@@ -28,7 +28,7 @@ func TestNext(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got []string
-		for range strings.Fields(want) {
+		for range strings.FieldsSeq(want) {
 			at = s.Next(at, zone)
 			got = append(got, at.In(zone).Format(layout))
 		}
