@@ -59,19 +59,25 @@ type Loose struct {
 // List reads the listing of a target and each manifest and timeline file in it, and fetches nothing else. The target may be a chain's
 // folder, or have chains at any depth. A file that is damaged or needs another key is not an error: the catalog names it.
 func List(ctx context.Context, t target.Target, key *Key) (*Catalog, error) {
-	return list(ctx, t, key, func(ID) bool { return true })
+	return list(ctx, t, key, func(string) bool { return true })
 }
 
-// ListOwn is List for one task: it leaves out the files of others, and does not fetch their manifests.
+// ListOwn is List for one task: it has only the folders that the task has made. A copy of one, in a subfolder or under another name, is
+// somebody else's: the task must not count it, add to it or delete it.
 func ListOwn(ctx context.Context, t target.Target, key *Key, o Owner) (*Catalog, error) {
-	tag := ID(o.Tag())
-	return list(ctx, t, key, func(id ID) bool { return id[ownerTagOff:randomOff-1] == tag })
+	var last string // names come folder by folder
+	var isOwn bool
+	return list(ctx, t, key, func(name string) bool {
+		if folder, _, _ := strings.Cut(name, "/"); folder != last {
+			last, isOwn = folder, isFolderOf(o, folder)
+		}
+		return isOwn
+	})
 }
 
 // lister sorts the names of a listing.
 type lister struct {
 	Catalog
-	wanted    func(ID) bool
 	logs      map[string]*LogFolder
 	loose     map[string]*Loose // by folder and ID
 	documents []listedDocument
@@ -86,12 +92,15 @@ type listedDocument struct {
 	err    error
 }
 
-func list(ctx context.Context, t target.Target, key *Key, wanted func(ID) bool) (*Catalog, error) {
-	l := lister{wanted: wanted, logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
+func list(ctx context.Context, t target.Target, key *Key, wanted func(name string) bool) (*Catalog, error) {
+	l := lister{logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
 	count := 0
 	for o, err := range t.List(ctx, "") {
 		if err != nil {
 			return nil, fmt.Errorf("list %s: %w", t.Location(), err)
+		}
+		if !wanted(o.Name) {
+			continue
 		}
 		if count++; count > FilesMax {
 			return nil, &TooLargeError{What: "files in " + t.Location(), Max: FilesMax}
@@ -115,20 +124,18 @@ func (l *lister) add(o target.Object) {
 	if id, ending, ok := cutID(base); ok {
 		if !isManifestEnding(ending) {
 			l.addLoose(id, folder, o)
-		} else if l.wanted(id) {
+		} else {
 			l.documents = append(l.documents, listedDocument{id: id, name: o.Name})
 		}
 		return
 	}
 	if base == timelineFile {
 		if log := l.logFolder(folder); log != nil {
-			if l.wanted(log.ID) {
-				l.documents = append(l.documents, listedDocument{id: log.ID, name: o.Name, log: log})
-			}
+			l.documents = append(l.documents, listedDocument{id: log.ID, name: o.Name, log: log})
 			return
 		}
 	}
-	if log := l.logFolder(folderOf(folder)); log != nil && (!l.wanted(log.ID) || log.add(o, base)) {
+	if log := l.logFolder(folderOf(folder)); log != nil && log.add(o, base) {
 		return
 	}
 	if id, ending, ok := cutID(path.Base(folder)); ok && (ending == pagesEnding || ending == tailEnding) {
@@ -139,9 +146,6 @@ func (l *lister) add(o target.Object) {
 }
 
 func (l *lister) addLoose(id ID, folder string, o target.Object) {
-	if !l.wanted(id) {
-		return
-	}
 	at := join(folder, string(id))
 	if l.loose[at] == nil {
 		l.loose[at] = &Loose{ID: id, Folder: folder}
@@ -156,9 +160,8 @@ func (l *lister) logFolder(folder string) *LogFolder {
 	}
 	var log *LogFolder
 	if id, ending, ok := cutID(path.Base(folder)); ok && strings.HasSuffix(ending, timelineEnding) {
-		if log = (&LogFolder{ID: id, Folder: folder}); l.wanted(id) {
-			l.Logs = append(l.Logs, log)
-		}
+		log = &LogFolder{ID: id, Folder: folder}
+		l.Logs = append(l.Logs, log)
 	}
 	l.logs[folder] = log
 	return log
@@ -294,14 +297,26 @@ func (l *lister) sort() {
 	}
 }
 
-// Log returns what was shipped of the timeline with that name, or nil.
-func (c *Catalog) Log(timeline string) *LogFolder {
+// Log returns what was shipped of the timeline with that name, or nil. Of several copies it is the one that reaches furthest, and of
+// those the one with the most files.
+func (c *Catalog) Log(timeline string) (best *LogFolder) {
 	for _, log := range c.Logs {
-		if log.ID.Short() == timeline {
-			return log
+		if log.ID.Short() == timeline && (best == nil || slices.Compare(log.extent(), best.extent()) > 0) {
+			best = log
 		}
 	}
-	return nil
+	return best
+}
+
+func (f *LogFolder) extent() []uint64 {
+	var tx, index uint64
+	if n := len(f.Files); n > 0 {
+		tx = uint64(f.Files[n-1].Last)
+	}
+	if n := len(f.Cluster); n > 0 {
+		index = f.Cluster[n-1].Index
+	}
+	return []uint64{tx, index, uint64(len(f.Files) - min(len(f.Faults), len(f.Files)))}
 }
 
 // ReadmeName returns the name of the README.txt in a chain's folder.

@@ -109,7 +109,7 @@ func FuzzNames(f *testing.F) {
 		f.Add(name)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
-		l := lister{wanted: func(id ID) bool { return id.valid() }, logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
+		l := lister{logs: map[string]*LogFolder{}, loose: map[string]*Loose{}}
 		l.add(target.Object{Name: name})
 		places := len(l.Other) + len(l.loose) + len(l.documents)
 		for _, log := range l.Logs {

@@ -76,9 +76,9 @@ type Environment struct {
 
 // StartChain makes m a full backup in a new folder. A nil random is the system's.
 func (m *Manifest) StartChain(now time.Time, random io.Reader) {
-	ending := "-snapshot"
+	ending := snapshotsEnding
 	if m.Kind == Logical {
-		ending = "-backup"
+		ending = exportsEnding
 	}
 	m.ID, m.Parent = NewID(m.Owner, now, random), ""
 	m.Folder = folderName(m.ID, m.Database, m.Node, ending)

@@ -91,6 +91,8 @@ const (
 	tailEnding            = ".tail"
 	clusterEnding         = ".cluster"
 	logEnding             = ".log"
+	snapshotsEnding       = "-snapshot"
+	exportsEnding         = "-backup"
 	timelineEnding        = "-log"
 	timelineFile          = "timeline.json"
 	readmeFile            = "README.txt"
@@ -99,6 +101,12 @@ const (
 // folderName is the official name of a chain's folder; a timeline's is like it.
 func folderName(id ID, database, node, ending string) string {
 	return fmt.Sprintf("%s.ravendb-%s-%s%s", id, plainName(database), plainName(node), ending)
+}
+
+// isFolderOf says whether o could have given a folder its name.
+func isFolderOf(o Owner, folder string) bool {
+	id, rest, ok := cutID(folder)
+	return ok && id.IsOf(o) && (strings.HasSuffix(rest, snapshotsEnding) || strings.HasSuffix(rest, exportsEnding) || strings.HasSuffix(rest, timelineEnding))
 }
 
 // plainName keeps of a name what every file system and URL takes. It is only a label: the ID makes a folder unique.

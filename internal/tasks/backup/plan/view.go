@@ -44,9 +44,7 @@ type run struct {
 
 func newView(c *archive.Catalog) *view {
 	v := &view{faults: map[string]*archive.DamagedError{}}
-	logs := map[string]*archive.LogFolder{}
 	for _, log := range c.Logs {
-		logs[log.ID.Short()] = cmp.Or(logs[log.ID.Short()], log)
 		v.note(log.Faults)
 	}
 	type place struct {
@@ -67,7 +65,7 @@ func newView(c *archive.Catalog) *view {
 			continue
 		}
 		if timelines[b.Timeline] == nil {
-			timelines[b.Timeline] = &timeline{name: b.Timeline, log: cmp.Or(logs[b.Timeline], &archive.LogFolder{})}
+			timelines[b.Timeline] = &timeline{name: b.Timeline, log: cmp.Or(c.Log(b.Timeline), &archive.LogFolder{})}
 			v.timelines = append(v.timelines, timelines[b.Timeline])
 		}
 		timelines[b.Timeline].links = append(timelines[b.Timeline].links, l)

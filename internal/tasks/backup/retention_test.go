@@ -1,0 +1,78 @@
+package backup
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+)
+
+// People put a chain aside, and filers show their own snapshots as a subfolder.
+func TestRetention_LeavesCopiesAlone(t *testing.T) {
+	long(t)
+	for _, copyOf := range []func(string) string{
+		func(name string) string { return ".snapshot/hourly.0/" + name },
+		func(name string) string { return "year end/" + name },
+		func(name string) string { return strings.Replace(name, "/", " - Copy/", 1) },
+	} {
+		inWorld(t, 6, 1, func(w *world) {
+			w.config.Retention, w.config.Continuous = plan.Rule{MinimumChains: 2}, true
+			w.start()
+			w.wait(promised)
+			w.change(2)
+			w.wait(promised)
+			m, first := w.targets[0], w.status(0).LastFull.Folder
+			w.backUp(true)
+			var copies []string
+			for _, name := range m.Names() {
+				m.SetFile(copyOf(name), m.File(name))
+				copies = append(copies, copyOf(name))
+			}
+			w.change(2)
+			w.wait(promised)
+			w.wantNewest()
+			if r := w.backUp(false).Targets[0]; r.Removed > 0 || r.Folder != w.status(0).LastFull.Folder {
+				w.t.Errorf("with a copy of %q: %+v", copyOf(first+"/"), r)
+			}
+			w.backUp(true)
+			w.backUp(true)
+			if i := slices.IndexFunc(copies, func(name string) bool { return m.File(name) == nil }); i >= 0 {
+				w.t.Errorf("%s is gone", copies[i])
+			}
+		})
+	}
+}
+
+func TestRetention_TrimsTheLogBesideBackupsWithAnEarlierKey(t *testing.T) {
+	long(t)
+	inWorld(t, 7, 1, func(w *world) {
+		w.config.Retention, w.config.Continuous, w.config.Key = plan.Rule{MinimumChains: 1}, true, testKey()
+		w.start()
+		w.wait(promised)
+		w.change(2)
+		w.wait(promised)
+		w.stop()
+		m := w.targets[0]
+		earlier := m.Names()
+		w.config.Key = archive.NewKey(&[archive.KeyBytes]byte{8})
+		w.start()
+		w.wait(promised)
+		w.change(2)
+		w.wait(promised)
+		log := newest(m, ".log")
+		if w.backUp(true); m.File(log) != nil {
+			w.t.Errorf("%s stays, although no chain needs it", log)
+		}
+		w.shutDown()
+		w.wait(2 * plan.UnfinishedFor)
+		w.start()
+		w.wait(time.Minute)
+		w.backUp(true)
+		if i := slices.IndexFunc(earlier, func(name string) bool { return m.File(name) == nil }); i >= 0 {
+			w.t.Errorf("%s, which the earlier key opens, is gone", earlier[i])
+		}
+	})
+}
