@@ -75,9 +75,13 @@ func (s *Server) StartRestore(ctx context.Context, request RestoreRequest) (oper
 	ids := s.newRand()
 	r.id = state.NewDatabaseID(ids)
 	r.running = s.restores.begin(r.id)
-	_, err := s.Propose(ctx, "", state.BeginRestore{
+	begin := state.BeginRestore{
 		Name: r.name, Tag: s.NodeTag(), Encrypted: r.encrypted, DatabaseID: r.id, TopologyID: state.NewDatabaseID(ids), ClusterTransactionID: state.NewDatabaseID(ids),
-	})
+	}
+	if len(r.exports) == 0 {
+		begin.Backup = string(r.path.Last().ID)
+	}
+	_, err := s.Propose(ctx, "", begin)
 	var id operation.ID
 	if err == nil {
 		id, err = s.operations.Start(operation.Spec{Kind: "DatabaseRestore", Description: r.name}, r.run)

@@ -11,7 +11,8 @@ import (
 // Restore says that a database is restored from a backup, or was. Clients cannot put it with a record, so none can make half a database look whole.
 type Restore struct {
 	InProgress bool      `json:",omitempty"`
-	From       Origin    `json:",omitzero"` // zero while in progress
+	Backup     string    `json:",omitempty"` // the ID of the one that is read, while in progress. Retention leaves it alone
+	From       Origin    `json:",omitzero"`  // zero while in progress
 	At         time.Time // when it began; when it ended, once it has
 	// TasksOff lasts from the end of the restore until ResumeTasks. Meanwhile nothing is removed for its age.
 	TasksOff bool       `json:",omitempty"`
@@ -33,6 +34,7 @@ type BeginRestore struct {
 	Name, Tag                                    string
 	Encrypted                                    bool `json:",omitempty"`
 	DatabaseID, TopologyID, ClusterTransactionID string
+	Backup                                       string `json:",omitempty"` // see Restore
 }
 
 // FinishRestore opens a restored database for use, pauses its tasks, and adds replicas, all at once. It does nothing the second time.
@@ -91,7 +93,7 @@ func (s *State) beginRestore(e Entry, cmd BeginRestore) (*State, []Outcome, erro
 		return nil, nil, err
 	}
 	d := next.databases[Key(cmd.Name)].changed(e)
-	d.Restore = &Restore{InProgress: true, At: e.At}
+	d.Restore = &Restore{InProgress: true, Backup: cmd.Backup, At: e.At}
 	return next.with(d), outcomes, nil
 }
 

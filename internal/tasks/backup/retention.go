@@ -55,6 +55,7 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 		}
 	}
 	markDamage(catalog, m.Damaged)
+	own.Read = u.beingRestored()
 	expired := plan.Retain(catalog, u.c.Retention, own, u.o.Now())
 	l.result.RetentionNotes = expired.Warnings
 	if len(expired.Remove) == 0 {
@@ -74,6 +75,19 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 		}
 	}
 	return nil
+}
+
+// beingRestored returns the backups that restores in this cluster are reading, on whichever node.
+func (r *Runner) beingRestored() (ids []archive.ID) {
+	if r.o.Cluster == nil {
+		return nil
+	}
+	for d := range r.o.Cluster.State().Databases() {
+		if d.IsRestoring() {
+			ids = append(ids, archive.ID(d.Restore.Backup))
+		}
+	}
+	return ids
 }
 
 // markDamage tells a catalog what only reading has shown, so that a damaged chain does not count as one to keep in the place of a sound one.

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -26,6 +27,7 @@ type Own struct {
 	archive.Owner
 	Timeline string       // the current one: its newest point stays, and its log even without a snapshot
 	Keep     []archive.ID // backups that stay with their chains: the newest proven one, and those that are running or can be resumed
+	Read     []archive.ID // backups that restores are reading: they stay with their chains, and with the log after them
 }
 
 // Removal is files that go together: a chain, an unfinished backup, or the start of a log.
@@ -137,7 +139,7 @@ func (r *retainer) keepByRule(chains []*chain) {
 	for _, ch := range slices.Backward(chains) {
 		// Until enough undamaged chains are found, damaged ones stay too: they may be all there is.
 		ch.kept = ch.kept || all || wanted > 0 || slices.ContainsFunc(ch.links, func(l *link) bool {
-			return r.rule.MinAge > 0 && r.now.Sub(l.Time) < r.rule.MinAge || l.KeepUntil.After(r.now) || slices.Contains(r.own.Keep, l.ID)
+			return r.rule.MinAge > 0 && r.now.Sub(l.Time) < r.rule.MinAge || l.KeepUntil.After(r.now) || slices.Contains(r.own.Keep, l.ID) || r.isRead(l)
 		})
 		if !ch.unreadable && !slices.ContainsFunc(ch.links, func(l *link) bool { return l.broken != nil }) {
 			wanted--
@@ -160,6 +162,9 @@ func (r *retainer) keepForLog(t *timeline, withNewest bool) *link {
 	if i := slices.IndexFunc(t.log.Files, r.isPromised); i >= 0 {
 		from = min(from, max(t.base(t.log.Files[i].First-1), 0))
 	}
+	if i := slices.IndexFunc(t.usable, r.isRead); i >= 0 {
+		from = min(from, i)
+	}
 	for _, l := range t.usable[from:] {
 		r.chains[l.Folder].kept = true
 	}
@@ -173,6 +178,8 @@ func (r *retainer) keepForLog(t *timeline, withNewest bool) *link {
 	}
 	return t.usable[from]
 }
+
+func (r *retainer) isRead(l *link) bool { return slices.Contains(r.own.Read, l.ID) }
 
 func (r *retainer) isPromised(f archive.LogFile) bool {
 	return r.rule.PointInTimeFor > 0 && r.now.Sub(f.Time) < r.rule.PointInTimeFor
@@ -268,6 +275,9 @@ func (r *retainer) mayBuildOn(log *archive.LogFolder, from *link, u archive.Unre
 	if from != nil && u.ID > from.ID {
 		return false
 	}
+	if _, locked := errors.AsType[*archive.KeyError](u.Err); locked && log.Timeline != nil && u.ID < log.ID {
+		return false // it is of an earlier key, and a timeline has only one
+	}
 	if r.rule.PointInTimeFor <= 0 {
 		return true
 	}
@@ -304,7 +314,7 @@ func (r *retainer) trimCluster(log *archive.LogFolder, from *link) {
 }
 
 func (r *retainer) promisedSince(from *link) time.Time {
-	if r.rule.PointInTimeFor <= 0 {
+	if r.rule.PointInTimeFor <= 0 || r.isRead(from) {
 		return from.Time
 	}
 	return r.now.Add(-r.rule.PointInTimeFor)
