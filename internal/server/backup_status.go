@@ -48,6 +48,9 @@ func (s *Server) SavedBackups(now *state.State, d *state.Database) Backups {
 			if r := t.Status.Running; r != nil && (r.Node != t.Task.Owner.Tag || t.Task.Task.Paused) {
 				t.Status.Running = nil
 			}
+			if !d.Disabled { // which takes no writes
+				t.Status = t.Status.Unattended(s.now(), t.Task.State == job.Stopped || t.Task.State == job.Paused)
+			}
 		}
 		all.Tasks = append(all.Tasks, t)
 	}
@@ -131,7 +134,7 @@ func (s *Server) judge(all *Backups) {
 	case all.Unknown && all.LastProven.IsZero():
 	case all.LastProven.IsZero():
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill yet.")
-	case now.Sub(all.LastProven) > after && !isBusy: // a weekly backup has its drill when a week is just over
+	case now.Sub(all.LastProven) > after && (!isBusy || now.Sub(all.LastProven)-after > provingMax): // a weekly backup has its drill when a week is just over
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.", all.LastProven.UTC().Format(time.DateOnly))
 	}
 	schedule.SortWarnings(all.Warnings)

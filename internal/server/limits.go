@@ -71,6 +71,8 @@ const (
 	unprovenTellEvery = 24 * time.Hour
 	// unprovenNamesMax is how many of them one warning names.
 	unprovenNamesMax = 5
+	// provingMax is how long a backup that runs, or waits for its turn, puts off the warning that the last proven one is too old.
+	provingMax = 24 * time.Hour
 	// trialWait is how long the test of a backup target may take, and trialTimes how many due times of a schedule it shows.
 	trialWait  = 20 * time.Second
 	trialTimes = 5

@@ -12,6 +12,8 @@ const (
 	futureMax = 24 * time.Hour
 	// saveEvery is how often a status goes into the cluster's log when only figures have moved.
 	saveEvery = time.Minute
+	// staleAfter is the age of a saved status at which its owner is no longer believed to be at work.
+	staleAfter = 3 * saveEvery
 	// unprotectedMax is how far the continuous log may be behind without a warning.
 	unprotectedMax = 10 * time.Second
 	// gapShownFor is how long a gap that is closed stays a warning.

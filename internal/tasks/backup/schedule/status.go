@@ -132,6 +132,19 @@ func (s Status) news() string {
 	return s.position()
 }
 
+// Unattended returns a status that no Runner keeps true, as it stands at a time. Unless its owner still saves it, nobody is known to ship the log, however well that went when it
+// was saved. isStopped says that this is certain.
+func (s Status) Unattended(now time.Time, isStopped bool) Status {
+	s.Targets = slices.Clone(s.Targets)
+	for i := range s.Targets {
+		t := &s.Targets[i]
+		if age := now.Sub(t.RestorableUntil); t.Continuous && !t.RestorableUntil.IsZero() && (isStopped || s.Unopened || age > staleAfter) {
+			t.UnprotectedFor, t.Error = max(t.UnprotectedFor, age), cmp.Or(t.Error, "The task is not running, or its node cannot reach the cluster")
+		}
+	}
+	return s
+}
+
 // LastProven returns when a drill last passed in one of the task's targets.
 func (s *Status) LastProven() time.Time {
 	return s.newest(func(t *Target) time.Time { return t.LastProven })

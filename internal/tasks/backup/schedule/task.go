@@ -293,6 +293,9 @@ func (t *task) change(to func(*Status)) Status {
 	}
 	t.hold.Report(failure) // which costs nothing while it stays the same
 	shown := *s
+	if s.Unopened {
+		shown = s.Unattended(t.now(), true)
+	}
 	if own == nil || t.ownSince.IsZero() {
 		t.ownSince = t.now()
 	}

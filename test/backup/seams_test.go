@@ -1,0 +1,105 @@
+package backup_test
+
+import (
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+)
+
+func TestRetention_SparesWhatARestoreReads(t *testing.T) {
+	for _, kind := range backupKinds {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}
+			n, proceed := startNodeOn(t, disk, t.TempDir()), sync.OnceFunc(func() { close(disk.proceed) })
+			defer proceed()
+			s := newShop(n, "Shop", t.TempDir(), kind, nil, object{"RetentionPolicy": object{"MinimumChains": 1}})
+			s.backUp(true)
+			want := n.contents("Shop")
+			begun := n.ok("POST", restoreRoute, restoreRequest("Copy", s.folder, nil))
+			<-disk.reached
+			s.backUp(true)
+			proceed()
+			n.completed("", begun)
+			backuptest.Equal(t, n.contents("Copy"), want)
+			s.backUp(false)
+			if left := n.points(object{"BackupLocation": s.folder}).Databases[0].Backups; len(left) > 2 || left[0].FileName == decode[restored](t, n.completed("", begun)).LastFileName {
+				t.Errorf("after the restore there are still %+v", left)
+			}
+		})
+	}
+}
+
+func TestSchedule_IsUnprotectedWhileItsOwnerIsGone(t *testing.T) {
+	t.Parallel()
+	var ahead atomic.Int64
+	a, first := securedOn(t, &ahead, nil)
+	b, _ := securedOn(t, &ahead, first)
+	first.AwaitVoters(2)
+	a.create("shop", 2, nil)
+	a.schedule("shop", object{"BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "MentorNode": "B", "LocalSettings": object{"FolderPath": t.TempDir()}})
+	await(t, "A knows of the first backup", func() bool {
+		now := a.Server.Cluster().State()
+		d, _ := now.Database("shop")
+		return !a.Server.SavedBackups(now, d).Tasks[0].Status.LastBackup.IsZero()
+	})
+	b.kill() // A has no majority, so the task cannot move; but it takes writes
+	a.ok("PUT", "/databases/shop/docs?id=a", "{}")
+	ahead.Store(int64(time.Hour))
+	status := a.ok("GET", "/databases/shop/admin/backups", nil)
+	wantParts(t, status, `"Kind":"Unprotected"`)
+	if sec := decode[struct{ Tasks []taskState }](t, status).Tasks[0].Targets[0].UnprotectedSec; *sec < 3600 {
+		t.Errorf("unprotected for %v seconds", *sec)
+	}
+}
+
+func TestSchedule_IsNotProvenByABackupThatNeverEnds(t *testing.T) {
+	t.Parallel()
+	var ahead atomic.Int64
+	n, _ := securedOn(t, &ahead, nil, "--Backup.WarnAfterInHrs=1")
+	n.create("shop", 1, nil)
+	definition := object{"BackupType": "Snapshot", "FullBackupFrequency": hardlyEver, "LocalSettings": object{"FolderPath": t.TempDir()}}
+	id := n.schedule("shop", definition)
+	n.completed("shop", n.runNow("shop", id))
+	n.schedule("shop", merged(definition, object{"TaskId": id, "MaxBytesPerSec": 1}))
+	n.runNow("shop", id)
+	await(t, "the backup runs", func() bool { return n.taskState("shop", id).Running != nil })
+	for _, hours := range []time.Duration{2, 26} {
+		ahead.Store(int64(hours * time.Hour))
+		if status := n.ok("GET", "/databases/shop/admin/backups", nil); strings.Contains(status, `"NotProven"`) != (hours > 25) {
+			t.Errorf("after %d hours: %s", hours, status)
+		}
+	}
+}
+
+func TestRestore_AnIndexWithAnAnalyzerOfItsOwn(t *testing.T) {
+	for _, kind := range backupKinds {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			n, folder := startNode(t), t.TempDir()
+			n.create("shop", 1, nil)
+			n.ok("PUT", "/databases/shop/admin/analyzers", `{"Analyzers":[{"Name":"Words","Code":"{\"Tokenizer\":\"Whitespace\",\"Filters\":[\"LowerCase\"]}"}]}`)
+			n.ok("PUT", "/databases/shop/admin/indexes", `{"Indexes":[{"Name":"ByText","Maps":["map('Notes', n => ({Text: n.Text}))"],"Fields":{"Text":{"Indexing":"Search","Analyzer":"Words"}}}]}`)
+			search := func(database string, want int) {
+				t.Helper()
+				query := object{"Query": "from index ByText where search(Text, 'a-b')", "WaitForNonStaleResults": true, "WaitForNonStaleResultsTimeout": "00:01:00"}
+				if got := decode[struct{ TotalResults int }](t, n.ok("POST", "/databases/"+database+"/queries", query)).TotalResults; got != want {
+					t.Errorf("%s has %d results, want %d", database, got, want)
+				}
+			}
+			note := object{"Text": "A-B c", "@metadata": object{"@collection": "Notes"}}
+			n.ok("PUT", "/databases/shop/docs?id=one", note)
+			search("shop", 1)
+			n.ok("POST", "/databases/shop/admin/indexes/stop", nil) // so that the restored one has work to do at once
+			n.ok("PUT", "/databases/shop/docs?id=two", note)
+			n.completed("shop", n.ok("POST", "/databases/shop/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}))
+			n.restore("copy", folder, nil)
+			search("copy", 2)
+		})
+	}
+}
