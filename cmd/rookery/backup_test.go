@@ -96,7 +96,7 @@ func TestParseMoment(t *testing.T) {
 
 func TestRemoval_NamesOtherCopies(t *testing.T) {
 	var copies seenCopies
-	err := json.Unmarshal([]byte(`{"Nodes":[{"Tag":"A","Url":"http://a","Role":"Leader","Responds":true},{"Tag":"B","Responds":true,"Problems":[{"Database":"sick"}]},{"Tag":"C"}],
+	err := json.Unmarshal([]byte(`{"Nodes":[{"Tag":"A","Url":"http://a","Role":"Leader","Responds":true},{"Tag":"B","Responds":true,"Problems":[{"Database":"sick"},{"Database":"shop","Kind":"BackupFailed"}]},{"Tag":"C"}],
 		"Databases":[{"Name":"shop","Members":["A","B","C"]},{"Name":"sick","Members":["A","B"]},{"Name":"solo","Members":["A"],"Promotables":["B"]},{"Name":"far","Members":["B"]}]}`), &copies)
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ type seenCopies struct {
 	Nodes []struct {
 		Tag, URL, Role string
 		Responds       bool
-		Problems       []struct{ Database string }
+		Problems       []struct{ Database, Kind string }
 	}
 	Databases []struct {
 		Name                         string
@@ -27,7 +27,9 @@ type seenCopies struct {
 func (c *seenCopies) isHealthy(tag, database string) bool {
 	for _, n := range c.Nodes {
 		if n.Tag == tag {
-			return n.Responds && !slices.ContainsFunc(n.Problems, func(p struct{ Database string }) bool { return p.Database == database })
+			return n.Responds && !slices.ContainsFunc(n.Problems, func(p struct{ Database, Kind string }) bool {
+				return p.Database == database && !strings.HasPrefix(p.Kind, "Backup") // a failed backup says nothing of the replica
+			})
 		}
 	}
 	return false

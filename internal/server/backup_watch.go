@@ -13,20 +13,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 )
 
-// backupProblemPrefix and the kind of a warning make the kind of a node's problem. The watcher of each node turns those into events.
-const backupProblemPrefix = "Backup"
-
 var backupProblemNames = map[peers.ProblemKind]string{
 	problemKindOf(schedule.Failed): "a failed backup", problemKindOf(schedule.DrillFailed): "a failed restore drill", problemKindOf(schedule.VerifyFailed): "a failed backup verification",
 	problemKindOf(schedule.Unprotected): "unprotected writes", problemKindOf(schedule.Gap): "a gap in the backup log",
 }
 
+// problemKindOf makes a warning a problem of the node. The watcher of each node turns those into events.
 func problemKindOf(kind schedule.WarningKind) peers.ProblemKind {
-	return peers.ProblemKind(backupProblemPrefix + kind)
+	return peers.OfBackups + peers.ProblemKind(kind)
 }
-
-// IsOfBackups tells whether a problem is one of a backup task, which keeps no database from working.
-func IsOfBackups(p peers.Problem) bool { return strings.HasPrefix(string(p.Kind), backupProblemPrefix) }
 
 // backupWatcher tells what is wrong with the backups of this node's databases.
 type backupWatcher struct {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 	"unicode/utf8"
 )
@@ -42,6 +43,12 @@ const (
 	LogFailed      ProblemKind = "LogFailed"      // the node takes no part in decisions any more
 	DatabaseFailed ProblemKind = "DatabaseFailed" // it could not be opened, or takes no writes any more
 )
+
+// OfBackups is how the kinds of all problems of backup tasks begin.
+const OfBackups ProblemKind = "Backup"
+
+// IsOfBackups tells whether p is a problem of a backup task, which keeps no database from working.
+func (p Problem) IsOfBackups() bool { return strings.HasPrefix(string(p.Kind), string(OfBackups)) }
 
 // Load is how busy a node is. Shares are of all cores, 0 to 1; nil where the system does not tell.
 type Load struct {
@@ -88,7 +95,7 @@ func (e *RecordError) Error() string { return "what a node says of itself: " + e
 // Encode returns the record as a text for Table.Round. What has no room is left out, and counted.
 func (r Record) Encode() ([]byte, error) {
 	r.Format = recordFormat
-	r.Problems = slices.Clone(r.Problems[:min(len(r.Problems), problemsMax)])
+	r.Problems = worstOf(r.Problems)
 	r.CatchingUp = r.CatchingUp[:min(len(r.CatchingUp), catchUpsMax)]
 	r.Version = clip(r.Version)
 	for i := range r.Problems {
@@ -117,6 +124,19 @@ func (r Record) Encode() ([]byte, error) {
 		}
 	}
 	return text, nil
+}
+
+// worstOf returns a copy of the problems that have room. Those of backups come last: there may be some for each database, and the observer acts on others.
+func worstOf(all []Problem) []Problem {
+	var worst []Problem
+	for _, ofBackups := range [...]bool{false, true} {
+		for _, p := range all {
+			if p.IsOfBackups() == ofBackups && len(worst) < problemsMax {
+				worst = append(worst, p)
+			}
+		}
+	}
+	return worst
 }
 
 // worry says how much an operator wants to know of the database.

@@ -3,6 +3,7 @@ package peers_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -79,4 +80,14 @@ func FuzzDecodeRecord(f *testing.F) {
 			t.Errorf("%s\n%v", again, err)
 		}
 	})
+}
+
+// One target that is down gives each database a problem. The observer must still hear of a disk that hangs.
+func TestRecord_ProblemsOfBackupsGiveWay(t *testing.T) {
+	hangs := peers.Problem{Kind: peers.SlowDisk, Hangs: true}
+	r := peers.Record{Problems: append(slices.Repeat([]peers.Problem{{Kind: peers.OfBackups + "Failed", Database: "shop"}}, 100), hangs)}
+	text, err := r.Encode()
+	if got := peers.DecodeTrouble(text).Problems; err != nil || !slices.Contains(got, hangs) || len(got) < 2 {
+		t.Errorf("got %v and %+v", err, got)
+	}
 }

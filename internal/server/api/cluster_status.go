@@ -169,7 +169,7 @@ func reasonOf(o *server.ClusterOverview, d *state.Database, from server.NodeOver
 		return ""
 	}
 	for _, p := range to.Record.Problems {
-		if p.Database == d.Name && !server.IsOfBackups(p) || p.Database == "" && p.Kind == peers.SlowDisk {
+		if p.Database == d.Name && !p.IsOfBackups() || p.Database == "" && p.Kind == peers.SlowDisk {
 			return fmt.Sprintf("Node %s: %s", to.Tag, p.Text)
 		}
 	}
