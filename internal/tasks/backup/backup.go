@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
 // Backup makes a backup in each target; then, where it succeeded, the drill of a full one, and retention. An increment that has no chain to build
@@ -95,7 +96,10 @@ func (u *run) pass(ctx context.Context, legs []*leg) {
 	for _, l := range alive(legs) {
 		if u.c.Drill && l.result.Method == MethodFull {
 			u.begin(StageDrill, 0, 0)
-			l.err = u.drill(ctx, l.destination, plan.Want{LastFileName: l.result.File})
+			if l.err = u.drill(ctx, l.destination, plan.Want{LastFileName: l.result.File}); is[*verify.NoRoomError](l.err) {
+				u.begin(StageRetention, 0, 0)
+				_ = u.retain(ctx, l) // it may be what makes room, and its errors are in the result
+			}
 		}
 	}
 	u.begin(StageRetention, 0, 0)

@@ -26,6 +26,8 @@ const (
 	logFileBytes = 4 << 20         // of records; each target has one such file in memory
 	finishWithin = 2 * time.Second // for the last commits, when the task stops
 	auditEvery   = 10 * time.Minute
+	// auditPauseFactor times as long as a listing took passes until the next, so that a long log is not listed all the time.
+	auditPauseFactor = 100
 	// replayBytesMax, of packed log since the last snapshot, takes about two minutes to restore.
 	replayBytesMax = 2 << 30
 	// Below weighBytesMin of log it is not worth reading the data file to see whether its changed pages are smaller.

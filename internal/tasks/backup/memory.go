@@ -45,6 +45,7 @@ type targetMemory struct {
 
 	Damaged          []string      `json:",omitempty"`
 	LastDrill        *Drill        `json:",omitempty"`
+	NoRoom           bool          `json:",omitempty"` // is why LastDrill has failed, which says nothing of the backup
 	Drills           int           `json:",omitempty"`
 	Undrilled        bool          `json:",omitempty"` // no drill has ended since the last full backup
 	LastProven       time.Time     `json:",omitzero"`

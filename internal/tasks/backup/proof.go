@@ -52,6 +52,7 @@ func (r *Runner) drill(ctx context.Context, d *destination, want plan.Want) erro
 	outcome := &Drill{Time: r.o.Now(), Duration: result.Duration, Summary: strings.Join(append([]string{result.Summary}, result.Notes...), " ")}
 	r.mu.Lock()
 	m, b := d.memory, d.base
+	m.NoRoom = is[*verify.NoRoomError](err)
 	if m.LastDrill, m.Drills, m.Undrilled = outcome, round+1, false; err != nil {
 		outcome.Error = err.Error()
 	} else if result.Proven {

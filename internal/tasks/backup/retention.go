@@ -38,7 +38,7 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 		own.Keep = append(own.Keep, l.base.id)
 	}
 	u.mu.Unlock()
-	if u.c.Drill && m.LastDrill != nil && m.LastDrill.Error != "" && !planted.Is(planted.RetainUnproven) {
+	if u.c.Drill && m.LastDrill != nil && m.LastDrill.Error != "" && !m.NoRoom && !planted.Is(planted.RetainUnproven) {
 		return errors.New("nothing is removed until a restore drill passes")
 	}
 	if m.Proven != "" {

@@ -6,8 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
 // People put a chain aside, and filers show their own snapshots as a subfolder.
@@ -73,6 +75,30 @@ func TestRetention_TrimsTheLogBesideBackupsWithAnEarlierKey(t *testing.T) {
 		w.backUp(true)
 		if i := slices.IndexFunc(earlier, func(name string) bool { return m.File(name) == nil }); i >= 0 {
 			w.t.Errorf("%s, which the earlier key opens, is gone", earlier[i])
+		}
+	})
+}
+
+// crampedDisk has no room for a restored copy.
+type crampedDisk struct{ vfs.FS }
+
+func (crampedDisk) FreeBytes(string) (int64, bool) { return 1, true }
+
+// Otherwise a disk that is too full for a drill would only get fuller.
+func TestRetention_DoesNotWaitForADrillWithoutRoom(t *testing.T) {
+	long(t)
+	inWorld(t, 8, 1, func(w *world) {
+		w.config.Retention, w.config.Drill = plan.Rule{MinimumChains: 1}, true
+		w.start()
+		proven := w.backUp(true).Targets[0].Folder
+		w.runner.o.TempFS = crampedDisk{w.disk}
+		for range 3 {
+			if _, err := w.runner.Backup(w.t.Context(), true, nil); !is[*verify.NoRoomError](err) {
+				w.t.Fatalf("got %v", err)
+			}
+		}
+		if w.wantBackups(0, 2); w.catalog(w.targets[0]).Backups[0].Folder != proven {
+			w.t.Error("the proven chain is gone")
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -305,5 +306,42 @@ func TestBackup_WorksOnAFullDisk(t *testing.T) {
 		w.disk.SetSizeBytesMax(0)
 		w.ship()
 		w.wantProtected()
+	})
+}
+
+// Weeks of log take minutes to list.
+func TestShip_GoesOnWhileTheTargetIsListed(t *testing.T) {
+	long(t)
+	inWorld(t, 9, 1, func(w *world) {
+		w.ship()
+		var lists atomic.Int32
+		m, listed := w.targets[0], make(chan struct{})
+		m.SetFaults(func(c targettest.Call) targettest.Fault {
+			if c.Verb == targettest.List && lists.Add(1) == 1 {
+				<-listed
+			}
+			return targettest.None
+		})
+		for lists.Load() == 0 {
+			w.wait(pollEvery)
+		}
+		var late string
+		for range 2 {
+			late = newest(m, ".log")
+			w.change(2)
+			if w.wait(promised); w.status(0).Log.UnprotectedFor > 0 {
+				w.t.Errorf("during the listing: %+v", w.status(0).Log)
+			}
+		}
+		w.wait(time.Minute)
+		content := m.File(late) // a listing can lack a file that came meanwhile, and have the next
+		m.SetFile(late, nil)
+		close(listed)
+		w.wait(0)
+		m.SetFile(late, content)
+		w.wait(auditEvery + time.Minute)
+		if w.wantProtected(); len(w.status(0).Log.Gaps) > 0 || lists.Load() > 1 {
+			w.t.Errorf("%d listings, gaps %+v", lists.Load(), w.status(0).Log.Gaps)
+		}
 	})
 }

@@ -34,7 +34,7 @@ type shipper struct {
 	cluster  clusterLog
 	afterGap bool // no file of the target ends at position
 	shipped  time.Time
-	audited  time.Time
+	audited  time.Time    // the next audit is auditEvery after it
 	expected storage.TxID // the position at the last audit: no listing is that old
 
 	// Guarded by Runner.mu, and changed only with the turn; but lose, damage and backups need none.
@@ -157,15 +157,7 @@ func (s *shipper) ship(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Cluster data is read before the log and stored after it, so that the target never has a value without the documents that it speaks of.
-	clusterErr := s.packCluster()
-	if err = s.shipRecords(ctx, hold); err != nil {
-		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
-			s.lose(hold, gone)
-		}
-		return err
-	}
-	if err := cmp.Or(clusterErr, s.shipCluster(ctx)); err != nil {
+	if err := s.send(ctx, hold); err != nil {
 		return err
 	}
 	s.r.mu.Lock()
@@ -176,7 +168,20 @@ func (s *shipper) ship(ctx context.Context) error {
 	if time.Since(s.audited) < auditEvery {
 		return nil
 	}
-	return s.audit(ctx)
+	return s.audit(ctx, hold)
+}
+
+// send stores what is new.
+func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
+	// Cluster data is read before the log and stored after it, so that the target never has a value without the documents that it speaks of.
+	clusterErr := s.packCluster()
+	if err := s.shipRecords(ctx, hold); err != nil {
+		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
+			s.lose(hold, gone)
+		}
+		return err
+	}
+	return cmp.Or(clusterErr, s.shipCluster(ctx))
 }
 
 func (s *shipper) connected(ctx context.Context) (*storage.LogHold, error) {
@@ -390,32 +395,4 @@ func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error 
 	s.settle()
 	r.mu.Unlock()
 	return hold.Advance(p.last)
-}
-
-// audit looks whether the target still has what it was given.
-func (s *shipper) audit(ctx context.Context) error {
-	v, err := s.r.survey(ctx, s.d, s.timeline)
-	if err != nil {
-		return err
-	}
-	s.r.mu.Lock()
-	defer s.r.mu.Unlock()
-	if !s.isConnected() {
-		return nil
-	}
-	after, gap := v.log.after, v.log.broken
-	if v.log.end < s.expected && s.after < s.expected {
-		after, gap = s.position.Tx, nil
-	}
-	if after > s.after {
-		if s.after = after; gap == nil && !s.isWhole() && s.d.base != nil {
-			gap = &Gap{AfterTx: s.d.base.end.Tx, From: s.d.base.time, Reason: missingLog}
-		}
-		if gap != nil {
-			s.nameGap(*gap)
-		}
-	}
-	s.audited, s.expected = time.Now(), s.position.Tx
-	s.settle()
-	return nil
 }
