@@ -23,8 +23,8 @@
   import { departure, go, guard, link, place } from "./lib/router.svelte";
   import { isAuthenticated, may, session } from "./lib/session.svelte";
   import { switchTheme, theme } from "./lib/settings.svelte";
-  import { current, enter, refresh, server } from "./lib/state.svelte";
-  import { find, groups, isOffered, views, type View } from "./views";
+  import { backupLack, current, databaseNamed, enter, isRestoring, refresh, server } from "./lib/state.svelte";
+  import { find, groups, isAt, isOffered, views, type View } from "./views";
 
   let searching = $state<"" | "everything" | "databases">("");
   let keys = $state(false); // shows them
@@ -42,6 +42,7 @@
       .map((name) => ({ name, list: views.filter((v) => v.group === name && isOffered(v, place.database)) }))
       .filter((group) => group.list.length > 0),
   );
+  const database = $derived(databaseNamed(place.database));
   const stale = $derived(current.stats?.Indexes.filter((i) => i.IsStale).length ?? 0);
   const running = $derived(operations.list.filter(isRunning).length);
 
@@ -121,7 +122,7 @@
           <li>
             <a
               href={link(v.path, {}, v.of === "server" ? "" : place.database)}
-              aria-current={v === view ? "page" : v.path === view?.under ? "true" : undefined}
+              aria-current={v === view ? "page" : v.path === view?.under && isAt(v, place.database) ? "true" : undefined}
             >
               {#if v.icon}<v.icon size={15} />{/if}{v.title}
             </a>
@@ -177,6 +178,14 @@
           <a href={link("databases", {}, "")}>go to your databases</a>.
         </p>
       </section>
+    {:else if isRestoring(database)}
+      <section class="nothing" role="status">
+        <h2>{place.database} is being restored</h2>
+        <p>
+          This page opens when the restore is complete.
+          {#if may("operator")}<a href={link("operations", {}, "")}>View progress</a>{/if}
+        </p>
+      </section>
     {:else if shown?.view === view}
       <!-- Until then nothing: the view before would take this address for its own. -->
       {#key `${place.database}/${place.view}`}<div class="shown"><shown.Component /></div>{/key}
@@ -192,6 +201,11 @@
       <span>{bytes(current.stats.SizeOnDisk.SizeInBytes)} on disk</span>
       {#if current.stats.CountOfDocumentsConflicts}<b class="bad">{many(current.stats.CountOfDocumentsConflicts, "conflict")}</b>{/if}
     {/if}
+    {#if backupLack(database)}
+      {#if may("admin")}<a class="open warn" href={link("backups")} title={database!.Backup.Warning}>{backupLack(database)}</a>
+      {:else}<span class="warn" title={database!.Backup.Warning}>{backupLack(database)}</span>{/if}
+    {/if}
+    {#if database?.RestoredFrom?.TasksOff}<a class="open warn" href={link("tasks")}>Restored, tasks off</a>{/if}
     <button class="link push" onclick={() => (keys = true)}>Shortcuts</button>
     {#if !isAuthenticated()}
       <a class="open warn" href={link("access", {}, "")} title="This node accepts requests without authentication">

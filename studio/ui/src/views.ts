@@ -2,6 +2,7 @@
 
 import type { Component } from "svelte";
 
+import Archive from "@lucide/svelte/icons/archive";
 import CalendarClock from "@lucide/svelte/icons/calendar-clock";
 import Layers from "@lucide/svelte/icons/layers";
 import Search from "@lucide/svelte/icons/text-search";
@@ -280,6 +281,24 @@ export const views: View[] = [
     load: () => import("./views/statistics/Statistics.svelte"),
   },
   {
+    path: "backups",
+    title: "Backups",
+    of: "database",
+    needs: "admin",
+    group: "Database",
+    icon: Archive,
+    words: "restore point in time recover schedule snapshot drill verify retention s3 azure sftp",
+    load: () => import("./views/backups/Backups.svelte"),
+  },
+  {
+    path: "backup-schedule",
+    title: "Backup schedule",
+    of: "both",
+    needs: "admin",
+    under: "backups",
+    load: () => import("./views/backups/Edit.svelte"),
+  },
+  {
     path: "replicas",
     title: "Replicas",
     of: "database",
@@ -416,6 +435,25 @@ export const views: View[] = [
     icon: Database,
     words: "create delete new",
     load: () => import("./views/databases/Databases.svelte"),
+  },
+  {
+    path: "backups",
+    title: "Server backups",
+    of: "server",
+    needs: "operator",
+    group: "Server",
+    icon: Archive,
+    words: "server-wide schedules all databases proven",
+    load: () => import("./views/backups/ServerBackups.svelte"),
+  },
+  {
+    path: "restore",
+    title: "Restore from a backup",
+    of: "server",
+    needs: "operator",
+    under: "backups",
+    words: "backup recover disaster bucket folder s3 azure sftp",
+    load: () => import("./views/backups/FromTarget.svelte"),
   },
   {
     path: "access",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { accessible, refused, Studio, write } from "./browser.mjs";
+import { accessible, refused, Studio, tempDir, write } from "./browser.mjs";
 
 const READER = [
   ...["Overview", "Documents", "Query", "Conflicts", "Revisions bin", "Compare-exchange", "Identities", "Indexes", "Indexing performance"],
@@ -20,8 +20,8 @@ const READER = [
   ],
 ];
 const WRITER = [...READER, "Patch"];
-const ADMIN = [...WRITER, "Import", "Settings", "Debug package"];
-const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Replicas", "Cluster", "Access", "Server settings"];
+const ADMIN = [...WRITER, "Import", "Backups", "Settings", "Debug package"];
+const OPERATOR = [...ADMIN, "Memory", "Traffic watch", "Logs", "Replicas", "Cluster", "Server backups", "Access", "Server settings"];
 const CALLERS = [
   ["reader", { northwind: "Read", Other: "Admin" }, READER], // what it may do elsewhere doesn't count, nor does case
   ["writer", { Northwind: "ReadWrite" }, WRITER],
@@ -63,8 +63,10 @@ const CONTROLS = [
     { Save: 1, Test: 1, "Send the documents to a URL instead of workers": 2 },
   ],
   ["db/Northwind/replicas", /has one replica|don't have access/, { "Add replica": 3 }],
+  ["db/Northwind/backups", /Restore drills|don't have access/, { "Back up now": 2, "Verify files": 2, "Restore from another target": 3 }],
+  ["backups", /No server-wide schedules|don't have access/, { "New server-wide schedule": 3 }],
   ["observer", /The observer runs|don't have access/, { "Suspend observer": 4 }],
-  ["databases", "Online", { "New database": 3, Compact: 3, Disable: 3, Delete: 3 }],
+  ["databases", "Online", { "New database": 3, "Restore from a backup": 3, Compact: 3, Disable: 3, Delete: 3 }],
   ["cluster", /This server runs alone|don't have access/, { "Add node": 4 }],
   ["access", /No one's access|don't have access/, { "New certificate": 3, "New join token": 4, "Edit admin": 4 }],
   ["authority", /Node certificates|don't have access/, { "Rotate authority": 4 }],
@@ -83,6 +85,8 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
   const { Batch, Items } = await studio.call("POST", "/databases/Northwind/subscriptions/next?name=Notes&maxDocs=1&wait=30");
   const Failed = [{ Id: Items[0].Item["@metadata"]["@id"], Error: "no" }];
   await studio.call("POST", `/databases/Northwind/subscriptions/ack?${new URLSearchParams({ name: "Notes", batch: Batch })}`, { Failed });
+  const Rare = { Name: "Rare", FullBackupFrequency: "0 0 29 2 *", LocalSettings: { FolderPath: tempDir(t) } };
+  await studio.call("POST", "/databases/Northwind/admin/periodic-backup", Rare);
 
   for (const [rank, [name, rights, menu]] of CALLERS.entries()) {
     await t.test(name, async () => {

@@ -2,6 +2,7 @@
 
 import { get, messageOf, of, post } from "./api";
 import { may } from "./session.svelte";
+import { databaseNamed, isRestoring } from "./state.svelte";
 
 const SHOWN_MS = 6000;
 const BUSY_MS = 1000; // between two looks at operations while one runs
@@ -90,7 +91,7 @@ async function look() {
     }
   };
   const names = new Set(["", database, ...[...waiting.keys()].map((key) => key.slice(0, key.lastIndexOf("/")))]);
-  const lists = await Promise.all([...names].filter((db) => may("read", db)).map(from));
+  const lists = await Promise.all([...names].filter((db) => may("read", db) && !isRestoring(databaseNamed(db))).map(from));
   operations.list = lists.flat().sort((a, b) => b.StartTime.localeCompare(a.StartTime));
   for (const o of operations.list) {
     if (isRunning(o)) continue;

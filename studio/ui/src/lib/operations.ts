@@ -12,6 +12,9 @@ const titles: Record<string, string> = {
   DatabaseExport: "Export",
   DatabaseImport: "Import",
   DatabaseCompact: "Compaction",
+  DocumentsRestore: "Restore of documents",
+  DatabaseRestore: "Restore",
+  DatabaseBackup: "Backup",
   DatabaseRevert: "Revert",
   EnforceRevisionConfiguration: "Enforce revisions configuration",
   BulkInsert: "Bulk insert",
@@ -21,7 +24,10 @@ export const titleOf = (o: Operation) => titles[o.Kind] ?? words(o.Kind);
 // shareOf returns how much of the work is done, 0 to 1; undefined when the operation does not say.
 export function shareOf(o: Operation): number | undefined {
   const p = o.State.Progress ?? {};
-  const [done, total] = [p.Processed ?? p.GlobalProgress ?? p.FileBytes, p.Total ?? p.GlobalTotal ?? p.TotalBytes];
+  const [done, total] = [
+    p.Processed ?? p.GlobalProgress ?? p.FileBytes ?? p.DoneBytes ?? p.Bytes,
+    p.Total ?? p.GlobalTotal ?? p.TotalBytes,
+  ];
   return total > 0 && done !== undefined ? Math.min(1, done / total) : undefined;
 }
 
@@ -60,6 +66,13 @@ export function figuresOf(kind: string, told: any): string {
     const size = told.FileBytes ? `${bytes(told.FileBytes)} read` : "";
     return [itemsOf(told.Items) || "Nothing written", problems, size].filter(Boolean).join(", ");
   }
+  if (told.Stage || told.Phase) {
+    const size = told.TotalBytes ? `: ${bytes(told.DoneBytes ?? told.Bytes)} of ${bytes(told.TotalBytes)}` : "";
+    return (told.Stage || told.Phase) + size;
+  }
+  if (told.Targets) return `${told.Kind} backup to ${told.Targets.map((t: any) => t.Location).join(", ")}`;
+  if (told.Summary) return told.Summary; // of a restore drill
+  if (told.Damaged) return `${many(told.Files, "file")} verified, ${bytes(told.Bytes)}`;
   if (told.Processed !== undefined) return `${count(told.Processed)} of ${many(told.Total, "document")}`;
   if (told.Total !== undefined) return `${many(told.Total, "document")} ${kind === "DeleteByQuery" ? "deleted" : "processed"}`;
   if (told.Message) return told.Message;

@@ -13,6 +13,20 @@ export interface Database {
   IsEncrypted: boolean;
   LockMode: string;
   NodesTopology: { Members: string[]; Promotables: string[] }; // tags of the nodes that have a replica
+  Backup: { HasSchedule: boolean; LastProven: string | null; Warning: string | null };
+  DatabaseState?: string;
+  RestoredFrom?: { Database: string; Time: string; TasksOff: boolean } | null;
+}
+
+export const isRestoring = (d: Database | undefined) => d?.DatabaseState === "RestoreInProgress";
+
+// isOpen tells whether a database answers requests.
+export const isOpen = (d: Database | undefined) => !!d && !d.Disabled && !isRestoring(d);
+
+// backupLack is a few words for the server's warning about the backups of a database; empty without one.
+export function backupLack(d: Database | undefined): string {
+  if (!d?.Backup.Warning || isRestoring(d)) return "";
+  return !d.Backup.HasSchedule ? "No backup schedule" : d.Backup.LastProven ? "Backups need attention" : "No proven backup";
 }
 
 export interface Stats {
@@ -30,6 +44,8 @@ export const server = $state({
   node: "",
   version: "",
 });
+
+export const databaseNamed = (name: string) => server.databases?.find((d) => d.Name.toLowerCase() === name.toLowerCase());
 
 export const current = $state({ name: "", stats: null as Stats | null, collections: {} as Record<string, number> });
 
@@ -56,7 +72,7 @@ export async function refresh() {
     if (untrack(() => server.databases && isAuthenticated() && session.refusal === null)) await identify();
     await Promise.all([refreshDatabases(), server.version ? null : refreshServer()]);
     const { name } = current;
-    if (name && server.databases!.some((d) => d.Name.toLowerCase() === name.toLowerCase() && !d.Disabled)) {
+    if (isOpen(databaseNamed(name))) {
       const [stats, collections] = await Promise.all([
         get<Stats>(of(name, "stats"), { signal }),
         get(of(name, "collections/stats"), { signal }),

@@ -11,7 +11,8 @@
   import { count, many } from "../../lib/format";
   import { done, problem } from "../../lib/notices.svelte";
   import { place } from "../../lib/router.svelte";
-  import { group, listed, stateOf, watchCluster } from "./cluster";
+  import Copies from "../databases/Copies.svelte";
+  import { group, stateOf, watchCluster } from "./cluster";
   import Lag from "./Lag.svelte";
   import Letter from "./Letter.svelte";
   import Live from "./Live.svelte";
@@ -165,11 +166,9 @@
     </Form>
   {/if}
   {#if removing}
-    {@const others = d.Members.filter((tag) => tag !== removing && nodes.find((n) => n.Tag === tag)?.Responds)}
     <Confirm title="Remove the replica on node {removing}?" act="Remove replica" word={removing} yes={remove} close={() => (removing = "")}>
       <p>Node {removing} hands over its last writes, and then deletes its files of {d.Name}.</p>
-      {#if others.length}<p>The database stays available on {listed(others)}.</p>
-      {:else}<p class="bad">No other member responds right now.</p>{/if}
+      <Copies database={d.Name} node={removing} />
     </Confirm>
   {/if}
 {:else if status}<Problem error="The database {name} doesn't exist." />

@@ -10,9 +10,10 @@
   import { Polled } from "../../lib/polled.svelte";
   import { link, place, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
+  import TasksOff from "../backups/TasksOff.svelte";
   import Letter from "./Letter.svelte";
   import Live from "./Live.svelte";
-  import { isSubscription, judgeTasks, keyOf, nameOf, needsAttention, TONES, type Task, type TaskList } from "./tasks";
+  import { isBackup, isSubscription, judgeTasks, keyOf, nameOf, needsAttention, TONES, type Task, type TaskList } from "./tasks";
 
   const PAGE = 50;
 
@@ -64,6 +65,7 @@
       <Live of={list} />
     </div>
     <div class="body">
+      {#if database}<TasksOff {database} />{/if}
       {#if tasks.length === 0}
         <h2>No tasks yet</h2>
         <p class="soft">
@@ -87,6 +89,9 @@
                   <td>
                     {#if isSubscription(t)}
                       <a href={link("subscription", { name: t.Name }, t.Database)}><b>{t.Name}</b></a> <span class="tag">Subscription</span>
+                    {:else if isBackup(t)}
+                      {#if may("admin", t.Database)}<a href={link("backups", {}, t.Database)}><b>{t.Name}</b></a>{:else}<b>{t.Name}</b>{/if}
+                      <span class="tag">Backup</span>
                     {:else}<b>{t.Name}</b>{/if}
                     {#if !database}<div class="soft small">{t.Database}</div>{/if}
                   </td>

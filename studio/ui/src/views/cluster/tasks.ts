@@ -38,9 +38,10 @@ export const TONES: Record<Task["State"], Tone> = {
 };
 
 export const isSubscription = (t: Task) => t.Kind === "Subscription";
+export const isBackup = (t: Task) => t.Kind === "Backup";
 
-// nameOf is what routes know a task by: a subscription may have the name of another task.
-export const nameOf = (t: Task) => (isSubscription(t) ? `${t.Kind}/${t.Name}` : t.Name);
+// nameOf is what routes know a task by: a subscription or a backup may have the name of another task.
+export const nameOf = (t: Task) => (isSubscription(t) || isBackup(t) ? `${t.Kind}/${t.Name}` : t.Name);
 
 export const keyOf = (t: Task) => `${t.Database}/${nameOf(t)}`;
 

@@ -9,7 +9,9 @@
   import { done, finished, problem } from "../../lib/notices.svelte";
   import { go, link, place, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { refreshDatabases, server, type Database, type Stats } from "../../lib/state.svelte";
+  import { isOpen, isRestoring, refreshDatabases, server, type Database, type Stats } from "../../lib/state.svelte";
+  import Proof from "../backups/Proof.svelte";
+  import Copies from "./Copies.svelte";
   import NewDatabase from "./NewDatabase.svelte";
 
   const PAUSE_MS = 3000;
@@ -23,7 +25,7 @@
   const list = $derived((server.databases ?? []).filter((d) => d.Name.toLowerCase().includes(filter.toLowerCase())));
   const names = $derived(
     list
-      .filter((d) => !d.Disabled)
+      .filter(isOpen)
       .map((d) => d.Name)
       .join("\n"),
   );
@@ -105,13 +107,15 @@
     <p>
       <button class="button main" onclick={() => (creating = true)}>Create database</button>
       <button class="button" disabled={busy} onclick={sample}>Use sample data</button>
+      <a class="button" href={link("restore")}>Restore from a backup</a>
     </p>
   </section>
 {:else if server.databases}
   <div class="view">
     <div class="bar">
       {#if may("operator")}<button class="button main" onclick={() => (creating = true)}><Plus size={15} /> New database</button>
-        <button class="button" disabled={busy} onclick={sample}>New sample database</button>{/if}
+        <button class="button" disabled={busy} onclick={sample}>New sample database</button>
+        <a class="button" href={link("restore")}>Restore from a backup</a>{/if}
       <input
         class="input push"
         type="search"
@@ -125,7 +129,7 @@
       <table class="plain">
         <thead>
           <tr>
-            <th>Name</th><th>State</th><th class="number">Documents</th><th>Indexes</th><th class="number">On disk</th><th>
+            <th>Name</th><th>State</th><th class="number">Documents</th><th>Indexes</th><th class="number">On disk</th><th>Backup</th><th>
               <span class="hidden-text">Actions</span>
             </th>
           </tr>
@@ -135,10 +139,15 @@
             {@const f = figures[d.Name]}
             <tr>
               <td>
-                {#if d.Disabled}<b>{d.Name}</b>{:else}<a href={link("documents", {}, d.Name)}><b>{d.Name}</b></a>{/if}
+                {#if !isOpen(d)}<b>{d.Name}</b>{:else}<a href={link("documents", {}, d.Name)}><b>{d.Name}</b></a>{/if}
                 {#if d.IsEncrypted}<span title="Encrypted"><Lock size={13} aria-label="Encrypted" /></span>{/if}
               </td>
-              {#if d.Disabled}
+              {#if isRestoring(d)}
+                <td><span class="tag warn">Restoring</span></td>
+                <td colspan="3">
+                  {#if may("operator")}<a href={link("operations")}>View progress</a>{/if}
+                </td>
+              {:else if d.Disabled}
                 <td><span class="tag">Disabled</span></td>
                 <td colspan="3"></td>
               {:else if typeof f === "string"}
@@ -147,7 +156,12 @@
               {:else if f}
                 {@const stale = f.Indexes.filter((i) => i.IsStale).length}
                 {@const failing = f.Indexes.filter((i) => i.State === "Error").length}
-                <td><span class="tag good">Online</span></td>
+                <td>
+                  <span class="tag good">Online</span>
+                  {#if d.RestoredFrom?.TasksOff}<a class="tag warn" href={link("tasks", {}, d.Name)} title="Restored from a backup">
+                      Tasks off
+                    </a>{/if}
+                </td>
                 <td class="number">{count(f.CountOfDocuments)}</td>
                 <td>
                   {count(f.CountOfIndexes)}
@@ -158,8 +172,13 @@
               {:else}
                 <td colspan="4" class="soft">…</td>
               {/if}
+              <td>
+                {#if !isRestoring(d)}<Proof database={d} />{/if}
+              </td>
               <td class="actions">
-                {#if may("operator")}<button class="button bare" disabled={d.Disabled} onclick={() => compact(d)}>Compact</button>
+                {#if may("operator") && !isRestoring(d)}<button class="button bare" disabled={d.Disabled} onclick={() => compact(d)}>
+                    Compact
+                  </button>
                   <button class="button bare" onclick={() => toggle(d)}>{d.Disabled ? "Enable" : "Disable"}</button>
                   <button class="button bare danger" disabled={d.LockMode !== "Unlock"} onclick={() => (deleting = d.Name)}>
                     Delete
@@ -167,7 +186,7 @@
               </td>
             </tr>
           {:else}
-            <tr><td colspan="6" class="soft">No databases match “{filter}”.</td></tr>
+            <tr><td colspan="7" class="soft">No databases match “{filter}”.</td></tr>
           {/each}
         </tbody>
       </table>
@@ -183,6 +202,7 @@
       This permanently deletes the database{typeof f === "object" ? ` and its ${many(f.CountOfDocuments, "document")}` : ""}. You can
       recover it only from an export or a backup.
     </p>
+    <Copies database={deleting} />
   </Confirm>
 {/if}
 
@@ -190,11 +210,19 @@
   .first {
     display: grid;
     gap: 14px;
-    max-width: 560px;
+    max-width: 600px;
     padding: 12vh 32px;
   }
   .first h2 {
     font-size: 24px;
+  }
+  .first p:last-child:has(.button) {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 6px;
+  }
+  .first a {
+    text-decoration: none;
   }
   .actions {
     text-align: right;

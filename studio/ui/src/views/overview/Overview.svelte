@@ -21,7 +21,8 @@
   import { listen } from "../../lib/live";
   import { link, place } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { current } from "../../lib/state.svelte";
+  import { current, databaseNamed } from "../../lib/state.svelte";
+  import TasksOff from "../backups/TasksOff.svelte";
 
   interface Index {
     Name: string;
@@ -160,12 +161,20 @@
         ]
       : [],
   );
+  const backup = $derived(databaseNamed(place.database)?.Backup);
   const failed = $derived((progress?.Indexes ?? []).filter((i) => i.Failure || i.Errors));
 </script>
 
 <div class="view">
   {#if failure}<Problem error={failure} />{/if}
   <div class="body">
+    <TasksOff database={place.database} />
+    {#if backup?.Warning}
+      <p class="hint warn">
+        {backup.Warning}
+        {#if may("admin")}<a href={link("backups")}>View backups</a>{/if}
+      </p>
+    {/if}
     {#each hints as hint (hint.Message)}
       <p class="hint warn"><b>{hint.Title}.</b> {hint.Message} <a href={link("io")}>View disk I/O</a></p>
     {/each}

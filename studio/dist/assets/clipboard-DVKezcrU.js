@@ -1,1 +1,0 @@
-import{C as e,T as t}from"./index-DShDsiDP.js";async function n(n){try{await navigator.clipboard.writeText(n),e(`Copied.`)}catch{t(`Couldn't copy to the clipboard. Select the text and copy it manually.`)}}export{n as t};

@@ -1,0 +1,56 @@
+<!-- When a kind of backup runs, with its next times as the server computes them. -->
+<script lang="ts" module>
+  export interface Times {
+    Next: string[] | null;
+    Error: string | null;
+  }
+</script>
+
+<script lang="ts">
+  import { inWords, PRESETS } from "./cron";
+  import { local, msOf } from "./times";
+
+  let { label, value = $bindable(), times }: { label: string; value: string; times: Times | undefined } = $props();
+
+  const id = $props.id();
+  const preset = $derived(value.trim() === "" || PRESETS.includes(value.trim()) ? value.trim() : "custom");
+</script>
+
+<div class="field">
+  <span aria-hidden="true">{label}</span>
+  <div class="both">
+    <select class="input" aria-label={label} bind:value={() => preset, (cron) => (value = cron)}>
+      <option value="">Not scheduled</option>
+      {#each PRESETS as cron (cron)}<option value={cron}>{inWords(cron)}</option>{/each}
+      <option value="custom" disabled>Custom</option>
+    </select>
+    <input
+      class="input mono"
+      aria-label="Cron expression of {label.toLowerCase()}"
+      aria-describedby={id}
+      aria-invalid={!!times?.Error}
+      placeholder="min hour day month weekday"
+      autocomplete="off"
+      spellcheck="false"
+      bind:value
+    />
+  </div>
+  <p {id} class="small {times?.Error ? 'bad' : 'soft'}">
+    {#if times?.Error}{times.Error}
+    {:else if times?.Next?.length}Next, in your local time: {times.Next.slice(0, 3)
+        .map((t) => local(msOf(t)).slice(0, 16))
+        .join(", ")}{/if}
+  </p>
+</div>
+
+<style>
+  .both {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(min(200px, 100%), 1fr));
+    gap: 6px 12px;
+  }
+  p {
+    min-height: 1.45em;
+    overflow-wrap: anywhere;
+  }
+</style>

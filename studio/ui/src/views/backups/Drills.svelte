@@ -1,0 +1,46 @@
+<!-- The latest restore drills of a schedule. -->
+<script lang="ts">
+  import { duration } from "../../lib/format";
+  import Card from "../subscriptions/Card.svelte";
+  import type { Schedule, Work } from "./backups";
+  import { TARGETS } from "./targets";
+  import { local, msOf, since, withLocalTimes } from "./times";
+
+  let { schedule: s, now, run }: { schedule: Schedule; now: number; run: (work: Work) => void } = $props();
+</script>
+
+<Card title="Restore drills">
+  {#snippet tools()}
+    <button class="button" disabled={s.Disabled || !!s.Running || !s.LastFull} onclick={() => run("Drill")}>Run a drill</button>
+  {/snippet}
+  {#if s.Drills.length}
+    <table class="plain">
+      <thead><tr><th>When</th><th class="optional">Target</th><th>Result</th><th class="number optional">Took</th></tr></thead>
+      <tbody>
+        {#each s.Drills as d}
+          <tr>
+            <td class="when" title={local(msOf(d.At))}>{since(msOf(d.At), now)}</td>
+            <td class="optional">{TARGETS[d.Target]?.title}</td>
+            <td class="result">
+              <span class={d.Ok ? "good" : "bad"}>{d.Ok ? "Passed:" : "Failed:"}</span>
+              {withLocalTimes(d.Error ?? d.Summary)}
+            </td>
+            <td class="number optional">{d.DurationInMs ? duration(d.DurationInMs) : "–"}</td>
+          </tr>
+        {/each}
+      </tbody>
+    </table>
+  {:else}
+    <p class="soft">No drills yet. A drill restores the latest backup into a temporary folder, and compares it with the database.</p>
+  {/if}
+</Card>
+
+<style>
+  .when {
+    white-space: nowrap;
+  }
+  .result {
+    width: 100%;
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,325 @@
+<!-- A schedule of a database, or a server-wide one: what is backed up, when, where to, and for how long. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  import Problem from "../../components/Problem.svelte";
+  import { of, post, put } from "../../lib/api";
+  import { shortcuts } from "../../lib/keys";
+  import { done } from "../../lib/notices.svelte";
+  import { go, guard, link } from "../../lib/router.svelte";
+  import { databaseNamed, refresh, server } from "../../lib/state.svelte";
+  import Card from "../subscriptions/Card.svelte";
+  import Cron, { type Times } from "./Cron.svelte";
+  import { definitionOf, draftOf, SERVER_WIDE, type Definition, type Encryption } from "./definition";
+  import EditTarget from "./EditTarget.svelte";
+  import NewKey, { KEY_PATTERN, newKey } from "./NewKey.svelte";
+  import Option from "./Option.svelte";
+  import { KINDS, TARGETS } from "./targets";
+
+  let { database, before, taken }: { database: string; before: Definition; taken: string[] } = $props();
+
+  const TYPING_MS = 250;
+
+  const first = draftOf(untrack(() => before));
+  let draft = $state(structuredClone(first));
+  let keySaved = $state(false);
+  let times = $state.raw<{ Full: Times; Incremental: Times; TimeZoneError: string | null }>();
+  let failure = $state.raw<unknown>(null);
+  let busy = $state(false);
+  let form: HTMLFormElement;
+
+  const testRoute = $derived(database ? of(database, "admin/backups/test") : "admin/backups/test");
+  const isChanged = $derived(JSON.stringify(draft) !== JSON.stringify(first));
+  const isEncrypted = $derived(databaseNamed(database)?.IsEncrypted ?? false);
+  const names = $derived([...new Set([...(server.databases ?? []).map((d) => d.Name), ...first.excluded])]);
+  const missing = $derived.by(() => {
+    // Saving would replace a server-wide schedule of that name.
+    if (taken.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase())) return "Another schedule has this name.";
+    if (draft.targets.length === 0) return "Choose a target.";
+    if (draft.kind !== "continuous" && !draft.full.trim() && !draft.incremental.trim()) return "Choose when backups run.";
+    return draft.encryption === "new" && !keySaved ? "Confirm that you have saved the key." : "";
+  });
+
+  guard(() => isChanged);
+  $effect(() => shortcuts({ keys: "mod+s", does: "Save the schedule", run: () => form.requestSubmit() }));
+
+  $effect(() => {
+    const body = {
+      FullBackupFrequency: draft.full.trim(),
+      IncrementalBackupFrequency: draft.incremental.trim(),
+      TimeZone: draft.zone.trim(),
+    };
+    let isWanted = true;
+    const timer = setTimeout(async () => {
+      const answer = await post(testRoute, { body }).catch(() => undefined); // saving tells what is wrong
+      if (isWanted) times = answer;
+    }, TYPING_MS);
+    return () => {
+      isWanted = false;
+      clearTimeout(timer);
+    };
+  });
+
+  function encrypt(how: Encryption) {
+    [draft.encryption, draft.key, keySaved] = [how, how === "new" ? newKey() : "", false];
+  }
+
+  async function save() {
+    if (busy || missing) return;
+    const body = definitionOf(draft, before);
+    busy = true;
+    failure = null;
+    try {
+      if (database) await post(of(database, "admin/periodic-backup"), { body });
+      else await put(`${SERVER_WIDE}/backup`, { body: { ...body, ExcludedDatabases: draft.excluded } });
+      done(`${body.Name} saved.`);
+      guard(undefined);
+      void refresh(); // the warning in the status bar
+      go(link("backups"));
+    } catch (e) {
+      failure = e;
+    }
+    busy = false;
+  }
+</script>
+
+<div class="view">
+  <div class="bar">
+    <span class="path">
+      <a href={link("backups")}>{database ? "Backups" : "Server backups"}</a> <span class="soft">/</span>
+      <b>{before.TaskId ? before.Name : database ? "New schedule" : "New server-wide schedule"}</b>
+    </span>
+    <span class="push warn small" role="status">{missing}</span>
+    <button class="button main" form="schedule" disabled={busy || !!missing || (!!before.TaskId && !isChanged)}>Save</button>
+  </div>
+  {#if failure}<Problem error={failure} />{/if}
+  <div class="body">
+    <form id="schedule" bind:this={form} onsubmit={(e) => (e.preventDefault(), save())}>
+      <div class="stack">
+        <Card title="Backup">
+          <div class="stack">
+            <label class="field">
+              <span>Name</span><input class="input" required pattern=".*\S.*" autocomplete="off" bind:value={draft.name} />
+            </label>
+            <div class="options" role="radiogroup" aria-label="Kind">
+              <Option name="kind" value="continuous" bind:group={draft.kind} title="Snapshot with continuous log">
+                Restore to any moment. Writes reach the target within 10 seconds. Recommended.
+              </Option>
+              <Option name="kind" value="snapshot" bind:group={draft.kind} title="Snapshot">Restore to the time of a backup.</Option>
+              <Option name="kind" value="logical" bind:group={draft.kind} title="Logical">
+                Export files that any version can read. Slower to restore.
+              </Option>
+            </div>
+          </div>
+        </Card>
+        <Card title="Targets">
+          <div class="stack">
+            <div class="row">
+              {#each KINDS as kind (kind)}
+                <label class="check"><input type="checkbox" value={kind} bind:group={draft.targets} /> {TARGETS[kind].title}</label>
+              {/each}
+            </div>
+            {#each KINDS.filter((kind) => draft.targets.includes(kind)) as kind (kind)}
+              <EditTarget {kind} bind:settings={draft.settings[kind]} route={testRoute} taskId={before.TaskId} />
+            {/each}
+          </div>
+        </Card>
+        {#if !database}
+          <Card title="Excluded databases">
+            <p class="soft">All other databases are backed up, also those that you create later. Each gets a folder of its own.</p>
+            <div class="row databases">
+              {#each names as name (name)}<label class="check">
+                  <input type="checkbox" value={name} bind:group={draft.excluded} />
+                  {name}
+                </label>{/each}
+            </div>
+          </Card>
+        {/if}
+        <Card title="Encryption">
+          <div class="stack">
+            <label class="field">
+              <span class="hidden-text">Encrypt backups</span>
+              <select class="input" bind:value={() => draft.encryption, encrypt}>
+                {#if first.encryption === "stored"}<option value="stored">With the current key</option>{/if}
+                {#if !database || isEncrypted}
+                  <option value="database">
+                    {database ? "With the key of the database" : "Only encrypted databases, with their own keys"}
+                  </option>
+                  <option value="none">Not encrypted</option>
+                {:else}<option value={first.encryption === "none" ? "none" : "database"}>Not encrypted</option>{/if}
+                <option value="new">With a new key</option>
+                <option value="own">With a key that I have</option>
+              </select>
+            </label>
+            {#if draft.encryption === "new"}<NewKey
+                key={draft.key}
+                without="you can't restore the backups if you lose this server"
+                bind:saved={keySaved}
+              />
+            {:else if draft.encryption === "own"}
+              <label class="field">
+                <span>Key</span>
+                <input
+                  class="input"
+                  type="password"
+                  autocomplete="new-password"
+                  required
+                  pattern={KEY_PATTERN}
+                  title="32 bytes in Base64"
+                  placeholder="32 bytes in Base64"
+                  bind:value={draft.key}
+                />
+              </label>
+            {:else if draft.encryption === "none" && (isEncrypted || !database)}
+              <p class="warn">Anyone who can read the target can read the data, although it is encrypted on this server.</p>
+            {/if}
+            {#if first.encryption === "stored" && draft.encryption !== "stored"}
+              <p class="warn">Existing backups still need the current key, and the server forgets it.</p>
+            {/if}
+          </div>
+        </Card>
+      </div>
+      <div class="stack">
+        <Card title="When">
+          <div class="options">
+            <Cron label="Full backups" bind:value={draft.full} times={times?.Full} />
+            <Cron label="Incremental backups" bind:value={draft.incremental} times={times?.Incremental} />
+            <label class="field">
+              <span>Time zone</span><input class="input" list="zones" placeholder="UTC" autocomplete="off" bind:value={draft.zone} />
+            </label>
+            <datalist id="zones">
+              {#each ["UTC", ...Intl.supportedValuesOf("timeZone")] as zone}<option value={zone}></option>{/each}
+            </datalist>
+            {#if times?.TimeZoneError}<p class="bad small">{times.TimeZoneError}</p>{/if}
+          </div>
+        </Card>
+        <Card title="Retention">
+          <div class="stack">
+            <label class="check"><input type="checkbox" bind:checked={draft.retains} /> Delete old backups</label>
+            {#if draft.retains}
+              <div class="numbers">
+                <label class="field">
+                  <span>Keep backups (days)</span><input
+                    class="input"
+                    type="number"
+                    min="0"
+                    max="36500"
+                    step="any"
+                    bind:value={draft.backupDays}
+                  />
+                </label>
+                {#if draft.kind === "continuous"}
+                  <label class="field">
+                    <span>Keep the log (days)</span><input
+                      class="input"
+                      type="number"
+                      min="0"
+                      max="36500"
+                      step="any"
+                      bind:value={draft.logDays}
+                    />
+                  </label>
+                {/if}
+                <label class="field">
+                  <span>Minimum full backups</span><input
+                    class="input"
+                    type="number"
+                    min="1"
+                    max="10000"
+                    placeholder="1"
+                    bind:value={draft.chains}
+                  />
+                </label>
+              </div>
+              <p class="soft small">The latest backup and the latest proven one are always kept.</p>
+            {/if}
+          </div>
+        </Card>
+        <Card title="Options">
+          <div class="stack">
+            <label class="check"><input type="checkbox" bind:checked={draft.drills} /> Run a restore drill after each full backup</label>
+            {#if draft.kind !== "logical"}
+              <label class="check">
+                <input type="checkbox" bind:checked={draft.indexes} /> Include index data, so that a restore needn't rebuild it
+              </label>
+            {/if}
+            <div class="numbers limits">
+              <label class="field">
+                <span>Rate limit (MiB per second)</span><input
+                  class="input"
+                  type="number"
+                  min="0"
+                  max="1000000"
+                  step="any"
+                  placeholder="None"
+                  bind:value={draft.rate}
+                />
+              </label>
+              {#if draft.targets.includes("S3") || draft.targets.includes("Azure") || draft.lockDays}
+                <label class="field">
+                  <span>Object lock (days)</span><input
+                    class="input"
+                    type="number"
+                    min="0"
+                    max="36500"
+                    step="any"
+                    placeholder="None"
+                    bind:value={draft.lockDays}
+                  />
+                </label>
+              {/if}
+            </div>
+          </div>
+        </Card>
+      </div>
+    </form>
+  </div>
+</div>
+
+<style>
+  .path {
+    min-width: 0;
+    overflow-wrap: anywhere;
+  }
+  form {
+    display: grid;
+    grid-template-columns: repeat(2, minmax(0, 1fr));
+    align-items: start;
+    gap: 12px;
+    max-width: 1400px;
+  }
+  .stack,
+  .options {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 12px;
+  }
+  .options {
+    gap: 6px;
+  }
+  .row {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 8px 20px;
+  }
+  .databases {
+    max-height: 180px;
+    margin-top: 8px;
+    overflow: auto;
+    overflow-wrap: anywhere;
+  }
+  .numbers {
+    display: grid;
+    grid-template-columns: repeat(auto-fill, minmax(min(150px, 100%), 1fr));
+    align-items: end;
+    gap: 10px 12px;
+  }
+  .limits {
+    grid-template-columns: repeat(auto-fill, minmax(min(220px, 100%), 1fr));
+  }
+  @media (max-width: 1000px) {
+    form {
+      grid-template-columns: minmax(0, 1fr);
+    }
+  }
+</style>

@@ -1,0 +1,256 @@
+<!-- The restore points of each target along one time axis. Each lane is a slider. -->
+<script lang="ts">
+  import { atBackup, atTime, neighbor, newest, type Lane, type Point } from "./points";
+  import { local, SECOND, stepOf, ticks } from "./times";
+
+  let {
+    lanes,
+    chosen,
+    from,
+    to,
+    cursor,
+    choose,
+  }: {
+    lanes: Lane[];
+    chosen: Lane;
+    from: number; // what is shown
+    to: number;
+    cursor: number | undefined;
+    choose: (lane: Lane, point: Point) => void;
+  } = $props();
+
+  const SNAP = 8; // pixels around a backup in which the pointer chooses it
+  const LABEL = 110; // pixels for each label of the axis
+
+  let width = $state(0);
+
+  const share = (at: number) => Math.min(1, Math.max(0, (at - from) / (to - from)));
+  const left = (at: number) => `${share(at) * 100}%`;
+  const wide = (range: { from: number; to: number }) => `${(share(range.to) - share(range.from)) * 100}%`;
+  const inSight = <T extends { from: number; to: number }>(all: T[]) => all.filter((r) => r.to >= from && r.from <= to);
+
+  // A lane may have thousands of increments: one is drawn for each three pixels.
+  function marks(lane: Lane) {
+    const seen = lane.backups.filter((b) => b.at >= from && b.at <= to);
+    const plain = new Map(seen.filter((b) => !b.full && !b.problem).map((b) => [Math.round((share(b.at) * width) / 3), b]));
+    return [...plain.values(), ...seen.filter((b) => b.full || b.problem)];
+  }
+
+  function point(lane: Lane, event: PointerEvent) {
+    const box = (event.currentTarget as HTMLElement).getBoundingClientRect();
+    const pixel = (to - from) / box.width;
+    const at = from + (event.clientX - box.left) * pixel;
+    const [near] = marks(lane).sort((a, b) => Math.abs(a.at - at) - Math.abs(b.at - at));
+    if (near && Math.abs(near.at - at) <= SNAP * pixel) choose(lane, atBackup(near));
+    else if (at >= to - pixel) choose(lane, atTime(lane, to));
+    else choose(lane, atTime(lane, Math.round(Math.max(from, at) / SECOND) * SECOND));
+  }
+
+  function press(lane: Lane, event: KeyboardEvent) {
+    const at = cursor ?? to;
+    const step = event.shiftKey ? SECOND : stepOf((to - from) / 100);
+    const jump = (direction: 1 | -1) => {
+      const next = neighbor(lane, at, direction);
+      return next ? atBackup(next) : direction > 0 ? {} : undefined;
+    };
+    // Without a continuous log there is nothing between two backups.
+    const move = (direction: 1 | -1) =>
+      lane.quiet || lane.spans.some((s) => s.last > s.first)
+        ? atTime(lane, (direction > 0 ? Math.floor : Math.ceil)(at / SECOND) * SECOND + direction * step)
+        : jump(direction);
+    const keys: Record<string, () => Point | undefined> = {
+      ArrowLeft: () => move(-1),
+      ArrowDown: () => move(-1),
+      ArrowRight: () => move(1),
+      ArrowUp: () => move(1),
+      PageDown: () => jump(-1),
+      PageUp: () => jump(1),
+      Home: () => lane.backups[0] && atBackup(lane.backups[0]),
+      End: () => ({}),
+    };
+    if (!keys[event.key] || event.altKey || event.ctrlKey || event.metaKey) return;
+    event.preventDefault();
+    const next = keys[event.key]!();
+    if (next) choose(lane, next);
+  }
+</script>
+
+<div class="lanes">
+  {#each lanes as lane (lane.key)}
+    <div class="name" class:soft={lane !== chosen}>
+      <div title={lane.name}>{lane.name}</div>
+      <div class="small soft">{lane.note}</div>
+    </div>
+    <div
+      class="track"
+      role="slider"
+      tabindex="0"
+      aria-label="Restore point in {lane.name}"
+      aria-describedby="lane-keys"
+      aria-valuemin={0}
+      aria-valuemax={100}
+      aria-valuenow={Math.round(share(cursor ?? to) * 100)}
+      aria-valuetext={local(cursor ?? to)}
+      onpointerdown={(event) => {
+        if (event.button !== 0) return;
+        event.currentTarget.setPointerCapture(event.pointerId);
+        point(lane, event);
+      }}
+      onpointermove={(event) => event.currentTarget.hasPointerCapture(event.pointerId) && point(lane, event)}
+      onkeydown={(event) => press(lane, event)}
+    >
+      {#each inSight([...lane.spans, ...((lane.quiet ?? 0) > newest(lane) ? [{ from: newest(lane), to: lane.quiet! }] : [])]) as span}<i
+          class="mark span"
+          style:left={left(span.from)}
+          style:width={wide(span)}
+        ></i>{/each}
+      {#each inSight(lane.gaps) as gap}
+        <i
+          class="mark gap"
+          style:left={left(gap.from)}
+          style:width={wide(gap)}
+          title="No restore points from {local(gap.from)} to {local(gap.to)}"
+        ></i>
+      {/each}
+      {#each marks(lane) as b}
+        <i
+          class="mark {b.problem ? 'full damaged' : b.full ? 'full' : 'increment'}"
+          class:proven={b.proven && !b.problem}
+          style:left={left(b.at)}
+          title="{b.full ? 'Full' : 'Incremental'} backup, {local(b.at)}{b.problem ? `: ${b.problem}` : ''}"
+        ></i>
+      {/each}
+      {#if lane === chosen && cursor !== undefined}<i class="cursor" style:left={left(cursor)}></i>{/if}
+    </div>
+  {/each}
+  <div class="axis soft small" aria-hidden="true" bind:clientWidth={width}>
+    {#each ticks(from, to, Math.max(2, width / LABEL)) as { at, label } (at)}
+      {#if (1 - share(at)) * width > LABEL / 2}<span style:left={left(at)}>{label}</span>{/if}
+    {/each}
+  </div>
+</div>
+<div class="legend soft small">
+  <span><i class="mark full proven"></i> Full, proven</span>
+  <span><i class="mark full"></i> Full</span>
+  <span><i class="mark increment"></i> Incremental</span>
+  <span><i class="mark span"></i> Any moment</span>
+  <span><i class="mark gap"></i> Gap</span>
+  <span><i class="mark full damaged"></i> Damaged</span>
+  <span id="lane-keys">Arrow keys move, with Shift by one second. Page Up and Page Down go to a backup.</span>
+</div>
+
+<style>
+  .lanes {
+    display: grid;
+    grid-template-columns: 190px minmax(0, 1fr);
+    align-items: center;
+    gap: 8px 16px;
+    margin: 6px 8px 0 0;
+  }
+  .name {
+    line-height: 1.3;
+  }
+  .name > div {
+    overflow: hidden;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
+  .track {
+    position: relative;
+    height: 24px;
+    border-radius: 4px;
+    outline-offset: 3px;
+    background: var(--hover);
+    cursor: ew-resize;
+    touch-action: pan-y;
+    user-select: none;
+  }
+  .track i {
+    position: absolute;
+  }
+  .span {
+    inset-block: 0;
+    min-width: 2px;
+    background: color-mix(in srgb, var(--accent) 32%, var(--surface));
+  }
+  .gap {
+    inset-block: 0;
+    min-width: 4px;
+    background: repeating-linear-gradient(-45deg, var(--bad) 0 2px, transparent 2px 5px);
+  }
+  .increment {
+    inset-block: 6px;
+    width: 2px;
+    margin-left: -1px;
+    background: var(--accent);
+  }
+  .full {
+    top: 5px;
+    width: 14px;
+    height: 14px;
+    margin-left: -7px;
+    border: 2px solid var(--accent);
+    border-radius: 50%;
+    background: var(--surface);
+  }
+  .full.proven {
+    border-color: var(--good);
+    background: var(--good);
+  }
+  .full.damaged {
+    border-color: var(--bad);
+    border-radius: 2px; /* not by color alone */
+    background: var(--bad-back);
+  }
+  .cursor {
+    inset-block: -5px;
+    width: 2px;
+    margin-left: -1px;
+    background: var(--text);
+  }
+  .axis {
+    position: relative;
+    grid-column: -2;
+    height: 18px;
+    margin-top: -6px;
+  }
+  .axis span {
+    position: absolute;
+    padding-left: 4px;
+    border-left: 1px solid var(--line);
+    white-space: nowrap;
+  }
+  .legend {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 2px 14px;
+    margin-top: 8px;
+  }
+  .legend span {
+    display: inline-flex;
+    align-items: center;
+    gap: 5px;
+  }
+  .legend .mark {
+    height: 10px;
+    margin: 0;
+  }
+  .legend .mark:not(.increment) {
+    width: 10px;
+  }
+  #lane-keys {
+    margin-left: auto;
+    visibility: hidden;
+  }
+  .lanes:focus-within + .legend #lane-keys {
+    visibility: visible;
+  }
+  @media (max-width: 760px) {
+    .lanes {
+      grid-template-columns: minmax(0, 1fr);
+    }
+    #lane-keys {
+      display: none;
+    }
+  }
+</style>

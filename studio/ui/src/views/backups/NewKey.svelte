@@ -1,0 +1,15 @@
+<!-- A key that the browser has generated. It is shown only here, so the user confirms that they have saved it. -->
+<script lang="ts" module>
+  export const newKey = () => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
+  export const KEY_PATTERN = "\\s*[A-Za-z0-9+\\/]{43}=\\s*";
+</script>
+
+<script lang="ts">
+  import Copyable from "../access/Copyable.svelte";
+
+  let { key, without, saved = $bindable() }: { key: string; without: string; saved: boolean } = $props();
+</script>
+
+<Copyable text={key} what="key" />
+<p class="soft">This key is shown only once. Without it, {without}.</p>
+<label class="check"><input type="checkbox" bind:checked={saved} /> I have saved the key in a safe place</label>

@@ -1,0 +1,130 @@
+<!-- Choosing a restore point: on the timeline, or by its time or transaction. -->
+<script lang="ts">
+  import ArchiveRestore from "@lucide/svelte/icons/archive-restore";
+  import type { Snippet } from "svelte";
+
+  import Card from "../subscriptions/Card.svelte";
+  import Lanes from "./Lanes.svelte";
+  import { newest, resolve, textOf, timelinesOf, typedPoint, type Choice, type Lane, type Point } from "./points";
+  import Restore from "./Restore.svelte";
+  import { DAY, HOUR, local, MINUTE } from "./times";
+
+  let {
+    lanes,
+    now = 0,
+    empty,
+    main = false,
+    children,
+  }: {
+    lanes: Lane[];
+    now?: number; // the timeline goes on to it
+    empty: string; // shown without lanes
+    main?: boolean; // restoring is what the page is for
+    children?: Snippet; // problems
+  } = $props();
+
+  const ZOOMS = { All: Infinity, Day: DAY, Hour: HOUR, Minute: MINUTE };
+
+  let key = $state("");
+  let point = $state.raw<Point>({});
+  let typed = $state("");
+  let zoom = $state(Infinity);
+  let end = $state(Infinity); // of what is shown
+  let restoring = $state.raw<{ lane: Lane; choice: Choice } | null>(null); // as it was when the dialog opened
+
+  const lane = $derived(lanes.find((l) => l.key === key) ?? lanes[0]);
+  const choice = $derived(lane ? resolve(lane, point) : "");
+  const cursor = $derived(point.at ?? (typeof choice === "string" ? undefined : choice.at));
+  const timelines = $derived(lane && point.transaction !== undefined ? timelinesOf(lane, point.transaction) : []);
+
+  const last = $derived(Math.max(now, ...lanes.map(newest)));
+  const first = $derived(Math.min(last - MINUTE / 6, ...lanes.map((l) => l.backups[0]!.at)));
+  const to = $derived(Math.min(last, Math.max(end, first + zoom)));
+  const from = $derived(Math.max(first - (last - first) / 50, to - zoom)); // some room before the first backup
+
+  function choose(chosen: Lane, at: Point, text = textOf(at)) {
+    [key, point, typed] = [chosen.key, at, text];
+    if (cursor !== undefined && (cursor < from || cursor > to)) center();
+  }
+
+  const center = () => (end = point.at === undefined && now ? Infinity : (cursor ?? Infinity) + zoom / 2);
+</script>
+
+<Card title="Restore points">
+  {#snippet tools()}
+    {#if lane}
+      <div class="zooms" role="group" aria-label="Time shown">
+        {#each Object.entries(ZOOMS) as [name, ms] (name)}
+          <button class="button bare" aria-pressed={zoom === ms} onclick={() => ((zoom = ms), center())}>{name}</button>
+        {/each}
+      </div>
+    {/if}
+  {/snippet}
+  {@render children?.()}
+  {#if lane}
+    <Lanes {lanes} chosen={lane} {from} {to} {cursor} {choose} />
+    <form
+      onsubmit={(event) => {
+        event.preventDefault();
+        if (typeof choice !== "string") restoring = { lane, choice };
+      }}
+    >
+      <label>
+        Time or transaction
+        <input
+          class="input"
+          placeholder="Latest"
+          autocomplete="off"
+          title="In your time zone, unless it ends with Z or an offset"
+          aria-describedby="point-means"
+          bind:value={() => typed, (text) => choose(lane, typedPoint(text), text)}
+        />
+      </label>
+      {#if timelines.length > 1}
+        <select
+          class="input"
+          aria-label="Timeline"
+          bind:value={() => point.timeline ?? timelines[0]!.timeline, (timeline) => (point = { ...point, timeline })}
+        >
+          {#each timelines as t (t.timeline)}<option value={t.timeline}>Timeline {t.timeline}, from {local(t.from)}</option>{/each}
+        </select>
+      {/if}
+      <p id="point-means" class={typeof choice === "string" || choice.warn ? "warn" : "soft"}>
+        {typeof choice === "string" ? choice : choice.text}
+      </p>
+      <button class="button" class:main disabled={typeof choice === "string"}><ArchiveRestore size={15} /> Restore to this point…</button>
+    </form>
+  {:else if empty}<p class="soft">{empty}</p>{/if}
+</Card>
+
+{#if restoring}<Restore {...restoring} close={() => (restoring = null)} />{/if}
+
+<style>
+  .zooms {
+    display: flex;
+  }
+  [aria-pressed="true"].button {
+    background: var(--chosen);
+  }
+  form {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 8px 14px;
+    margin: 10px -14px 0;
+    padding: 12px 14px 0;
+    border-top: 1px solid var(--line);
+  }
+  input {
+    width: 205px;
+    margin-left: 6px;
+    font-variant-numeric: tabular-nums;
+  }
+  select {
+    max-width: 100%;
+  }
+  form p {
+    flex: 1 1 260px;
+    overflow-wrap: anywhere;
+  }
+</style>

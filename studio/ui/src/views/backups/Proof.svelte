@@ -1,0 +1,24 @@
+<!-- In a list: when a backup of a database was last proven, or that it lacks one. -->
+<script lang="ts">
+  import { ago } from "../../lib/format";
+  import { link } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { backupLack, type Database } from "../../lib/state.svelte";
+
+  let { database: d }: { database: Database } = $props();
+
+  const text = $derived(
+    backupLack(d) || (d.Backup.LastProven ? `Proven ${ago(d.Backup.LastProven)}` : d.Backup.HasSchedule ? "Not proven yet" : "No backup"),
+  );
+</script>
+
+{#if may("admin", d.Name) && !d.Disabled}
+  <a class={d.Backup.Warning ? "warn" : "soft"} href={link("backups", {}, d.Name)} title={d.Backup.Warning}>{text}</a>
+{:else}<span class={d.Backup.Warning ? "warn" : "soft"} title={d.Backup.Warning}>{text}</span>{/if}
+
+<style>
+  a,
+  span {
+    white-space: nowrap;
+  }
+</style>

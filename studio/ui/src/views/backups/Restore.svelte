@@ -1,0 +1,97 @@
+<!-- What to restore from a point: the whole database as a new one, or some documents into one that exists. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  import Dialog from "../../components/Dialog.svelte";
+  import Operation from "../../components/Operation.svelte";
+  import { messageOf } from "../../lib/api";
+  import { isRunning, operations } from "../../lib/notices.svelte";
+  import { place } from "../../lib/router.svelte";
+  import { isOpen, server } from "../../lib/state.svelte";
+  import Option from "./Option.svelte";
+  import type { Choice, Lane } from "./points";
+  import RestoreDatabase from "./RestoreDatabase.svelte";
+  import RestoreDocuments from "./RestoreDocuments.svelte";
+  import type { Plan, Started } from "./restore";
+
+  let { lane, choice, close }: { lane: Lane; choice: Choice; close: () => void } = $props();
+
+  let what = $state<"database" | "collection" | "document">("database");
+  let plan = $state.raw<Plan>();
+  let started = $state.raw<Started>();
+  let outcome = $state.raw<{ text: string; notes: string[] }>();
+  let failure = $state("");
+  let busy = $state(false);
+
+  const from = untrack(() => ({ ...lane.source, ...choice.request }));
+  const hasDatabases = $derived(server.databases?.some(isOpen));
+  const operation = $derived(operations.list.find((o) => o.database === "" && o.Id === started?.operation && isRunning(o)));
+
+  async function submit() {
+    if (busy || !plan?.ready) return;
+    busy = true;
+    failure = "";
+    try {
+      started = await plan.start();
+      outcome = await started?.end;
+    } catch (e) {
+      failure = messageOf(e);
+      started = undefined;
+    }
+    busy = false;
+  }
+</script>
+
+<Dialog title="Restore {lane.database} to {choice.title}" width={what === "document" && !started ? 920 : 600} {close} {submit}>
+  <!-- Hidden and not removed: after a failure the user goes on with what they have entered. -->
+  <div class="form" hidden={!!started}>
+    <p class={choice.warn ? "warn" : "soft"}>{choice.text}</p>
+    {#if hasDatabases}
+      <div class="options" role="radiogroup" aria-label="What to restore">
+        <Option name="what" value="database" bind:group={what} title="Whole database">
+          As a new database, with indexes, identities and tasks
+        </Option>
+        <Option name="what" value="collection" bind:group={what} title="One collection">Into a database that exists</Option>
+        <Option name="what" value="document" bind:group={what} title="One document">You see both versions first</Option>
+      </div>
+    {/if}
+    {#if what === "database"}<RestoreDatabase {from} original={lane.database} {choice} bind:plan />
+    {:else}
+      {#key what}<RestoreDocuments {from} original={place.database || lane.database} {what} bind:plan />{/key}
+    {/if}
+  </div>
+  {#if outcome}
+    <div role="status">
+      <p class="good"><b>{outcome.text}</b></p>
+      {#each outcome.notes as note}<p>{note}</p>{/each}
+    </div>
+  {:else if started}
+    {#if operation}<Operation {operation} />{:else}<p class="soft">Restoring…</p>{/if}
+    <p class="soft">The restore continues if you close this dialog.</p>
+  {/if}
+  {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
+  {#snippet actions()}
+    <button type="button" class="button" onclick={close}>{started ? "Close" : "Cancel"}</button>
+    {#if outcome && started}<a class="button main" href={started.open.to} onclick={close}>{started.open.text}</a>
+    {:else if !started}<button type="submit" class="button main" disabled={busy || !plan?.ready}>
+        {busy ? "Checking…" : plan?.act}
+      </button>{/if}
+  {/snippet}
+</Dialog>
+
+<style>
+  .form:not([hidden]),
+  .options,
+  [role="status"] {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 14px;
+  }
+  .options,
+  [role="status"] {
+    gap: 6px;
+  }
+  p {
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,105 @@
+<!-- The part of the restore dialog for a whole database. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  import { get, post } from "../../lib/api";
+  import { count, many, time } from "../../lib/format";
+  import { done, finished, problem } from "../../lib/notices.svelte";
+  import { link } from "../../lib/router.svelte";
+  import { databaseNamed, refreshDatabases } from "../../lib/state.svelte";
+  import type { Status } from "../cluster/cluster";
+  import NewKey, { newKey } from "./NewKey.svelte";
+  import type { Choice, Source } from "./points";
+  import type { Plan, Started } from "./restore";
+  import { local } from "./times";
+
+  let { from, original, choice, plan = $bindable() }: { from: Source; original: string; choice: Choice; plan?: Plan } = $props();
+
+  let typed = $state(untrack(freeName));
+  let encryption = $state<"same" | "new" | "none">("same");
+  let keySaved = $state(false);
+  let replicas = $state(1);
+  let nodes = $state(1);
+
+  const key = newKey();
+  const name = $derived(typed.trim());
+  const isTaken = $derived(!!databaseNamed(name));
+
+  get<Status>("admin/cluster/status").then(
+    ({ Nodes }) => (nodes = Nodes.length),
+    () => {}, // replicas can be added afterwards
+  );
+
+  $effect(() => {
+    plan = { act: "Restore database", ready: name !== "" && !isTaken && (encryption !== "new" || keySaved), start };
+  });
+
+  function freeName() {
+    if (!databaseNamed(original)) return original;
+    const base = `${original}-${choice.at ? local(choice.at).slice(11, 16).replace(":", "") : "restored"}`;
+    let free = base;
+    for (let i = 2; databaseNamed(free); i++) free = `${base}-${i}`;
+    return free;
+  }
+
+  async function start(): Promise<Started> {
+    const DatabaseName = name;
+    const how = { same: {}, new: { Encrypted: true, EncryptionKey: key }, none: { Encrypted: false } }[encryption];
+    const { OperationId } = await post("admin/restore/database", { body: { ...from, ...how, DatabaseName, ReplicationFactor: replicas } });
+    const open = { text: "Open database", to: link("documents", {}, DatabaseName) };
+    const end = finished("", OperationId)
+      .finally(() => refreshDatabases().catch(() => {})) // the next look may do better
+      .then((r) => {
+        const point = time(r.Time) + (r.Transaction ? `, transaction ${count(r.Transaction)}` : "");
+        const off = r.TasksOff?.length ? [`These tasks are off until you resume them: ${r.TasksOff.join(", ")}.`] : [];
+        return {
+          text: `${DatabaseName} restored with ${many(r.Documents, "document")}.`,
+          notes: [`It is ${r.SourceDatabase} as of ${point}.`, ...off, ...(r.Notes ?? [])],
+        };
+      });
+    end.then(
+      ({ text }) => done(text, open),
+      (e) => problem(e, `Restore of ${DatabaseName}`),
+    );
+    return { operation: OperationId, end, open };
+  }
+</script>
+
+<div class="fields">
+  <label class="field"><span>New database</span><input class="input" autocomplete="off" spellcheck="false" bind:value={typed} /></label>
+  <label class="field">
+    <span>Encryption at rest</span>
+    <select class="input" bind:value={encryption}>
+      <option value="same">As the original</option>
+      <option value="new">Encrypted with a new key</option>
+      <option value="none">Not encrypted</option>
+    </select>
+  </label>
+  {#if nodes > 1}
+    <label class="field">
+      <span>Replicas</span><input class="input" type="number" required min="1" max={nodes} bind:value={replicas} />
+    </label>
+  {/if}
+</div>
+{#if isTaken}<p class="warn">{name} exists. A restore never overwrites a database: choose another name.</p>{/if}
+{#if encryption === "new"}<NewKey {key} without="you can't read the data on another machine" bind:saved={keySaved} />{/if}
+<p class="note">
+  {#if databaseNamed(original)}<b>{original} itself doesn't change.</b>{/if}
+  The new database starts with its tasks off, so that nothing expires or is sent twice.
+</p>
+
+<style>
+  .fields {
+    display: grid;
+    grid-template-columns: repeat(auto-fill, minmax(min(220px, 100%), 1fr));
+    gap: 10px 14px;
+  }
+  p {
+    overflow-wrap: anywhere;
+  }
+  .note {
+    padding: 9px 12px;
+    border-radius: var(--radius);
+    background: var(--page);
+  }
+</style>

@@ -1,0 +1,146 @@
+<!-- Which databases have a proven backup, and the schedules that apply to all of them. -->
+<script lang="ts">
+  import Plus from "@lucide/svelte/icons/plus";
+
+  import Confirm from "../../components/Confirm.svelte";
+  import Problem from "../../components/Problem.svelte";
+  import Verdict from "../../components/Verdict.svelte";
+  import { del, post } from "../../lib/api";
+  import { many } from "../../lib/format";
+  import { done, problem } from "../../lib/notices.svelte";
+  import { Polled } from "../../lib/polled.svelte";
+  import { link } from "../../lib/router.svelte";
+  import { isRestoring, server } from "../../lib/state.svelte";
+  import Live from "../cluster/Live.svelte";
+  import Card from "../subscriptions/Card.svelte";
+  import { inWords } from "./cron";
+  import { kindText, SERVER_WIDE, targetsText, type Definition } from "./definition";
+  import Leaves from "./Leaves.svelte";
+  import Proof from "./Proof.svelte";
+
+  const polled = new Polled<{ Results: Definition[] }>(`${SERVER_WIDE}/tasks`, () => ({ type: "Backup" }), 2000);
+
+  let deleting = $state.raw<Definition | null>(null);
+
+  const needsAttention = (d: (typeof databases)[number]) => !!d.Backup.Warning || !d.Backup.LastProven;
+  const databases = $derived((server.databases ?? []).filter((d) => !isRestoring(d)));
+  const lacking = $derived(databases.filter(needsAttention));
+
+  async function toggle({ Name, Disabled }: Definition) {
+    try {
+      await post(`${SERVER_WIDE}/state`, { query: { type: "Backup", name: Name, disable: !Disabled } });
+      done(`${Name} ${Disabled ? "enabled" : "disabled"}.`);
+      await polled.refresh();
+    } catch (e) {
+      problem(e, `Couldn't ${Disabled ? "enable" : "disable"} ${Name}`);
+    }
+  }
+
+  async function remove() {
+    await del(`${SERVER_WIDE}/task`, { query: { type: "Backup", name: deleting!.Name } });
+    done(`${deleting!.Name} deleted.`);
+    await polled.refresh();
+  }
+</script>
+
+{#if polled.value}
+  <div class="view">
+    <div class="bar">
+      <a class="button main" href={link("backup-schedule")}><Plus size={15} /> New server-wide schedule</a>
+      <a class="button" href={link("restore")}>Restore from a backup</a>
+      <span class="push"><Live of={polled} /></span>
+    </div>
+    <div class="body">
+      {#if lacking.length}
+        <Verdict
+          good={false}
+          title="The backups of {lacking.length} of {many(databases.length, 'database')} need attention"
+          text="A backup is proven when a restore drill has restored it and checked its contents."
+        />
+      {:else if databases.length}
+        <Verdict
+          good
+          title="Every database has a recent proven backup"
+          text="A restore drill has restored each one and checked its contents."
+        />
+      {/if}
+      <div class="stack">
+        <Card title="Server-wide schedules">
+          {#if polled.value.Results.length}
+            <div class="sideways">
+              <table class="plain">
+                <thead>
+                  <tr>
+                    <th>Name</th><th class="optional">Backup</th><th class="optional">Targets</th><th>Excluded</th>
+                    <th><span class="hidden-text">Actions</span></th>
+                  </tr>
+                </thead>
+                <tbody>
+                  {#each polled.value.Results as d (d.TaskId)}
+                    <tr>
+                      <td>
+                        <a href={link("backup-schedule", { id: d.TaskId })}><b>{d.Name}</b></a>
+                        {#if d.Disabled}<span class="tag">Disabled</span>{/if}
+                      </td>
+                      <td class="optional">
+                        {kindText(d)}
+                        {#if d.FullBackupFrequency}<div class="soft small">Full: {inWords(d.FullBackupFrequency)}</div>{/if}
+                      </td>
+                      <td class="optional">{targetsText(d)}</td>
+                      <td class="text">{d.ExcludedDatabases?.join(", ") || "None"}</td>
+                      <td class="buttons">
+                        <button class="button bare" aria-label="{d.Disabled ? 'Enable' : 'Disable'} {d.Name}" onclick={() => toggle(d)}>
+                          {d.Disabled ? "Enable" : "Disable"}
+                        </button>
+                        <button class="button bare danger" aria-label="Delete {d.Name}" onclick={() => (deleting = d)}>Delete</button>
+                      </td>
+                    </tr>
+                  {/each}
+                </tbody>
+              </table>
+            </div>
+          {:else}<p class="soft">No server-wide schedules yet. One backs up every database, also those that you create later.</p>{/if}
+        </Card>
+        {#if databases.length}
+          <Card title="Databases">
+            <table class="plain">
+              <thead><tr><th>Name</th><th>Backup</th><th class="optional">Warning</th></tr></thead>
+              <tbody>
+                {#each [...lacking, ...databases.filter((d) => !needsAttention(d))] as d (d.Name)}
+                  <tr>
+                    <td class="text"><b>{d.Name}</b></td>
+                    <td><Proof database={d} /></td>
+                    <td class="text soft optional">{d.Backup.Warning}</td>
+                  </tr>
+                {/each}
+              </tbody>
+            </table>
+          </Card>
+        {/if}
+      </div>
+    </div>
+  </div>
+{:else if polled.failure}<Problem error={polled.failure} />{/if}
+
+{#if deleting}
+  <Confirm
+    title="Delete the schedule {deleting.Name} for all databases?"
+    act="Delete schedule"
+    yes={remove}
+    close={() => (deleting = null)}
+  >
+    <Leaves definition={deleting} />
+  </Confirm>
+{/if}
+
+<style>
+  .stack {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 12px;
+  }
+  .text {
+    min-width: 90px;
+    overflow-wrap: anywhere;
+  }
+</style>

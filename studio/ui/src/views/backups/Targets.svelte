@@ -1,0 +1,107 @@
+<!-- The state of each target of a schedule, and what the last verification found. -->
+<script lang="ts">
+  import { bytes, many } from "../../lib/format";
+  import Card from "../subscriptions/Card.svelte";
+  import { lastBackup, unprotected, type Schedule, type Target, type Work } from "./backups";
+  import { length, local, msOf, since } from "./times";
+
+  let { schedule: s, now, run }: { schedule: Schedule; now: number; run: (work: Work) => void } = $props();
+
+  const BEHIND_SEC = 10; // what the continuous log promises
+  const NAMED = 10; // damaged files
+
+  function stateOf(t: Target): [label: string, tone: string] {
+    if (s.Disabled) return ["Disabled", ""];
+    if (t.Error) return ["Failing", "bad"];
+    if (!s.Live) return ["Unknown", "warn"];
+    if (s.Targets.length === 1 && s.Verification?.Damaged.length) return ["Damaged files", "bad"];
+    if (!t.LastFull) return ["No backup yet", ""];
+    return s.Definition.Continuous && (t.UnprotectedSec ?? 0) > BEHIND_SEC ? ["Behind", "warn"] : ["Working", "good"];
+  }
+</script>
+
+<Card title="Targets">
+  {#snippet tools()}
+    <button class="button" disabled={s.Disabled || !!s.Running || !s.LastFull} onclick={() => run("Verify")}>Verify files</button>
+  {/snippet}
+  <div class="sideways">
+    <table class="plain">
+      <thead>
+        <tr>
+          <th>Target</th><th>State</th><th class="optional">Last backup</th><th>Unprotected for</th>
+        </tr>
+      </thead>
+      <tbody>
+        {#each s.Targets as t (t.Target)}
+          {@const [label, tone] = stateOf(t)}
+          {@const last = lastBackup([t])}
+          {@const behind = unprotected(s, t, now)}
+          <tr>
+            <td class="location">{t.Location}</td>
+            <td><span class="tag {tone}">{label}</span></td>
+            <td class="whole optional" title={last ? local(last) : undefined}>{last ? since(last, now) : "–"}</td>
+            <td class="whole">{behind === undefined ? "–" : length(behind)}</td>
+          </tr>
+          {#if t.Error || t.Gaps.length}
+            <tr class="details">
+              <td colspan="4">
+                {#if t.Error}<p class="bad">{t.Error}</p>{/if}
+                {#each t.Gaps.slice(-3) as gap}
+                  <p class={gap.To ? "soft" : "warn"}>
+                    No restore points {gap.To
+                      ? `from ${local(msOf(gap.From))} to ${local(msOf(gap.To))}`
+                      : `since ${local(msOf(gap.From))}`}: {gap.Reason}
+                  </p>
+                {/each}
+              </td>
+            </tr>
+          {/if}
+        {/each}
+      </tbody>
+    </table>
+  </div>
+  {#if s.Verification}
+    {@const v = s.Verification}
+    <div class="verified {v.Ok ? 'soft' : 'bad'}">
+      {#if v.Ok}<p>Verified {since(msOf(v.At), now)}: {many(v.Files, "file")}, {bytes(v.Bytes)}, none damaged.</p>
+      {:else if v.Damaged.length}
+        <p>
+          Verification found {many(v.Damaged.length, "damaged or missing file")}
+          {since(msOf(v.At), now)}. Run a full backup to get intact restore points.
+        </p>
+        <ul aria-label="Damaged files">
+          {#each v.Damaged.slice(0, NAMED) as name}<li><code>{name}</code></li>{/each}
+          {#if v.Damaged.length > NAMED}<li>and {v.Damaged.length - NAMED} more</li>{/if}
+        </ul>
+      {:else}<p>Verification failed {since(msOf(v.At), now)}: {v.Error}</p>{/if}
+    </div>
+  {/if}
+</Card>
+
+<style>
+  .location {
+    min-width: 110px;
+  }
+  .location,
+  .details,
+  .verified {
+    overflow-wrap: anywhere;
+  }
+  .whole {
+    white-space: nowrap;
+  }
+  tr:has(+ .details) > td {
+    border-bottom: 0;
+  }
+  table.plain .details > td {
+    padding-top: 0;
+  }
+  .verified {
+    padding: 8px 2px 0;
+    border-top: 1px solid var(--line);
+  }
+  ul {
+    margin: 4px 0 0;
+    padding-left: 18px;
+  }
+</style>

@@ -1,0 +1,147 @@
+// What the server tells about the backups of a database, and what it means for the people who rely on them.
+
+import { get, of, post, type Query } from "../../lib/api";
+import type { Verdict } from "../cluster/cluster";
+import type { Task } from "../cluster/tasks";
+import type { Definition } from "./definition";
+import type { Kind } from "./targets";
+import { local, msOf, since } from "./times";
+
+export interface Status {
+  Now: string;
+  LastProven: string | null;
+  Warnings: { Kind: string; TaskId?: number; Text: string }[]; // the worst first
+  Tasks: Schedule[];
+}
+
+export interface Schedule {
+  TaskId: number;
+  Name: string;
+  ServerWide: boolean;
+  Disabled: boolean;
+  State: Task["State"];
+  Owner: string | null;
+  Why: string;
+  Live: boolean; // false: the owner didn't answer, and this is what it saved last
+  Definition: Definition;
+  NextFull: string | null;
+  NextIncremental: string | null;
+  RetryAt: string | null;
+  DelayUntil: string | null;
+  LastFull: string | null;
+  LastIncremental: string | null;
+  LastError: { At: string; Node: string; Message: string } | null;
+  Running: Running | null;
+  Targets: Target[];
+  Drills: Drill[]; // the newest first
+  Verification: { At: string; Ok: boolean; Files: number; Bytes: number; Damaged: string[]; Error: string | null } | null;
+}
+
+export type Work = "Full" | "Incremental" | "Drill" | "Verify";
+
+export interface Running {
+  Kind: Work;
+  OperationId: number;
+  Node: string;
+  Started: string;
+  Progress: { Phase: string; DoneBytes: number; TotalBytes: number } | null;
+}
+
+export interface Target {
+  Target: Kind;
+  Location: string;
+  LastFull: string | null;
+  LastIncremental: string | null;
+  RestorableUntil: string | null;
+  UnprotectedSec: number | null; // null without a continuous log
+  Gaps: { From: string; To: string | null; Reason: string }[];
+  Error: string | null;
+}
+
+export interface Drill {
+  At: string;
+  Target: Kind;
+  Ok: boolean;
+  Summary: string;
+  DurationInMs: number;
+  Error: string | null;
+}
+
+export const WORK: Record<Work, string> = {
+  Full: "Full backup",
+  Incremental: "Incremental backup",
+  Drill: "Restore drill",
+  Verify: "Verification",
+};
+
+const known = (times: (string | null)[]) => times.filter((t) => t !== null).map(msOf);
+
+// latest and earliest are undefined if all times are null.
+export const latest = (times: (string | null)[]) => known(times).sort((a, b) => b - a)[0];
+export const earliest = (times: (string | null)[]) => known(times).sort((a, b) => a - b)[0];
+
+export const lastBackup = (all: { LastFull: string | null; LastIncremental: string | null }[]) =>
+  latest(all.flatMap((one) => [one.LastFull, one.LastIncremental]));
+
+// unprotected is the age in milliseconds of the oldest write that a target may lack; undefined before its first backup.
+export function unprotected(s: Schedule, t: Target, now: number): number | undefined {
+  if (!t.LastFull) return undefined;
+  const isShipping = t.UnprotectedSec !== null && s.Live && !s.Disabled;
+  return isShipping ? t.UnprotectedSec! * 1000 : Math.max(0, now - latest([t.LastFull, t.LastIncremental, t.RestorableUntil])!);
+}
+
+const WARNINGS: Record<string, { title: string; bad: boolean }> = {
+  NoSchedule: { title: "No backups are scheduled", bad: false },
+  NotProven: { title: "No recent backup is proven by a restore drill", bad: false },
+  Failed: { title: "The last backup failed", bad: true },
+  Unprotected: { title: "The latest writes are not backed up", bad: false },
+  Gap: { title: "Some restore points are missing", bad: false },
+  DrillFailed: { title: "The last restore drill failed", bad: true },
+  VerifyFailed: { title: "Verification found a problem", bad: true },
+  NotRunning: { title: "A schedule is not running", bad: false },
+};
+
+export function judge(database: string, { Now, LastProven, Warnings, Tasks }: Status): Verdict {
+  const last = lastBackup(Tasks);
+  const [worst] = Warnings;
+  const isBad = worst && WARNINGS[worst.Kind]?.bad;
+  if (last === undefined && !isBad)
+    return Tasks.some((s) => s.Running)
+      ? { good: false, title: "The first backup is running", text: `You can restore ${database} as soon as it is complete.` }
+      : { good: false, title: `${database} has no backup yet`, text: worst?.Text ?? "Back up now, or wait for the schedule." };
+  if (worst) return { good: false, title: "Backups need attention", ...WARNINGS[worst.Kind], text: worst.Text };
+  const isContinuous = Tasks.some((s) => s.Definition.Continuous && !s.Disabled);
+  const title = isContinuous
+    ? `You can restore ${database} to any moment on the timeline`
+    : `You can restore ${database} as it was at ${local(last!)}`;
+  if (!LastProven) return { good: false, title, text: "No restore drill has proven it yet." };
+  return {
+    good: true,
+    title,
+    text: `Proven ${since(msOf(LastProven), msOf(Now))}: a restore drill restored a backup and checked its contents.`,
+  };
+}
+
+const ROUTES: Record<Work, [path: string, query: Query]> = {
+  Full: ["admin/backup/database", { isFullBackup: true }],
+  Incremental: ["admin/backup/database", { isFullBackup: false }],
+  Drill: ["admin/backups/drill", {}],
+  Verify: ["admin/backups/verify", {}],
+};
+
+// start returns the ID of the operation.
+export async function start(database: string, schedule: Schedule, work: Work): Promise<number> {
+  const [path, query] = ROUTES[work];
+  return (await post(of(database, path), { query: { ...query, taskId: schedule.TaskId } })).OperationId;
+}
+
+const PAUSE_MS = 1000;
+
+// ended waits for an operation of a schedule. It runs on the owner, so this node's list of operations may not have it.
+export async function ended(database: string, id: number): Promise<{ Status: "Completed" | "Faulted" | "Canceled"; Result?: any }> {
+  for (;;) {
+    const state = await get(of(database, "operations/state"), { query: { id } });
+    if (state.Status !== "InProgress") return state;
+    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+  }
+}

@@ -1,0 +1,143 @@
+// A schedule as the server stores it, and as the editor holds it.
+
+import { listed } from "../cluster/cluster";
+import { many } from "../../lib/format";
+import { cleaned, KINDS, memberOf, STORED, TARGETS, type Kind, type Settings } from "./targets";
+import { DAY, length, spanMs, timeSpan } from "./times";
+
+// Definition may have more properties. The editor keeps them as they are.
+export interface Definition extends Partial<Record<`${Kind}Settings`, Settings | null>> {
+  TaskId: number;
+  Name: string;
+  Disabled?: boolean;
+  BackupType: "Backup" | "Snapshot";
+  Continuous?: boolean;
+  FullBackupFrequency?: string | null;
+  IncrementalBackupFrequency?: string | null;
+  TimeZone?: string | null;
+  MaxBytesPerSec?: number;
+  ObjectLockFor?: string | null;
+  SkipDrill?: boolean;
+  RetentionPolicy?: {
+    Disabled?: boolean;
+    MinimumBackupAgeToKeep?: string | null;
+    PointInTimeFor?: string | null;
+    MinimumChains?: number;
+  } | null;
+  SnapshotSettings?: { ExcludeIndexes?: boolean } | null;
+  BackupEncryptionSettings?: { EncryptionMode: "None" | "UseDatabaseKey" | "UseProvidedKey"; Key?: string | null } | null;
+  ExcludedDatabases?: string[] | null; // of a server-wide one
+}
+
+export const SERVER_WIDE = "admin/configuration/server-wide";
+
+const MIB = 1 << 20;
+
+export const recommended = (target: Kind): Definition => ({
+  TaskId: 0,
+  Name: "",
+  BackupType: "Snapshot",
+  Continuous: true,
+  FullBackupFrequency: "0 2 * * 0",
+  IncrementalBackupFrequency: "0 2 * * *",
+  TimeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+  RetentionPolicy: { MinimumBackupAgeToKeep: "30.00:00:00", PointInTimeFor: "7.00:00:00", MinimumChains: 2 },
+  [memberOf(target)]: {},
+});
+
+export const targetsOf = (d: Definition) => KINDS.filter((kind) => d[memberOf(kind)] && !d[memberOf(kind)]!.Disabled);
+
+const daysOf = (span: string | null | undefined) => (span ? spanMs(span) / DAY || null : null);
+const spanOf = (days: number | null) => (days ? timeSpan(days * DAY) : null);
+
+// "database": with the key of the database, if it has one.
+export type Encryption = "database" | "none" | "stored" | "new" | "own";
+
+export type Draft = ReturnType<typeof draftOf>;
+
+export function draftOf(d: Definition) {
+  const mode = d.BackupEncryptionSettings?.EncryptionMode;
+  return {
+    name: d.Name,
+    kind: (d.BackupType === "Backup" ? "logical" : d.Continuous ? "continuous" : "snapshot") as "continuous" | "snapshot" | "logical",
+    full: d.FullBackupFrequency ?? "",
+    incremental: d.IncrementalBackupFrequency ?? "",
+    zone: d.TimeZone || "UTC",
+    targets: targetsOf(d),
+    settings: Object.fromEntries(KINDS.map((kind) => [kind, { ...d[memberOf(kind)] }])) as Record<Kind, Settings>,
+    retains: !!d.RetentionPolicy && !d.RetentionPolicy.Disabled,
+    backupDays: daysOf(d.RetentionPolicy?.MinimumBackupAgeToKeep),
+    logDays: daysOf(d.RetentionPolicy?.PointInTimeFor),
+    chains: d.RetentionPolicy?.MinimumChains || null,
+    encryption: (mode === "UseProvidedKey" ? "stored" : mode === "None" ? "none" : "database") as Encryption,
+    key: "",
+    rate: d.MaxBytesPerSec ? d.MaxBytesPerSec / MIB : null,
+    lockDays: daysOf(d.ObjectLockFor),
+    drills: !d.SkipDrill,
+    indexes: !d.SnapshotSettings?.ExcludeIndexes,
+    excluded: d.ExcludedDatabases ?? [],
+  };
+}
+
+function encryptionOf(
+  { encryption, key }: Draft,
+  { BackupEncryptionSettings: before }: Definition,
+): Definition["BackupEncryptionSettings"] {
+  if (encryption === "database") return before?.EncryptionMode === "UseDatabaseKey" ? before : null;
+  if (encryption === "none") return { EncryptionMode: "None" };
+  return { EncryptionMode: "UseProvidedKey", Key: encryption === "stored" ? STORED : key.trim() };
+}
+
+// definitionOf is before with the changes of draft. A target that is turned off keeps its settings, if it had any.
+export function definitionOf(draft: Draft, before: Definition): Definition {
+  const d: Definition = {
+    ...before,
+    Name: draft.name.trim(),
+    BackupType: draft.kind === "logical" ? "Backup" : "Snapshot",
+    Continuous: draft.kind === "continuous",
+    FullBackupFrequency: draft.full.trim() || null,
+    IncrementalBackupFrequency: draft.incremental.trim() || null,
+    TimeZone: draft.zone.trim(),
+    RetentionPolicy: {
+      Disabled: !draft.retains,
+      MinimumBackupAgeToKeep: spanOf(draft.backupDays),
+      PointInTimeFor: draft.kind === "continuous" ? spanOf(draft.logDays) : null,
+      MinimumChains: draft.chains ?? 0,
+    },
+    BackupEncryptionSettings: encryptionOf(draft, before),
+    MaxBytesPerSec: Math.round((draft.rate ?? 0) * MIB),
+    ObjectLockFor: spanOf(draft.lockDays),
+    SkipDrill: !draft.drills,
+    SnapshotSettings: { ...before.SnapshotSettings, ExcludeIndexes: !draft.indexes },
+  };
+  for (const kind of KINDS) {
+    const had = before.TaskId ? before[memberOf(kind)] : null;
+    d[memberOf(kind)] = draft.targets.includes(kind)
+      ? { ...cleaned(kind, draft.settings[kind]), Disabled: false }
+      : had
+        ? { ...had, Disabled: true }
+        : null;
+  }
+  return d;
+}
+
+export const kindText = (d: Definition) =>
+  d.BackupType === "Backup" ? "Logical" : d.Continuous ? "Snapshot with continuous log" : "Snapshot";
+
+export const targetsText = (d: Definition) => listed(targetsOf(d).map((kind) => TARGETS[kind].title));
+
+export function retentionText({ RetentionPolicy: r, Continuous }: Definition): string {
+  if (!r || r.Disabled) return "Nothing is deleted";
+  const long = (span: string) => (spanMs(span) === DAY ? "1 day" : length(spanMs(span)));
+  const parts = [
+    daysOf(r.MinimumBackupAgeToKeep) && `backups for ${long(r.MinimumBackupAgeToKeep!)}`,
+    Continuous && daysOf(r.PointInTimeFor) && `the log for ${long(r.PointInTimeFor!)}`,
+    r.MinimumChains && `at least ${many(r.MinimumChains, "full backup")}`,
+  ].filter(Boolean);
+  return parts.length ? `Keeps ${parts.join(", ")}` : "Nothing is deleted";
+}
+
+export function encryptionText({ BackupEncryptionSettings: e }: Definition, isEncrypted: boolean): string {
+  if (e?.EncryptionMode === "UseProvidedKey") return "With your key";
+  return e?.EncryptionMode !== "None" && isEncrypted ? "With the key of the database" : "Not encrypted";
+}

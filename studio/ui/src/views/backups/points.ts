@@ -1,0 +1,201 @@
+// The restore points of a target, and what a restore to a chosen point gives.
+
+import { post } from "../../lib/api";
+import { bytes, count } from "../../lib/format";
+import { iso, length, local, msOf, precise, typedTime } from "./times";
+
+// Source is where the routes below admin/restore look for backups.
+export type Source = Record<string, unknown>;
+
+export interface Backup {
+  at: number; // milliseconds since 1970, as all times here
+  full: boolean;
+  logical: boolean;
+  chain: string;
+  file: string;
+  timeline: string;
+  transaction: number;
+  task: number;
+  bytes: number;
+  proven?: boolean;
+  problem?: string;
+}
+
+// Span is a time of which each transaction can be restored, or, as a gap, none between its ends.
+export interface Span {
+  timeline: string;
+  from: number;
+  to: number;
+  first: number; // transactions
+  last: number;
+}
+
+// Lane is what one target has of one database, oldest first.
+export interface Lane {
+  key: string;
+  name: string;
+  note: string;
+  database: string;
+  source: Source;
+  backups: Backup[];
+  spans: Span[];
+  gaps: Span[];
+  quiet?: number; // up to this time, nothing was written after the newest point
+}
+
+export interface Listing {
+  lanes: Lane[];
+  problems: string[];
+  needsKey?: boolean;
+}
+
+export async function list(source: Source): Promise<Listing> {
+  const { Location, Databases, Problems, NeedsKey } = await post("admin/restore/points", { body: source });
+  const spans = (all: any[]): Span[] =>
+    all
+      .map((s) => ({
+        timeline: s.Timeline,
+        from: msOf(s.From.Time),
+        to: msOf(s.To.Time),
+        first: s.From.Transaction,
+        last: s.To.Transaction,
+      }))
+      .sort((a, b) => a.to - b.to);
+  const backup = (b: any): Backup => ({
+    at: msOf(b.Time),
+    full: b.Full,
+    logical: b.Kind === "Logical",
+    chain: b.Chain,
+    file: b.FileName,
+    timeline: b.Timeline,
+    transaction: b.Transaction,
+    task: b.TaskId,
+    bytes: b.Bytes,
+    problem: b.Problem,
+  });
+  // A span begins at the last write before its first backup. Drawn so, it would look like a log before that backup.
+  const fromItsBackup = (s: Span, backups: any[]): Span => {
+    const base = backups.find((b) => b.Timeline === s.timeline && b.Transaction === s.first);
+    return base ? { ...s, from: Math.min(s.to, msOf(base.Time)) } : s;
+  };
+  const lanes = Databases.map((d: any): Lane => ({
+    key: d.Id || d.Name, // export files have no ID
+    name: d.Name,
+    note: Location,
+    database: d.Name,
+    source: { ...source, SourceDatabase: d.Id || d.Name },
+    backups: (d.Backups as any[]).map(backup).sort((a, b) => a.at - b.at),
+    spans: spans(d.Spans).map((s) => fromItsBackup(s, d.Backups)),
+    gaps: spans(d.Gaps),
+  }));
+  return { lanes: lanes.filter((lane: Lane) => lane.backups.length > 0), problems: Problems, needsKey: NeedsKey };
+}
+
+export const newest = (lane: Lane) => Math.max(lane.backups.at(-1)!.at, lane.spans.at(-1)?.to ?? 0);
+
+export const sizeOf = (lane: Lane) => bytes(lane.backups.reduce((sum, b) => sum + b.bytes, 0));
+
+// Point is what the user chose; without any property, the latest one.
+export interface Point {
+  at?: number;
+  backup?: Backup;
+  transaction?: number;
+  timeline?: string; // of the transaction, if several have one with its number
+  unreadable?: boolean; // what was typed
+}
+
+export const atBackup = (backup: Backup): Point => ({ at: backup.at, backup });
+
+// atTime keeps a time within what the lane has.
+export const atTime = (lane: Lane, at: number): Point =>
+  at >= Math.max(newest(lane), lane.quiet ?? 0) ? {} : at <= lane.backups[0]!.at ? atBackup(lane.backups[0]!) : { at };
+
+export const neighbor = (lane: Lane, at: number, direction: 1 | -1) =>
+  direction > 0 ? lane.backups.find((b) => b.at > at) : lane.backups.findLast((b) => b.at < at);
+
+export function typedPoint(typed: string): Point {
+  const text = typed.trim();
+  if (text === "" || text.toLowerCase() === "latest") return {};
+  if (/^#?\d[\d,]*$/.test(text)) return { transaction: Number(text.replace(/\D/g, "")) };
+  const at = typedTime(text);
+  return isNaN(at) ? { unreadable: true } : { at };
+}
+
+export const textOf = ({ at }: Point) => (at === undefined ? "" : precise(at));
+
+// timelinesOf returns the parts of a lane that have a transaction, one for each timeline, the newest first.
+export function timelinesOf(lane: Lane, transaction: number): Span[] {
+  const snapshots = lane.backups
+    .filter((b) => !b.logical)
+    .map((b) => ({ timeline: b.timeline, from: b.at, to: b.at, first: b.transaction, last: b.transaction }));
+  const having = [...snapshots, ...lane.spans].filter((s) => s.first <= transaction && transaction <= s.last);
+  return [...new Map(having.map((s) => [s.timeline, s])).values()].sort((a, b) => b.to - a.to);
+}
+
+// Choice is a point that can be restored.
+export interface Choice {
+  request: Record<string, unknown>; // the properties that name it for the server
+  at?: number; // unknown for most transactions
+  title: string; // "2026-12-24 09:41:10"
+  text: string;
+  warn?: boolean; // it is not what was asked for, or needs a damaged file
+}
+
+const called = (b: Backup) => `the ${b.full ? "full" : "incremental"} backup of ${local(b.at)}`;
+
+// needing says which backups a point of a timeline builds on.
+function needing(lane: Lane, base: Backup | undefined, text: string): Pick<Choice, "text" | "warn"> {
+  const damaged = base && lane.backups.find((b) => b.problem && b.chain === base.chain && b.at <= base.at);
+  return damaged ? { text: `${text} It may fail: ${called(damaged)} has a damaged or missing file.`, warn: true } : { text };
+}
+
+const ofBackup = (lane: Lane, b: Backup): Choice => ({
+  request: { LastFileNameToRestore: b.file },
+  at: b.at,
+  title: local(b.at),
+  ...needing(lane, b, `Restores ${called(b)}.`),
+});
+
+function ofTransaction(lane: Lane, { timeline }: Span, transaction: number, at?: number): Choice {
+  const base = lane.backups.findLast((b) => b.timeline === timeline && b.transaction <= transaction);
+  return {
+    request: { Transaction: transaction, Timeline: timeline },
+    at,
+    title: at === undefined ? `transaction ${count(transaction)}` : local(at),
+    ...needing(lane, base, `Restores transaction ${count(transaction)} and all before it.`),
+  };
+}
+
+// resolve returns what a restore to point gives, or why there is nothing. Between restore points it is the one before.
+export function resolve(lane: Lane, { at, backup, transaction, timeline, unreadable }: Point): Choice | string {
+  if (unreadable) return `Enter a time such as ${local(newest(lane))}, or a transaction number.`;
+  if (backup) return ofBackup(lane, lane.backups.find((b) => b.chain === backup.chain && b.file === backup.file) ?? backup);
+  if (transaction !== undefined) {
+    const all = timelinesOf(lane, transaction);
+    const found = all.find((s) => s.timeline === timeline) ?? all[0];
+    if (found) return ofTransaction(lane, found, transaction);
+    const last = lane.spans.at(-1);
+    const has = last ? `The latest log has ${count(last.first)} to ${count(last.last)}.` : "Choose a backup instead.";
+    return `Transaction ${count(transaction)} is not in this target. ${has}`;
+  }
+  if (at === undefined) {
+    const text = `Restores the latest point, ${local(newest(lane))}.`;
+    return { request: {}, at: newest(lane), title: "the latest point", ...needing(lane, lane.backups.at(-1), text) };
+  }
+  const span = lane.spans.findLast((s) => s.from < at && at <= s.to); // from has lost its microseconds, so it is too early itself
+  if (span) {
+    const base = lane.backups.findLast((b) => b.timeline === span.timeline && b.at <= at);
+    const text = base
+      ? `Restores ${called(base)}, and ${length(at - base.at)} of the log.`
+      : "Restores the last transaction up to this time.";
+    return { request: { PointInTime: iso(at) }, at, title: precise(at), ...needing(lane, base, text) };
+  }
+  const [before, ended] = [lane.backups.findLast((b) => b.at <= at), lane.spans.findLast((s) => s.to <= at)];
+  if (!before) return `The oldest restore point is ${local(lane.backups[0]!.at)}.`;
+  const earlier = ended && ended.to > before.at ? ofTransaction(lane, ended, ended.last, ended.to) : ofBackup(lane, before);
+  if (at - earlier.at! < 1000) return earlier;
+  if (at > newest(lane) && at <= (lane.quiet ?? 0))
+    return { ...earlier, text: `Restores ${local(earlier.at!)}. Nothing was written after that.` };
+  const text = `No restore point at this time. The last one before it is ${local(earlier.at!)}, ${length(at - earlier.at!)} earlier.`;
+  return { ...earlier, text, warn: true };
+}

@@ -1,0 +1,81 @@
+// The kinds of target, with the fields of their settings.
+
+export type Kind = "Local" | "S3" | "Azure" | "Sftp";
+export type Settings = Record<string, any>;
+
+export interface Field {
+  name: string;
+  label: string;
+  hint?: string; // shown while it is empty
+  type?: "secret" | "lines" | "number" | "check";
+  required?: boolean;
+  rare?: boolean; // behind "More settings"
+}
+
+const FOLDER: Field = { name: "RemoteFolderName", label: "Folder", hint: "Optional" };
+const SECRET: Field = { name: "SecretName", label: "Server secret, instead of credentials", hint: "backup/…", rare: true };
+
+export const TARGETS: Record<Kind, { title: string; fields: Field[] }> = {
+  Local: {
+    title: "Folder",
+    fields: [{ name: "FolderPath", label: "Path on the server", hint: "/mnt/backups", required: true }],
+  },
+  S3: {
+    title: "S3",
+    fields: [
+      { name: "BucketName", label: "Bucket", required: true },
+      FOLDER,
+      { name: "AwsAccessKey", label: "Access key" },
+      { name: "AwsSecretKey", label: "Secret key", type: "secret" },
+      { name: "AwsRegionName", label: "Region", hint: "Detected" },
+      { name: "CustomServerUrl", label: "Server URL", hint: "Amazon S3" },
+      { name: "AwsSessionToken", label: "Session token", type: "secret", rare: true },
+      SECRET,
+      { name: "ForcePathStyle", label: "Use path-style URLs", type: "check", rare: true },
+    ],
+  },
+  Azure: {
+    title: "Azure",
+    fields: [
+      { name: "AccountName", label: "Storage account", required: true },
+      { name: "StorageContainer", label: "Container", required: true },
+      { name: "AccountKey", label: "Account key", type: "secret" },
+      { name: "SasToken", label: "SAS token", hint: "Instead of the account key", type: "secret" },
+      FOLDER,
+      { name: "CustomServerUrl", label: "Server URL", hint: "Azure Blob Storage", rare: true },
+      SECRET,
+    ],
+  },
+  Sftp: {
+    title: "SFTP",
+    fields: [
+      { name: "Host", label: "Host", required: true },
+      { name: "Port", label: "Port", hint: "22", type: "number" },
+      { name: "UserName", label: "User name", required: true },
+      { name: "Password", label: "Password", type: "secret" },
+      FOLDER,
+      { name: "HostKeyFingerprint", label: "Host key fingerprint", hint: "SHA256:… (a test shows it)" },
+      { name: "PrivateKey", label: "Private key, instead of the password", hint: "PEM", type: "lines", rare: true },
+      { name: "PrivateKeyPassphrase", label: "Passphrase of the private key", type: "secret", rare: true },
+      SECRET,
+    ],
+  },
+};
+
+export const KINDS = Object.keys(TARGETS) as Kind[];
+
+// memberOf is where a definition has the settings of a kind.
+export const memberOf = (kind: Kind) => `${kind}Settings` as const;
+
+// STORED is what the server shows for a secret. Sent back, it keeps that secret.
+export const STORED = "***";
+
+// cleaned returns settings as the server wants them: what was pasted may have blanks around it.
+export function cleaned(kind: Kind, settings: Settings): Settings {
+  const result = { ...settings };
+  for (const { name, type } of TARGETS[kind].fields) {
+    if (result[name] === null || result[name] === undefined) delete result[name];
+    else if (!type) result[name] = result[name].trim();
+  }
+  return result;
+}

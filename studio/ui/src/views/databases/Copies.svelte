@@ -1,0 +1,70 @@
+<!-- Before a database or one of its replicas is deleted: what goes, and what is left to get the data from. -->
+<script lang="ts">
+  import { messageOf } from "../../lib/api";
+  import { ago, time } from "../../lib/format";
+  import { databaseNamed } from "../../lib/state.svelte";
+  import { group, listed, stateOf, watchCluster } from "../cluster/cluster";
+  import Letter from "../cluster/Letter.svelte";
+
+  let { database, node = "" }: { database: string; node?: string } = $props(); // without a node, all replicas are deleted
+
+  const cluster = watchCluster();
+
+  const nodes = $derived(cluster.value?.Nodes ?? []);
+  const d = $derived(cluster.value?.Databases.find((d) => d.Name.toLowerCase() === database.toLowerCase()));
+  const backup = $derived(databaseNamed(database)?.Backup);
+  const replicas = $derived(
+    (d ? group(d) : []).map((tag) => {
+      const n = nodes.find((n) => n.Tag === tag);
+      const role = d!.CatchingUp.find((c) => c.Node === tag)?.Role ?? "Member";
+      const hasFailed = n?.Problems.some((p) => p.Kind === "DatabaseFailed" && p.Database?.toLowerCase() === database.toLowerCase());
+      return {
+        tag,
+        role,
+        state: n && stateOf(n),
+        stays: node !== "" && tag !== node,
+        healthy: role === "Member" && n?.Responds && !hasFailed,
+      };
+    }),
+  );
+  const others = $derived(replicas.filter((r) => r.stays && r.healthy).map((r) => r.tag));
+</script>
+
+{#if d}
+  <table class="plain" aria-label="Replicas of {database}">
+    <thead><tr><th>Node</th><th>Role</th><th>State</th><th>Replica</th></tr></thead>
+    <tbody>
+      {#each replicas as r (r.tag)}
+        <tr>
+          <td><Letter tag={r.tag} {nodes} /></td>
+          <td>{r.role}</td>
+          <td>{r.state?.label ?? "Unknown"}</td>
+          <td class:bad={!r.stays}>{r.stays ? "Stays" : "Will be deleted"}</td>
+        </tr>
+      {/each}
+    </tbody>
+  </table>
+  {#if others.length}<p>The database stays available on {listed(others)}.</p>
+  {:else if node}
+    {@const isHealthy = replicas.some((r) => r.tag === node && r.healthy)}
+    <p class="bad">
+      <b>{isHealthy ? "This is the last healthy copy." : "No healthy copy is left."}</b> No other member is available right now.
+    </p>
+  {:else}<p class="bad">
+      <b>{replicas.length === 1 ? "This is the last copy." : "These are the last copies."}</b> No replica will be left.
+    </p>{/if}
+{:else if cluster.failure}<p class="bad">Couldn't check the replicas: {messageOf(cluster.failure)}</p>
+{:else if !cluster.value}<p class="soft">Checking the replicas…</p>{/if}
+{#if backup?.LastProven}
+  <p>
+    Last proven backup: {time(backup.LastProven)} ({ago(backup.LastProven)}).{node
+      ? ""
+      : " Backups stay in their targets. If they are encrypted, you need their key."}
+  </p>
+{:else}<p class={others.length ? "soft" : "bad"}>{database} has no proven backup.</p>{/if}
+
+<style>
+  table.plain :is(th, td) {
+    padding: 3px 12px 3px 0;
+  }
+</style>

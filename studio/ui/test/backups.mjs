@@ -1,0 +1,41 @@
+// What the tests of backups and of restores share.
+
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import path from "node:path";
+
+import { until } from "../../../test/e2e/nodes.mjs";
+
+export const turnedDown = (text) => /status of (4\d\d|50[03])/.test(text);
+
+export const button = (within, name) => within.getByRole("button", { name, exact: true });
+export const heading = (within, name) => within.getByRole("heading", { name });
+export const status = (studio, db = "Northwind") => studio.call("GET", `/databases/${db}/admin/backups`);
+export const note = (studio, id, Text) =>
+  studio.call("PUT", `/databases/Northwind/docs?id=${id}`, { Text, "@metadata": { "@collection": "Notes" } });
+export const textOf = async (studio, db, id) => (await studio.call("GET", `/databases/${db}/docs?id=${id}`)).Results[0].Text;
+
+// proven waits until the first schedule has passed a drill and is idle.
+export const proven = (studio, db) =>
+  until("a proven backup", async () => {
+    const { LastProven, Tasks } = await status(studio, db);
+    return LastProven && !Tasks[0].Running;
+  });
+
+// fits fails if a window of a phone would scroll sideways.
+export async function fits(page) {
+  const size = page.viewportSize();
+  await page.setViewportSize({ width: 390, height: 800 });
+  const wider = await page.locator("html, .body, dialog").evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).length);
+  assert.equal(wider, 0, "wider than the window");
+  await page.setViewportSize(size);
+}
+
+// damage flips a bit in the largest part of pages below folder, and returns the name of the file. A second call repairs it.
+export function damage(folder) {
+  const parts = readdirSync(folder, { recursive: true }).filter((name) => name.endsWith(".part"));
+  const [[name, content]] = parts.map((name) => [name, readFileSync(path.join(folder, name))]).sort((a, b) => b[1].length - a[1].length);
+  content[content.length >> 1] ^= 1;
+  writeFileSync(path.join(folder, name), content);
+  return path.basename(name);
+}
