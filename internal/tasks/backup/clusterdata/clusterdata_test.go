@@ -268,6 +268,9 @@ func TestRead_FindsDamage(t *testing.T) {
 		}
 	}
 	for i := range whole {
+		if testing.Short() && i%16 != 0 {
+			continue
+		}
 		changed := bytes.Clone(whole)
 		changed[i] ^= 1
 		if got, err := read(changed); err == nil && got.Digest() != want.Digest() {

@@ -166,19 +166,26 @@ func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 		turn := 0
 		write := func() {
 			for range 20 {
-				turn++
+				if turn++; turn > 6000 {
+					t.Fatal("the backup runs after the writes")
+				}
 				c.do(put(fmt.Sprint("pads/", turn%200), fmt.Sprintf(`{"N":%d,"Pad":%q}`, turn, base64.StdEncoding.EncodeToString(noise))))
 			}
 		}
-		for range 10 {
-			write()
-		}
 		var want backuptest.Contents
+		begun := 0
 		c.writer = func(file io.Writer) io.Writer {
 			want = backuptest.Digest(t, c.src.DB)
+			if begun++; begun%2 == 0 { // from the copy: one more round must not be in it
+				write()
+				return file
+			}
 			return writerFunc(func(p []byte) (int, error) { write(); return file.Write(p) })
 		}
 		for range 2 { // full, then incremental
+			for range 10 {
+				write()
+			}
 			if r := c.backUp(); !r.Scratch {
 				t.Fatalf("after %d writes the backup has not given way", turn)
 			}
