@@ -42,13 +42,13 @@ func TestSchedule_IsUnprotectedWhileItsOwnerIsGone(t *testing.T) {
 	b, _ := securedOn(t, &ahead, first)
 	first.AwaitVoters(2)
 	a.create("shop", 2, nil)
-	a.schedule("shop", object{"BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "MentorNode": "B", "LocalSettings": object{"FolderPath": t.TempDir()}})
+	a.schedule("shop", object{"BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "MentorNode": "B", "PinToMentorNode": true, "LocalSettings": object{"FolderPath": t.TempDir()}})
 	await(t, "A knows of the first backup", func() bool {
 		now := a.Server.Cluster().State()
 		d, _ := now.Database("shop")
 		return !a.Server.SavedBackups(now, d).Tasks[0].Status.LastBackup.IsZero()
 	})
-	b.kill() // A has no majority, so the task cannot move; but it takes writes
+	b.kill() // A has no majority, so nobody decides that B is away; but it takes writes
 	a.ok("PUT", "/databases/shop/docs?id=a", "{}")
 	ahead.Store(int64(time.Hour))
 	status := a.ok("GET", "/databases/shop/admin/backups", nil)

@@ -247,7 +247,7 @@ func (u *run) complete(l *leg, m *archive.Manifest, mark *clusterdata.Mark) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	summary.SentBytes, summary.Resumed = l.result.SentBytes, l.result.Resumed
-	l.result.Summary, l.memory.Draft = summary, nil
+	l.result.Summary, l.memory.Draft, l.memory.Manifest = summary, nil, m.Name()
 	if l.timeline != u.memory.Timeline {
 		return
 	}

@@ -37,6 +37,7 @@ type memory struct {
 type targetMemory struct {
 	LastFull, LastIncremental *Summary `json:",omitempty"`
 	Error                     *Failure `json:",omitempty"`
+	Manifest                  string   `json:",omitempty"` // of the newest backup, of which no other file tells
 	Draft                     *draft   `json:",omitempty"`
 
 	Safe   storage.LogPoint `json:",omitzero"` // the newest commit of the timeline that can be restored

@@ -97,7 +97,7 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 	if budgetBytes > 0 {
 		o.Cursor = d.memory.VerifiedUpTo
 	}
-	b := d.base
+	manifest := d.memory.Manifest
 	o.Expect = r.expect(d)
 	r.mu.Unlock()
 	var report verify.Report
@@ -109,7 +109,10 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 		return Verification{}, context.Cause(ctx)
 	}
 	read := err == nil
-	if read && report.ProblemCount > 0 && !r.hasBase(d, b) { // retention may have removed what was expected
+	if read && manifest == "" && report.TotalFiles+report.ProblemCount == 0 { // not remembered: the first backup ends it
+		return Verification{}, &InvalidError{Reason: "there is no backup of this task to verify"}
+	}
+	if read && report.ProblemCount > 0 && !r.isNewest(d, manifest) { // retention may have removed what was expected
 		o.Expect = verify.Expect{}
 		report, err = verify.Files(ctx, t, r.c.Key, o)
 		read = err == nil
@@ -138,8 +141,8 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 // expect returns the files of which no other file tells. It needs Runner.mu.
 func (r *Runner) expect(d *destination) verify.Expect {
 	e := verify.Expect{LogSince: later(time.Unix(1, 0), later(d.memory.LogSince, r.logSince()))}
-	if d.base != nil {
-		e.Backups = []string{d.base.name}
+	if name := d.memory.Manifest; name != "" {
+		e.Backups = []string{name}
 	}
 	if s := d.shipper; s.isConnected() {
 		e.Timeline, e.ClusterIndex = s.timeline.Name(), s.clusterIndex
@@ -158,10 +161,10 @@ func (r *Runner) logSince() time.Time {
 	return r.o.Now().Add(-r.c.Retention.PointInTimeFor)
 }
 
-func (r *Runner) hasBase(d *destination, b *base) bool {
+func (r *Runner) isNewest(d *destination, manifest string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return b == nil || d.base == nil || d.base.id == b.id
+	return d.memory.Manifest == manifest
 }
 
 // noteFinding is noteDamage for a file that may be missing. That needs no remembering: each listing shows it, until the file is put back.

@@ -220,3 +220,32 @@ func TestVerify_MissesNoFileAndBlamesNoRetention(t *testing.T) {
 		}
 	})
 }
+
+// A file system that is not mounted looks like an empty folder, and no file tells of the newest backup.
+func TestVerify_MissesBackupsAfterARestart(t *testing.T) {
+	long(t)
+	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
+		inWorld(t, 6, 1, func(w *world) {
+			w.cluster, w.config.Kind = backuptest.Cluster(w.t, dbName), kind
+			w.start()
+			if _, err := w.runner.Verify(w.t.Context(), 0); err == nil || w.status(0).LastVerification != nil {
+				w.t.Errorf("before the first backup: %v, %+v", err, w.status(0).LastVerification)
+			}
+			m := w.targets[0]
+			for _, folder := range slices.Backward([]string{w.backUp(true).Targets[0].Folder, w.backUp(true).Targets[0].Folder}) {
+				w.restart()
+				for _, name := range m.Names() {
+					if inFolder(name, folder) {
+						m.SetFile(name, nil)
+					}
+				}
+				if v, err := w.runner.Verify(w.t.Context(), 0); err == nil || len(w.status(0).Damaged) == 0 {
+					w.t.Errorf("%s is not missed: %+v", folder, v)
+				}
+			}
+			w.backUp(false, MethodFull)
+			_, err := w.runner.Verify(w.t.Context(), 0)
+			must(w.t, err)
+		})
+	}
+}
