@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"os"
@@ -38,12 +39,12 @@ func startSample(t *testing.T) string {
 		}
 	}
 	put("/admin/databases?name=shop", `{"DatabaseName":"shop"}`)
-	for id, body := range map[string]string{
-		"herons/1": `{"Name":"Ash","Weight":1.5,"Seen":["Bern"]`,
-		"herons/2": `{"Name":"Birch, the younger","Weight":2`,
-		"herons/3": `{"Name":"Cedar","Weight":null`,
+	for i, body := range []string{ // in this order, which subscriptions show
+		`{"Name":"Ash","Weight":1.5,"Seen":["Bern"]`,
+		`{"Name":"Birch, the younger","Weight":2`,
+		`{"Name":"Cedar","Weight":null`,
 	} {
-		put("/databases/shop/docs?id="+id, body+`,"@metadata":{"@collection":"Herons"}}`)
+		put(fmt.Sprint("/databases/shop/docs?id=herons/", i+1), body+`,"@metadata":{"@collection":"Herons"}}`)
 	}
 	return n.url + "/shop"
 }
