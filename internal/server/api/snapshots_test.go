@@ -268,7 +268,8 @@ func TestHandlers_ReadThroughTheRequest(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, f := range files {
-		if !strings.HasSuffix(f.Name(), ".go") || strings.HasSuffix(f.Name(), "_test.go") || f.Name() == "snapshots.go" {
+		if !strings.HasSuffix(f.Name(), ".go") || strings.HasSuffix(f.Name(), "_test.go") || f.Name() == "snapshots.go" ||
+			f.Name() == "restore_documents.go" { // it reads a backup, and the request names no database
 			continue
 		}
 		text, err := os.ReadFile(f.Name())
