@@ -24,7 +24,7 @@ func (r *backupRound) snapshots(s *snapshotter) error {
 	if err := r.rate(RestoreSnapshot, func() error { return s.RestoreDump(folder, r.count) }); err != nil {
 		return err
 	}
-	if err := errors.Join(r.size(SizeData, s.dataFile()), r.size(SizeSnapshot, folder), os.RemoveAll(r.dir)); err != nil {
+	if err := errors.Join(r.size(SizeData, s.dataFile()), r.size(SizeSnapshot, folder)); err != nil {
 		return err
 	}
 	if !r.config.wants(BackupP99Alone, BackupP99During, BackupP99Log, BackupBusy) {
@@ -63,7 +63,7 @@ func (r *backupRound) beside(s *snapshotter) error {
 		clients.conns = append(clients.conns, conn)
 	}
 	syncDisks()
-	var alone, during, shipping latencies
+	var before, during, after, shipping latencies
 	var busy time.Duration
 	snapshot := func() error {
 		began := time.Now()
@@ -72,9 +72,9 @@ func (r *backupRound) beside(s *snapshotter) error {
 	}
 	for _, step := range []func() error{
 		func() error { return clients.serve(span, &latencies{}) },
-		func() error { return clients.serve(2*span, &alone) },
+		func() error { return clients.serve(2*span, &before) },
 		func() error { return clients.during(snapshot, &during) },
-		func() error { return clients.serve(2*span, &alone) },
+		func() error { return clients.serve(2*span, &after) },
 		func() error { return s.shipLog(filepath.Join(r.dir, "log")) },
 		func() error { syncDisks(); return clients.serve(4*span, &shipping) },
 		func() error { return s.awaitShipped(time.Now().Add(-span)) },
@@ -83,7 +83,8 @@ func (r *backupRound) beside(s *snapshotter) error {
 			return fmt.Errorf("clients beside a backup: %w", err)
 		}
 	}
-	r.results.add(BackupP99Alone, "µs", float64(alone.percentile(99).Microseconds()))
+	alone := min(before.percentile(99), after.percentile(99)) // a stall of the machine must not flatter the backup
+	r.results.add(BackupP99Alone, "µs", float64(alone.Microseconds()))
 	r.results.add(BackupP99During, "µs", float64(during.percentile(99).Microseconds()))
 	r.results.add(BackupP99Log, "µs", float64(shipping.percentile(99).Microseconds()))
 	r.results.add(BackupBusy, "1/s", float64(r.count)/busy.Seconds())

@@ -21,6 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/logical"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
 )
 
@@ -453,6 +454,28 @@ func TestSpool_ReadsWhatWasWritten(t *testing.T) {
 	if r.removeSpools(); len(disk.Files()) > 0 { // as after a crash
 		t.Errorf("%q is left", disk.Files())
 	}
+}
+
+func TestYielding_PausesOnlyWhileClientsWrite(t *testing.T) {
+	inWorld(t, 14, 0, func(w *world) {
+		w.open()
+		folder, err := target.Options{FS: memfs.New()}.Open(w.t.Context(), target.InFolder("/backups"))
+		must(w.t, err)
+		to := yielding{folder, w.db.Env()}
+		store := func(name string) time.Duration {
+			start := time.Now()
+			must(w.t, to.Put(w.t.Context(), name, target.Bytes(make([]byte, 2*yieldBytes-1)), time.Time{}))
+			_, err := target.ReadAll(w.t.Context(), to, name)
+			must(w.t, err)
+			return time.Since(start)
+		}
+		w.change(1)
+		busy := store("busy")
+		w.wait(busyFor)
+		if idle := store("idle"); idle != 0 || busy != 2*yieldFor { // once in the writing, once in the reading
+			w.t.Errorf("it paused for %v when idle, and for %v when busy", idle, busy)
+		}
+	})
 }
 
 func TestPacer_PausesOnlyWhileClientsWrite(t *testing.T) {

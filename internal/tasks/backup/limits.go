@@ -61,8 +61,12 @@ const (
 const (
 	busyFor     = 100 * time.Millisecond
 	pauseFactor = 3
-	pauseMin    = time.Millisecond // timers are not finer
-	pauseMax    = time.Second
+	// gentleFactor is for the first round of a snapshot, which is most of its work and needs no log. Later ones must catch up with the writers.
+	gentleFactor = 11
+	yieldBytes   = 128 << 10 // of a file that is read back, between two pauses
+	yieldFor     = 3 * time.Millisecond
+	pauseMin     = time.Millisecond // timers are not finer
+	pauseMax     = time.Second
 )
 
 // Verification, and what is remembered.

@@ -121,7 +121,7 @@ func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 // send gives one target all files, at its own speed.
 func (x *export) send(ctx context.Context, l *leg) error {
 	m := &x.manifest
-	if err := l.put(ctx, l.target, m.Export.Object, x.spool, m.KeepUntil); err != nil {
+	if err := l.put(ctx, yielding{l.target, x.env}, m.Export.Object, x.spool, m.KeepUntil); err != nil {
 		return err
 	}
 	if err := l.put(ctx, l.target, m.Cluster.Object, x.cluster.spool, m.KeepUntil); err != nil {

@@ -183,6 +183,7 @@ func (s *snapshot) copyRound(ctx context.Context, env *storage.Env, round int, e
 	} else {
 		s.begin(StageIndexes, round, e.DataBytes)
 	}
+	s.pacer.gentle = round == 1
 	if err := s.copyPages(ctx, x); err != nil {
 		return e, false, err
 	}
@@ -304,7 +305,7 @@ func (s *snapshot) send(ctx context.Context, o archive.Object, content io.Reader
 	}
 	keepUntil := s.draft.Manifest.KeepUntil
 	s.flights = append(s.flights, flight{draft: s.draft, step: startStep(ctx, s.legs, func(ctx context.Context, l *leg) error {
-		err := l.put(ctx, l.target, o, content, keepUntil)
+		err := l.put(ctx, yielding{l.target, s.env}, o, content, keepUntil)
 		if err == nil {
 			s.count(l, o.Size)
 		}

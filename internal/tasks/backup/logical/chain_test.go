@@ -199,6 +199,7 @@ func TestWrite_ReadsAScratchCopyWhenItHasToGiveWay(t *testing.T) {
 
 func TestRestore_TakesSomeDocuments(t *testing.T) {
 	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
+		t.Helper()
 		c := newChain(t)
 		backuptest.Fill(t, c.src.DB, r)
 		c.backUp()

@@ -116,6 +116,7 @@ func eachSeed(t *testing.T, count int, test func(t *testing.T, r *rand.Rand)) {
 
 func TestRestore_EqualsRandomDatabase(t *testing.T) {
 	eachSeed(t, 50, func(t *testing.T, r *rand.Rand) {
+		t.Helper()
 		c := newChain(t)
 		c.src.Compression = []dump.Compression{dump.Gzip, dump.Zstd}[r.IntN(2)]
 		c.src.DB.Store().SetGrouped(r.IntN(4) == 0)
@@ -140,6 +141,7 @@ func TestRestore_EqualsRandomDatabase(t *testing.T) {
 // A writer keeps the digest after each of its changes, by etag. Each backup has to be exactly one of those states.
 func TestWrite_IsOneStateUnderLoad(t *testing.T) {
 	eachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
+		t.Helper()
 		c := newChain(t)
 		db := c.src.DB
 		backuptest.Fill(t, db, r)

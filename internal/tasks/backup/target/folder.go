@@ -110,6 +110,11 @@ func fill(ctx context.Context, file vfs.File, c Content) error {
 		if _, err := file.WriteAt(chunk, off); err != nil {
 			return err
 		}
+		if off+copyBytes < c.Size && c.Yield != nil && c.Yield() {
+			if err := file.Sync(); err != nil {
+				return err
+			}
+		}
 	}
 	return file.Sync()
 }

@@ -19,7 +19,7 @@ const (
 	// depthMax ends the listing of folders that link to each other.
 	depthMax = 16
 	// copyBytes is the unit in which a folder is written.
-	copyBytes = 1 << 20
+	copyBytes = 128 << 10
 
 	programOutputBytesMax = 64 << 10
 	programTimeoutDefault = 10 * time.Second

@@ -48,6 +48,9 @@ type Content struct {
 	io.ReaderAt
 	Size   int64
 	SHA256 [sha256.Size]byte
+	// Yield, if there is one, pauses while the database is busy, and tells whether it did. A folder calls it between pieces, and then syncs each:
+	// it may share a disk with the journal, whose commits would wait for one long sync.
+	Yield func() bool
 }
 
 // Bytes returns b as content. b must not change while it is in use.
