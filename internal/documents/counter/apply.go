@@ -215,14 +215,19 @@ func (s *Store) groupFrom(tx storage.Tx, w *write, from []byte) ([]entry, error)
 	return nil, nil
 }
 
-// Has says whether the document with that lower-case id has counters, or had some. It costs one search at most, and is for the one writer.
+// Has says whether the document with that lower-case id has counters, or had some. It costs one search at most.
 func (s *Store) Has(tx storage.Tx, document []byte) (bool, error) {
 	if s.groups.Count(tx) == 0 {
 		return false, nil
 	}
-	w := &s.writing
-	w.document = append(append(w.document[:0], document...), 0)
-	_, ok, err := s.groups.Get(tx, w.document) // the first group begins with the empty name
+	var key []byte // the first group begins with the empty name
+	if _, writes := tx.(*storage.WriteTx); writes {
+		s.writing.document = append(append(s.writing.document[:0], document...), 0)
+		key = s.writing.document
+	} else { // readers run beside the writer, and must leave its buffer alone
+		key = slices.Concat(document, []byte{0})
+	}
+	_, ok, err := s.groups.Get(tx, key)
 	return ok, err
 }
 
