@@ -51,7 +51,7 @@ RACE ?= ./internal/database ./internal/query/index ./internal/cluster ./internal
 # Long tests there in which one thing happens after the other.
 ALONE := KeepsItsPromises|HundredNodes|Model|Compact|Replay|OverParts|MakesRoom|MoreThanOneRun
 # Tests that the race detector makes ten times as long; "make race" has them.
-LONG_RACED := TestSet_Random|Behind|NothingCrossesTwice|ArriveWhole|LongAttachment|TestMentor_|HandOver_Leaves|TestPropose_S|SixJoin|TestRemoval_|TestValues_|TestOpen_|TestCluster_Refuses|FullDisk
+LONG_RACED := TestSet_Random|Behind|NothingCrossesTwice|ArriveWhole|LongAttachment|TestMentor_|HandOver_Leaves|TestPropose_S|SixJoin|TestRemoval_|TestValues_|TestOpen_|TestCluster_Refuses|FullDisk|WideningEnds|MapOnlyWhat|KeepsTheNewest|IsDeterministic|TestRecover_
 # For what compiles everything once more and runs briefly: without inlining, compiling takes a third less. The runtime and its timers keep it.
 QUICKLY := -gcflags='all=-l $(NO_DEBUGGER)' $(foreach code,runtime internal/... sync/... time,-gcflags='$(code)=$(NO_DEBUGGER)')
 # Code without goroutines that computes a lot, so that the race detector would only slow it down.
@@ -242,7 +242,7 @@ e2e: $(BUILT) test/e2e/node_modules/.package-lock.json ## the real binary and th
 .PHONY: clients
 clients: $(BUILT) test/e2e/node_modules/.package-lock.json ## the newest official client, and a server that is killed KILL_LOOPS times
 	cd test/e2e && ROOKERY_CLIENTS=newest ROOKERY_BIN=$(BIN) npm run test:together
-	ROOKERY_BIN=$(BIN) ROOKERY_KILL_LOOPS=$(KILL_LOOPS) go test -count=1 -vet=off -timeout 10m -run '$(MAIN_E2E)' ./test/e2e
+	ROOKERY_BIN=$(BIN) ROOKERY_KILL_LOOPS=$(KILL_LOOPS) go test -count=1 -vet=off $(TAGS) -timeout 10m -run '$(MAIN_E2E)' ./test/e2e
 
 .PHONY: acme
 acme: $(BUILT) ## public certificates from Pebble, a test authority on loopback: all challenges, a stop at each step, renewals
