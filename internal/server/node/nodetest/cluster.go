@@ -67,9 +67,10 @@ func (n *Node) Await(what string, isTrue func() bool) {
 	}
 }
 
-// CatchUp returns when n knows all that the cluster has decided.
+// CatchUp returns when n follows all that the cluster has decided.
 func (n *Node) CatchUp(with *Node) {
 	n.tb.Helper()
 	index := with.Server.Cluster().State().Index
 	n.Await("the node has caught up", func() bool { return n.Server.Cluster().State().Index >= index })
+	must(n.tb, n.Server.AwaitIndex(n.tb.Context(), index)) // the server opens databases a moment after it knows of them
 }
