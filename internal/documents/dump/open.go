@@ -37,6 +37,13 @@ type ReadOptions struct {
 	Form        Form
 	Compression Compression
 
+	// Origin is the database that wrote the file. AnyOrigin: the first documents tell.
+	Origin Origin
+	// Path is the property that holds the documents, such as data or hits.hits. Empty: the file's own values are the documents.
+	Path string
+	// Keys are the properties whose values make the ID, such as DynamoDB's partition key and sort key. Empty: as Origin has it.
+	Keys []string
+
 	// Kinds are the items that Next returns; others are passed over without being parsed. Empty means all.
 	Kinds Kinds
 	// ItemBytesMax bounds the text of an item in bytes, and with it the memory, about ten times as much. 0 means the constant

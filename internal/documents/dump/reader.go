@@ -13,6 +13,8 @@ type Item struct {
 	Ordinal int64       // from 0, over all items of the file, bad ones and those passed over included
 	At      Position    // where its text begins
 	Doc     jsondoc.Doc // an object; valid until the next call of Next, copy to keep
+
+	ForeignID bool // the ID in Doc's metadata was made of another database's key
 }
 
 // Reader reads the items of one file, in their order. Open makes one.
@@ -50,6 +52,10 @@ type Report struct {
 	Skipped [kindCount]int64 // items of kinds that were not asked for, and those before a mark
 	Bad     int64
 	Errors  []*ItemError // of the first BadKept bad items that were collected
+
+	Origin   Origin   // as detected or given; AnyOrigin for tables and Rookery's own dumps
+	Notes    []string // what was converted, with counts
+	Warnings []string // what may not be what the user wants, and the option that changes it
 
 	BuildVersion  int64           // of a dump; 0 before it was read
 	Unknown       []UnknownMember // of a dump: the first UnknownKept
