@@ -56,6 +56,16 @@ type ReadOptions struct {
 	// Decimal is the decimal mark of CSV whose numbers are written for people, such as 1.234,50: a comma or a point. Digits may then
 	// stand in groups of three. 0: only what is a number of JSON is a number.
 	Decimal byte
+	// Columns give types and names to columns of CSV. The first rows decide the types of the others.
+	Columns []ColumnOption
+	// Encoding is that of the text, such as "utf-8", "utf-16" or "windows-1252". Empty: the first bytes tell.
+	Encoding string
+	// DateOrder says what 01/02/2024 is in CSV: "dmy" or "mdy". Empty: such dates stay strings, unless their column has the type Date.
+	DateOrder string
+	// HeaderLine is the line of CSV that names the columns, from 1. 0: the first lines tell. -1: there is none.
+	HeaderLine int
+	// Null is a cell that stands for null in CSV, such as \N or NULL, unless it is in quotes.
+	Null string
 	// TotalBytes is the size of the file, for Progress. 0: unknown.
 	TotalBytes int64
 }
