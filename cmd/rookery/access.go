@@ -33,6 +33,7 @@ var commandsAccess = map[string]commandAccess{
 	"serve":   usesFiles,
 	"demo":    usesFiles,
 	"version": usesNothing,
+	"man":     usesFiles,
 
 	"check":           usesFiles,
 	"compact":         usesFiles,

@@ -68,7 +68,7 @@ func newRootCommand() *cobra.Command {
 		SilenceErrors: true,
 	}
 	root.SetVersionTemplate("{{.Version}}\n")
-	root.AddCommand(newServeCommand(), newDemoCommand(), newVersionCommand())
+	root.AddCommand(newServeCommand(), newDemoCommand(), newVersionCommand(), newManCommand())
 	root.AddCommand(newCheckCommand(), newInspectCommand(), newCompactCommand(), newSalvageCommand(), newKeyCommand())
 	for _, cmd := range []*cobra.Command{
 		newClusterCommand(),

@@ -1,0 +1,154 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// newManCommand is for those who package the program, so the help does not list it.
+func newManCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "man DIR", Short: "Write a man page for each command to a directory", Hidden: true, Args: cobra.ExactArgs(1),
+		Example: "  rookery man ./man1",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := os.MkdirAll(args[0], 0o755); err != nil {
+				return err
+			}
+			cmd.Root().InitDefaultCompletionCmd()
+			return writeManPages(args[0], cmd.Root())
+		},
+	}
+}
+
+// writeManPages writes the pages of cmd and of all commands below it. They have no date, so that packages are reproducible.
+func writeManPages(dir string, cmd *cobra.Command) error {
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			if err := writeManPages(dir, sub); err != nil {
+				return err
+			}
+		}
+	}
+	return os.WriteFile(filepath.Join(dir, manName(cmd)+".1"), []byte(manPage(cmd)), 0o644)
+}
+
+func manName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.CommandPath(), " ", "-") }
+
+// manPage returns the help of a command as roff.
+func manPage(cmd *cobra.Command) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, ".TH \"%s\" 1 \"\" \"Rookery %s\" \"Rookery Manual\"\n.nh\n.ad l\n", roff(strings.ToUpper(manName(cmd))), roff(cmd.Root().Version))
+	fmt.Fprintf(&b, ".SH NAME\n%s \\- %s\n.SH SYNOPSIS\n", roff(manName(cmd)), roff(cmd.Short))
+	if _, arguments, _ := strings.Cut(cmd.Use, " "); arguments != "" || !cmd.HasAvailableSubCommands() {
+		fmt.Fprintf(&b, "\\fB%s\\fR%s\n.br\n", roff(cmd.CommandPath()), roff(strings.TrimPrefix(cmd.UseLine(), cmd.CommandPath())))
+	}
+	if cmd.HasAvailableSubCommands() {
+		fmt.Fprintf(&b, "\\fB%s\\fR COMMAND\n", roff(cmd.CommandPath()))
+	}
+	b.WriteString(".SH DESCRIPTION\n")
+	manText(&b, cmp.Or(cmd.Long, cmd.Short+"."))
+	manCommands(&b, cmd)
+	manFlags(&b, cmd)
+	if cmd.Example != "" {
+		b.WriteString(".SH EXAMPLES\n")
+		for line := range strings.SplitSeq(cmd.Example, "\n") { // filled, as most are wider than a page
+			fmt.Fprintf(&b, ".in +4n\n.ti -4n\n%s\n.in\n", roff(strings.TrimSpace(line)))
+		}
+	}
+	if cmd.HasParent() {
+		fmt.Fprintf(&b, ".SH SEE ALSO\n\\fB%s\\fR(1)\n", roff(manName(cmd.Parent())))
+	}
+	return b.String()
+}
+
+// manRow is an indented line of a help text with two columns.
+var manRow = regexp.MustCompile(`^\s+(\S.*?)\s{2,}(\S.*)$`)
+
+// manText lets paragraphs flow to the width of the page. Indented lines stay lines, and those with two columns become a list.
+func manText(b *strings.Builder, text string) {
+	for paragraph := range strings.SplitSeq(strings.TrimSpace(text), "\n\n") {
+		flowing := false
+		for line := range strings.SplitSeq(paragraph, "\n") {
+			indented := strings.TrimLeft(line, " \t") != line
+			switch columns := manRow.FindStringSubmatch(line); {
+			case columns != nil:
+				fmt.Fprintf(b, ".TP\n\\fB%s\\fR\n%s\n", roff(columns[1]), roff(columns[2]))
+			case indented:
+				fmt.Fprintf(b, ".IP\n%s\n", roff(strings.TrimSpace(line)))
+			case flowing:
+				fmt.Fprintln(b, roff(line))
+			default:
+				fmt.Fprintf(b, ".PP\n%s\n", roff(line))
+			}
+			flowing = !indented
+		}
+	}
+}
+
+func manCommands(b *strings.Builder, cmd *cobra.Command) {
+	if !cmd.HasAvailableSubCommands() {
+		return
+	}
+	b.WriteString(".SH COMMANDS\n")
+	for _, group := range append([]*cobra.Group{{}}, cmd.Groups()...) {
+		if group.Title != "" {
+			fmt.Fprintf(b, ".SS %s\n", roff(strings.TrimSuffix(group.Title, ":")))
+		}
+		for _, sub := range cmd.Commands() {
+			if sub.IsAvailableCommand() && sub.GroupID == group.ID {
+				fmt.Fprintf(b, ".TP\n\\fB%s\\fR(1)\n%s\n", roff(manName(sub)), roff(sub.Short))
+			}
+		}
+	}
+}
+
+func manFlags(b *strings.Builder, cmd *cobra.Command) {
+	heading := ".SH OPTIONS\n"
+	describe := func(f *pflag.Flag) {
+		if f.Hidden || f.Name == "help" {
+			return
+		}
+		b.WriteString(heading + ".TP\n")
+		heading = ""
+		if f.Shorthand != "" {
+			fmt.Fprintf(b, "\\fB\\-%s\\fR, ", f.Shorthand)
+		}
+		value, usage := pflag.UnquoteUsage(f)
+		switch f.DefValue {
+		case "", "false", "0", "0s", "[]":
+		default:
+			usage += " (default " + f.DefValue + ")"
+		}
+		fmt.Fprintf(b, "\\fB%s\\fR \\fI%s\\fR\n%s\n", roff("--"+f.Name), roff(value), roff(usage))
+	}
+	cmd.NonInheritedFlags().VisitAll(describe)
+	cmd.InheritedFlags().VisitAll(describe)
+}
+
+// roff returns a line of text that is shown as it is, so that an example can be copied from the page.
+func roff(text string) string {
+	var b strings.Builder
+	if strings.HasPrefix(text, ".") {
+		b.WriteString(`\&`)
+	}
+	for _, r := range text {
+		switch escape, special := roffEscapes[r]; {
+		case special:
+			b.WriteString(escape)
+		case r > '~':
+			fmt.Fprintf(&b, `\[u%04X]`, r)
+		default:
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+var roffEscapes = map[rune]string{'\\': `\e`, '-': `\-`, '\'': `\(aq`, '"': `\(dq`, '`': `\(ga`, '^': `\(ha`, '~': `\(ti`, '\n': " ", '…': `\&...`}
