@@ -20,6 +20,9 @@ type exportFlags struct {
 	transferFlags
 	compression string
 	columns     string
+	delimiter   string
+	decimal     string
+	spreadsheet bool
 }
 
 func newExportCommand() *cobra.Command {
@@ -31,9 +34,13 @@ func newExportCommand() *cobra.Command {
 compare-exchange values and configuration. Import the file with "rookery import" or an official RavenDB client.
 
 The file extension sets the format unless you use --format. .csv and .jsonl contain documents only. Add .gz or .zst to
-compress the file. Use "-" for standard output. FILE appears under its name only when the export is complete.`,
+compress the file. Use "-" for standard output. FILE appears under its name only when the export is complete.
+
+CSV has two forms. The exact one can be imported without loss. The one for --spreadsheet is for opening in Excel, LibreOffice
+or Google Sheets: codes keep their leading zeros, and no text runs as a formula.`,
 		Example: `  rookery export http://127.0.0.1:8080/shop shop.ravendbdump
-  rookery export http://127.0.0.1:8080/shop --only Orders - --format lines | jq .Total`,
+  rookery export http://127.0.0.1:8080/shop --only Orders - --format lines | jq .Total
+  rookery export http://127.0.0.1:8080/shop --only Products --spreadsheet products.csv`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			db, err := parseDatabaseURL(args[0])
@@ -46,6 +53,9 @@ compress the file. Use "-" for standard output. FILE appears under its name only
 	flags.register(cmd)
 	cmd.Flags().StringVar(&flags.compression, "compression", "", "none, gzip or zstd")
 	cmd.Flags().StringVar(&flags.columns, "columns", "", "CSV columns, comma-separated, e.g. @id,Name,Address.City (default: all)")
+	cmd.Flags().BoolVar(&flags.spreadsheet, "spreadsheet", false, "write CSV for Excel and other spreadsheets")
+	cmd.Flags().StringVar(&flags.delimiter, "delimiter", "", `CSV delimiter (default: ",", or ";" with --decimal ",")`)
+	cmd.Flags().StringVar(&flags.decimal, "decimal", "", `decimal separator for --spreadsheet, "." or ","`)
 	return cmd
 }
 
@@ -79,9 +89,17 @@ func exportTo(cmd *cobra.Command, db remoteDatabase, name string, flags *exportF
 		return err
 	}
 	format, compression := formOf(name)
+	if flags.decimal != "" && !flags.spreadsheet {
+		return errors.New("--decimal needs --spreadsheet: the exact form always has a decimal point")
+	}
 	params := url.Values{}
+	if flags.spreadsheet {
+		format = cmp.Or(format, "csv")
+		params.Set("spreadsheet", "true")
+	}
 	for key, value := range map[string]string{
 		"format": cmp.Or(flags.format, format), "compression": cmp.Or(flags.compression, compression), "columns": flags.columns,
+		"delimiter": flags.delimiter, "decimal": flags.decimal,
 	} {
 		if value != "" {
 			params.Set(key, value)

@@ -43,7 +43,7 @@ func onIndexes(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.
 
 // withOutput gives a command the flag that says how its rows are written.
 func withOutput(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringP("output", "o", "", "output format: table, json, ndjson or csv")
+	cmd.Flags().StringP("output", "o", "", "output format: table, json, ndjson, csv or spreadsheet")
 	return cmd
 }
 

@@ -66,7 +66,7 @@ Results are printed as a table in a terminal, otherwise as one JSON object per l
 }
 
 func (f *queryFlags) register(cmd *cobra.Command) {
-	cmd.Flags().StringVarP(&f.output, "output", "o", "", "output format: table, json, ndjson or csv")
+	cmd.Flags().StringVarP(&f.output, "output", "o", "", "output format: table, json, ndjson, csv or spreadsheet")
 	cmd.Flags().StringArrayVarP(&f.params, "param", "p", nil, "query parameter as name=value; the value is JSON or a plain string")
 	cmd.Flags().DurationVar(&f.wait, "wait", 0, "how long to wait for the index to include all current writes")
 	cmd.Flags().BoolVar(&f.explain, "explain", false, "show which indexes could answer the query without running it")
@@ -109,7 +109,7 @@ func (a *asker) setOutput(form string) error {
 // outputForm returns the form that is asked for; for "" the usual one.
 func outputForm(form string, terminal bool) (string, error) {
 	switch form {
-	case "table", "json", "ndjson", "csv":
+	case "table", "json", "ndjson", "csv", "spreadsheet":
 		return form, nil
 	case "":
 		if terminal {
@@ -117,7 +117,7 @@ func outputForm(form string, terminal bool) (string, error) {
 		}
 		return "ndjson", nil
 	}
-	return "", fmt.Errorf("%q is not an output format: use table, json, ndjson or csv", form)
+	return "", fmt.Errorf("%q is not an output format: use table, json, ndjson, csv or spreadsheet", form)
 }
 
 // setParam reads name=value. What is no JSON is a text, so that ids need no quotes.

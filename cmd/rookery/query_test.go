@@ -79,6 +79,7 @@ func TestQuery_WritesRowsInEachForm(t *testing.T) {
 	f("id()      Name                Weight  Seen\nherons/1  Ash                 1.5     [\"Bern\"]\nherons/2  Birch, the younger  2       \n", heavy, "-p", "least=1", "-o", "table")
 	f("", heavy, "-p", "least=5", "-o", "table")
 	f("", heavy, "-p", "least=5", "-o", "csv")
+	f("\ufeff'@id,'@collection,Name\r\nherons/3,Herons,Cedar\r\n", "from Herons where Name = 'Cedar' select Name", "-o", "spreadsheet")
 	f("[]\n", heavy, "-p", "least=5", "-o", "json")
 	f("id(),Name\nherons/3,Cedar\n", "from Herons where Name = $name select Name", "-p", "$name=Cedar", "-o", "csv") // no JSON: a text
 	f("collection/Herons: the query needs no index: it reads the documents themselves\n", "from Herons", "--explain")

@@ -39,6 +39,8 @@ func printRows(w io.Writer, form string, rows []json.RawMessage) error {
 		}
 		_, err := fmt.Fprintln(w, b.String())
 		return err
+	case "spreadsheet":
+		return printSpreadsheet(w, rows)
 	case "ndjson":
 		for _, r := range rows {
 			if _, err := fmt.Fprintf(w, "%s\n", r); err != nil {

@@ -156,7 +156,7 @@ func (s *shell) run(ctx context.Context, text string) error {
 }
 
 // shellHelp lists the commands.
-const shellHelp = `.output FORMAT  set the output format: table, json, ndjson or csv
+const shellHelp = `.output FORMAT  set the output format: table, json, ndjson, csv or spreadsheet
 .param N=VALUE  set the parameter $N to a JSON value or a plain string
 .params         list parameters
 .explain QUERY  show which indexes could answer a query

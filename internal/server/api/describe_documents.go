@@ -101,7 +101,7 @@ func describeDocuments() []openapi.Route {
 				{"fromEtag", "int", "all that were written from this etag on, in that order"},
 				{"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'", "jsonl, lines: a document a line; csv: a table; array: the documents alone"},
 				{"field", "string", "a column of the table, given once for each; all that the documents have unless given"},
-				start, pageSizeAll,
+				forSpreadsheet, spreadsheetDecimal, start, pageSizeAll,
 			},
 			Headers: []string{"Rookery-Snapshot"}, Gives: []string{"200 {Results: Document[]} | Document[]", "200 application/x-ndjson", "200 text/csv"},
 		},
@@ -158,11 +158,11 @@ func describeQueries() []openapi.Route {
 			Headers: []string{"If-None-Match", "Rookery-Snapshot"}, Gives: []string{"200 Rows | Explained", "304"},
 		},
 		{
-			At: "POST /databases/{db}/streams/queries", Does: "Streams all results of a query from one snapshot.", Query: []openapi.Param{format, field},
+			At: "POST /databases/{db}/streams/queries", Does: "Streams all results of a query from one snapshot.", Query: []openapi.Param{format, field, forSpreadsheet, spreadsheetDecimal},
 			Headers: []string{"Rookery-Snapshot"}, Takes: []string{"Query"}, Gives: stream,
 		},
 		{
-			At: "GET /databases/{db}/streams/queries", Does: "The same with the query in the URL.", Query: []openapi.Param{text, values, start, pageSizeAll, format, field},
+			At: "GET /databases/{db}/streams/queries", Does: "The same with the query in the URL.", Query: []openapi.Param{text, values, start, pageSizeAll, format, field, forSpreadsheet, spreadsheetDecimal},
 			Headers: []string{"Rookery-Snapshot"}, Gives: stream,
 		},
 	}

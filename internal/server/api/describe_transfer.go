@@ -6,6 +6,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
+var (
+	forSpreadsheet     = openapi.Param{"spreadsheet", "bool", "write CSV for Excel and other spreadsheets instead of the exact form: text never becomes a formula, number or date"}
+	spreadsheetDecimal = openapi.Param{"decimal", "'.' | ','", "decimal separator for spreadsheets; a comma makes the semicolon the default delimiter"}
+)
+
 func describeTransfer() []openapi.Route {
 	operation := openapi.Param{"operationId", "int", "of operations/next-operation-id: its state is Completed when all was written, and says why when not"}
 	kinds := openapi.Param{"operateOnTypes", "string", "comma-separated item types; overrides the property of the same name"}
@@ -16,7 +21,7 @@ func describeTransfer() []openapi.Route {
 		{"compression", "'none' | 'gzip' | 'zstd'", "dumps have gzip unless asked otherwise, the others none"},
 		{"columns", "string", "of csv: names with commas between them, as @id,Name,Address.City; without them there is one for all that documents have, and documents are read twice"},
 		{"delimiter", "string", "CSV delimiter"},
-		collections, kinds,
+		forSpreadsheet, spreadsheetDecimal, collections, kinds,
 	}
 	file := []string{"200 application/octet-stream", "200 application/x-ndjson", "200 text/csv"}
 	return []openapi.Route{

@@ -1,9 +1,6 @@
 package api
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -13,6 +10,10 @@ import (
 // what they have is not known before they were seen. So a table of any length takes no memory. The parameters field name the columns instead.
 func (r *request) csv(each func(take func(row []byte) error) error) error {
 	columns, err := dump.ColumnsOf(r.params.all("field")...)
+	if err != nil {
+		return err
+	}
+	spreadsheet, err := r.spreadsheet(true)
 	if err != nil {
 		return err
 	}
@@ -30,13 +31,18 @@ func (r *request) csv(each func(take func(row []byte) error) error) error {
 		if err := each(parsed(columns.Note)); err != nil {
 			return err
 		}
-		// Of the metadata, people who want a table want the id and the collection.
-		names := slices.DeleteFunc(slices.Clone(columns.Names()), func(name string) bool { return strings.HasPrefix(name, "@metadata") })
+		names := dump.WithoutMetadata(columns.Names())
 		if columns, err = dump.ColumnsOf(names...); err != nil || len(names) == 0 {
 			return err
 		}
 	}
-	out, err := dump.NewCSVWriter(replyWriter{r.reply}, dump.CSVOptions{Columns: columns})
+	var out dump.RowWriter
+	if spreadsheet != nil {
+		spreadsheet.Columns = columns
+		out, err = dump.NewSpreadsheetWriter(replyWriter{r.reply}, *spreadsheet)
+	} else {
+		out, err = dump.NewCSVWriter(replyWriter{r.reply}, dump.CSVOptions{Columns: columns})
+	}
 	if err != nil {
 		return err
 	}

@@ -82,6 +82,9 @@ func TestStreams_AsTables(t *testing.T) {
 	if got := n.want(http.StatusOK, "GET", streamed+"/queries?format=csv&field=Of.City&field=Name&query="+url.QueryEscape("from Users order by Name"), "").body; got != "Of.City,Name\nBern,\"Ann, the first\"\n,Bob\n" {
 		t.Errorf("chosen columns: got %q", got)
 	}
+	if got := n.want(http.StatusOK, "GET", streamed+"/queries?format=csv&spreadsheet=true&field=@id&field=Of&query="+url.QueryEscape("from Users order by Name limit 1"), "").body; !strings.HasPrefix(got, "\ufeff'@id,Of\r\nusers/a,\"{\"\"City") {
+		t.Errorf("for a spreadsheet: got %q", got)
+	}
 	n.want(http.StatusBadRequest, "GET", streamed+"/queries?format=csv&query="+url.QueryEscape("from Users where"), "")
 	given := streamed + "/queries?format=csv&query=" + url.QueryEscape("from Users where Name in ($names) select Name") + "&parameters="
 	if got := n.want(http.StatusOK, "GET", given+url.QueryEscape(`{"names":["bob","Cy"]}`), "").body; got != "@id,@collection,Name\nusers/b,Users,Bob\n" {

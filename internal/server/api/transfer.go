@@ -53,6 +53,9 @@ func (h *handler) export(r *request, options []byte) (err error) {
 	if o.Form == dump.AnyForm {
 		o.Form = dump.Dump
 	}
+	if o.Spreadsheet, err = r.spreadsheet(o.Form == dump.CSV); err != nil {
+		return err
+	}
 	if names := r.params.get("columns"); names != "" {
 		o.Columns = strings.Split(names, ",")
 	}

@@ -268,6 +268,9 @@ func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
 		}
 	}
 	f(400, "parameter format", "export?format=xml", "")
+	f(400, "parameter format", "export?spreadsheet=true", "")
+	f(400, "parameter decimal", "export?format=csv&spreadsheet=true&decimal=x", "")
+	f(200, "\ufeff'@id;'@collection\r\n", "export?format=csv&spreadsheet=true&decimal=,&collections=Nobody", "")
 	f(400, "parameter compression", "export?compression=lz4", "")
 	f(400, "parameter delimiter", "export?format=csv&delimiter=ab", "")
 	f(400, "parameter decimal", "import?decimal=;", "a\n1\n")

@@ -23,6 +23,8 @@ type ExportOptions struct {
 	Delimiter byte     // of CSV; 0 is a comma
 	Now       time.Time
 
+	Spreadsheet *dump.SpreadsheetOptions // of which Decimal counts; nil: CSV has the exact form
+
 	Subscriptions Subscriptions // nil: there are none
 }
 

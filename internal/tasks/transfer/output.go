@@ -24,6 +24,10 @@ func (e *exporter) newOutput(w io.Writer) (output, error) {
 		if err != nil {
 			return nil, err
 		}
+		if s := e.options.Spreadsheet; s != nil {
+			rows, err := dump.NewSpreadsheetWriter(w, dump.SpreadsheetOptions{Columns: columns, Delimiter: e.options.Delimiter, Decimal: s.Decimal, Compression: compression})
+			return rowsOutput{rows}, err
+		}
 		rows, err := dump.NewCSVWriter(w, dump.CSVOptions{Columns: columns, Delimiter: e.options.Delimiter, Compression: compression})
 		return rowsOutput{rows}, err
 	default:
@@ -42,7 +46,7 @@ func (o linesOutput) add(_ dump.Kind, text []byte) error {
 	return o.Add(func(dst []byte) []byte { return append(dst, text...) })
 }
 
-type rowsOutput struct{ *dump.CSVWriter }
+type rowsOutput struct{ dump.RowWriter }
 
 func (o rowsOutput) add(_ dump.Kind, text []byte) error {
 	doc, err := jsondoc.Parse(text)

@@ -67,7 +67,7 @@ test("documents", async (t) => {
       .trim()
       .split(/\r?\n/);
     assert.equal(lines.length, 3, lines.join("\n"));
-    assert.match(lines[0], /^@id,Name,.*@metadata\.@last-modified$/);
+    assert.match(lines[0], /^'@id,Name,.*'@metadata\.@last-modified$/);
 
     // What is exported as JSON can be imported.
     await page.getByRole("button", { name: "Export" }).click();

@@ -128,7 +128,7 @@ suite("queries", () => {
     );
     await page.getByText("1 result in").waitFor(); // asked at once, in the view that is open
     const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: "CSV" }).click()]);
-    assert.match(readFileSync(await download.path(), "utf8"), /^@id.*\norders\/7-A,.*\n$/);
+    assert.match(readFileSync(await download.path(), "utf8"), /^\ufeff'@id.*\r\norders\/7-A,.*\r\n$/);
 
     // Parameters are asked for, and sent as they are written.
     await studio.call("PUT", "/databases/Northwind/docs?id=parcels/1", { "@metadata": { "@collection": "Parcels" } });

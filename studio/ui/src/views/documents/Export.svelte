@@ -4,6 +4,7 @@
   import { address, of } from "../../lib/api";
   import { count, many } from "../../lib/format";
   import { place } from "../../lib/router.svelte";
+  import { forSpreadsheet } from "../../lib/spreadsheet";
   import { query } from "./table";
 
   let {
@@ -22,7 +23,8 @@
 
   // svelte-ignore state_referenced_locally (where some are chosen, these are meant)
   let chosen = $state(ids.length > 0);
-  let format = $state<"csv" | "json" | "jsonl">("csv"); // the ending of the file
+  let format = $state<"spreadsheet" | "csv" | "json" | "jsonl">("spreadsheet");
+  const ending = $derived(format === "spreadsheet" ? "csv" : format);
   let shown = $state(true); // only the columns that are shown
 
   // What CSV calls the columns that are no fields; size and contents are made for the table alone.
@@ -36,11 +38,11 @@
     const link = document.createElement("a");
     link.href = address(of(place.database, "streams/queries"), {
       query: query(collection, chosen ? ids : []),
-      format: { csv: "csv", json: "array", jsonl: "lines" }[format],
+      ...{ spreadsheet: forSpreadsheet, csv: { format: "csv" }, json: { format: "array" }, jsonl: { format: "lines" } }[format],
       field:
-        format === "csv" && shown ? columns.map((path) => (path in names ? names[path] : path)).filter((path) => path !== undefined) : [],
+        ending === "csv" && shown ? columns.map((path) => (path in names ? names[path] : path)).filter((path) => path !== undefined) : [],
     }).href;
-    link.download = `${collection || place.database}.${format}`;
+    link.download = `${collection || place.database}.${ending}`;
     link.click();
     close();
   }
@@ -56,11 +58,12 @@
   {/if}
   <fieldset>
     <legend>Format</legend>
-    <label class="check"><input type="radio" bind:group={format} value="csv" /> CSV</label>
+    <label class="check"><input type="radio" bind:group={format} value="spreadsheet" /> CSV for spreadsheets</label>
+    <label class="check"><input type="radio" bind:group={format} value="csv" /> Exact CSV, to import again</label>
     <label class="check"><input type="radio" bind:group={format} value="json" /> JSON</label>
     <label class="check"><input type="radio" bind:group={format} value="jsonl" /> JSON Lines</label>
   </fieldset>
-  {#if format === "csv"}
+  {#if ending === "csv"}
     <fieldset>
       <legend>Columns</legend>
       <label class="check"><input type="radio" bind:group={shown} value={true} /> Visible columns</label>

@@ -14,6 +14,7 @@
   import { shortcuts } from "../../lib/keys";
   import { format } from "../../lib/json";
   import { link, place, setQuery } from "../../lib/router.svelte";
+  import { forSpreadsheet } from "../../lib/spreadsheet";
   import { may } from "../../lib/session.svelte";
   import { current, refresh } from "../../lib/state.svelte";
   import Facets from "./Facets.svelte";
@@ -90,8 +91,8 @@
   );
   const tab = $derived(tabs.find((t) => t.key === place.query.tab) ?? tabs[0]);
 
-  const download = (as: string) => {
-    const query = { query: run!.text, parameters: run!.parameters, format: as };
+  const download = (as: Record<string, string>) => {
+    const query = { query: run!.text, parameters: run!.parameters, ...as };
     return address(of(place.database, "streams/queries"), query).href;
   };
 </script>
@@ -148,8 +149,8 @@
             {#if answer.IsStale}<b class="tag warn">Stale: some changes are not indexed yet</b>{/if}
             {#each answer.Warnings ?? [] as warning (warning)}<b class="tag warn" title={warning}>Answered by a scan</b>{/each}
           </span>
-          <a class="button bare" href={download("csv")} download="{place.database}.csv"><Download size={13} /> CSV</a>
-          <a class="button bare" href={download("array")} download="{place.database}.json"><Download size={13} /> JSON</a>
+          <a class="button bare" href={download(forSpreadsheet)} download="{place.database}.csv"><Download size={13} /> CSV</a>
+          <a class="button bare" href={download({ format: "array" })} download="{place.database}.json"><Download size={13} /> JSON</a>
         </div>
       {/if}
     </div>

@@ -9,13 +9,15 @@
   import { count } from "../../lib/format";
   import { done, finished, operations, problem } from "../../lib/notices.svelte";
   import { place, setQuery } from "../../lib/router.svelte";
+  import { forSpreadsheet } from "../../lib/spreadsheet";
   import { current } from "../../lib/state.svelte";
   import { kinds } from "./transfer";
 
   const forms = [
     { name: "dump", title: "Full export (.ravendbdump)", ending: "ravendbdump" },
     { name: "lines", title: "Documents as JSON Lines", ending: "jsonl" },
-    { name: "csv", title: "Documents as CSV", ending: "csv" },
+    { name: "spreadsheet", title: "Documents as CSV for spreadsheets", ending: "csv" },
+    { name: "csv", title: "Documents as exact CSV, to import again", ending: "csv" },
   ];
 
   const form = $derived(forms.find((f) => f.name === place.query.format) ?? forms[0]!);
@@ -39,7 +41,7 @@
       const link = document.createElement("a");
       link.href = address(of(database, "smuggler/export"), {
         operationId: Id,
-        format: form.name,
+        ...(form.name === "spreadsheet" ? forSpreadsheet : { format: form.name }),
         collections: chosenCollections,
         operateOnTypes: form.name === "dump" ? chosenKinds.join(",") : "",
         options: scripted && script.trim() ? JSON.stringify({ TransformScript: script }) : "",

@@ -1,0 +1,107 @@
+package dump
+
+import (
+	"bytes"
+	"regexp"
+	"unicode"
+	"unicode/utf8"
+)
+
+// spreadsheetDigits is the precision of a spreadsheet's numbers: it replaces further digits by zeros.
+const spreadsheetDigits = 15
+
+// spreadsheetStyle writes cells as the spreadsheets of one region read them.
+type spreadsheetStyle struct{ delimiter, decimal byte }
+
+// newSpreadsheetStyle completes one mark from the other: where the decimal mark is a comma, spreadsheets expect semicolons.
+func newSpreadsheetStyle(delimiter, decimal byte) (spreadsheetStyle, error) {
+	s := spreadsheetStyle{',', '.'}
+	if delimiter == ';' || decimal == ',' {
+		s = spreadsheetStyle{';', ','}
+	}
+	if delimiter != 0 {
+		s.delimiter = delimiter
+	}
+	if decimal != 0 {
+		s.decimal = decimal
+	}
+	if s.decimal != '.' && s.decimal != ',' {
+		return s, &OptionError{Option: "Decimal", Msg: "the decimal mark is a comma or a point"}
+	}
+	return s, checkDelimiter(s.delimiter)
+}
+
+// converted matches the texts of which a spreadsheet makes a number, a date, a time or a boolean: 01234, 1E5, 3/4, 10:30, (5), 2-Mar, SEPT2, true.
+var converted = regexp.MustCompile(`^(?i:[$€£(.]? ?\d[\d .,:/-]*(?:e[+-]?\d+|[%)€]| ?[ap]m)?|(?:\d+[ ./-]*)?` + month + `[ ./-]*\d+|\d+[ ./-]*` + month + `|true|false)$`)
+
+const month = `(?:jan|feb|mar|march|apr|april|may|jun|june|jul|july|aug|sep|sept|oct|nov|dec)`
+
+// isoDate matches the dates that every spreadsheet reads as they are meant.
+var isoDate = regexp.MustCompile(`^\d{4}-(?:0[1-9]|1[0-2])-[0-3]\d(?: \d\d:\d\d(?::\d\d)?)?$`)
+
+// appendText appends a cell that a spreadsheet shows as this text.
+func (s spreadsheetStyle) appendText(dst, text []byte) []byte {
+	if !utf8.Valid(text) {
+		text = bytes.ToValidUTF8(text, []byte("\ufffd"))
+	}
+	switch {
+	case startsFormula(text):
+		return s.appendField(dst, append([]byte{'\''}, text...))
+	case isConverted(text):
+		return s.appendConstant(dst, text)
+	}
+	return s.appendField(dst, text)
+}
+
+// startsFormula reports whether a spreadsheet may evaluate a text. Some trim a cell first, and some take the full-width signs for the usual ones. Apostrophes in front count too,
+// so that removing one always gives the text back.
+func startsFormula(text []byte) bool {
+	text = bytes.TrimLeft(text, "'")
+	if len(text) > 0 && (text[0] == '\t' || text[0] == '\r') {
+		return true
+	}
+	first, _ := utf8.DecodeRune(bytes.TrimLeftFunc(text, func(r rune) bool { return unicode.IsSpace(r) || unicode.In(r, unicode.Cc, unicode.Cf) }))
+	switch first {
+	case '=', '+', '-', '@', '＝', '＋', '－', '＠':
+		return true
+	}
+	return false
+}
+
+func isConverted(text []byte) bool {
+	const longest = 255 // of a text in a formula
+	if len(text) > longest || len(text) > len("false") && !bytes.ContainsAny(text, "0123456789") {
+		return false
+	}
+	return converted.Match(bytes.Trim(text, " ")) && !isoDate.Match(text)
+}
+
+// appendConstant appends ="text", the one way to keep a spreadsheet from converting a text without showing an apostrophe. The text has no quotes, so it is no more than a constant.
+func (s spreadsheetStyle) appendConstant(dst, text []byte) []byte {
+	if bytes.IndexByte(text, s.delimiter) >= 0 {
+		return s.appendField(dst, append(append([]byte(`="`), text...), '"'))
+	}
+	return append(append(append(dst, `="`...), text...), '"')
+}
+
+// appendNumber appends a number of JSON. A whole number that a spreadsheet would round is an identifier more often than an amount, and stays exact as a text.
+func (s spreadsheetStyle) appendNumber(dst, number []byte) []byte {
+	if digits := bytes.TrimPrefix(number, []byte{'-'}); len(digits) > spreadsheetDigits && !bytes.ContainsAny(digits, ".eE") {
+		return s.appendConstant(dst, number)
+	}
+	if s.decimal != '.' {
+		number = bytes.ReplaceAll(number, []byte{'.'}, []byte{s.decimal})
+	}
+	if bytes.IndexByte(number, s.delimiter) >= 0 {
+		return s.appendField(dst, number)
+	}
+	return append(dst, number...)
+}
+
+// appendField appends a cell, in quotes if it has any of the usual delimiters: a spreadsheet may split at several.
+func (s spreadsheetStyle) appendField(dst, cell []byte) []byte {
+	if bytes.IndexByte(cell, s.delimiter) < 0 && !bytes.ContainsAny(cell, ",;\t|\"\r\n") {
+		return append(dst, cell...)
+	}
+	return appendQuotedCell(dst, cell)
+}

@@ -1,0 +1,133 @@
+package dump_test
+
+import (
+	"bytes"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+// spreadsheetOf returns the file for documents, with the given columns or else all.
+func spreadsheetOf(t testing.TB, opts dump.SpreadsheetOptions, names []string, texts ...string) string {
+	t.Helper()
+	columns, err := dump.ColumnsOf(names...)
+	docs := make([]jsondoc.Doc, len(texts))
+	for i, text := range texts {
+		if err == nil {
+			docs[i], err = jsondoc.Parse([]byte(text))
+		}
+		if err == nil && names == nil {
+			err = columns.Note(docs[i])
+		}
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var file bytes.Buffer
+	opts.Columns = columns
+	w, err := dump.NewSpreadsheetWriter(&file, opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, doc := range docs {
+		err = errors.Join(err, w.Add(doc))
+	}
+	if err = errors.Join(err, w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return file.String()
+}
+
+func TestSpreadsheet_Cells(t *testing.T) {
+	var opts dump.SpreadsheetOptions
+	f := func(value, want string) {
+		t.Helper()
+		got := spreadsheetOf(t, opts, []string{"a"}, `{"a":`+value+`}`)
+		if want = "\ufeffa\r\n" + want + "\r\n"; got != want {
+			t.Errorf("%s: got %q, want %q", value, got, want)
+		}
+	}
+	// What needs nothing.
+	f(`"Köln"`, `Köln`)
+	f(`"12 Main Street"`, `12 Main Street`)
+	f(`"orders/1-A"`, `orders/1-A`)
+	f(`"May"`, `May`)
+	f(`"2024-02-01"`, `2024-02-01`)
+	f(`"2024-02-01T10:00:00.0000000Z"`, `2024-02-01T10:00:00.0000000Z`)
+	f(`-12.50`, `-12.50`)
+	f(`123456789012345`, `123456789012345`)
+	f(`true`, `TRUE`)
+	f(`false`, `FALSE`)
+	f(`null`, ``)
+	f(`""`, ``)
+	f(`"a, b"`, `"a, b"`)
+	f(`["a",1]`, `"[""a"",1]"`)
+	f(`{"b":1}`, `"{""b"":1}"`)
+	f(`"\ud800"`, "\ufffd")
+	// Formulas.
+	f(`"=1+1"`, `'=1+1`)
+	f(`"+49 221 1234"`, `'+49 221 1234`)
+	f(`"-5"`, `'-5`)
+	f(`"@SUM(A1)"`, `'@SUM(A1)`)
+	f(`" \n=1"`, "\"' \n=1\"")
+	f(`"\tx"`, "\"'\tx\"")
+	f(`"＝1"`, `'＝1`)
+	f(`"'=1"`, `''=1`)
+	f(`"'t Hooft"`, `'t Hooft`)
+	// What would be converted.
+	for _, code := range []string{"01234", "50667", "1E5", "3/4", "10:30", "1.10", "01/02/2024", "(5)", "12%", "2-Mar", "SEPT2", "true", " 7"} {
+		f(`"`+code+`"`, `="`+code+`"`)
+	}
+	f(`"1,234"`, `"=""1,234"""`)
+	f(`9007199254740993`, `="9007199254740993"`)
+
+	opts.Decimal = ','
+	f(`-12.50`, `-12,50`)
+	f(`"1,234"`, `="1,234"`)
+	opts.Delimiter = ','
+	f(`12.50`, `"12,50"`)
+}
+
+func TestSpreadsheet_Rows(t *testing.T) {
+	got := spreadsheetOf(t, dump.SpreadsheetOptions{Delimiter: ';'}, nil,
+		`{"Price":1.5,"Address":{"Zip":"01234"},"@metadata":{"@id":"a/1","@collection":"A"}}`,
+		`{"=cmd":1,"Price":2,"@metadata":{"@id":"-1"}}`)
+	want := "\ufeff'@id;'@collection;Price;Address.Zip;'=cmd\r\n" + "a/1;A;1,5;=\"01234\";\r\n" + "'-1;;2;;1\r\n"
+	if got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// Whatever a text is, it takes one cell, which is no formula but a constant, and from which the text can be read.
+func FuzzSpreadsheet_TextStaysText(f *testing.F) {
+	for _, text := range []string{"=1", "1\"&A1&\"", "x,=1", "\n@a", "007", "1,5", "''-", "\u200b=1"} {
+		f.Add(text)
+	}
+	constant := regexp.MustCompile(`^="([^"]*)"$`)
+	f.Fuzz(func(t *testing.T, text string) {
+		if !utf8.ValidString(text) || strings.Contains(text, "\r\n") { // encoding/csv drops the \r
+			return
+		}
+		value, _ := json.Marshal(text)
+		file := csv.NewReader(strings.NewReader(spreadsheetOf(t, dump.SpreadsheetOptions{}, []string{"a", "b"}, `{"a":`+string(value)+`,"b":1}`)))
+		file.LazyQuotes = true
+		rows, err := file.ReadAll()
+		if err != nil || len(rows) != 2 || rows[1][1] != "1" {
+			t.Fatalf("got %q, %v", rows, err)
+		}
+		cell := rows[1][0]
+		if m := constant.FindStringSubmatch(cell); m != nil && m[1] == text {
+			return
+		}
+		if cell != text && cell != "'"+text || strings.IndexAny(strings.TrimSpace(cell), "=+-@") == 0 {
+			t.Errorf("%q became the cell %q", text, cell)
+		}
+	})
+}
