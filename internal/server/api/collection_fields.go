@@ -1,154 +1,85 @@
 package api
 
 import (
-	"iter"
-	"slices"
+	"encoding/json"
+	"strconv"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
 )
-
-// getCollectionFields answers with the fields that documents of a collection have, or any documents: what somebody who writes a query can choose from. It looks at
-// some documents of every age, so that it takes a millisecond however many there are.
-func (h *handler) getCollectionFields(r *request) error {
-	return r.view(func(tx *storage.ReadTx) error {
-		collection, store := r.params.get("collection"), r.db.Store().Documents()
-		total, err := countIn(tx, store, collection)
-		if err != nil {
-			return err
-		}
-		s := fieldSample{at: map[string]int{}}
-		for doc, err := range sampleDocuments(tx, store, collection, total) {
-			if err != nil {
-				return err
-			}
-			s.take(doc.Data.Root())
-		}
-		return r.json(struct {
-			DocumentsSampled int
-			Fields           []*sampledField
-			IsCut            bool // there are more fields
-		}{s.documents, append([]*sampledField{}, s.fields...), s.cut})
-	})
-}
-
-// sampleDocuments yields some of the total documents of a collection, or of all when it is empty, spread from the oldest to the newest: all of them when they
-// are few.
-func sampleDocuments(tx storage.Tx, store *docstore.Store, collection string, total int64) iter.Seq2[docstore.Document, error] {
-	after := func(etag int64) (doc docstore.Document, ok bool, err error) {
-		docs := store.Since(tx, etag, 1)
-		if collection != "" {
-			docs = store.InCollection(tx, collection, etag)
-		}
-		for doc, err := range docs {
-			return doc, err == nil, err
-		}
-		return doc, false, nil
-	}
-	return func(yield func(docstore.Document, error) bool) {
-		var newest, last int64
-		for doc, err := range store.NewestPast(tx, collection, 0) {
-			if err != nil {
-				yield(doc, err)
-				return
-			}
-			newest = doc.Etag
-			break
-		}
-		for i := range int64(sampledDocuments) {
-			if total > sampledDocuments {
-				const steps = sampledDocuments - 1
-				last = max(last, (newest-1)/steps*i+(newest-1)%steps*i/steps)
-			}
-			doc, ok, err := after(last)
-			if !ok && err == nil || !yield(doc, err) || err != nil {
-				return
-			}
-			last = doc.Etag
-		}
-	}
-}
-
-// sampledField is a field that documents have.
-type sampledField struct {
-	Name      string   // its path: names joined by dots, "[]" behind that of an array whose items are meant
-	Types     []string // Null, Boolean, Number, String, Array, Object: those that were met
-	Documents int      // of the sample that have it
-
-	last int // number of the document that was counted last
-}
 
 var kindNames = [...]string{
 	jsondoc.Null: "Null", jsondoc.Bool: "Boolean", jsondoc.Number: "Number", jsondoc.String: "String", jsondoc.Array: "Array", jsondoc.Object: "Object",
 }
 
-// fieldSample gathers the fields of documents.
-type fieldSample struct {
-	documents int
-	fields    []*sampledField // in the order in which they came
-	at        map[string]int  // in fields, by name
-	cut       bool
+// describeCollection samples a collection, or all documents if name is empty.
+func (r *request) describeCollection(name string, o schema.Options) (d *schema.Description, err error) {
+	err = r.view(func(tx *storage.ReadTx) error {
+		d, err = schema.Describe(r.http.Context(), schema.Collection{Tx: tx, Store: r.db.Store().Documents(), Name: name}, o)
+		return err
+	})
+	return d, err
 }
 
-func (s *fieldSample) take(root jsondoc.Value) {
-	s.documents++
-	s.below("", root, 0)
+// getSchema answers with the fields of a collection: their types, how many documents have them, and some values.
+func (h *handler) getSchema(r *request) error {
+	name := r.params.get("name")
+	if name == "" {
+		return &invalidError{what: "parameter name", want: "the name of a collection"}
+	}
+	sample, err := r.intParam("sample", schema.SampleDefault)
+	if err != nil || sample < 1 || sample > schema.SampleMax {
+		return &invalidError{what: "parameter sample", value: r.params.get("sample"), want: "a number of documents from 1 to " + strconv.Itoa(schema.SampleMax)}
+	}
+	d, err := r.describeCollection(name, schema.Options{Sample: sample})
+	if err != nil {
+		return err
+	}
+	type field struct {
+		Path    string
+		Count   int
+		Types   map[string]int
+		Samples []json.RawMessage
+	}
+	fields := make([]field, len(d.Fields))
+	for i, f := range d.Fields {
+		fields[i] = field{Path: f.Path, Count: f.Count, Types: map[string]int{}, Samples: f.Samples}
+		for _, t := range f.Types {
+			fields[i].Types[strings.ToLower(kindNames[t.Kind])] = t.Count
+		}
+	}
+	return r.json(struct {
+		Collection string
+		Documents  int64
+		Sampled    int
+		Truncated  bool
+		Fields     []field
+	}{d.Collection, d.Documents, d.Sampled, d.Truncated, fields})
 }
 
-// below notes the fields of an object, or those of an array's items.
-func (s *fieldSample) below(path string, v jsondoc.Value, depth int) {
-	if depth == sampledDepth {
-		s.cut = true
-		return
+// getCollectionFields answers with the fields that documents of a collection have, or any documents, for completion. Its sample is small, as somebody is typing.
+func (h *handler) getCollectionFields(r *request) error {
+	d, err := r.describeCollection(r.params.get("collection"), schema.Options{Sample: sampledDocuments, Metadata: true})
+	if err != nil {
+		return err
 	}
-	n := 0
-	more := func() bool {
-		n++
-		s.cut = s.cut || n > sampledItems
-		return n <= sampledItems
+	type field struct {
+		Name      string
+		Types     []string
+		Documents int
 	}
-	switch v.Kind() {
-	case jsondoc.Object:
-		if path != "" {
-			path += "."
+	fields := make([]field, len(d.Fields))
+	for i, f := range d.Fields {
+		fields[i] = field{Name: f.Path, Documents: f.Count}
+		for _, t := range f.Types {
+			fields[i].Types = append(fields[i].Types, kindNames[t.Kind])
 		}
-		for name, value := range v.Fields() {
-			if !more() || !s.note(path+quotePath(name), value) {
-				return
-			}
-			s.below(path+quotePath(name), value, depth+1)
-		}
-	case jsondoc.Array:
-		for value := range v.Items() {
-			if !more() || !s.note(path+"[]", value) {
-				return
-			}
-			s.below(path+"[]", value, depth+1)
-		}
-	default:
 	}
-}
-
-// note counts a field; false when there is no room for another one.
-func (s *fieldSample) note(path string, v jsondoc.Value) bool {
-	i, known := s.at[path]
-	if !known {
-		if len(s.fields) == sampledFieldsMax {
-			s.cut = true
-			return false
-		}
-		i = len(s.fields)
-		s.at[path] = i
-		s.fields = append(s.fields, &sampledField{Name: path})
-	}
-	f := s.fields[i]
-	if f.last != s.documents {
-		f.last = s.documents
-		f.Documents++
-	}
-	if kind := kindNames[v.Kind()]; !slices.Contains(f.Types, kind) {
-		f.Types = append(f.Types, kind)
-	}
-	return true
+	return r.json(struct {
+		DocumentsSampled int
+		Fields           []field
+		IsCut            bool // there are more fields
+	}{d.Sampled, fields, d.Truncated})
 }

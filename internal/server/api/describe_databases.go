@@ -21,6 +21,11 @@ func describeDatabase() []openapi.Route {
 			Gives: []string{`200 {CountOfDocuments: int, CountOfConflicts: int, Collections: {[name]: {Name: string, CountOfDocuments: int, Size: Size, DocumentsSize: Size,
 				DocumentsSizeBeforeCompression: Size, TombstonesSize: Size, RevisionsSize: Size}}}`},
 		},
+		{
+			At: "GET /databases/{db}/collections/schema", Does: "Returns the fields of a collection with their types and example values, from a sample.", Headers: []string{"Rookery-Snapshot"},
+			Query: []openapi.Param{{"name!", "string", "the collection"}, {"sample", "int", "how many documents to examine: 1,000 by default, 10,000 at most"}},
+			Gives: []string{`200 {Collection: string, Documents: int, Sampled: int, Truncated: bool, Fields: {Path: string, Count: int, Types: {[type]: int}, Samples: any[]}[]}`},
+		},
 		{At: "GET /databases/{db}/healthcheck", Does: "Checks that the database is online and accepts writes.", Gives: []string{"204"}},
 		{At: "GET /databases/{db}/info/tcp", Does: "Returns this node's address for TCP workers and for other nodes.", Gives: []string{"200 Tcp"}},
 		{

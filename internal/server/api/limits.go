@@ -79,12 +79,8 @@ const (
 	// previewColumnsMax bounds the columns of a table of documents, and previewBytesMax each value in it: a cell shows less.
 	previewColumnsMax = 128
 	previewBytesMax   = 256
-	// sampledDocuments is how many documents are looked at for the names of their fields, and sampledFieldsMax how many fields are told; sampledItems and
-	// sampledDepth are how many entries of an array or an object are looked at, and how far down.
+	// sampledDocuments is how many documents are looked at for the names of their fields, for completion.
 	sampledDocuments = 64
-	sampledFieldsMax = 2048
-	sampledItems     = 128
-	sampledDepth     = 8
 	// queryShownBytes bounds what is told of the text of a query that runs, and of its parameters.
 	queryShownBytes = 16 << 10
 	// silenceMax is how long the client of an import that was killed may say nothing. One that sends on hears why it ended: after a read that was interrupted nothing can be read, and the

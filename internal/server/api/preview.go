@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -98,7 +99,7 @@ func (p *preview) row(r *reply, doc *docstore.Document) {
 		if name == "@metadata" { // what there is to know of it stands in the row; more can be asked for
 			continue
 		}
-		path := quotePath(name)
+		path := schema.QuoteName(name)
 		if len(p.available) < previewColumnsMax && !slices.Contains(p.available, path) {
 			p.available = append(p.available, path)
 		}
@@ -137,12 +138,4 @@ func (p *preview) cell(r *reply, i int, path string, value jsondoc.Value) {
 		r.str(`null`)
 	}
 	p.cut = append(p.cut, path)
-}
-
-// quotePath returns the path of the field of that name, as jsondoc.Value.Path and queries read it.
-func quotePath(name string) string {
-	if name != "" && !strings.ContainsAny(name, ".'[] ") {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", "''") + "'"
 }

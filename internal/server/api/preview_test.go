@@ -9,6 +9,26 @@ import (
 
 const studio = "/databases/db1/studio/collections/"
 
+func TestSchema_TellsTypesAndExamples(t *testing.T) {
+	n := startNode(t)
+	const schema = "/databases/db1/collections/schema"
+	n.want(http.StatusCreated, "PUT", docs+"?id=a", `{"Lines":[{"Price":1.5},{"Price":null}],"@metadata":{"@collection":"Orders"}}`)
+	n.want(http.StatusCreated, "PUT", docs+"?id=b", `{"Lines":[],"a.b":true,"@metadata":{"@collection":"Orders"}}`)
+	for query, want := range map[string]string{
+		"?name=orders": `{"Collection":"Orders","Documents":2,"Sampled":2,"Truncated":false,"Fields":[{"Path":"Lines","Count":2,"Types":{"array":2},"Samples":[]},` +
+			`{"Path":"Lines[]","Count":1,"Types":{"object":1},"Samples":[]},{"Path":"Lines[].Price","Count":1,"Types":{"null":1,"number":1},"Samples":[1.5]},` +
+			`{"Path":"'a.b'","Count":1,"Types":{"boolean":1},"Samples":[true]}]}`,
+		"?name=None": `{"Collection":"None","Documents":0,"Sampled":0,"Truncated":false,"Fields":[]}`,
+	} {
+		if got := n.want(http.StatusOK, "GET", schema+query, "").body; got != want {
+			t.Errorf("%s:\n got %s\nwant %s", query, got, want)
+		}
+	}
+	for _, query := range []string{"", "?name=a&sample=0", "?name=a&sample=10001", "?name=a&sample=all"} {
+		n.want(http.StatusBadRequest, "GET", schema+query, "")
+	}
+}
+
 func TestPreview_IsATableOfDocuments(t *testing.T) {
 	n := startNode(t)
 	put := func(id, text string) {

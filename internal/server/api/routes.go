@@ -192,6 +192,7 @@ func routes() []route {
 		{"GET", "/databases/{db}/stats/live", mayRead, (*handler).getLiveStats},
 		{"GET", "/databases/{db}/collections/stats", mayRead, (*handler).getCollectionStats},
 		{"GET", "/databases/{db}/collections/stats/detailed", mayRead, (*handler).getDetailedCollectionStats},
+		{"GET", "/databases/{db}/collections/schema", mayRead, (*handler).getSchema},
 
 		{"GET", "/databases/{db}/debug/io-metrics", mayRead, (*handler).getIOMetrics},
 		{"GET", "/databases/{db}/debug/io-metrics/live", mayRead, (*handler).getLiveIOMetrics},

@@ -1,0 +1,26 @@
+package schema
+
+const (
+	// SampleDefault is how many documents Describe looks at unless told otherwise, and SampleMax how many at most: a tenth of a second for usual ones.
+	SampleDefault = 1000
+	SampleMax     = 10_000
+	// FieldsMax bounds the fields of a description, and pathBytesMax the path of one: objects whose names are data have ever new ones.
+	FieldsMax    = 2048
+	pathBytesMax = 1024
+	// namesMax bounds the fields of one nested object, so that one whose names are data leaves room for the rest of the document.
+	namesMax = 256
+	// DepthMax is how many objects and arrays deep fields are described, and itemsMax how many items of an array are looked at.
+	DepthMax = 8
+	itemsMax = 128
+	// valuesMax bounds the values that are looked at in one document, and sampleBytesMax the documents of a sample together.
+	valuesMax      = 8192
+	sampleBytesMax = 256 << 20
+	// examplesMax is how many different values are shown of a field, and exampleRunesMax how long one is.
+	examplesMax     = 3
+	exampleRunesMax = 80
+
+	// partsMax is into how many parts of equal size a collection is divided for a sample. Finding a part passes over the keys before it, some milliseconds for a
+	// million: passedMax bounds that for all parts together.
+	partsMax  = 32
+	passedMax = 16_000_000
+)
