@@ -1,9 +1,10 @@
 <!-- The frame around every view: menu, search, notices, figures of the database. -->
 <script lang="ts">
   import { tick, untrack, type Component } from "svelte";
+  import { MediaQuery } from "svelte/reactivity";
   import Bell from "@lucide/svelte/icons/bell";
-  import ChevronDown from "@lucide/svelte/icons/chevron-down";
   import LockOpen from "@lucide/svelte/icons/lock-open";
+  import MenuIcon from "@lucide/svelte/icons/menu";
   import Moon from "@lucide/svelte/icons/moon";
   import Search from "@lucide/svelte/icons/search";
   import Sun from "@lucide/svelte/icons/sun";
@@ -11,7 +12,9 @@
 
   import Account from "./components/Account.svelte";
   import Confirm from "./components/Confirm.svelte";
+  import Drawer from "./components/Drawer.svelte";
   import Keys from "./components/Keys.svelte";
+  import Menu from "./components/Menu.svelte";
   import Notices from "./components/Notices.svelte";
   import Palette from "./components/Palette.svelte";
   import Problem from "./components/Problem.svelte";
@@ -24,24 +27,21 @@
   import { isAuthenticated, may, session } from "./lib/session.svelte";
   import { switchTheme, theme } from "./lib/settings.svelte";
   import { backupLack, current, databaseNamed, enter, isRestoring, refresh, server } from "./lib/state.svelte";
-  import { find, groups, isAt, isOffered, views, type View } from "./views";
+  import { find, type View } from "./views";
 
   let searching = $state<"" | "everything" | "databases">("");
   let keys = $state(false); // shows them
   let account = $state(false); // shows it
   let shown = $state.raw<{ view: View; Component: Component }>(); // as soon as it is loaded
   let failure = $state<unknown>(null);
-  let nav: HTMLElement;
+  let unfolded = $state(false); // the menu, in a narrow window
   let main: HTMLElement;
+
+  const narrow = new MediaQuery("max-width: 760px"); // as in the styles below, and in those of the views
 
   const me = $derived(session.me!);
   const exposed = $derived(exposure(me));
   const view = $derived(find(place.view, place.database));
-  const menu = $derived(
-    groups
-      .map((name) => ({ name, list: views.filter((v) => v.group === name && isOffered(v, place.database)) }))
-      .filter((group) => group.list.length > 0),
-  );
   const database = $derived(databaseNamed(place.database));
   const stale = $derived(current.stats?.Indexes.filter((i) => i.IsStale).length ?? 0);
   const running = $derived(operations.list.filter(isRunning).length);
@@ -77,9 +77,8 @@
   });
 
   $effect(() => {
-    if (!view) return;
-    const frame = requestAnimationFrame(() => nav.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" })); // with the layout that the browser makes then
-    return () => cancelAnimationFrame(frame);
+    void [place.database, place.view, narrow.current];
+    unfolded = false;
   });
 
   $effect(() =>
@@ -100,42 +99,22 @@
 <a class="skip" href={location.hash || "#"} onclick={(event) => (event.preventDefault(), main.focus())}> Skip to content </a>
 
 <div class="frame">
-  <nav aria-label="Views" bind:this={nav}>
-    <a class="brand" href={link("databases", {}, "")}>
-      <svg viewBox="4 7 27 18" width="27" height="18" aria-hidden="true">
-        <path
-          d="M6 20c1-7 6-12 12-12 3 0 5 1.500 6 3.500l4 1.500-4 1.500c-.3 5.500-4 10.500-10 10.500-2 0-3.500-.5-5-1.500L4 25z"
-          fill="#9aa5ff"
-        />
-      </svg>
-      Rookery
-    </a>
-    {#if place.database}
-      <button class="database" aria-label="Database {place.database}: switch database" onclick={() => (searching = "databases")}>
-        <b>{place.database}</b><ChevronDown size={14} />
-      </button>
-    {/if}
-    {#each menu as { name, list } (name)}
-      {#if name}<h2>{name}</h2>{/if}
-      <ul>
-        {#each list as v (v.path)}
-          <li>
-            <a
-              href={link(v.path, {}, v.of === "server" ? "" : place.database)}
-              aria-current={v === view ? "page" : v.path === view?.under && isAt(v, place.database) ? "true" : undefined}
-            >
-              {#if v.icon}<v.icon size={15} />{/if}{v.title}
-            </a>
-          </li>
-        {/each}
-      </ul>
-    {/each}
-  </nav>
+  {#if !narrow.current}
+    <div class="side"><Menu {view} switchDatabase={() => (searching = "databases")} /></div>
+  {/if}
 
   <header>
-    <h1>{view?.title ?? "Not found"}</h1>
-    <button class="search" onclick={() => (searching = "everything")}>
-      <Search size={14} /> Search <kbd>{readable("mod+k")}</kbd>
+    {#if narrow.current}
+      <button class="button bare icon" aria-label="Menu" aria-haspopup="dialog" onclick={() => (unfolded = true)}>
+        <MenuIcon size={18} />
+      </button>
+    {/if}
+    <div class="title">
+      <h1>{view?.title ?? "Not found"}</h1>
+      {#if narrow.current && place.database}<p class="soft small">{place.database}</p>{/if}
+    </div>
+    <button class="search" aria-label="Search" onclick={() => (searching = "everything")}>
+      <Search size={14} /> <span>Search</span> <kbd>{readable("mod+k")}</kbd>
     </button>
     <button
       class="button bare icon bell"
@@ -212,11 +191,16 @@
         <LockOpen size={12} /> Not secured
       </a>
     {/if}
-    <span>Node {server.node}</span>
-    <span>Rookery {server.version}</span>
+    <span class="version">Node {server.node}</span>
+    <span class="version">Rookery {server.version}</span>
   </footer>
 </div>
 
+{#if unfolded}
+  <Drawer label="Menu" close={() => (unfolded = false)}>
+    <Menu {view} switchDatabase={() => ((unfolded = false), (searching = "databases"))} chosen={() => (unfolded = false)} />
+  </Drawer>
+{/if}
 {#if searching}<Palette databases={searching === "databases"} close={() => (searching = "")} />{/if}
 {#if keys}<Keys close={() => (keys = false)} />{/if}
 {#if account}<Account {me} close={() => (account = false)} />{/if}
@@ -246,94 +230,9 @@
     top: 8px;
   }
 
-  nav {
+  .side {
     grid-area: nav;
-    overflow: auto;
-    padding: 0 10px 16px;
-    background: var(--side);
-    color: #c6cbdd;
-    scrollbar-color: #3d4460 transparent;
-    scrollbar-width: thin;
-  }
-  .brand {
-    display: flex;
-    align-items: center;
-    gap: 9px;
-    height: 48px;
-    padding: 0 8px;
-    color: #fff;
-    font-size: 16px;
-    font-weight: 600;
-  }
-  .brand:hover {
-    text-decoration: none;
-  }
-  .database {
-    display: flex;
-    align-items: center;
-    justify-content: space-between;
-    gap: 6px;
-    width: 100%;
-    height: 34px;
-    margin-bottom: 4px;
-    padding: 0 10px;
-    border: 1px solid #3d4460;
-    border-radius: var(--radius);
-    background: #282e47;
-    color: #fff;
-    cursor: pointer;
-  }
-  .database b {
-    overflow: hidden;
-    font-weight: 550;
-    text-overflow: ellipsis;
-    white-space: nowrap;
-  }
-  nav h2 {
-    margin: 12px 8px 3px;
-    color: #9aa1ba;
-    font-size: var(--small);
-    font-weight: 500;
-  }
-  ul {
-    margin: 0;
-    padding: 0;
-    list-style: none;
-  }
-  li a {
-    display: flex;
-    align-items: center;
-    gap: 9px;
-    height: 27px;
-    padding: 0 8px;
-    border-radius: 5px;
-    overflow: hidden;
-    color: inherit;
-    white-space: nowrap;
-  }
-  li a:hover {
-    background: #262c42;
-    text-decoration: none;
-  }
-  li a[aria-current] {
-    background: #353c60;
-    color: #fff;
-  }
-  /* Closer together, all entries fit where most windows are. */
-  @media (max-height: 1020px) {
-    nav {
-      padding-bottom: 6px;
-    }
-    nav h2 {
-      margin: 6px 8px 1px;
-      line-height: 15px;
-    }
-    li a {
-      height: 24px;
-    }
-  }
-  nav :focus-visible {
-    outline-color: #a0a9ff;
+    min-height: 0;
   }
 
   header {
@@ -344,6 +243,18 @@
     padding: 0 10px 0 16px;
     border-bottom: 1px solid var(--line);
     background: var(--surface);
+  }
+  .title {
+    min-width: 0;
+  }
+  .title > * {
+    overflow: hidden;
+    line-height: 1.25;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
+  header > button {
+    flex: none;
   }
   .search {
     display: flex;
@@ -441,14 +352,32 @@
 
   @media (max-width: 760px) {
     .frame {
-      grid-template: auto 48px minmax(0, 1fr) 26px / minmax(0, 1fr);
-      grid-template-areas: "nav" "header" "main" "footer";
+      grid-template: 48px minmax(0, 1fr) auto / minmax(0, 1fr);
+      grid-template-areas: "header" "main" "footer";
     }
-    nav {
-      max-height: 40vh;
+    header {
+      padding: 0 6px;
     }
-    kbd {
+    .search {
+      margin-right: 0;
+      border-color: transparent;
+      background: none;
+      color: inherit;
+    }
+    .me {
+      padding: 0 6px;
+    }
+    .search span,
+    .me span,
+    kbd,
+    .push,
+    .version {
       display: none;
+    }
+    footer {
+      flex-wrap: wrap;
+      gap: 0 14px;
+      line-height: 24px;
     }
   }
 </style>

@@ -1,0 +1,154 @@
+<!-- The views that the user can go to, below their headings. -->
+<script lang="ts">
+  import ChevronDown from "@lucide/svelte/icons/chevron-down";
+
+  import { link, place } from "../lib/router.svelte";
+  import { groups, isAt, isOffered, views, type View } from "../views";
+
+  let { view, switchDatabase, chosen }: { view: View | undefined; switchDatabase: () => void; chosen?: () => void } = $props();
+
+  let nav: HTMLElement;
+
+  const menu = $derived(
+    groups
+      .map((name) => ({ name, list: views.filter((v) => v.group === name && isOffered(v, place.database)) }))
+      .filter((group) => group.list.length > 0),
+  );
+
+  $effect(() => {
+    if (!view) return;
+    const frame = requestAnimationFrame(() => nav.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" })); // with the layout that the browser makes then
+    return () => cancelAnimationFrame(frame);
+  });
+</script>
+
+<nav aria-label="Views" bind:this={nav}>
+  <a class="brand" href={link("databases", {}, "")} onclick={chosen}>
+    <svg viewBox="4 7 27 18" width="27" height="18" aria-hidden="true">
+      <path
+        d="M6 20c1-7 6-12 12-12 3 0 5 1.500 6 3.500l4 1.500-4 1.500c-.3 5.500-4 10.500-10 10.500-2 0-3.500-.5-5-1.500L4 25z"
+        fill="#9aa5ff"
+      />
+    </svg>
+    Rookery
+  </a>
+  {#if place.database}
+    <button class="database" aria-label="Database {place.database}: switch database" onclick={switchDatabase}>
+      <b>{place.database}</b><ChevronDown size={14} />
+    </button>
+  {/if}
+  {#each menu as { name, list } (name)}
+    {#if name}<h2>{name}</h2>{/if}
+    <ul>
+      {#each list as v (v.path)}
+        <li>
+          <a
+            href={link(v.path, {}, v.of === "server" ? "" : place.database)}
+            onclick={chosen}
+            aria-current={v === view ? "page" : v.path === view?.under && isAt(v, place.database) ? "true" : undefined}
+          >
+            {#if v.icon}<v.icon size={15} />{/if}{v.title}
+          </a>
+        </li>
+      {/each}
+    </ul>
+  {/each}
+</nav>
+
+<style>
+  nav {
+    height: 100%;
+    overflow: auto;
+    padding: 0 10px 16px;
+    background: var(--side);
+    color: #c6cbdd;
+    scrollbar-color: #3d4460 transparent;
+    scrollbar-width: thin;
+  }
+  .brand {
+    display: flex;
+    align-items: center;
+    gap: 9px;
+    height: 48px;
+    padding: 0 8px;
+    color: #fff;
+    font-size: 16px;
+    font-weight: 600;
+  }
+  .brand:hover {
+    text-decoration: none;
+  }
+  .database {
+    display: flex;
+    align-items: center;
+    justify-content: space-between;
+    gap: 6px;
+    width: 100%;
+    height: 34px;
+    margin-bottom: 4px;
+    padding: 0 10px;
+    border: 1px solid #3d4460;
+    border-radius: var(--radius);
+    background: #282e47;
+    color: #fff;
+    cursor: pointer;
+  }
+  .database b {
+    overflow: hidden;
+    font-weight: 550;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
+  nav h2 {
+    margin: 12px 8px 3px;
+    color: #9aa1ba;
+    font-size: var(--small);
+    font-weight: 500;
+  }
+  ul {
+    margin: 0;
+    padding: 0;
+    list-style: none;
+  }
+  li a {
+    display: flex;
+    align-items: center;
+    gap: 9px;
+    height: 27px;
+    padding: 0 8px;
+    border-radius: 5px;
+    overflow: hidden;
+    color: inherit;
+    white-space: nowrap;
+  }
+  li a:hover {
+    background: #262c42;
+    text-decoration: none;
+  }
+  li a[aria-current] {
+    background: #353c60;
+    color: #fff;
+  }
+  /* Closer together, all entries fit where most windows are. */
+  @media (max-height: 1020px) {
+    nav {
+      padding-bottom: 6px;
+    }
+    nav h2 {
+      margin: 6px 8px 1px;
+      line-height: 15px;
+    }
+    li a {
+      height: 24px;
+    }
+  }
+  nav :focus-visible {
+    outline-color: #a0a9ff;
+  }
+
+  @media (max-width: 760px) {
+    li a {
+      height: 36px; /* for fingers */
+    }
+  }
+</style>
