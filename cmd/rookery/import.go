@@ -1,202 +1,191 @@
 package main
 
 import (
-	"encoding/json"
+	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
-	"mime/multipart"
-	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
-	"time"
+	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
 // importFlags are the flags of rookery import.
 type importFlags struct {
 	transferFlags
-	collection, id, idPrefix string
-	delimiter, decimal       string
-	resume                   string
-	errorsMax                int
+	texts                      map[string]*string   // by the name of their parameter
+	lists                      map[string]*[]string // the same, for those that can be repeated
+	source, resume             string
+	errorsMax                  int
+	dryRun, newIDs, singlePass bool
 }
 
-// importReport is what a node tells of an import.
-type importReport struct {
-	Items map[string]struct {
-		WrittenCount, SkippedCount, ErroredCount int64
-	}
-	Mark     string
-	Problems []struct {
-		Line, Column, Item int64
-		Kind, ID, Message  string
-	}
-	ProblemCount int64
-	Notes        []string
+// importParameters are the flags that go to the server as they are. Each is named like its parameter, in kebab case.
+var importParameters = []struct {
+	name, usage string
+	repeated    bool
+}{
+	{name: "collection", usage: "collection for documents without one"},
+	{name: "id", usage: "field to use as the document ID when a document has none"},
+	{name: "idPrefix", usage: "prefix for IDs that are generated, or taken from --id or from another database"},
+	{name: "from", usage: "database that wrote the file: mongodb, couchdb, dynamodb, postgresql, ravendb, or json to convert nothing (default: detected)"},
+	{name: "path", usage: "property that holds the array of documents, e.g. data or hits.hits"},
+	{name: "key", usage: "property that is part of the ID, e.g. DynamoDB's partition key; can be repeated", repeated: true},
+	{name: "encoding", usage: "text encoding, e.g. utf-8, utf-16 or windows-1252 (default: detected)"},
+	{name: "delimiter", usage: `CSV delimiter: one character, or "tab" (default: detected)`},
+	{name: "header", usage: `number of the CSV line with the column names, or "none" (default: detected)`},
+	{name: "decimal", usage: `decimal separator of formatted numbers in CSV, "." or ",", e.g. "," for 1.234,50`},
+	{name: "dateOrder", usage: "order of day and month in CSV dates such as 01/02/2024: dmy or mdy"},
+	{name: "null", usage: "CSV cell that stands for null, e.g. NULL"},
+	{name: "column", usage: "type of a CSV column, as `HEADER=TYPE`: text, number, boolean, date, json, array, mixed or skip; can be repeated", repeated: true},
+	{name: "rename", usage: "field name for a CSV column, as `HEADER=NAME`; can be repeated", repeated: true},
 }
 
 func newImportCommand() *cobra.Command {
-	var flags importFlags
+	flags := importFlags{texts: map[string]*string{}, lists: map[string]*[]string{}}
 	cmd := &cobra.Command{
 		Use:   "import URL/DATABASE FILE…",
 		Short: "Import files into a database",
 		Long: `Import each FILE into a database. Existing documents with the same ID are overwritten. Supported formats: files from
-"rookery export" and "rookery salvage", JSON Lines, JSON arrays, single JSON documents and CSV, optionally compressed with
-gzip or zstd. The format is detected from the content. Use "-" for standard input.
+"rookery export" and "rookery salvage", JSON Lines, JSON arrays, single JSON documents, CSV, and exports of other databases,
+optionally compressed with gzip or zstd. The format is detected from the content. Use "-" for standard input.
 
-Errors are reported with their line number. The import stops at the first error unless you allow more with --errors. To
-continue a stopped import, use --resume with the marker that it prints.`,
-		Example: `  rookery import http://127.0.0.1:8080/shop shop.ravendbdump
-  rookery import http://127.0.0.1:8080/shop --collection Products --id Sku --id-prefix products/ products.csv
-  rookery import http://127.0.0.1:8080/shop --errors 100 --resume 1200:345678 orders.jsonl`,
+Start with --dry-run: it shows columns, types, the first documents and all errors, and writes nothing.
+
+The import stops at the first error unless you allow more with --errors. An interrupted import prints what was written and
+the command that resumes it. Running the same command again is also safe: rows without an ID get one that is derived from
+the file's name, the row's number and its content, so they are not stored twice.`,
+		Example: `  rookery import http://127.0.0.1:8080/Northwind --dry-run products.csv
+  rookery import http://127.0.0.1:8080/Northwind --collection Products --id Sku --id-prefix products/ products.csv
+  rookery import http://127.0.0.1:8080/Northwind --collection Orders --errors 100 orders.jsonl
+  rookery import http://127.0.0.1:8080/Northwind shop.ravendbdump`,
 		Args: cobra.MinimumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			db, err := parseDatabaseURL(args[0])
 			if err != nil {
 				return err
 			}
-			if flags.resume != "" && len(args) > 2 {
-				return errors.New("--resume takes a single file: the one whose import stopped")
-			}
-			for _, name := range args[1:] {
-				if err := importFrom(cmd, db, name, &flags); err != nil {
-					return fmt.Errorf("%s: %w", name, err)
-				}
-			}
-			return nil
+			return (&importRun{cmd: cmd, db: db, address: args[0], flags: &flags}).all(args[1:])
 		},
 	}
 	flags.register(cmd)
-	cmd.Flags().StringVar(&flags.collection, "collection", "", "collection for documents without one")
-	cmd.Flags().StringVar(&flags.id, "id", "", "field to use as the document ID when a document has none")
-	cmd.Flags().StringVar(&flags.idPrefix, "id-prefix", "", "prefix for IDs taken from --id or generated by the server")
-	cmd.Flags().StringVar(&flags.delimiter, "delimiter", "", "CSV delimiter (default: detected)")
-	cmd.Flags().StringVar(&flags.decimal, "decimal", "", `decimal separator of formatted numbers in CSV, "." or ",", e.g. "," for 1.234,50`)
-	cmd.Flags().StringVar(&flags.resume, "resume", "", "resume a stopped import of the same file from this marker")
-	cmd.Flags().IntVar(&flags.errorsMax, "errors", 0, "number of invalid items to skip before the import stops")
+	set := cmd.Flags()
+	for _, p := range importParameters {
+		if p.repeated {
+			flags.lists[p.name] = set.StringArray(flagOfParameter(p.name), nil, p.usage)
+		} else {
+			flags.texts[p.name] = set.String(flagOfParameter(p.name), "", p.usage)
+		}
+	}
+	set.BoolVar(&flags.dryRun, "dry-run", false, "show how the file would be imported, and write nothing")
+	set.IntVar(&flags.errorsMax, "errors", 0, "number of invalid items to skip before the import stops")
+	set.StringVar(&flags.resume, "resume", "", "resume a stopped import of the first FILE from this marker")
+	set.StringVar(&flags.source, "source", "", "name from which the IDs of rows without one are derived (default: the name of FILE)")
+	set.BoolVar(&flags.newIDs, "new-ids", false, "generate new IDs for rows without one, so that each run adds them again")
+	set.BoolVar(&flags.singlePass, "single-pass", false, "detect the types of CSV columns from the first rows, without reading the whole file first")
 	return cmd
 }
 
-func importFrom(cmd *cobra.Command, db remoteDatabase, name string, flags *importFlags) error {
-	options, err := flags.options()
-	if err != nil {
-		return err
+// flagOfParameter makes date-order of dateOrder.
+func flagOfParameter(name string) string {
+	if name == "maxErrors" {
+		return "errors"
 	}
-	file := cmd.InOrStdin()
-	size := int64(0)
-	if name != "-" {
-		f, err := os.Open(name)
-		if err != nil {
-			return err
+	var flag []byte
+	for _, c := range []byte(name) {
+		if 'A' <= c && c <= 'Z' {
+			flag, c = append(flag, '-'), c-'A'+'a'
 		}
-		defer f.Close()
-		if info, err := f.Stat(); err == nil {
-			size = info.Size()
-		}
-		file = f
+		flag = append(flag, c)
 	}
-	shown := newProgress(cmd.ErrOrStderr(), "import "+name, time.Now)
-	report, err := sendImport(cmd, db, &progressReader{from: file, total: size, progress: shown}, flags.params(size), options)
-	shown.end()
-	if failed := (*remoteError)(nil); errors.As(err, &failed) && failed.Import != nil {
-		failed.Import.tell(cmd.ErrOrStderr(), name)
-		return err
-	}
-	if err != nil {
-		return err
-	}
-	if len(report.Items) == 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s: no documents found; expected a dump, JSON Lines, or CSV with a header row\n", name)
-	}
-	report.tell(cmd.ErrOrStderr(), name)
-	return nil
+	return string(flag)
 }
 
-func (f *importFlags) params(size int64) url.Values {
+// importFile is one file of the command line.
+type importFile struct {
+	name   string // "-" for standard input
+	source string // empty with --new-ids
+	resume string
+	size   int64 // 0 unless it can be read twice
+	stream bool  // a pipe, whose name says nothing about its content
+}
+
+// files looks at all files first, so that a misspelled name stops the command before anything is written.
+func (f *importFlags) files(names []string) ([]importFile, error) {
+	if f.source != "" && (f.newIDs || len(names) > 1) {
+		return nil, &usageError{"--source takes a single file, and cannot be combined with --new-ids"}
+	}
+	files := make([]importFile, len(names))
+	for i, name := range names {
+		file := importFile{name: name, source: filepath.Base(name), stream: true}
+		if name != "-" {
+			info, err := os.Stat(name)
+			if err != nil {
+				return nil, err
+			}
+			if info.IsDir() {
+				return nil, fmt.Errorf("%s is a directory: name the files in it", name)
+			}
+			if info.Mode().IsRegular() && filepath.Dir(name) != "/dev" {
+				file.size, file.stream = info.Size(), false
+			}
+		}
+		switch {
+		case f.newIDs:
+			file.source = ""
+		case f.source != "":
+			file.source = f.source
+		case file.stream:
+			file.source = "stdin-" + strings.ToLower(rand.Text()[:10])
+		case slices.ContainsFunc(files[:i], func(other importFile) bool { return other.source == file.source }):
+			file.source = filepath.ToSlash(filepath.Clean(name)) // 2024/sales.csv and 2025/sales.csv may have equal rows
+		}
+		files[i] = file
+	}
+	files[0].resume = f.resume
+	return files, nil
+}
+
+// params returns the parameters for a file, and what the server will make of them.
+func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOptions, error) {
 	params := url.Values{"maxErrors": {strconv.Itoa(f.errorsMax)}}
-	if size > 0 {
-		params.Set("size", strconv.FormatInt(size, 10))
-	}
-	for key, value := range map[string]string{
-		"collection": f.collection, "id": f.id, "idPrefix": f.idPrefix, "delimiter": f.delimiter, "decimal": f.decimal, "resume": f.resume, "format": f.format,
-	} {
+	set := func(name, value string) {
 		if value != "" {
-			params.Set(key, value)
+			params.Set(name, value)
 		}
 	}
-	return params
+	for name, value := range f.texts {
+		set(name, *value)
+	}
+	for name, values := range f.lists {
+		params[name] = slices.Clone(*values)
+	}
+	set("format", f.format)
+	set("source", file.source)
+	set("resume", file.resume)
+	if file.size > 0 {
+		set("size", strconv.FormatInt(file.size, 10))
+	}
+	if f.dryRun {
+		set("dryRun", "true")
+	}
+	o, err := importOptionsOf(params)
+	return params, o, err
 }
 
-// sendImport sends the file as a form, while it is being read.
-func sendImport(cmd *cobra.Command, db remoteDatabase, file io.Reader, params url.Values, options []byte) (*importReport, error) {
-	body, w := io.Pipe()
-	form := multipart.NewWriter(w)
-	go func() { // ends when the request does, which closes its body
-		part, err := form.CreateFormField("importOptions")
-		if err == nil {
-			_, err = part.Write(options)
-		}
-		if err == nil {
-			part, err = form.CreateFormFile("file", "file")
-		}
-		if err == nil {
-			_, err = io.Copy(part, file)
-		}
-		if err == nil {
-			err = form.Close()
-		}
-		w.CloseWithError(err)
-	}()
-	resp, err := db.send(cmd.Context(), http.MethodPost, "/smuggler/import", params, body, form.FormDataContentType())
+func importOptionsOf(params url.Values) (o transfer.ImportOptions, err error) {
+	err = o.SetParameters(func(name string) []string { return params[name] })
+	if bad, ok := errors.AsType[*transfer.ParameterError](err); ok {
+		err = fmt.Errorf("--%s is %q: expected %s", flagOfParameter(bad.Name), bad.Value, bad.Want)
+	}
 	if err != nil {
-		return nil, err
+		return o, &usageError{err.Error()}
 	}
-	defer func() { _ = resp.Body.Close() }()
-	report := &importReport{}
-	return report, json.NewDecoder(resp.Body).Decode(report)
-}
-
-// tell tells people what an import did.
-func (r *importReport) tell(w io.Writer, name string) {
-	for _, note := range r.Notes {
-		fmt.Fprintf(w, "%s: %s\n", name, note)
-	}
-	for _, p := range r.Problems {
-		id := ""
-		if p.ID != "" {
-			id = " " + strconv.Quote(p.ID)
-		}
-		fmt.Fprintf(w, "%s:%d:%d: %s%s: %s\n", name, p.Line, p.Column, p.Kind, id, p.Message)
-	}
-	if more := r.ProblemCount - int64(len(r.Problems)); more > 0 {
-		fmt.Fprintf(w, "%s: and %d more\n", name, more)
-	}
-	kinds := make([]string, 0, len(r.Items))
-	for kind := range r.Items {
-		kinds = append(kinds, kind)
-	}
-	slices.Sort(kinds)
-	for _, kind := range kinds {
-		c := r.Items[kind]
-		fmt.Fprintf(w, "%-20s %10d written %10d skipped %10d failed\n", kind, c.WrittenCount, c.SkippedCount, c.ErroredCount)
-	}
-}
-
-// progressReader shows how much was read.
-type progressReader struct {
-	from        io.Reader
-	done, total int64
-	progress    *progress
-}
-
-func (r *progressReader) Read(p []byte) (int, error) {
-	n, err := r.from.Read(p)
-	if r.done += int64(n); r.total > 0 {
-		r.progress.update(r.done, r.total)
-	}
-	return n, err
+	return o, nil
 }

@@ -36,6 +36,7 @@ func parseDatabaseURL(text string) (remoteDatabase, error) {
 // remoteError is what a node answers when something failed.
 type remoteError struct {
 	Message string
+	Type    string
 	Import  *importReport // what an import did before it stopped
 	status  int
 }

@@ -1,7 +1,10 @@
 package database
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
@@ -14,17 +17,78 @@ import (
 
 // Restore stores a document with all that is attached to it.
 type Restore struct {
-	In      bundle.Restored
+	In         bundle.Restored
+	Compare    bool // asks for Found
+	KeepOthers bool // with Compare: a document of another collection is not replaced, but a *docstore.CollectionMismatchError
+
 	Missing []bundle.Attachment // left out, as their contents are nowhere
+	Found   Found
 }
+
+// Found is what had the ID of a restored document before.
+type Found uint8
+
+// What can be found.
+const (
+	FoundNothing   Found = iota
+	FoundSame            // and nothing was written
+	FoundOther           // another version
+	FoundElsewhere       // a document of another collection
+)
 
 // Run implements Command.
 func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	if older, err := c.givesWay(tx, store); err != nil || older {
 		return err
 	}
-	c.Missing, err = store.Restore(tx, c.In)
+	there, err := c.find(tx, store)
+	if err != nil {
+		return err
+	}
+	if c.Missing, err = store.Restore(tx, c.In); err != nil || c.Found != FoundOther || there.Etag == 0 {
+		return err
+	}
+	now, _, err := store.Get(tx, c.In.Put.ID)
+	if now.Etag == there.Etag {
+		c.Found = FoundSame
+	}
 	return err
+}
+
+// Foresee sets Found without writing. It compares the fields and the metadata of the documents, not their extensions.
+func (c *Restore) Foresee(tx storage.Tx, store *bundle.Store) error {
+	there, err := c.find(tx, store)
+	if c.Found == FoundOther && there.Etag != 0 && bytes.Equal(there.Data, c.In.Put.Data) {
+		c.Found = FoundSame
+	}
+	return err
+}
+
+// find sets Found as if any document that is there were different. It returns that document, unless it is in conflict.
+func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, error) {
+	if c.Found = FoundNothing; !c.Compare {
+		return docstore.Document{}, nil
+	}
+	there, ok, err := store.Get(tx, c.In.Put.ID)
+	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
+		c.Found = FoundOther
+		return docstore.Document{}, nil
+	}
+	if err != nil || !ok {
+		return there, err
+	}
+	given, _ := c.In.Put.Data.Root().Path("@metadata.@collection")
+	switch collection := cmp.Or(given.Str(), docstore.EmptyCollection); {
+	case strings.EqualFold(there.Collection, collection):
+		c.Found = FoundOther
+	case c.KeepOthers && there.Collection != docstore.EmptyCollection:
+		return there, &docstore.CollectionMismatchError{ID: there.ID, Existing: there.Collection, Given: collection}
+	case there.Collection == docstore.EmptyCollection: // it only gets the collection that it lacked
+		c.Found = FoundOther
+	default:
+		c.Found = FoundElsewhere
+	}
+	return there, nil
 }
 
 // givesWay reports whether the document says that fewer ids were given out than the one that is there: ids must not be given out again.

@@ -110,12 +110,20 @@ func (h *handler) postImport(r *request) error {
 	if err != nil {
 		return err
 	}
-	result, err := h.transfer(r, "DatabaseImport", func(ctx context.Context, report func(transfer.Report)) (transfer.Report, error) {
+	work := func(ctx context.Context, report func(transfer.Report)) (transfer.Report, error) {
 		defer interrupt(ctx, http.NewResponseController(r.w).SetReadDeadline, silenceMax)()
 		return transfer.Import(ctx, r.db, h.executor.InCluster(r.db), file, o, report)
-	})
-	if err != nil {
+	}
+	var result any
+	if o.DryRun && !r.params.has("operationId") { // previews are many, and would crowd out the operations that changed something
+		result, err = work(r.http.Context(), func(transfer.Report) {})
+	} else {
+		result, err = h.transfer(r, "DatabaseImport", work)
+	}
+	if err != nil || o.Limit > 0 {
 		r.drain()
+	}
+	if err != nil {
 		return err
 	}
 	return r.json(result)
@@ -185,39 +193,8 @@ func (h *handler) importOptions(r *request, text []byte) (o transfer.ImportOptio
 	if o.Options, err = r.transferOptions(text); err != nil {
 		return o, err
 	}
-	if o.Read.Form, o.Read.Delimiter, err = r.fileForm(); err != nil {
-		return o, err
-	}
-	if mark := r.params.get("decimal"); mark != "" {
-		if mark != "." && mark != "," {
-			return o, &invalidError{what: "parameter decimal", value: mark, want: `"." or ","`}
-		}
-		o.Read.Decimal = mark[0]
-	}
-	if mark := r.params.get("resume"); mark != "" {
-		if o.Resume, err = dump.ParseMark(mark); err != nil {
-			return o, err
-		}
-	}
-	problems, err := r.intParam("maxErrors", 0)
-	if err != nil {
-		return o, err
-	}
-	size, err := r.intParam("size", 0)
-	if err != nil {
-		return o, err
-	}
-	o.ProblemsMax, o.Read.TotalBytes = int64(problems), int64(size)
-	o.Collection, o.IDProperty, o.IDPrefix = r.params.get("collection"), r.params.get("id"), r.params.get("idPrefix")
-	if o.IDProperty == "" {
-		if o.IDPrefix == "" && o.Collection != "" {
-			o.IDPrefix = strings.ToLower(o.Collection) + "/"
-		}
-		if o.IDPrefix != "" && !strings.HasSuffix(o.IDPrefix, "/") {
-			return o, &invalidError{what: "parameter idPrefix", value: o.IDPrefix, want: `text that ends with "/", behind which ids are made, or the parameter id beside it`}
-		}
-	}
-	return o, nil
+	err = o.SetParameters(r.params.all)
+	return o, err
 }
 
 // transferOptions reads what clients send as options. Parameters take the place of their members.

@@ -19,6 +19,7 @@ type batch struct {
 	notes     []string
 	mark      dump.Mark // behind its last item
 	progress  dump.Progress
+	file      fileState
 }
 
 // entry is one item that was read: one of command, exchange, act and problem is set, or none when there is nothing to do.
@@ -28,6 +29,11 @@ type entry struct {
 	item   int64
 	id     string    // for problems
 	before dump.Mark // where the item begins
+
+	// Of a document of a plain file.
+	generated bool // id is only the prefix of one that the server generates
+	repeated  bool // an earlier one had its ID
+	homeless  bool // it has no collection
 
 	command  database.Command
 	exchange *values.ExchangeWrite

@@ -21,6 +21,8 @@ type committer struct {
 	// The goroutine's own, and others' after done.
 
 	tally    tally
+	outcomes outcomes
+	file     fileState
 	mark     dump.Mark
 	progress dump.Progress
 }
@@ -62,6 +64,9 @@ func (c *committer) end() error {
 func (c *committer) told(message string) Report {
 	r := c.tally.report(message)
 	r.Mark, r.FileBytes, r.TextBytes, r.TotalBytes = c.mark.String(), c.progress.FileBytes, c.progress.TextBytes, c.progress.TotalBytes
+	r.DryRun, r.FileReport, r.Outcomes = c.importer.options.DryRun, c.file.FileReport, c.outcomes.Outcomes
+	r.Notes = slices.Concat(c.file.notes, r.Notes)
+	r.Warnings = slices.Concat(c.file.warnings, c.outcomes.warnings(r.SuggestedCollection))
 	return r
 }
 
@@ -69,6 +74,7 @@ func (c *committer) told(message string) Report {
 // the cluster for more, is done one by one in the order of the file, so that the import stops at the first problem too many, and all before it was written.
 func (c *committer) commit(ctx context.Context, b *batch) error {
 	c.tally.merge(b)
+	c.file = b.file
 	if planted.Is(planted.MarkEarly) {
 		c.mark = b.mark
 		c.importer.report(c.told("Importing."))
@@ -103,7 +109,7 @@ func (c *committer) upToLastAllowed(entries []entry) []entry {
 // allows tells whether the import goes on after so many problems.
 func (c *committer) allows(count int64) bool {
 	o := &c.importer.options
-	return count <= o.ProblemsMax || o.SkipCorruptedData
+	return count <= o.ProblemsMax || o.SkipCorruptedData || o.DryRun
 }
 
 // blame counts the problem of an item. It is an error when that is one too many: then the import is to go on at the bad item.
@@ -153,7 +159,7 @@ func (c *committer) alone(ctx context.Context, e *entry) (err error) {
 		err = c.write(ctx, []*entry{e})
 	case e.exchange != nil:
 		err = c.exchange(ctx, []*entry{e})
-	case e.act != nil:
+	case e.act != nil && !c.importer.options.DryRun:
 		err = e.act()
 	}
 	if err == nil {
@@ -168,11 +174,14 @@ func (c *committer) alone(ctx context.Context, e *entry) (err error) {
 	if !isOfItem(err) {
 		return err
 	}
-	e.problem = e.problemOf(err.Error())
+	e.problem = e.problemOf(reasonOf(err))
 	return c.blame(e)
 }
 
 func (c *committer) write(ctx context.Context, entries []*entry) error {
+	if c.importer.options.DryRun {
+		return c.rehearse(entries)
+	}
 	all := database.Batch{Commands: make([]database.Command, len(entries))}
 	for i, e := range entries {
 		all.Commands[i] = e.command
@@ -181,6 +190,9 @@ func (c *committer) write(ctx context.Context, entries []*entry) error {
 }
 
 func (c *committer) exchange(ctx context.Context, entries []*entry) error {
+	if c.importer.options.DryRun {
+		return nil
+	}
 	writes := make([]values.ExchangeWrite, len(entries))
 	for i, e := range entries {
 		writes[i] = *e.exchange
@@ -195,6 +207,7 @@ func (c *committer) written(entries ...*entry) {
 		c.tally.counts[e.kind].WrittenCount++
 		switch cmd := e.command.(type) {
 		case *database.Restore:
+			c.outcomes.count(e, cmd)
 			c.leftOut(e, cmd.Missing)
 		case *database.RestoreRevision:
 			c.leftOut(e, cmd.Missing)

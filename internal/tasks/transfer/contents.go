@@ -44,6 +44,13 @@ func (m *importer) takeChunk(ctx context.Context, item *dump.Item) error {
 		c.open = nil
 		return err
 	}
+	if m.options.DryRun {
+		if chunk.Off == 0 {
+			m.batch.counts[dump.Attachments].ReadCount++
+			m.batch.counts[dump.Attachments].WrittenCount++
+		}
+		return err
+	}
 	if chunk.Off == 0 {
 		if len(c.of)+len(c.waiting) >= contentsMax && m.restore == nil {
 			return &dump.TooLargeError{What: "different attachments in one file", Max: contentsMax}

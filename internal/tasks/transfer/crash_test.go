@@ -3,6 +3,7 @@ package transfer_test
 import (
 	"bytes"
 	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -53,6 +54,34 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 		}
 		if diff := cmp.Diff(want, again.contents()); diff != "" {
 			t.Errorf("operation %d, %v %#x, from %s (-whole +resumed)\n%s", op, mode, seed, o.Resume, diff)
+		}
+		must(t, again.Close())
+	}
+}
+
+// Rows without IDs are there once, whether the import goes on at its last report or starts over.
+func TestImport_DoublesNoRowAfterPowerCut(t *testing.T) {
+	file, o := "a,b\n"+strings.Repeat("1,x\n2,y\n1,x\n", 4), optionsOf(t, "source=p.csv&collection=P")
+	disk := memfs.New(memfs.Record())
+	whole := newTarget(t, disk, nil)
+	marks := map[int]string{} // by the operation of the disk after which they were reported
+	_, err := transfer.Import(t.Context(), whole.DB, nil, strings.NewReader(file), o, func(r transfer.Report) { marks[disk.OpCount()] = r.Mark })
+	must(t, err)
+	want := textsOf(t, whole.DB)
+	must(t, whole.Close())
+	modes, mark := memfs.CrashModes(), ""
+	for op := range disk.OpCount() {
+		if marks[op] != "" {
+			mark = marks[op]
+		} else if mark == "" || testing.Short() && marks[op+1] == "" {
+			continue
+		}
+		again := newTarget(t, disk.CrashAt(op, modes[op%len(modes)], uint64(op), memfs.WithoutCrashes()), nil)
+		for _, resume := range []string{mark, ""} {
+			again.send("source=p.csv&collection=P&resume="+resume, file)
+			if diff := cmp.Diff(want, textsOf(t, again.DB)); diff != "" || len(want) != 12 {
+				t.Errorf("operation %d, from %q (-whole +resumed)\n%s", op, resume, diff)
+			}
 		}
 		must(t, again.Close())
 	}

@@ -14,5 +14,8 @@
 // Whatever is wrong with one item is a Problem, with its place in the file. As many as the caller allows are collected, then the import stops. A report has a mark,
 // up to which all was written, and an import can begin behind it.
 //
+// An import can be repeated: rows without an ID get the same one each time (ids.go), and what is there already is not written again. A dry run (dry_run.go) goes the same way, but
+// looks documents up in place of writing them. findings.go and outcomes.go have what a report says about the file and about its documents.
+//
 // Export and Import run in the goroutine of their caller; Import has one more, which commits, and waits for it.
 package transfer

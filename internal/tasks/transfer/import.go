@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"time"
 
@@ -20,6 +21,9 @@ type ImportOptions struct {
 	// ProblemsMax is how many bad items are collected before the import stops at the next one. SkipCorruptedData takes any number.
 	ProblemsMax int64
 	Now         time.Time
+	// DryRun reads and checks the whole file, from its beginning and past any number of problems, and writes nothing. Then db may be nil, unless there is a script.
+	DryRun bool
+	Limit  int64 // of the items that a dry run reads; 0: all
 
 	Subscriptions Subscriptions // nil: those of the file are skipped
 
@@ -27,7 +31,8 @@ type ImportOptions struct {
 
 	Collection string // of documents that name none
 	IDProperty string // whose text is the id of documents that have none
-	IDPrefix   string // before that text; without IDProperty ids are made: the prefix and a number, or a GUID when it is empty
+	IDPrefix   string // before that text, another database's key, or an ID that is made; for those, the default is the collection's name and a slash
+	Source     string // the name of the file, from which IDs are derived that are the same each time; empty: the server generates new ones
 
 	batchCount int // of items that are written together; 0: the constant of that name. Tests have small files.
 }
@@ -43,8 +48,13 @@ func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader,
 	if o.batchCount == 0 {
 		o.batchCount = batchCount
 	}
-	m := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, uploads: db.NewUploads(), batch: &batch{}, restore: r}
-	defer m.uploads.Close()
+	m := &importer{db: db, cluster: c, options: o, filter: o.Filter(o.Now), report: report, batch: &batch{}, restore: r}
+	if o.DryRun {
+		m.options.Resume, m.cluster, m.findings.dryRun = dump.Mark{}, nil, true
+	} else {
+		m.uploads = db.NewUploads()
+		defer m.uploads.Close()
+	}
 	var err error
 	if m.transform, err = newTransform(db, o.TransformScript, o.MaxStepsForTransformScript); err != nil {
 		return Report{}, err
@@ -61,9 +71,15 @@ func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader,
 	if err == nil {
 		err = m.finishRecord(ctx)
 	}
+	if _, wrongMark := errors.AsType[*dump.MarkError](err); wrongMark { // to resume there again would be bad advice
+		return Report{}, fmt.Errorf("%w; import the file without a marker", err)
+	}
 	if err != nil {
 		r := m.committer.told("The import was interrupted.")
 		return r, &StoppedError{Report: r, Err: orEnded(ctx, err)}
+	}
+	if o.DryRun {
+		return m.committer.told("Dry run completed. Nothing was written."), nil
 	}
 	return m.committer.told("Import completed."), nil
 }
@@ -76,7 +92,9 @@ type importer struct {
 	filter    *dump.Filter
 	transform *transform
 	file      *dump.Reader
-	uploads   *database.Uploads
+	uploads   *database.Uploads // nil in a dry run
+	ids       ids
+	findings  findings
 	contents  contents
 	batch     *batch
 	committer *committer
@@ -92,7 +110,7 @@ func (m *importer) run(ctx context.Context) error {
 	if err := m.resume(ctx); err != nil {
 		return err
 	}
-	for {
+	for m.options.Limit == 0 || m.file.Mark().Items < m.options.Limit {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -126,7 +144,7 @@ func (m *importer) handOver(ctx context.Context) error {
 	}
 	full := m.batch
 	m.batch = &batch{mark: full.mark}
-	full.progress = m.file.Progress()
+	full.progress, full.file = m.file.Progress(), m.fileState()
 	return m.committer.take(full)
 }
 

@@ -22,6 +22,14 @@ const (
 	hiddenMax = 1000
 	// seenMax bounds the IDs that a backup remembers so as not to write the same again, which does no harm.
 	seenMax = 1 << 16
+	// idsSeenMax bounds the IDs of a plain file that an import remembers, in about 40 MiB, to tell of duplicates. Later ones that repeat count as replaced.
+	idsSeenMax = 1 << 20
+	// previewCount and previewBytesMax bound the documents that a dry run shows.
+	previewCount    = 20
+	previewBytesMax = 1 << 20
+	// keySampleCount is in how many documents a field must be unique to be suggested as the ID, and keyCandidatesMax how many fields are tried.
+	keySampleCount   = 10_000
+	keyCandidatesMax = 4
 	// ProblemsKept bounds the problems and notes of which a report keeps the text; further ones are counted.
 	ProblemsKept = 1000
 	// recordBytesMax bounds a part of the database record that is kept until the end of an import.

@@ -21,6 +21,12 @@ type Report struct {
 	ProblemCount int64
 	// Notes tell what was left out and why: the first ProblemsKept.
 	Notes []string
+	// Warnings tell what may not be what the user wants, and how to change it.
+	Warnings []string `json:",omitempty"`
+	// DryRun says that nothing was written: the counts are of what would be.
+	DryRun bool `json:",omitempty"`
+	Outcomes
+	FileReport
 
 	FileBytes  int64 `json:",omitempty"` // read of the file of an import, as it is compressed
 	TotalBytes int64 `json:",omitempty"` // of the file; 0 is unknown
@@ -59,11 +65,14 @@ type StoppedError struct {
 	Err    error
 }
 
+// ResumeAdvice is where the message of a StoppedError goes from the cause to the advice. The command line has its own.
+const ResumeAdvice = " (everything before this point was imported: to continue, send the same file with resume="
+
 func (e *StoppedError) Error() string {
-	if e.Report.Mark == (dump.Mark{}).String() { // there is nothing behind which to go on
+	if e.Report.Mark == (dump.Mark{}).String() || e.Report.DryRun { // there is nothing behind which to go on
 		return e.Err.Error()
 	}
-	return fmt.Sprintf("%v (everything before this point was imported: to continue, send the same file with resume=%s)", e.Err, e.Report.Mark)
+	return fmt.Sprintf("%v%s%s)", e.Err, ResumeAdvice, e.Report.Mark)
 }
 
 // Unwrap returns why it ended.

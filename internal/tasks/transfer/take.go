@@ -39,7 +39,7 @@ func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 	root := item.Doc.Root()
 	switch item.Kind {
 	case dump.Documents:
-		return m.takeDocument(ctx, item.Doc, e)
+		return m.takeDocument(ctx, item, e)
 	case dump.RevisionDocuments:
 		e.command = m.revisionOf(item.Doc, e)
 		return nil
@@ -76,10 +76,11 @@ func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 }
 
 // takeDocument takes a document as clients load it.
-func (m *importer) takeDocument(ctx context.Context, doc jsondoc.Doc, e *entry) (err error) {
+func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) (err error) {
+	doc := item.Doc
 	e.id = textOf(doc.Root(), "@metadata.@id")
 	if m.file.Form() != dump.Dump {
-		if doc, err = m.complete(doc, e); err != nil {
+		if doc, err = m.complete(item, e); err != nil {
 			return err
 		}
 	} else if e.id == "" {
@@ -111,9 +112,15 @@ func (m *importer) takeDocument(ctx context.Context, doc jsondoc.Doc, e *entry) 
 		SkipOthers: m.file.Form() != dump.Dump || !m.filter.Kinds.Has(dump.Attachments),
 		Contents:   m.contents.find,
 	}}
-	if e.id == "" || e.id == m.options.IDPrefix {
+	if e.generated {
 		cmd.In.Put.Separator = 0 // the server completes it
 	}
+	if m.restore == nil {
+		cmd.Compare, cmd.KeepOthers, cmd.In.Put.SkipUnchanged = !e.generated, item.ForeignID, cmd.In.SkipOthers
+	}
+	e.homeless = m.file.Form() != dump.Dump && textOf(meta, "@collection") == ""
+	m.findings.homeless = m.findings.homeless || e.homeless
+	m.findings.show(e.id, cmd.In.Put.Data)
 	if list, ok := meta.Field("@attachments"); ok && !cmd.In.SkipOthers {
 		if cmd.In.Attachments, err = attachment.ParseList(list.Raw()); err != nil {
 			return &dump.ShapeError{Msg: "@attachments is no list of attachments"}
@@ -121,33 +128,6 @@ func (m *importer) takeDocument(ctx context.Context, doc jsondoc.Doc, e *entry) 
 	}
 	e.command = cmd
 	return nil
-}
-
-// complete gives a document of a plain file its collection, and its id: from a property, or the beginning of one that is to be made.
-func (m *importer) complete(doc jsondoc.Doc, e *entry) (jsondoc.Doc, error) {
-	if m.options.Collection != "" && textOf(doc.Root(), "@metadata.@collection") == "" {
-		var err error
-		if doc, err = jsondoc.Set(doc, []string{"@metadata", "@collection"}, jsondoc.AppendString(nil, m.options.Collection)); err != nil {
-			return nil, err
-		}
-	}
-	if e.id != "" {
-		return doc, nil
-	}
-	e.id = m.options.IDPrefix
-	if m.options.IDProperty == "" {
-		return doc, nil
-	}
-	v, ok := doc.Root().Path(m.options.IDProperty)
-	text := v.Str()
-	if v.Kind() == jsondoc.Number {
-		text = string(v.Raw())
-	}
-	if !ok || text == "" {
-		return nil, &dump.ShapeError{Msg: "the document has no text or number in " + strconv.Quote(m.options.IDProperty) + ", which is to be its id"}
-	}
-	e.id += text
-	return doc, nil
 }
 
 // revisionOf reads a revision as clients load it.

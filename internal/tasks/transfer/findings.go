@@ -1,0 +1,141 @@
+package transfer
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+// FileReport says how the file of an import is read.
+type FileReport struct {
+	Format  string          `json:",omitempty"` // dump, lines, array, document or csv
+	Origin  string          `json:",omitempty"` // the database that wrote it
+	Table   *dump.TableInfo `json:",omitempty"`
+	Columns []dump.Column   `json:",omitempty"`
+	// Preview has the first documents of a dry run as they would be stored, with their IDs.
+	Preview []json.RawMessage `json:",omitempty"`
+	// SuggestedCollection is for documents without one, SuggestedID is a field that looks like a key.
+	SuggestedCollection string `json:",omitempty"`
+	SuggestedID         string `json:",omitempty"`
+	SuggestedIDPrefix   string `json:",omitempty"` // keeps those keys apart from the keys of other collections
+}
+
+// findings are what the goroutine that reads has noticed about the documents of the file.
+type findings struct {
+	dryRun       bool
+	preview      []json.RawMessage
+	previewBytes int
+	previewFull  bool
+	homeless     bool // a document of a plain file names no collection
+
+	keys     []keyCandidate // of the first document without an ID, those that are still possible
+	keysSeen int            // documents that they were checked against
+}
+
+// keyCandidate is a field that is named like a key, and has had another value in each document.
+type keyCandidate struct {
+	name   string
+	values map[string]struct{}
+}
+
+var (
+	keyName      = regexp.MustCompile(`^(?i:_?id|key|uuid|guid|sku|isbn|code)$`)
+	firstKeyName = regexp.MustCompile(`(?i:[ _-](id|key|code|no|number))$|[a-z](Id|ID|Key|Code|No|Number)$`) // in later columns, these refer to other tables
+)
+
+// withoutID looks for a field that could be the ID. Only a dry run does: afterward, taking the advice would store the file twice.
+func (f *findings) withoutID(doc jsondoc.Doc) {
+	if !f.dryRun || f.keysSeen == keySampleCount {
+		return
+	}
+	if f.keysSeen++; f.keysSeen == 1 {
+		names := firstKeyName
+		for name := range doc.Root().Fields() {
+			if len(f.keys) < keyCandidatesMax && (keyName.MatchString(name) || names.MatchString(name)) {
+				f.keys = append(f.keys, keyCandidate{name: strings.Clone(name), values: map[string]struct{}{}})
+			}
+			names = keyName
+		}
+	}
+	f.keys = slices.DeleteFunc(f.keys, func(k keyCandidate) bool {
+		key, err := keyOf(doc, k.name)
+		if err != nil || docstore.CheckID(key) != nil {
+			return true
+		}
+		key = strings.Clone(strings.ToLower(key))
+		_, seen := k.values[key]
+		k.values[key] = struct{}{}
+		return seen
+	})
+}
+
+// show adds a document to the preview.
+func (f *findings) show(id string, doc jsondoc.Doc) {
+	if !f.dryRun || f.previewFull {
+		return
+	}
+	doc, err := jsondoc.Set(doc, []string{"@metadata", "@id"}, jsondoc.AppendString(nil, id))
+	if err != nil {
+		return // the import reports what is wrong with it
+	}
+	if f.previewBytes += len(doc.Text()); f.previewBytes <= previewBytesMax {
+		f.preview = append(f.preview, slices.Clone(doc.Text()))
+	}
+	f.previewFull = len(f.preview) == previewCount || f.previewBytes > previewBytesMax
+}
+
+// fileState is what the reader knows of the file so far, in memory of its own.
+type fileState struct {
+	FileReport
+	notes, warnings []string
+}
+
+func (m *importer) fileState() fileState {
+	read, f := m.file.Report(), &m.findings
+	s := fileState{notes: slices.Clone(read.Notes), warnings: slices.Clone(read.Warnings)}
+	s.Format, s.Preview, s.Columns = m.file.Form().String(), slices.Clip(f.preview), slices.Clone(read.Columns)
+	for i := range s.Columns {
+		s.Columns[i].Samples = slices.Clone(s.Columns[i].Samples)
+	}
+	if read.Origin != dump.AnyOrigin {
+		s.Origin = read.Origin.String()
+	}
+	if len(read.Columns) > 0 {
+		s.Table = &read.Table
+	}
+	if f.homeless {
+		s.SuggestedCollection = collectionOf(m.options.Source)
+	}
+	if len(f.keys) > 0 && f.keysSeen > 1 {
+		s.SuggestedID, s.SuggestedIDPrefix = f.keys[0].name, m.options.generatedPrefix(cmp.Or(m.options.Collection, s.SuggestedCollection))
+		s.notes = append(s.notes, fmt.Sprintf("%q looks like a key (it is unique in the first %d documents): as the ID field, it lets a later import update these documents", s.SuggestedID, f.keysSeen))
+	}
+	if f.previewBytes > previewBytesMax {
+		s.notes = append(s.notes, fmt.Sprintf("the preview is limited to %d MiB", previewBytesMax>>20))
+	}
+	return s
+}
+
+// collectionOf makes OrderLines of order_lines-2024.csv. A source without an ending is no file's name, and suggests nothing.
+func collectionOf(source string) string {
+	name, _, isFile := strings.Cut(path.Base(source), ".")
+	if !isFile {
+		return ""
+	}
+	var collection []rune
+	for _, word := range strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {
+		if runes := []rune(word); unicode.IsLetter(runes[0]) {
+			collection = append(append(collection, unicode.ToUpper(runes[0])), runes[1:]...)
+		}
+	}
+	return string(collection)
+}

@@ -1,0 +1,126 @@
+package transfer
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+// The parts of a derived ID. Changing any of them doubles the rows of an import that is repeated after an upgrade.
+const (
+	idAlphabet  = "0123456789abcdefghjkmnpqrstvwxyz" // Crockford's base 32: IDs ignore case
+	idFileChars = 4
+	idRowDigits = 7
+	idHashChars = 10 // 50 bits, which only have to tell apart the rows at one position of files with one name
+)
+
+// ids gives the documents of a plain file their IDs (docs/adr/0091-repeatable-imports.md). It belongs to the goroutine that reads.
+type ids struct {
+	collection string // that seed and prefix are for
+	seed       uint64
+	prefix     string
+	buf        []byte
+	seen       map[uint64]struct{} // hashes of the first idsSeenMax IDs that the file gave
+}
+
+// complete gives a document of a plain file its collection and its ID. An ID that the server is to generate is left as its prefix.
+func (m *importer) complete(item *dump.Item, e *entry) (doc jsondoc.Doc, err error) {
+	o := &m.options
+	doc = item.Doc
+	collection := textOf(doc.Root(), "@metadata.@collection")
+	if collection == "" && o.Collection != "" {
+		collection = o.Collection
+		if doc, err = jsondoc.Set(doc, []string{"@metadata", "@collection"}, jsondoc.AppendString(nil, collection)); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case o.IDProperty != "" && (e.id == "" || item.ForeignID):
+		key, err := keyOf(doc, o.IDProperty)
+		if err != nil {
+			return nil, err
+		}
+		e.id = o.IDPrefix + key
+	case item.ForeignID:
+		e.id = o.IDPrefix + e.id
+	case e.id != "":
+	case o.Source != "":
+		m.findings.withoutID(doc)
+		e.id = m.derivedID(item, collection)
+		return doc, nil
+	default:
+		m.findings.withoutID(doc)
+		e.id, e.generated = o.generatedPrefix(o.Collection), true
+		return doc, nil
+	}
+	e.repeated = m.ids.repeats(e.id)
+	return doc, nil
+}
+
+// keyOf returns the text or number in a field.
+func keyOf(doc jsondoc.Doc, path string) (string, error) {
+	v, _ := doc.Root().Path(path)
+	text := v.Str()
+	if v.Kind() == jsondoc.Number {
+		text = string(v.Raw())
+	}
+	if text == "" {
+		return "", &dump.ShapeError{Msg: "the document has no string or number in its ID field " + strconv.Quote(path)}
+	}
+	return text, nil
+}
+
+// generatedPrefix begins the IDs that do not come from the file.
+func (o *ImportOptions) generatedPrefix(collection string) string {
+	if o.IDPrefix != "" || collection == "" || strings.HasPrefix(collection, "@") {
+		return o.IDPrefix
+	}
+	return strings.ToLower(collection) + "/"
+}
+
+// derivedID is the same whenever this row is imported from this place of a file of this name.
+func (m *importer) derivedID(item *dump.Item, collection string) string {
+	d := &m.ids
+	if d.prefix == "" || d.collection != collection {
+		d.collection, d.seed = collection, xxh3.HashString(uncompressedName(m.options.Source)+"\x00"+strings.ToLower(collection))
+		d.prefix = m.options.generatedPrefix(collection) + string(appendBase32(nil, d.seed, idFileChars)) + "-"
+	}
+	d.buf = m.file.AppendRow(d.buf[:0], item)
+	hash := xxh3.HashSeed(d.buf, d.seed)
+	row := strconv.FormatInt(item.Ordinal+1, 10)
+	d.buf = append(d.buf[:0], d.prefix...)
+	for range idRowDigits - len(row) {
+		d.buf = append(d.buf, '0')
+	}
+	d.buf = appendBase32(append(append(d.buf, row...), '-'), hash, idHashChars)
+	return string(d.buf)
+}
+
+func appendBase32(dst []byte, bits uint64, chars int) []byte {
+	for range chars {
+		dst, bits = append(dst, idAlphabet[bits%32]), bits/32
+	}
+	return dst
+}
+
+// uncompressedName is the name of a file without the ending that says how it is compressed.
+func uncompressedName(name string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
+}
+
+// repeats tells whether the file has given an ID before.
+func (d *ids) repeats(id string) bool {
+	hash := xxh3.HashString(strings.ToLower(id))
+	_, seen := d.seen[hash]
+	if !seen && len(d.seen) < idsSeenMax {
+		if d.seen == nil {
+			d.seen = map[uint64]struct{}{}
+		}
+		d.seen[hash] = struct{}{}
+	}
+	return seen
+}

@@ -1,0 +1,71 @@
+package transfer
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+// Outcomes say how many of the documents that count as written were not new.
+type Outcomes struct {
+	ReplacedCount  int64 `json:",omitempty"` // took the place of a different document with their ID
+	UnchangedCount int64 `json:",omitempty"` // were there already, and were left as they are
+	DuplicateCount int64 `json:",omitempty"` // have the ID of an earlier document of the file
+}
+
+// outcomes counts what became of documents. It belongs to the committer.
+type outcomes struct {
+	Outcomes
+	moved, homeless int64
+	firstDuplicate  string
+	firstMoved      string
+}
+
+func (o *outcomes) count(e *entry, cmd *database.Restore) {
+	if e.homeless {
+		o.homeless++
+	}
+	switch {
+	case e.repeated:
+		if o.DuplicateCount++; o.DuplicateCount == 1 {
+			o.firstDuplicate = fmt.Sprintf("%q in line %d", e.id, e.at.Line)
+		}
+	case cmd.Found == database.FoundSame:
+		o.UnchangedCount++
+	case cmd.Found == database.FoundElsewhere:
+		if o.moved++; o.moved == 1 {
+			o.firstMoved = fmt.Sprintf("%q in line %d", e.id, e.at.Line)
+		}
+		o.ReplacedCount++
+	case cmd.Found == database.FoundOther:
+		o.ReplacedCount++
+	}
+}
+
+// warnings tell of what the user has probably not meant.
+func (o *outcomes) warnings(suggestedCollection string) (list []string) {
+	if o.homeless > 0 {
+		advice := "set a collection"
+		if suggestedCollection != "" {
+			advice += fmt.Sprintf(", such as %q", suggestedCollection)
+		}
+		list = append(list, fmt.Sprintf("documents without a collection go into @empty (%d): %s", o.homeless, advice))
+	}
+	if o.DuplicateCount > 0 {
+		list = append(list, fmt.Sprintf("IDs occur more than once in the file, and only the last document with each is kept (%d repeats, the first is %s): check the ID field", o.DuplicateCount, o.firstDuplicate))
+	}
+	if o.moved > 0 {
+		list = append(list, fmt.Sprintf("documents replace those of another collection that have the same ID (%d, the first is %s): an ID prefix keeps collections apart", o.moved, o.firstMoved))
+	}
+	return list
+}
+
+// reasonOf words why a document was refused.
+func reasonOf(err error) string {
+	if taken, ok := errors.AsType[*docstore.CollectionMismatchError](err); ok {
+		return fmt.Sprintf("a document in the collection %s already has this ID: set an ID prefix to keep both", taken.Existing)
+	}
+	return err.Error()
+}

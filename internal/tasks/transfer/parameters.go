@@ -1,0 +1,146 @@
+package transfer
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+// ParameterError reports a parameter of an import whose value is impossible.
+type ParameterError struct{ Name, Value, Want string }
+
+// Kind implements the fault package's contract.
+func (*ParameterError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *ParameterError) Error() string {
+	return fmt.Sprintf("parameter %s is %q: expected %s", e.Name, e.Value, e.Want)
+}
+
+// parameter is one of an import. set returns what it expected instead of the value, or "".
+type parameter struct {
+	name string
+	many bool
+	set  func(value string) (want string)
+}
+
+// SetParameters reads the parameters of an import, as docs/http.md describes them; values returns those of a name. The server and the command line, which reads files
+// ahead of it, must understand them alike. The error is a *ParameterError or a *dump.MarkError.
+func (o *ImportOptions) SetParameters(values func(name string) []string) (err error) {
+	for _, p := range o.parameters() {
+		for i, value := range values(p.name) {
+			if value == "" || i > 0 && !p.many {
+				continue
+			}
+			if want := p.set(value); want != "" {
+				return &ParameterError{Name: p.name, Value: value, Want: want}
+			}
+		}
+	}
+	if marks := values("resume"); len(marks) > 0 && marks[0] != "" {
+		if o.Resume, err = dump.ParseMark(marks[0]); err != nil {
+			return err
+		}
+	}
+	if o.IDProperty == "" && o.Source == "" && o.IDPrefix != "" && !strings.HasSuffix(o.IDPrefix, "/") {
+		return &ParameterError{Name: "idPrefix", Value: o.IDPrefix, Want: `a prefix that ends with "/", unless id or source is set`}
+	}
+	if o.Limit > 0 && !o.DryRun {
+		return &ParameterError{Name: "limit", Value: strconv.FormatInt(o.Limit, 10), Want: "no limit, except in a dry run"}
+	}
+	return nil
+}
+
+func (o *ImportOptions) parameters() []parameter {
+	r := &o.Read
+	forms := map[string]dump.Form{"dump": dump.Dump, "lines": dump.Lines, "jsonl": dump.Lines, "array": dump.Array, "document": dump.Single, "csv": dump.CSV}
+	return []parameter{
+		{name: "dryRun", set: oneOf(&o.DryRun, map[string]bool{"true": true, "false": false}, "true or false")},
+		{name: "limit", set: count(&o.Limit)},
+		{name: "maxErrors", set: count(&o.ProblemsMax)},
+		{name: "size", set: count(&r.TotalBytes)},
+		{name: "source", set: text(&o.Source)},
+		{name: "collection", set: text(&o.Collection)},
+		{name: "id", set: text(&o.IDProperty)},
+		{name: "idPrefix", set: text(&o.IDPrefix)},
+		{name: "format", set: oneOf(&r.Form, forms, "dump, lines, array, document or csv")},
+		{name: "encoding", set: text(&r.Encoding)},
+		{name: "decimal", set: oneOf(&r.Decimal, map[string]byte{".": '.', ",": ','}, `"." or ","`)},
+		{name: "dateOrder", set: oneOf(&r.DateOrder, map[string]string{"dmy": "dmy", "mdy": "mdy"}, "dmy or mdy")},
+		{name: "null", set: text(&r.Null)},
+		{name: "path", set: text(&r.Path)},
+		{name: "key", many: true, set: func(value string) string {
+			r.Keys = append(r.Keys, value)
+			return ""
+		}},
+		{name: "delimiter", set: func(value string) string {
+			if value == `\t` || strings.EqualFold(value, "tab") {
+				value = "\t"
+			}
+			r.Delimiter = value[0]
+			return unless(len(value) == 1, `one character, or "tab"`)
+		}},
+		{name: "header", set: func(value string) string {
+			if strings.EqualFold(value, "none") {
+				value = "-1"
+			}
+			line, err := strconv.Atoi(value)
+			r.HeaderLine = line
+			return unless(err == nil && line >= -1, `the number of the line with the column names, or "none"`)
+		}},
+		{name: "from", set: func(value string) string {
+			origin, err := dump.ParseOrigin(value)
+			r.Origin = origin
+			return unless(err == nil, "json, mongodb, couchdb, dynamodb, postgresql or ravendb")
+		}},
+		{name: "column", many: true, set: func(value string) string {
+			header, name := cutLast(value)
+			t, err := dump.ParseColumnType(name)
+			r.Columns = append(r.Columns, dump.ColumnOption{Header: header, Type: t})
+			return unless(err == nil && header != "", "HEADER=TYPE, with the type text, number, boolean, date, json, array, mixed, skip or auto")
+		}},
+		{name: "rename", many: true, set: func(value string) string {
+			header, name := cutLast(value)
+			r.Columns = append(r.Columns, dump.ColumnOption{Header: header, Name: name})
+			return unless(header != "" && name != "", "HEADER=NAME")
+		}},
+	}
+}
+
+// cutLast cuts at the last equals sign, as headers can have one.
+func cutLast(value string) (before, after string) {
+	i := strings.LastIndexByte(value, '=')
+	return value[:max(i, 0)], value[i+1:]
+}
+
+func unless(ok bool, want string) string {
+	if ok {
+		return ""
+	}
+	return want
+}
+
+func text(into *string) func(string) string {
+	return func(value string) string {
+		*into = value
+		return ""
+	}
+}
+
+func count(into *int64) func(string) string {
+	return func(value string) string {
+		n, err := strconv.ParseInt(value, 10, 64)
+		*into = n
+		return unless(err == nil && n >= 0, "a non-negative integer")
+	}
+}
+
+func oneOf[T any](into *T, choices map[string]T, want string) func(string) string {
+	return func(value string) string {
+		choice, ok := choices[strings.ToLower(value)]
+		*into = choice
+		return unless(ok, want)
+	}
+}

@@ -1,0 +1,154 @@
+package transfer_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
+)
+
+func optionsOf(t testing.TB, query string) transfer.ImportOptions {
+	t.Helper()
+	params, err := url.ParseQuery(query)
+	must(t, err)
+	o := transfer.ImportOptions{Options: dump.DefaultOptions(), Now: noon}
+	o.WriteTogether(2)
+	must(t, o.SetParameters(func(name string) []string { return params[name] }))
+	return o
+}
+
+func plainTarget(t *testing.T) *target {
+	t.Helper()
+	g := newTarget(t, memfs.New(memfs.WithoutCrashes()), nil)
+	t.Cleanup(func() { must(t, g.Close()) })
+	return g
+}
+
+// send imports a file with the parameters of a request. It may stop at a bad row.
+func (g *target) send(query, file string) transfer.Report {
+	g.t.Helper()
+	report, err := transfer.Import(g.t.Context(), g.DB, nil, strings.NewReader(file), optionsOf(g.t, query), ignore)
+	if _, bad := errors.AsType[*transfer.ProblemsError](err); !bad {
+		must(g.t, err)
+	}
+	return report
+}
+
+func (g *target) stats() (stats docstore.Stats) {
+	g.t.Helper()
+	must(g.t, g.View(func(tx *storage.ReadTx) (err error) {
+		stats, err = g.Store().Documents().Stats(tx)
+		return err
+	}))
+	return stats
+}
+
+func wantWarning(t *testing.T, r transfer.Report, part string) {
+	t.Helper()
+	if !strings.Contains(strings.Join(r.Warnings, "\n"), part) {
+		t.Errorf("no warning says %q: %q", part, r.Warnings)
+	}
+}
+
+// An import that is repeated after an upgrade must find its documents.
+func TestImport_DerivesTheSameIDsInEveryRelease(t *testing.T) {
+	g := plainTarget(t)
+	g.send("source=p.csv&collection=Products", "a,b\n1,x\n1,x\n")
+	g.send("source=p.jsonl.gz", `{"a": 1,"@metadata":{"@collection":"Parts"}}`+"\n{}")
+	want := []string{"h47q-0000002-cbbg0p61qj", "parts/t0ka-0000001-ar4q7pskad", "products/ybvf-0000001-8pxdcn2qft", "products/ybvf-0000002-8pxdcn2qft"}
+	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(textsOf(t, g.DB)))); diff != "" {
+		t.Errorf("(-want +got)\n%s", diff)
+	}
+}
+
+func TestImport_AgainDoublesNothing(t *testing.T) {
+	const params = "source=p.csv&collection=P"
+	f := func(first, firstParams, second, secondParams string, documents int64, want transfer.Outcomes) {
+		t.Helper()
+		g := plainTarget(t)
+		g.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+		g.send(firstParams, first)
+		foreseen := g.send(secondParams+"&dryRun=true", second)
+		report, stats := g.send(secondParams, second), g.stats()
+		if report.Outcomes != want || foreseen.Outcomes != want || stats.Documents != documents || stats.Revisions != documents+want.ReplacedCount {
+			t.Errorf("got %+v, foreseen %+v, %+v; want %+v and %d documents", report.Outcomes, foreseen.Outcomes, stats, want, documents)
+		}
+	}
+	const file, broken = "a,b\n1,x\n1,x\n2,y\n3,z\n", "a,b\n1,x\n1,x\n\"2\"2,y\n3,z\n"
+	f(file, params, file, params, 4, transfer.Outcomes{UnchangedCount: 4})
+	// The bad row is corrected, or deleted.
+	f(broken, params, file, params, 4, transfer.Outcomes{UnchangedCount: 2})
+	f(broken, params, "a,b\n1,x\n1,x\n3,z\n", params, 3, transfer.Outcomes{UnchangedCount: 2})
+	// It was skipped, and is corrected afterward.
+	f(broken, params+"&maxErrors=1", file, params, 4, transfer.Outcomes{UnchangedCount: 3})
+	// A spreadsheet has saved the file again.
+	f(file, params, "a;b;\r\n1;\"x\";\r\n1;x;\r\n2;y;\r\n3;z;\r\n", params, 4, transfer.Outcomes{UnchangedCount: 4})
+	// Another file of that name, another name, and none.
+	f(file, params, "a,b\n7,x\n8,x\n", params, 6, transfer.Outcomes{})
+	f(file, params, file, "source=q.csv&collection=P", 8, transfer.Outcomes{})
+	f(file, "collection=P", file, "collection=P", 8, transfer.Outcomes{})
+	f("{\"a\":1}\n{\"a\":}\n", params, "{\"a\":1}\n{\"a\":1}\n", params, 2, transfer.Outcomes{UnchangedCount: 1})
+	f(file, params, "c,b\n1,x\n1,x\n2,y\n3,z\n", params, 4, transfer.Outcomes{ReplacedCount: 4})
+}
+
+func TestImport_TellsWhatIsOverwritten(t *testing.T) {
+	g := plainTarget(t)
+	r := g.send("id=k&collection=A", "k,v\nx,1\ny,2\nX,3\n")
+	wantWarning(t, r, `the first is "X" in line 4`)
+	if r.Outcomes != (transfer.Outcomes{DuplicateCount: 1}) {
+		t.Errorf("got %+v", r.Outcomes)
+	}
+	wantWarning(t, g.send("id=k&collection=B", "k,v\ny,2\n"), "another collection")
+	wantWarning(t, g.send("source=order_lines-2024.csv", "k,v\ny,2\n"), `@empty (1): set a collection, such as "OrderLines"`)
+}
+
+func TestImport_RepeatsADumpWithoutATrace(t *testing.T) {
+	values := emptyCluster(t)
+	file := estateFile(t, values)
+	for _, kinds := range []dump.Kinds{dump.KindsAll, dump.KindsAll &^ dump.KindsOf(dump.Attachments, dump.RevisionDocuments)} {
+		g := newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
+		g.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+		take := func(query string) []string {
+			o := optionsOf(t, query)
+			o.OperateOnTypes = kinds
+			_, err := transfer.Import(t.Context(), g.DB, &g.decided, bytes.NewReader(file), o, ignore)
+			must(t, err)
+			return g.contents()
+		}
+		if diff := cmp.Diff(g.contents(), take("dryRun=true")); diff != "" || g.stats().LastEtag != 0 {
+			t.Errorf("a dry run has written:\n%s", diff)
+		}
+		if diff := cmp.Diff(take(""), take("")); diff != "" {
+			t.Errorf("%v (-once +twice)\n%s", kinds, diff)
+		}
+		must(t, g.Close())
+	}
+}
+
+func TestImport_DryRunNeedsNoDatabase(t *testing.T) {
+	file := `{"Id":1,"Code":"a"}` + "\n{,}\n" + `{"@metadata":{"@id":"` + strings.Repeat("x", 600) + `"}}` + "\n" + `{"Id":1,"Code":"b"}`
+	run := func(query string, file io.Reader) transfer.Report {
+		r, err := transfer.Import(t.Context(), nil, nil, file, optionsOf(t, "dryRun=true&source=parts.jsonl"+query), ignore)
+		must(t, err)
+		return r
+	}
+	r := run("", strings.NewReader(file))
+	if !r.DryRun || r.Format != "lines" || r.ProblemCount != 2 || r.Total() != 2 || r.SuggestedID != "Code" || r.SuggestedIDPrefix != "parts/" || !bytes.Contains(r.Preview[0], []byte("-0000001-")) {
+		t.Errorf("got %+v", r)
+	}
+	if r = run("&limit=30", strings.NewReader(strings.Repeat("{}\n", 40))); r.Total() != 30 || len(r.Preview) != 20 {
+		t.Errorf("%d documents, %d in the preview", r.Total(), len(r.Preview))
+	}
+}
