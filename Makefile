@@ -8,15 +8,18 @@ SHELL := /bin/bash
 .DELETE_ON_ERROR:
 .DEFAULT_GOAL := commit
 
-# A checkout that belongs to somebody else has no version to stamp; git describe below says what it can. With the same flags for all, the binary, the tests and
+# A checkout that belongs to somebody else has no version to stamp; COMMIT below says what it can. With the same flags for all, the binary, the tests and
 # the linters share what is compiled.
 # Nothing that is built here is for a debugger, and compiler and linker collect garbage only beyond 1 GiB: that saves a third of their time.
 NO_DEBUGGER := -dwarf=false
 export GOFLAGS := $(GOFLAGS) -buildvcs=false -trimpath -gcflags=all=$(NO_DEBUGGER) '-toolexec=env GOGC=off GOMEMLIMIT=1GiB'
 export CGO_ENABLED := 0
 
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
-LDFLAGS := -s -w -X main.version=$(VERSION)
+# The commit, as internal/base/release reads it; a source archive brings its own. VERSION gives the build another name.
+comma := ,
+COMMIT := $(if $(wildcard .git),$(shell git log -1 --no-show-signature --format='%ct,%H,' 2>/dev/null)$(shell git describe --tags --match 'v[0-9]*' 2>/dev/null)$(if $(shell git status --porcelain 2>/dev/null),$(comma)dirty))
+VERSION ?=
+LDFLAGS := -s -w -X github.com/rookerydb/rookery/internal/base/release.stamped=$(COMMIT) -X main.version=$(VERSION)
 TAGS := -tags invariants
 TOOL := go tool -modfile=tools/go.mod
 LINT := tools/lint.sh

@@ -7,12 +7,12 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/base/release"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
@@ -55,7 +55,7 @@ func Open(o Options) (*Node, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	pipe := node.NewPipe()
-	running, err := node.Start(node.Options{Config: settings, Logger: log, Version: version(), URL: url, Listeners: []net.Listener{pipe}, OpenTarget: remote.Connect})
+	running, err := node.Start(node.Options{Config: settings, Logger: log, Version: release.Version(), URL: url, Listeners: []net.Listener{pipe}, OpenTarget: remote.Connect})
 	if err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}
@@ -77,21 +77,6 @@ func (o Options) config() (config.Config, error) {
 		}
 	}
 	return config.ParseSettings(settings)
-}
-
-// version is that of the module in the program that embeds it.
-func version() string {
-	const path = "github.com/rookerydb/rookery"
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "embedded"
-	}
-	for _, m := range append(info.Deps, &info.Main) {
-		if m.Path == path && m.Version != "" {
-			return m.Version
-		}
-	}
-	return "embedded"
 }
 
 // Store opens a store of a database, which is created when it is not there. It ends with the node; closing it before is allowed.

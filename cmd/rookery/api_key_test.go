@@ -23,7 +23,7 @@ func startWithKeysOverHTTP(t *testing.T, dir string) (secure, plain string, stop
 	cfg, _, err := config.Parse([]string{"--DataDir=" + dir, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.ApiKeys.AllowHttp=true"}, nil, nil)
 	var listeners []net.Listener
 	if err == nil {
-		listeners, err = listenAll(cfg.ServerURLs)
+		listeners, err = listenAll(cfg, slog.New(slog.DiscardHandler))
 	}
 	if err != nil {
 		t.Fatal(err)

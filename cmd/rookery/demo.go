@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/listen"
 )
 
 func newDemoCommand() *cobra.Command {
@@ -63,7 +64,7 @@ func demo(cmd *cobra.Command, address string, once bool) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	cfg, _, err := config.Parse([]string{"--ServerUrl=" + freeAddress(address), "--DataDir=" + dir}, nil, os.ReadFile)
+	cfg, _, err := config.Parse([]string{demoServerURL(freeAddress(address)), "--DataDir=" + dir}, nil, os.ReadFile)
 	if err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func freeAddress(address string) string {
 	if err != nil {
 		return address
 	}
-	l, err := net.Listen("tcp", u.Host)
+	l, err := listen.TCP(u.Host)
 	if err != nil {
 		u.Host = net.JoinHostPort(u.Hostname(), "0")
 		return u.String()

@@ -93,7 +93,7 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 	}
 	for i := range n {
 		tag := string(rune('A' + i))
-		cfg, _, err := config.Parse(slices.Concat([]string{"--ServerUrl=" + freeAddress(nextAddress(base, i)), "--DataDir=" + filepath.Join(dir, tag)}, demoTimes, joining), nil, os.ReadFile)
+		cfg, _, err := config.Parse(slices.Concat([]string{demoServerURL(freeAddress(nextAddress(base, i))), "--DataDir=" + filepath.Join(dir, tag)}, demoTimes, joining), nil, os.ReadFile)
 		if err != nil {
 			return err
 		}

@@ -10,9 +10,6 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// version is set at build time by -ldflags "-X main.version=…".
-var version = "dev"
-
 // Exit codes: scripts may tell a bad call (2) from a failure (1).
 const (
 	exitFailure = 1

@@ -11,9 +11,9 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/listen"
 	"github.com/rookerydb/rookery/internal/server/logbook"
 	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/node"
@@ -38,7 +38,7 @@ func startNodeOn(cfg config.Config, logs *logbook.Book, stop func(), rig func(*n
 	if err := config.CheckExposure(cfg, lookupHost); err != nil {
 		return nil, err
 	}
-	listeners, err := listenAll(cfg.ServerURLs)
+	listeners, err := listenAll(cfg, log)
 	if err != nil {
 		return nil, err
 	}
@@ -60,23 +60,43 @@ func startNodeOn(cfg config.Config, logs *logbook.Book, stop func(), rig func(*n
 
 // lookupHost resolves a host name, to see whom an address would be open to.
 func lookupHost(host string) ([]netip.Addr, error) {
+	if listen.IsLocalhost(host) {
+		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}, nil
+	}
 	return net.DefaultResolver.LookupNetIP(context.Background(), "ip", host)
 }
 
 // listenAll binds every endpoint, or none.
-func listenAll(endpoints []config.Endpoint) ([]net.Listener, error) {
+func listenAll(cfg config.Config, log *slog.Logger) ([]net.Listener, error) {
 	var listeners []net.Listener
-	for _, e := range endpoints {
-		l, err := net.Listen("tcp", e.Address())
-		if errors.Is(err, syscall.EADDRINUSE) {
+	for _, e := range cfg.ServerURLs {
+		l, err := listen.TCP(e.Address())
+		if listen.IsTaken(err) {
 			err = mistake.PortTaken.Errorf("address already in use")
 		}
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("bind %s: %w", e, err), node.CloseAll(listeners))
 		}
+		// People type localhost for the default address, and many clients try ::1 first. An address that somebody has set means only itself.
+		if cfg.Origin("ServerUrl").Source == config.Default && e.Host == "127.0.0.1" {
+			if l, err = listen.WithIPv6(l); err != nil {
+				log.Warn("another program has this port on ::1: use 127.0.0.1 instead of localhost", "url", e.String())
+			}
+		}
 		listeners = append(listeners, l)
 	}
 	return listeners, nil
+}
+
+// defaultAddress is the default of ServerUrl.
+const defaultAddress = "http://127.0.0.1:8080"
+
+// demoServerURL returns the setting for an address of the demo. It leaves the default unset, which then answers on ::1 as well.
+func demoServerURL(address string) string {
+	if address == defaultAddress {
+		address = ""
+	}
+	return "--ServerUrl=" + address
 }
 
 // listenNodes binds the address for other nodes: that of the settings, else a port of the first HTTP address, the one of last time if it is free.
@@ -89,10 +109,10 @@ func listenNodes(cfg config.Config, last string) (net.Listener, string, error) {
 	var l net.Listener
 	var err error
 	if _, port, split := net.SplitHostPort(last); split == nil && e.Port == 0 {
-		l, err = net.Listen("tcp", net.JoinHostPort(e.Host, port))
+		l, err = listen.TCP(net.JoinHostPort(e.Host, port))
 	}
 	if l == nil || err != nil {
-		l, err = net.Listen("tcp", e.Address())
+		l, err = listen.TCP(e.Address())
 	}
 	if err != nil {
 		return nil, "", fmt.Errorf("bind %s for other nodes: %w", e.Address(), err)

@@ -76,6 +76,7 @@ func serve(cmd *cobra.Command, args []string) error {
 	}
 	// One write for the whole line: test drivers read what has come so far.
 	fmt.Fprint(cmd.OutOrStdout(), "Server available on: "+n.url+"\n")
+	notifyReady(log)
 	if err := invite(cmd.Context(), cmd.OutOrStdout(), n); err != nil {
 		log.Warn("no join token was created", "err", err)
 	}

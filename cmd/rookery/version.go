@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -10,7 +11,14 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/internal/base/release"
 )
+
+// version is what this build calls itself. "make VERSION=…" chooses another name, through the linker.
+var version string
+
+func init() { version = cmp.Or(version, release.Version()) }
 
 func newVersionCommand() *cobra.Command {
 	return &cobra.Command{
@@ -27,6 +35,7 @@ func newVersionCommand() *cobra.Command {
 func newHealthcheckCommand() *cobra.Command {
 	var timeout time.Duration
 	var address, database string
+	var local bool
 	cmd := &cobra.Command{
 		Use:     "healthcheck",
 		Short:   "Check whether a server is ready; exits with 0 if it is",
@@ -39,6 +48,12 @@ func newHealthcheckCommand() *cobra.Command {
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
 			defer cancel()
+			if local {
+				var err error
+				if ctx, address, err = configuredServer(ctx); err != nil {
+					return err
+				}
+			}
 			if err := ask(ctx, strings.TrimRight(address, "/")+path); err != nil {
 				return err
 			}
@@ -49,6 +64,9 @@ func newHealthcheckCommand() *cobra.Command {
 	cmd.Flags().StringVar(&address, "url", "http://127.0.0.1:8080", "server URL")
 	cmd.Flags().StringVar(&database, "database", "", "also check this database")
 	cmd.Flags().DurationVar(&timeout, "timeout", 5*time.Second, "maximum time to wait")
+	cmd.Flags().BoolVar(&local, "local", false, "find the server by the ROOKERY_… settings in the environment, and trust its certificate authority")
+	cmd.MarkFlagsMutuallyExclusive("local", "url")
+	cmd.MarkFlagsMutuallyExclusive("local", "database") // which needs credentials
 	return cmd
 }
 

@@ -4,11 +4,12 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"regexp"
 
 	protocol "github.com/mholt/acmez/v3/acme"
+
+	"github.com/rookerydb/rookery/internal/server/listen"
 )
 
 var challengePath = regexp.MustCompile(`^/\.well-known/acme-challenge/([\w-]{1,256})$`)
@@ -17,11 +18,11 @@ var challengePath = regexp.MustCompile(`^/\.well-known/acme-challenge/([\w-]{1,2
 //
 // The answer is the token and the hash of the account's public key (RFC 8555, 8.3), which is of use to that account only. So it is given for any token, and every
 // node can answer for an order of another.
-func (c *Client) Listen(ctx context.Context, store Store) (stop func(), err error) {
+func (c *Client) Listen(_ context.Context, store Store) (stop func(), err error) {
 	if c.o.HTTPAddress == "" {
 		return func() {}, nil
 	}
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", c.o.HTTPAddress)
+	l, err := listen.TCP(c.o.HTTPAddress)
 	if err != nil {
 		return nil, fmt.Errorf("cannot answer HTTP-01 challenges: choose a free port that this user may open, and forward port 80 to it: %w", err)
 	}

@@ -16,7 +16,7 @@ func serverSettings() []Setting {
 	return []Setting{
 		{
 			Key: "ServerUrl", Class: Loud, Type: Endpoints, Default: "http://127.0.0.1:8080",
-			Doc:   "Addresses to listen on, separated by `;`. Those with `https` use TLS and authentication. Port 0 takes a free port.",
+			Doc:   "Addresses to listen on, separated by `;`. Those with `https` use TLS and authentication. Port 0 takes a free port. `localhost` and the default listen on both 127.0.0.1 and ::1.",
 			store: func(c *Config, v value) { c.ServerURLs = v.endpoints },
 		},
 		{

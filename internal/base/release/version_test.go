@@ -1,0 +1,44 @@
+package release
+
+import (
+	"runtime/debug"
+	"testing"
+)
+
+func TestOfCommit_WritesVersionsAsGoDoes(t *testing.T) {
+	const commit, place = "1769860800,83ada59b1c2d00112233445566778899aabbccdd,", "20260131120000-83ada59b1c2d"
+	for stamp, want := range map[string]string{
+		commit + "\n":                         "v0.0.0-" + place,
+		commit + ",dirty":                     "v0.0.0-" + place + "+dirty",
+		commit + "v1.2.3":                     "v1.2.3",
+		commit + "v1.2.3,dirty":               "v1.2.3+dirty",
+		commit + "v1.2.9-14-g83ada59":         "v1.2.10-0." + place,
+		commit + "v1.2.3-rc.1":                "v1.2.3-rc.1",
+		commit + "v1.2.3-rc.1-2-g83ada59":     "v1.2.3-rc.1.0." + place,
+		commit + "v7":                         "v0.0.0-" + place,
+		commit + "%(describe)":                "v0.0.0-" + place, // a git that lacks the placeholder
+		commit + "%(describe:tags,match=v*)":  "v0.0.0-" + place,
+		"$Format:%ct,%H,%(describe:tags=1)$ ": "",
+		"":                                    "",
+	} {
+		if got := ofCommit(stamp); got != want {
+			t.Errorf("%q: got %q, want %q", stamp, got, want)
+		}
+	}
+}
+
+func TestOfBuild_FindsTheModule(t *testing.T) {
+	f := func(want string, main debug.Module, deps ...*debug.Module) {
+		t.Helper()
+		if got := ofBuild(&debug.BuildInfo{Main: main, Deps: deps}); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	shop := debug.Module{Path: "example.com/shop", Version: "v9.0.0"}
+	f("v1.2.3", debug.Module{Path: module, Version: "v1.2.3"})
+	f("", debug.Module{Path: module, Version: "(devel)"})
+	f("v1.2.3", shop, &debug.Module{Path: module, Version: "v1.2.3"})
+	f("v1.2.4", shop, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "example.com/fork", Version: "v1.2.4"}})
+	f("", shop, &debug.Module{Path: module, Version: "v1.2.3", Replace: &debug.Module{Path: "../rookery", Version: "(devel)"}})
+	f("", shop)
+}

@@ -1,0 +1,68 @@
+package listen
+
+import (
+	"errors"
+	"net"
+	"strconv"
+	"strings"
+)
+
+const loopback4, loopback6 = "127.0.0.1", "::1"
+
+// freePortAttemptsMax bounds the search for a port that is free on both addresses. One attempt nearly always finds it.
+const freePortAttemptsMax = 16
+
+// binder is net.Listen for TCP.
+type binder func(address string) (net.Listener, error)
+
+func system(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+
+// IsLocalhost tells whether host is the name of both loopback addresses, whatever a resolver says (RFC 6761, section 6.3).
+func IsLocalhost(host string) bool {
+	return strings.EqualFold(strings.TrimSuffix(host, "."), "localhost")
+}
+
+// TCP binds "host:port"; port 0 takes a free one. For localhost, it binds the same port on 127.0.0.1 and ::1, or on the one that the machine has.
+// The port must be free on both: else some clients would reach another program.
+func TCP(address string) (net.Listener, error) { return binder(system).tcp(address) }
+
+func (bind binder) tcp(address string) (net.Listener, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || !IsLocalhost(host) {
+		return bind(address)
+	}
+	for attempt := 1; ; attempt++ {
+		v4, err := bind(net.JoinHostPort(loopback4, port))
+		if errors.Is(err, errNoSuchAddress) || errors.Is(err, errNoSuchFamily) {
+			return bind(net.JoinHostPort(loopback6, port))
+		}
+		if err != nil {
+			return nil, err
+		}
+		both, err := bind.withIPv6(v4)
+		if err == nil {
+			return both, nil
+		}
+		_ = v4.Close() // it has served nobody
+		if port != "0" || attempt == freePortAttemptsMax {
+			return nil, err
+		}
+	}
+}
+
+// WithIPv6 extends a listener on 127.0.0.1 to the same port of ::1, if the machine has IPv6. If that port is taken, it returns l and the error.
+func WithIPv6(l net.Listener) (net.Listener, error) { return binder(system).withIPv6(l) }
+
+func (bind binder) withIPv6(v4 net.Listener) (net.Listener, error) {
+	v6, err := bind(net.JoinHostPort(loopback6, strconv.Itoa(v4.Addr().(*net.TCPAddr).Port)))
+	switch {
+	case err == nil:
+		return merge(v4, v6), nil
+	case IsTaken(err):
+		return v4, err
+	}
+	return v4, nil // systems and sandboxes have many ways to say that there is no IPv6
+}
+
+// IsTaken tells whether binding failed because another socket has the port.
+func IsTaken(err error) bool { return errors.Is(err, errTaken) }

@@ -1,0 +1,108 @@
+package listen
+
+import (
+	"errors"
+	"net"
+	"strings"
+	"testing"
+
+	"go.uber.org/goleak"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func needIPv6(t *testing.T) {
+	t.Helper()
+	l, err := system("[::1]:0")
+	if err != nil {
+		t.Skipf("no IPv6 here: %v", err)
+	}
+	l.Close()
+}
+
+func open(t *testing.T, bind binder, address string) (l net.Listener, port string) {
+	t.Helper()
+	l, err := bind.tcp(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	_, port, _ = net.SplitHostPort(l.Addr().String())
+	return l, port
+}
+
+func wantAnswers(t *testing.T, l net.Listener, hosts ...string) {
+	t.Helper()
+	_, port, _ := net.SplitHostPort(l.Addr().String())
+	for _, host := range hosts {
+		client, err := net.Dial("tcp", net.JoinHostPort(host, port))
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn, err := l.Accept()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, ok := conn.(*net.TCPConn); !ok || conn.RemoteAddr().String() != client.LocalAddr().String() {
+			t.Errorf("%s: got a %T from %s, want the socket from %s", host, conn, conn.RemoteAddr(), client.LocalAddr())
+		}
+		conn.Close()
+		client.Close()
+	}
+}
+
+// failing is a system on which the first binds of host fail.
+func failing(host string, times int, err error) binder {
+	return func(address string) (net.Listener, error) {
+		if strings.Contains(address, host) && times > 0 {
+			times--
+			return nil, &net.OpError{Op: "listen", Err: err}
+		}
+		return system(address)
+	}
+}
+
+func TestTCP_LocalhostAnswersOnBothAddresses(t *testing.T) {
+	needIPv6(t)
+	for _, address := range []string{"localhost:0", "LocalHost.:0"} {
+		l, _ := open(t, system, address)
+		wantAnswers(t, l, loopback6, loopback4, loopback6)
+		if err := l.Close(); err != nil {
+			t.Error(err)
+		}
+		if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
+			t.Errorf("after Close: got %v, want net.ErrClosed", err)
+		}
+	}
+}
+
+func TestTCP_AnAddressMeansOnlyItself(t *testing.T) {
+	l, _ := open(t, system, "127.0.0.1:0")
+	if _, ok := l.(*net.TCPListener); !ok {
+		t.Errorf("got a %T, want one socket", l)
+	}
+}
+
+func TestTCP_TakesWhatTheMachineHas(t *testing.T) {
+	for _, missing := range []error{errNoSuchAddress, errNoSuchFamily} {
+		l, _ := open(t, failing(loopback6, 1, missing), "localhost:0")
+		wantAnswers(t, l, loopback4)
+	}
+	needIPv6(t)
+	l, _ := open(t, failing(loopback4, 1, errNoSuchAddress), "localhost:0")
+	wantAnswers(t, l, loopback6)
+}
+
+func TestTCP_NeedsThePortOnBothAddresses(t *testing.T) {
+	needIPv6(t)
+	l, _ := open(t, failing(loopback6, 3, errTaken), "localhost:0")
+	wantAnswers(t, l, loopback4, loopback6)
+
+	if _, err := failing(loopback6, freePortAttemptsMax, errTaken).tcp("localhost:0"); !IsTaken(err) {
+		t.Errorf("no port is free: got %v", err)
+	}
+	_, port := open(t, system, "[::1]:0")
+	if _, err := TCP("localhost:" + port); !IsTaken(err) {
+		t.Errorf("another program has the port on ::1: got %v", err)
+	}
+}
