@@ -11,6 +11,8 @@
 //	user.Name = "Ada"
 //	err = s.SaveChanges(ctx)
 //
+// Package client/rql builds the text and the parameters of a query.
+//
 // What belongs to a document has a value of its own that a session makes: Attachments, Counters, TimeSeries. What they write, and patches, are acts
 // (act.go): noted, and sent behind the documents of a save.
 //

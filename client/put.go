@@ -32,7 +32,7 @@ func ServerID() StoreOption { return func(o *storeSettings) { o.serverID = true 
 
 // Store notes that doc, a pointer, shall be saved under id. An empty id is taken from doc's field for it; when that is
 // empty too, the store makes one, such as users/1-A, at once. An id that ends with "/" is completed by the server when it is
-// saved. A document that is tracked already needs no Store.
+// saved; one that ends with "|" gets the next number of an identity. Both leave gaps when saves fail. A document that is tracked already needs no Store.
 //
 // Under optimistic concurrency there must be no document of that id; Overwrite and ExpectChangeVector say otherwise.
 func (s *Session) Store(ctx context.Context, doc any, id string, options ...StoreOption) error {

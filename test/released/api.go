@@ -21,6 +21,7 @@ var publicPackages = []string{
 	"github.com/rookerydb/rookery",
 	"github.com/rookerydb/rookery/client",
 	"github.com/rookerydb/rookery/client/mask",
+	"github.com/rookerydb/rookery/client/rql",
 	"github.com/rookerydb/rookery/rookerytest",
 }
 

@@ -1,0 +1,176 @@
+package client_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/client/rql"
+	"github.com/rookerydb/rookery/rookerytest"
+)
+
+// The tests of package rql are here, where the server is linked anyway.
+
+type object = map[string]any
+
+var fresh = client.WaitForNonStale(time.Minute)
+
+func TestBuilder_WritesClausesInTheOrderOfRQL(t *testing.T) {
+	price := rql.Field("Price")
+	q := rql.From("Teas").Offset(5).Limit(10).Include("Maker").Select(rql.ID(), price.As("Cost")).OrderBy(price.Descending(), rql.Field("Name")).
+		Where(rql.Or(price.Between(1, 2), rql.Not(rql.Field("Tags[]").In("a", "b")))).Where(rql.Field("Name").Search("green"))
+	text, parameters, err := q.Build()
+	must(t, err)
+	want := `from 'Teas' where ('Price' between $p0 and $p1 or not ('Tags[]' in ($p2, $p3))) and search('Name', $p4) ` +
+		`order by 'Price' desc, 'Name' select id(), 'Price' as 'Cost' include 'Maker' limit $p5 offset $p6`
+	if text != want || q.String() != want {
+		t.Errorf("got  %s\nwant %s", text, want)
+	}
+	if diff := cmp.Diff(object{"p0": 1, "p1": 2, "p2": "a", "p3": "b", "p4": "green", "p5": 10, "p6": 5}, parameters); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestBuilder_StaysAsItIsWhenExtended(t *testing.T) {
+	base := rql.From("A")
+	for _, name := range []string{"a", "b", "c"} { // append would leave room for a fourth
+		base = base.GroupBy(name).Where(rql.Field(name).Exists()).OrderBy(rql.Field(name)).Select(rql.Field(name)).Include(name)
+	}
+	extend := func(name string) rql.Builder {
+		return base.GroupBy(name).Where(rql.Field(name).Exists()).OrderBy(rql.Field(name)).Select(rql.Field(name)).Include(name)
+	}
+	first := extend("x")
+	before := first.String()
+	if extend("y"); first.String() != before {
+		t.Errorf("%s\nbecame\n%s", before, first)
+	}
+}
+
+func teas(t *testing.T) *client.Store {
+	t.Helper()
+	store := rookerytest.New(t)
+	s := store.Session()
+	for i, name := range []string{"Green Sencha", "green mint", "Black Assam", "White Peony", "Black Mint"} {
+		doc := object{
+			"Name": name, "Price": 2 * i, "Origin": object{"Country": []string{"Japan", "India"}[i%2]}, "Maker": "makers/1",
+			"Tags": []string{"tea", fmt.Sprint("t", i%3)}, "Picked": time.Date(2020+i, 1, 1, 0, 0, 0, 0, time.UTC),
+		}
+		if i == 3 {
+			doc["Note"] = nil
+		}
+		must(t, s.Store(t.Context(), &doc, fmt.Sprint("teas/", i), client.InCollection("Teas")))
+	}
+	must(t, s.Store(t.Context(), &company{Name: "Acme"}, "makers/1"))
+	must(t, s.SaveChanges(t.Context()))
+	return store
+}
+
+func TestBuilder_AnswersAsWrittenQueriesDo(t *testing.T) {
+	store := teas(t)
+	must(t, store.PutIndexes(t.Context(), client.Index{Name: "Teas/ByName", Maps: []string{"from t in docs.Teas select new { t.Name }"}}))
+	f := func(results int, written string, built rql.Builder) {
+		t.Helper()
+		want, err := client.All(client.Query[object](t.Context(), store.Session(), written, fresh))
+		must(t, err)
+		got, err := client.All(rql.Query[object](t.Context(), store.Session(), built, fresh))
+		must(t, err)
+		if diff := cmp.Diff(want, got); diff != "" || len(got) != results {
+			t.Errorf("%s: %d results, want %d\n%s", built, len(got), results, diff)
+		}
+	}
+	name, price, tags, country, note := rql.Field("Name"), rql.Field("Price"), rql.Field("Tags"), rql.Field("Origin.Country"), rql.Field("Note")
+	all := rql.From("Teas")
+	where := func(results int, written string, c ...rql.Condition) {
+		t.Helper()
+		f(results, "from Teas where "+written+" order by Price", all.Where(c...).OrderBy(price))
+	}
+	// This one comes first, so that one auto-index serves the rest.
+	where(2, "Origin.Country = 'india' and (Tags = 'tea' or Note = 1 or Picked = 1 or Name = 1 or exact(Name = 1) or search(Name, 'x'))", country.Equal("india"),
+		rql.Or(tags.Equal("tea"), note.Equal(1), rql.Field("Picked").Equal(1), name.Equal(1), rql.Exact(name.Equal(1)), name.Search("x")))
+	where(4, "Price != 2", price.NotEqual(2))
+	where(1, "Price > 2 and Price < 6", price.Greater(2), price.Less(6))
+	where(3, "Price >= 2 and Price <= 6", price.GreaterOrEqual(2), price.LessOrEqual(6))
+	where(3, "Price between 2 and 6", price.Between(2, 6))
+	where(2, "Picked >= '2023-01-01T00:00:00Z'", rql.Field("Picked").GreaterOrEqual(time.Date(2023, 1, 1, 2, 0, 0, 0, time.FixedZone("", 7200))))
+	where(3, "Price in (0, 2, 8)", price.In([]int{0, 2}, 8))
+	where(0, "Note in ()", note.In([]string(nil)))
+	where(0, "Note in ()", note.In())
+	where(2, "Tags all in ('tea', 't1')", tags.AllIn("tea", "t1"))
+	where(1, "Note = null", note.Equal(nil))
+	where(1, "exists(Note)", note.Exists())
+	where(2, "startsWith(Name, 'green')", name.StartsWith("green"))
+	where(1, "exact(startsWith(Name, 'green'))", rql.Exact(name.StartsWith("green")))
+	where(2, "endsWith(Name, 'mint')", name.EndsWith("mint"))
+	where(3, "search(Name, 'black mint')", name.Search("black mint"))
+	where(1, "search(Name, 'black mint', and)", name.SearchAll("black mint"))
+	where(1, "(Price = 0 or Price = 2) and Origin.Country = 'India'", rql.Or(price.Equal(0), price.Equal(2)), country.Equal("India"))
+	where(3, "not (Price = 0 or Price = 2)", rql.Not(rql.Or(price.Equal(0), price.Equal(2))))
+	where(1, "Price = 0", rql.Not(rql.Not(price.Equal(0))), rql.And())
+	where(0, "Price = 99", rql.Or())
+	chain := rql.Or()
+	for i := range 200 { // more than a query may nest
+		chain = rql.Or(chain, price.Equal(i+5))
+	}
+	where(2, "Price > 4", chain)
+
+	f(6, "from @all_docs", rql.FromAll())
+	f(1, "from Teas where id() = 'teas/1'", all.Where(rql.ID().Equal("teas/1")))
+	f(1, "from index 'Teas/ByName' where Name = 'black mint'", rql.FromIndex("Teas/ByName").Where(name.Equal("black mint")))
+	f(2, "from Teas order by Origin.Country, Price desc limit 1, 2", all.OrderBy(country, price.Descending()).Offset(1).Limit(2))
+	f(1, "from Teas offset 4", all.Offset(4))
+	f(3, "from Teas where search(Name, 'black mint') order by score()", all.Where(name.Search("black mint")).OrderBy(rql.Score()))
+	f(5, "from Teas select Name, Origin.Country, Tags[] as Labels", all.Select(name, country, rql.Field("Tags[]").As("Labels")))
+	f(2, "from Teas select distinct Origin.Country", all.Select(country).Distinct())
+	f(1, "from Teas group by Origin.Country where count() > 2 order by count() desc select key() as Country, count() as Teas, sum(Price) as Total",
+		all.GroupBy("Origin.Country").Where(rql.Count().Greater(2)).OrderBy(rql.Count().Descending()).
+			Select(rql.Key().As("Country"), rql.Count().As("Teas"), rql.Sum("Price").As("Total")))
+}
+
+func TestBuilder_RunsOnEveryRoad(t *testing.T) {
+	s, ctx := teas(t).Session(), t.Context()
+	q := rql.From("Teas").Where(rql.ID().In("teas/1", "teas/2"))
+	_, err := client.All(rql.Query[object](ctx, s, q.Include("Maker")))
+	must(t, err)
+	if load[company](t, s, "makers/1"); s.Requests() != 1 {
+		t.Errorf("%d requests: the document was not included", s.Requests())
+	}
+	streamed, err := client.All(rql.Stream[object](ctx, s, q))
+	must(t, err)
+	text, options, err := q.Arguments()
+	must(t, err)
+	n, err := client.Count(ctx, s, text, options...)
+	must(t, err)
+	if len(streamed) != 2 || n != 2 {
+		t.Errorf("streamed %d and counted %d, want 2", len(streamed), n)
+	}
+	for _, bad := range []rql.Builder{{}, rql.From(""), q.Where(rql.Condition{}), q.Where(rql.Field("\xff").Exists()), q.Distinct()} {
+		_, err := client.All(rql.Query[object](ctx, s, bad))
+		wantAs[*client.UsageError](t, err)
+		_, err = client.All(rql.Stream[object](ctx, s, bad))
+		wantAs[*client.UsageError](t, err)
+	}
+}
+
+func TestBuilder_NamesAndValuesStayText(t *testing.T) {
+	store := rookerytest.New(t)
+	s := store.Session()
+	const collection = "Ann's teas"
+	names := []string{"select", "true", "count()", "Unit Price", "it's", `back\`, `"q"`, "a' or 'b", "$p0", "// x", "two\nlines", "größe", "7"}
+	odd, conditions, columns := object{}, []rql.Condition{}, []rql.Column{}
+	for _, name := range names {
+		odd[name] = name
+		conditions, columns = append(conditions, rql.Field(name).Equal(name)), append(columns, rql.Field(name).As(name))
+	}
+	must(t, s.Store(t.Context(), &odd, "odd", client.InCollection(collection)))
+	must(t, s.Store(t.Context(), &object{"b": 1}, "other", client.InCollection(collection)))
+	must(t, s.SaveChanges(t.Context()))
+	got, err := client.All(rql.Query[object](t.Context(), s, rql.From(collection).Where(conditions...).Select(columns...), fresh))
+	must(t, err)
+	if len(got) != 1 || slices.ContainsFunc(names, func(name string) bool { return (*got[0])[name] != name }) {
+		t.Errorf("got %d results: %v", len(got), got)
+	}
+}
