@@ -1,11 +1,12 @@
 package dump
 
 import (
+	"cmp"
 	"io"
 	"slices"
 	"strconv"
 
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
 // dumpDecoder reads a dump: one object, of which the members that it knows hold items.
@@ -15,6 +16,8 @@ type dumpDecoder struct {
 	report *Report
 	kind   Kind // of the items of the member that is being read
 	place  dumpPlace
+	log    *foreign.Log
+	raven  *raven // nil for Rookery's own dumps
 }
 
 // dumpPlace is what comes next in a dump.
@@ -33,10 +36,18 @@ const (
 const buildVersion = "BuildVersion"
 
 func (d *dumpDecoder) next() (Kind, Position, error) {
+	if d.raven != nil && d.raven.pending {
+		return Attachments, d.text.at(0), nil
+	}
 	for {
 		found, err := d.advance()
 		if err != nil {
 			return 0, Position{}, err
+		}
+		if found && d.raven != nil {
+			at := d.text.at(0)
+			kind, err := d.raven.begin(d.kind)
+			return kind, at, err
 		}
 		if found {
 			return d.kind, d.text.at(0), nil
@@ -76,7 +87,7 @@ func (d *dumpDecoder) nextItem(c byte) (found bool, err error) {
 	}
 	if d.place == atItem {
 		if c != ',' {
-			return false, d.unexpected("a comma or ] was expected behind an item of " + d.kind.Member())
+			return false, d.unexpected("a comma or ] was expected behind an item of " + d.where())
 		}
 		d.text.advance(1)
 		if _, ok := d.text.peek(); !ok {
@@ -100,47 +111,11 @@ func (d *dumpDecoder) nextMember(c byte) (found bool, err error) {
 		d.text.advance(1)
 	}
 	d.place = atMember
-	at, name, err := d.memberName()
+	at, name, err := d.text.memberName()
 	if err != nil {
-		return false, err
+		return false, d.explain(err)
 	}
 	return d.enter(at, name)
-}
-
-// memberName consumes the name of a member and the colon behind it. name is memory of its own.
-func (d *dumpDecoder) memberName() (at Position, name string, err error) {
-	c, ok := d.text.peek()
-	if !ok {
-		return at, "", &cutIn{d.where()}
-	}
-	if c != '"' {
-		return at, "", d.unexpected("the name of a member was expected")
-	}
-	at = d.text.at(0)
-	n, big, err := d.text.value(nameBytesMax, true)
-	if err != nil {
-		return at, "", d.explain(err)
-	}
-	if big {
-		return at, "", &SyntaxError{At: at, Msg: "the name of a member is longer than 1,024 bytes"}
-	}
-	doc, err := jsondoc.Parse(d.text.seen()[:n])
-	if err != nil {
-		return at, "", &SyntaxError{At: at, Msg: "the name of a member: " + reason(err)}
-	}
-	name = doc.Root().Str()
-	d.text.advance(n)
-	if c, ok = d.text.peek(); !ok {
-		return at, "", &cutIn{d.where()}
-	}
-	if c != ':' {
-		return at, "", d.unexpected("a colon was expected behind the name of a member")
-	}
-	d.text.advance(1)
-	if _, ok = d.text.peek(); !ok {
-		return at, "", &cutIn{d.where()}
-	}
-	return at, name, nil
 }
 
 // enter is before the value of a member.
@@ -149,6 +124,11 @@ func (d *dumpDecoder) enter(at Position, name string) (found bool, err error) {
 		return false, d.readVersion()
 	}
 	kind, known := kindOfMember([]byte(name))
+	if !known && d.raven != nil && d.text.seen()[0] == '[' { // its items are counted
+		d.raven.member, d.kind, d.place = name, Unknown, atFirstItem
+		d.text.advance(1)
+		return false, nil
+	}
 	if !known {
 		d.noteUnknown(UnknownMember{Name: name, At: at})
 		return false, d.passOver()
@@ -186,6 +166,9 @@ func (d *dumpDecoder) readVersion() error {
 	}
 	d.report.BuildVersion = version
 	d.text.advance(n)
+	if d.isRavens() {
+		d.raven, d.report.Origin = &raven{text: d.text, converter: foreign.Converter{Log: d.log, NoIDs: true}}, RavenDB
+	}
 	return nil
 }
 
@@ -216,8 +199,12 @@ func (d *dumpDecoder) passOver() error {
 	return d.explain(err)
 }
 
-func (d *dumpDecoder) take(keep bool) ([]byte, error) {
-	body, err := takeValue(d.text, d.opts.ItemBytesMax, keep)
+func (d *dumpDecoder) take(keep bool) (body []byte, err error) {
+	if d.raven != nil {
+		body, err = d.raven.take(d.opts.ItemBytesMax, keep)
+	} else {
+		body, err = takeValue(d.text, d.opts.ItemBytesMax, keep)
+	}
 	err = d.explain(err)
 	if d.place == atRecord {
 		d.place = atMember
@@ -252,7 +239,7 @@ func (d *dumpDecoder) explain(err error) error {
 func (d *dumpDecoder) where() string {
 	switch d.place {
 	case atItem, atFirstItem:
-		return d.kind.Member()
+		return cmp.Or(d.kind.Member(), "the dump")
 	case atRecord:
 		return DatabaseRecord.Member()
 	default:

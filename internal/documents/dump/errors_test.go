@@ -57,7 +57,7 @@ func TestNext_SaysWhereAFileIsWrong(t *testing.T) {
 	f(dump.Array, `[{"a":1},{"a":1}x]`, "column 17 (byte 16): a comma or ] was expected", 2)
 	f(dump.Array, `[{"a":1}]]`, "something follows the end of the array", 1)
 	f(dump.Array, `{}`, "an array was expected", 0)
-	f(dump.Single, "{}\n{}", "line 2, column 1 (byte 3): something follows the end of the document", 1)
+	f(dump.Single, "{}\n[]", "line 2, column 1 (byte 3): something follows the end of the document", 1)
 	// cut files
 	f(dump.Dump, head+`{"a":1},{"b":2},{"c"`, "line 2, column 21 (byte 47): the file is incomplete: it ends in the middle of Docs (complete items: 2)", 2)
 	f(dump.Dump, head+`{"a":1}`, "ends in the middle of Docs (complete items: 1)", 1)

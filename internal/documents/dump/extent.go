@@ -153,3 +153,39 @@ func (t *text) value(limit int, keep bool) (n int, big bool, err error) {
 		}
 	}
 }
+
+// memberName consumes the name of a member and the colon behind it. name is memory of its own. The error is errCut when the text ends.
+func (t *text) memberName() (at Position, name string, err error) {
+	c, ok := t.peek()
+	if !ok {
+		return at, "", errCut
+	}
+	if c != '"' {
+		return at, "", &SyntaxError{At: t.at(0), Msg: "the name of a member was expected"}
+	}
+	at = t.at(0)
+	n, big, err := t.value(nameBytesMax, true)
+	if err != nil {
+		return at, "", err
+	}
+	if big {
+		return at, "", &SyntaxError{At: at, Msg: "the name of a member is longer than 1,024 bytes"}
+	}
+	doc, err := jsondoc.Parse(t.seen()[:n])
+	if err != nil {
+		return at, "", &SyntaxError{At: at, Msg: "the name of a member: " + reason(err)}
+	}
+	name = doc.Root().Str()
+	t.advance(n)
+	if c, ok = t.peek(); !ok {
+		return at, "", errCut
+	}
+	if c != ':' {
+		return at, "", &SyntaxError{At: t.at(0), Msg: "a colon was expected behind the name of a member"}
+	}
+	t.advance(1)
+	if _, ok = t.peek(); !ok {
+		return at, "", errCut
+	}
+	return at, name, nil
+}

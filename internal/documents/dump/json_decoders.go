@@ -55,7 +55,7 @@ func (d *linesDecoder) line(n int, big, keep bool) ([]byte, error) {
 	return body, nil
 }
 
-// arrayDecoder reads a JSON array of documents.
+// arrayDecoder reads JSON arrays of documents. A comma may follow the last one.
 type arrayDecoder struct {
 	text  *text
 	limit int
@@ -67,7 +67,7 @@ type arrayPlace uint8
 
 const (
 	beforeArray arrayPlace = iota
-	beforeFirst
+	beforeElement
 	behindElement
 )
 
@@ -82,20 +82,23 @@ func (d *arrayDecoder) next() (Kind, Position, error) {
 		switch {
 		case d.place == beforeArray && c == '[':
 			d.text.advance(1)
-			d.place = beforeFirst
+			d.place = beforeElement
 			continue
 		case d.place == beforeArray:
 			return 0, Position{}, &SyntaxError{At: d.text.at(0), Msg: "an array was expected"}
 		case c == ']':
 			d.text.advance(1)
-			return 0, Position{}, theEnd(d.text, theArray)
+			if c, _ = d.text.peek(); c != '[' { // else the next array, as couchbackup writes one for each batch
+				return 0, Position{}, theEnd(d.text, theArray)
+			}
+			d.place = beforeArray
+			continue
 		case d.place == behindElement && c != ',':
 			return 0, Position{}, &SyntaxError{At: d.text.at(0), Msg: "a comma or ] was expected behind a document"}
 		case d.place == behindElement:
 			d.text.advance(1)
-			if _, ok = d.text.peek(); !ok {
-				return 0, Position{}, &cutIn{theArray}
-			}
+			d.place = beforeElement
+			continue
 		}
 		d.place = behindElement
 		return Documents, d.text.at(0), nil
@@ -107,8 +110,8 @@ func (d *arrayDecoder) take(keep bool) ([]byte, error) {
 	return body, inside(theArray, err)
 }
 
-// singleDecoder reads one document.
-type singleDecoder struct {
+// sequenceDecoder reads objects on any number of lines: one, or several in a row, as mongoexport --pretty and jq write them.
+type sequenceDecoder struct {
 	text  *text
 	limit int
 	taken bool
@@ -116,17 +119,22 @@ type singleDecoder struct {
 
 const theDocument = "the document"
 
-func (d *singleDecoder) next() (Kind, Position, error) {
-	if d.taken {
-		return 0, Position{}, theEnd(d.text, theDocument)
-	}
-	if _, ok := d.text.peek(); !ok {
+func (d *sequenceDecoder) next() (Kind, Position, error) {
+	c, ok := d.text.peek()
+	if !ok && !d.taken {
 		return 0, Position{}, &cutIn{theDocument}
+	}
+	if d.taken && c == ',' {
+		d.text.advance(1)
+		c, _ = d.text.peek()
+	}
+	if c != '{' && d.taken {
+		return 0, Position{}, theEnd(d.text, theDocument)
 	}
 	return Documents, d.text.at(0), nil
 }
 
-func (d *singleDecoder) take(keep bool) ([]byte, error) {
+func (d *sequenceDecoder) take(keep bool) ([]byte, error) {
 	d.taken = true
 	body, err := takeValue(d.text, d.limit, keep)
 	return body, inside(theDocument, err)

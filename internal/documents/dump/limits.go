@@ -25,6 +25,15 @@ const (
 	keptBytesMax = 4 << 20
 	// sniffBytes is how much of the text may be looked at to tell its form: a first document of average size fits.
 	sniffBytes = 64 << 10
+	// sampleBytesMax is how much may be looked at to see the end of the first document, and sampleCountMax how many documents tell a file's origin.
+	sampleBytesMax = 2 << 20
+	sampleCountMax = 100
+	// watchedMax is how many documents of plain JSON are searched for signs of another database.
+	watchedMax = 1000
+	// skippedNamesMax bounds the members that a message lists when a path is not found.
+	skippedNamesMax = 20
+	// blobHeaderBytesMax bounds an item of RavenDB that raw bytes follow: it has two names and a hash.
+	blobHeaderBytesMax = 16 << 10
 	// zstdWindowMax bounds the memory that a zstd file can ask of its reader: what the levels up to 19 use.
 	zstdWindowMax = 8 << 20
 	// writeBytes is how much a writer collects before it compresses.

@@ -43,6 +43,8 @@ type ReadOptions struct {
 	Path string
 	// Keys are the properties whose values make the ID, such as DynamoDB's partition key and sort key. Empty: as Origin has it.
 	Keys []string
+	// NoIDs is for callers that make the IDs themselves: the keys of another database stay in their documents.
+	NoIDs bool
 
 	// Kinds are the items that Next returns; others are passed over without being parsed. Empty means all.
 	Kinds Kinds
@@ -112,6 +114,13 @@ func (r *Reader) choose() error {
 	if hasPrefix(r.text.seen(), byteOrderMark) {
 		r.text.advance(len(byteOrderMark))
 	}
+	if err := refuseNative(r.text); err != nil {
+		return err
+	}
+	if r.report.Origin = r.opts.Origin; r.opts.Origin == PostgreSQLCopy {
+		r.report.Origin = PostgreSQL
+	}
+	r.unwrap()
 	if r.form == AnyForm {
 		var err error
 		if r.form, err = sniff(r.text); err != nil {
@@ -120,19 +129,15 @@ func (r *Reader) choose() error {
 	}
 	switch r.form {
 	case Dump:
-		r.decode = &dumpDecoder{text: r.text, opts: &r.opts, report: &r.report}
-	case Lines:
-		r.decode = &linesDecoder{text: r.text, limit: r.opts.ItemBytesMax}
-	case Array:
-		r.decode = &arrayDecoder{text: r.text, limit: r.opts.ItemBytesMax}
-	case Single:
-		r.decode = &singleDecoder{text: r.text, limit: r.opts.ItemBytesMax}
+		r.decode = &dumpDecoder{text: r.text, opts: &r.opts, report: &r.report, log: &r.log}
+	case Lines, Array, Single:
+		r.decode = r.jsonDecoder()
 	case CSV:
 		r.decode = newCSVDecoder(r.text, &r.opts, &r.report)
 	default:
 		return &OptionError{Option: "Form", Msg: fmt.Sprintf("there is no form %d", r.form)}
 	}
-	return nil
+	return r.checkOrigin()
 }
 
 // asCut makes a *CutError of an end in the middle of the first compressed bytes.

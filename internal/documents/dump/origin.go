@@ -17,9 +17,12 @@ const (
 	DynamoDB          // an export to S3, or the output of a scan
 	PostgreSQL        // row_to_json or json_agg
 	RavenDB           // a dump that a RavenDB server wrote
+
+	PostgreSQLCopy // the same as PostgreSQL, through COPY, which doubles backslashes; a report calls it PostgreSQL
+	Elasticsearch  // hits of a search, or the body of _bulk
 )
 
-var originNames = [...]string{"auto", "json", "mongodb", "couchdb", "dynamodb", "postgresql", "ravendb"}
+var originNames = [...]string{"auto", "json", "mongodb", "couchdb", "dynamodb", "postgresql", "ravendb", "postgresql-copy", "elasticsearch"}
 
 // String returns the name that ParseOrigin takes.
 func (o Origin) String() string {
@@ -48,4 +51,23 @@ func ParseOrigin(name string) (Origin, error) {
 		}
 	}
 	return AnyOrigin, &OptionError{Option: "From", Msg: fmt.Sprintf("%q is not one of %s", name, strings.Join(originNames[:], ", "))}
+}
+
+// checkOrigin refuses options that would have no effect on a file of this form.
+func (r *Reader) checkOrigin() error {
+	o := &r.opts
+	file := map[Form]string{Dump: "a dump", CSV: "CSV"}[r.form]
+	switch {
+	case r.isJSON() && o.Origin == RavenDB:
+		return &OptionError{Option: "From", Msg: "the file is not a dump of RavenDB 4.0 or later, which begins with " + buildVersion}
+	case r.isJSON():
+	case o.Path != "":
+		return &OptionError{Option: "Path", Msg: "it is for JSON, and the file is " + file}
+	case len(o.Keys) > 0:
+		return &OptionError{Option: "Key", Msg: "it is for JSON, and the file is " + file}
+	case o.Origin == AnyOrigin, o.Origin == PlainJSON, o.Origin == RavenDB && r.form == Dump, r.report.Origin == PostgreSQL && r.form == CSV:
+	default:
+		return &OptionError{Option: "From", Msg: fmt.Sprintf("%s is for JSON, and the file is %s", o.Origin, file)}
+	}
+	return nil
 }

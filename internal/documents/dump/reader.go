@@ -3,8 +3,10 @@ package dump
 import (
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
 // Item is one thing of a file.
@@ -14,7 +16,13 @@ type Item struct {
 	At      Position    // where its text begins
 	Doc     jsondoc.Doc // an object; valid until the next call of Next, copy to keep
 
-	ForeignID bool // the ID in Doc's metadata was made of another database's key
+	// What follows is for the files of other databases.
+
+	ForeignID   bool         // the ID in Doc's metadata was made of another database's key
+	LocalID     bool         // that key, such as 1, is unique only in its table or collection
+	ForeignHash bool         // of a piece of an attachment: documents name the content by Hash, but that is not its SHA-256
+	LeftOut     bool         // it is to be counted as skipped, such as a deleted row; the report says why
+	Attachments []Attachment // that were inside of the document
 }
 
 // Reader reads the items of one file, in their order. Open makes one.
@@ -24,6 +32,12 @@ type Reader struct {
 	plain  *plainText
 	text   *text
 	decode decoder
+
+	recognized bool
+	wrapping   wrapping
+	converter  *foreign.Converter // nil: documents stay as they are
+	doubts     doubts
+	log        foreign.Log
 
 	parser jsondoc.Parser
 	doc    []byte
@@ -120,7 +134,7 @@ func (r *Reader) step() (Item, error) {
 		return Item{}, nil
 	}
 	if err == nil {
-		err = r.parse(body)
+		err = r.document(&item, body)
 	}
 	return r.finish(item, err)
 }
@@ -130,6 +144,10 @@ func (r *Reader) begin() (Item, error) {
 	kind, at, err := r.decode.next()
 	if err != nil {
 		return Item{}, r.fail(err)
+	}
+	if !r.recognized && r.isJSON() {
+		r.recognized = true
+		r.recognize()
 	}
 	return Item{Kind: kind, Ordinal: r.mark.Items, At: at}, nil
 }
@@ -162,7 +180,9 @@ func (r *Reader) finish(item Item, err error) (Item, error) {
 		return Item{}, &ItemError{At: r.faultAt(item.At, bad.err), Item: item.Kind, Ordinal: item.Ordinal, Err: bad.err}
 	}
 	r.report.Read[item.Kind]++
-	item.Doc = r.doc
+	if item.Doc == nil {
+		item.Doc = r.doc
+	}
 	return item, nil
 }
 
@@ -248,7 +268,11 @@ func (r *Reader) Progress() Progress {
 }
 
 // Report returns what was met so far. Its slices are not to be changed.
-func (r *Reader) Report() Report { return r.report }
+func (r *Reader) Report() Report {
+	report := r.report
+	report.Notes, report.Warnings = r.log.Append(slices.Clip(report.Notes), r.doubts.warnings(slices.Clip(report.Warnings), r.mark.Items))
+	return report
+}
 
 // Form returns what the file is.
 func (r *Reader) Form() Form { return r.form }

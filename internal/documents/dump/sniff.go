@@ -46,7 +46,7 @@ func sniff(t *text) (Form, error) {
 func sniffObject(t *text) Form {
 	b := t.see(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
-	if name := bytes.TrimLeft(b[1:], " \t\r\n"); hasPrefix(name, []byte(`"`+buildVersion+`"`)) {
+	if beginsDump(b) {
 		return Dump
 	}
 	var x extent
@@ -55,6 +55,10 @@ func sniffObject(t *text) Form {
 		return Single
 	}
 	return Lines
+}
+
+func beginsDump(b []byte) bool {
+	return hasPrefix(b, []byte("{")) && hasPrefix(bytes.TrimLeft(b[1:], blanks), []byte(`"`+buildVersion+`"`))
 }
 
 // sniffText refuses what is no text in UTF-8.

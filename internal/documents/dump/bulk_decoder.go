@@ -1,0 +1,44 @@
+package dump
+
+import (
+	"errors"
+	"io"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
+)
+
+// bulkDecoder reads the body of Elasticsearch's _bulk request. An action line and its document are one item, so no mark falls between them.
+type bulkDecoder struct {
+	linesDecoder
+}
+
+func (d *bulkDecoder) take(keep bool) ([]byte, error) {
+	line, err := d.linesDecoder.take(true)
+	if err != nil {
+		return nil, err
+	}
+	action, _ := jsondoc.Parse(line) // what does not parse has no verb
+	verb, target := foreign.BulkAction(action.Root())
+	switch verb {
+	case "":
+		return nil, &faultyItem{&ShapeError{Msg: `an action such as {"index":{"_id":"1"}} was expected`}}
+	case "delete":
+		return nil, &faultyItem{&ShapeError{Msg: "the bulk action delete cannot be imported"}}
+	}
+	if _, _, err = d.next(); errors.Is(err, io.EOF) {
+		return nil, &cutIn{"a bulk action"}
+	} else if err != nil {
+		return nil, err
+	}
+	if line, err = d.linesDecoder.take(keep); err != nil || !keep {
+		return nil, err
+	}
+	if verb == "update" {
+		return nil, &faultyItem{&ShapeError{Msg: "the bulk action update cannot be imported"}}
+	}
+	if _, err = jsondoc.Parse(line); err != nil {
+		return nil, &faultyItem{&ShapeError{Msg: "the document in the next line: " + reason(err)}}
+	}
+	return foreign.AppendHit(nil, target, line), nil
+}

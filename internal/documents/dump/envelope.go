@@ -1,0 +1,82 @@
+package dump
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
+)
+
+// envelope is an object that another database puts around a list of documents.
+type envelope struct {
+	origin Origin
+	list   string   // the member with the documents
+	others []string // all other members that it may have
+	empty  string   // one of those, which shows the origin when the list is empty
+	// fits reports whether the first of the list shows the origin. Its text may be cut off.
+	fits func(first []byte) bool
+}
+
+var envelopes = []envelope{
+	{CouchDB, "rows", []string{"total_rows", "offset", "update_seq"}, "total_rows", isCouchRow},
+	{CouchDB, "results", []string{"last_seq", "pending"}, "last_seq", func(first []byte) bool {
+		return member(first, "seq") != nil && member(member(first, "doc"), "_rev") != nil || member(firstOf(member(first, "changes")), "rev") != nil
+	}},
+	{CouchDB, "docs", []string{"new_edits", "bookmark", "warning", "execution_stats"}, "bookmark", func(first []byte) bool {
+		return hasPrefix(member(first, "_id"), []byte(`"`))
+	}},
+	{DynamoDB, "Items", []string{"Count", "ScannedCount", "ConsumedCapacity", "LastEvaluatedKey", "NextToken"}, "ScannedCount", func(first []byte) bool {
+		item, err := jsondoc.Parse(first)
+		return err == nil && foreign.IsDynamoItem(item.Root())
+	}},
+}
+
+func isCouchRow(row []byte) bool {
+	return member(row, "key") != nil &&
+		(member(member(row, "value"), "rev") != nil || member(member(row, "doc"), "_rev") != nil || string(member(row, "error")) == `"not_found"`)
+}
+
+// envelopeOf recognizes the object at the start of b, which may be cut off. With an origin given, its list is enough.
+func envelopeOf(b []byte, given Origin) (envelope, bool) {
+	for _, e := range envelopes {
+		if (given == AnyOrigin || given == e.origin) && e.is(b, given == e.origin) {
+			return e, true
+		}
+	}
+	return envelope{}, false
+}
+
+func (e *envelope) is(b []byte, trusted bool) bool {
+	var list []byte
+	for name, value := range members(b) {
+		if name == e.list {
+			list = value
+		} else if !slices.Contains(e.others, name) {
+			return false // also @metadata: Rookery's own documents are never taken apart
+		}
+	}
+	if !hasPrefix(list, []byte("[")) {
+		return false
+	}
+	if first := firstOf(list); hasPrefix(first, []byte("{")) {
+		return trusted || e.fits(first)
+	}
+	return hasPrefix(bytes.TrimLeft(list[1:], blanks), []byte("]")) && (trusted || member(b, e.empty) != nil)
+}
+
+// member returns the text of a member of an object that may be cut off; nil if it is not there.
+func member(object []byte, name string) []byte {
+	for found, value := range members(object) {
+		if found == name {
+			return value
+		}
+	}
+	return nil
+}
+
+// firstOf returns the first element of an array that may be cut off.
+func firstOf(array []byte) []byte {
+	first, _, _ := cutValue(bytes.TrimLeft(bytes.TrimPrefix(array, []byte("[")), blanks))
+	return first
+}

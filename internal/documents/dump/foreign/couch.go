@@ -1,0 +1,127 @@
+package foreign
+
+import (
+	"encoding/base64"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// Couch is the dialect of CouchDB: documents, or the rows of _all_docs and _changes.
+func Couch(c *Converter, v jsondoc.Value, d *Document) error {
+	if _, isDocument := v.Field("_id"); isDocument || !isCouchRow(v) {
+		return c.couchDocument(v, d)
+	}
+	doc, included := v.Field("doc")
+	switch {
+	case has(v, "error", jsondoc.String):
+		c.Log.CountNamed(Finding{"rows with an error skipped", "check the keys that you asked CouchDB for"}, textOf(v, "key"))
+	case isTrue(v, "deleted"), isTrue(v, "value.deleted"), included && doc.IsNull():
+		c.Log.Count(deletedDocuments)
+	case !included:
+		return &FileError{Msg: "the file lists CouchDB's IDs without their documents: export it again with _all_docs?include_docs=true&attachments=true"}
+	case doc.Kind() != jsondoc.Object:
+		return invalid("the doc of row %s is not an object", Quote(textOf(v, "id")))
+	default:
+		return c.couchDocument(doc, d)
+	}
+	return nil
+}
+
+var deletedDocuments = Finding{What: "deleted documents skipped"}
+
+func isCouchRow(v jsondoc.Value) bool {
+	_, keyed := v.Field("key")
+	_, valued := v.Field("value")
+	return keyed && (valued && has(v, "id", jsondoc.String) || has(v, "error", jsondoc.String)) || has(v, "id", jsondoc.String) && has(v, "changes", jsondoc.Array)
+}
+
+func (c *Converter) couchDocument(v jsondoc.Value, d *Document) error {
+	id := textOf(v, "_id")
+	switch {
+	case isTrue(v, "_deleted"):
+		c.Log.Count(deletedDocuments)
+		return nil
+	case strings.HasPrefix(id, "_design/"):
+		c.Log.CountNamed(Finding{"design documents skipped", "write their views as queries or indexes"}, id)
+		return nil
+	case strings.HasPrefix(id, "_local/"):
+		c.Log.CountNamed(Finding{What: "local documents skipped"}, id)
+		return nil
+	}
+	c.text = append(c.text, '{')
+	for i := range v.Len() {
+		name, value := v.Entry(i)
+		switch string(name.Raw()) {
+		case `"_id"`:
+			if _, own := v.Field(metadata); id != "" && c.takesKey() {
+				d.ID, d.Unique = idPart(id, false), true
+				if c.Log.Count(Finding{What: "IDs taken from _id"}); !own {
+					continue
+				}
+			}
+		case `"_rev"`:
+			c.Log.Count(Finding{What: "_rev fields removed (Rookery has change vectors instead)"})
+			continue
+		case `"_revisions"`, `"_revs_info"`, `"_local_seq"`, `"_deleted_conflicts"`:
+			continue // they describe _rev
+		case `"_conflicts"`:
+			c.Log.CountNamed(Finding{"documents in conflict of which only the winning revision was imported", "to keep the others, resolve the conflicts in CouchDB first"}, id)
+			continue
+		case `"_attachments"`:
+			if value.Kind() == jsondoc.Object {
+				if err := c.couchAttachments(name, value, d); err != nil {
+					return err
+				}
+				continue
+			}
+		}
+		c.name(name)
+		c.text = value.AppendJSON(c.text)
+	}
+	c.text = append(c.text, '}')
+	return nil
+}
+
+// couchAttachments takes the attachments that have a content. Stubs stay in the document, to show what is missing.
+func (c *Converter) couchAttachments(field, list jsondoc.Value, d *Document) error {
+	stubs := false
+	for i := range list.Len() {
+		name, a := list.Entry(i)
+		data, _ := a.Field("data")
+		if data.Kind() != jsondoc.String {
+			if !stubs {
+				c.name(field)
+				c.text, stubs = append(c.text, '{'), true
+			}
+			c.name(name)
+			c.text = a.AppendJSON(c.text)
+			c.Log.CountNamed(Finding{"attachments not imported because the file has only their stubs", "export it again with attachments=true"}, name.Str())
+			continue
+		}
+		content, err := base64.StdEncoding.AppendDecode(nil, data.Bytes(nil))
+		if err != nil {
+			return invalid("attachment %s is not valid Base64: %v", Quote(name.Str()), err)
+		}
+		d.Attachments = append(d.Attachments, Attachment{Name: name.Str(), ContentType: textOf(a, "content_type"), Data: content})
+		c.Log.Count(Finding{What: "inline attachments converted to attachments"})
+	}
+	if stubs {
+		c.text = append(c.text, '}')
+	}
+	return nil
+}
+
+// IsCouch reports whether these first values of a file are CouchDB's documents or rows: each has a revision, such as 1-967a00df….
+func IsCouch(sample []jsondoc.Value) bool {
+	for _, v := range sample {
+		if doc, ok := v.Field("doc"); ok && isCouchRow(v) {
+			v = doc
+		}
+		number, hash, _ := strings.Cut(textOf(v, "_rev"), "-")
+		if digits, rest := cutDigits(number); !v.IsNull() && (digits == "" || rest != "" || !isHex(hash) || !has(v, "_id", jsondoc.String)) {
+			return false
+		}
+	}
+	return len(sample) > 0
+}

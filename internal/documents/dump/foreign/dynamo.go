@@ -1,0 +1,136 @@
+package foreign
+
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// Dynamo is the dialect of DynamoDB JSON: items, alone or inside {"Item":…}.
+func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
+	if item, ok := exportedItem(v); ok {
+		v = item
+	} else if has(v, "Keys", jsondoc.Object) && has(v, "Metadata", jsondoc.Object) && !IsDynamoItem(v) {
+		return &FileError{Msg: "the file is an incremental export of DynamoDB: import a full export instead"}
+	}
+	c.text = append(c.text, '{')
+	for i := range v.Len() {
+		name, value := v.Entry(i)
+		c.name(name)
+		if err := c.attribute(value); err != nil {
+			return invalid("attribute %s: %v", Quote(name.Str()), err)
+		}
+	}
+	c.text = append(c.text, '}')
+	c.Log.Count(Finding{What: "DynamoDB items converted to plain JSON"})
+	if c.takesKey() {
+		c.dynamoID(v, d)
+	}
+	return nil
+}
+
+// dynamoID takes the key only by the names that leave no doubt: the file does not say which attributes it has, and with half of a
+// key, items would overwrite each other.
+func (c *Converter) dynamoID(item jsondoc.Value, d *Document) {
+	for _, names := range [][2]string{{"PK", "SK"}, {"pk", "sk"}} {
+		if partition, sort := keyAttribute(item, names[0]), keyAttribute(item, names[1]); partition != "" && sort != "" {
+			d.ID = idPart(partition, true) + "/" + idPart(sort, true)
+			c.Log.Count(Finding{What: "IDs made of the attributes " + names[0] + " and " + names[1]})
+			return
+		}
+	}
+	c.Log.Count(Finding{"items that got a generated ID because the file does not name the table's key", "to keep their keys, set the key to the partition key and the sort key"})
+}
+
+func keyAttribute(item jsondoc.Value, name string) string {
+	if v, _ := item.Field(name); v.Len() == 1 {
+		return v.At(0).Str()
+	}
+	return ""
+}
+
+// exportedItem returns the item in a line of an export. An item whose only attribute is called Item is not such a line.
+func exportedItem(v jsondoc.Value) (jsondoc.Value, bool) {
+	item, _ := v.Field("Item")
+	return item, v.Len() == 1 && item.Kind() == jsondoc.Object && (typeOf(item) == "" || IsDynamoItem(item))
+}
+
+// typeOf returns the type of an attribute value; empty if v is none.
+func typeOf(v jsondoc.Value) string {
+	if v.Kind() != jsondoc.Object || v.Len() != 1 {
+		return ""
+	}
+	name, value := v.Entry(0)
+	want := jsondoc.String
+	switch name.Str() {
+	case "S", "N", "B":
+	case "BOOL", "NULL":
+		want = jsondoc.Bool
+	case "L", "SS", "NS", "BS":
+		want = jsondoc.Array
+	case "M":
+		want = jsondoc.Object
+	default:
+		return ""
+	}
+	if value.Kind() != want {
+		return ""
+	}
+	return name.Str()
+}
+
+func (c *Converter) attribute(v jsondoc.Value) error {
+	kind := typeOf(v)
+	if kind == "" {
+		return invalid(`%s is not a DynamoDB value such as {"S":"text"}`, Quote(string(v.Raw())))
+	}
+	if len(kind) == 2 {
+		c.Log.Count(Finding{What: "sets converted to arrays"})
+	}
+	switch v = v.At(0); kind {
+	case "M", "L":
+		return c.each(v, (*Converter).attribute)
+	case "NS":
+		return c.each(v, (*Converter).dynamoNumber)
+	case "N":
+		return c.dynamoNumber(v)
+	case "NULL":
+		c.text = append(c.text, "null"...)
+		return nil
+	case "B", "BS":
+		c.Log.Count(Finding{What: "binary attributes converted to Base64 strings"})
+	}
+	c.text = v.AppendJSON(c.text)
+	return nil
+}
+
+func (c *Converter) dynamoNumber(v jsondoc.Value) error {
+	if !c.number(strings.TrimSpace(v.Str())) {
+		return invalid("%s is not a number", Quote(v.Str()))
+	}
+	return nil
+}
+
+// IsDynamoItem reports whether all fields of an object are attribute values.
+func IsDynamoItem(v jsondoc.Value) bool {
+	for value := range v.Items() {
+		if typeOf(value) == "" {
+			return false
+		}
+	}
+	return v.Kind() == jsondoc.Object && v.Len() > 0
+}
+
+// IsDynamo reports whether these first values of a file are lines of DynamoDB's export.
+func IsDynamo(sample []jsondoc.Value) bool {
+	for _, v := range sample {
+		item, ok := exportedItem(v)
+		if keys, _ := v.Field("Keys"); !ok && has(v, "Metadata", jsondoc.Object) {
+			item, ok = keys, true // of an incremental export, which Dynamo refuses
+		}
+		if !ok || !IsDynamoItem(item) {
+			return false
+		}
+	}
+	return len(sample) > 0
+}

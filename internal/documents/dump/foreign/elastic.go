@@ -1,0 +1,65 @@
+package foreign
+
+import "github.com/rookerydb/rookery/internal/base/jsondoc"
+
+// Elastic is the dialect of Elasticsearch and OpenSearch: hits, whose _source is the document. Other values are documents as they are.
+func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
+	if !isHit(v) {
+		if has(v, "_index", jsondoc.String) && has(v, "_id", jsondoc.String) {
+			return invalid("the hit has no _source")
+		}
+		return Plain(c, v, d)
+	}
+	source, _ := v.Field("_source")
+	c.text = source.AppendJSON(c.text)
+	c.Log.Count(Finding{What: "documents taken from _source"})
+	if id := textOf(v, "_id"); id != "" && c.takesKey() {
+		d.ID = idPart(id, false)
+		if index := textOf(v, "_index"); index != "" { // a file can have several indexes
+			d.ID, d.Unique = idPart(index, true)+"/"+d.ID, true
+		}
+		c.Log.Count(Finding{What: "IDs made of _index and _id"})
+	}
+	return nil
+}
+
+func isHit(v jsondoc.Value) bool { return has(v, "_source", jsondoc.Object) }
+
+// IsElastic reports whether these first values of a file are hits.
+func IsElastic(sample []jsondoc.Value) bool {
+	for _, v := range sample {
+		if !isHit(v) || !has(v, "_index", jsondoc.String) || !has(v, "_id", jsondoc.String) {
+			return false
+		}
+	}
+	return len(sample) > 0
+}
+
+// BulkAction reads the line that comes before a document in the body of a _bulk request. verb is empty if v is no such line.
+func BulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
+	if v.Kind() != jsondoc.Object || v.Len() != 1 {
+		return "", target
+	}
+	name, target := v.Entry(0)
+	switch verb = name.Str(); verb {
+	case "index", "create", "update", "delete":
+		if target.Kind() == jsondoc.Object && (target.Len() == 0 || has(target, "_index", jsondoc.String) || hasAny(target, "_id")) {
+			return verb, target
+		}
+	}
+	return "", target
+}
+
+// AppendHit appends the hit that a bulk action and the text of its document make.
+func AppendHit(dst []byte, target jsondoc.Value, source []byte) []byte {
+	key, _ := target.Field("_id")
+	id, _ := keyText(key)
+	dst = jsondoc.AppendString(append(dst, `{"_index":`...), textOf(target, "_index"))
+	dst = jsondoc.AppendString(append(dst, `,"_id":`...), id)
+	return append(append(append(dst, `,"_source":`...), source...), '}')
+}
+
+func hasAny(v jsondoc.Value, name string) bool {
+	_, ok := v.Field(name)
+	return ok
+}

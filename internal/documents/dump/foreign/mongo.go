@@ -1,0 +1,132 @@
+package foreign
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// Mongo is the dialect of MongoDB's Extended JSON: canonical, relaxed and legacy.
+func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
+	c.text = append(c.text, '{')
+	for i := range v.Len() {
+		name, value := v.Entry(i)
+		before := len(c.text)
+		c.name(name)
+		start := len(c.text)
+		if err := c.extended(value); err != nil {
+			return invalid("field %s: %v", Quote(name.Str()), err)
+		}
+		if string(name.Raw()) != `"_id"` || !c.takesKey() {
+			continue
+		}
+		if d.ID, d.Unique = c.mongoID(c.text[start:]); d.ID == "" {
+			return invalid("_id is %s, which gives no ID", value.Raw())
+		}
+		c.Log.Count(Finding{What: "IDs taken from _id"})
+		if _, own := v.Field(metadata); d.Unique && !own { // any other key has a type or parts that its ID does not tell
+			c.text = c.text[:before]
+		}
+	}
+	c.text = append(c.text, '}')
+	return nil
+}
+
+// mongoID returns the ID for the converted text of a key.
+func (c *Converter) mongoID(key []byte) (id string, unique bool) {
+	var err error
+	if c.scratch, err = c.parser.Append(c.scratch[:0], key); err != nil {
+		return "", false
+	}
+	id = idOf(jsondoc.Doc(c.scratch).Root())
+	return id, key[0] == '"' && (isObjectID(id) || isUUID(id))
+}
+
+func isObjectID(s string) bool { return len(s) == 24 && isHex(s) }
+
+// extended appends a value without its type wrappers.
+func (c *Converter) extended(v jsondoc.Value) error {
+	if !mayBeExtended(v) {
+		c.text = v.AppendJSON(c.text)
+		return nil
+	}
+	if name, ok := wrapperOf(v); ok {
+		return c.unwrap(name, v)
+	}
+	if v.Len() == 2 && has(v, "$ref", jsondoc.String) {
+		if key, ok := v.Field("$id"); ok {
+			return c.reference(textOf(v, "$ref"), key)
+		}
+	}
+	return c.each(v, (*Converter).extended)
+}
+
+func mayBeExtended(v jsondoc.Value) bool {
+	return v.Len() > 0 && bytes.Contains(v.Raw(), []byte(`{"$`))
+}
+
+// reference appends a DBRef as the ID that its target gets when it is imported into the collection of that name.
+func (c *Converter) reference(collection string, key jsondoc.Value) error {
+	start := len(c.text)
+	if err := c.extended(key); err != nil {
+		return err
+	}
+	id, unique := c.mongoID(c.text[start:])
+	if id == "" {
+		return invalid("the $id of a DBRef is %s, which gives no ID", key.Raw())
+	}
+	if !unique {
+		id = strings.ToLower(collection) + "/" + id
+	}
+	c.text = jsondoc.AppendString(c.text[:start], id)
+	c.Log.Count(Finding{What: "DBRefs converted to document IDs"})
+	return nil
+}
+
+// wrapperOf returns the type that an object stands for. Objects with other fields beside the wrapper's are data, such as stored queries.
+func wrapperOf(v jsondoc.Value) (name string, ok bool) {
+	switch {
+	case v.Kind() != jsondoc.Object:
+	case v.Len() == 1:
+		first, _ := v.Entry(0)
+		switch name = first.Str(); name {
+		case "$oid", "$date", "$numberInt", "$numberLong", "$numberDouble", "$numberDecimal", "$binary", "$uuid", "$regularExpression",
+			"$timestamp", "$symbol", "$code", "$undefined", "$minKey", "$maxKey", "$dbPointer":
+			return name, true
+		}
+	case v.Len() == 2 && has(v, "$binary", jsondoc.String) && has(v, "$type", jsondoc.String):
+		return "$binary", true
+	case v.Len() == 2 && has(v, "$regex", jsondoc.String) && has(v, "$options", jsondoc.String):
+		return "$regex", true
+	}
+	return "", false
+}
+
+// HasExtendedJSON reports whether there is a type wrapper anywhere in v.
+func HasExtendedJSON(v jsondoc.Value) bool {
+	if !mayBeExtended(v) {
+		return false
+	}
+	if name, ok := wrapperOf(v); ok && name != "$regex" && name != "$code" { // those two are common in other data
+		return true
+	}
+	for inner := range v.Items() {
+		if HasExtendedJSON(inner) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsMongo reports whether these first documents of a file are mongoexport's: _id alone does not tell.
+func IsMongo(sample []jsondoc.Value) bool {
+	typed := false
+	for _, v := range sample {
+		if _, ok := v.Field("_id"); !ok {
+			return false
+		}
+		typed = typed || HasExtendedJSON(v)
+	}
+	return typed
+}

@@ -1,0 +1,129 @@
+package foreign
+
+import (
+	"encoding/base64"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// unwrap appends the value that a type wrapper of Extended JSON stands for.
+func (c *Converter) unwrap(name string, wrapper jsondoc.Value) error {
+	v, _ := wrapper.Field(name)
+	ok := false
+	switch name {
+	case "$oid":
+		ok = isObjectID(v.Str()) && c.put(v.Str(), "ObjectIds converted to strings")
+	case "$uuid":
+		ok = isUUID(v.Str()) && c.put(v.Str(), uuids)
+	case "$date":
+		ok = c.date(v)
+	case "$numberInt", "$numberLong", "$numberDouble", "$numberDecimal":
+		ok = c.typedNumber(v)
+	case "$binary":
+		if v.Kind() == jsondoc.String {
+			ok = c.binary(v.Str(), textOf(wrapper, "$type"))
+		} else {
+			ok = has(v, "base64", jsondoc.String) && c.binary(textOf(v, "base64"), textOf(v, "subType"))
+		}
+	case "$regularExpression":
+		ok = has(v, "pattern", jsondoc.String) && c.put("/"+textOf(v, "pattern")+"/"+textOf(v, "options"), expressions)
+	case "$regex":
+		ok = c.put("/"+v.Str()+"/"+textOf(wrapper, "$options"), expressions)
+	case "$symbol", "$code":
+		ok = v.Kind() == jsondoc.String && c.put(v.Str(), "symbols and JavaScript code converted to strings")
+	case "$timestamp":
+		ok = has(v, "t", jsondoc.Number) && has(v, "i", jsondoc.Number)
+		c.text = v.AppendJSON(c.text)
+		c.Log.Count(Finding{What: "timestamps converted to objects with t (seconds since 1970) and i"})
+	case "$undefined":
+		c.text, ok = append(c.text, "null"...), true
+		c.Log.Count(Finding{What: "undefined values converted to null"})
+	case "$dbPointer":
+		if key, _ := v.Field("$id"); has(v, "$ref", jsondoc.String) {
+			return c.reference(textOf(v, "$ref"), key)
+		}
+	default:
+		c.text, ok = wrapper.AppendJSON(c.text), true
+		c.Log.Count(Finding{What: "MinKey and MaxKey values kept as objects"})
+	}
+	if !ok {
+		return invalid("%s is not a valid %s", Quote(strings.Trim(string(v.Raw()), `"`)), name)
+	}
+	return nil
+}
+
+const (
+	uuids       = "UUIDs converted to strings"
+	expressions = "regular expressions converted to strings of the form /pattern/options"
+)
+
+// put appends a string and counts it. It is always true, to stand behind a condition.
+func (c *Converter) put(text, what string) bool {
+	c.text = jsondoc.AppendString(c.text, text)
+	c.Log.Count(Finding{What: what})
+	return true
+}
+
+func (c *Converter) typedNumber(v jsondoc.Value) bool {
+	text, _ := keyText(v)
+	switch text {
+	case "NaN", "-NaN", "Infinity", "+Infinity", "-Infinity":
+		text = strings.NewReplacer("+", "", "-N", "N").Replace(text)
+		return c.put(text, `NaN and infinities converted to the strings "NaN", "Infinity" and "-Infinity"`)
+	}
+	c.Log.Count(Finding{What: "decimals and other typed numbers converted to JSON numbers"})
+	return c.number(text)
+}
+
+// date takes a text, or milliseconds since 1970 with or without a wrapper.
+func (c *Converter) date(v jsondoc.Value) bool {
+	if v.Kind() == jsondoc.String {
+		for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05", time.DateOnly} {
+			if at, err := time.Parse(layout, v.Str()); err == nil {
+				return c.instant(at)
+			}
+		}
+		return false
+	}
+	if inner, ok := v.Field("$numberLong"); ok {
+		v = inner
+	}
+	text, _ := keyText(v)
+	ms, err := strconv.ParseInt(text, 10, 64)
+	return err == nil && c.instant(time.UnixMilli(ms))
+}
+
+func (c *Converter) instant(at time.Time) bool {
+	if year := at.UTC().Year(); year < 0 || year > 9999 {
+		c.text = strconv.AppendInt(c.text, at.UnixMilli(), 10)
+		c.Log.Count(Finding{"dates outside the years 0 to 9999 converted to milliseconds since 1970", "queries treat them as numbers"})
+		return true
+	}
+	c.text = append(instant.Append(append(c.text, '"'), at), '"')
+	c.Log.Count(Finding{What: "dates converted to ISO 8601 strings in UTC"})
+	return true
+}
+
+func (c *Converter) binary(data, subtype string) bool {
+	kind, err := strconv.ParseUint(subtype, 16, 8)
+	if err != nil {
+		return false
+	}
+	if c.scratch, err = base64.StdEncoding.AppendDecode(c.scratch[:0], []byte(data)); err != nil {
+		return false
+	}
+	switch b := c.scratch; {
+	case kind == 4 && len(b) == 16:
+		return c.put(fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]), uuids)
+	case kind == 3:
+		return c.put(data, "legacy UUIDs (subtype 3), whose byte order depends on the driver, converted to Base64 strings")
+	case kind != 0:
+		return c.put(data, fmt.Sprintf("binary values of subtype %d converted to Base64 strings", kind))
+	}
+	return c.put(data, "binary values converted to Base64 strings")
+}

@@ -1,0 +1,55 @@
+package foreign
+
+import "strings"
+
+// number appends a decimal number with all its digits, in JSON's spelling: no plus sign, no leading zeros, digits on both sides of the
+// point. It reports false, and appends nothing, for any other text.
+func (c *Converter) number(text string) bool {
+	sign, rest := cutSign(text)
+	whole, rest := cutDigits(rest)
+	fraction := ""
+	if strings.HasPrefix(rest, ".") {
+		fraction, rest = cutDigits(rest[1:])
+	}
+	if whole == "" && fraction == "" || rest != "" && !isExponent(rest) {
+		return false
+	}
+	if whole = strings.TrimLeft(whole, "0"); whole == "" {
+		whole = "0"
+	}
+	if sign == "-" {
+		c.text = append(c.text, '-')
+	}
+	c.text = append(c.text, whole...)
+	if fraction != "" {
+		c.text = append(append(c.text, '.'), fraction...)
+	}
+	c.text = append(c.text, rest...)
+	if len(whole)+len(strings.TrimRight(fraction, "0")) > 17 || fraction == "" && rest == "" && len(whole) > 15 {
+		c.Log.Count(longNumbers)
+	}
+	return true
+}
+
+var longNumbers = Finding{What: "numbers with more than 15 digits, which are stored exactly but which JavaScript rounds"}
+
+func isExponent(s string) bool {
+	_, digits := cutSign(s[1:])
+	digits, rest := cutDigits(digits)
+	return (s[0] == 'e' || s[0] == 'E') && digits != "" && rest == ""
+}
+
+func cutSign(s string) (sign, rest string) {
+	if s != "" && (s[0] == '-' || s[0] == '+') {
+		return s[:1], s[1:]
+	}
+	return "", s
+}
+
+func cutDigits(s string) (digits, rest string) {
+	n := 0
+	for n < len(s) && '0' <= s[n] && s[n] <= '9' {
+		n++
+	}
+	return s[:n], s[n:]
+}

@@ -1,0 +1,155 @@
+package foreign
+
+import (
+	"math/big"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// The items of a RavenDB server's dump that differ from Rookery's. Each function is a Dialect, and goes by the shape of the item: one
+// that has Rookery's shape stays as it is.
+
+// RavenIndex takes the definition out of {"Type":…,"Definition":…}.
+func RavenIndex(c *Converter, v jsondoc.Value, d *Document) error {
+	definition, ok := v.Field("Definition")
+	switch {
+	case !ok:
+		return Plain(c, v, d)
+	case strings.HasPrefix(textOf(v, "Type"), "Auto"):
+		c.Log.Count(Finding{What: "auto-indexes skipped (queries create them again)"})
+		return nil
+	case definition.Kind() != jsondoc.Object:
+		return invalid("the Definition of an index is not an object")
+	}
+	return Plain(c, definition, d)
+}
+
+// RavenValue converts an identity or a compare-exchange value whose Value is JSON inside of a string.
+func RavenValue(c *Converter, v jsondoc.Value, d *Document) error {
+	if !has(v, "Value", jsondoc.String) {
+		return Plain(c, v, d)
+	}
+	value, err := jsondoc.Parse([]byte(textOf(v, "Value")))
+	if err != nil {
+		return invalid("the Value of %s is not JSON: %v", Quote(textOf(v, "Key")), err)
+	}
+	c.text = jsondoc.AppendString(append(c.text, `{"Key":`...), textOf(v, "Key"))
+	c.text = append(value.AppendJSON(append(c.text, `,"Value":`...)), '}')
+	return nil
+}
+
+// RavenTombstone converts that of a document, and skips those of attachments and revisions.
+func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
+	switch kind := textOf(v, "Type"); {
+	case !has(v, "Key", jsondoc.String):
+		return Plain(c, v, d)
+	case kind != "Document":
+		c.Log.CountNamed(Finding{What: "tombstones of other things than documents skipped"}, kind)
+		return nil
+	}
+	c.text = jsondoc.AppendString(append(c.text, `{"Id":`...), textOf(v, "Key"))
+	c.text = append(jsondoc.AppendString(append(c.text, `,"Collection":`...), textOf(v, "Collection")), '}')
+	return nil
+}
+
+// RavenCounters adds up the parts of each counter in a group: @vals has a value and an etag for each node, or a string if the counter was
+// deleted, and @names has the names as they were written.
+func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
+	if has(v, "Counters", jsondoc.Object) {
+		return Plain(c, v, d)
+	}
+	unreadable := Finding{"counters skipped because their format is unknown", "copy them with a client"}
+	id := ravenOwner(v)
+	values, _ := v.Path("Values.@vals")
+	names, _ := v.Path("Values.@names")
+	if id == "" || values.Kind() != jsondoc.Object {
+		c.Log.CountNamed(unreadable, id)
+		return nil
+	}
+	c.text = append(jsondoc.AppendString(append(c.text, `{"Id":`...), id), `,"Counters":{`...)
+	empty := len(c.text)
+	for name, parts := range values.Fields() {
+		if parts.Kind() == jsondoc.String {
+			continue
+		}
+		total, ok := sumOfParts(parts)
+		if !ok {
+			c.Log.CountNamed(unreadable, id)
+			continue
+		}
+		if written := textOf(names, name); written != "" {
+			name = written
+		}
+		c.separate()
+		c.text = strconv.AppendInt(append(jsondoc.AppendString(c.text, name), ':'), total, 10)
+		c.Log.Count(Finding{What: "counters imported as the sum of their nodes' values"})
+	}
+	if c.text = append(c.text, "}}"...); len(c.text) == empty+2 {
+		c.text = c.text[:0]
+	}
+	return nil
+}
+
+func sumOfParts(parts jsondoc.Value) (int64, bool) {
+	if parts.Kind() != jsondoc.Array || parts.Len()%2 != 0 {
+		return 0, false
+	}
+	var total big.Int
+	for i := 0; i < parts.Len(); i += 2 {
+		n, ok := parts.At(i).Int64()
+		if !ok {
+			return 0, false
+		}
+		total.Add(&total, big.NewInt(n))
+	}
+	return total.Int64(), total.IsInt64()
+}
+
+// RavenSeries skips a segment of a time series, whose entries are in a binary format that is not documented.
+func RavenSeries(c *Converter, v jsondoc.Value, d *Document) error {
+	if has(v, "Entries", jsondoc.Array) {
+		return Plain(c, v, d)
+	}
+	if inner, ok := v.Field("@raven-data"); ok {
+		v = inner
+	}
+	c.Log.CountNamed(Finding{"time series segments skipped because Rookery cannot read RavenDB's binary format", "copy the time series with a client"}, strings.TrimSpace(ravenOwner(v)+" "+textOf(v, "Name")))
+	return nil
+}
+
+// RavenDeletedRange skips a deleted range, as the time series that it belongs to is skipped.
+func RavenDeletedRange(c *Converter, v jsondoc.Value, d *Document) error {
+	if has(v, "From", jsondoc.Number) {
+		return Plain(c, v, d)
+	}
+	c.Log.Count(Finding{What: "deleted ranges of time series skipped"})
+	return nil
+}
+
+func ravenOwner(v jsondoc.Value) string {
+	for _, name := range []string{"DocId", "DocumentId", "Id"} {
+		if id := textOf(v, name); id != "" {
+			return id
+		}
+	}
+	return ""
+}
+
+// RavenBlob reports whether raw bytes follow an item, and how many; negative if the item does not say. With a hash they are the content
+// of an attachment, without one a segment of a time series.
+func RavenBlob(v jsondoc.Value) (hash string, size int64, follows bool) {
+	length, follows := v.Field("@raven-blob-size")
+	if kind, _ := v.Path(metadata + ".@export-type"); kind.Str() == "Attachment" {
+		length, _ = v.Field("Size")
+		if hash, follows = textOf(v, "Hash"), true; hash == "" {
+			return "", -1, true
+		}
+	}
+	size, ok := length.Int64()
+	if !ok {
+		size = -1
+	}
+	return hash, size, follows
+}

@@ -1,0 +1,104 @@
+package foreign
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// RootPath is the path of a file's own object, when its properties are the documents.
+const RootPath = "."
+
+// Shape is why the first document of a file may really be many.
+type Shape struct {
+	Finding
+	// Sure says that it holds also when more documents follow: without it, a list inside of a document is ordinary data.
+	Sure bool
+}
+
+// ShapeOf looks at the first document of a file that is not converted. It reports false if nothing is suspect.
+func ShapeOf(v jsondoc.Value) (Shape, bool) {
+	if verb, _ := BulkAction(v); verb != "" {
+		return Shape{Finding{"the file looks like an Elasticsearch bulk request, whose action lines are not documents", `set the source format to "elasticsearch"`}, true}, true
+	}
+	if v.Len() > 1 && IsDynamoItem(v) {
+		return Shape{Finding{`the values look like DynamoDB's, such as {"S":"text"}, and were not converted`, `set the source format to "dynamodb"`}, true}, true
+	}
+	var found []string
+	var paths []string
+	size := 0
+	lists(v, "", 0, func(path string, list jsondoc.Value) {
+		if size += len(list.Raw()); len(paths) < examplesMax {
+			paths = append(paths, Quote(path))
+			found = append(found, fmt.Sprintf("%d in %s", list.Len(), Quote(path)))
+		}
+	})
+	sure := isEnvelope(v)
+	if len(paths) == 0 || !sure && 2*size < len(v.Raw()) {
+		return Shape{}, false
+	}
+	what := "a list of objects was imported as one document (" + strings.Join(found, ", ") + ")"
+	if paths[0] == Quote(RootPath) {
+		what = fmt.Sprintf("an object with %d objects in it was imported as one document", v.Len())
+	}
+	return Shape{Finding{what, "to import each as its own document, set the path to " + strings.Join(paths, " or ")}, sure}, true
+}
+
+// lists finds arrays of objects, and objects of similar objects, that are not inside of such a one.
+func lists(v jsondoc.Value, path string, depth int, found func(path string, list jsondoc.Value)) {
+	switch {
+	case isList(v) && path == "":
+		found(RootPath, v)
+	case isList(v):
+		found(path[1:], v)
+	case v.Kind() == jsondoc.Object && depth < shapeDepthMax:
+		for name, inner := range v.Fields() {
+			if name == "" || strings.ContainsAny(name, ".'[] ") {
+				name = "'" + strings.ReplaceAll(name, "'", "''") + "'"
+			}
+			lists(inner, path+"."+name, depth+1, found)
+		}
+	}
+}
+
+func isList(v jsondoc.Value) bool {
+	if v.Len() == 0 || v.Kind() == jsondoc.Object && v.Len() == 1 {
+		return false
+	}
+	for item := range v.Items() {
+		if item.Kind() != jsondoc.Object {
+			return false
+		}
+	}
+	if v.Kind() == jsondoc.Array {
+		return true
+	}
+	for name := range v.At(0).Fields() {
+		if hasAny(v.At(1), name) {
+			return true
+		}
+	}
+	return false
+}
+
+// envelopeNames are what APIs put around a page of results, in lower case and without underscores.
+var envelopeNames = []string{
+	"data", "results", "records", "rows", "features", "hits", "value", "documents", "docs",
+	"meta", "links", "next", "previous", "page", "pages", "perpage", "pagination", "total", "totalpages", "totalrows", "count", "offset", "limit", "cursor", "nextcursor", "hasmore",
+	"took", "timedout", "shards", "scrollid", "aggregations", "@odata.context", "@odata.nextlink", "crs", "bbox",
+}
+
+// isEnvelope reports whether an object has nothing but a page of results and what describes the page.
+func isEnvelope(v jsondoc.Value) bool {
+	if textOf(v, "type") == "FeatureCollection" {
+		return true
+	}
+	for name := range v.Fields() {
+		if !slices.Contains(envelopeNames, strings.ReplaceAll(strings.ToLower(name), "_", "")) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,178 @@
+package dump
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
+)
+
+// pathDecoder reads the documents at a path in each object of a file, which has one or, as pages of an API, several. The value there is
+// an array of documents, or an object with their keys as its names. All else is passed over without being held.
+type pathDecoder struct {
+	text     *text
+	limit    int
+	path     []string
+	shown    string   // the path as it was given
+	expected []string // members beside the path that need no note
+	log      *foreign.Log
+
+	open    []container // the brackets that are open
+	depth   int         // of the path: how many objects are open, the list among them
+	found   bool     // the path, in this page
+	skipped []string // the first members of this page that are not on the path
+	key     string   // of the document that next went to
+}
+
+type container struct {
+	closer byte
+	list   bool // of documents
+	behind bool // a value came, so a comma or the closer follows
+}
+
+// splitPath returns the names in a path. It takes $.a.b[] as a.b, as users of jq and JSONPath write it.
+func splitPath(path string) (names []string) {
+	for rest := strings.TrimPrefix(strings.TrimPrefix(path, "$."), "."); rest != "" && rest != "$"; {
+		var name string
+		name, rest = jsondoc.CutPath(rest)
+		names = append(names, name)
+	}
+	return names
+}
+
+const thePath = "the list of documents"
+
+func (d *pathDecoder) next() (Kind, Position, error) {
+	for {
+		found, err := d.step()
+		if err != nil {
+			return 0, Position{}, inside(thePath, err)
+		}
+		if found {
+			return Documents, d.text.at(0), nil
+		}
+	}
+}
+
+// step consumes one bracket, comma or member, and reports whether a document is next.
+func (d *pathDecoder) step() (found bool, err error) {
+	c, ok := d.text.peek()
+	switch {
+	case !ok && len(d.open) == 0 && d.text.ended() == nil:
+		return false, d.end()
+	case !ok:
+		return false, errCut
+	case len(d.open) == 0 && c == '[':
+		d.push(']', len(d.path) == 0)
+		return false, nil
+	case len(d.open) == 0:
+		return false, d.page(c)
+	}
+	top := &d.open[len(d.open)-1]
+	switch {
+	case c == top.closer:
+		return false, d.pop()
+	case top.behind && c != ',':
+		return false, &SyntaxError{At: d.text.at(0), Msg: fmt.Sprintf("a comma or %c was expected", top.closer)}
+	case top.behind:
+		d.text.advance(1)
+		top.behind = false
+		return false, nil
+	}
+	top.behind, d.key = true, ""
+	switch {
+	case top.closer == '}':
+		return d.member(top.list)
+	case top.list:
+		return true, nil
+	}
+	return false, d.page(c)
+}
+
+func (d *pathDecoder) page(c byte) error {
+	if c != '{' {
+		return &SyntaxError{At: d.text.at(0), Msg: "an object was expected"}
+	}
+	d.found, d.skipped = len(d.path) == 0, d.skipped[:0]
+	d.push('}', d.found)
+	return nil
+}
+
+func (d *pathDecoder) push(closer byte, list bool) {
+	d.text.advance(1)
+	d.open = append(d.open, container{closer: closer, list: list})
+	if closer == '}' {
+		d.depth++
+	}
+}
+
+func (d *pathDecoder) pop() error {
+	closer := d.open[len(d.open)-1].closer
+	if d.open = d.open[:len(d.open)-1]; closer == '}' {
+		d.depth--
+	}
+	if closer == '}' && d.depth == 0 && !d.found {
+		names := make([]string, len(d.skipped))
+		for i, name := range d.skipped {
+			names[i] = quote(name)
+		}
+		hint := "the object that ends here has " + strings.Join(names, ", ")
+		if len(names) == 0 {
+			hint = "the object that ends here is empty"
+		}
+		return &SyntaxError{At: d.text.at(0), Msg: "there is nothing at the path " + quote(d.shown), Hint: hint}
+	}
+	d.text.advance(1)
+	return nil
+}
+
+// member consumes the name of a member, and goes into its value or passes over it. In the list, the value is a document.
+func (d *pathDecoder) member(inList bool) (found bool, err error) {
+	_, name, err := d.text.memberName()
+	if err != nil || inList {
+		d.key = name
+		return inList, err
+	}
+	c, last := d.text.seen()[0], d.depth == len(d.path)
+	switch {
+	case name != d.path[d.depth-1]:
+		d.skip(strings.Join(append(d.path[:d.depth-1:d.depth-1], name), "."))
+		_, _, err = d.text.value(0, false)
+	case c == '{':
+		d.push('}', last)
+		d.found = d.found || last
+	case c == '[' && last:
+		d.push(']', true)
+		d.found = true
+	case last:
+		err = &SyntaxError{At: d.text.at(0), Msg: "the value at the path " + quote(d.shown) + " is neither an array nor an object"}
+	default:
+		err = &SyntaxError{At: d.text.at(0), Msg: quote(name) + " is not an object", Hint: "the path ends at the list of documents"}
+	}
+	return false, err
+}
+
+func (d *pathDecoder) skip(name string) {
+	if len(d.skipped) < skippedNamesMax {
+		d.skipped = append(d.skipped, name)
+	}
+	if !slices.Contains(d.expected, name) {
+		d.log.CountNamed(foreign.Finding{What: "properties outside of " + quote(d.shown) + " skipped"}, name)
+	}
+}
+
+// end is behind the last page, which tells whether a scan of DynamoDB came to the end of its table.
+func (d *pathDecoder) end() error {
+	if slices.Contains(d.skipped, "LastEvaluatedKey") || slices.Contains(d.skipped, "NextToken") {
+		d.log.Say(foreign.Finding{What: "the scan stopped before the end of the table", Remedy: "run it again without --max-items and --no-paginate"})
+	}
+	return io.EOF
+}
+
+func (d *pathDecoder) take(keep bool) ([]byte, error) {
+	body, err := takeValue(d.text, d.limit, keep)
+	return body, inside(thePath, err)
+}

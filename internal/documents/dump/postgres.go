@@ -1,0 +1,234 @@
+package dump
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+	"regexp"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
+)
+
+// wrapping is what PostgreSQL's tools put around JSON.
+type wrapping uint8
+
+const (
+	unwrapped wrapping = iota
+	psqlTable          // a header, a + at the end of each line that continues, and the number of rows
+	copyText           // COPY: backslashes are doubled, and line breaks are \n
+	copyCSV            // COPY … CSV: each value is in quotes, and its quotes are doubled
+)
+
+var wrappingNotes = [...]string{
+	psqlTable: "psql's table layout was removed",
+	copyText:  "the backslashes that COPY doubles were restored",
+	copyCSV:   "the CSV quotes that COPY puts around each row were removed",
+}
+
+// psqlHeader finds the name of the column: any name above psql's rule, or without a rule that of a function that makes JSON.
+var psqlHeader = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`^\s*(?:[^\n|{\[]+\n(?:-|─){3,}|(?:row_to_json|to_jsonb?|jsonb?_agg|array_to_json|jsonb?_build_object))\r?\n(\s*(?:[{\[]|\(0 rows\)))`)
+})
+
+// wrappingOf recognizes a wrapping by the first bytes, and returns the size of its header.
+func wrappingOf(b []byte) (w wrapping, header int) {
+	if found := psqlHeader().FindSubmatchIndex(b[:min(len(b), sniffBytes)]); found != nil {
+		return psqlTable, found[2]
+	}
+	b = bytes.TrimLeft(b, blanks)
+	if hasPrefix(b, []byte(`"{""`)) || hasPrefix(b, []byte(`"[{""`)) {
+		if row, _, _ := cutValue(bytes.TrimLeft(without(copyCSV, b), blanks)); isJSON(row) || len(b) >= sniffBytes {
+			return copyCSV, 0
+		}
+	}
+	if !hasPrefix(b, []byte("{")) && !hasPrefix(b, []byte("[")) {
+		return unwrapped, 0
+	}
+	if bytes.Contains(b, []byte("+\n")) || bytes.Contains(b, []byte("+\r\n")) {
+		if !wellFormed(b) && wellFormed(without(psqlTable, b)) {
+			return psqlTable, 0
+		}
+	}
+	if bytes.Contains(b, []byte(`\\"`)) || bytes.Contains(b, []byte(`\n `)) {
+		if !wellFormed(b) && isCopyText(b) && wellFormed(without(copyText, b)) {
+			return copyText, 0
+		}
+	}
+	return unwrapped, 0
+}
+
+func isJSON(b []byte) bool {
+	_, err := jsondoc.Parse(b)
+	return err == nil
+}
+
+// wellFormed reports whether b, which may be cut off, is objects or arrays of them, one after the other.
+func wellFormed(b []byte) bool {
+	cut := len(b) >= sniffBytes/2
+	for {
+		if b = bytes.TrimLeft(b, blanks+",[]"); len(b) == 0 {
+			return true
+		}
+		value, rest, whole := cutValue(b)
+		if !whole && cut && b[0] == '{' && !bytes.Contains(b, []byte("}\n{")) {
+			return true
+		}
+		if !whole || !isJSON(value) {
+			return false
+		}
+		b = rest
+	}
+}
+
+// isCopyText reports whether all backslashes in b are as COPY writes them.
+func isCopyText(b []byte) bool {
+	for i := 0; i+1 < len(b); i++ {
+		if b[i] != '\\' {
+			continue
+		}
+		if i++; bytes.IndexByte([]byte(`\nrt`), b[i]) < 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// doubling tells by the backslashes of a valid document whether COPY may have doubled them: they all come in pairs, and some pair
+// would be an escape such as \n.
+func doubling(b []byte) (suspect, refuted bool) {
+	for {
+		i := bytes.IndexByte(b, '\\')
+		if i < 0 {
+			return suspect, false
+		}
+		rest := bytes.TrimLeft(b[i:], `\`)
+		run := len(b) - i - len(rest)
+		if run%2 == 1 || run%4 == 2 && (len(rest) == 0 || bytes.IndexByte([]byte("nrtbfu/"), rest[0]) < 0) {
+			return false, true
+		}
+		suspect, b = true, rest
+	}
+}
+
+var doubled = foreign.Finding{
+	What:   `every backslash is doubled, as in \\n, and was imported that way`,
+	Remedy: `if PostgreSQL's COPY wrote the file, set the source format to "postgresql-copy"`,
+}
+
+// without returns b without a wrapping.
+func without(w wrapping, b []byte) []byte {
+	out, _ := io.ReadAll(newUnwrapper(w, bytes.NewReader(b))) // memory has no errors
+	return out
+}
+
+// unwrapper takes a wrapping off a text. Lines stay where they are, so messages name the right ones.
+type unwrapper struct {
+	in       *bufio.Reader
+	wrapping wrapping
+	midLine  bool
+	inside   bool // of quotes for CSV; of the line with the number of rows for psql
+	end      error
+}
+
+func newUnwrapper(w wrapping, in io.Reader) *unwrapper {
+	return &unwrapper{in: bufio.NewReaderSize(in, sniffBytes), wrapping: w}
+}
+
+func (u *unwrapper) Read(p []byte) (n int, err error) {
+	for ; u.end == nil && n < len(p) && (n == 0 || u.in.Buffered() > 0); n++ {
+		var c byte
+		if c, u.end = u.in.ReadByte(); u.end != nil {
+			break
+		}
+		p[n], u.midLine = u.translate(c), c != '\n'
+	}
+	return n, u.end
+}
+
+func (u *unwrapper) translate(c byte) byte {
+	switch {
+	case u.wrapping == copyText && c == '\\':
+		if u.follows('\\') {
+			return c
+		}
+		if u.follows('n') || u.follows('r') || u.follows('t') {
+			return ' ' // JSON has these only between values
+		}
+	case u.wrapping == copyCSV && c == '"':
+		if u.inside && u.follows('"') {
+			return c
+		}
+		u.inside = !u.inside
+		return ' '
+	case u.wrapping == psqlTable && (u.inside || c == '(' && !u.midLine):
+		if u.inside = c != '\n'; u.inside {
+			return ' '
+		}
+	case u.wrapping == psqlTable && c == '+':
+		if next := u.peek(); next == '\n' || next == '\r' {
+			return ' '
+		}
+	}
+	return c
+}
+
+// peek returns the next byte; 0 at the end.
+func (u *unwrapper) peek() byte {
+	next, err := u.in.Peek(1)
+	if err != nil {
+		u.end = err
+		return 0
+	}
+	return next[0]
+}
+
+// follows consumes the next byte if it is c.
+func (u *unwrapper) follows(c byte) bool {
+	if u.peek() != c {
+		return false
+	}
+	_, _ = u.in.Discard(1) // it is in the buffer
+	return true
+}
+
+// remainder reads what a text has not consumed.
+type remainder struct{ text *text }
+
+func (r remainder) Read(p []byte) (int, error) {
+	if len(r.text.seen()) == 0 && !r.text.more() {
+		return 0, r.text.end
+	}
+	n := copy(p, r.text.seen())
+	r.text.advance(n)
+	return n, nil
+}
+
+// unwrap makes r read the JSON inside of what PostgreSQL's tools wrote, if they did.
+func (r *Reader) unwrap() {
+	if r.opts.Origin != AnyOrigin && r.opts.Origin != PostgreSQL && r.opts.Origin != PostgreSQLCopy || r.form == Dump || r.form == CSV {
+		return
+	}
+	b := r.text.see(sniffBytes)
+	b = b[:min(len(b), sniffBytes)]
+	if beginsDump(bytes.TrimLeft(b, blanks)) {
+		return
+	}
+	w, header := wrappingOf(b)
+	if w == unwrapped && r.opts.Origin == PostgreSQLCopy {
+		w = copyText
+	}
+	if w == unwrapped {
+		return
+	}
+	outer := r.text
+	outer.advance(header)
+	r.text = newText(newUnwrapper(w, remainder{outer}))
+	r.text.off, r.text.line, r.text.lineOff = outer.off, outer.line, outer.lineOff
+	r.wrapping, r.report.Origin = w, PostgreSQL
+	r.log.Say(foreign.Finding{What: wrappingNotes[w]})
+	if c, _ := r.text.peek(); c != '[' {
+		r.form = Lines
+	}
+}

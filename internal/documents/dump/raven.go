@@ -1,0 +1,124 @@
+package dump
+
+import (
+	"bytes"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
+)
+
+// raven is what a dumpDecoder needs for a dump that a RavenDB server wrote. Such a dump is not JSON: the content of an attachment, and a
+// segment of a time series, stand as raw bytes right behind the item that gives their size.
+type raven struct {
+	text      *text
+	converter foreign.Converter
+
+	content Chunk  // the attachment that is being read, while pending
+	pending bool   // a piece of it is the next item
+	piece   bool   // the item that was taken last is a piece
+	member  string // the name of the unknown member whose items are being counted
+	item    []byte
+}
+
+var ravenDialects = map[Kind]foreign.Dialect{
+	Indexes: foreign.RavenIndex, Identities: foreign.RavenValue, CompareExchange: foreign.RavenValue, Tombstones: foreign.RavenTombstone,
+	CounterGroups: foreign.RavenCounters, TimeSeries: foreign.RavenSeries, TimeSeriesDeletedRanges: foreign.RavenDeletedRange,
+}
+
+// isRavens is asked behind BuildVersion. Rookery breaks the line there, and RavenDB does not.
+func (d *dumpDecoder) isRavens() bool {
+	if d.opts.Origin != AnyOrigin {
+		return d.opts.Origin == RavenDB
+	}
+	const oldestBuild = 40 // 4.0
+	b := d.text.see(3)
+	own := d.report.BuildVersion == BuildVersion && (hasPrefix(b, []byte(",\n")) || hasPrefix(b, []byte(",\r\n")) || !hasPrefix(b, []byte(",")))
+	return d.report.BuildVersion >= oldestBuild && !own
+}
+
+// blob returns what foreign.RavenBlob says of the item at the window's start, and the size of that item's text.
+func (v *raven) blob() (hash string, size int64, n int, follows bool) {
+	b := v.text.see(blobHeaderBytesMax)
+	item, _, whole := cutValue(b[:min(len(b), blobHeaderBytesMax)])
+	if !whole || !bytes.Contains(item, []byte(`"@export-type"`)) && !bytes.Contains(item, []byte(`"@raven-blob-size"`)) {
+		return "", 0, 0, false
+	}
+	doc, err := jsondoc.Parse(item)
+	if err != nil {
+		return "", 0, 0, false
+	}
+	hash, size, follows = foreign.RavenBlob(doc.Root())
+	return hash, size, len(item), follows
+}
+
+// begin is before an item in a member of some kind, and returns the kind that the item has.
+func (v *raven) begin(kind Kind) (Kind, error) {
+	v.content = Chunk{}
+	hash, size, n, follows := v.blob()
+	if !follows {
+		return kind, nil
+	}
+	if size < 0 {
+		return 0, &SyntaxError{At: v.text.at(0), Msg: "raw bytes follow this item, but it does not give their size and hash"}
+	}
+	if v.content = (Chunk{Hash: hash, Size: size}); hash == "" {
+		return kind, nil
+	}
+	v.text.advance(n)
+	v.pending = true
+	return Attachments, nil
+}
+
+// takePiece consumes raw bytes of an attachment, and returns them as an item of Rookery's dumps.
+func (v *raven) takePiece(keep bool) ([]byte, error) {
+	c := &v.content
+	n := int(min(ChunkBytes, c.Size-c.Off))
+	b := v.text.see(n)
+	if len(b) < n {
+		return nil, &cutIn{"the content of an attachment"}
+	}
+	c.Data = b[:n]
+	if keep {
+		v.item = c.Append(v.item[:0])
+	}
+	v.pending, v.piece = !c.Last(), true
+	c.Off, c.Data = c.Off+int64(n), nil
+	v.text.advance(n)
+	return v.item, nil
+}
+
+// take consumes an item, and the raw bytes behind it.
+func (v *raven) take(limit int, keep bool) ([]byte, error) {
+	if v.pending {
+		return v.takePiece(keep)
+	}
+	v.piece = false
+	left := v.content.Size
+	if v.content.Size = 0; left == 0 {
+		return takeValue(v.text, limit, keep)
+	}
+	body, err := takeValue(v.text, blobHeaderBytesMax, true)
+	v.item = append(v.item[:0], body...)
+	for err == nil && left > 0 {
+		n := min(left, int64(len(v.text.see(1))))
+		if n == 0 {
+			return nil, errCut
+		}
+		v.text.advance(int(n))
+		left -= n
+	}
+	return v.item, err
+}
+
+// convert gives an item the shape that it has in Rookery's dumps.
+func (v *raven) convert(item *Item, root jsondoc.Value) error {
+	item.ForeignHash = v.piece
+	if item.Kind == Unknown {
+		item.LeftOut = true
+		v.converter.Log.Count(foreign.Finding{What: "items of " + quote(v.member) + " skipped", Remedy: "Rookery cannot read them"})
+	}
+	if v.converter.Dialect = ravenDialects[item.Kind]; v.converter.Dialect == nil {
+		return nil
+	}
+	return convert(&v.converter, item, root, "")
+}

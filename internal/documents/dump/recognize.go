@@ -1,0 +1,105 @@
+package dump
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
+)
+
+// refuseNative names the files that other databases write only for themselves, and says how to get one that can be read.
+func refuseNative(t *text) error {
+	const export = "export each collection with mongoexport"
+	b := t.see(len(pgDumpHeader) + 4)
+	switch {
+	case hasPrefix(b, []byte{0x6D, 0xE2, 0x99, 0x81}):
+		return &FormError{Msg: "the file is an archive of mongodump", Hint: export + ", after mongorestore if you have only this archive"}
+	case len(b) > 9 && b[3] <= 1 && string(b[5:9]) == "_id\x00":
+		return &FormError{Msg: "the file is BSON, as mongodump writes it", Hint: "convert it with bsondump, or " + export}
+	case hasPrefix(b, []byte("PGDMP")), hasPrefix(bytes.ReplaceAll(b[:min(len(b), len(pgDumpHeader)+4)], []byte("\r"), nil), []byte(pgDumpHeader)):
+		return &FormError{Msg: "the file was written by pg_dump", Hint: "export each table as CSV with \\copy, or as JSON with row_to_json"}
+	case hasPrefix(b, []byte("$ion_1_0")):
+		return &FormError{Msg: "the file is in the format Amazon Ion", Hint: "export the table in the format DynamoDB JSON"}
+	}
+	return nil
+}
+
+const pgDumpHeader = "--\n-- PostgreSQL database"
+
+// jsonDecoder returns the decoder for JSON of r.form, or for the list of documents inside of it.
+func (r *Reader) jsonDecoder() decoder {
+	t, o := r.text, &r.opts
+	if o.Path != "" {
+		r.form = Array
+		return &pathDecoder{text: t, limit: o.ItemBytesMax, path: splitPath(o.Path), shown: o.Path, log: &r.log}
+	}
+	if r.form == Array {
+		return &arrayDecoder{text: t, limit: o.ItemBytesMax}
+	}
+	t.peek()
+	b := head(t)
+	if e, ok := envelopeOf(b, r.report.Origin); ok {
+		r.form, r.report.Origin = Array, e.origin
+		return &pathDecoder{text: t, limit: o.ItemBytesMax, path: []string{e.list}, shown: e.list, expected: e.others, log: &r.log}
+	}
+	first, rest, _ := cutValue(b)
+	if o.Origin == Elasticsearch {
+		if member(member(b, "hits"), "hits") != nil {
+			o.Path = "hits.hits"
+			return r.jsonDecoder()
+		}
+		action, _ := jsondoc.Parse(first) // what does not parse has no verb
+		if verb, _ := foreign.BulkAction(action.Root()); verb != "" {
+			return &bulkDecoder{linesDecoder{text: t, limit: o.ItemBytesMax}}
+		}
+	}
+	if r.form == Lines && r.report.Origin != PostgreSQL { // a column of the type json keeps its line breaks
+		return &linesDecoder{text: t, limit: o.ItemBytesMax}
+	}
+	if hasPrefix(bytes.TrimLeft(rest, blanks+","), []byte("{")) {
+		r.form = Lines
+	}
+	return &sequenceDecoder{text: t, limit: o.ItemBytesMax}
+}
+
+var dialects = map[Origin]foreign.Dialect{
+	MongoDB: foreign.Mongo, CouchDB: foreign.Couch, DynamoDB: foreign.Dynamo, PostgreSQL: foreign.Postgres, Elasticsearch: foreign.Elastic,
+}
+
+// recognize is called before the first document of JSON. It finds the origin, unless that is known, and with it the conversion.
+func (r *Reader) recognize() {
+	if r.report.Origin == AnyOrigin {
+		r.report.Origin = originOf(sampleOf(head(r.text)))
+	}
+	dialect := dialects[r.report.Origin]
+	if path, ok := r.decode.(*pathDecoder); dialect == nil && (len(r.opts.Keys) > 0 || ok && path.key != "") {
+		dialect = foreign.Plain
+	}
+	if dialect != nil {
+		r.converter = &foreign.Converter{Dialect: dialect, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
+	}
+	r.doubts.watching = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == unwrapped
+}
+
+func originOf(sample []jsondoc.Value) Origin {
+	switch {
+	case slices.ContainsFunc(sample, isOwn):
+		return PlainJSON
+	case foreign.IsCouch(sample):
+		return CouchDB
+	case foreign.IsElastic(sample):
+		return Elasticsearch
+	case foreign.IsMongo(sample):
+		return MongoDB
+	case foreign.IsDynamo(sample):
+		return DynamoDB
+	}
+	return PlainJSON
+}
+
+// isOwn reports whether a document comes from Rookery, or from a client of its protocol.
+func isOwn(doc jsondoc.Value) bool {
+	_, ok := doc.Field(metadataName)
+	return ok
+}
