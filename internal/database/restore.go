@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"strconv"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -19,7 +20,7 @@ import (
 type Restore struct {
 	In         bundle.Restored
 	Compare    bool // asks for Found
-	KeepOthers bool // with Compare: a document of another collection is not replaced, but a *docstore.CollectionMismatchError
+	KeepOthers bool // with Compare: a document of another collection is not replaced, but a *docstore.CollectionMismatchError; nor is one whose ID differs in case
 
 	Missing []bundle.Attachment // left out, as their contents are nowhere
 	Found   Found
@@ -79,6 +80,8 @@ func (c *Restore) find(tx storage.Tx, store *bundle.Store) (docstore.Document, e
 	}
 	given, _ := c.In.Put.Data.Root().Path("@metadata.@collection")
 	switch collection := cmp.Or(given.Str(), docstore.EmptyCollection); {
+	case c.KeepOthers && there.ID != c.In.Put.ID: // where the key comes from, these are two documents
+		return there, &docstore.InvalidIDError{ID: c.In.Put.ID, Why: "IDs are case-insensitive, and " + strconv.Quote(there.ID) + " already exists; take the IDs from another field"}
 	case strings.EqualFold(there.Collection, collection):
 		c.Found = FoundOther
 	case c.KeepOthers && there.Collection != docstore.EmptyCollection:

@@ -41,7 +41,7 @@ func describeTransfer() []openapi.Route {
 				{"limit", "int", "number of items after which a dry run stops"},
 				{"source", "string", "name of the file; documents without an ID then get the same ID each time, so that a repeated import doubles nothing"},
 				{"format", "'dump' | 'lines' | 'array' | 'document' | 'csv'", "file format (default: detected)"},
-				{"from", "'json' | 'mongodb' | 'couchdb' | 'dynamodb' | 'postgresql' | 'ravendb'", "the database that wrote the file (default: detected); json converts nothing"},
+				{"from", "'json' | 'mongodb' | 'couchdb' | 'dynamodb' | 'elasticsearch' | 'postgresql' | 'postgresql-copy' | 'ravendb'", "the database that wrote the file (default: detected); json converts nothing"},
 				{"path", "string", "the property that holds the array of documents, such as data or hits.hits"},
 				{"key", "string[]", "the properties that make the ID, such as DynamoDB's partition key and sort key"},
 				{"encoding", "string", "text encoding, such as utf-8, utf-16 or windows-1252 (default: detected)"},

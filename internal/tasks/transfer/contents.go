@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/database"
@@ -16,7 +17,10 @@ type contents struct {
 	open    *database.Upload // the content that is coming; nil: none
 	hash    string           // as the file calls it
 	waiting []*bundle.Content
-	bytes   int // of those that wait
+	inline  []*bundle.Content // wait too, each for the one document that it came in
+	bytes   int               // of those that wait
+
+	ours map[blob.Hash]blob.Hash // the hashes of contents, by those that another database gave them
 
 	mu sync.Mutex // guards what follows, which commands read while others come
 	of map[blob.Hash]placed
@@ -65,7 +69,7 @@ func (m *importer) takeChunk(ctx context.Context, item *dump.Item) error {
 		return writeErr
 	}
 	if chunk.Last() {
-		if lastErr := m.endContent(ctx); lastErr != nil {
+		if lastErr := m.endContent(ctx, item.ForeignHash); lastErr != nil {
 			return lastErr
 		}
 	}
@@ -73,19 +77,30 @@ func (m *importer) takeChunk(ctx context.Context, item *dump.Item) error {
 }
 
 // endContent keeps the content that has come to its end, to be written with others.
-func (m *importer) endContent(ctx context.Context) error {
+func (m *importer) endContent(ctx context.Context, foreignHash bool) error {
 	c := &m.contents
 	content, err := c.open.Finish(ctx)
 	c.open = nil
 	if err != nil {
 		return err
 	}
-	if content.Hash.String() != c.hash {
+	if theirs, ok := blob.ParseHash(c.hash); ok && foreignHash {
+		if c.ours == nil {
+			c.ours = map[blob.Hash]blob.Hash{}
+		}
+		c.ours[theirs] = content.Hash
+	} else if content.Hash.String() != c.hash {
 		return &dump.ChunkError{Hash: c.hash, Msg: "the content has another hash, " + content.Hash.String()}
 	}
-	m.batch.counts[dump.Attachments].WrittenCount++
 	c.waiting = append(c.waiting, &content)
-	if c.bytes += len(content.Rest); c.bytes >= settleBytes || len(c.waiting) >= settleCount {
+	return m.waitsNow(ctx, &content)
+}
+
+// waitsNow counts a content that has begun to wait, and writes those that do if they are many.
+func (m *importer) waitsNow(ctx context.Context, content *bundle.Content) error {
+	c := &m.contents
+	m.batch.counts[dump.Attachments].WrittenCount++
+	if c.bytes += len(content.Rest); c.bytes >= settleBytes || len(c.waiting)+len(c.inline) >= settleCount {
 		return m.settle(ctx)
 	}
 	return nil
@@ -94,10 +109,10 @@ func (m *importer) endContent(ctx context.Context) error {
 // settle writes the contents that wait. From then on documents find them.
 func (m *importer) settle(ctx context.Context) error {
 	c := &m.contents
-	if len(c.waiting) == 0 {
+	if len(c.waiting)+len(c.inline) == 0 {
 		return nil
 	}
-	if err := m.uploads.Settle(ctx, c.waiting); err != nil {
+	if err := m.uploads.Settle(ctx, slices.Concat(c.waiting, c.inline)); err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -108,6 +123,6 @@ func (m *importer) settle(ctx context.Context) error {
 	for _, content := range c.waiting {
 		c.of[content.Hash] = placed{content.Number, content.Length}
 	}
-	c.waiting, c.bytes = c.waiting[:0], 0
+	c.waiting, c.inline, c.bytes = c.waiting[:0], nil, 0
 	return nil
 }

@@ -37,6 +37,8 @@ type findings struct {
 	previewFull  bool
 	homeless     bool // a document of a plain file names no collection
 
+	foreign foreignKeys
+
 	keys     []keyCandidate // of the first document without an ID, those that are still possible
 	keysSeen int            // documents that they were checked against
 }
@@ -54,6 +56,9 @@ var (
 
 // withoutID looks for a field that could be the ID. Only a dry run does: afterward, taking the advice would store the file twice.
 func (f *findings) withoutID(doc jsondoc.Doc) {
+	if !f.dryRun {
+		f.foreign.unused(doc)
+	}
 	if !f.dryRun || f.keysSeen == keySampleCount {
 		return
 	}
@@ -119,6 +124,7 @@ func (m *importer) fileState() fileState {
 		s.SuggestedID, s.SuggestedIDPrefix = f.keys[0].name, m.options.generatedPrefix(cmp.Or(m.options.Collection, s.SuggestedCollection))
 		s.notes = append(s.notes, fmt.Sprintf("%q looks like a key (it is unique in the first %d documents): as the ID field, it lets a later import update these documents", s.SuggestedID, f.keysSeen))
 	}
+	f.foreign.tell(&s)
 	if f.previewBytes > previewBytesMax {
 		s.notes = append(s.notes, fmt.Sprintf("the preview is limited to %d MiB", previewBytesMax>>20))
 	}

@@ -45,6 +45,10 @@ func (m *importer) complete(item *dump.Item, e *entry) (doc jsondoc.Doc, err err
 			return nil, err
 		}
 		e.id = o.IDPrefix + key
+	case item.LocalID: // another table may have the same keys
+		prefix := o.generatedPrefix(collection)
+		m.findings.foreign.local(prefix, e.id)
+		e.id = prefix + e.id
 	case item.ForeignID:
 		e.id = o.IDPrefix + e.id
 	case e.id != "":

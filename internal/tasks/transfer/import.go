@@ -59,6 +59,7 @@ func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader,
 	if m.transform, err = newTransform(db, o.TransformScript, o.MaxStepsForTransformScript); err != nil {
 		return Report{}, err
 	}
+	o.Read.NoIDs = o.IDProperty != ""
 	if m.file, err = dump.Open(file, o.Read); err != nil {
 		return Report{}, orEnded(ctx, err)
 	}

@@ -93,7 +93,7 @@ func (o *ImportOptions) parameters() []parameter {
 		{name: "from", set: func(value string) string {
 			origin, err := dump.ParseOrigin(value)
 			r.Origin = origin
-			return unless(err == nil, "json, mongodb, couchdb, dynamodb, postgresql or ravendb")
+			return unless(err == nil, "json, mongodb, couchdb, dynamodb, elasticsearch, postgresql, postgresql-copy or ravendb")
 		}},
 		{name: "column", many: true, set: func(value string) string {
 			header, name := cutLast(value)

@@ -26,6 +26,10 @@ func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 	if item.Kind != dump.Attachments { // those come in pieces
 		counts.ReadCount++
 	}
+	if item.LeftOut {
+		counts.SkippedCount++
+		return nil
+	}
 	if taken, err := m.takeOfBackup(item, e); taken || err != nil {
 		return err
 	}
@@ -112,6 +116,9 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 		SkipOthers: m.file.Form() != dump.Dump || !m.filter.Kinds.Has(dump.Attachments),
 		Contents:   m.contents.find,
 	}}
+	if err = m.attachInline(ctx, item.Attachments, &cmd.In); err != nil {
+		return err
+	}
 	if e.generated {
 		cmd.In.Put.Separator = 0 // the server completes it
 	}
@@ -121,10 +128,11 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 	e.homeless = m.file.Form() != dump.Dump && textOf(meta, "@collection") == ""
 	m.findings.homeless = m.findings.homeless || e.homeless
 	m.findings.show(e.id, cmd.In.Put.Data)
-	if list, ok := meta.Field("@attachments"); ok && !cmd.In.SkipOthers {
+	if list, ok := meta.Field("@attachments"); ok && !cmd.In.SkipOthers && m.file.Form() == dump.Dump {
 		if cmd.In.Attachments, err = attachment.ParseList(list.Raw()); err != nil {
 			return &dump.ShapeError{Msg: "@attachments is no list of attachments"}
 		}
+		m.contents.rename(cmd.In.Attachments)
 	}
 	e.command = cmd
 	return nil
@@ -138,7 +146,7 @@ func (m *importer) revisionOf(doc jsondoc.Doc, e *entry) *database.RestoreRevisi
 		ID: e.id, ChangeVector: textOf(meta, "@change-vector"), At: timeOf(meta, "@last-modified"), Flags: docstore.ParseFlags(textOf(meta, "@flags")), Data: m.stripper.Strip(doc),
 	}
 	if m.filter.Kinds.Has(dump.Attachments) {
-		in.Extensions.Attachments = rawOf(meta, "@attachments", jsondoc.Array)
+		in.Extensions.Attachments = m.contents.renamed(rawOf(meta, "@attachments", jsondoc.Array))
 	}
 	in.Extensions.Counters = rawOf(meta, "@counters-snapshot", jsondoc.Object)
 	in.Extensions.TimeSeries = rawOf(meta, "@timeseries-snapshot", jsondoc.Object)

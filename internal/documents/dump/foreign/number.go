@@ -1,6 +1,9 @@
 package foreign
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // number appends a decimal number with all its digits, in JSON's spelling: no plus sign, no leading zeros, digits on both sides of the
 // point. It reports false, and appends nothing, for any other text.
@@ -13,6 +16,9 @@ func (c *Converter) number(text string) bool {
 	}
 	if whole == "" && fraction == "" || rest != "" && !isExponent(rest) {
 		return false
+	}
+	if _, err := strconv.ParseFloat(text, 64); err != nil { // no document can have it
+		return c.put(text, "numbers beyond 1.8e308 converted to strings")
 	}
 	if whole = strings.TrimLeft(whole, "0"); whole == "" {
 		whole = "0"
