@@ -1,0 +1,133 @@
+package cell
+
+import (
+	"bytes"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// arrayDepthMax is PostgreSQL's limit for the dimensions of an array.
+const arrayDepthMax = 6
+
+// array walks an array as PostgreSQL writes it: {1,NULL,"a b",{2,3}}.
+type array struct {
+	rest     []byte
+	elements Kinds // what to write them as; 0 writes nothing
+	out      []byte
+	met      Kinds
+}
+
+// classifyArray returns the kinds of an array's elements, or Word.
+func classifyArray(cell []byte) Kinds {
+	a := array{rest: cell}
+	if !a.list(1) || len(a.rest) > 0 {
+		return Word
+	}
+	if a.met&^Several == 0 { // nothing but NULL
+		return a.met | NullArray
+	}
+	return a.met
+}
+
+// Elements returns what the elements of arrays of these kinds have in common: NumberArray, BooleanArray or TextArray.
+func Elements(k Kinds) Kinds {
+	if k &= NumberArray | BooleanArray | TextArray; k == NumberArray || k == BooleanArray {
+		return k
+	}
+	return TextArray
+}
+
+// AppendArray appends an array of PostgreSQL as one of JSON. elements is what Elements returns for kinds that include those of the cell.
+func AppendArray(dst, cell []byte, elements Kinds) (_ []byte, ok bool) {
+	a := array{rest: cell, elements: elements, out: dst}
+	if !a.list(1) || len(a.rest) > 0 {
+		return dst, false
+	}
+	return a.out, true
+}
+
+func (a *array) take(c, written byte) bool {
+	if len(a.rest) == 0 || a.rest[0] != c {
+		return false
+	}
+	if a.rest = a.rest[1:]; a.elements != 0 {
+		a.out = append(a.out, written)
+	}
+	return true
+}
+
+func (a *array) list(depth int) bool {
+	if depth > arrayDepthMax || !a.take('{', '[') {
+		return false
+	}
+	if a.take('}', ']') {
+		return true
+	}
+	for len(a.rest) > 0 {
+		var ok bool
+		switch a.rest[0] {
+		case '{':
+			ok = a.list(depth + 1)
+		case '"':
+			ok = a.quoted()
+		default:
+			ok = a.bare()
+		}
+		if !ok || !a.take(',', ',') {
+			return ok && a.take('}', ']')
+		}
+		a.met |= Several
+	}
+	return false
+}
+
+func (a *array) quoted() bool {
+	var text []byte
+	for i := 1; i < len(a.rest); i++ {
+		if a.rest[i] == '"' {
+			a.rest, a.met = a.rest[i+1:], a.met|TextArray
+			if a.elements != 0 {
+				a.out = jsondoc.AppendString(a.out, string(text))
+			}
+			return true
+		}
+		if a.rest[i] == '\\' && i+1 < len(a.rest) {
+			i++
+		}
+		text = append(text, a.rest[i])
+	}
+	return false
+}
+
+func (a *array) bare() bool {
+	n := bytes.IndexAny(a.rest, ",{}\" \\\t\r\n") // PostgreSQL quotes elements with any of these
+	if n <= 0 {
+		return false
+	}
+	text := a.rest[:n]
+	a.rest = a.rest[n:]
+	null := string(text) == "NULL"
+	switch {
+	case null:
+	case string(text) == "t" || string(text) == "f":
+		a.met |= BooleanArray
+	case classifyJSONNumber(text).Has(Integer | Fraction | PointOrGroup):
+		a.met |= NumberArray
+	default:
+		a.met |= TextArray
+	}
+	switch {
+	case a.elements == 0:
+	case null:
+		a.out = append(a.out, "null"...)
+	case a.elements == NumberArray:
+		a.out = append(a.out, text...)
+	case a.elements == TextArray:
+		a.out = jsondoc.AppendString(a.out, string(text))
+	case text[0] == 't':
+		a.out = append(a.out, "true"...)
+	default:
+		a.out = append(a.out, "false"...)
+	}
+	return true
+}

@@ -1,0 +1,218 @@
+package cell
+
+import (
+	"bytes"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+)
+
+// date is a cell in its parts. Of the kind EitherFirst, day is the first number.
+type date struct {
+	kind                 Kinds
+	year, month, day     int
+	timed, zoned         bool
+	hour, minute, second int
+	fraction             []byte // with its point
+	offset               int    // seconds east of UTC
+}
+
+// AppendDate appends a date as a string of JSON in ISO 8601. first is DayFirst or MonthFirst; with 0, only dates that can be read in one way are taken.
+// A date that is in ISO 8601 already stays as it is. Another one with a time zone becomes UTC, so that dates sort as strings.
+func AppendDate(dst, cell []byte, first Kinds) (_ []byte, ok bool) {
+	d, ok := parseDate(cell)
+	switch {
+	case !ok, d.kind == EitherFirst && first == 0 && d.day != d.month, d.kind.Has(DayFirst|MonthFirst) && first != 0 && d.kind != first:
+		return dst, false
+	case d.kind == ISODate:
+		return append(append(append(dst, '"'), cell...), '"'), true
+	case d.kind == EitherFirst && first == MonthFirst:
+		d.day, d.month = d.month, d.day
+	}
+	at := time.Date(d.year, time.Month(d.month), d.day, d.hour, d.minute, d.second-d.offset, 0, time.UTC)
+	if at.Year() < 1 || at.Year() > 9999 {
+		return dst, false
+	}
+	dst = append(dst, '"')
+	if !d.timed {
+		return append(at.AppendFormat(dst, time.DateOnly), '"'), true
+	}
+	start := len(dst)
+	dst = append(at.AppendFormat(dst, "2006-01-02T15:04:05"), d.fraction...)
+	if d.zoned { // as clients write instants: with seven digits
+		if d.fraction == nil {
+			dst = append(dst, '.')
+		}
+		for len(dst)-start < instant.TextBytes-1 {
+			dst = append(dst, '0')
+		}
+		dst = append(dst, 'Z')
+	}
+	return append(dst, '"'), true
+}
+
+// scanner takes a date apart. After a part was missing, failed stays set.
+type scanner struct {
+	rest   []byte
+	failed bool
+}
+
+func (s *scanner) number(least, most int) (value int) {
+	n := min(countDigits(s.rest), most)
+	for _, c := range s.rest[:n] {
+		value = value*10 + int(c-'0')
+	}
+	s.rest, s.failed = s.rest[n:], s.failed || n < least
+	return value
+}
+
+// take consumes one of the characters, and returns it; else 0.
+func (s *scanner) take(oneOf string) byte {
+	if len(s.rest) == 0 || strings.IndexByte(oneOf, s.rest[0]) < 0 {
+		return 0
+	}
+	c := s.rest[0]
+	s.rest = s.rest[1:]
+	return c
+}
+
+func (s *scanner) need(oneOf string) byte {
+	c := s.take(oneOf)
+	s.failed = s.failed || c == 0
+	return c
+}
+
+func (s *scanner) word() []byte {
+	n := 0
+	for n < len(s.rest) && isLetter(s.rest[n]) {
+		n++
+	}
+	word := s.rest[:n]
+	s.rest = s.rest[n:]
+	return word
+}
+
+// monthOf returns the number of a month by its English name or the first three letters of that; else 0.
+func monthOf(name []byte) int {
+	for m := time.January; m <= time.December && len(name) >= 3; m++ {
+		if full := m.String(); name[0]|0x20 == full[0]|0x20 && (strings.EqualFold(string(name), full[:3]) || strings.EqualFold(string(name), full)) {
+			return int(m)
+		}
+	}
+	return 0
+}
+
+// parseDate reads a date with a year of four digits: of two, the century would be a guess.
+func parseDate(cell []byte) (d date, ok bool) {
+	if len(cell) < len("1/1/2024") {
+		return d, false
+	}
+	s := scanner{rest: cell}
+	s.day(&d)
+	if !s.failed && len(s.rest) > 0 {
+		s.time(&d)
+	}
+	if s.failed || len(s.rest) > 0 || d.year == 0 || d.month < 1 || d.month > 12 || d.day < 1 || d.hour > 23 || d.minute > 59 || d.second > 59 {
+		return d, false
+	}
+	return d, d.day <= 28 || time.Date(d.year, time.Month(d.month), d.day, 0, 0, 0, 0, time.UTC).Day() == d.day
+}
+
+func (s *scanner) day(d *date) {
+	d.kind = SpelledDate
+	switch n := countDigits(s.rest); n {
+	case 0: // Jan 31, 2024
+		d.month = monthOf(s.word())
+		s.need(" ")
+		d.day = s.number(1, 2)
+		s.take(",")
+		s.need(" ")
+		d.year = s.number(4, 4)
+	case 4: // 2024-01-31
+		before := len(s.rest)
+		d.year = s.number(4, 4)
+		mark := s.need("-/.")
+		d.month = s.number(1, 2)
+		s.failed = s.need("-/.") != mark || s.failed
+		d.day = s.number(1, 2)
+		if mark == '-' && before-len(s.rest) == len(time.DateOnly) {
+			d.kind = ISODate
+		}
+	default:
+		s.dayWithYearLast(d)
+	}
+}
+
+func (s *scanner) dayWithYearLast(d *date) {
+	d.day = s.number(1, 2)
+	mark := s.need("-/. ")
+	if countDigits(s.rest) == 0 { // 31 Jan 2024
+		d.month = monthOf(s.word())
+	} else {
+		d.kind, d.month, s.failed = EitherFirst, s.number(1, 2), s.failed || mark == ' '
+		if d.day > 12 {
+			d.kind = DayFirst
+		} else if d.month > 12 {
+			d.kind, d.day, d.month = MonthFirst, d.month, d.day
+		}
+	}
+	s.failed = s.need("-/. ") != mark || s.failed
+	d.year = s.number(4, 4)
+}
+
+func (s *scanner) time(d *date) {
+	s.take(",")
+	iso := s.need(" T") == 'T'
+	d.timed, d.hour = true, s.number(1, 2)
+	s.need(":")
+	d.minute = s.number(2, 2)
+	seconds := s.take(":") != 0
+	if seconds {
+		d.second = s.number(2, 2)
+		if from := s.rest; s.take(".") != 0 {
+			s.number(1, 9)
+			d.fraction = from[:len(from)-len(s.rest)]
+		}
+	}
+	spaced := s.take(" ") != 0
+	hoursOnly := s.zone(d)
+	switch {
+	case d.kind != ISODate, iso && seconds && !spaced && !hoursOnly:
+	case hoursOnly && !iso:
+		d.kind = PostgresTime
+	default:
+		d.kind = SQLTime
+	}
+}
+
+// zone reads what follows the time of day, and reports whether that is an offset without minutes.
+func (s *scanner) zone(d *date) (hoursOnly bool) {
+	if sign := s.take("+-"); sign != 0 {
+		d.zoned, d.offset = true, 3600*s.number(2, 2)
+		if hoursOnly = len(s.rest) == 0; !hoursOnly {
+			s.take(":")
+			d.offset += 60 * s.number(2, 2)
+		}
+		if s.take(":") != 0 { // local mean time, before there were zones
+			d.offset += s.number(2, 2)
+		}
+		if s.failed = s.failed || d.offset >= 24*3600; sign == '-' {
+			d.offset = -d.offset
+		}
+		return hoursOnly
+	}
+	switch word := string(bytes.ToUpper(s.word())); word {
+	case "":
+	case "Z", "UTC":
+		d.zoned = true
+	case "AM", "PM":
+		s.failed = s.failed || d.hour < 1 || d.hour > 12
+		if d.hour %= 12; word == "PM" {
+			d.hour += 12
+		}
+	default:
+		s.failed = true
+	}
+	return false
+}

@@ -1,0 +1,236 @@
+package cell
+
+import (
+	"bytes"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// Kinds is a set of things that cells look like.
+type Kinds uint64
+
+// The kinds. A cell has one of them, and may have Several or Quoted besides.
+const (
+	Word   Kinds = 1 << iota // none of the others
+	Quoted                   // for callers: the cell has quotes that it does not need
+	Code                     // for callers: digits in a column whose name says that they are no quantity
+
+	LeadingZero // 01234
+	LongDigits  // 16 digits or more, which clients that use floating point would round
+	Exponent    // 1E5, which may be a code
+
+	Integer       // -12
+	Fraction      // 3.25, 1e-07: the point is the decimal separator
+	PointOrGroup  // 1.234
+	CommaOrGroup  // 1,234
+	CommaFraction // 3,25 and 1.234,5: the comma is the decimal separator
+	PointGroups   // 1.234.567
+	CommaGroups   // 1,234.5 and 1,234,567
+	SpaceGroups   // 1 234 and 1'234
+	Amount        // $5, (5.00), 5-, .5
+	NotANumber    // NaN, Infinity, -Infinity
+
+	Boolean      // true, false
+	SheetBoolean // TRUE, False, WAHR
+	LetterT      // t
+	LetterF      // f
+
+	ISODate      // 2024-01-31, 2024-01-31T10:00:00Z
+	SQLTime      // 2024-01-31 10:00:00
+	PostgresTime // 2024-01-31 10:00:00+02
+	EndlessTime  // infinity, -infinity
+	DayFirst     // 31/01/2024
+	MonthFirst   // 01/31/2024
+	EitherFirst  // 01/02/2024
+	SpelledDate  // 2024/01/31, 31 Jan 2024
+
+	Structure   // an array or object of JSON
+	EmptyBraces // {}, an object or an array of PostgreSQL
+	JSONString  // "12", with the quotes
+
+	NumberArray  // {1,2}
+	BooleanArray // {t,f}
+	TextArray    // {a,b}
+	NullArray // {NULL}
+	Several      // of an array: it has a comma, so it is no {placeholder}
+
+	Bytea // \xdeadbeef
+	Null  // null
+	Blank // spaces only
+)
+
+// Sets of kinds.
+const (
+	LocalDates = DayFirst | MonthFirst | EitherFirst | SpelledDate
+	Dates      = ISODate | SQLTime | PostgresTime | LocalDates
+	Booleans   = Boolean | SheetBoolean
+	Arrays     = NumberArray | BooleanArray | TextArray | NullArray | Several
+	// JSONNumbers are numbers of JSON as they stand.
+	JSONNumbers = Integer | Fraction | PointOrGroup | LongDigits | Exponent
+	// Formatted numbers are written for people.
+	Formatted = CommaOrGroup | CommaFraction | PointGroups | CommaGroups | SpaceGroups | Amount
+)
+
+// Has reports whether k has one of some.
+func (k Kinds) Has(some Kinds) bool { return k&some != 0 }
+
+// Within reports whether k has something, and nothing but all.
+func (k Kinds) Within(all Kinds) bool { return k != 0 && k&^all == 0 }
+
+// Classifier has the memory that Classify needs. The zero value is ready.
+type Classifier struct {
+	parser  jsondoc.Parser
+	scratch []byte
+}
+
+// Classify returns what a cell that is not empty looks like. Spaces around it do not count.
+func (c *Classifier) Classify(cell []byte) Kinds {
+	cell = Trim(cell)
+	if len(cell) == 0 {
+		return Blank
+	}
+	switch first := cell[0]; {
+	case first == '[' || first == '{' || first == '"':
+		return c.classifyNested(cell)
+	case first == '\\':
+		if hex, ok := bytes.CutPrefix(cell, []byte(`\x`)); ok && len(bytes.Trim(hex, "0123456789abcdef")) == 0 {
+			return Bytea
+		}
+		return Word
+	case isLetter(first):
+		return classifyWord(cell)
+	}
+	if kind := classifyJSONNumber(cell); kind != 0 {
+		return kind
+	}
+	if len(cell) > shortBytesMax {
+		return Word
+	}
+	if d, ok := parseDate(cell); ok {
+		return d.kind
+	}
+	if kind := classifyFormatted(cell); kind != 0 {
+		return kind
+	}
+	return classifyWord(cell)
+}
+
+// shortBytesMax is longer than any date, and any number that is written for people.
+const shortBytesMax = 48
+
+func classifyWord(cell []byte) Kinds {
+	switch string(cell) {
+	case "null":
+		return Null
+	case "true", "false":
+		return Boolean
+	case "TRUE", "FALSE", "True", "False", "WAHR", "FALSCH", "VRAI", "FAUX", "VERDADERO", "FALSO":
+		return SheetBoolean
+	case "t":
+		return LetterT
+	case "f":
+		return LetterF
+	case "NaN", "Infinity", "-Infinity":
+		return NotANumber
+	case "infinity", "-infinity":
+		return EndlessTime
+	}
+	if len(cell) >= len("May 1 2024") && len(cell) <= shortBytesMax && monthOf(cell[:3]) != 0 {
+		if d, ok := parseDate(cell); ok {
+			return d.kind
+		}
+	}
+	return Word
+}
+
+func (c *Classifier) classifyNested(cell []byte) Kinds {
+	switch {
+	case string(cell) == "{}":
+		return EmptyBraces
+	case c.IsJSON(cell):
+		if cell[0] == '"' {
+			return JSONString
+		}
+		return Structure
+	case cell[0] == '{':
+		return classifyArray(cell)
+	}
+	return Word
+}
+
+// IsJSON reports whether a cell is a value of JSON, with nothing around it.
+func (c *Classifier) IsJSON(cell []byte) bool {
+	if len(cell) == 0 {
+		return false
+	}
+	switch first := cell[0]; {
+	case isDigit(first), first == '-', first == 't', first == 'f', first == 'n', first == '"', first == '[', first == '{':
+	default:
+		return false
+	}
+	if last := cell[len(cell)-1]; last == ' ' || last == '\t' || last == '\n' || last == '\r' {
+		return false
+	}
+	const keptBytesMax = 4 << 20 // one huge cell must not hold memory for good
+	doc, err := c.parser.Append(c.scratch[:0], cell)
+	if c.scratch = doc; cap(doc) > keptBytesMax {
+		*c = Classifier{}
+	}
+	return err == nil
+}
+
+// Trim returns a cell without the spaces around it.
+func Trim(cell []byte) []byte {
+	for len(cell) > 0 && cell[0] == ' ' {
+		cell = cell[1:]
+	}
+	for len(cell) > 0 && cell[len(cell)-1] == ' ' {
+		cell = cell[:len(cell)-1]
+	}
+	return cell
+}
+
+// ParseBoolean reads the words and digits that tables use for true and false, in any case.
+func ParseBoolean(cell []byte) (value, ok bool) {
+	switch string(bytes.ToLower(cell)) {
+	case "true", "t", "yes", "y", "on", "1", "wahr", "vrai", "verdadero":
+		return true, true
+	case "false", "f", "no", "n", "off", "0", "falsch", "faux", "falso":
+		return false, true
+	}
+	return false, false
+}
+
+// Formula returns the text of ="01234", the formula that keeps a spreadsheet from changing it.
+func Formula(cell []byte) (text []byte, ok bool) {
+	if len(cell) < len(`=""`) || cell[0] != '=' || cell[1] != '"' || cell[len(cell)-1] != '"' {
+		return cell, false
+	}
+	text = cell[2 : len(cell)-1]
+	quotes := bytes.Count(text, []byte(`"`))
+	if quotes == 0 {
+		return text, true
+	}
+	if 2*bytes.Count(text, []byte(`""`)) != quotes {
+		return cell, false // ="a"&"b"
+	}
+	return bytes.ReplaceAll(text, []byte(`""`), []byte(`"`)), true
+}
+
+// Guarded reports whether a cell begins with the apostrophe that keeps a spreadsheet from running it as a formula.
+func Guarded(cell []byte) bool {
+	return len(cell) > 1 && cell[0] == '\'' && bytes.IndexByte([]byte("=+-@\t\r"), cell[1]) >= 0
+}
+
+func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+
+func countDigits(b []byte) int {
+	for i, c := range b {
+		if !isDigit(c) {
+			return i
+		}
+	}
+	return len(b)
+}

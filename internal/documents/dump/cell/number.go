@@ -1,0 +1,194 @@
+package cell
+
+import (
+	"bytes"
+	"net/netip"
+	"slices"
+	"unicode"
+)
+
+// minusSign is U+2212, which typesetters and some spreadsheets put before negative numbers.
+var minusSign = []byte("\u2212")
+
+// groupMarks stand between groups of three digits, besides the one of comma and point that is not the decimal mark.
+var groupMarks = [][]byte{[]byte(" "), []byte("'"), []byte("\u00a0"), []byte("\u202f"), []byte("\u2019")}
+
+// AppendNumber appends the number of JSON that a cell stands for which was written for people: with the given decimal mark and, where
+// its writer liked, digits in groups of three. ok is false if it is none; a zero in front makes a text, such as a postal code.
+func AppendNumber(dst, cell []byte, decimal byte) (number []byte, ok bool) {
+	before := len(dst)
+	fail := func() ([]byte, bool) { return dst[:before], false }
+	if rest, negative := bytes.CutPrefix(cell, minusSign); negative {
+		cell, dst = rest, append(dst, '-')
+	} else if rest, negative := bytes.CutPrefix(cell, []byte{'-'}); negative {
+		cell, dst = rest, append(dst, '-')
+	}
+	whole, fraction, hasFraction := bytes.Cut(cell, []byte{decimal})
+	if hasFraction && (len(fraction) == 0 || countDigits(fraction) < len(fraction)) {
+		return fail()
+	}
+	n := countDigits(whole)
+	if n == 0 || n > 1 && whole[0] == '0' {
+		return fail()
+	}
+	dst, whole = append(dst, whole[:n]...), whole[n:]
+	if len(whole) > 0 {
+		mark := groupMark(whole, decimal)
+		if mark == nil || n > 3 || dst[len(dst)-n] == '0' {
+			return fail()
+		}
+		for len(whole) > 0 {
+			group, marked := bytes.CutPrefix(whole, mark)
+			if !marked || countDigits(group) < 3 {
+				return fail()
+			}
+			dst, whole = append(dst, group[:3]...), group[3:]
+		}
+	}
+	if hasFraction {
+		dst = append(append(dst, '.'), fraction...)
+	}
+	return dst, true
+}
+
+// groupMark returns the mark that text begins with, or nil.
+func groupMark(text []byte, decimal byte) []byte {
+	if c := text[0]; c != decimal && (c == ',' || c == '.') {
+		return text[:1]
+	}
+	i := slices.IndexFunc(groupMarks, func(mark []byte) bool { return bytes.HasPrefix(text, mark) })
+	if i < 0 {
+		return nil
+	}
+	return groupMarks[i]
+}
+
+// classifyJSONNumber returns the kind of a number of JSON, or of digits with a zero in front; else 0.
+func classifyJSONNumber(cell []byte) Kinds {
+	const digitsMax = 15 // all integers of that length fit into a float64
+	digits := cell
+	if cell[0] == '-' {
+		digits = cell[1:]
+	}
+	n := countDigits(digits)
+	rest := digits[n:]
+	switch {
+	case n == 0:
+		return 0
+	case n > 1 && digits[0] == '0':
+		if len(rest) == 0 {
+			return LeadingZero
+		}
+		return 0
+	case len(rest) == 0 && n > digitsMax:
+		return LongDigits
+	case len(rest) == 0:
+		return Integer
+	}
+	kind := Exponent
+	if rest[0] == '.' {
+		places := countDigits(rest[1:])
+		if kind, rest = Fraction, rest[1+places:]; places == 0 {
+			return 0
+		}
+		if len(rest) == 0 && places == 3 && n <= 3 && digits[0] != '0' {
+			return PointOrGroup
+		}
+		if len(rest) == 0 {
+			return Fraction
+		}
+	}
+	if rest[0]|0x20 != 'e' {
+		return 0
+	}
+	if rest = rest[1:]; len(rest) > 0 && (rest[0] == '+' || rest[0] == '-') {
+		kind, rest = Fraction, rest[1:] // programs write the sign, and codes have none
+	}
+	if len(rest) == 0 || countDigits(rest) < len(rest) {
+		return 0
+	}
+	return kind
+}
+
+// classifyFormatted returns the kind of a number that is written for people, or 0.
+func classifyFormatted(cell []byte) Kinds {
+	var scratch [shortBytesMax + 2]byte
+	_, point := AppendNumber(scratch[:0], cell, '.')
+	_, comma := AppendNumber(scratch[:0], cell, ',')
+	hasComma := bytes.IndexByte(cell, ',') >= 0
+	switch {
+	case point && comma && hasComma:
+		return CommaOrGroup
+	case point && comma && bytes.IndexByte(cell, '.') < 0:
+		return SpaceGroups
+	case point && comma:
+		return Amount // 1.234 after a typographic minus
+	case point:
+		return CommaGroups
+	case comma && hasComma:
+		return CommaFraction
+	case comma:
+		if _, err := netip.ParseAddr(string(cell)); err == nil {
+			return Word
+		}
+		return PointGroups
+	}
+	if cell[0] == '+' || cell[0] == '0' { // phone numbers
+		return 0
+	}
+	for _, decimal := range []byte{'.', ','} {
+		if _, ok := AppendAmount(scratch[:0], cell, decimal); ok {
+			return Amount
+		}
+	}
+	return 0
+}
+
+// AppendAmount is AppendNumber for a cell that is known to be a number. It also takes a currency symbol, a plus, a minus at the end or parentheses
+// in its place, an exponent, and zeros in front or none before the decimal separator.
+func AppendAmount(dst, cell []byte, decimal byte) (number []byte, ok bool) {
+	cell, negative := undress(cell)
+	if len(cell) == 0 || !isDigit(cell[0]) && cell[0] != decimal {
+		return dst, false
+	}
+	var exponent []byte
+	if i := bytes.IndexAny(cell, "eE"); i >= 0 {
+		cell, exponent = cell[:i], cell[i:]
+		if classifyJSONNumber(append([]byte{'1'}, exponent...)) == 0 {
+			return dst, false
+		}
+	}
+	for len(cell) > 1 && cell[0] == '0' && isDigit(cell[1]) {
+		cell = cell[1:]
+	}
+	if cell[0] == decimal {
+		cell = append([]byte{'0'}, cell...)
+	}
+	if number = dst; negative {
+		number = append(number, '-')
+	}
+	if number, ok = AppendNumber(number, cell, decimal); !ok {
+		return dst, false
+	}
+	return append(number, exponent...), true
+}
+
+// undress takes the currency symbol and one sign from around a number.
+func undress(cell []byte) (digits []byte, negative bool) {
+	trim := func(b []byte) []byte {
+		return bytes.TrimFunc(b, func(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Sc, r) })
+	}
+	cell = trim(cell)
+	if n := len(cell); n > 2 && cell[0] == '(' && cell[n-1] == ')' {
+		return trim(cell[1 : n-1]), true
+	}
+	for _, minus := range [][]byte{{'-'}, minusSign} {
+		if rest, ok := bytes.CutPrefix(cell, minus); ok {
+			return trim(rest), true
+		}
+		if rest, ok := bytes.CutSuffix(cell, minus); ok {
+			return trim(rest), true
+		}
+	}
+	return trim(bytes.TrimPrefix(cell, []byte{'+'})), false
+}
