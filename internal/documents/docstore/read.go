@@ -28,6 +28,18 @@ func (s *Store) Get(tx storage.Tx, id string) (Document, bool, error) {
 	return d, err == nil, err
 }
 
+// StoredID returns id in the casing that its document was created with, or as it is when there is no such document. It does not read the body.
+func (s *Store) StoredID(tx storage.Tx, id string) (string, error) {
+	row, ok, err := s.documents.Get(tx, appendFolded(nil, id))
+	if err != nil || !ok {
+		return id, err
+	}
+	if err := checkLengths(documentsTable, &row); err != nil {
+		return id, err
+	}
+	return sameOrCopy(id, row.Field(fieldID)), nil
+}
+
 // Tombstone returns what is left of the deleted document called id, in any casing.
 func (s *Store) Tombstone(tx storage.Tx, id string) (Tombstone, bool, error) {
 	row, ok, err := s.tombstones.Get(tx, appendFolded(nil, id))

@@ -4,6 +4,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // getMapReduce tells how results of an index come from documents: from one of them to the results that it has a part in, or down from a result. Without either it lists results.
@@ -26,6 +27,9 @@ func (h *handler) getMapReduce(r *request) error {
 	}
 	ways, err := r.ways(reading.Guide())
 	if err != nil {
+		return err
+	}
+	if err := r.view(func(tx *storage.ReadTx) error { return restoreCasing(tx, r.db.Store().Documents(), ways) }); err != nil {
 		return err
 	}
 	groups, documents := reading.Groups()
@@ -76,6 +80,22 @@ func (r *request) ways(g *reduce.Guide) ([]reduce.Way, error) {
 		return nil, err
 	}
 	return []reduce.Way{way}, nil
+}
+
+// restoreCasing writes the IDs in ways as their documents have them: the index knows them only in lower case.
+func restoreCasing(tx storage.Tx, store *docstore.Store, ways []reduce.Way) (err error) {
+	for _, w := range ways {
+		for _, n := range w.Nodes {
+			for i := range n.Items {
+				if it := &n.Items[i]; it.Document != "" {
+					if it.Document, err = store.StoredID(tx, it.Document); err != nil {
+						return err
+					}
+				}
+			}
+		}
+	}
+	return nil
 }
 
 func (r *reply) way(w *reduce.Way) {

@@ -25,6 +25,13 @@ func TestMapReduce_TellsHowResultsComeAbout(t *testing.T) {
 	n.want(http.StatusBadRequest, "GET", path+"Users/ByName", "").wantError(t, "BadRequestException", "a map-reduce index")
 	n.want(http.StatusNotFound, "GET", path+"None", "")
 
+	// IDs are told as they were written.
+	n.want(http.StatusCreated, "PUT", docs+"?id="+url.QueryEscape("Users/Ärger-A"), `{"name":"Cy","@metadata":{"@collection":"Users"}}`)
+	settle(n, "Names")
+	for _, asked := range []string{"&docId=" + url.QueryEscape("users/ärger-a"), "&through=1&key=" + url.QueryEscape(`["Cy"]`)} {
+		n.want(http.StatusOK, "GET", path+"Names"+asked, "").wantMember(t, "Users/Ärger-A", "Results", 0, "Nodes", 0, "Items", 0, "Document")
+	}
+
 	n.want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users group by name select name, count()","WaitForNonStaleResults":true}`)
 	a = n.want(http.StatusOK, "GET", path+"Auto/Users/ByCountReducedByname&docId=users/1", "")
 	a.wantMember(t, 1.0, "Results", 0, "Row", "Count")
