@@ -2,6 +2,7 @@ package timeseries
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -104,7 +105,7 @@ func (c *Configuration) Tidy() error {
 			return invalidf("the time series configuration of collection %q is empty", name)
 		}
 		if err := collection.tidy(); err != nil {
-			return err
+			return fmt.Errorf("collection %q: %w", name, err)
 		}
 	}
 	return c.checkNames()
