@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
@@ -26,6 +27,7 @@ import (
 
 // configured is a node in a bubble that can restart with other settings.
 type configured struct {
+	machine *memory.Machine // for the next start; most have none
 	*server.Server
 	t       *testing.T
 	network *clustertest.Network
@@ -64,7 +66,7 @@ func (n *configured) restart(settings ...string) {
 	n.starts++
 	o, port := options(n.disk, settings...), n.network.Join(n.host)
 	o.Now, o.Rand, o.Logger = time.Now, rand.New(rand.NewPCG(n.starts, uint64(n.host[0]))), slog.New(slog.NewTextHandler(n, nil))
-	o.URL, o.Network, o.Version = "http://"+n.host, port, "build of "+n.host
+	o.URL, o.Network, o.Version, o.Machine = "http://"+n.host, port, "build of "+n.host, n.machine
 	s, err := server.Open(o)
 	if err != nil {
 		n.t.Fatal(err)

@@ -28,6 +28,11 @@ const (
 	// momentEvery is how often the state of the process is written down for those who look later, and momentsMax how many of these are kept: half an hour, in 40 KB.
 	momentEvery = 5 * time.Second
 	momentsMax  = 360
+	// historyKept is how long the samples of databases and subscriptions are kept, and historySamplesMax how many those are, whatever the clock does: 5 KB for a busy database.
+	historyKept       = 5 * time.Minute
+	historySamplesMax = int(historyKept/momentEvery) + 1
+	// historyLagTimeMax is how long one round of samples counts the lag of subscriptions: 2% of a core. Those that come later have a gap.
+	historyLagTimeMax = 100 * time.Millisecond
 	// tellEvery is how often a node tells the others how it is.
 	tellEvery = time.Second
 	// stuckAfter is how long a look at the databases may take until the disk is said to hang.

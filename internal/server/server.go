@@ -217,6 +217,7 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	if s.machine != nil {
 		keeper := newMemoryKeeper(s)
 		s.follows.Go(func() { keeper.run(ctx) })
+		s.follows.Go(func() { s.keepHistory(ctx) })
 	}
 	return nil
 }

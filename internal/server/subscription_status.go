@@ -26,12 +26,14 @@ type workersQuestion struct {
 	Names                []string
 	Drop                 bool   `json:",omitempty"`
 	WorkerID             string `json:",omitempty"` // to drop; empty: all
+	History              bool   `json:",omitempty"` // asks for that alone
 }
 
 // served is what the owner of a subscription tells.
 type served struct {
 	subscription.Status
-	Lag *job.Lag `json:",omitempty"` // from its position, which may be ahead of the saved one
+	Lag     *job.Lag           `json:",omitempty"` // from its position, which may be ahead of the saved one
+	History []Sample[Delivery] `json:",omitempty"`
 }
 
 // LiveSubscription is a subscription with what it does right now. Its Status has the lag, if that is known.
@@ -160,6 +162,8 @@ func (v *subscriptionView) answer(q workersQuestion) []served {
 	for i, name := range q.Names {
 		switch def, ok := v.record.Subscription(name); {
 		case !ok: // the node that asks is ahead, or behind
+		case q.History:
+			told[i].History = v.unit.history.of(def)
 		case q.Drop:
 			v.unit.hub.Drop(def.Name, q.WorkerID)
 		default:

@@ -52,6 +52,7 @@ type unit struct {
 	handing atomic.Pointer[openCopy] // while a copy that is being deleted hands over
 
 	failures failureCounters
+	history  history
 
 	unread bool // the copy could not be opened to hand over its writes
 

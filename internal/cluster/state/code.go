@@ -80,3 +80,14 @@ func (s *State) Code(d *Database, kind CodeKind) json.RawMessage {
 	}
 	return objectOf(all)
 }
+
+// OwnCode returns the Key of each analyzer or sorter that the database has itself, and not from the server.
+func (d *Database) OwnCode(kind CodeKind) map[string]bool {
+	var members map[string]json.RawMessage
+	_ = json.Unmarshal(d.Field(string(kind)), &members) // as for Code, what is no object has none
+	keys := make(map[string]bool, len(members))
+	for name := range members {
+		keys[Key(name)] = true
+	}
+	return keys
+}

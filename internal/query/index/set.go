@@ -69,6 +69,7 @@ type Set struct {
 	list  atomic.Pointer[list]
 
 	paused    atomic.Bool   // all indexes were paused together
+	mapped    atomic.Int64  // documents, by all indexes together
 	hurried   atomic.Int32  // how many indexes with a high priority have something to do
 	queriedAt atomic.Int64  // when any index was last asked; nanoseconds since 1970
 	bell      chan struct{} // capacity 1: there is something for the keeper

@@ -11,6 +11,7 @@ import (
 // settle makes what a batch has committed known.
 func (x *Index) settle(b *batch) {
 	done := b.next.maps.attempts - x.progress.maps.attempts
+	x.set.mapped.Add(done)
 	x.exchanged = b.exchanged
 	failing := x.failing(&b.next, !b.full)
 	built := false

@@ -60,6 +60,9 @@ func (s *Set) pauseAll(paused bool) []*Index {
 // Paused says whether all indexes were paused together.
 func (s *Set) Paused() bool { return s.paused.Load() }
 
+// Mapped returns how many documents the indexes have mapped since the set was opened. Each index counts a document for itself.
+func (s *Set) Mapped() int64 { return s.mapped.Load() }
+
 // Stats are the figures of an index at one moment.
 type Stats struct {
 	Name       string // by which it is found; begins with ReplacementPrefix while it waits to replace another

@@ -80,7 +80,7 @@ func (n *node) overTLS(h http.Handler, sign func(*http.Request), method, path, b
 // leastPermission does not come from the table of routes, so it catches a route that asks for too little.
 func leastPermission(method, route string) string {
 	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session")
-	postedReads := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /attachments /attachments/bulk /smuggler/export")
+	postedReads := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /analyzers/test /attachments /attachments/bulk /smuggler/export")
 	administration := []string{
 		"DELETE /indexes", "RESET /indexes", "POST /indexes/set-lock", "POST /indexes/set-priority", "POST /smuggler/import", "POST /revisions/revert",
 		"POST /transactions/replay", "POST /timeseries/names/config", "GET /debug/txinfo", "GET /debug/info-package",

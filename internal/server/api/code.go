@@ -2,6 +2,7 @@ package api
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -32,7 +33,41 @@ func (h *handler) getCode(r *request, kind state.CodeKind) error {
 	if err != nil {
 		return err
 	}
-	return r.json(map[state.CodeKind][]state.Code{kind: list})
+	var own map[string]bool
+	if d, ok := h.server.Cluster().State().Database(r.dbName); ok {
+		own = d.OwnCode(kind)
+	}
+	type code struct {
+		state.Code
+		ServerWide bool
+	}
+	told := make([]code, len(list))
+	for i, c := range list {
+		told[i] = code{c, !own[state.Key(c.Name)]}
+	}
+	return r.json(map[state.CodeKind][]code{kind: told})
+}
+
+// postAnalyzerTest tells which terms the code of an analyzer makes of a text.
+func (h *handler) postAnalyzerTest(r *request) error {
+	var in struct{ Name, Code, Text string }
+	if err := r.decodeBody(&in, "an object with Code and Text"); err != nil {
+		return err
+	}
+	if in.Code == "" {
+		return &invalidError{what: "property Code", want: `a recipe such as {"Tokenizer": "Standard", "Filters": ["LowerCase"]}`}
+	}
+	if len(in.Text) > analyzedBytesMax {
+		return &invalidError{what: "property Text", value: clip(in.Text), want: fmt.Sprintf("at most %d KiB", analyzedBytesMax>>10)}
+	}
+	terms, more, err := index.TryAnalyzer(in.Name, in.Code, in.Text, analyzedTermsMax)
+	if err != nil {
+		return err
+	}
+	return r.json(struct {
+		Terms     []string
+		Truncated bool
+	}{terms, more})
 }
 
 // putCode puts code that check finds nothing wrong with: all of a request or nothing.

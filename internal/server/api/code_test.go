@@ -122,3 +122,35 @@ func (n *node) settled() {
 		}
 	}
 }
+
+func TestAnalyzers_TellWhoseTheyAre(t *testing.T) {
+	n := startNode(t)
+	const recipe = `"Code":"{\"Tokenizer\":\"Letter\"}"`
+	n.want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"All",`+recipe+`},{"Name":"Both",`+recipe+`}]}`)
+	n.want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"BOTH",`+recipe+`}]}`)
+	a := n.want(http.StatusOK, "GET", "/databases/db1/analyzers", "")
+	a.wantMember(t, true, "Analyzers", 0, "ServerWide")
+	a.wantMember(t, false, "Analyzers", 1, "ServerWide")
+	n.want(http.StatusOK, "GET", "/admin/analyzers", "").wantMember(t, true, "Analyzers", 1, "ServerWide")
+}
+
+func TestAnalyzers_AreTestedOnAText(t *testing.T) {
+	n := startNode(t)
+	try := func(status int, code, text string) answer {
+		t.Helper()
+		return n.want(status, "POST", "/databases/db1/analyzers/test", fmt.Sprintf(`{"Name":"Mine","Code":%q,"Text":%q}`, code, text))
+	}
+	f := func(code, text, want string) {
+		t.Helper()
+		if got := strings.TrimSpace(try(http.StatusOK, code, text).body); got != want {
+			t.Errorf("%s on %q: got %s, want %s", code, text, got, want)
+		}
+	}
+	const folded = `{"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["der"]},"AsciiFolding"]}`
+	f(folded, "Der Bär, müde", `{"Terms":["bar","mude"],"Truncated":false}`)
+	f(folded, "", `{"Terms":[],"Truncated":false}`)
+	f(folded, strings.Repeat("a ", 1001), `{"Terms":[`+strings.Repeat(`"a",`, 999)+`"a"],"Truncated":true}`)
+	try(http.StatusInternalServerError, `{"Tokenizer":"Words"}`, "a").wantError(t, "AnalyzerCompilationException", `no tokenizer "Words"`)
+	try(http.StatusBadRequest, "", "a").wantError(t, "BadRequestException", "property Code")
+	try(http.StatusBadRequest, folded, strings.Repeat("a", 64<<10+1)).wantError(t, "BadRequestException", "64 KiB")
+}

@@ -10,6 +10,10 @@ func describeDatabase() []openapi.Route {
 			Query: []openapi.Param{failure, {"wait-for-indexing", "string", "accepted and ignored"}},
 		},
 		{At: "GET /databases/{db}/stats/live", Does: "Sends database and index statistics over a WebSocket.", Gives: []string{"101", "400 text/plain string"}},
+		{
+			At: "GET /databases/{db}/stats/history", Does: "Returns the writes, indexing and size of the last five minutes.",
+			Gives: []string{"200 {Results: {Time: time, LastEtag: int, Indexed: int, Size: int}[]}"},
+		},
 		{At: "GET /databases/{db}/stats/essential", Does: "Returns the same as /stats: newer clients ask here.", Gives: []string{"200 Stats", "304"}},
 		{At: "GET /databases/{db}/stats/detailed", Does: "Returns database statistics, including identities and compare-exchange values.", Gives: []string{"200 Stats", "304"}},
 		{
@@ -330,6 +334,12 @@ func describeNode() []openapi.Route {
 		{
 			At: "GET /admin/traffic-watch", Does: "Sends information about every HTTP request over a WebSocket.",
 			Query: []openapi.Param{{"resourceName", "string", "the name of a database, to hear of its requests alone"}}, Gives: []string{"101", "400 text/plain string"},
+		},
+		{
+			At: "GET /admin/traffic-history", Does: "Returns the number of HTTP requests in each second of the last five minutes.",
+			Query: []openapi.Param{{"resourceName", "string", "the name of a database, to count only its requests"}, {"seconds", "int = 300", "how far to go back; 300 at most"}},
+			Gives: []string{`200 {From: time, To: time, LastRequestId: int, Results: {Time: time, DatabaseName: string, HttpMethod: string, Route: string, ResponseStatusCode: int,
+				Count: int, RequestSizeInBytes: int, ResponseSizeInBytes: int, ElapsedMilliseconds: number}[]}`},
 		},
 		{At: "GET /admin/logs/watch", Does: "Sends log messages over a WebSocket.", Gives: []string{"101", "400 text/plain string"}},
 		{

@@ -72,6 +72,10 @@ func describeIndexes() []openapi.Route {
 
 // describeCode describes the routes of analyzers and sorters, each of which is there for a database and for all.
 func describeCode() (all []openapi.Route) {
+	all = append(all, openapi.Route{
+		At: "POST /databases/{db}/analyzers/test", Does: "Returns the terms that the code of an analyzer makes of a text, without saving anything.",
+		Takes: []string{"{Code: string, Text: string, Name?: string}"}, Gives: []string{"200 {Terms: string[], Truncated: bool}"},
+	})
 	name := openapi.Param{"name!", "string", "its name, in any case"}
 	for _, of := range [...]struct{ path, read, whose string }{
 		{"/databases/{db}", "/databases/{db}", "that the database has, its own and those of all"}, {"", "/admin", "of all databases"},
@@ -97,7 +101,7 @@ func describeCode() (all []openapi.Route) {
 
 func indexTypes() []openapi.Type {
 	return []openapi.Type{
-		{Name: "Code", Is: `{Name: string, Code: string, ...}`},
+		{Name: "Code", Is: `{Name: string, Code: string, ServerWide?: bool, ...}`},
 		{Name: "IndexDefinition", Is: `{Name: string, Maps: string[], Reduce?: string | null, Fields?: {[field]: object | null} | null, Configuration?: {[key]: string | null} | null, ...}`},
 		{Name: "IndexStats", Is: `{Name: string, MapAttempts: int, MapSuccesses: int, MapErrors: int, MapReferenceAttempts: int | null, MapReferenceSuccesses: int | null,
 			MapReferenceErrors: int | null, ReduceAttempts: int | null, ReduceSuccesses: int | null, ReduceErrors: int | null, ReduceOutputCollection: string | null,

@@ -32,6 +32,10 @@ func describeSubscriptions() []openapi.Route {
 			Query: []openapi.Param{name, id}, Gives: []string{"200 {Results: SubscriptionStatus[]}"},
 		},
 		{
+			At: "GET /databases/{db}/subscriptions/history", Does: "Returns the lag and the deliveries of a subscription in the last five minutes.", Query: []openapi.Param{name, id},
+			Gives: []string{"200 {Time: time, Owner: string | null, Results: {Time: time, Delivered: int, Lag: {Documents: int, AtLeast: bool, Seconds: number} | null}[]}"},
+		},
+		{
 			At: "GET /databases/{db}/subscriptions/connection-details", Does: "Lists the connected workers of a subscription.", Query: []openapi.Param{name, id},
 			Gives: []string{"200 {Results: {ClientUri: string, WorkerId: string, Strategy: string}[], SubscriptionMode: 'None' | 'Single' | 'Concurrent'}"},
 		},

@@ -272,6 +272,7 @@ func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Mi
 type progressFigures struct {
 	CountOfDocuments int64
 	LastEtag         int64
+	Indexed          int64 // documents that its indexes have mapped since it was loaded
 	WritesQueued     int
 	Indexes          []indexProgress
 }
@@ -312,7 +313,7 @@ func progressOf(db *database.DB) (progressFigures, error) {
 		return progressFigures{}, err
 	}
 	p := progressFigures{
-		CountOfDocuments: s.Documents.Documents, LastEtag: s.Documents.LastEtag, WritesQueued: s.WritesQueued, Indexes: []indexProgress{},
+		CountOfDocuments: s.Documents.Documents, LastEtag: s.Documents.LastEtag, Indexed: db.Indexes().Mapped(), WritesQueued: s.WritesQueued, Indexes: []indexProgress{},
 	}
 	for _, x := range db.Indexes().All() {
 		s, err := x.DetailedStats()

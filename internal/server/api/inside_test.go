@@ -140,7 +140,7 @@ func TestFigures_TellHowANodeDoes(t *testing.T) {
 func TestLiveStats_FollowIndexes(t *testing.T) {
 	n := startLiveNode(t)
 	next := n.listen("/databases/db1/stats/live")
-	if got := next(); got != `{"CountOfDocuments":0,"LastEtag":0,"WritesQueued":0,"Indexes":[]}` {
+	if got := next(); got != `{"CountOfDocuments":0,"LastEtag":0,"Indexed":0,"WritesQueued":0,"Indexes":[]}` {
 		t.Errorf("of an empty database: %s", got)
 	}
 	answered := n.holdQuery()

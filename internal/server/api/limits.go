@@ -76,6 +76,12 @@ const (
 	watchedRequestsMax = 4096
 	watchedTextBytes   = 2048
 	watchedBatch       = 512
+	// requestHistorySeconds is how far back the sums of requests are told, and requestSumsMax how many are kept: 27 for each of these seconds, in 600 KB.
+	requestHistorySeconds = 300
+	requestSumsMax        = 8192
+	// analyzedBytesMax bounds the text on which an analyzer is tested, and analyzedTermsMax the terms that are told: people read them.
+	analyzedBytesMax = 64 << 10
+	analyzedTermsMax = 1000
 	// previewColumnsMax bounds the columns of a table of documents, and previewBytesMax each value in it: a cell shows less.
 	previewColumnsMax = 128
 	previewBytesMax   = 256

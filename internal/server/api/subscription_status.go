@@ -67,10 +67,7 @@ func (r *request) statusOf(s *server.LiveSubscription, now time.Time) subscripti
 	}
 	told.State, told.Reason = summaryOf(s)
 	if lag := s.Status.Lag; lag != nil {
-		told.Lag = &subscriptionLag{Documents: lag.Items, AtLeast: lag.More}
-		if !lag.Since.IsZero() {
-			told.Lag.Seconds = float64(max(0, now.Sub(lag.Since)).Milliseconds()) / 1000
-		}
+		told.Lag = lagAt(*lag, now)
 	}
 	for _, w := range s.Served.Workers {
 		told.Workers = append(told.Workers, workerStatus{w.ID, w.Strategy, w.Protocol, w.Address, w.ConnectedAt.UTC(), w.InFlight, w.Delivered, w.Waiting})

@@ -21,8 +21,9 @@ type traffic struct {
 	unsecured atomic.Uint64 // requests that came to a secured node without TLS
 	watched   *tail.Log[exchange]
 
-	mu     sync.Mutex // guards totals
-	totals requestTotals
+	mu      sync.Mutex // guards what follows
+	totals  requestTotals
+	seconds requestHistory
 }
 
 // requestTotals are figures of requests that have ended.
@@ -49,7 +50,9 @@ type exchange struct {
 	ResponseSizeInBytes int64
 }
 
-func newTraffic() *traffic { return &traffic{watched: tail.New[exchange](watchedRequestsMax)} }
+func newTraffic() *traffic {
+	return &traffic{watched: tail.New[exchange](watchedRequestsMax), seconds: newRequestHistory()}
+}
 
 // begin counts a request as running, until end.
 func (t *traffic) begin() time.Time {
@@ -61,7 +64,7 @@ func (t *traffic) begin() time.Time {
 func (t *traffic) end(r *request, begun time.Time, whole bool) {
 	took := time.Since(begun)
 	t.running.Add(-1)
-	id := t.count(r, took, whole)
+	id := t.count(r, begun.Add(took), took, whole)
 	if t.watchers.Load() == 0 {
 		return
 	}
@@ -89,9 +92,10 @@ func withoutSecrets(query string) string {
 	return strings.Join(parts, "&")
 }
 
-func (t *traffic) count(r *request, took time.Duration, whole bool) (id uint64) {
+func (t *traffic) count(r *request, ended time.Time, took time.Duration, whole bool) (id uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.seconds.add(r, ended, took)
 	t.totals.count++
 	if !whole || r.told() >= http.StatusInternalServerError {
 		t.totals.failed++

@@ -1,0 +1,4 @@
+package server
+
+// SampleHistory takes one round of samples.
+func (s *Server) SampleHistory() { s.sampleHistory() }

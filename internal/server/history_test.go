@@ -1,0 +1,93 @@
+package server_test
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, _ := watched(&gauge{available: 400})
+		s := open(t, o)
+		db := create(t, s, "db")
+		mustSubscribe(t, s, definedAs("orders", "Orders"))
+		wantEtags := func(want ...int64) {
+			t.Helper()
+			var got []int64
+			list := s.ActivityHistory("DB")
+			for i, sample := range list {
+				got = append(got, sample.Value.LastEtag)
+				if sample.Value.DiskBytes == 0 || i > 0 && sample.At.Sub(list[i-1].At) != 5*time.Second {
+					t.Errorf("sample %d of %+v", i, list)
+				}
+			}
+			if diff := cmp.Diff(got, want); diff != "" {
+				t.Errorf("etags (-got +want):\n%s", diff)
+			}
+		}
+		passSeconds(11)
+		fill(t, db, "Orders", 3)
+		passSeconds(10)
+		wantEtags(0, 0, 3, 3)
+
+		w := mustConnect(t, s, "orders", subscription.WorkerOptions{ID: "w", MaxDocs: 2})
+		batch, err := w.Next(t.Context())
+		if err == nil {
+			err = w.Ack(t.Context(), batch.ID, nil)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		passSeconds(5)
+		list, owner, err := s.DeliveryHistory(t.Context(), "db", server.SubscriptionRef{Name: "orders"})
+		var got [][2]int64
+		for _, sample := range list {
+			got = append(got, [2]int64{sample.Value.Delivered, sample.Value.Lag.Items})
+		}
+		if diff := cmp.Diff(got, [][2]int64{{0, 0}, {0, 0}, {0, 3}, {0, 3}, {2, 1}}); diff != "" || owner != "A" || err != nil {
+			t.Errorf("delivered and lag on %q: %v (-got +want):\n%s", owner, err, diff)
+		}
+	})
+}
+
+func TestHistory_OfASubscriptionComesFromItsOwner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := threeConfigured(t)
+		a, c := all[0], all[2]
+		c.machine = new(memory.Look(&gauge{available: 400}))
+		c.restart()
+		passSeconds(2)
+		if _, err := a.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "db", ReplicationFactor: 3}); err != nil {
+			t.Fatal(err)
+		}
+		onC := definedAs("orders", "Orders")
+		onC.Mentor = new("C")
+		mustSubscribe(t, a.Server, onC)
+		passSeconds(1)
+		fill(t, mustFind(t, c.Server, "db"), "Orders", 3)
+		passSeconds(5)
+		list, owner, err := a.DeliveryHistory(t.Context(), "db", server.SubscriptionRef{Name: "orders"})
+		if err != nil || owner != "C" || len(list) == 0 || list[len(list)-1].Value.Lag.Items != 3 || !list[len(list)-1].Value.LagKnown {
+			t.Errorf("node A tells %+v of node %q: %v", list, owner, err)
+		}
+	})
+}
+
+// One round of samples of an idle database, which is all that the history costs while nothing happens.
+func BenchmarkHistory_Sample(b *testing.B) {
+	s := open(b, options(memfs.New()))
+	fill(b, create(b, s, "db"), "Orders", 100)
+	b.ReportAllocs()
+	for b.Loop() {
+		s.SampleHistory()
+	}
+}
