@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/spelling"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
 // asked is a field that a query looks at in the index that it names.
@@ -19,10 +21,10 @@ type asked struct {
 }
 
 // checkFields refuses fields that the index cannot have: mostly they are mistyped, and an empty answer would not tell. What any row ever had is no mistake,
-// whatever the definition says.
-func (x *Index) checkFields(all []asked) error {
+// whatever the definition says. Facets get a hint instead.
+func (x *Index) checkFields(all []asked) (hints []schema.Hint, err error) {
 	if x.Fields == nil {
-		return nil
+		return nil, nil
 	}
 	for _, f := range all {
 		if strings.HasPrefix(f.name, "@") || f.name == inverted.FieldID {
@@ -30,14 +32,26 @@ func (x *Index) checkFields(all []asked) error {
 		}
 		found, err := x.Rows.Field(f.name)
 		if err != nil {
-			return fmt.Errorf("look for field %s: %w", f.name, err)
+			return nil, fmt.Errorf("look for field %s: %w", f.name, err)
 		}
 		if found != nil && found.Options.Indexing == entry.No {
-			return &InvalidError{Pos: f.Pos, What: fmt.Sprintf("index %s only stores field %s", x.Name, f.name), Instead: "it can be selected, but not searched or ordered by: its Indexing is No"}
+			return nil, &InvalidError{Pos: f.Pos, What: fmt.Sprintf("index %s only stores field %s", x.Name, f.name), Instead: "it can be selected, but not searched or ordered by: its Indexing is No"}
 		}
-		if found == nil && !f.optional && !slices.Contains(x.Fields, f.name) {
-			return &InvalidError{Pos: f.Pos, What: fmt.Sprintf("index %s has no field %s", x.Name, f.name), Instead: "available fields: " + strings.Join(x.Fields, ", ")}
+		if found != nil || slices.Contains(x.Fields, f.name) {
+			continue
 		}
+		meant := spelling.Meant(f.name, x.Fields...)
+		if f.optional {
+			if len(hints) < schema.HintsMax {
+				hints = append(hints, schema.NewHint(schema.UnknownField, f.name, meant, fmt.Sprintf("The index %s has no field %q.", x.Name, f.name)))
+			}
+			continue
+		}
+		instead := "available fields: " + strings.Join(x.Fields, ", ")
+		if meant != "" {
+			instead = "did you mean " + meant + "? Available fields: " + strings.Join(x.Fields, ", ")
+		}
+		return nil, &InvalidError{Pos: f.Pos, What: fmt.Sprintf("index %s has no field %s", x.Name, f.name), Instead: instead}
 	}
-	return nil
+	return hints, nil
 }

@@ -14,6 +14,8 @@
 // (select_script.go) becomes one program for the whole query, which is run for each row; errors are told at their place in the query
 // (script_text.go). Time series have a language of their own (select_series.go).
 //
+// A plan lists the fields that it names (mentions.go), so that package schema can tell which of them no document has.
+//
 // A subscription brings its rows itself, so a Matcher (matcher.go) has the second half only. Matches (matches.go) makes the items of one batch.
 //
 // It knows nothing of HTTP and of how documents are stored. Plans hold no transaction and may be run many times, also at once; a

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -85,4 +86,16 @@ func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 	h := fnv.New64a()
 	h.Write(b)
 	return int64(h.Sum64())
+}
+
+// AddHints makes hints a part of the answer, and so of its etag: they depend on more than the rows do, such as on the names of other collections.
+func (r *Result) AddHints(hints []schema.Hint) {
+	if len(hints) == 0 {
+		return
+	}
+	h := fnv.New64a()
+	for _, hint := range hints {
+		h.Write([]byte(hint.Message))
+	}
+	r.Hints, r.Etag = append(r.Hints, hints...), r.Etag^int64(h.Sum64())
 }

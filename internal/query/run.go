@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -22,6 +23,7 @@ type Result struct {
 	Etag      int64  // another one whenever the answer may have changed; the same as long as no document did
 	Stale     bool   // documents were written that the index has not taken in
 	IndexedAt time.Time
+	Hints     []schema.Hint // at names that are probably mistakes; see AddHints
 
 	searched *inverted.Result // what counting has found, until Rows takes it
 	// highlighted has the fragments for each highlight of the query, explained how scores came to be; both by row.
@@ -60,7 +62,8 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 		r.highlighted = make([][]keyed, len(p.told.highlights))
 	}
 	if p.lookup != nil && db.Index != nil {
-		if err := db.Index.checkFields(p.lookup.asked); err != nil {
+		var err error
+		if r.Hints, err = db.Index.checkFields(p.lookup.asked); err != nil {
 			return nil, err
 		}
 		if in := p.includes; in != nil && in.own != nil && db.Index.Group != nil {

@@ -223,6 +223,7 @@ func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
 	if b.x.program.kind != entry.Documents {
 		return b.mapPartsOf(ctx, d)
 	}
+	b.x.showWatches(d.Data.Root())
 	return b.mapItem(ctx, d, link{id: d.ID}, d.Data.Root(), b.x.program.mapsOf(d.Collection))
 }
 

@@ -9,6 +9,8 @@
 // Instead of documents, maps may be given counters or segments of time series (parts.go). They may look at other documents (references.go) and at values of the cluster (exchange.go), and are
 // run again when these change. Results of a reduce can be documents themselves (output.go, lists.go).
 //
+// Fields that no document has stay out of auto-indexes (absent.go), or get one that only this node has, for a while (provisional.go).
+//
 // What an index still needs of what tells of deletes is in follower.go: the rest may go.
 //
 // For people who look inside: history.go tells what the last batches did, trial.go makes an index of some documents, in memory, to see what a definition makes of them. aside.go

@@ -29,12 +29,20 @@ func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 func (e *CorruptError) Error() string { return fmt.Sprintf("%s of an index: %s", e.What, e.Why) }
 
 // MissingError reports an index that there is not.
-type MissingError struct{ Name string }
+type MissingError struct {
+	Name    string
+	Nearest string // the index that was probably meant; mostly empty
+}
 
 // Kind implements the fault package's contract.
 func (e *MissingError) Kind() fault.Kind { return fault.NotFound }
 
-func (e *MissingError) Error() string { return fmt.Sprintf("index %q does not exist", e.Name) }
+func (e *MissingError) Error() string {
+	if e.Nearest != "" {
+		return fmt.Sprintf("index %q does not exist: did you mean %q?", e.Name, e.Nearest)
+	}
+	return fmt.Sprintf("index %q does not exist", e.Name)
+}
 
 // RemovedError reports an index that was removed, replaced or closed while somebody waited for it.
 type RemovedError struct{ Name string }

@@ -13,7 +13,7 @@ func (s *Set) Find(n Need) (x *Index, missing *Automatic) {
 	var fitting []*Index
 	var others []*Automatic
 	for _, x := range s.list.Load().all {
-		a := x.spec.Load().automatic
+		a := x.decided()
 		if a == nil {
 			continue
 		}
@@ -52,7 +52,7 @@ func (s *Set) Explain(n Need) []Explanation {
 	chosen, _ := s.Find(n)
 	list := []Explanation{}
 	for _, x := range s.list.Load().all {
-		a := x.spec.Load().automatic
+		a := x.decided()
 		if a == nil || key(a.Need.Collection) != key(n.Collection) {
 			continue
 		}

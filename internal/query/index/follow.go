@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/documents/changes"
@@ -23,6 +24,7 @@ func (s *Set) Follow(static, automatic []byte) error {
 	for name, sp := range wanted {
 		wanted[name] = s.analyzers.given(sp)
 	}
+	maps.Copy(wanted, s.provisionalSpecs())
 	s.wanted = wanted
 	return errors.Join(err, s.reconcile())
 }

@@ -31,6 +31,10 @@ const (
 	// names are data ask for ever new ones.
 	widthMax = 128
 
+	// provisionalMax bounds the provisional indexes of a database, and droppedMax the names that are remembered of removed ones.
+	provisionalMax = 16
+	droppedMax     = 1024
+
 	// keptBytesMax is how much memory a world keeps from one document to the next.
 	keptBytesMax = 1 << 20
 	// attachmentBytesMax bounds a content that maps look at: it is in memory as a whole.

@@ -11,7 +11,7 @@ func (s *Set) Obsolete() (names []string, next time.Duration) {
 	now := s.o.Now()
 	all := s.list.Load().all
 	for _, x := range all {
-		a := x.spec.Load().automatic
+		a := x.decided()
 		if a == nil || x.replaces.Load() {
 			continue
 		}
@@ -34,7 +34,7 @@ func (s *Set) Obsolete() (names []string, next time.Duration) {
 func (x *Index) supersededSince(all []*Index) (since time.Time, ok bool) {
 	a := x.spec.Load().automatic
 	for _, other := range all {
-		wider := other.spec.Load().automatic
+		wider := other.decided()
 		if wider == nil || other == x || other.IsTemporary() || other.replaces.Load() || !a.supersededBy(wider) {
 			continue
 		}

@@ -11,9 +11,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/spelling"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/changes"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -74,6 +76,10 @@ type Set struct {
 	queriedAt atomic.Int64  // when any index was last asked; nanoseconds since 1970
 	bell      chan struct{} // capacity 1: there is something for the keeper
 
+	presence *schema.Presence
+	watching sync.Mutex // held while watches is replaced
+	watches  atomic.Pointer[[]*Watch]
+
 	ripe   chan struct{}   // capacity 1: see Built
 	ctx    context.Context //nolint:containedctx // of the goroutines, which Close ends
 	stop   context.CancelFunc
@@ -86,6 +92,7 @@ type Set struct {
 	numbered  int             // the highest number of a directory
 	retired   []*Index        // to be removed
 	wanted    map[string]spec // by lower-case name
+	dropped   map[string]bool // provisional indexes that were removed as unused
 	analyzers analyzers
 }
 
@@ -107,6 +114,7 @@ func Open(o Options) *Set {
 	o.PastBytesMax = cmp.Or(o.PastBytesMax, pastBytesMax)
 	s := &Set{o: o, store: o.Documents.Store(), bell: make(chan struct{}, 1), ripe: make(chan struct{}, 1), trials: make(chan struct{}, trialsMax)}
 	s.ctx, s.stop = context.WithCancel(context.Background())
+	s.presence = schema.NewPresence(s.store.Documents(), o.Documents.View)
 	s.list.Store(&list{})
 	s.keeper.Go(s.keep)
 	return s
@@ -150,6 +158,19 @@ func (s *Set) Index(name string) (*Index, error) {
 		return x, nil
 	}
 	return nil, &MissingError{Name: name}
+}
+
+// Queried is Index for a name that a user has written in a query: the error suggests a similar one.
+func (s *Set) Queried(name string) (*Index, error) {
+	l := s.list.Load()
+	if x := l.byName[key(name)]; x != nil {
+		return x, nil
+	}
+	names := make([]string, len(l.listed))
+	for i, x := range l.listed {
+		names[i] = x.name
+	}
+	return nil, &MissingError{Name: name, Nearest: spelling.Meant(name, names...)}
 }
 
 // Following returns the indexes that follow any of these collections, in any case; without any, all of them.

@@ -11,10 +11,11 @@ import (
 
 // spec is what an index is to be: a definition that somebody wrote, or an automatic one. The zero spec is not known yet.
 type spec struct {
-	static    *Definition
-	automatic *Automatic
-	temporary bool   // automatic is not in the record: see Set.Provide
-	analyzers string // recipes of those that static names and that are the database's own: a JSON object by lower-case names; empty for none
+	static      *Definition
+	automatic   *Automatic
+	temporary   bool   // automatic is not in the record: see Set.Provide
+	provisional bool   // nor is it to get there: see Set.Provisional
+	analyzers   string // recipes of those that static names and that are the database's own: a JSON object by lower-case names; empty for none
 }
 
 func (s spec) name() string {

@@ -17,6 +17,8 @@ type Description struct {
 	Sampled    int
 	Truncated  bool     // a limit was reached: the sampled documents have more than Fields tells
 	Fields     []*Field // in the order of first appearance, each followed by those inside it
+
+	root Field
 }
 
 // Field is a place in documents.
@@ -84,7 +86,6 @@ func Describe(ctx context.Context, c Collection, o Options) (*Description, error
 type describer struct {
 	Description
 	metadata bool
-	root     Field
 	count    int // of fields
 	left     int // values of this document that may still be looked at
 	buf      []byte

@@ -1,5 +1,7 @@
 package schema
 
+import "time"
+
 const (
 	// SampleDefault is how many documents Describe looks at unless told otherwise, and SampleMax how many at most: a tenth of a second for usual ones.
 	SampleDefault = 1000
@@ -23,4 +25,18 @@ const (
 	// million: passedMax bounds that for all parts together.
 	partsMax  = 32
 	passedMax = 16_000_000
+	// partSampleMin is how many documents a part gives at least, so that small samples have few parts.
+	partSampleMin = 32
+
+	// proofsMax and verdictsMax bound what a Presence remembers: fields, and the hints of queries.
+	proofsMax   = 4096
+	verdictsMax = 4096
+	// probeSize is the sample that is tried before a longer scan, and that names are suggested from.
+	probeSize = 256
+	// HintsMax bounds the hints of a query. For them it reads hintScanMax documents for a field at most, a few milliseconds, and hintScansMax for all fields.
+	HintsMax     = 8
+	hintScanMax  = 10_000
+	hintScansMax = 50_000
+	// recheckAfter is for how long the work for a hint is not repeated: a scan that has not ended, a suggestion, and the finding that a query has no mistakes.
+	recheckAfter = time.Second
 )

@@ -49,7 +49,7 @@ func (c Collection) sample(total, size int64) iter.Seq2[docstore.Document, error
 		return c.after(0)
 	}
 	return func(yield func(docstore.Document, error) bool) {
-		parts := max(1, min(partsMax, size, 2*passedMax/total))
+		parts := max(1, min(partsMax, size/partSampleMin, 2*passedMax/total))
 		chance := rand.New(rand.NewPCG(uint64(total), uint64(size)))
 		oldest, err := first(c.after(0))
 		from := oldest.Etag - 1

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
@@ -13,6 +14,7 @@ type changedByQuery struct {
 	Total         int64
 	ShouldPersist bool
 	Details       []changedDocument `json:",omitempty"`
+	Hints         []schema.Hint     `json:",omitempty"`
 }
 
 // changedDocument is what is told of one document.
@@ -68,6 +70,7 @@ func (h *handler) testByQuery(r *request) error {
 	r.quote(t.IndexName)
 	r.str(`,"IsStale":`)
 	r.bool(t.Stale)
+	r.hints(t.Hints)
 	if t.ID == "" {
 		r.str(`,"Id":null,"Patched":null}`)
 		return nil
@@ -123,7 +126,7 @@ func (h *handler) startByQuery(r *request, c *executor.Change, kind string) (err
 		if err != nil {
 			return nil, err
 		}
-		done.Total = total
+		done.Total, done.Hints = total, c.Hints
 		return done, nil
 	})
 }

@@ -143,7 +143,7 @@ func describeQueries() []openapi.Route {
 		{
 			At: "PATCH /databases/{db}/queries/test", Does: "Tests a patch by query on one document, without saving anything.",
 			Query: []openapi.Param{{"id", "string", "ID of the document to test on (default: the first match)"}, anySteps},
-			Takes: []string{"{Query: Query}"}, Gives: []string{"200 {TotalResults: int, IndexName: string, IsStale: bool, Id: string | null, Patched: Patched | null}"},
+			Takes: []string{"{Query: Query}"}, Gives: []string{"200 {TotalResults: int, IndexName: string, IsStale: bool, Hints?: Hint[], Id: string | null, Patched: Patched | null}"},
 		},
 		{
 			At: "DELETE /databases/{db}/queries", Does: "Starts an operation that deletes all documents matching a query.", Query: byQuery,

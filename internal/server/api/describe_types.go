@@ -37,10 +37,11 @@ func types() []openapi.Type {
 			WaitForNonStaleResults?: bool | null, WaitForNonStaleResultsTimeout?: int | string | null,
 			ProjectionBehavior?: 'Default' | 'FromIndex' | 'FromIndexOrThrow' | 'FromDocument' | 'FromDocumentOrThrow' | null}`},
 		{Name: "Explained", Means: "What answers a query, null for an index that would be made first; and why automatic indexes do, or do not.", Is: `{Results: {Index: string, Reason: string}[], IndexName: string | null}`},
+		{Name: "Hint", Means: "A name in a query that is probably a mistake.", Is: `{Kind: 'UnknownCollection' | 'UnknownField', Name: string, Suggestion?: string, Message: string}`},
 		{Name: "Rows", Is: `{Results: Document[], TotalResults: int, LongTotalResults: int, SkippedResults: int, DurationInMs: int, IncludedPaths: string[] | null, IndexName: string,
 			IndexTimestamp: string, LastQueryTime: string, IsStale: bool, ResultEtag: int, NodeTag: string, Includes: {[id]: Document},
 			Highlightings?: {[field]: {[key]: string[]}}, Explanations?: {[key]: string[]}, Timings?: object,
-			ScannedResults?: int, Warnings?: string[], TimeSeriesFields: string[], RevisionIncludes?: RevisionInclude[],
+			ScannedResults?: int, Warnings?: string[], Hints?: Hint[], TimeSeriesFields: string[], RevisionIncludes?: RevisionInclude[],
 			CounterIncludes?: {[id]: (Counter | null)[]}, IncludedCounterNames?: {[id]: string[]}, TimeSeriesIncludes?: {[id]: {[name]: Range[]}},
 			CompareExchangeValueIncludes?: {[key]: {Key: string, Index: int, ChangeVector: string | null, Value: any}}}`},
 

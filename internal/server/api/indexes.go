@@ -129,7 +129,11 @@ func (h *handler) deleteIndex(r *request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := h.changeIndexes(r, state.PutIndexes{Remove: []string{strings.TrimPrefix(name, index.ReplacementPrefix)}}); err != nil {
+	local, err := r.db.Indexes().DeleteProvisional(name)
+	if err == nil && !local {
+		_, err = h.changeIndexes(r, state.PutIndexes{Remove: []string{strings.TrimPrefix(name, index.ReplacementPrefix)}})
+	}
+	if err != nil {
 		return err
 	}
 	r.noContent()

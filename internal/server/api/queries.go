@@ -6,6 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/running"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
@@ -150,6 +151,7 @@ func (h *handler) runQuery(r *request, in executor.Question) error {
 		}
 		r.body = result.AppendTold(r.body)
 		r.warnings(v.Warnings())
+		r.hints(result.Hints)
 		if q.Plan.Timed() {
 			times.ended = h.now()
 			r.timings(&times)
@@ -171,6 +173,28 @@ func (r *reply) warnings(list []string) {
 		before = `,`
 	}
 	r.str(`]`)
+}
+
+// hints appends the property Hints to an open object, if there are any.
+func (r *reply) hints(list []schema.Hint) {
+	if len(list) == 0 {
+		return
+	}
+	before := `,"Hints":[{"Kind":`
+	for _, hint := range list {
+		r.str(before)
+		r.quote(hint.Kind)
+		r.str(`,"Name":`)
+		r.quote(hint.Name)
+		if hint.Suggestion != "" {
+			r.str(`,"Suggestion":`)
+			r.quote(hint.Suggestion)
+		}
+		r.str(`,"Message":`)
+		r.quote(hint.Message)
+		before = `},{"Kind":`
+	}
+	r.str(`}]`)
 }
 
 // queryTimes are when the steps of a query ended.
@@ -198,7 +222,10 @@ func (r *request) timings(t *queryTimes) {
 
 // explain tells what answers the query, and of each automatic index why it does not, or that it does.
 func (r *request) explain(q *executor.Query) error {
-	answers, list := q.Explain()
+	answers, list, err := q.Explain(r.http.Context())
+	if err != nil {
+		return err
+	}
 	r.str(`{"Results":`)
 	if err := r.json(list); err != nil {
 		return err

@@ -96,7 +96,9 @@ func TestQueries_ExplainWithoutMakingAnIndex(t *testing.T) {
 	f("from Shops", "collection/Shops", "the query needs no index: it reads the documents themselves")
 	f("from @all_docs", "AllDocs", "the query needs no index: it reads the documents themselves")
 	f("from index 'Auto/Shops/ByCity'", "Auto/Shops/ByCity", "the query names it")
-	none("from Others where City = 'x'", `null`) // indexes of other collections were never a choice
+	f("from Others where City = 'x'", "collection/Others", "the query needs no index: there are no documents")
+	n.want(http.StatusOK, "POST", explain, `{"Query":"from Shops where City = 'y' and Absent = 1"}`).wantMember(t, "Auto/Shops/ByCity", "IndexName")
+	none("from People where Name = 'x'", `null`) // indexes of other collections were never a choice
 
 	entries := n.want(http.StatusOK, "POST", queries+"?debug=entries", `{"Query":"from Shops where City = 'Ulm' and Tags = 'a'"}`)
 	entries.wantMember(t, "ulm", "Results", 0, "City")

@@ -5,16 +5,18 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/query/querytest"
+	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
 // TestSameAnswer_WholeDatabases asks databases as clients do, and looks at each document beside. Indexes make and widen themselves on the way;
-// documents change, databases close and open again, and answers come in pages.
+// documents change, databases close and open again, and answers come in pages. Questions about fields that no document has are asked again when documents may have them.
 func TestSameAnswer_WholeDatabases(t *testing.T) {
 	n := startNode(t)
 	databases, asked := 0, 0
@@ -24,13 +26,18 @@ func TestSameAnswer_WholeDatabases(t *testing.T) {
 		l := &library{node: n, name: fmt.Sprintf("library%d", databases), shelf: querytest.Shelf{}}
 		body := fmt.Sprintf(`{"DatabaseName":%q}`, l.name)
 		l.want(t, http.StatusCreated, "PUT", "/admin/databases?name="+l.name, body)
+		l.ask(t, l.shelf.Question(t)) // of a collection that does not exist
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
 			l.change(t)
 			if rapid.IntRange(0, 2).Draw(t, "reopen") == 2 {
 				l.reopen(t)
 			}
-			for range 8 {
-				l.ask(t, l.shelf.Question(t))
+			questions := l.hinted[:min(len(l.hinted), 3)]
+			for l.hinted = nil; len(questions) < 8; {
+				questions = append(questions, l.shelf.Question(t))
+			}
+			for _, q := range questions {
+				l.ask(t, q)
 				asked++
 			}
 		}
@@ -43,6 +50,8 @@ type library struct {
 	node  *node
 	name  string
 	shelf querytest.Shelf
+	// hinted are the questions that got hints since the last change.
+	hinted []querytest.Question
 }
 
 // want asks the node without a connection, and fails this run unless it answers with the status.
@@ -109,6 +118,7 @@ func (l *library) ask(t *rapid.T, q querytest.Question) {
 			TotalResults, SkippedResults int
 			IndexName, IndexTimestamp    string
 			IsStale                      bool
+			Hints                        []schema.Hint
 		}
 		body := l.want(t, http.StatusOK, "POST", "/databases/"+l.name+"/queries", string(text))
 		if err := json.Unmarshal([]byte(body), &page); err != nil {
@@ -130,8 +140,27 @@ func (l *library) ask(t *rapid.T, q querytest.Question) {
 			if len(ids) != page.TotalResults {
 				t.Fatalf("%s: %d rows on all pages, and a total of %d", text, len(ids), page.TotalResults)
 			}
+			l.checkHints(t, q, page.Hints, page.IndexName)
 			break
 		}
 	}
 	l.shelf.Check(t, q, ids)
+}
+
+// checkHints fails if a hint is not true, or if the index has the field that no document ever has.
+func (l *library) checkHints(t *rapid.T, q querytest.Question, hints []schema.Hint, index string) {
+	t.Helper()
+	if strings.Contains(index, "Gone") {
+		t.Fatalf("%s: answered by %s", q.Text, index)
+	}
+	for _, h := range hints {
+		for id, doc := range l.shelf {
+			if h.Kind == schema.UnknownCollection || doc.Root().Has(h.Name) {
+				t.Fatalf("%s: %s But there is %s: %s", q.Text, h.Message, id, doc.Text())
+			}
+		}
+	}
+	if slices.ContainsFunc(hints, func(h schema.Hint) bool { return h.Name != "Gone" }) {
+		l.hinted = append(l.hinted, q)
+	}
 }

@@ -180,6 +180,7 @@ func (h *handler) describedLines(r *request, v executor.View, result *query.Resu
 	r.streamStats(`{"Stats":{`, result)
 	r.member(`,"DurationInMs":`, took.Milliseconds())
 	r.warnings(v.Warnings())
+	r.hints(result.Hints)
 	r.str("}}\n")
 	if err := r.rowLines(result, `{"Item":`, "}\n"); err != nil || !result.HasIncludes() {
 		return err

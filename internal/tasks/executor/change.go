@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -22,6 +23,8 @@ type Change struct {
 	PerSecond  int           // documents; 0: as many as can be
 	// Tell gets what became of each document, one after the other, once its batch is written; nil: nobody asks.
 	Tell func(Changed)
+	// Hints are those of the query, once Run has returned.
+	Hints []schema.Hint
 
 	find    *Query
 	command func(id string) database.Command
@@ -82,6 +85,7 @@ type Trial struct {
 	Total     int64 // documents that it would change
 	IndexName string
 	Stale     bool
+	Hints     []schema.Hint
 	ID        string        // of the document that Outcome is of; empty when there is none
 	Outcome   patch.Outcome // with the document before and after
 }
@@ -103,7 +107,7 @@ func (u *Update) Test(ctx context.Context, id string) (t Trial, err error) {
 			}
 			break
 		}
-		t = Trial{Total: result.OnPage(), IndexName: result.IndexName, Stale: result.Stale}
+		t = Trial{Total: result.OnPage(), IndexName: result.IndexName, Stale: result.Stale, Hints: result.Hints}
 		return nil
 	})
 	if err != nil || id == "" {
@@ -179,10 +183,11 @@ func (r *changeRun) findAll(ctx context.Context) error {
 	q.Page.Repeated, q.Page.Documents = false, true
 	q.Fresh = Freshness{Wanted: !r.AllowStale, Most: r.Within}
 	return q.view(ctx, func(tx *storage.ReadTx, db query.Database) error {
-		result, err := q.Plan.Run(ctx, tx, db, q.Page)
+		result, err := q.run(ctx, tx, db)
 		if err != nil {
 			return err
 		}
+		r.Hints = result.Hints
 		if result.Stale && !r.AllowStale {
 			return &StaleError{Index: result.IndexName, After: r.Within}
 		}

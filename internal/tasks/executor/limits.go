@@ -9,6 +9,8 @@ const (
 	WaitMax = 24 * time.Hour
 	// decisionMax is how long a query waits for the cluster to decide on the index that it needs: longer than an election takes.
 	decisionMax = 3 * time.Second
+	// proofMax is how long a query looks for a document with a field before it has the field indexed anyway: some ten million documents.
+	proofMax = 5 * time.Second
 	// changeBatch is how many documents a change by query writes in one transaction, and changeBatchBytes how many bytes of them, but for the last: enough to
 	// share its costs, few enough that others get their turn, and that they fit into memory. changeWriters of these are on their way at a time: one that is made
 	// durable, one in the writer, and one whose scripts run.

@@ -2,9 +2,11 @@ package executor
 
 import (
 	"context"
+	"math"
 
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -13,6 +15,10 @@ type Opened struct {
 	reading *index.Reading
 	fresh   bool  // it has what was written when it was asked for
 	err     error // why there is none
+	narrow  bool  // it lacks fields that no document in it has: a newer snapshot of it may not do
+	// emptyName is set in place of reading if the collection had no documents: what clients are told as the name of the index.
+	emptyName  string
+	collection string // that had none
 }
 
 // Given returns an index that somebody else has opened and will close, and that has all there is to be had.
@@ -21,17 +27,20 @@ func Given(reading *index.Reading) *Opened { return &Opened{reading: reading, fr
 // open opens the index that answers, at its newest.
 func (q *Query) open(ctx context.Context) *Opened {
 	o := &Opened{}
-	o.reading, o.err = q.readIndex(ctx, func(x *index.Index) (_ *index.Reading, err error) {
+	q.readIndex(ctx, o, nil, func(x *index.Index) (_ *index.Reading, err error) {
 		if o.fresh, err = q.Fresh.await(ctx, x); err != nil {
 			return nil, err
 		}
 		return x.Read()
 	})
+	if o.emptyName != "" {
+		o.fresh = q.Fresh.Wanted
+	}
 	return o
 }
 
 func (o *Opened) close() {
-	if o.err == nil {
+	if o.err == nil && o.emptyName == "" {
 		o.reading.Close()
 	}
 }
@@ -42,6 +51,14 @@ func (o *Opened) view(view func(func(*storage.ReadTx) error) error, db query.Dat
 		return o.err
 	}
 	return view(func(tx *storage.ReadTx) error {
+		if o.emptyName != "" {
+			written, err := db.Store.HasMore(tx, o.collection, 0, math.MaxInt64)
+			if err != nil {
+				return err
+			}
+			db.Index = &query.Index{Name: o.emptyName, Rows: new(inverted.Reader), Stale: written && !o.fresh}
+			return fn(tx, db)
+		}
 		stale, err := o.reading.IsStale(tx)
 		if err != nil {
 			return err
@@ -61,6 +78,7 @@ func (o *Opened) view(view func(func(*storage.ReadTx) error) error, db query.Dat
 // Bundle is the indexes of queries that read one snapshot of the documents. All are opened before that is made, each index once. The zero value is ready.
 type Bundle struct {
 	opened []*Opened
+	narrow []*Opened                 // each keeps its own snapshot
 	newest map[string]*index.Reading // by the name of the index
 }
 
@@ -70,7 +88,11 @@ func (b *Bundle) Open(ctx context.Context, q *Query) *Opened {
 		return nil
 	}
 	o := q.open(ctx)
-	if o.err != nil {
+	if o.err != nil || o.emptyName != "" {
+		return o
+	}
+	if o.narrow {
+		b.narrow = append(b.narrow, o)
 		return o
 	}
 	if b.newest == nil {
@@ -94,5 +116,8 @@ func (b *Bundle) Open(ctx context.Context, q *Query) *Opened {
 func (b *Bundle) Close() {
 	for _, reading := range b.newest {
 		reading.Close()
+	}
+	for _, o := range b.narrow {
+		o.close()
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/running"
+	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -97,11 +98,26 @@ type View struct {
 
 // Run returns the answer, whose rows are read one after the other. It may be called again.
 func (v View) Run() (*query.Result, error) {
-	result, err := v.of.Plan.Run(v.ctx, v.Tx, v.db, v.of.Page)
+	result, err := v.of.run(v.ctx, v.Tx, v.db)
 	if err != nil {
 		return nil, rql.Show(err, v.of.Text)
 	}
 	return result, nil
+}
+
+// run runs the plan, and adds the hints at collections and fields that no document has.
+func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) (*query.Result, error) {
+	result, err := q.Plan.Run(ctx, tx, db, q.Page)
+	if err != nil || q.Plan.Index() != "" {
+		return result, err
+	}
+	from := schema.Source{Collection: q.Plan.Collection()}
+	if q.Source.Past {
+		from.Past = tx
+	}
+	hints, err := q.Source.DB.Indexes().Presence().Hints(ctx, from, q.Plan, db.Now)
+	result.AddHints(hints)
+	return result, err
 }
 
 // Warnings returns what the user should know about how the query is answered; usually nothing.
@@ -165,25 +181,40 @@ func (q *Query) view(ctx context.Context, fn func(*storage.ReadTx, query.Databas
 // viewPast runs fn on an older snapshot, and on the index as it would be if nothing had been written since.
 func (q *Query) viewPast(ctx context.Context, tx *storage.ReadTx, db query.Database, fn func(*storage.ReadTx, query.Database) error) error {
 	o := &Opened{fresh: true}
-	o.reading, o.err = q.readIndex(ctx, func(x *index.Index) (*index.Reading, error) { return x.ReadAt(ctx, tx) })
+	q.readIndex(ctx, o, tx, func(x *index.Index) (*index.Reading, error) { return x.ReadAt(ctx, tx) })
 	defer o.close()
 	return o.view(func(fn func(*storage.ReadTx) error) error { return fn(tx) }, db, fn)
 }
 
 // Explain tells which index answers, empty when it would have to be made, and of each automatic index why it does not, or that it does. It makes none. What answers without a
 // choice is the only one in the list.
-func (q *Query) Explain() (answers string, list []index.Explanation) {
+func (q *Query) Explain(ctx context.Context) (answers string, list []index.Explanation, err error) {
 	need := q.Plan.Need()
 	switch {
 	case need != nil:
 	case q.Plan.Index() != "":
-		return q.Plan.Index(), []index.Explanation{{Index: q.Plan.Index(), Reason: "the query names it"}}
+		return q.Plan.Index(), []index.Explanation{{Index: q.Plan.Index(), Reason: "the query names it"}}, nil
 	default:
-		return q.Plan.IndexName(), []index.Explanation{{Index: q.Plan.IndexName(), Reason: "the query needs no index: it reads the documents themselves"}}
+		return q.Plan.IndexName(), []index.Explanation{{Index: q.Plan.IndexName(), Reason: "the query needs no index: it reads the documents themselves"}}, nil
 	}
 	indexes := q.Source.DB.Indexes()
-	if chosen, _ := indexes.Find(*need); chosen != nil {
+	chosen, _ := indexes.Find(*need)
+	if chosen == nil {
+		var lacking absence
+		defer lacking.reset()
+		if err := lacking.check(ctx, indexes, *need); err != nil {
+			return "", nil, err
+		}
+		if lacking.empty {
+			return q.Plan.IndexName(), []index.Explanation{{Index: q.Plan.IndexName(), Reason: "the query needs no index: there are no documents"}}, nil
+		}
+		if len(need.GroupBy) == 0 {
+			need = new(need.Without(lacking.paths))
+			chosen, _ = indexes.Find(*need)
+		}
+	}
+	if chosen != nil {
 		answers = chosen.Name()
 	}
-	return answers, indexes.Explain(*need)
+	return answers, indexes.Explain(*need), nil
 }

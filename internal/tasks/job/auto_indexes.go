@@ -21,6 +21,9 @@ var autoIndexCleanup = Job{
 	Plan: func(o Options, _ []byte) (Plan, error) {
 		var next time.Duration
 		pass := func(ctx context.Context) (int64, error) {
+			if err := o.DB.Indexes().DropProvisional(); err != nil {
+				return 0, err
+			}
 			cmd := state.PutIndexes{Name: o.DB.Name()}
 			if temporary := o.DB.Indexes().Temporary(); len(temporary) > 0 {
 				cmd.Automatic, next = index.AutomaticByName(temporary...), afterAdoption

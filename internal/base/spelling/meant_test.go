@@ -1,0 +1,25 @@
+package spelling_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/spelling"
+)
+
+func TestMeant(t *testing.T) {
+	f := func(word, want, candidates string) {
+		t.Helper()
+		if got := spelling.Meant(word, strings.Fields(candidates)...); got != want {
+			t.Errorf("%s among %s: got %q, want %q", word, candidates, got, want)
+		}
+	}
+	f("price", "Price", "prices pride Price")
+	f("first_name", "FirstName", "first_names FirstName")
+	f("Category", "Categories", "Catgory Categories")
+	f("People", "Person", "Person")
+	f("Nmae", "Name", "Note Name")
+	f("X", "", "Y") // short names have nothing in common
+	f("Weight", "", "Width Name")
+	f("Name", "", "Name")
+}

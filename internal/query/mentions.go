@@ -1,0 +1,179 @@
+package query
+
+import (
+	"hash/maphash"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/query/schema"
+)
+
+// Collection returns the collection that the query reads, as it spells it; empty for all documents, and when it names an index.
+func (p *Plan) Collection() string { return p.collection }
+
+// named is a field of the collection's documents that a query names, in one of the forms that a plan has. Making a path of it allocates, and is rarely needed.
+type named struct {
+	indexed string
+	field   *field
+	plain   *plainField
+	filter  *rql.Path
+}
+
+// eachNamed calls fn with them. What scripts read, and the fields of loaded documents, cannot be told.
+func (p *Plan) eachNamed(fn func(named)) {
+	if need := p.Need(); need != nil {
+		need.EachPath(func(path string) { fn(named{indexed: path}) })
+		if len(need.GroupBy) > 0 { // the other clauses speak of groups
+			return
+		}
+	}
+	own := func(f *field) {
+		if f != nil && f.of == 0 && len(f.steps) > 0 {
+			fn(named{field: f})
+		}
+	}
+	for i := range p.loads {
+		own(&p.loads[i].from)
+	}
+	if p.filter != nil {
+		eachFiltered(p.filter.text, fn)
+	}
+	if p.selection != nil {
+		for i := range p.selection.columns {
+			switch v := p.selection.columns[i].value.(type) {
+			case *field:
+				own(v)
+			case *counterValue:
+				own(&v.of)
+			case *plainField:
+				if v.of == 0 {
+					fn(named{plain: v})
+				}
+			}
+		}
+	}
+	if in := p.includes; in != nil {
+		for i := range in.documents {
+			if f := &in.documents[i].field; !p.mayBeSelected(f) {
+				own(f)
+			}
+		}
+		for i := range in.exchange {
+			own(&in.exchange[i])
+		}
+		for i := range in.counters {
+			own(in.counters[i].of)
+		}
+	}
+}
+
+// mayBeSelected reports whether an included path may speak of what select makes, and not of the document.
+func (p *Plan) mayBeSelected(f *field) bool {
+	sel := p.selection
+	return sel != nil && len(f.steps) > 0 && (sel.program != nil || sel.has(f.steps[0].name))
+}
+
+// eachFiltered calls fn with the paths in a condition of filter.
+func eachFiltered(c rql.Condition, fn func(named)) {
+	var operand rql.Value
+	switch c := c.(type) {
+	case *rql.And:
+		for _, term := range c.Terms {
+			eachFiltered(term, fn)
+		}
+	case *rql.Or:
+		for _, term := range c.Terms {
+			eachFiltered(term, fn)
+		}
+	case *rql.Not:
+		eachFiltered(c.Term, fn)
+	case *rql.Exact:
+		eachFiltered(c.Term, fn)
+	case *rql.Compare:
+		operand = c.Left
+	case *rql.Between:
+		operand = c.Operand
+	case *rql.In:
+		operand = c.Operand
+	case *rql.Match:
+		operand = c.Field
+	case *rql.Search:
+		operand = c.Field
+	case *rql.Exists:
+		operand = c.Field
+	}
+	if path, ok := operand.(*rql.Path); ok {
+		fn(named{filter: path})
+	}
+}
+
+var namesSeed = maphash.MakeSeed()
+
+// NamesHash implements schema.Names. It does not allocate.
+func (p *Plan) NamesHash() uint64 {
+	sum := uint64(0)
+	add := func(name string) { sum = sum*1099511628211 + maphash.String(namesSeed, name) }
+	add(p.collection)
+	p.eachNamed(func(n named) {
+		add(n.indexed)
+		switch {
+		case n.field != nil:
+			add(n.field.whole)
+			for _, s := range n.field.steps {
+				add(s.name)
+			}
+		case n.plain != nil:
+			for _, name := range n.plain.names {
+				add(name)
+			}
+		case n.filter != nil:
+			add(p.filter.scope.Alias)
+			for _, s := range n.filter.Segments {
+				add(s.Name)
+			}
+			for i := range p.loads {
+				add(p.loads[i].alias)
+			}
+		}
+	})
+	return sum
+}
+
+// Mentions implements schema.Names. Metadata is left out: the server adds to what documents have of it.
+func (p *Plan) Mentions() (list []schema.Mention) {
+	p.eachNamed(func(n named) {
+		m := schema.Mention{Path: n.indexed, Indexed: n.indexed != ""}
+		switch {
+		case n.field != nil:
+			m.Path = n.field.path()
+			if n.field.whole != "" {
+				m.Or = schema.QuoteName(n.field.whole)
+			}
+		case n.plain != nil:
+			m.Path = strings.Join(n.plain.names, ".")
+		case n.filter != nil:
+			m.Path = n.filter.Below(p.filter.scope.Alias)
+			first, _ := jsondoc.CutPath(m.Path)
+			if slices.ContainsFunc(p.loads, func(l loadItem) bool { return l.alias == first }) {
+				return
+			}
+		}
+		if !strings.HasPrefix(m.Path, "@") {
+			list = append(list, m)
+		}
+	})
+	return list
+}
+
+// path returns the field as jsondoc.Value.Walk takes it.
+func (f *field) path() string {
+	quoted := field{steps: slices.Clone(f.steps)}
+	for i, s := range f.steps {
+		if s.name == "" || strings.ContainsAny(s.name, ".[]'") {
+			quoted.steps[i].name = schema.QuoteName(s.name)
+		}
+	}
+	return quoted.text()
+}

@@ -1,0 +1,181 @@
+package schema
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/spelling"
+)
+
+// Hint tells of a name in a query that is probably a mistake. Its fields are those of the API.
+type Hint struct {
+	Kind       string // UnknownCollection or UnknownField
+	Name       string
+	Suggestion string `json:",omitempty"`
+	Message    string
+}
+
+// The kinds of hints.
+const (
+	UnknownCollection = "UnknownCollection"
+	UnknownField      = "UnknownField"
+)
+
+// NewHint returns a hint whose message is a sentence with the fact, and the suggestion as a question.
+func NewHint(kind, name, suggestion, fact string) Hint {
+	if suggestion != "" {
+		fact += fmt.Sprintf(" Did you mean %q?", suggestion)
+	}
+	return Hint{Kind: kind, Name: name, Suggestion: suggestion, Message: fact}
+}
+
+// Mention is a field that a query names.
+type Mention struct {
+	Path    string
+	Or      string // another path that it may stand for; mostly empty
+	Indexed bool   // an index answers for it, and may know documents that a sample misses
+}
+
+// Names are the fields that a query names.
+type Names interface {
+	// NamesHash is the same for queries that name the same collection and fields.
+	NamesHash() uint64
+	// Mentions lists them.
+	Mentions() []Mention
+}
+
+// verdict is the hints that a query got.
+type verdict struct {
+	period int64
+	of     state
+	hints  []Hint
+}
+
+// Hints returns the hints for a query; the list must not be changed. A query without mistakes that was checked in this second costs one look-up in a map.
+//
+// Errors are those of ctx and of the store.
+func (p *Presence) Hints(ctx context.Context, from Source, names Names, now time.Time) ([]Hint, error) {
+	hash, period := names.NamesHash(), now.UnixNano()/int64(recheckAfter)
+	p.mu.RLock()
+	last, ok := p.verdicts[hash]
+	p.mu.RUnlock()
+	ok = ok && last.period == period
+	if ok && last.hints == nil {
+		return nil, nil
+	}
+	return p.judge(ctx, from, names, period, last, ok)
+}
+
+// judge is the slow part of Hints. Hints that were given in this period are given again as long as the documents are the same.
+func (p *Presence) judge(ctx context.Context, from Source, names Names, period int64, last verdict, recent bool) ([]Hint, error) {
+	v := verdict{period: period}
+	err := p.in(from, func(c Collection) (err error) {
+		v.of, err = c.stateNow()
+		if recent = recent && v.of == last.of; err == nil && !recent && v.of.documents == 0 {
+			v.hints, err = collectionHints(c)
+		}
+		return err
+	})
+	if err == nil && recent {
+		return last.hints, nil
+	}
+	if err == nil && v.of.documents > 0 {
+		h := hinter{Presence: p, from: from, period: period, left: hintScansMax}
+		v.hints, err = h.fieldHints(ctx, names.Mentions())
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	makeRoom(p.verdicts, verdictsMax)
+	p.verdicts[names.NamesHash()] = v
+	return v.hints, nil
+}
+
+func collectionHints(c Collection) ([]Hint, error) {
+	if c.Name == "" || len(c.Name) > pathBytesMax {
+		return nil, nil
+	}
+	all, err := c.Store.Collections(c.Tx)
+	var names []string
+	for _, other := range all {
+		if other.Documents > 0 {
+			names = append(names, other.Name)
+		}
+	}
+	fact := fmt.Sprintf("The collection %q has no documents.", c.Name)
+	return []Hint{NewHint(UnknownCollection, strings.Clone(c.Name), spelling.Meant(c.Name, names...), fact)}, err
+}
+
+// hinter makes the hints for the fields of one query.
+type hinter struct {
+	*Presence
+	from   Source
+	period int64
+	left   int64        // documents that may still be scanned
+	sample *Description // once a suggestion needed it
+}
+
+func (h *hinter) fieldHints(ctx context.Context, mentions []Mention) (hints []Hint, err error) {
+	for _, m := range mentions {
+		if len(hints) == HintsMax {
+			break
+		}
+		if len(m.Path) > pathBytesMax || slices.ContainsFunc(hints, func(have Hint) bool { return have.Name == m.Path }) {
+			continue
+		}
+		hint, err := h.fieldHint(ctx, m.Path, m.Indexed)
+		if err == nil && hint != nil && m.Or != "" {
+			var other *Hint
+			if other, err = h.fieldHint(ctx, m.Or, m.Indexed); other == nil {
+				hint = nil
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		if hint != nil {
+			hints = append(hints, *hint)
+		}
+	}
+	return hints, nil
+}
+
+// fieldHint returns nil if there is nothing to say.
+func (h *hinter) fieldHint(ctx context.Context, path string, indexed bool) (hint *Hint, err error) {
+	err = h.with(ctx, h.from, path, func(c Collection, pr *proof) error {
+		most, before := min(hintScanMax, max(h.left, 0)), pr.read
+		if pr.pausedAt == h.period {
+			most = 0
+		}
+		found, err := pr.look(ctx, c, path, most)
+		h.left -= pr.read - before
+		if found == unknown {
+			pr.pausedAt = h.period
+		}
+		if err != nil || found == present || found == unknown && (indexed || !pr.probed) {
+			return err
+		}
+		if err := h.suggest(ctx, c, pr, path); err != nil {
+			return err
+		}
+		in := ""
+		if c.Name != "" {
+			in = " in " + pr.suggestion.collection
+		}
+		fact := fmt.Sprintf("No document%s has the field %q.", in, path)
+		if found == unknown {
+			if pr.suggestion.path == "" { // more likely a rare field than a mistake
+				return nil
+			}
+			fact = fmt.Sprintf("The field %q was not found in a sample of the documents%s.", path, in)
+		}
+		hint = new(NewHint(UnknownField, strings.Clone(path), pr.suggestion.path, fact))
+		return nil
+	})
+	return hint, err
+}

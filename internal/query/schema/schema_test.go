@@ -1,0 +1,192 @@
+package schema_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+)
+
+// things is a store with that collection.
+type things struct {
+	*schema.Presence
+	t     *testing.T
+	env   *storage.Env
+	store *docstore.Store
+}
+
+var all = schema.Source{Collection: "Things"}
+
+func newThings(t *testing.T) *things {
+	t.Helper()
+	s := &things{t: t, env: storagetest.Open(t, memfs.New(memfs.WithoutCrashes()))}
+	s.store = docstore.New(docstore.Options{NodeTag: "A", DatabaseID: strings.Repeat("A", 22), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))})
+	s.Presence = schema.NewPresence(s.store, s.env.View)
+	return s
+}
+
+func (s *things) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// put writes n documents: doc returns the number in the ID of each, and its fields.
+func (s *things) put(n int, doc func(i int) (id int, fields string)) {
+	s.t.Helper()
+	s.must(s.env.Update(func(tx *storage.WriteTx) error {
+		for i := range n {
+			id, fields := doc(i)
+			data, err := jsondoc.Parse([]byte(`{` + fields + `,"@metadata":{"@collection":"Things"}}`))
+			if err == nil {
+				_, err = s.store.Put(tx, docstore.Put{ID: fmt.Sprint("things/", id), Data: data})
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}))
+}
+
+func (s *things) describe(sample int) (d *schema.Description, byPath map[string]*schema.Field) {
+	s.t.Helper()
+	s.must(s.env.View(func(tx *storage.ReadTx) (err error) {
+		d, err = schema.Describe(s.t.Context(), schema.Collection{Tx: tx, Store: s.store, Name: "things"}, schema.Options{Sample: sample})
+		return err
+	}))
+	byPath = map[string]*schema.Field{}
+	for _, f := range d.Fields {
+		byPath[f.Path] = f
+	}
+	return d, byPath
+}
+
+// Half of all etags went to one document, and documents of two kinds alternate.
+func TestDescribe_SamplesEveryAgeAlike(t *testing.T) {
+	s := newThings(t)
+	s.put(800, func(i int) (int, string) { return i, fmt.Sprintf(`"Quarter%d":1,"Kind%d":1`, i/200, i%2) })
+	s.put(800, func(int) (int, string) { return -1, `"Newest":1` })
+	d, fields := s.describe(200)
+	if d.Documents != 801 || d.Sampled != 200 || d.Truncated || fields["Newest"].Count != 1 {
+		t.Errorf("got %+v", d)
+	}
+	for path, want := range map[string]int{"Quarter0": 50, "Quarter1": 50, "Quarter2": 50, "Quarter3": 50, "Kind0": 100, "Kind1": 100} {
+		if f := fields[path]; f == nil || f.Count < want*3/4 || f.Count > want*5/4 {
+			t.Errorf("%s: got %+v, want about %d", path, f, want)
+		}
+	}
+}
+
+func TestDescribe_IsBounded(t *testing.T) {
+	s := newThings(t)
+	names := func(n int) string {
+		list := make([]string, n)
+		for i := range list {
+			list[i] = fmt.Sprintf(`"n%d":1`, i)
+		}
+		return strings.Join(list, ",")
+	}
+	deep := strings.Repeat(`{"d":`, 20) + "1" + strings.Repeat("}", 20)
+	s.put(1, func(int) (int, string) {
+		return 1, `"Map":{` + names(3000) + `},"Deep":` + deep + `,"Long":"` + strings.Repeat("ä", 500) + `","` + strings.Repeat("x", 2000) + `":1,` + names(3000)
+	})
+	d, fields := s.describe(0)
+	if !d.Truncated || len(d.Fields) != schema.FieldsMax || fields["Deep"+strings.Repeat(".d", schema.DepthMax)] != nil || fields["Deep.d.d"] == nil {
+		t.Errorf("truncated: %t, %d fields", d.Truncated, len(d.Fields))
+	}
+	if got, want := string(fields["Long"].Samples[0]), `"`+strings.Repeat("ä", 80)+`…"`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
+	s := newThings(t)
+	f := func(want bool, readMax int64) {
+		t.Helper()
+		before := s.Read("Things", "Late")
+		got, err := s.IsAbsent(t.Context(), all, "Late")
+		if read := s.Read("Things", "Late") - before; got != want || err != nil || read > readMax {
+			t.Errorf("absent: %t, %v, after %d documents; want %t after %d at most", got, err, read, want, readMax)
+		}
+	}
+	s.put(300, func(i int) (int, string) { return i, `"A":1` })
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	if absent, err := s.IsAbsent(ended, all, "Late"); absent || !errors.Is(err, context.Canceled) {
+		t.Errorf("without time: %t, %v", absent, err)
+	}
+	f(true, 301)
+	f(true, 0)
+	s.put(3, func(i int) (int, string) { return i, `"A":2` })
+	f(true, 4)
+	s.put(5, func(i int) (int, string) { return i, []string{`"A":1`, `"A":1`, `"Late":null`, `"A":1`, `"A":1`}[i] })
+	f(false, 4)
+	f(false, 1)
+	s.put(1, func(int) (int, string) { return 2, `"A":3` })
+	f(true, 5)
+}
+
+// paths are the names of a query.
+type paths []string
+
+func (p paths) NamesHash() uint64 { return uint64(len(p[0])) }
+
+func (p paths) Mentions() (list []schema.Mention) {
+	for _, path := range p {
+		list = append(list, schema.Mention{Path: path})
+	}
+	return list
+}
+
+func TestHints_CostNothingWithoutMistakes(t *testing.T) {
+	s := newThings(t)
+	s.put(1, func(i int) (int, string) { return i, `"A":1` })
+	names, now, ctx := schema.Names(paths{"A"}), time.Now(), t.Context()
+	if allocs := testing.AllocsPerRun(10, func() { _, _ = s.Hints(ctx, all, names, now) }); allocs > 0 || s.Read("Things", "A") != 1 {
+		t.Errorf("%v allocations, %d documents read", allocs, s.Read("Things", "A"))
+	}
+}
+
+func TestHints_SayNoDocumentOnlyAfterAll(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs more documents than a hint reads")
+	}
+	s := newThings(t)
+	s.put(15_000, func(i int) (int, string) {
+		if i == 14_000 {
+			return i, `"Prize":1,"Rare":1`
+		}
+		return i, `"Price":1`
+	})
+	now := time.Now()
+	f := func(want ...string) {
+		t.Helper()
+		hints, err := s.Hints(t.Context(), all, paths{"Prize", "Prise", "Rare", "Other"}, now)
+		var got []string
+		for _, h := range hints {
+			got = append(got, h.Message)
+		}
+		if err != nil || fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("got %q, %v\nwant %q", got, err, want)
+		}
+	}
+	for range 2 { // a write does not start another scan within the second
+		f(`The field "Prize" was not found in a sample of the documents in Things. Did you mean "Price"?`,
+			`The field "Prise" was not found in a sample of the documents in Things. Did you mean "Price"?`)
+		s.put(1, func(int) (int, string) { return 0, `"Price":2` })
+	}
+	now = now.Add(time.Second)
+	f(`No document in Things has the field "Prise". Did you mean "Price"?`, `No document in Things has the field "Other".`)
+}

@@ -1,0 +1,98 @@
+package executor_test
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/executor"
+)
+
+func fresh(text string) executor.Question {
+	in := executor.Ask(text, nil)
+	in.Fresh = executor.Freshness{Wanted: true, Most: time.Minute}
+	return in
+}
+
+func (n *node) wantFound(text string, want int) {
+	n.t.Helper()
+	if ids := n.ask(fresh(text)); len(ids) != want {
+		n.t.Errorf("%s: found %v, want %d", text, ids, want)
+	}
+}
+
+var provisional = regexp.MustCompile(`/Provisional-\w+$`)
+
+// wantIndexes compares the names of this node's indexes, in which "?" marks the provisional ones. The cluster must have all others.
+func (n *node) wantIndexes(want string) {
+	n.t.Helper()
+	var names []string
+	record, _ := n.cluster.State().Database("db1")
+	for _, x := range n.db.Indexes().All() {
+		names = append(names, provisional.ReplaceAllString(strings.TrimPrefix(x.Name(), "Auto/Shops/"), "?"))
+		if decided := strings.Contains(string(record.Field("AutoIndexes")), fmt.Sprintf("%q", x.Name())); decided == provisional.MatchString(x.Name()) {
+			n.t.Errorf("%s: decided by the cluster: %t", x.Name(), decided)
+		}
+	}
+	if got := strings.Join(names, " "); got != want {
+		n.t.Errorf("the indexes are %q, want %q", got, want)
+	}
+}
+
+func TestQuery_KeepsAbsentFieldsOutOfTheIndex(t *testing.T) {
+	n := startNode(t)
+	n.wantFound("from Shops where City = 'Ulm' order by Size", 0)
+	n.wantFound("from Shops group by City", 0)
+	n.wantIndexes("")
+	n.shops()
+	n.wantFound("from Shops where City = 'Ulm' and not exists(Closed)", 2)
+	n.wantFound("from Shops where Closed = true", 0)
+	n.wantFound("from Shops order by Closed", 3)
+	n.wantIndexes("ByCity")
+	n.put("shops/1", `{"City":"Ulm","Closed":true,"@metadata":{"@collection":"Shops"}}`)
+	n.wantFound("from Shops where City = 'Ulm' and not exists(Closed) order by Rank", 1)
+	n.wantIndexes("ByCity ByCityAndClosed")
+}
+
+// The field appears after it was proven absent, while the query waits for an index that lacks it.
+func TestQuery_MeetsAFieldThatAppearsWhileItWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startNode(t)
+		n.shops()
+		n.wantFound("from Shops where City = 'Ulm'", 2)
+		n.db.Indexes().Pause()
+		n.put("shops/4", `{"City":"Bonn","@metadata":{"@collection":"Shops"}}`)
+		go n.wantFound("from Shops where City = 'Ulm' and not exists(Closed)", 2)
+		synctest.Wait()
+		n.put("shops/5", `{"City":"Ulm","Closed":true,"@metadata":{"@collection":"Shops"}}`)
+		n.db.Indexes().Resume()
+		synctest.Wait()
+		n.wantIndexes("ByCity ByCityAndClosed")
+	})
+}
+
+func TestQuery_ProvisionalIndexesGoAway(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startNode(t)
+		n.shops()
+		after := func(d time.Duration, want string) {
+			t.Helper()
+			<-time.After(d)
+			n.must(n.db.Indexes().DropProvisional())
+			n.wantIndexes(want)
+		}
+		n.wantFound("from Shops order by Closed", 3)
+		n.wantFound("from Shops group by city", 1)
+		n.wantFound("from Shops group by City select sum(Sise)", 2)
+		n.wantFound("from Shops group by City", 2)
+		after(29*time.Minute, "ByCountAndSiseReducedByCity? ByCountReducedByCity ByCountReducedBycity? Byid()?")
+		n.wantFound("from Shops group by city", 1)
+		after(time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
+		after(30*time.Minute, "ByCountReducedByCity")
+		n.wantFound("from Shops group by city", 1) // again: it is not rebuilt each time
+		after(40*time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
+	})
+}
