@@ -74,6 +74,24 @@ type QueryStats struct {
 	IsStale        bool
 	DurationInMs   int64
 	NodeTag        string
+
+	hints *[]QueryHint // a pointer, so that statistics can be compared with ==
+}
+
+// QueryHint tells of a collection or field in a query that no document has. The query succeeds all the same.
+type QueryHint struct {
+	Kind       string // "UnknownCollection" or "UnknownField"
+	Name       string
+	Suggestion string // the nearest name that exists; empty if none is similar
+	Message    string
+}
+
+// Hints returns the names in the query that are probably misspelled; usually none.
+func (s QueryStats) Hints() []QueryHint {
+	if s.hints == nil {
+		return nil
+	}
+	return *s.hints
 }
 
 // Warnings fills into with what the node says about how it answered, such as by a scan because it is cut off from its cluster.
@@ -172,12 +190,14 @@ func (s *Session) queryAnswer(settings querySettings, a *answer) ([]*rawDocument
 	var stats struct {
 		QueryStats
 		Warnings []string
+		Hints    *[]QueryHint
 	}
 	if err := json.Unmarshal(a.body, &stats); err != nil {
 		return nil, &AnswerError{a.url, err}
 	}
 	if settings.stats != nil {
 		*settings.stats = stats.QueryStats
+		settings.stats.hints = stats.Hints
 	}
 	if settings.warnings != nil {
 		*settings.warnings = stats.Warnings

@@ -116,6 +116,13 @@ func TestQuery(t *testing.T) {
 	if changed, err := s.HasChanged(found[0]); !changed || err != nil {
 		t.Errorf("results are not tracked: %v, %v", changed, err)
 	}
+	if stats.Hints() != nil {
+		t.Errorf("hints without a mistake: %+v", stats.Hints())
+	}
+	_, err = client.All(client.Query[user](t.Context(), s, "from User", client.Statistics(&stats)))
+	if hints := stats.Hints(); err != nil || len(hints) != 1 || hints[0].Suggestion != "Users" {
+		t.Errorf("hints %+v, %v", hints, err)
+	}
 	if n, err := client.Count(t.Context(), s, "from Users"); n != 5 || err != nil {
 		t.Errorf("Count = %d, %v, want 5", n, err)
 	}
