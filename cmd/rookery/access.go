@@ -97,6 +97,7 @@ var commandsAccess = map[string]commandAccess{
 
 	"query":       callsAPI("POST /databases/{db}/queries", access.ReadDatabase),
 	"shell":       callsAPI("POST /databases/{db}/queries", access.ReadDatabase),
+	"schema":      callsAPI("GET /databases/{db}/collections/schema", access.ReadDatabase),
 	"export":      callsAPI("POST /databases/{db}/smuggler/export", access.ReadDatabase),
 	"import":      callsAPI("POST /databases/{db}/smuggler/import", access.AdminDatabase),
 	"healthcheck": callsAPI("GET /databases/{db}/healthcheck", access.ReadDatabase),

@@ -76,6 +76,7 @@ func newRootCommand() *cobra.Command {
 		newAuditCommand(),
 		newQueryCommand(),
 		newShellCommand(),
+		newSchemaCommand(),
 		newIndexCommand(),
 		newTaskCommand(),
 		newSubscribeCommand(),

@@ -36,7 +36,8 @@ func newQueryCommand() *cobra.Command {
 		Long: `Run a query and print its results to standard output. Messages go to standard error. Use "-" to read the query from
 standard input.
 
-Results are printed as a table in a terminal, otherwise as one JSON object per line. Large results are streamed.`,
+Results are printed as a table in a terminal, otherwise as one JSON object per line. Large results are streamed.
+A collection or field that no document has gets a hint with the nearest name.`,
 		Example: `  rookery query http://127.0.0.1:8080/shop "from Orders where Freight > 100 order by Freight as double desc limit 10"
   rookery query http://127.0.0.1:8080/shop 'from Orders where Company = $c select OrderedAt, Freight' -p c=companies/1-A -o csv
   rookery query http://127.0.0.1:8080/shop --explain "from Orders where ShipTo.City = 'London'"`,
@@ -147,7 +148,13 @@ type answer struct {
 	IndexName    string
 	IsStale      bool
 	Timings      *timing
-	Warnings     []string
+	remarks
+}
+
+// remarks are what a node tells people about a query.
+type remarks struct {
+	Warnings []string
+	Hints    []struct{ Message string }
 }
 
 // timing is how long a step took, and the steps that it is made of.
@@ -197,8 +204,14 @@ func printWarnings(to io.Writer, warnings []string) {
 	}
 }
 
+func (r *remarks) print(to io.Writer) {
+	printWarnings(to, r.Warnings)
+	for _, hint := range r.Hints {
+		fmt.Fprintln(to, "hint:", oneLine(hint.Message))
+	}
+}
+
 func (a *asker) conclude(got *answer) {
-	printWarnings(a.notes, got.Warnings)
 	stale := ""
 	if got.IsStale {
 		stale = " (stale: recent writes are not indexed yet)"
@@ -210,6 +223,7 @@ func (a *asker) conclude(got *answer) {
 	if got.Timings != nil {
 		got.Timings.show(a.notes, "all", 0)
 	}
+	got.print(a.notes)
 }
 
 // post sends a query with its parameters, and gives a good answer to read.
@@ -238,7 +252,7 @@ func (a *asker) stream(ctx context.Context, text string) error {
 		for {
 			var line struct {
 				Item  json.RawMessage
-				Stats struct{ Warnings []string }
+				Stats remarks
 			}
 			err := lines.Decode(&line)
 			if errors.Is(err, io.EOF) {
@@ -247,7 +261,7 @@ func (a *asker) stream(ctx context.Context, text string) error {
 			if err != nil {
 				return errors.Join(out.Flush(), fmt.Errorf("the response ended early: %w", err))
 			}
-			printWarnings(a.notes, line.Stats.Warnings)
+			line.Stats.print(a.notes)
 			if line.Item != nil {
 				_, _ = out.Write(line.Item)
 				if err := out.WriteByte('\n'); err != nil {

@@ -191,4 +191,7 @@ func TestComplete(t *testing.T) {
 	f("from Orders where ship", "ShipTo", "ShipTo.City")
 	f("from Orders where ShipTo.c", "ShipTo.City")
 	f("from 'Orders' order by fr", "Freight", "from", "from index")
+	f("from Orders where s", "ShipTo", "ShipTo.City", "select", "score()", "search(", "spatial.circle(", "spatial.distance(", "spatial.within(", "startsWith(", "suggest(", "sum(")
+	f("from Orders as o where o.fr", "o.Freight")
+	f(".schema ot", "Others")
 }

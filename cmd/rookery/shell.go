@@ -12,6 +12,8 @@ import (
 
 	"github.com/reeflective/readline"
 	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/internal/query/schema"
 )
 
 func newShellCommand() *cobra.Command {
@@ -66,7 +68,7 @@ func (s *shell) talk(ctx context.Context) error {
 	line.AcceptMultiline = func(text []rune) bool { return isWhole(string(text)) }
 	line.Completer = func(text []rune, cursor int) readline.Completions {
 		word, all := s.known.complete(ctx, string(text[:cursor]))
-		list := readline.CompleteValues(all...) // without NoSpace, which takes away the last letter when a space follows
+		list := readline.CompleteValues(all...).NoSort() // fields come first; without NoSpace, which takes away the last letter when a space follows
 		list.PREFIX = word
 		return list
 	}
@@ -162,6 +164,7 @@ const shellHelp = `.output FORMAT  set the output format: table, json, ndjson, c
 .explain QUERY  show which indexes could answer a query
 .timings        turn query timings on or off
 .collections    list collections
+.schema [NAME]  show the fields of a collection, or of all
 .indexes        list indexes
 .quit           exit (or press Ctrl-D)
 `
@@ -197,6 +200,8 @@ func (s *shell) command(ctx context.Context, name, rest string) error {
 		for _, name := range list {
 			fmt.Fprintln(s.out, name)
 		}
+	case "schema":
+		return showSchemas(ctx, s.out, s.notes, s.db, strings.Trim(rest, `'";`), schemaFlags{sample: schema.SampleDefault})
 	case "quit", "exit":
 		return errQuit
 	default:
