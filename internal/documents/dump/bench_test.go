@@ -124,3 +124,15 @@ func BenchmarkCSV(b *testing.B) {
 		}
 	})
 }
+
+// A table as other programs write it: short cells, and types that have to be detected.
+func BenchmarkTable(b *testing.B) {
+	file := []byte("id,Name,City,Zip,Price,Stock,Active,Ordered\n")
+	for i := range 10 * orders {
+		file = fmt.Appendf(file, "%d,\"Customer, number %d\",Town %d,%05d,%d.25,%d,%t,2031-0%d-1%d\n", i, i%997, i%31, i%99991, i%113, i%1001, i%2 == 0, i%9+1, i%9)
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		b.SetBytes(readAll(b, file, dump.ReadOptions{}))
+	}
+}

@@ -104,6 +104,8 @@ func leaf(v jsondoc.Value) bool { return v.Kind() != jsondoc.Object || v.Len() =
 type Columns struct {
 	names []string
 	cells map[string]int // from a column's name to its place
+
+	values *valueNotes // nil unless NoteValues was called
 }
 
 // Note adds columns for what doc has and there is no column for yet, in the order of the document; @id and @collection

@@ -1,55 +1,87 @@
 package dump
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"unicode/utf8"
 
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// csvDecoder reads CSV as RFC 4180 describes it, with any delimiter, and lines that end with \n or \r\n. What the cells of a
-// header mean stands in columns.go.
+// csvDecoder reads CSV as RFC 4180 describes it, and tables as people and programs really save them.
+//
+// Before the first row it looks ahead, and decides how the file is written (encoding.go, csv_layout.go), which fields the columns are (csv_header.go) and which types
+// they have (csv_types.go). That depends on nothing but the options and the first lookAheadBytes, so a reader that resumes at a mark decides the same.
+// Then each row is converted by itself (csv_value.go), and csv_report.go tells what was decided.
 type csvDecoder struct {
-	text   *text
-	opts   *ReadOptions
-	report *Report
-	root   column // nil children before the header was read
-	leaves []*column
-	spaced bool     // a space follows each delimiter, and belongs to no cell
-	cells  [][]byte // of the row in hand, each a piece of plain or of the window
-	quoted []bool   // which of them stood in quotes
-	plain  []byte   // cells without their quotes
-	json   []byte
-	parser jsondoc.Parser
-	doc    []byte // what parser makes, of which only the error counts
+	text *text
+	opts *ReadOptions
+	dialect
+	facts tableFacts
+
+	root    node
+	columns []*column // nil before the header was read
+	end     int64     // where the rows end and a footer begins; 0 if at the end of the text
+
+	row        row // in hand
+	json       []byte
+	classifier cell.Classifier
+	met        rowFindings
 }
 
-func newCSVDecoder(t *text, opts *ReadOptions, report *Report) *csvDecoder {
-	return &csvDecoder{text: t, opts: opts, report: report, root: column{cell: -1}}
+func newCSVDecoder(t *text, opts *ReadOptions) *csvDecoder {
+	return &csvDecoder{text: t, opts: opts}
+}
+
+// begin decides all that holds for the whole file. Its errors are final.
+func (d *csvDecoder) begin() error {
+	if err := d.findEncoding(); err != nil {
+		return err
+	}
+	if err := d.findLayout(); err != nil {
+		return err
+	}
+	columns, err := d.readHeader()
+	if err != nil {
+		return err
+	}
+	d.columns = columns
+	return d.findTypes()
+}
+
+// sample returns the text that decisions are based on, and whether it is all that is left.
+func (d *csvDecoder) sample() (b []byte, whole bool) {
+	b = d.text.see(lookAheadBytes + 1)
+	return b[:min(len(b), lookAheadBytes)], len(b) <= lookAheadBytes && d.text.ended() == nil
+}
+
+// sampleIsCut reports whether reading failed within the sample.
+func (d *csvDecoder) sampleIsCut() bool {
+	b, whole := d.sample()
+	return !whole && len(b) == len(d.text.seen())
 }
 
 func (d *csvDecoder) next() (Kind, Position, error) {
-	if d.leaves == nil {
-		d.takeSeparatorLine()
-		if d.opts.Delimiter == 0 {
-			delimiter, sure := sniffDelimiter(d.text)
-			if !sure {
-				return 0, Position{}, &cutIn{"the header"}
-			}
-			d.opts.Delimiter = delimiter
-		}
-		if err := d.readHeader(); err != nil {
+	if d.columns == nil {
+		if err := d.begin(); err != nil {
+			d.columns = nil
 			return 0, Position{}, err
 		}
 	}
-	if d.skipBlank() {
-		return Documents, d.text.at(0), nil
+	for d.skipBlank() {
+		at := d.text.at(0)
+		if (d.end == 0 || at.Off < d.end) && !d.atFooter() {
+			d.row.line = at.Line
+			return Documents, at, nil
+		}
+		if _, _, err := d.measure(false); err != nil {
+			return 0, Position{}, err
+		}
 	}
 	if d.text.ended() != nil {
 		return 0, Position{}, &cutIn{"the rows"}
 	}
+	d.met.ended = true
 	return 0, Position{}, io.EOF
 }
 
@@ -58,7 +90,7 @@ func (d *csvDecoder) next() (Kind, Position, error) {
 func (d *csvDecoder) skipBlank() bool {
 	n := 0 // bytes of the line in hand
 	for {
-		for b := d.text.seen(); n < len(b) && (isBlank(b[n]) || b[n] == d.opts.Delimiter); {
+		for b := d.text.seen(); n < len(b) && (isBlank(b[n]) || b[n] == d.delimiter); {
 			n++
 			if b[n-1] == '\n' {
 				d.text.advance(n)
@@ -76,7 +108,7 @@ func (d *csvDecoder) skipBlank() bool {
 }
 
 func (d *csvDecoder) take(keep bool) ([]byte, error) {
-	n, big, err := d.row(keep)
+	n, big, err := d.measure(keep)
 	switch {
 	case err != nil:
 		return nil, err
@@ -85,15 +117,15 @@ func (d *csvDecoder) take(keep bool) ([]byte, error) {
 	case !keep:
 		return nil, nil
 	}
-	body, err := d.convert(d.text.seen()[:n])
+	body, err := d.convert(d.text.seen()[:n], n == len(d.text.seen()))
 	d.text.advance(n)
 	return body, err
 }
 
-// row measures the row at the window's start, without what ends its line. One that is too large is consumed, as with keep false.
-func (d *csvDecoder) row(keep bool) (n int, big bool, err error) {
+// measure returns the length of the row at the window's start, without what ends its line. One that is too large is consumed, as with keep false.
+func (d *csvDecoder) measure(keep bool) (n int, big bool, err error) {
 	start := d.text.at(0)
-	x := rowExtent{delimiter: d.opts.Delimiter, spaced: d.spaced, atCell: true}
+	x := rowExtent{dialect: d.dialect, atCell: true}
 	for {
 		used, done := x.scan(d.text.seen()[n:])
 		n += used
@@ -123,220 +155,45 @@ func (d *csvDecoder) row(keep bool) (n int, big bool, err error) {
 	return n, big, nil
 }
 
-// rowExtent finds the end of a row in a text that comes in pieces.
-type rowExtent struct {
-	delimiter byte
-	spaced    bool // spaces behind a delimiter belong to no cell
-	atCell    bool // at the start of a cell, where a quote opens it
-	quoted    bool // in a quoted cell; a quote in it, written twice, closes and opens it again
-	closed    bool // behind a quote in a quoted cell
-}
-
-// scan goes on with b. It returns how many bytes of b belong to the row, and whether it ends there.
-func (x *rowExtent) scan(b []byte) (n int, done bool) {
-	for i, c := range b {
-		switch {
-		case x.quoted:
-			x.quoted, x.closed = c != '"', c == '"'
-			continue
-		case c == '"' && (x.atCell || x.closed):
-			x.quoted = true
-		case c == '\n':
-			return i, true
-		}
-		x.closed = false
-		x.atCell = c == x.delimiter || x.spaced && x.atCell && c == ' '
+// convert makes the JSON text of a row. unended says that the file ends in its line.
+func (d *csvDecoder) convert(text []byte, unended bool) ([]byte, error) {
+	why := d.row.split(text, d.dialect)
+	if why == "" {
+		why = d.checkCells(unended)
 	}
-	return len(b), false
-}
-
-// convert makes the JSON text of a row.
-func (d *csvDecoder) convert(row []byte) ([]byte, error) {
-	if why := d.split(row); why != "" {
+	if why == "" {
+		d.json = emptied(d.json, len(text))
+		_, why = d.appendChildren(&d.root)
+	}
+	if why != "" {
 		return nil, &faultyItem{&RowError{Msg: why}}
 	}
-	if why := d.checkCells(); why != "" {
-		return nil, &faultyItem{&RowError{Msg: why}}
+	d.noteRow()
+	if len(d.json) == 0 {
+		d.json = append(d.json, "{}"...)
 	}
-	d.json = append(emptied(d.json, len(row)), '{')
-	if why := d.appendFields(d.root.children); why != "" {
-		return nil, &faultyItem{&RowError{Msg: why}}
-	}
-	d.json = append(d.json, '}')
 	return d.json, nil
 }
 
-// split sets d.cells to the cells of a row. It returns what is wrong, or "".
-func (d *csvDecoder) split(row []byte) string {
-	row = bytes.TrimSuffix(row, []byte{'\r'})
-	d.cells, d.quoted, d.plain = d.cells[:0], d.quoted[:0], emptied(d.plain, len(row))
-	for {
-		var cell []byte
-		quoted := len(row) > 0 && row[0] == '"'
-		if quoted {
-			var why string
-			if cell, row, why = d.unquote(row[1:]); why != "" {
-				return fmt.Sprintf("cell %d: %s", len(d.cells)+1, why)
-			}
-		} else {
-			end := bytes.IndexByte(row, d.opts.Delimiter)
-			if end < 0 {
-				end = len(row)
-			}
-			cell, row = row[:end], row[end:]
+// checkCells compares the row with the header. Many programs omit empty cells at the end of a row, so a short row is taken. A long one is not: more often than not,
+// a delimiter in a cell has moved its values into the wrong columns.
+func (d *csvDecoder) checkCells(unended bool) string {
+	cells := d.row.cells
+	if len(cells) < d.facts.width && (d.facts.exact || unended) {
+		why := fmt.Sprintf("expected %d cells, as in the header, found %d", d.facts.width, len(cells))
+		if unended {
+			why += " (the file ends in this row: is it incomplete?)"
 		}
-		d.cells, d.quoted = append(d.cells, cell), append(d.quoted, quoted)
-		if len(row) == 0 {
-			return ""
-		}
-		row = row[1:] // the delimiter
-		if d.spaced {
-			row = bytes.TrimLeft(row, " ")
-		}
+		return why
 	}
-}
-
-// emptied returns an empty slice with room for n bytes, so that appending n moves nothing: b itself, unless it is too small, or
-// holds memory that only a huge row needed.
-func emptied(b []byte, n int) []byte {
-	if cap(b) < n || cap(b) > keptBytesMax && n < keptBytesMax/2 {
-		return make([]byte, 0, n)
-	}
-	return b[:0]
-}
-
-// unquote takes the rest of a quoted cell from row, and returns what follows: nothing, or the delimiter and more.
-func (d *csvDecoder) unquote(row []byte) (cell, rest []byte, why string) {
-	start := len(d.plain)
-	for {
-		end := bytes.IndexByte(row, '"')
-		if end < 0 {
-			return nil, nil, "the quote is not closed"
-		}
-		d.plain = append(d.plain, row[:end]...)
-		row = row[end+1:]
+	for i, text := range cells {
 		switch {
-		case len(row) == 0 || row[0] == d.opts.Delimiter:
-			return d.plain[start:], row, ""
-		case row[0] != '"':
-			return nil, nil, "something follows the closing quote (a quote in a quoted cell is written twice)"
-		}
-		d.plain = append(d.plain, '"')
-		row = row[1:]
-	}
-}
-
-// checkCells compares the row with the header.
-func (d *csvDecoder) checkCells() string {
-	if len(d.cells) < len(d.leaves) {
-		return fmt.Sprintf("expected %d cells, as in the header, found %d", len(d.leaves), len(d.cells))
-	}
-	for i, cell := range d.cells {
-		switch {
-		case len(cell) == 0:
-		case i >= len(d.leaves) || d.leaves[i] == nil:
-			return fmt.Sprintf("cell %d has a value, but no name in the header (remove any title rows above the header)", i+1)
-		case !utf8.Valid(cell):
-			return fmt.Sprintf("cell %d (%s) is not UTF-8", i+1, quote(d.leaves[i].header))
+		case i >= len(d.columns) && len(cell.Trim(text)) > 0:
+			return fmt.Sprintf("cell %d has a value, %s, but the header ends after column %d (if a cell contains the delimiter, put it in quotes; if this is one more column, "+
+				"give column #%d a name or a type; if the header is in another line, set the header line)", i+1, quote(string(text)), d.facts.width, i+1)
+		case i < len(d.columns) && !utf8.Valid(text):
+			return fmt.Sprintf("cell %d (%s) is not UTF-8 (set the encoding, such as windows-1252)", i+1, quote(d.columns[i].header))
 		}
 	}
 	return ""
-}
-
-// appendFields appends the fields that have values, without the braces around them.
-func (d *csvDecoder) appendFields(columns []*column) string {
-	first := true
-	for _, c := range columns {
-		before := len(d.json)
-		if !first {
-			d.json = append(d.json, ',')
-		}
-		d.json = append(append(d.json, c.name...), ':')
-		some, why := d.appendColumn(c)
-		if why != "" {
-			return why
-		}
-		if !some {
-			d.json = d.json[:before]
-			continue
-		}
-		first = false
-	}
-	return ""
-}
-
-// appendColumn appends the value of a column, and reports whether it has one.
-func (d *csvDecoder) appendColumn(c *column) (some bool, why string) {
-	if c.cell >= 0 && len(d.cells[c.cell]) > 0 {
-		cell := d.cells[c.cell]
-		if d.quoted[c.cell] && d.isQuotedText(cell) {
-			d.json = jsondoc.AppendString(d.json, string(cell))
-		} else {
-			d.appendCell(c, cell)
-		}
-		some = true
-	}
-	if len(c.children) == 0 {
-		return some, ""
-	}
-	before := len(d.json)
-	d.json = append(d.json, '{')
-	open := len(d.json)
-	if why = d.appendFields(c.children); why != "" {
-		return some, why
-	}
-	if len(d.json) == open {
-		d.json = d.json[:before]
-		return some, ""
-	}
-	if some {
-		return some, fmt.Sprintf("column %s has a value, and so have columns below it", quote(c.header))
-	}
-	d.json = append(d.json, '}')
-	return true, ""
-}
-
-// isQuotedText reports whether quotes around a cell say that it is a string, whatever it looks like. They do not where the cell needs them: JSON has quotes in it
-// itself, and numbers for people can have delimiters.
-func (d *csvDecoder) isQuotedText(cell []byte) bool {
-	return !bytes.ContainsAny(cell[:1], `"[{`) && bytes.IndexByte(cell, d.opts.Delimiter) < 0
-}
-
-// appendCell appends the value that a cell of column c stands for.
-func (d *csvDecoder) appendCell(c *column, cell []byte) {
-	mark := d.opts.Decimal
-	if mark != 0 {
-		if number, ok := appendNumber(d.json, cell, mark); ok {
-			d.json = number
-			return
-		}
-	}
-	foreign := mark == ',' && (cell[0] == '-' || isDigit(cell[0])) // a point in it would be taken for the decimal mark
-	if !foreign && isLiteral(cell, &d.parser, &d.doc) {
-		d.json = append(d.json, cell...)
-		return
-	}
-	if mark == 0 && looksLikeNumber(cell) {
-		d.noteTextNumber(c, cell)
-	}
-	d.json = jsondoc.AppendString(d.json, string(cell))
-}
-
-// isLiteral reports whether a cell is JSON: a number, true, false, null, a string in quotes, an array or an object, with
-// nothing around it. Every other cell is a string as it stands. scratch is memory for the parser.
-func isLiteral(cell []byte, p *jsondoc.Parser, scratch *[]byte) bool {
-	if len(cell) == 0 {
-		return false
-	}
-	switch c := cell[0]; {
-	case c >= '0' && c <= '9', c == '-', c == 't', c == 'f', c == 'n', c == '"', c == '[', c == '{':
-	default:
-		return false
-	}
-	if last := cell[len(cell)-1]; last == ' ' || last == '\t' || last == '\n' || last == '\r' {
-		return false
-	}
-	doc, err := p.Append((*scratch)[:0], cell)
-	*scratch = doc
-	return err == nil
 }

@@ -2,133 +2,205 @@ package dump
 
 import (
 	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
 	"unicode/utf8"
 
-	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// column is a node of the tree that the names of a header make.
+// column is a column of a file that is being read.
 type column struct {
-	name     []byte // as it stands in JSON, quotes included
-	header   string // as it stands in the header, of a leaf
-	cell     int    // which one has the value; -1 of a node that has none
-	children []*column
+	header    string // as in the file; #3 if that is empty, or an earlier column has the same
+	place     int
+	name      string     // the field, as a path
+	unnamed   bool       // by the header and by the user
+	duplicate string     // the header, if an earlier column has the same field
+	given     ColumnType // by the user
+	renamed   bool
+	isKey     bool // the ID or the collection
+	codeBytes int  // if its name says that it has codes: integers of this length are such
+
+	first   cell.Kinds // of the sample
+	reading reading    // what was decided from them
+	tally   columnTally
 }
 
-// takeSeparatorLine consumes the line by which spreadsheets tell each other the delimiter: sep=;
-func (d *csvDecoder) takeSeparatorLine() {
-	const name = "sep="
-	b := d.text.see(len(name) + len("x\r\n"))
-	if !bytes.HasPrefix(b, []byte(name)) || len(b) < len(name)+2 {
-		return
-	}
-	end := bytes.TrimPrefix(b[len(name)+1:], []byte{'\r'})
-	if len(end) == 0 || end[0] != '\n' || checkDelimiter(b[len(name)]) != nil {
-		return
-	}
-	if d.opts.Delimiter == 0 {
-		d.opts.Delimiter = b[len(name)]
-	}
-	d.text.advance(len(b) - len(end))
-}
-
-// readHeader reads the names of the columns. Its errors are final.
-func (d *csvDecoder) readHeader() error {
+// readHeader consumes the header, if there is one, and returns the columns.
+func (d *csvDecoder) readHeader() ([]*column, error) {
 	if !d.skipBlank() {
-		return &cutIn{"the header"}
+		return nil, &cutIn{"the header"}
 	}
 	at := d.text.at(0)
-	n, big, err := d.row(true)
-	if err != nil {
-		return err
-	}
-	if big {
-		return &SyntaxError{At: at, Msg: "the header is larger than an item may be"}
-	}
-	header := d.text.seen()[:n]
-	if i := loneReturn(header); i >= 0 {
-		return &SyntaxError{
-			At: d.text.at(i), Msg: "lines end with a carriage return alone, as on old Macs", Hint: `save the file as "CSV UTF-8", or change them: tr '\r' '\n'`,
-		}
-	}
-	d.spaced = spacedCells(header, d.opts.Delimiter)
-	if why := d.split(header); why != "" {
-		return &SyntaxError{At: at, Msg: "the header: " + why}
-	}
-	if len(d.cells) > ColumnsMax {
-		return &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
-	}
-	d.leaves = make([]*column, len(d.cells))
-	for i, cell := range d.cells {
-		if d.leaves[i], err = d.addColumn(i, string(bytes.TrimSpace(cell))); err != nil {
-			return err
-		}
-	}
-	d.text.advance(n)
-	return nil
-}
-
-// loneReturn returns where a header has a carriage return in the middle, outside of quotes, or -1.
-func loneReturn(header []byte) int {
-	quoted := false
-	for i, c := range header[:max(len(header)-1, 0)] {
-		if c == '"' {
-			quoted = !quoted
-		}
-		if c == '\r' && !quoted {
-			return i
-		}
-	}
-	return -1
-}
-
-// spacedCells reports whether a space stands behind each delimiter of a header: then the rows are written so, too.
-func spacedCells(header []byte, delimiter byte) bool {
-	quoted, some := false, false
-	for i, c := range header {
-		if c == '"' {
-			quoted = !quoted
-		}
-		if c != delimiter || quoted {
-			continue
-		}
-		if i+1 == len(header) || header[i+1] != ' ' {
-			return false
-		}
-		some = true
-	}
-	return some
-}
-
-// addColumn puts a column into the tree: nil for one without a name, of which the cells must be empty.
-func (d *csvDecoder) addColumn(i int, header string) (*column, error) {
-	if header == "" {
-		return nil, nil
-	}
-	if !utf8.ValidString(header) {
-		return nil, &HeaderError{Column: header, Msg: "is not UTF-8"}
-	}
-	path, err := parseColumn(header)
+	n, big, err := d.measure(true)
 	if err != nil {
 		return nil, err
 	}
-	at := &d.root
-	for _, name := range path {
-		at = at.child(string(jsondoc.AppendString(nil, name)))
+	if big {
+		return nil, &SyntaxError{At: at, Msg: "the header is larger than an item may be"}
 	}
-	if at.cell >= 0 {
-		return nil, &HeaderError{Column: header, Msg: "is listed twice"}
+	text := d.text.seen()[:n]
+	d.spaced = !d.escaped && spacedCells(text, d.delimiter)
+	if why := d.row.split(text, d.dialect); why != "" {
+		return nil, &SyntaxError{At: at, Msg: "the header: " + why}
 	}
-	at.cell, at.header = i, header
-	return at, nil
+	if d.facts.width = len(d.row.cells); d.facts.width > ColumnsMax {
+		return nil, &TooLargeError{What: "columns of a CSV file", Max: ColumnsMax}
+	}
+	headers := make([]string, d.facts.width)
+	d.facts.guarded = d.text.encoding.marked
+	if d.facts.headerLine == 0 {
+		d.facts.headerLine, d.facts.quotedHeader = at.Line, !slices.Contains(d.row.quoted, false)
+		for i, text := range d.row.cells {
+			if headers[i] = d.headerOf(text); !utf8.ValidString(headers[i]) {
+				return nil, &HeaderError{Column: headers[i], Msg: "is not UTF-8 (set the encoding, such as windows-1252)"}
+			}
+		}
+		d.text.advance(n)
+	}
+	return d.nameColumns(headers)
 }
 
-func (c *column) child(name string) *column {
-	for _, child := range c.children {
-		if string(child.name) == name {
-			return child
+// headerOf returns the name in a cell of the header, without what is there for spreadsheets.
+func (d *csvDecoder) headerOf(text []byte) string {
+	text = bytes.TrimSpace(text)
+	if d.facts.exact || d.facts.quotedHeader && hasPrefix(text, []byte{'='}) {
+		return string(text)
+	}
+	if _, _, _, closed := cutName(string(text)); !closed && isGuarded(text) {
+		if string(text[1:]) == idName && d.delimiter == ';' {
+			d.facts.comma = true // as the export for spreadsheets has it
+		}
+		d.facts.guarded, text = true, text[1:]
+	}
+	text, _ = cell.Formula(text)
+	return string(text)
+}
+
+// isGuarded reports whether a cell begins with the apostrophe that keeps a spreadsheet from running it as a formula.
+func isGuarded(text []byte) bool { return len(text) > 1 && text[0] == '\'' && startsFormula(text[1:]) }
+
+// nameColumns gives each column its field, and builds the tree of fields.
+func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
+	columns := make([]*column, len(headers))
+	for i, header := range headers {
+		columns[i] = &column{header: header, place: i, name: header}
+	}
+	for _, option := range d.opts.Columns {
+		var err error
+		if columns, err = applyOption(columns, option); err != nil {
+			return nil, err
 		}
 	}
-	c.children = append(c.children, &column{name: []byte(name), cell: -1})
-	return c.children[len(c.children)-1]
+	names := make([]string, len(columns))
+	for i, c := range columns {
+		names[i] = c.name
+	}
+	paths, err := fieldPaths(names, d.facts.exact)
+	if err != nil {
+		return nil, err
+	}
+	fields := fieldNames{all: map[string]bool{}, taken: map[string]bool{}, next: map[string]int{}}
+	for _, path := range paths {
+		fields.all[pathText(path)] = true
+	}
+	seen := map[string]bool{"": true}
+	for i, c := range columns {
+		if err := d.addColumn(c, paths[i], &fields); err != nil {
+			return nil, err
+		}
+		if seen[c.header] {
+			c.header = "#" + strconv.Itoa(i+1)
+		}
+		seen[c.header] = true
+	}
+	return columns, nil
+}
+
+// fieldNames finds fields for columns that have none of their own.
+type fieldNames struct {
+	all, taken map[string]bool // by any header, and by the columns so far
+	next       map[string]int  // the last suffix of a field
+}
+
+// free returns path with the next suffix that no column has.
+func (f *fieldNames) free(path []step) []step {
+	base, last := pathText(path), len(path)-1
+	for path[last].isIndex {
+		last--
+	}
+	for name := path[last].name; ; {
+		f.next[base] = max(f.next[base], 1) + 1
+		path[last].name = name + "_" + strconv.Itoa(f.next[base])
+		if text := pathText(path); !f.all[text] && !f.taken[text] {
+			return path
+		}
+	}
+}
+
+// addColumn puts a column into the tree.
+func (d *csvDecoder) addColumn(c *column, path []step, fields *fieldNames) error {
+	if c.given == Skip {
+		return nil
+	}
+	if c.unnamed = path == nil; c.unnamed {
+		if path = []step{{name: "Column" + strconv.Itoa(c.place+1)}}; fields.all[pathText(path)] {
+			path = fields.free(path)
+		}
+	}
+	if fields.taken[pathText(path)] {
+		if c.renamed || path[0].name == metadataName {
+			return &HeaderError{Column: c.name, Msg: fmt.Sprintf("is listed twice (rename or skip column #%d)", c.place+1)}
+		}
+		c.duplicate, path = c.header, fields.free(path)
+	}
+	c.name = pathText(path)
+	fields.taken[c.name] = true
+	c.isKey, c.codeBytes = c.name == idName || c.name == collectionName, codeBytesOf(c.name)
+	return d.root.add(path, c)
+}
+
+// applyOption sets what the user says about a column. A number may name one beyond the header, which is then added.
+func applyOption(columns []*column, option ColumnOption) ([]*column, error) {
+	want := strings.TrimSpace(option.Header)
+	i := slices.IndexFunc(columns, func(c *column) bool { return c.header == want && want != "" })
+	if i < 0 {
+		i = slices.IndexFunc(columns, func(c *column) bool { return strings.EqualFold(c.header, want) && want != "" })
+	}
+	if number, ok := strings.CutPrefix(want, "#"); ok && i < 0 {
+		if n, err := strconv.Atoi(number); err == nil && n <= ColumnsMax {
+			i = n - 1
+		}
+	}
+	if i < 0 {
+		return nil, &OptionError{Option: "Columns", Msg: fmt.Sprintf("the file has no column %s (its columns: %s)", quote(option.Header), listHeaders(columns))}
+	}
+	for len(columns) <= i {
+		columns = append(columns, &column{place: len(columns)})
+	}
+	c := columns[i]
+	if option.Type != AutoType {
+		c.given = option.Type
+	}
+	if name := strings.TrimSpace(option.Name); name != "" {
+		c.name, c.renamed = name, true
+	}
+	return columns, nil
+}
+
+func listHeaders(columns []*column) string {
+	var list []string
+	for i, c := range columns[:min(len(columns), columnMessagesMax)] {
+		if c.header == "" {
+			list = append(list, "#"+strconv.Itoa(i+1))
+		} else {
+			list = append(list, quote(c.header))
+		}
+	}
+	if more := len(columns) - len(list); more > 0 {
+		list = append(list, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(list, ", ")
 }

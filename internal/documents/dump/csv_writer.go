@@ -3,23 +3,25 @@ package dump
 import (
 	"bytes"
 	"io"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
 // CSVWriter writes documents as rows, as docs/format/dump.md describes them. With columns for all that the documents
 // hold, reading gives the documents back, but for the order of their properties.
 type CSVWriter struct {
-	out       *sink
-	columns   *Columns
-	delimiter byte
-	cells     [][]byte // of the row in hand
-	path      []string
-	parser    jsondoc.Parser
-	doc       []byte
-	count     int64
-	leftOut   int64
+	out        *sink
+	columns    *Columns
+	delimiter  byte
+	cells      [][]byte // of the row in hand
+	path       []string
+	isString   []bool // which of them are strings, if those are put in quotes; else nil
+	classifier cell.Classifier
+	count      int64
+	leftOut    int64
 }
 
 // CSVOptions say how CSV is written.
@@ -47,8 +49,12 @@ func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 		out: newSink(w, opts.Compression), columns: opts.Columns, delimiter: opts.Delimiter,
 		cells: make([][]byte, len(opts.Columns.names)),
 	}
-	for i, name := range opts.Columns.names {
+	header := opts.Columns.header()
+	for i, name := range header {
 		c.cells[i] = append(c.cells[i], name...)
+	}
+	if opts.Columns.needQuotes() {
+		c.isString = slices.Repeat([]bool{true}, len(header))
 	}
 	c.appendRow()
 	return c, nil
@@ -62,10 +68,12 @@ func (c *CSVWriter) Add(doc jsondoc.Doc) error {
 	for i := range c.cells {
 		c.cells[i] = c.cells[i][:0]
 	}
+	clear(c.isString)
 	c.fill(doc.Root(), c.path[:0])
 	if i, ok := c.columns.cells[collectionName]; ok && len(c.cells[i]) == 0 {
 		if _, isDocument := doc.Root().Path(metadataName + "." + idName); isDocument {
 			c.cells[i] = append(c.cells[i], emptyCollection...)
+			c.markString(i)
 		}
 	}
 	c.appendRow()
@@ -82,10 +90,18 @@ func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
 			continue
 		}
 		if i, ok := c.columns.cells[columnOf(below)]; ok {
-			c.cells[i] = c.appendCell(c.cells[i], value)
+			if c.cells[i] = c.appendCell(c.cells[i], value); value.Kind() == jsondoc.String {
+				c.markString(i)
+			}
 		} else {
 			c.leftOut++
 		}
+	}
+}
+
+func (c *CSVWriter) markString(i int) {
+	if c.isString != nil {
+		c.isString[i] = true
 	}
 }
 
@@ -95,10 +111,15 @@ func (c *CSVWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 		return v.AppendJSON(dst)
 	}
 	content := v.Bytes(nil)
-	if len(content) == 0 || !isPlain(content) || isLiteral(content, &c.parser, &c.doc) {
+	if needsJSON(content, &c.classifier) {
 		return v.AppendJSON(dst)
 	}
 	return append(dst, content...)
+}
+
+// needsJSON reports whether a string is written as one of JSON.
+func needsJSON(content []byte, c *cell.Classifier) bool {
+	return len(content) == 0 || !isPlain(content) || c.IsJSON(content)
 }
 
 // isPlain reports whether b is UTF-8 without control characters, but for those that texts have. Lone surrogates are not.
@@ -120,7 +141,7 @@ func (c *CSVWriter) appendRow() {
 		if i > 0 {
 			c.out.block = append(c.out.block, c.delimiter)
 		}
-		if blank && i == 0 || c.needsQuotes(cell) {
+		if blank && i == 0 || c.isString != nil && c.isString[i] || c.needsQuotes(cell) {
 			c.out.block = appendQuotedCell(c.out.block, cell)
 		} else {
 			c.out.block = append(c.out.block, cell...)

@@ -83,29 +83,20 @@ func TestNext_SaysWhereCSVIsWrong(t *testing.T) {
 			t.Errorf("%q: got %d items and %v, want %d and %s", file, len(got), err, wantItems, wantError)
 		}
 	}
-	f("a,b\n1,2\n3\n", "line 3, column 1 (byte 8): item 1 (Documents): expected 2 cells, as in the header, found 1", 1)
-	f("a,b\n1,2,3\n", "cell 3 has a value, but no name in the header", 0)
-	f("a,,b\n1,2,3\n", "cell 2 has a value, but no name in the header", 0)
+	f("a,b\n1,2\n3", "line 3, column 1 (byte 8): item 1 (Documents): expected 2 cells, as in the header, found 1", 1)
+	f("a,b\n1,2,3\n", `cell 3 has a value, "3", but the header ends after column 2`, 0)
 	f("a,b\n\"x\"y,2\n", "cell 1: something follows the closing quote", 0)
 	f("a,b\n\"x\ny\",1\n\"p\nq\"r,2\n", "line 4, column 1 (byte 12)", 1)
 	f("a,b\n1,\"x\ny\n", "the file ends in a quoted cell of the row that begins in line 2", 0)
-	f("a,b\n\xff,1\n", `cell 1 ("a") is not UTF-8`, 0)
+	f("a,b\né,1\n\xff,1\n", `cell 1 ("a") is not UTF-8 (set the encoding`, 1)
+	f("@id,@collection,a\nx,X\n", "expected 3 cells, as in the header, found 2", 0)
+	f("a.b,a[0]\n", "one column makes an array of what another makes an object", 0)
 	f("a,a.b\n1,2\n", `column "a" has a value, and so have columns below it`, 0)
-	f("a,a\n", `column "a": is listed twice`, 0)
 	f("@metadata.@id,@id\n", `column "@id": is listed twice`, 0)
-	f("a,@foo\n", `column "@foo": only @id, @collection and @metadata`, 0)
-	f("a..b\n", "a name is empty", 0)
-	f("a.\n", "a name is empty", 0)
-	f(".a\n", "a name is empty", 0)
-	f("'a\n", "a quote is not closed", 0)
-	f("'a'b\n", "something stands behind it", 0)
-	f("\xff\n", "is not UTF-8", 0)
 	f("\n\n", "ends in the middle of the header", 0)
 	f("\"a\"b\n", "the header: cell 1", 0)
 	f(strings.Repeat("a.", 200)+"a\n", "too deep", 0)
 	f(strings.Repeat("a,", 5000)+"\n", "columns of a CSV file: at most 4096 are taken", 0)
-	f("a,b\r1,2\r", "line 1, column 4 (byte 3): lines end with a carriage return alone", 0)
-	f("Stock in May,\na,b\n", "remove any title rows above the header", 0)
 }
 
 func TestNext_CollectsBadItems(t *testing.T) {
@@ -126,7 +117,7 @@ func TestNext_CollectsBadItems(t *testing.T) {
 	f(dump.Dump, `{"Docs":[{},{"a":tru},7,{"a":1,"a":2},{}]}`, ten, 2, 3)
 	f(dump.Lines, "{}\n}\n{\"a\n{}", ten, 2, 2)
 	f(dump.Array, `[{},[],{}]`, ten, 2, 1)
-	f(dump.CSV, "a,b\n1,2\n3\n4,5\n\"x\"y,3\n6,7", ten, 3, 2)
+	f(dump.CSV, "a,b\n1,2\n3,3,3\n4,5\n\"x\"y,3\n6,7", ten, 3, 2)
 	// items that are too large are passed over too, in every form
 	ten.ItemBytesMax = 20
 	huge := `{"a":"` + strings.Repeat("x\\\"", 1<<20) + `"}`

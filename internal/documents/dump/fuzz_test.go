@@ -48,6 +48,10 @@ func wantSameInPieces(t *testing.T, file []byte, opts dump.ReadOptions) ([]thing
 	return got, whole, err
 }
 
+func mayBeUTF16(file []byte) bool {
+	return len(file) >= 2 && (file[0] == 0 || file[1] == 0 || file[0] >= 0xFE)
+}
+
 func message(err error) string {
 	if _, ok := errors.AsType[*dump.CompressionError](err); ok {
 		return "damaged" // before which byte depends on the pieces
@@ -93,7 +97,7 @@ func FuzzDump(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, file []byte) {
 		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Form: dump.Dump, Compression: dump.Plain})
-		if r == nil || bytes.HasPrefix(file, []byte("\xEF\xBB\xBF")) {
+		if r == nil || bytes.HasPrefix(file, []byte("\xEF\xBB\xBF")) || mayBeUTF16(file) {
 			return
 		}
 		if err == nil && !json.Valid(file) && r.Report().Bad == 0 && r.Report().UnknownCount == 0 {
@@ -120,7 +124,7 @@ func FuzzLines(f *testing.F) {
 	f.Add([]byte("{}\n\n{\"a\":1}\r\nx\n{\"a"))
 	f.Fuzz(func(t *testing.T, file []byte) {
 		got, r, err := wantSameInPieces(t, file, dump.ReadOptions{Form: dump.Lines, Compression: dump.Plain, ItemBytesMax: 1000})
-		if r == nil {
+		if r == nil || mayBeUTF16(file) {
 			return
 		}
 		if err != nil {
@@ -156,6 +160,9 @@ func FuzzCSV(f *testing.F) {
 		isEmpty := func(row []string) bool { return strings.Trim(strings.Join(row, ""), " \t") == "" }
 		if isEmpty(rows[0]) || bytes.Contains(file, []byte(", ")) || bytes.Contains(file, []byte("sep=")) {
 			return // how spreadsheets write: package csv has no such rules
+		}
+		if r.Report().Table.HeaderLine != 1 || r.Report().Table.Encoding != "utf-8" || len(r.Report().Warnings) > 0 || bytes.ContainsAny(file, "(`\\\x1a") {
+			return // nor has it titles and footers
 		}
 		most := len(rows) - 1
 		least := len(slices.DeleteFunc(rows, isEmpty)) - 1

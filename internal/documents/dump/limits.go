@@ -34,6 +34,16 @@ const (
 	skippedNamesMax = 20
 	// blobHeaderBytesMax bounds an item of RavenDB that raw bytes follow: it has two names and a hash.
 	blobHeaderBytesMax = 16 << 10
+	// lookAheadBytes of CSV decide its encoding and the types of its columns. The window that holds them is 4 MiB.
+	lookAheadBytes = 3 << 20
+	// layoutRows is how many rows of CSV decide its delimiter and its header line, and titleRowsMax how many of them may be above the header.
+	layoutRows   = 64
+	titleRowsMax = 20
+	// samplesMax different cells of each column are reported, each cut to shownBytesMax.
+	samplesMax    = 3
+	shownBytesMax = 80
+	// columnMessagesMax bounds the columns that get a warning or a note of their own.
+	columnMessagesMax = 20
 	// zstdWindowMax bounds the memory that a zstd file can ask of its reader: what the levels up to 19 use.
 	zstdWindowMax = 8 << 20
 	// writeBytes is how much a writer collects before it compresses.

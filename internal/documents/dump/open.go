@@ -56,7 +56,7 @@ type ReadOptions struct {
 	// Delimiter separates the cells of CSV: an ASCII character other than a quote or a line's end. 0: the first line tells.
 	Delimiter byte
 	// Decimal is the decimal mark of CSV whose numbers are written for people, such as 1.234,50: a comma or a point. Digits may then
-	// stand in groups of three. 0: only what is a number of JSON is a number.
+	// stand in groups of three. 0: numbers of JSON are numbers, and decimal commas in a file with semicolons.
 	Decimal byte
 	// Columns give types and names to columns of CSV. The first rows decide the types of the others.
 	Columns []ColumnOption
@@ -93,8 +93,8 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 	if err := checkDelimiter(opts.Delimiter); err != nil {
 		return nil, err
 	}
-	if d := opts.Decimal; d != 0 && d != '.' && d != ',' {
-		return nil, &OptionError{Option: "Decimal", Msg: "the decimal mark is a comma or a point"}
+	if err := opts.checkTable(); err != nil {
+		return nil, err
 	}
 	plain, err := uncompress(&source{from: file}, opts.Compression)
 	if err != nil {
@@ -110,9 +110,8 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 
 // choose finds the form, if none was given, and its decoder.
 func (r *Reader) choose() error {
-	r.text.see(len(byteOrderMark))
-	if hasPrefix(r.text.seen(), byteOrderMark) {
-		r.text.advance(len(byteOrderMark))
+	if err := r.text.takeEncoding(r.opts.Encoding); err != nil {
+		return err
 	}
 	if err := refuseNative(r.text); err != nil {
 		return err
@@ -133,7 +132,11 @@ func (r *Reader) choose() error {
 	case Lines, Array, Single:
 		r.decode = r.jsonDecoder()
 	case CSV:
-		r.decode = newCSVDecoder(r.text, &r.opts, &r.report)
+		r.table = newCSVDecoder(r.text, &r.opts)
+		r.decode = r.table
+		if err := refuseOtherFormats(r.text); err != nil {
+			return err
+		}
 	default:
 		return &OptionError{Option: "Form", Msg: fmt.Sprintf("there is no form %d", r.form)}
 	}

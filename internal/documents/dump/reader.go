@@ -32,6 +32,7 @@ type Reader struct {
 	plain  *plainText
 	text   *text
 	decode decoder
+	table  *csvDecoder // of CSV
 
 	recognized bool
 	wrapping   wrapping
@@ -271,6 +272,10 @@ func (r *Reader) Progress() Progress {
 func (r *Reader) Report() Report {
 	report := r.report
 	report.Notes, report.Warnings = r.log.Append(slices.Clip(report.Notes), r.doubts.warnings(slices.Clip(report.Warnings), r.mark.Items))
+	if r.table != nil {
+		r.table.describe(&report)
+	}
+	r.text.describe(&report)
 	return report
 }
 

@@ -23,7 +23,7 @@ type thing struct {
 	Text string
 }
 
-func parse(t testing.TB, text string) jsondoc.Doc {
+func parse(t rapid.TB, text string) jsondoc.Doc {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {

@@ -1,10 +1,6 @@
 package dump
 
-import (
-	"bytes"
-	"errors"
-	"io"
-)
+import "bytes"
 
 // byteOrderMark is what some programs put before UTF-8.
 var byteOrderMark = []byte{0xEF, 0xBB, 0xBF}
@@ -61,24 +57,6 @@ func beginsDump(b []byte) bool {
 	return hasPrefix(b, []byte("{")) && hasPrefix(bytes.TrimLeft(b[1:], blanks), []byte(`"`+buildVersion+`"`))
 }
 
-// sniffText refuses what is no text in UTF-8.
-func sniffText(t *text) error {
-	b := t.see(sniffBytes)
-	b = b[:min(len(b), sniffBytes)]
-	if t.end != nil && !errors.Is(t.end, io.EOF) && len(b) == 0 {
-		return asCut(t.end)
-	}
-	if hasPrefix(b, []byte{0xFF, 0xFE}) || hasPrefix(b, []byte{0xFE, 0xFF}) {
-		return &FormError{Msg: "the file is text in UTF-16", Hint: "save it as UTF-8"}
-	}
-	for _, c := range b {
-		if c < ' ' && c != '\t' && c != '\n' && c != '\r' && c != '\f' {
-			return &FormError{Msg: "the file is not a text file", Hint: hintForm}
-		}
-	}
-	return nil
-}
-
 // delimiters are what separates cells, the likelier first.
 var delimiters = []byte{',', ';', '\t', '|'}
 
@@ -88,31 +66,4 @@ func checkDelimiter(c byte) error {
 		return &OptionError{Option: "Delimiter", Msg: "an ASCII character other than a quote or a line's end is needed"}
 	}
 	return nil
-}
-
-// sniffDelimiter returns the one that occurs most in the first line, outside of quotes. It is not sure when the text could not be read so far.
-func sniffDelimiter(t *text) (delimiter byte, sure bool) {
-	b := t.see(sniffBytes)
-	var counts [256]int
-	quoted := false
-	sure = t.ended() == nil || len(b) >= sniffBytes
-	for _, c := range b[:min(len(b), sniffBytes)] {
-		if c == '"' {
-			quoted = !quoted
-		}
-		if c == '\n' && !quoted {
-			sure = true
-			break
-		}
-		if !quoted {
-			counts[c]++
-		}
-	}
-	best := delimiters[0]
-	for _, c := range delimiters {
-		if counts[c] > counts[best] {
-			best = c
-		}
-	}
-	return best, sure
 }

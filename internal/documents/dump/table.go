@@ -3,6 +3,8 @@ package dump
 import (
 	"fmt"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
 // ColumnType says what the cells of a column become.
@@ -81,4 +83,21 @@ type TableInfo struct {
 	Encoding   string
 	HeaderLine int    // from 1; -1 if there is no header
 	DateOrder  string // "dmy" or "mdy"; empty if no date has told
+}
+
+// dateOrders are the values of ReadOptions.DateOrder.
+var dateOrders = map[string]cell.Kinds{"": 0, "dmy": cell.DayFirst, "mdy": cell.MonthFirst}
+
+// checkTable refuses options for CSV that fit no file.
+func (o *ReadOptions) checkTable() error {
+	if d := o.Decimal; d != 0 && d != '.' && d != ',' {
+		return &OptionError{Option: "Decimal", Msg: "the decimal mark is a comma or a point"}
+	}
+	if _, ok := dateOrders[o.DateOrder]; !ok {
+		return &OptionError{Option: "DateOrder", Msg: quote(o.DateOrder) + " is not a date order (use dmy for 31/01/2024, or mdy for 01/31/2024)"}
+	}
+	if o.HeaderLine < -1 {
+		return &OptionError{Option: "HeaderLine", Msg: "lines count from 1, and -1 means that there is no header"}
+	}
+	return nil
 }

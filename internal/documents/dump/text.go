@@ -18,6 +18,8 @@ type text struct {
 	line    int64 // of buf[r], from 1
 	lineOff int64 // where that line begins
 	end     error // why in gives no more: io.EOF or a fault
+
+	encoding textEncoding
 }
 
 func newText(in io.Reader) *text {

@@ -13,7 +13,7 @@ type output interface {
 	Close() error
 }
 
-// newOutput begins the file. For CSV without columns it looks at all documents first.
+// newOutput begins the file. For CSV it may look at all documents first.
 func (e *exporter) newOutput(w io.Writer) (output, error) {
 	compression := e.options.CompressionAlgorithm
 	switch e.options.Form {
@@ -59,18 +59,39 @@ func (o rowsOutput) add(_ dump.Kind, text []byte) error {
 // columns returns those that were asked for, or all that documents have as the filter and the script leave them.
 func (e *exporter) columns() (*dump.Columns, error) {
 	if len(e.options.Columns) > 0 {
-		return dump.ColumnsOf(e.options.Columns...)
+		columns, err := dump.ColumnsOf(e.options.Columns...)
+		if err != nil || columns.Exact() || e.options.Spreadsheet != nil {
+			return columns, err
+		}
+		return columns, e.look(valuesOutput{columns})
 	}
 	columns, err := dump.ColumnsOf("@id", "@collection") // a table without rows has these
 	if err != nil {
 		return nil, err
 	}
-	seen := columnsOutput{columns}
-	e.out = seen
-	err = e.documents(e.eachDocument)
-	e.tally, e.bytes = tally{}, 0
-	return seen.columns, err
+	return columns, e.look(columnsOutput{columns})
 }
+
+// look shows all documents to an output that writes nothing.
+func (e *exporter) look(out output) error {
+	e.out = out
+	err := e.documents(e.eachDocument)
+	e.tally, e.bytes = tally{}, 0
+	return err
+}
+
+// valuesOutput writes nothing: it notes which values the chosen columns have.
+type valuesOutput struct{ columns *dump.Columns }
+
+func (o valuesOutput) add(_ dump.Kind, text []byte) error {
+	doc, err := jsondoc.Parse(text)
+	if err == nil {
+		o.columns.NoteValues(doc)
+	}
+	return err
+}
+
+func (o valuesOutput) Close() error { return nil }
 
 // columnsOutput writes nothing: it notes what documents have.
 type columnsOutput struct{ columns *dump.Columns }

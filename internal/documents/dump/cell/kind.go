@@ -51,7 +51,7 @@ const (
 	NumberArray  // {1,2}
 	BooleanArray // {t,f}
 	TextArray    // {a,b}
-	NullArray // {NULL}
+	NullArray    // {NULL}
 	Several      // of an array: it has a comma, so it is no {placeholder}
 
 	Bytea // \xdeadbeef
@@ -215,11 +215,6 @@ func Formula(cell []byte) (text []byte, ok bool) {
 		return cell, false // ="a"&"b"
 	}
 	return bytes.ReplaceAll(text, []byte(`""`), []byte(`"`)), true
-}
-
-// Guarded reports whether a cell begins with the apostrophe that keeps a spreadsheet from running it as a formula.
-func Guarded(cell []byte) bool {
-	return len(cell) > 1 && cell[0] == '\'' && bytes.IndexByte([]byte("=+-@\t\r"), cell[1]) >= 0
 }
 
 func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }

@@ -1,0 +1,101 @@
+package dump
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
+)
+
+// A reader gives each cell its own type in two sorts of files: those that begin with @id and @collection, and those that have all names and strings in quotes.
+// In any other it chooses a type for each column. So a writer of chosen columns adds the quotes if that choice would change a value; other programs read the same with them.
+
+// Exact reports whether a file with these columns is read back without loss, whatever its values are.
+func (c *Columns) Exact() bool {
+	return len(c.names) >= 2 && c.names[0] == idName && c.names[1] == collectionName
+}
+
+// valueNotes is what the values of columns that are not Exact were so far.
+type valueNotes struct {
+	types      []ColumnType
+	codes      []bool // by the column's name
+	misread    bool   // a value would come back as another one
+	classifier cell.Classifier
+}
+
+// plainName matches headers that cannot be taken for anything else, such as a value or the start of another format.
+var plainName = regexp.MustCompile(`^[@\pL_][\pL\d_.@ ()-]*$`)
+
+// NoteValues looks at a document that will be written. After it has seen all, a CSVWriter with these columns writes a file that is read back without loss.
+func (c *Columns) NoteValues(doc jsondoc.Doc) {
+	if c.values == nil {
+		c.values = &valueNotes{types: make([]ColumnType, len(c.names))}
+		for _, name := range c.names {
+			c.values.codes = append(c.values.codes, codeBytesOf(name) > 0)
+			c.values.misread = c.values.misread || !plainName.MatchString(name) || c.values.classifier.Classify([]byte(name)) != cell.Word
+		}
+	}
+	if !c.values.misread {
+		c.noteValues(doc.Root(), nil)
+	}
+}
+
+func (c *Columns) noteValues(v jsondoc.Value, path []string) {
+	for name, value := range v.Fields() {
+		below := append(path, name)
+		if !leaf(value) {
+			c.noteValues(value, below)
+		} else if i, ok := c.cells[columnOf(below)]; ok && value.Kind() != jsondoc.Null {
+			n := c.values
+			typ := n.detected(value)
+			n.misread = n.misread || typ == Mixed || typ == Number && n.codes[i] || n.types[i] != AutoType && n.types[i] != typ
+			n.types[i] = typ
+		}
+	}
+}
+
+// detected returns the type of a value if a reader detects that in any column of such values; else Mixed.
+func (n *valueNotes) detected(v jsondoc.Value) ColumnType {
+	switch v.Kind() {
+	case jsondoc.String:
+		text := v.Bytes(nil)
+		if needsJSON(text, &n.classifier) || !n.classifier.Classify(text).Has(cell.Word|cell.ISODate) || len(bytes.TrimSpace(text)) < len(text) ||
+			bytes.ContainsAny(text[:1], "='") || bytes.Contains(text, []byte(copyNull)) || (&row{cells: [][]byte{text}}).hasTotalsLabel() {
+			return Mixed
+		}
+		return Text
+	case jsondoc.Number:
+		if n.classifier.Classify(v.Raw()).Has(cell.LongDigits | cell.Exponent) {
+			return Mixed
+		}
+		return Number
+	case jsondoc.Array, jsondoc.Object:
+		return JSON
+	default:
+		return Boolean
+	}
+}
+
+// needQuotes reports whether all names and strings are to be put in quotes.
+func (c *Columns) needQuotes() bool { return c.values != nil && c.values.misread && !c.Exact() }
+
+// header returns the names as they are written. A reader takes more for prose and for arrays in a file that is not exact, so such names get single quotes.
+func (c *Columns) header() []string {
+	if c.Exact() {
+		return c.names
+	}
+	header := slices.Clone(c.names)
+	for i, name := range header {
+		path, err := parseColumn(name)
+		if err == nil && (prose.MatchString(name) && len(path) > 1 || slices.ContainsFunc(path, indexed.MatchString)) {
+			for j, part := range path {
+				path[j] = "'" + strings.ReplaceAll(part, "'", "''") + "'"
+			}
+			header[i] = strings.Join(path, ".")
+		}
+	}
+	return header
+}

@@ -1,0 +1,89 @@
+package dump_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+// writeChosen exports documents with chosen columns, as an export does.
+func writeChosen(t rapid.TB, delimiter byte, names []string, docs ...string) []byte {
+	t.Helper()
+	columns, err := dump.ColumnsOf(names...)
+	check(t, err)
+	for _, doc := range docs {
+		columns.NoteValues(parse(t, doc))
+	}
+	var file bytes.Buffer
+	w, err := dump.NewCSVWriter(&file, dump.CSVOptions{Columns: columns, Delimiter: delimiter})
+	check(t, err)
+	for _, doc := range docs {
+		err = errors.Join(err, w.Add(parse(t, doc)))
+	}
+	check(t, errors.Join(err, w.Close()))
+	return file.Bytes()
+}
+
+func TestCSVWriter_QuotesOnlyIfTypesWouldChange(t *testing.T) {
+	f := func(want string, docs ...string) {
+		t.Helper()
+		if got := string(writeChosen(t, 0, []string{"a", "b"}, docs...)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	f("a,b\nx,1.5\nnull,\n", `{"a":"x","b":1.5}`, `{"a":null}`)
+	f("\"a\",\"b\"\n\"x\",1\n5,\n", `{"a":"x","b":1}`, `{"a":5}`)
+	f("\"a\",\"b\"\n\"TRUE\",\n", `{"a":"TRUE"}`)
+}
+
+// lookAlikes are values that a reader of tables could take for others.
+var lookAlikes = []any{
+	"x", "y z", "a;b", "a,b", "01234", "50667", "1E5", "1,5", "1.500", "TRUE", "t", "f", "NaN", "null", `\N`, `\.`, "{1,2}", "{}", `="1"`, "'=1", "Total", "", " ", " 5", `"q"`,
+	"2024-01-31", "2024-01-31 10:00:00+00", "01/02/2024", "infinity", "(2 rows)", "a\rb", nil, true, false, []any{1}, map[string]any{},
+	json.Number("1"), json.Number("2"), json.Number("50667"), json.Number("1.500"), json.Number("1E5"), json.Number("12345678901234567890"),
+}
+
+func TestCSV_ChosenColumnsRoundTrip(t *testing.T) {
+	name := rapid.OneOf(drawName, rapid.SampledFrom([]string{"Zip", "a[0]", "No.", "5", "true", `="x"`, "sep=;", "@ID", "(x", "<html"}))
+	rapid.Check(t, func(t *rapid.T) {
+		var columns dump.Columns
+		var docs []string
+		var want []thing
+		names := rapid.SliceOfN(name, 1, 3).Draw(t, "names")
+		values := rapid.SampledFrom(rapid.SliceOfN(rapid.SampledFrom(lookAlikes), 1, 3).Draw(t, "values"))
+		nested := rapid.Bool().Draw(t, "nested")
+		for i := range rapid.IntRange(1, 4).Draw(t, "documents") {
+			m := map[string]any{}
+			for _, name := range names {
+				if i == 0 || rapid.Bool().Draw(t, "present") {
+					m[name] = values.Draw(t, "value")
+				}
+			}
+			if nested {
+				m = map[string]any{"v1": m}
+			}
+			text, err := json.Marshal(m)
+			check(t, err)
+			doc := parse(t, string(text))
+			check(t, columns.Note(doc))
+			docs, want = append(docs, string(text)), append(want, thing{dump.Documents, string(doc.Text())})
+		}
+		file := writeChosen(t, rapid.SampledFrom([]byte(",;\t|")).Draw(t, "delimiter"), slices.Clone(columns.Names()[2:]), docs...)
+		r, err := dump.Open(bytes.NewReader(file), dump.ReadOptions{})
+		check(t, err)
+		got, err := rest(r)
+		if err != nil {
+			t.Fatalf("%v\n%s", err, file)
+		}
+		if diff := cmp.Diff(sorted(t, got), sorted(t, want)); diff != "" {
+			t.Fatalf("(-got +want)\n%s\n%s", diff, file)
+		}
+	})
+}

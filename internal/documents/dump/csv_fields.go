@@ -1,0 +1,206 @@
+package dump
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// step is one part of a field's path: a name, or a place in an array.
+type step struct {
+	name    string
+	index   int
+	isIndex bool
+}
+
+// prose matches headers whose dots are punctuation: "Price (incl. VAT)", "Approx. weight", "PM2.5".
+var prose = regexp.MustCompile(`\.\s|\s\.|\d\.\d|\([^)]*\.`)
+
+// indexed matches a name with places in arrays after it: Lines[0].
+var indexed = regexp.MustCompile(`^(.*?[^\s\]])((?:\[(?:0|[1-9]\d{0,3})\])+)$`)
+
+// fieldPaths returns the fields that headers name; nil for an empty one. A header that is no path is one name, unless the file is exact: an export writes nothing else.
+// The error is a *HeaderError.
+func fieldPaths(headers []string, exact bool) ([][]step, error) {
+	paths := make([][]step, len(headers))
+	for i, header := range headers {
+		if header == "" {
+			continue
+		}
+		if lower := strings.ToLower(header); lower == idName || lower == collectionName {
+			header = lower
+		}
+		names, err := parseColumn(header)
+		if err != nil && strings.Count(header, ".") >= jsondoc.DepthMax-1 {
+			return nil, err
+		}
+		if err != nil || !exact && header[0] != '\'' && !strings.Contains(header, ".'") && prose.MatchString(header) {
+			names = []string{header}
+		}
+		for _, name := range names {
+			paths[i] = append(paths[i], step{name: name})
+		}
+	}
+	if !exact {
+		findArrays(headers, paths)
+	}
+	return paths, nil
+}
+
+// findArrays makes places in arrays of the brackets in paths. They must count from 0, or from 1 to 2 at least: Population[1] and Sales[2024] are names.
+func findArrays(headers []string, paths [][]step) {
+	split := make([][]step, len(paths))
+	places := map[string]bool{}
+	for i, path := range paths {
+		if !strings.Contains(headers[i], "[") || strings.Contains(headers[i], "]'") {
+			continue
+		}
+		if split[i] = withIndexes(path); len(split[i]) >= jsondoc.DepthMax {
+			split[i] = nil
+		}
+		for j, s := range split[i] {
+			if s.isIndex {
+				places[pathText(split[i][:j+1])] = true
+			}
+		}
+	}
+	for i, path := range split {
+		counts := path != nil
+		for j, s := range path {
+			if s.isIndex {
+				array := pathText(path[:j])
+				counts = counts && (places[array+"[0]"] || places[array+"[1]"] && places[array+"[2]"])
+			}
+		}
+		if counts {
+			paths[i] = path
+		}
+	}
+}
+
+func withIndexes(path []step) (split []step) {
+	for _, s := range path {
+		parts := indexed.FindStringSubmatch(s.name)
+		if parts == nil {
+			split = append(split, s)
+			continue
+		}
+		split = append(split, step{name: parts[1]})
+		for digits := range strings.SplitSeq(strings.Trim(parts[2], "[]"), "][") {
+			index, _ := strconv.Atoi(digits) // the pattern has checked them
+			split = append(split, step{index: index, isIndex: true})
+		}
+	}
+	return split
+}
+
+// pathText returns a path as a header that is read as that path.
+func pathText(path []step) string {
+	if len(path) == 2 && path[0].name == metadataName && (path[1].name == idName || path[1].name == collectionName) {
+		return path[1].name
+	}
+	var b strings.Builder
+	for i, s := range path {
+		if s.isIndex {
+			b.WriteString("[" + strconv.Itoa(s.index) + "]")
+			continue
+		}
+		if i > 0 {
+			b.WriteByte('.')
+		}
+		if needsQuotes(s.name, i == 0) || indexed.MatchString(s.name) {
+			b.WriteString("'" + strings.ReplaceAll(s.name, "'", "''") + "'")
+		} else {
+			b.WriteString(s.name)
+		}
+	}
+	return b.String()
+}
+
+// node is a field in the tree that the columns make. It may have a column and children, as long as no row has values for both.
+type node struct {
+	step
+	key      []byte  // the name as it is in JSON, with its colon
+	column   *column // nil if it has none
+	children []*node // all names, or all places in their order
+	byStep   map[step]*node
+}
+
+// add puts a column below n. The error is a *HeaderError.
+func (n *node) add(path []step, c *column) error {
+	for _, s := range path {
+		child := n.byStep[s]
+		if child == nil {
+			if len(n.children) > 0 && n.children[0].isIndex != s.isIndex {
+				return &HeaderError{Column: c.name, Msg: "one column makes an array of what another makes an object (rename one of them)"}
+			}
+			child = &node{step: s}
+			if n.byStep == nil {
+				n.byStep = map[step]*node{}
+			}
+			n.byStep[s] = child
+			at := len(n.children)
+			if s.isIndex {
+				at, _ = slices.BinarySearchFunc(n.children, s.index, func(n *node, index int) int { return cmp.Compare(n.index, index) })
+			} else {
+				child.key = append(jsondoc.AppendString(nil, s.name), ':')
+			}
+			n.children = slices.Insert(n.children, at, child)
+		}
+		n = child
+	}
+	n.column = c
+	return nil
+}
+
+// appendChildren appends the object or array of the fields below n, and reports whether one has a value; else it appends nothing.
+// In an array, an empty cell before one with a value is null, so that the places stay.
+func (d *csvDecoder) appendChildren(n *node) (some bool, why string) {
+	if len(n.children) == 0 {
+		return false, ""
+	}
+	mark, closing := byte('{'), byte('}')
+	if n.children[0].isIndex {
+		mark, closing = '[', ']'
+	}
+	kept := len(d.json)
+	for _, child := range n.children {
+		d.json = append(append(d.json, mark), child.key...)
+		has, why := d.appendNode(child)
+		switch {
+		case why != "":
+			return false, why
+		case has:
+			some, mark, kept = true, ',', len(d.json)
+		case child.isIndex:
+			d.json, mark = append(d.json, "null"...), ','
+		default:
+			d.json = d.json[:kept]
+		}
+	}
+	if d.json = d.json[:kept]; some {
+		d.json = append(d.json, closing)
+	}
+	return some, ""
+}
+
+// appendNode appends the value of a field, and reports whether it has one.
+func (d *csvDecoder) appendNode(n *node) (some bool, why string) {
+	if some, why = d.appendChildren(n); n.column == nil || why != "" {
+		return some, why
+	}
+	before := len(d.json)
+	own, why := d.appendCell(n.column)
+	if !some || !own {
+		return some || own, why
+	}
+	if !d.facts.exact && string(d.json[before:]) == "null" {
+		d.json = d.json[:before]
+		return true, ""
+	}
+	return false, "column " + quote(n.column.header) + " has a value, and so have columns below it (rename or skip one of them)"
+}

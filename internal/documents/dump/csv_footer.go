@@ -1,0 +1,71 @@
+package dump
+
+import (
+	"bytes"
+	"cmp"
+	"math"
+	"regexp"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
+)
+
+// footer matches the last lines that programs add: the row count of psql and sqlcmd, the end mark of COPY and of DOS, and the fence of Markdown.
+var footer = regexp.MustCompile("^(\\(\\d+ rows?( affected)?\\)|\\\\\\.|\x1a|```)\\s*$")
+
+const footerBytesMax = 64
+
+// isFooter reports whether rest, which is all that is left of a file, is no row. In a file of one column it could be.
+func (d *csvDecoder) isFooter(rest []byte) bool {
+	return d.facts.width > 1 && len(rest) <= footerBytesMax && footer.Match(rest)
+}
+
+// atFooter reports whether the window is at a footer.
+func (d *csvDecoder) atFooter() bool {
+	return d.isFooter(d.text.see(footerBytesMax + 1))
+}
+
+// totalsLabel matches the first cell of a row that sums up the others.
+var totalsLabel = regexp.MustCompile(`^(?i)\s*((grand )?totals?|sum|summe|gesamt(summe|ergebnis)?|totale|totaal|suma|somme|итого|合计|合計)\s*:?\s*$`)
+
+// hasTotalsLabel reports whether a row calls itself a sum.
+func (r *row) hasTotalsLabel() bool {
+	const labelBytesMax = 20
+	for _, text := range r.cells {
+		if len(text) > 0 { // the first letter spares nearly all rows the regular expression
+			return len(text) <= labelBytesMax && (text[0] >= 0x80 || bytes.IndexByte([]byte("gstGST"), text[0]) >= 0) && totalsLabel.Match(text)
+		}
+	}
+	return false
+}
+
+// sumsUp reports whether a row has nothing but a label and numbers, one of which is the sum of its column. The label alone is no proof: Total is also a company.
+func (d *csvDecoder) sumsUp(totals *row, above []byte) bool {
+	number := func(r *row, i int) (float64, bool) {
+		if i >= len(r.cells) || i >= len(d.columns) {
+			return 0, false
+		}
+		c := d.columns[i]
+		text, ok := cell.AppendAmount(nil, r.cells[i], cmp.Or(d.knownDecimal(c.first), '.'))
+		value, err := strconv.ParseFloat(string(text), 64)
+		return value, ok && err == nil
+	}
+	_, label := totals.filled()
+	sums, counts := make([]float64, len(totals.cells)), make([]int, len(totals.cells))
+	for r := range d.rows(above, 0, true) {
+		for i := range min(len(r.cells), len(sums)) {
+			if value, ok := number(r, i); ok {
+				sums[i], counts[i] = sums[i]+value, counts[i]+1
+			}
+		}
+	}
+	proved := false
+	for i := label + 1; i < len(sums); i++ {
+		total, ok := number(totals, i)
+		if !ok && len(cell.Trim(totals.cells[i])) > 0 {
+			return false
+		}
+		proved = proved || ok && counts[i] > 1 && total != 0 && math.Abs(total-sums[i]) <= 0.005+1e-9*math.Abs(total)
+	}
+	return proved
+}

@@ -1,0 +1,289 @@
+package dump
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
+)
+
+// tableFacts is what holds for a whole file.
+type tableFacts struct {
+	headerLine int64  // -1 if there is no header
+	title      string // the first line that was skipped above the header
+	firstIsRow bool   // the first line looks like a row of data
+	width      int    // cells in the header
+
+	exact        bool // an export of Rookery with all columns
+	quotedHeader bool // each name is in quotes
+	quotesTexts  bool // so is each string: the writer has told the type of each cell
+	quotesAll    bool // so is each cell: quotes tell nothing
+	guarded      bool // written for a spreadsheet: an apostrophe keeps a text from being a formula
+	postgres     bool
+	comma        bool // some column shows that the decimal separator is a comma, and none that it is a point
+	point        bool // the reverse
+	dateOrder    cell.Kinds
+	totalsLine   int64 // of a row of totals that is skipped
+}
+
+// shape is what the layout of a file is guessed from: one of its first rows.
+type shape struct {
+	off    int
+	line   int64
+	filled int
+	kinds  []cell.Kinds // of its cells; 0 of an empty one
+	title  bool         // its first cell reads like a sentence or a comment
+	years  bool         // all its integers could be years
+}
+
+// findLayout finds the dialect, and consumes all that is above the header.
+func (d *csvDecoder) findLayout() error {
+	d.takeSeparatorLine()
+	d.delimiter = d.opts.Delimiter
+	for given := int64(d.opts.HeaderLine); d.text.line < given; {
+		b := d.text.see(1)
+		if len(b) == 0 && d.text.ended() != nil {
+			return &cutIn{"the header"}
+		}
+		if len(b) == 0 {
+			return &OptionError{Option: "HeaderLine", Msg: fmt.Sprintf("the file ends before line %d", given)}
+		}
+		if end := bytes.IndexByte(b, '\n'); end >= 0 {
+			b = b[:end+1]
+		}
+		d.text.advance(len(b))
+	}
+	sample, whole := d.sample()
+	if len(sample) > windowBytes {
+		sample, whole = sample[:windowBytes], false
+	}
+	if d.delimiter == 0 {
+		d.delimiter = d.findDelimiter(sample, whole)
+	}
+	d.facts.exact = !d.text.encoding.marked && d.opts.HeaderLine >= 0 && beginsExactly(sample, d.delimiter)
+	if d.facts.exact {
+		return nil
+	}
+	d.escaped = d.isCopyText(sample)
+	shapes := d.shapes(d.dialect, sample, whole)
+	if header := d.findHeader(shapes); header > 0 {
+		title, _, _ := bytes.Cut(sample[shapes[0].off:], newline)
+		d.facts.title = string(bytes.TrimRight(title, "\r "+string(d.delimiter)))
+		d.text.advance(shapes[header].off)
+		return nil
+	}
+	likely, surely := firstIsRow(shapes)
+	d.facts.firstIsRow = likely && d.opts.HeaderLine == 0
+	if d.opts.HeaderLine < 0 || d.facts.firstIsRow && (surely || d.escaped) {
+		d.facts.headerLine = -1
+	}
+	return nil
+}
+
+// beginsExactly reports whether a file begins as an export with all columns does.
+func beginsExactly(b []byte, delimiter byte) bool {
+	rest, ok := bytes.CutPrefix(b, []byte(idName+string(delimiter)+collectionName))
+	return ok && (len(rest) == 0 || rest[0] == delimiter || rest[0] == '\n' || rest[0] == '\r')
+}
+
+// isCopyText reports whether a file is in the text format of COPY: it has tabs and \N, or is said to be from PostgreSQL, and no cell needs the quoting of CSV.
+func (d *csvDecoder) isCopyText(sample []byte) bool {
+	if d.delimiter != '\t' || d.opts.Origin == PlainJSON || hasPrefix(sample, []byte{'"'}) {
+		return false
+	}
+	found := d.opts.Origin == PostgreSQL
+	for line := range bytes.Lines(sample) {
+		for text := range bytes.SplitSeq(bytes.TrimRight(line, "\r\n"), []byte{'\t'}) {
+			if hasPrefix(text, []byte{'"'}) && bytes.Contains(text, []byte(`""`)) {
+				return false
+			}
+			found = found || string(text) == copyNull
+		}
+	}
+	return found
+}
+
+// shapes returns those of the first rows.
+func (d *csvDecoder) shapes(f dialect, sample []byte, whole bool) []shape {
+	var all []shape
+	for r := range f.rows(sample, d.text.line, whole) {
+		s := shape{off: r.off, line: r.line, kinds: make([]cell.Kinds, len(r.cells)), years: true}
+		s.filled, _ = r.filled()
+		s.title = bytes.ContainsAny(bytes.TrimSpace(r.cells[0]), " :#`")
+		for i, text := range r.cells {
+			switch text = cell.Trim(text); {
+			case len(text) == 0:
+			case string(text) == copyNull:
+				s.kinds[i] = cell.Null
+			case r.quoted[i] && f.quotesMeanText(text):
+				s.kinds[i] = cell.Word
+			default:
+				s.kinds[i] = d.classifier.Classify(text)
+				s.years = s.years && (s.kinds[i] != cell.Integer || len(text) == 4 && string(text) >= "1800" && string(text) < "2200")
+			}
+		}
+		if all = append(all, s); len(all) == layoutRows {
+			break
+		}
+	}
+	return all
+}
+
+// findDelimiter prefers the delimiter that the first line has most of, unless the rows contradict it.
+func (d *csvDecoder) findDelimiter(sample []byte, whole bool) byte {
+	first := commonestDelimiter(sample)
+	best, bestWidth := first, 1
+	for _, c := range append([]byte{first}, delimiters...) {
+		shapes := d.shapes(dialect{delimiter: c}, sample, whole)
+		if len(shapes) == 0 {
+			continue
+		}
+		header := d.findHeader(shapes)
+		width, agree := len(shapes[header].kinds), 0
+		for _, s := range shapes[header+1:] {
+			if len(s.kinds) == width {
+				agree++
+			}
+		}
+		if width <= bestWidth || 2*agree < len(shapes)-header-1 {
+			continue
+		}
+		if best, bestWidth = c, width; c == first && header == 0 {
+			break
+		}
+	}
+	return best
+}
+
+// commonestDelimiter returns the one that occurs most in the first line, outside of quotes.
+func commonestDelimiter(b []byte) byte {
+	var counts [256]int
+	quoted := false
+	for _, c := range b {
+		if c == '"' {
+			quoted = !quoted
+		}
+		if c == '\n' && !quoted {
+			break
+		}
+		if !quoted {
+			counts[c]++
+		}
+	}
+	best := delimiters[0]
+	for _, c := range delimiters {
+		if counts[c] > counts[best] {
+			best = c
+		}
+	}
+	return best
+}
+
+// valueKinds are cells that a header hardly has.
+const valueKinds = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.Booleans | cell.Dates | cell.Structure | cell.Null
+
+// findHeader returns which row names the columns: the first, unless it is one of a few sparse rows above a full row of words.
+func (d *csvDecoder) findHeader(shapes []shape) int {
+	if d.opts.HeaderLine != 0 {
+		return 0
+	}
+	most, title := 0, false // of the rows above
+	for i := 1; i < min(len(shapes)-1, titleRowsMax+1); i++ {
+		above, s := shapes[i-1], shapes[i]
+		most, title = max(most, above.filled), title || above.title
+		gap := s.line > above.line+1
+		if s.filled < 2 || s.filled <= most || 2*most > s.filled && !gap {
+			continue
+		}
+		var own, below kindsOf
+		own.add(s)
+		widest := 0
+		for _, r := range shapes[i+1:] {
+			below.add(r)
+			widest = max(widest, r.filled)
+		}
+		if s.years && (gap || title) {
+			own.all &^= cell.Integer
+		}
+		if !own.all.Has(valueKinds) && 2*s.filled > widest && (gap || title && most == 1 || below.all.Has(valueKinds)) {
+			return i
+		}
+	}
+	return 0
+}
+
+// kindsOf collects the kinds of rows.
+type kindsOf struct {
+	all     cell.Kinds
+	columns []cell.Kinds
+}
+
+func (k *kindsOf) add(s shape) {
+	for i, kind := range s.kinds {
+		if i == len(k.columns) {
+			k.columns = append(k.columns, 0)
+		}
+		k.columns[i] |= kind
+		k.all |= kind
+	}
+}
+
+// firstIsRow reports whether the first row has values of the same sort as the rows below it, and no word above a column of values. Numbers alone leave a doubt.
+func firstIsRow(shapes []shape) (likely, surely bool) {
+	if len(shapes) < 2 {
+		return false, false
+	}
+	var below kindsOf
+	for _, s := range shapes[1:] {
+		below.add(s)
+	}
+	const numbers = cell.JSONNumbers | cell.Formatted | cell.LeadingZero
+	sorts := []cell.Kinds{numbers, cell.Booleans | cell.LetterT | cell.LetterF, cell.Dates}
+	for i, kind := range shapes[0].kinds[:min(len(shapes[0].kinds), len(below.columns))] {
+		sort := slices.IndexFunc(sorts, (below.columns[i] &^ cell.Null).Within)
+		switch {
+		case kind == 0 || kind == cell.Null || sort < 0:
+		case !kind.Has(sorts[sort]):
+			return false, false
+		case kind != cell.Integer || !shapes[0].years:
+			likely, surely = true, surely || sorts[sort] != numbers
+		}
+	}
+	return likely, surely
+}
+
+// takeSeparatorLine consumes the line by which spreadsheets tell each other the delimiter: sep=;
+func (d *csvDecoder) takeSeparatorLine() {
+	const name = "sep="
+	b := d.text.see(len(name) + len("x\r\n"))
+	if !bytes.HasPrefix(b, []byte(name)) || len(b) < len(name)+2 {
+		return
+	}
+	end := bytes.TrimPrefix(b[len(name)+1:], []byte{'\r'})
+	if len(end) == 0 || end[0] != '\n' || checkDelimiter(b[len(name)]) != nil {
+		return
+	}
+	if d.opts.Delimiter == 0 {
+		d.opts.Delimiter = b[len(name)]
+	}
+	d.text.advance(len(b) - len(end))
+}
+
+// spacedCells reports whether a space stands behind each delimiter of a header: then the rows are written so, too.
+func spacedCells(header []byte, delimiter byte) bool {
+	quoted, some := false, false
+	for i, c := range header {
+		if c == '"' {
+			quoted = !quoted
+		}
+		if c != delimiter || quoted {
+			continue
+		}
+		if i+1 == len(header) || header[i+1] != ' ' {
+			return false
+		}
+		some = true
+	}
+	return some
+}

@@ -1,0 +1,272 @@
+package dump
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
+)
+
+// describe adds to a report how the file is read, and what the user should check.
+func (d *csvDecoder) describe(report *Report) {
+	if d.columns == nil {
+		return
+	}
+	report.Table = TableInfo{Delimiter: string(d.delimiter), Encoding: cmp.Or(d.text.encoding.name, utf8Name), HeaderLine: int(d.facts.headerLine)}
+	for name, order := range dateOrders {
+		if order == d.facts.dateOrder {
+			report.Table.DateOrder = name
+		}
+	}
+	if decimal := d.knownDecimal(0); decimal != 0 && (decimal == '.' || decimal == d.opts.Decimal || d.delimiter == ';' && !d.facts.exact) {
+		report.Table.Decimal = string(decimal)
+	}
+	if d.facts.postgres {
+		report.Origin = PostgreSQL
+	}
+	var notes, warnings []string
+	for _, c := range d.columns {
+		if c.unnamed && c.tally.all == 0 && c.given == AutoType {
+			continue
+		}
+		column := d.describeColumn(c)
+		report.Columns = append(report.Columns, column)
+		about := "column " + quote(c.header) + ": "
+		if note := d.noteAbout(c); note != "" {
+			notes = append(notes, about+note)
+		}
+		if c.duplicate != "" {
+			warnings = append(warnings, fmt.Sprintf("column %s is in the header more than once: column #%d was imported as %s (rename or skip it to change that)", quote(c.duplicate), c.place+1, c.name))
+		}
+		if warning := d.warningAbout(c, column.Suggested); warning != "" {
+			warnings = append(warnings, about+warning)
+		}
+	}
+	fileNotes, fileWarnings := d.describeFile()
+	report.Notes = slices.Concat(report.Notes, fileNotes, firstMessages(notes))
+	report.Warnings = slices.Concat(report.Warnings, fileWarnings, firstMessages(warnings))
+}
+
+func firstMessages(all []string) []string {
+	if more := len(all) - columnMessagesMax; more > 1 {
+		return append(all[:columnMessagesMax], fmt.Sprintf("%d more messages about columns are not shown", more))
+	}
+	return all
+}
+
+func (d *csvDecoder) describeFile() (notes, warnings []string) {
+	f := &d.facts
+	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	if d.escaped {
+		notes = append(notes, `the file was read as the text format of COPY: \N is null, and escapes such as \n were decoded`)
+	}
+	if f.title != "" {
+		warn("line %d was read as the header, and the lines above it were skipped, beginning with %s: if that is wrong, set the header line", f.headerLine, quote(f.title))
+	}
+	switch {
+	case f.firstIsRow && f.headerLine < 0:
+		warn("the first line looks like data, so the fields are named Column1, Column2 and so on: rename the columns, export the table with a header, or set the header line if it is one")
+	case f.firstIsRow:
+		warn("line %d was read as the header, but looks like data: if the file has no header, set the header line to none", f.headerLine)
+	}
+	if short := d.met.short; short.count > 0 {
+		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in line %d): check that no cell is missing in the middle", short.count, short.line)
+	}
+	if f.totalsLine != 0 {
+		warn("line %d was skipped, because it holds the totals of the rows above it: to import it, change its label", f.totalsLine)
+	} else if d.met.ended && d.met.totalsLine != 0 {
+		warn("line %d looks like a row of totals, and was imported like the others: if it is one, remove it from the file or delete its document", d.met.totalsLine)
+	}
+	return notes, warnings
+}
+
+func (d *csvDecoder) describeColumn(c *column) Column {
+	t := &c.tally
+	column := Column{
+		Header: c.header, Name: c.name, Type: c.reading.typ, Samples: slices.Clip(t.samples), Empty: t.empty, Misfits: t.misfits.count,
+		Suggested: d.readingOf(c, t.all).typ,
+	}
+	switch {
+	case c.given != AutoType:
+	case column.Type == Mixed:
+		column.Type = mixedType(t)
+		if column.Suggested = column.Type; column.Type == Mixed {
+			column.Reason = "the file gives each cell its own type"
+		}
+	case column.Type == AutoType && t.all&^noValue != 0:
+		column.Reason = "its first rows are empty"
+	case column.Type == Text && !c.isKey:
+		column.Reason = whyText(c)
+	}
+	return column
+}
+
+// mixedType returns the type that all cells have which were each read by themselves, or Mixed.
+func mixedType(t *columnTally) ColumnType {
+	all := AutoType
+	for _, e := range t.examples {
+		typ := Text
+		switch {
+		case e.kind == cell.Null:
+			continue
+		case e.kind.Within(cell.JSONNumbers | cell.Code):
+			typ = Number
+		case e.kind == cell.Boolean:
+			typ = Boolean
+		case e.kind.Within(cell.Structure | cell.EmptyBraces):
+			typ = JSON
+		}
+		if all != AutoType && all != typ {
+			return Mixed
+		}
+		all = typ
+	}
+	return all
+}
+
+// numberLike are the cells that somebody may expect to become numbers.
+const numberLike = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.Code | cell.NotANumber
+
+// whyText says why a column is text although it has cells that look like something else.
+func whyText(c *column) string {
+	k := c.first &^ noValue
+	reasons := []struct {
+		kinds cell.Kinds
+		why   string
+	}{
+		{cell.LeadingZero, "has a leading zero"},
+		{cell.Quoted, "is in quotes"},
+		{^(numberLike | noValue), "is not a number"},
+		{cell.Code, "is a code, as the column's name says"},
+		{cell.LongDigits, "has more than 15 digits, which many clients would round"},
+		{cell.Exponent, "may be a code"},
+		{cell.Formatted, "is not a plain number"},
+	}
+	for _, r := range reasons {
+		if e, ok := c.tally.example(r.kinds & k); ok && k.Has(numberLike) {
+			return e.String() + " " + r.why
+		}
+	}
+	return ""
+}
+
+// noteAbout says what was converted in a column.
+func (d *csvDecoder) noteAbout(c *column) string {
+	converted := func(kinds cell.Kinds, to string) string {
+		if e, _ := c.tally.example(kinds); e.count > 0 {
+			return fmt.Sprintf("values such as %s %s (%d)", quote(e.text), to, e.count)
+		}
+		return ""
+	}
+	var notes []string
+	if c.unnamed && d.facts.headerLine > 0 {
+		notes = append(notes, "it has no name, and was imported as "+c.name)
+	}
+	switch r := c.reading; {
+	case r.typ == Number && r.decimal == ',' && d.opts.Decimal == 0:
+		notes = append(notes, converted(cell.Formatted|cell.PointOrGroup, "were read with a decimal comma"))
+	case r.typ == Date:
+		notes = append(notes, converted(cell.Dates&^cell.ISODate, "were converted to ISO 8601"))
+	case c.given != AutoType:
+	case r.typ == Boolean:
+		notes = append(notes, converted(cell.SheetBoolean|cell.LetterT|cell.LetterF, "were converted to booleans"))
+	case r.typ == List:
+		notes = append(notes, converted(cell.Arrays|cell.EmptyBraces, "were converted to arrays"))
+	case r.typ == Text && c.first&^noValue == cell.Bytea:
+		notes = append(notes, converted(cell.Bytea, "were kept as strings in PostgreSQL's hex format"))
+	case r.typ == Text && !c.isKey && c.first.Has(cell.JSONNumbers|cell.Code) && (c.first &^ noValue).Within(numberLike&^cell.Formatted):
+		notes = append(notes, "imported as text, because "+whyText(c))
+	}
+	return strings.Join(slices.DeleteFunc(notes, func(s string) bool { return s == "" }), "; ")
+}
+
+// warningAbout says what may be wrong with a column, and how to change it.
+func (d *csvDecoder) warningAbout(c *column, suggested ColumnType) string {
+	t := &c.tally
+	switch typ := c.reading.typ; {
+	case t.misfits.count > 0 && typ == suggested:
+		return fmt.Sprintf("%s does not fit the first rows, and such cells were kept with strings (%d): set the column's type to text for one type in all documents", t.misfits, t.misfits.count)
+	case t.misfits.count > 0:
+		return fmt.Sprintf("the first rows gave it the type %s, but %s does not fit; such cells were kept as they are (%d): for one type in all documents, import the file again and set the column's type to %s",
+			typ, t.misfits, t.misfits.count, suggested)
+	case t.types&(t.types-1) != 0:
+		return fmt.Sprintf("its first rows are empty, and later cells have different types: for one type in all documents, import the file again and set the column's type to %s", suggested)
+	case typ == Number && t.pointAssumed && (d.delimiter == ';' || d.facts.comma) && !d.facts.point && !t.all.Has(cell.Fraction):
+		e, _ := t.example(cell.PointOrGroup)
+		return fmt.Sprintf("%s was read with a decimal point: if the point separates thousands, set the decimal separator to a comma", e)
+	case typ == Number && t.all.Has(cell.NotANumber):
+		e, _ := t.example(cell.NotANumber)
+		return fmt.Sprintf("JSON has no number for %s, so such cells were kept as strings (%d): to import it as null, set the null marker", e, e.count)
+	case c.given == AutoType && !c.isKey && (typ == Text || typ == Mixed):
+		return d.warningAboutText(c)
+	}
+	return ""
+}
+
+// warningAboutText speaks of a column that was left as text although it may be meant as something else.
+func (d *csvDecoder) warningAboutText(c *column) string {
+	t := &c.tally
+	k := t.all &^ (noValue | cell.Quoted)
+	first, _ := t.example(k)
+	quoted := t.all.Has(cell.Quoted)
+	asText := func(e example, remedy string) string {
+		return fmt.Sprintf("values such as %s were imported as text (%d); %s", quote(e.text), e.count, remedy)
+	}
+	switch {
+	case k.Has(cell.Formatted) && k.Within(numberLike&^(cell.LeadingZero|cell.Code)) && (c.reading.typ == Text || d.opts.Decimal == 0):
+		e, _ := t.example(cell.Formatted)
+		if c.reading.typ == Text {
+			e.count = first.count
+		}
+		if k.Has(cell.Amount) || quoted || d.opts.Decimal != 0 {
+			return asText(e, "if they are numbers, set the column's type to number")
+		}
+		return asText(e, "if they are numbers, set the decimal separator")
+	case c.reading.typ == Mixed && k.Has(cell.LeadingZero) && mixedType(t) == Mixed:
+		e, _ := t.example(cell.LeadingZero)
+		return fmt.Sprintf("%s is a string, but other cells are numbers: if all are codes, set the column's type to text", e)
+	case d.facts.exact:
+	case d.facts.quotesAll && quoted && k.Within(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans):
+		return asText(first, "every cell of the file is in quotes, so set the column's type if it has numbers or booleans")
+	case k.Within(cell.Dates) && k.Has(cell.DayFirst|cell.MonthFirst|cell.EitherFirst):
+		return asText(first, "to convert them to ISO 8601, which sorts by date, set the date order to "+orderFor(k))
+	case k.Within(cell.Dates) && k != cell.ISODate:
+		return asText(first, "to convert them to ISO 8601, set the column's type to date")
+	case c.reading.typ == Mixed || quoted:
+	case k.Within(cell.LetterT | cell.LetterF):
+		return asText(first, "if they are booleans, set the column's type to boolean")
+	default:
+		return warningAboutStrays(t)
+	}
+	return ""
+}
+
+func orderFor(k cell.Kinds) string {
+	switch k & (cell.DayFirst | cell.MonthFirst) {
+	case cell.DayFirst:
+		return "dmy"
+	case cell.MonthFirst:
+		return "mdy"
+	case 0:
+		return "dmy or mdy"
+	}
+	return "dmy or mdy, and correct the dates that have the other order"
+}
+
+// warningAboutStrays speaks of a column of numbers or booleans that a few other cells have made text.
+func warningAboutStrays(t *columnTally) string {
+	for _, sort := range []struct {
+		kinds cell.Kinds
+		name  ColumnType
+	}{{cell.Integer | cell.Fraction | cell.PointOrGroup | cell.Formatted, Number}, {cell.Booleans, Boolean}} {
+		most, _ := t.example(sort.kinds)
+		stray, _ := t.example(^(sort.kinds | noValue))
+		if stray.count > 0 && most.count >= stray.count && !t.all.Has(cell.LeadingZero|cell.Code) && !stray.kind.Has(numberLike) {
+			return fmt.Sprintf("imported as text, because %s is not a %s (%d of %d cells): if it means that there is no value, set the null marker to it; otherwise correct the cell, or set the column's type",
+				stray, sort.name, stray.count, stray.count+most.count)
+		}
+	}
+	return ""
+}

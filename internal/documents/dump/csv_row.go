@@ -1,0 +1,193 @@
+package dump
+
+import (
+	"bytes"
+	"fmt"
+	"iter"
+	"slices"
+)
+
+// dialect is how the cells of a file are kept apart.
+type dialect struct {
+	delimiter byte
+	spaced    bool // spaces after a delimiter belong to no cell
+	escaped   bool // the text format of PostgreSQL's COPY: backslashes instead of quotes
+}
+
+// rowExtent finds the end of a row in a text that comes in pieces.
+type rowExtent struct {
+	dialect
+	atCell bool // at the start of a cell, where a quote opens it
+	quoted bool // in a quoted cell; a quote in it, written twice, closes and opens it again
+	closed bool // behind a quote in a quoted cell
+}
+
+// scan goes on with b. It returns how many bytes of b belong to the row, and whether it ends there.
+func (x *rowExtent) scan(b []byte) (n int, done bool) {
+	for i, c := range b {
+		switch {
+		case x.quoted:
+			x.quoted, x.closed = c != '"', c == '"'
+			continue
+		case c == '"' && (x.atCell || x.closed) && !x.escaped:
+			x.quoted = true
+		case c == '\n':
+			return i, true
+		}
+		x.closed = false
+		x.atCell = c == x.delimiter || x.spaced && x.atCell && c == ' '
+	}
+	return len(b), false
+}
+
+// row is a row in its cells.
+type row struct {
+	line   int64
+	off    int      // of its text in the sample, if it is from one
+	cells  [][]byte // each a piece of plain or of the row's text
+	quoted []bool   // which of them were in quotes, or had escapes
+	plain  []byte   // cells without their quotes
+}
+
+// rows returns the rows of a sample that begins in the given line, except for blank ones and those that cannot be split. All are the same *row.
+// The last one counts only if the sample is the whole rest of the file.
+func (f dialect) rows(sample []byte, line int64, whole bool) iter.Seq[*row] {
+	return func(yield func(*row) bool) {
+		for r := (row{line: line}); r.off < len(sample); {
+			x := rowExtent{dialect: f, atCell: true}
+			n, done := x.scan(sample[r.off:])
+			if !done && !whole {
+				return
+			}
+			text := sample[r.off : r.off+n]
+			if !f.isBlank(text) && r.split(text, f) == "" && !yield(&r) {
+				return
+			}
+			r.off, r.line = r.off+n+1, r.line+1+int64(bytes.Count(text, newline))
+		}
+	}
+}
+
+func (f dialect) isBlank(text []byte) bool {
+	for _, c := range text {
+		if !isBlank(c) && c != f.delimiter {
+			return false
+		}
+	}
+	return true
+}
+
+// split sets the cells to those of a row's text. It returns what is wrong, or "".
+func (r *row) split(text []byte, f dialect) string {
+	text = bytes.TrimSuffix(text, []byte{'\r'})
+	r.cells, r.quoted, r.plain = r.cells[:0], r.quoted[:0], emptied(r.plain, len(text))
+	for {
+		var cell []byte
+		quoted := len(text) > 0 && text[0] == '"' && !f.escaped
+		if quoted {
+			var why string
+			if cell, text, why = r.unquote(text[1:], f.delimiter); why != "" {
+				return fmt.Sprintf("cell %d: %s", len(r.cells)+1, why)
+			}
+		} else {
+			end := bytes.IndexByte(text, f.delimiter)
+			if end < 0 {
+				end = len(text)
+			}
+			if cell, text = text[:end], text[end:]; f.escaped {
+				cell, quoted = r.unescape(cell)
+			}
+		}
+		if last := len(r.cells) - 1; last < ColumnsMax {
+			r.cells, r.quoted = append(r.cells, cell), append(r.quoted, quoted)
+		} else if len(cell) > 0 { // one cell too many stands for all, so that a row of delimiters takes no memory
+			r.cells[last] = cell
+		}
+		if len(text) == 0 {
+			return ""
+		}
+		if text = text[1:]; f.spaced {
+			text = bytes.TrimLeft(text, " ")
+		}
+	}
+}
+
+// emptied returns an empty slice with room for n bytes, so that appending n moves nothing: b itself, unless it is too small, or
+// holds memory that only a huge row needed.
+func emptied(b []byte, n int) []byte {
+	if cap(b) < n || cap(b) > keptBytesMax && n < keptBytesMax/2 {
+		return make([]byte, 0, n)
+	}
+	return b[:0]
+}
+
+// unquote takes the rest of a quoted cell from text, and returns what follows: nothing, or the delimiter and more.
+func (r *row) unquote(text []byte, delimiter byte) (cell, rest []byte, why string) {
+	start := len(r.plain)
+	for {
+		end := bytes.IndexByte(text, '"')
+		if end < 0 {
+			return nil, nil, "the quote is not closed"
+		}
+		r.plain = append(r.plain, text[:end]...)
+		text = text[end+1:]
+		switch {
+		case len(text) == 0 || text[0] == delimiter:
+			return r.plain[start:], text, ""
+		case text[0] != '"':
+			return nil, nil, "something follows the closing quote (a quote in a quoted cell is written twice)"
+		}
+		r.plain = append(r.plain, '"')
+		text = text[1:]
+	}
+}
+
+// copyNull is NULL in the text format of COPY, and in the exports of MySQL.
+const copyNull = `\N`
+
+// unescape decodes a cell of COPY's text format. literal reports that it is a string although it looks like NULL, here or in CSV.
+func (r *row) unescape(text []byte) (cell []byte, literal bool) {
+	if bytes.IndexByte(text, '\\') < 0 || string(text) == copyNull {
+		return text, len(text) == 0
+	}
+	start := len(r.plain)
+	for i := 0; i < len(text); i++ {
+		c := text[i]
+		if c == '\\' && i+1 < len(text) {
+			if known := bytes.IndexByte([]byte(`\bfnrtv`), text[i+1]); known >= 0 {
+				c = "\\\b\f\n\r\t\v"[known]
+				i++
+			}
+		}
+		r.plain = append(r.plain, c)
+	}
+	return r.plain[start:], string(r.plain[start:]) == copyNull
+}
+
+// filled returns how many cells have something in them, and the place of the first.
+func (r *row) filled() (n, first int) {
+	for i, cell := range r.cells {
+		if len(bytes.TrimSpace(cell)) == 0 {
+			continue
+		}
+		if n++; n == 1 {
+			first = i
+		}
+	}
+	return n, first
+}
+
+// clone returns a row that does not change with the next one.
+func (r *row) clone() *row {
+	c := &row{line: r.line, off: r.off, quoted: slices.Clone(r.quoted)}
+	for _, cell := range r.cells {
+		c.cells = append(c.cells, bytes.Clone(cell))
+	}
+	return c
+}
+
+// quotesMeanText reports whether quotes around a cell say that it is a string, whatever it looks like. They do not where the cell needs them: JSON has quotes in it
+// itself, and numbers for people can have delimiters.
+func (f dialect) quotesMeanText(cell []byte) bool {
+	return cell[0] != '"' && cell[0] != '[' && cell[0] != '{' && bytes.IndexByte(cell, f.delimiter) < 0
+}

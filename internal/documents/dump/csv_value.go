@@ -1,0 +1,249 @@
+package dump
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
+)
+
+// isNull reports whether a cell is the marker of null.
+func (d *csvDecoder) isNull(text []byte, quoted bool) bool {
+	if d.opts.Null != "" && string(cell.Trim(text)) == d.opts.Null {
+		return !quoted || d.facts.quotedHeader && d.facts.quotesAll
+	}
+	return string(text) == copyNull && !quoted && !d.facts.exact && d.opts.Origin != PlainJSON
+}
+
+// keepsEmptyStrings reports whether "" differs from an empty cell. It does not for programs that put all strings in quotes.
+func (d *csvDecoder) keepsEmptyStrings() bool {
+	return !d.facts.exact && !d.facts.quotedHeader && d.facts.width > 1
+}
+
+// classify returns the kind of a cell that is not empty, and its text without what is there for spreadsheets.
+func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, []byte) {
+	if !d.facts.exact && (text[0] == '=' || text[0] == '\'') {
+		if inner, ok := cell.Formula(text); ok {
+			return cell.Word | cell.Quoted, inner
+		}
+		if d.facts.guarded && isGuarded(text) {
+			return cell.Word | cell.Quoted, text[1:]
+		}
+	}
+	kind := d.classifier.Classify(text)
+	if kind == cell.Integer && c.codeBytes > 0 && len(text) >= c.codeBytes {
+		kind = cell.Code
+	}
+	if quoted && d.quotesMeanText(text) {
+		kind |= cell.Quoted
+	}
+	return kind, text
+}
+
+// appendCell appends the value of a column in the row in hand, and reports whether it has one.
+func (d *csvDecoder) appendCell(c *column) (some bool, why string) {
+	if c.place >= len(d.row.cells) {
+		c.tally.empty++
+		return false, ""
+	}
+	raw, quoted := d.row.cells[c.place], d.row.quoted[c.place]
+	if len(raw) == 0 {
+		return d.appendEmpty(c, quoted), ""
+	}
+	if d.isNull(raw, quoted) {
+		c.tally.empty++
+		d.json = append(d.json, "null"...)
+		return true, ""
+	}
+	if c.reading.typ == Mixed {
+		d.appendMixed(c, raw, quoted)
+		return true, ""
+	}
+	kind, text := d.classify(c, raw, quoted)
+	c.tally.count(kind, raw, d.row.line)
+	r := c.reading
+	if c.given == AutoType && kind&^(c.first|noValue) != 0 && r.typ != Text {
+		r = d.lateReading(c, kind, raw)
+	}
+	switch {
+	case r.typ == Text:
+		d.appendText(c, kind, text)
+		return true, ""
+	case kind&^cell.Quoted == cell.Blank:
+		c.tally.empty++
+		return false, ""
+	case kind&^cell.Quoted == cell.Null:
+		d.json = append(d.json, "null"...)
+		return true, ""
+	case d.appendTyped(c, r, kind&^cell.Quoted, cell.Trim(text)):
+		return true, ""
+	case c.given != AutoType:
+		return false, fmt.Sprintf("column %s: %s %s", quote(c.header), quote(string(raw)), whyNot(r, kind))
+	}
+	c.tally.misfit(raw, d.row.line)
+	d.appendText(c, kind, text)
+	return true, ""
+}
+
+// appendEmpty appends what an empty cell stands for. It is nothing, unless the file tells the empty string from NULL, as PostgreSQL does.
+func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
+	c.tally.empty++
+	switch typ := c.reading.typ; {
+	case c.isKey || c.unnamed && c.first == 0:
+		return false
+	case quoted && (typ == Text || typ == AutoType) && d.keepsEmptyStrings():
+		if n, _ := d.row.filled(); n == 0 { // the quotes only keep the row from being blank
+			return false
+		}
+		d.json = append(d.json, `""`...)
+		return true
+	case !quoted && d.opts.Origin == PostgreSQL:
+		d.json = append(d.json, "null"...)
+		return true
+	}
+	return false
+}
+
+// lateReading returns how a cell is read whose kind the sample did not have. It does not depend on other late cells, which a resumed import has not seen.
+func (d *csvDecoder) lateReading(c *column, kind cell.Kinds, text []byte) reading {
+	r := d.readingOf(c, c.first|kind)
+	switch {
+	case c.reading.typ == AutoType:
+		c.tally.types |= 1 << r.typ
+	case r.typ != c.reading.typ:
+		c.tally.misfit(text, d.row.line)
+		if r.typ != JSON && r.typ != List {
+			r.typ = Text
+		}
+	}
+	return r
+}
+
+// appendText appends a cell as a string. Unless the user asked for just that, null and the strings of JSON that an export writes keep their meaning.
+func (d *csvDecoder) appendText(c *column, kind cell.Kinds, text []byte) {
+	asExported := c.given == AutoType && !d.facts.postgres || d.facts.exact
+	if asExported && (kind == cell.Null && string(text) == "null" || kind == cell.JSONString && d.isExportedString(text)) {
+		d.json = append(d.json, text...)
+		return
+	}
+	d.json = jsondoc.AppendString(d.json, string(text))
+}
+
+// isExportedString reports whether a string of JSON is one that a CSVWriter would have written so. The quotes of any other are part of the text.
+func (d *csvDecoder) isExportedString(text []byte) bool {
+	doc, err := jsondoc.Parse(text)
+	return err == nil && text[0] == '"' && text[len(text)-1] == '"' && needsJSON(doc.Root().Bytes(nil), &d.classifier)
+}
+
+// appendTyped appends a cell as a value of the type, and reports whether it is one.
+func (d *csvDecoder) appendTyped(c *column, r reading, kind cell.Kinds, text []byte) (ok bool) {
+	switch r.typ {
+	case Number:
+		return d.appendNumber(c, r.decimal, kind, text)
+	case Boolean:
+		var value bool
+		if value, ok = cell.ParseBoolean(text); ok {
+			d.json = strconv.AppendBool(d.json, value)
+		}
+	case Date:
+		if ok = kind == cell.ISODate || kind == cell.EndlessTime; ok {
+			d.json = append(append(append(d.json, '"'), text...), '"')
+		} else {
+			d.json, ok = cell.AppendDate(d.json, text, r.order)
+		}
+	case JSON:
+		if ok = kind.Has(jsonMarks) || d.classifier.IsJSON(text); ok {
+			d.json = append(d.json, text...)
+		}
+	case List:
+		elements := cell.Elements(c.first | kind)
+		if c.first.Has(cell.Arrays&^(cell.Several|cell.NullArray)) && elements != c.reading.elements {
+			c.tally.misfit(text, d.row.line)
+		}
+		d.json, ok = cell.AppendArray(d.json, text, elements)
+	default:
+	}
+	return ok
+}
+
+// appendNumber appends a number. JSON has none for NaN and the infinities: they stay strings, as in the JSON of PostgreSQL and .NET.
+func (d *csvDecoder) appendNumber(c *column, decimal byte, kind cell.Kinds, text []byte) (ok bool) {
+	switch {
+	case kind == cell.NotANumber:
+		d.json = jsondoc.AppendString(d.json, string(text))
+		return true
+	case kind == cell.Integer, decimal != ',' && kind.Has(cell.JSONNumbers):
+		c.tally.pointAssumed = c.tally.pointAssumed || decimal == 0 && kind == cell.PointOrGroup
+		d.json = append(d.json, text...)
+		return true
+	case decimal != 0:
+		d.json, ok = cell.AppendAmount(d.json, text, decimal)
+		return ok
+	}
+	withPoint, point := cell.AppendAmount(nil, text, '.')
+	withComma, comma := cell.AppendAmount(nil, text, ',')
+	if point && comma && !bytes.Equal(withPoint, withComma) {
+		return false
+	}
+	if !point {
+		withPoint = withComma
+	}
+	d.json = append(d.json, withPoint...)
+	return point || comma
+}
+
+// appendMixed appends what a cell is by itself: JSON if it is JSON, else a string.
+func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
+	if !d.facts.exact && !d.facts.quotesTexts {
+		if kind, inner := d.classify(c, text, quoted); kind == cell.Word|cell.Quoted {
+			text = inner
+			d.json = jsondoc.AppendString(d.json, string(text))
+			return
+		}
+	}
+	kind := d.classifier.Classify(text)
+	isText := quoted && d.quotesMeanText(text) || c.isKey && kind.Has(cell.JSONNumbers)
+	if isText {
+		kind |= cell.Quoted
+	}
+	c.tally.count(kind, text, d.row.line)
+	var ok bool
+	if mark := d.opts.Decimal; mark != 0 && !isText {
+		d.json, ok = cell.AppendNumber(d.json, text, mark)
+		isText = mark == ',' && kind.Has(cell.JSONNumbers) // a point in it would be taken for the decimal separator
+	}
+	switch {
+	case ok:
+	case !isText && kind.Has(literalKinds) && len(bytes.TrimSpace(text)) == len(text):
+		d.json = append(d.json, text...)
+	default:
+		d.json = jsondoc.AppendString(d.json, string(text))
+	}
+}
+
+// literalKinds are the cells that are JSON.
+const literalKinds = cell.JSONNumbers | cell.Boolean | cell.Null | jsonMarks
+
+// whyNot says why a cell is no value of the type that the user gave, and what to do.
+func whyNot(r reading, kind cell.Kinds) string {
+	const remedy = " (correct the cell, change the column's type, or set the null marker if it means that there is no value)"
+	switch {
+	case r.typ == Number && r.decimal == 0 && kind.Has(cell.Formatted):
+		return "can be read as two different numbers (set the decimal separator)"
+	case r.typ == Number && kind.Has(cell.Formatted|cell.JSONNumbers):
+		return fmt.Sprintf("is not a number with the decimal separator %q (correct the cell, or set the decimal separator)", string(r.decimal))
+	case r.typ == Number:
+		return "is not a number" + remedy
+	case r.typ == Boolean:
+		return "is not a boolean, such as true, false, yes, no, 1 or 0" + remedy
+	case r.typ == Date && kind.Has(cell.LocalDates):
+		return "is ambiguous, or has day and month in another order than the other dates (set the date order, or correct the cell)"
+	case r.typ == Date:
+		return "is not a date with a four-digit year, such as 2024-01-31, 31/01/2024 or 31 Jan 2024" + remedy
+	case r.typ == List:
+		return "is not an array as PostgreSQL writes it, such as {1,2}" + remedy
+	}
+	return "is not JSON" + remedy
+}

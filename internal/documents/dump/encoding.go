@@ -1,0 +1,187 @@
+package dump
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/htmlindex"
+	"golang.org/x/text/transform"
+)
+
+const (
+	utf8Name    = "utf-8"
+	westernName = "windows-1252"
+)
+
+// textEncoding is what is known about the bytes that a text was decoded from. Positions count the bytes of the decoded text.
+type textEncoding struct {
+	name     string // empty: UTF-8, unless the text shows otherwise
+	marked   bool   // the file begins with a byte order mark
+	guessed  string // a word that is not UTF-8, as it was decoded
+	replaced int    // characters that could not be decoded
+}
+
+// takeEncoding consumes a byte order mark, and decodes what follows as the mark says, or else as the user does. The error is an *OptionError or a *FormError.
+func (t *text) takeEncoding(given string) error {
+	if given != "" {
+		e, err := htmlindex.Get(strings.NewReplacer("utf16", "utf-16", "latin-1", "latin1").Replace(strings.ToLower(given)))
+		if err != nil {
+			return &OptionError{Option: "Encoding", Msg: quote(given) + " is not a known encoding (use a name such as utf-8, utf-16, windows-1252, iso-8859-2, macintosh or shift_jis)"}
+		}
+		t.encoding.name, _ = htmlindex.Name(e) // it has one, as it was found by one
+	}
+	const enough = 4
+	b := t.see(enough)
+	mark := 0
+	switch {
+	case hasPrefix(b, byteOrderMark):
+		t.encoding.name, mark = utf8Name, len(byteOrderMark)
+	case hasPrefix(b, []byte{0xFF, 0xFE, 0, 0}), hasPrefix(b, []byte{0, 0, 0xFE, 0xFF}):
+		return &FormError{Msg: "the file is text in UTF-32", Hint: "save it as UTF-8"}
+	case hasPrefix(b, []byte{0xFF, 0xFE}):
+		t.encoding.name, mark = "utf-16le", 2
+	case hasPrefix(b, []byte{0xFE, 0xFF}):
+		t.encoding.name, mark = "utf-16be", 2
+	case len(b) < enough || given != "" && t.encoding.name != "utf-16le":
+	case b[0] >= ' ' && b[1] == 0 && b[2] >= '\t' && b[3] == 0:
+		t.encoding.name = "utf-16le"
+	case b[0] == 0 && b[1] >= ' ' && b[2] == 0 && b[3] >= '\t':
+		t.encoding.name = "utf-16be"
+	}
+	t.advance(mark)
+	t.encoding.marked = mark > 0
+	t.decode()
+	return nil
+}
+
+// decode makes UTF-8 of all that is not consumed yet.
+func (t *text) decode() {
+	if e, err := htmlindex.Get(t.encoding.name); err == nil && t.encoding.name != utf8Name {
+		t.transform(&countingDecoder{e.NewDecoder(), &t.encoding.replaced})
+	}
+}
+
+// transform passes all that is not consumed yet through a transformer.
+func (t *text) transform(by transform.Transformer) {
+	rest := t.in
+	if t.end != nil {
+		rest = endedReader{t.end}
+	}
+	t.in = transform.NewReader(io.MultiReader(bytes.NewReader(t.seen()), rest), by)
+	t.buf, t.r, t.w, t.end = make([]byte, windowBytes), 0, 0, nil
+}
+
+type endedReader struct{ err error }
+
+func (e endedReader) Read([]byte) (int, error) { return 0, e.err }
+
+// countingDecoder counts the replacement characters that a decoder puts in the place of invalid bytes.
+type countingDecoder struct {
+	transform.Transformer
+	replaced *int
+}
+
+func (c *countingDecoder) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+	nDst, nSrc, err = c.Transformer.Transform(dst, src, atEOF)
+	*c.replaced += bytes.Count(dst[:nDst], []byte("\ufffd"))
+	return nDst, nSrc, err
+}
+
+// returnsToNewlines makes a line end of each carriage return that is not followed by one.
+type returnsToNewlines struct{ transform.NopResetter }
+
+func (returnsToNewlines) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+	n := copy(dst, src)
+	for i, c := range src[:n] {
+		switch {
+		case c != '\r':
+		case i+1 == len(src) && !atEOF:
+			return i, i, transform.ErrShortSrc
+		case i+1 == len(src) || src[i+1] != '\n':
+			dst[i] = '\n'
+		}
+	}
+	if n < len(src) {
+		err = transform.ErrShortDst
+	}
+	return n, n, err
+}
+
+// findEncoding looks at the sample for what the first bytes do not tell: the code page of Windows, and the line ends of old Macs.
+func (d *csvDecoder) findEncoding() error {
+	t := d.text
+	if b, _ := d.sample(); t.encoding.name == "" {
+		if at := firstOfCodePage(b); at >= 0 {
+			word := b[bytes.LastIndexAny(b[:at], " \t\r\n,;|\"")+1:]
+			if end := bytes.IndexAny(word, " \t\r\n,;|\""); end >= 0 {
+				word = word[:end]
+			}
+			e, _ := htmlindex.Get(westernName)
+			decoded, _ := e.NewDecoder().Bytes(word) // decoders replace what they do not know
+			t.encoding.name, t.encoding.guessed = westernName, string(decoded)
+			t.decode()
+		}
+	}
+	if b, _ := d.sample(); endsLineWithReturn(b) {
+		t.transform(returnsToNewlines{})
+	}
+	if b, _ := d.sample(); d.sampleIsCut() && !bytes.Contains(b, newline) {
+		return &cutIn{"the header"}
+	}
+	return nil
+}
+
+// firstOfCodePage returns the place of the first byte that is not UTF-8, if such bytes outnumber the characters that only UTF-8 explains; else -1.
+func firstOfCodePage(b []byte) int {
+	if utf8.Valid(b) {
+		return -1
+	}
+	first, invalid, valid := -1, 0, 0
+	for i := 0; i < len(b) && utf8.FullRune(b[i:]); {
+		r, n := utf8.DecodeRune(b[i:])
+		if n > 1 {
+			valid++
+		} else if r == utf8.RuneError {
+			if invalid++; first < 0 {
+				first = i
+			}
+		}
+		i += n
+	}
+	if invalid <= 4*valid { // a code page forms UTF-8 only by rare accident; a file that mixes both has bad rows
+		return -1
+	}
+	return first
+}
+
+// endsLineWithReturn reports whether the first line ends with a carriage return alone.
+func endsLineWithReturn(b []byte) bool {
+	quoted := false
+	for i, c := range b {
+		switch {
+		case c == '"':
+			quoted = !quoted
+		case quoted:
+		case c == '\n':
+			return false
+		case c == '\r':
+			return i+1 < len(b) && b[i+1] != '\n'
+		}
+	}
+	return false
+}
+
+// describe adds to a report what the user should know about the encoding.
+func (t *text) describe(report *Report) {
+	e := &t.encoding
+	if e.guessed != "" {
+		report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.guessed)))
+	}
+	if e.replaced > 0 {
+		report.Warnings = append(slices.Clip(report.Warnings), fmt.Sprintf("characters that are not valid in %s were replaced by \ufffd (%d): set the encoding that the file was saved in", e.name, e.replaced))
+	}
+}

@@ -1,0 +1,71 @@
+package dump
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"regexp"
+)
+
+const (
+	hintSaveAsCSV = `open it in your spreadsheet program, save each sheet as "CSV UTF-8", and import those files`
+	hintCopyCSV   = `export each table with psql: \copy NAME to 'NAME.csv' csv header`
+)
+
+// otherFormats are files that people take for tables, by their first bytes.
+var otherFormats = []struct {
+	begins    *regexp.Regexp
+	what, how string
+}{
+	{regexp.MustCompile(`(?s)^PK\x03\x04.*(\[Content_Types\]\.xml|xl/(work|_rels|theme|styles))`), "an Excel workbook (.xlsx)", hintSaveAsCSV},
+	{regexp.MustCompile(`(?s)^PK\x03\x04.*opendocument\.spreadsheet`), "an OpenDocument spreadsheet (.ods)", hintSaveAsCSV},
+	{regexp.MustCompile(`^PK\x03\x04`), "a ZIP archive", "unpack it and import the files in it; if it is a spreadsheet, " + hintSaveAsCSV},
+	{regexp.MustCompile(`(?i)^\s*<(\?xml|!doctype|html|table)\b`), "XML or HTML", "if it is a spreadsheet, " + hintSaveAsCSV},
+	{regexp.MustCompile(`^%PDF-`), "a PDF document", "export the data as CSV from the program that created it"},
+	{regexp.MustCompile(`^SQLite format 3\x00`), "a SQLite database", "export each table with: sqlite3 -header -csv FILE 'select * from NAME'"},
+	{regexp.MustCompile(`^PAR1\x15`), "a Parquet file", "convert it to CSV or JSON Lines"},
+	{regexp.MustCompile(`^PGCOPY\n`), "in the binary format of PostgreSQL's COPY", hintCopyCSV},
+	{regexp.MustCompile(`^(PGDMP|--\r?\n-- PostgreSQL database)`), "the output of pg_dump", hintCopyCSV},
+	{regexp.MustCompile(`^-- (MySQL|MariaDB) dump`), "the output of mysqldump", "export each table as CSV"},
+	{
+		regexp.MustCompile(`^([^\n"]* \| [^\n"]*\n[ :|+]*---[-: |+]*|\+(-+\+)+)\r?\n`), "a table drawn as text",
+		"export the data as CSV; with psql, add --csv",
+	},
+}
+
+// refuseOtherFormats says what a file is that is known to be no CSV, and how to get CSV from it.
+func refuseOtherFormats(t *text) error {
+	b := t.see(sniffBytes)
+	b = b[:min(len(b), sniffBytes)]
+	if hasPrefix(b, []byte("\xD0\xCF\x11\xE0")) { // no pattern matches bytes that are not UTF-8
+		return &FormError{Msg: "the file is an Excel workbook (.xls, or .xlsx with a password), which cannot be imported", Hint: hintSaveAsCSV}
+	}
+	for _, f := range otherFormats {
+		if f.begins.Match(b) {
+			return &FormError{Msg: "the file is " + f.what + ", which cannot be imported", Hint: f.how}
+		}
+	}
+	return nil
+}
+
+// sniffText refuses what is no text. A few control characters after the first line are the content of cells.
+func sniffText(t *text) error {
+	b := t.see(sniffBytes)
+	b = b[:min(len(b), sniffBytes)]
+	if t.end != nil && !errors.Is(t.end, io.EOF) && len(b) == 0 {
+		return asCut(t.end)
+	}
+	controls, firstLine := 0, bytes.IndexAny(b, "\r\n")
+	for i, c := range b {
+		if c >= ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f' {
+			continue
+		}
+		if controls++; firstLine < 0 || i < firstLine || controls > 4+len(b)/32 {
+			if err := refuseOtherFormats(t); err != nil {
+				return err
+			}
+			return &FormError{Msg: "the file is not a text file", Hint: hintForm}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,311 @@
+package dump_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"unicode/utf16"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+type options = dump.ReadOptions
+
+func typed(header string, typ dump.ColumnType) options {
+	return options{Columns: []dump.ColumnOption{{Header: header, Type: typ}}}
+}
+
+// readTable returns the documents of a file, joined by spaces, and the report. An error takes the place of what was not read.
+func readTable(t *testing.T, file string, opts options) (string, dump.Report) {
+	t.Helper()
+	r := open(t, strings.NewReader(file), opts)
+	things, err := rest(r)
+	var texts []string
+	for _, x := range things {
+		texts = append(texts, x.Text)
+	}
+	if err != nil {
+		texts = append(texts, err.Error())
+	}
+	return strings.Join(texts, " "), r.Report()
+}
+
+// wantTable checks the documents of a file, and that there is one warning with the given text, or none.
+func wantTable(t *testing.T, file string, opts options, want, warning string) dump.Report {
+	t.Helper()
+	got, report := readTable(t, file, opts)
+	if got != want {
+		t.Errorf("%q:\n got %s\nwant %s", file, got, want)
+	}
+	if w := report.Warnings; len(w) != min(len(warning), 1) || len(w) == 1 && !strings.Contains(w[0], warning) {
+		t.Errorf("%q: got the warnings %q, want %q", file, w, warning)
+	}
+	return report
+}
+
+// wantColumn checks the values of a file with one column of interest. Cells and values are separated by |.
+func wantColumn(t *testing.T, delimiter, cells string, opts options, values, warning string) {
+	t.Helper()
+	file := "a" + delimiter + "b\n" + strings.ReplaceAll(cells, "|", delimiter+"\n") + delimiter + "\n"
+	wantTable(t, file, opts, `{"a":`+strings.ReplaceAll(values, "|", `} {"a":`)+`}`, warning)
+}
+
+func TestTable_TypesAreOfColumns(t *testing.T) {
+	f := func(cells, values, warning string) {
+		t.Helper()
+		wantColumn(t, ",", cells, options{}, values, warning)
+	}
+	f(`50667|01234`, `"50667"|"01234"`, "")
+	f(`7|"8"`, `"7"|"8"`, "")
+	f(`7|="0123"|"=""1,5"""`, `"7"|"0123"|"1,5"`, "")
+	f(`12|1E5`, `"12"|"1E5"`, "")
+	f(`1.5|1E5|1e-07| 3 `, `1.5|1E5|1e-07|3`, "")
+	f(`1|4111111111111111`, `"1"|"4111111111111111"`, "")
+	f(`1|999999999999999`, `1|999999999999999`, "")
+	f(`+4930123|+15550123`, `"+4930123"|"+15550123"`, "")
+	f(`TRUE|false|False|WAHR`, `true|false|false|true`, "")
+	f(`true|maybe|perhaps`, `"true"|"maybe"|"perhaps"`, "")
+	f(`1|null|\N`, `1|null|null`, "")
+	f(`x|null|"""12"""|"""Hi"""|'=1`, `"x"|null|"12"|"\"Hi\""|"'=1"`, "")
+	f(`[1]|{}|2`, `[1]|{}|2`, "")
+	f(`{name}|{x}`, `"{name}"|"{x}"`, "")
+	f(`m|f`, `"m"|"f"`, "")
+	f(`2024-01-31|2024-01-31T10:00:00+02:00`, `"2024-01-31"|"2024-01-31T10:00:00+02:00"`, "")
+	// what may be meant as something else stays text, with a warning
+	f(`"1,500"|7`, `"1,500"|"7"`, `values such as "1,500" were imported as text (2); if they are numbers, set the decimal separator`)
+	f(`$5|(3.50)`, `"$5"|"(3.50)"`, "set the column's type to number")
+	f(`1|n/a|2`, `"1"|"n/a"|"2"`, `"n/a" in line 3 is not a number (1 of 3 cells)`)
+	f(`1.5|NaN`, `1.5|"NaN"`, `JSON has no number for "NaN" in line 3`)
+	f(`f|f`, `"f"|"f"`, "set the column's type to boolean")
+	f(`01/02/2024`, `"01/02/2024"`, "set the date order to dmy or mdy")
+	f(`01/02/2024|31/01/2024`, `"01/02/2024"|"31/01/2024"`, "set the date order to dmy")
+	f(`2024-01-31 10:00:00`, `"2024-01-31 10:00:00"`, "set the column's type to date")
+
+	wantTable(t, "Zip,ShipTo.PostalCode,Phone No.,Tel,Unzip\n50667,1010,5550123,12,12345\n", options{},
+		`{"Zip":"50667","ShipTo":{"PostalCode":"1010"},"Phone No.":"5550123","Tel":12,"Unzip":12345}`, "")
+	wantTable(t, "\"a\",\"b\"\n\"1\",\"x\"\n", options{}, `{"a":"1","b":"x"}`, "every cell of the file is in quotes")
+	wantTable(t, "@id,@collection,a\n1,A,01\n2,A,2\n", options{},
+		`{"@metadata":{"@id":"1","@collection":"A"},"a":"01"} {"@metadata":{"@id":"2","@collection":"A"},"a":2}`, "set the column's type to text")
+}
+
+func TestTable_DecimalCommas(t *testing.T) {
+	wantColumn(t, ";", "3,50|1.500|1.234.567,8|2", options{}, "3.50|1500|1234567.8|2", "")
+	wantColumn(t, ";", "1.500|2", options{}, "1.500|2", `"1.500" in line 2 was read with a decimal point`)
+	wantColumn(t, ";", "1.500|2.25", options{}, "1.500|2.25", "")
+	wantColumn(t, ";", "1,500", options{}, `"1,500"`, "set the decimal separator")
+	wantColumn(t, "\t", "1,5", options{}, `"1,5"`, "set the decimal separator")
+	report := wantTable(t, "a;b;c\n0,5;1.500;192.168.100.200\n", options{}, `{"a":0.5,"b":1500,"c":"192.168.100.200"}`, "")
+	if report.Table.Decimal != "," || len(report.Notes) != 2 {
+		t.Errorf("got %+v and %q", report.Table, report.Notes)
+	}
+}
+
+func TestTable_GivenTypes(t *testing.T) {
+	f := func(opts options, cells, values string) {
+		t.Helper()
+		wantColumn(t, ",", cells, opts, values, "")
+	}
+	f(typed("a", dump.Text), `1|true|null|[1]|="01"`, `"1"|"true"|"null"|"[1]"|"01"`)
+	f(typed("A", dump.Number), `"7"|007|+5|.5|1E5|(3.50)|2-|-$3|"$1,234.50"|"1,500"|0.25`, `7|7|5|0.5|1E5|-3.50|-2|-3|1234.50|1500|0.25`)
+	f(typed("#1", dump.Boolean), `yes|N|1|"false"`, `true|false|true|false`)
+	f(typed("a", dump.Mixed), `1|01|TRUE|"2"`, `1|"01"|"TRUE"|"2"`)
+	f(typed("a", dump.JSON), `1|"""x"""`, `1|"x"`)
+	f(typed("a", dump.List), `{1}|{}`, `[1]|[]`)
+	f(typed("a", dump.Date), `01/02/2024|1/31/2024 1:05 PM|2024/3/4|5-Mar-2024|"May 6, 2024"`, `"2024-01-02"|"2024-01-31T13:05:00"|"2024-03-04"|"2024-03-05"|"2024-05-06"`)
+	f(options{DateOrder: "dmy"}, `01.02.2024|"31.01.2024 23:59:01"`, `"2024-02-01"|"2024-01-31T23:59:01"`)
+	f(options{Null: "n/a"}, `1|n/a`, `1|null`)
+
+	refused := func(opts options, cell, want string) {
+		t.Helper()
+		if got, _ := readTable(t, "a,b\n"+cell+",\n", opts); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", cell, got, want)
+		}
+	}
+	refused(typed("a", dump.Number), "x", `line 2, column 1 (byte 4): item 0 (Documents): column "a": "x" is not a number`)
+	refused(typed("a", dump.Number), "5%", "is not a number")
+	refused(typed("a", dump.Number), `"1,500"`, "can be read as two different numbers")
+	refused(typed("a", dump.Boolean), "2", "is not a boolean")
+	refused(typed("a", dump.JSON), "x", "is not JSON")
+	refused(typed("a", dump.Date), "01/02/2024", `"01/02/2024" in line 2 may begin with the day or with the month`)
+	refused(typed("a", dump.Date), "30.02.2024", "is not a date")
+	refused(typed("a", dump.Date), "31/01/24", "four-digit year")
+	refused(typed("c", dump.Text), "1", `the file has no column "c" (its columns: "a", "b")`)
+	refused(options{Columns: []dump.ColumnOption{{Header: "b", Name: "a"}}}, "1", "is listed twice")
+	refused(options{HeaderLine: 9}, "1", "the file ends before line 9")
+	for _, opts := range []options{{DateOrder: "ymd"}, {Encoding: "klingon"}, {HeaderLine: -2}} {
+		if _, err := dump.Open(strings.NewReader("a"), opts); err == nil {
+			t.Errorf("%+v: no error", opts)
+		}
+	}
+}
+
+func inUTF16(text string, bigEndian bool) string {
+	var b []byte
+	for _, u := range utf16.Encode([]rune(text)) {
+		if bigEndian {
+			u = u>>8 | u<<8
+		}
+		b = append(b, byte(u), byte(u>>8))
+	}
+	return string(b)
+}
+
+func TestTable_AsPeopleSaveIt(t *testing.T) {
+	const clean = "Name,Qty,Ok\nCafé €,1,true\nInk,2,false\n"
+	f := func(file, warning string) {
+		t.Helper()
+		wantTable(t, file, options{}, `{"Name":"Café €","Qty":1,"Ok":true} {"Name":"Ink","Qty":2,"Ok":false}`, warning)
+	}
+	f(strings.ReplaceAll(clean, "\n", "\r"), "")
+	f(inUTF16("\ufeff"+strings.ReplaceAll(clean, ",", "\t"), false), "")
+	f(inUTF16("\ufeff"+clean, true), "")
+	f(inUTF16(clean, false), "")
+	f(strings.Replace(clean, "é €", "\xe9 \x80", 1), `was read as windows-1252: if "Café" looks wrong`)
+	f("Stock,,\n,,\n"+clean, `line 3 was read as the header, and the lines above it were skipped, beginning with "Stock"`)
+	f("Stock, May\n\n"+strings.ReplaceAll(clean, ",", ";"), "line 3 was read as the header")
+	f("# Exported: today\n# Source: shop\n"+clean, "line 3 was read as the header")
+	f("```csv\n"+clean+"```\n", "line 2 was read as the header")
+	f(clean+"Total,3,\n", "line 4 was skipped, because it holds the totals")
+	f(strings.ReplaceAll(clean, ",", "|")+"(2 rows)\n", "")
+
+	wantTable(t, "a,b\nx,1\ny,2\nTotal,9\n", options{}, `{"a":"x","b":1} {"a":"y","b":2} {"a":"Total","b":9}`, "line 4 looks like a row of totals")
+	wantTable(t, "a,b,c\n1,2\n3\n", options{}, `{"a":1,"b":2} {"a":3}`, "fewer cells than the header were imported without their last fields (2, the first in line 2)")
+	wantTable(t, "a\n1,2\n", typed("#2", dump.Text), `{"a":1,"Column2":"2"}`, "")
+	wantTable(t, "Name\nSmith; John\nDoe; Jane\n", options{}, `{"Name":"Smith; John"} {"Name":"Doe; Jane"}`, "")
+	wantTable(t, ",a\n0,5\n1,6\n", options{}, `{"Column1":0,"a":5} {"Column1":1,"a":6}`, "")
+	wantTable(t, "Name, first;Price, net\nx;1\n", options{}, `{"Name, first":"x","Price, net":1}`, "")
+	wantTable(t, "Land,2023\nx,1\n", options{}, `{"Land":"x","2023":1}`, "")
+	wantTable(t, "x,1\ny,2\n", options{}, `{"x":"y","1":2}`, "looks like data")
+	wantTable(t, "x,1\n", options{HeaderLine: -1}, `{"Column1":"x","Column2":1}`, "")
+	wantTable(t, "p,q\na;b\n1;2\n", options{HeaderLine: 2}, `{"a":1,"b":2}`, "")
+	wantTable(t, "a\n\xb3\n", options{Encoding: "iso-8859-2"}, `{"a":"ł"}`, "")
+	wantTable(t, "a\n\x81\n", options{Encoding: "cp1252"}, "{\"a\":\"\ufffd\"}", "were replaced")
+	wantTable(t, inUTF16("\ufeff{\"a\":\"é\"}\r\n", false), options{}, `{"a":"é"}`, "")
+}
+
+func TestTable_Headers(t *testing.T) {
+	f := func(file, want string) {
+		t.Helper()
+		wantTable(t, file, options{}, want, "")
+	}
+	f("No.,Price (incl.VAT),Approx. kg,PM2.5,@foo,it's,Ship To.City\n1,2,3,4,5,6,7\n",
+		`{"No.":1,"Price (incl.VAT)":2,"Approx. kg":3,"PM2.5":4,"@foo":5,"it's":6,"Ship To":{"City":7}}`)
+	f(" @ID ,@Collection\n7,A\n", `{"@metadata":{"@id":"7","@collection":"A"}}`)
+	f("a[1].b,a[0].b,a[0].c,m[0][0],m[0][1]\n1,2,x,3,\n4,,,,\n,,,,5\n", `{"a":[{"b":2,"c":"x"},{"b":1}],"m":[[3]]} {"a":[null,{"b":4}]} {"m":[[null,5]]}`)
+	f("p[1],p[2],Size[1],Sales[2024],Area [0]\n1,2,3,4,5\n", `{"p":[1,2],"Size[1]":3,"Sales[2024]":4,"Area [0]":5}`)
+	f("@id,@collection,a[0]\nx,X,1\n", `{"@metadata":{"@id":"x","@collection":"X"},"a[0]":1}`)
+	wantTable(t, "a,a,a_2\n1,2,3\n", options{}, `{"a":1,"a_3":2,"a_2":3}`, "column #2 was imported as a_3")
+	opts := options{Columns: []dump.ColumnOption{{Header: "k", Name: "@id"}, {Header: "#3", Name: "x.y"}, {Header: "#3", Type: dump.Text}, {Header: "s", Type: dump.Skip}}}
+	report := wantTable(t, "k,z,z,s,\n1,01,3,4,\n2,5,,4,\n", opts, `{"@metadata":{"@id":"1"},"z":"01","x":{"y":"3"}} {"@metadata":{"@id":"2"},"z":"5"}`, "")
+	want := []dump.Column{
+		{Header: "k", Name: "@id", Type: dump.Text, Suggested: dump.Text, Samples: []string{"1", "2"}},
+		{Header: "z", Name: "z", Type: dump.Text, Suggested: dump.Text, Samples: []string{"01", "5"}, Reason: `"01" in line 2 has a leading zero`},
+		{Header: "#3", Name: "x.y", Type: dump.Text, Suggested: dump.Text, Samples: []string{"3"}, Empty: 1},
+		{Header: "s", Name: "s", Type: dump.Skip, Suggested: dump.Skip, Samples: []string{"4"}},
+	}
+	if diff := cmp.Diff(report.Columns, want); diff != "" {
+		t.Errorf("(-got +want)\n%s", diff)
+	}
+}
+
+// The rows are as PostgreSQL 15 writes them.
+func TestTable_FromPostgreSQL(t *testing.T) {
+	const (
+		header = "ok,note,at,atz,tags,grid,j,b\n"
+		rows   = `t,"",2024-01-31 10:00:00.5,2024-01-01 02:00:00.123456+05:30,"{7,""b c"",NULL,""NULL"",""q\""\\""}","{{1,2},{3,4}}","{""a"": 1}",\xdead` + "\n" +
+			"f,\"a\tb\",infinity,2024-01-31 08:00:00+00,{},{},\"\"\"s\"\"\",\n"
+		text = "t\t\t2024-01-31 10:00:00.5\t2024-01-01 02:00:00.123456+05:30\t" + `{7,"b c",NULL,"NULL","q\\"\\\\"}` + "\t{{1,2},{3,4}}\t{\"a\": 1}\t\\\\xdead\n" +
+			"f\ta\\tb\tinfinity\t2024-01-31 08:00:00+00\t{}\t{}\t\"s\"\t\\N\n"
+		want = `{"ok":true,"note":"","at":"2024-01-31T10:00:00.5","atz":"2023-12-31T20:30:00.1234560Z","tags":["7","b c",null,"NULL","q\"\\"],"grid":[[1,2],[3,4]],"j":{"a":1},"b":"\\xdead"} ` +
+			`{"ok":false,"note":"a\tb","at":"infinity","atz":"2024-01-31T08:00:00.0000000Z","tags":[],"grid":[],"j":"s"`
+	)
+	if report := wantTable(t, header+rows, options{}, want+"}", ""); report.Origin != dump.PostgreSQL {
+		t.Errorf("the origin is %s", report.Origin)
+	}
+	wantTable(t, header+rows, options{Origin: dump.PostgreSQL}, want+`,"b":null}`, "")
+	wantTable(t, strings.ReplaceAll(header, ",", "\t")+text+"\\.\n", options{}, want+`,"b":null}`, "")
+	wantTable(t, "1,t\n2,f\n", options{}, `{"Column1":1,"Column2":true} {"Column1":2,"Column2":false}`, "the first line looks like data")
+	wantTable(t, "a,b\n\"{1,2}\",1\n", options{Origin: dump.PlainJSON}, `{"a":"{1,2}","b":1}`, "")
+}
+
+func TestTable_FromTheExportForSpreadsheets(t *testing.T) {
+	const doc = `{"@metadata":{"@id":"a/1","@collection":"A"},"Zip":"01234","f":"=1+1","g":"'-x","n":-1.125,"ok":true,"l":[1,"x"],"-o":{"d":"3/4"}}`
+	for _, delimiter := range []byte{',', ';'} {
+		var columns dump.Columns
+		check(t, columns.Note(parse(t, doc)))
+		var file bytes.Buffer
+		w, err := dump.NewSpreadsheetWriter(&file, dump.SpreadsheetOptions{Columns: &columns, Delimiter: delimiter})
+		check(t, err)
+		check(t, errors.Join(w.Add(parse(t, doc)), w.Close()))
+		wantTable(t, file.String(), options{}, doc, "")
+	}
+}
+
+// lateFile has two rows after those that decide the types.
+func lateFile() (file string, firstRows int) {
+	const rows = 32
+	return "n,e,pad\n" + strings.Repeat("1,,"+strings.Repeat("x", 100<<10)+"\n", rows) + "007,5,\n2,05,\n", rows
+}
+
+func TestTable_LateCellsAreKept(t *testing.T) {
+	file, firstRows := lateFile()
+	opts := typed("pad", dump.Skip)
+	const want = `{"n":"007","e":5} {"n":2,"e":"05"}`
+	got, report := readTable(t, file, opts)
+	if n, e := report.Columns[0], report.Columns[1]; !strings.HasSuffix(got, `{"n":1} `+want) || n.Type != dump.Number || n.Misfits != 1 || n.Suggested != dump.Text || e.Suggested != dump.Text {
+		t.Errorf("got %s with %+v and %+v", got, n, e)
+	}
+	if w := report.Warnings; len(w) != 2 || !strings.Contains(w[0], `column "n": the first rows gave it the type number, but "007" in line 34 does not fit`) {
+		t.Errorf("got %q", w)
+	}
+
+	// A reader that resumes decides the same types.
+	first := open(t, strings.NewReader(file), opts)
+	for range firstRows {
+		_, err := first.Next()
+		check(t, err)
+	}
+	second := open(t, iotest.HalfReader(strings.NewReader(file)), opts)
+	check(t, second.SkipTo(first.Mark()))
+	if late, err := rest(second); err != nil || len(late) != 2 || late[0].Text+" "+late[1].Text != want {
+		t.Errorf("after resuming: %v and %v", late, err)
+	}
+}
+
+// Types from the few rows before a broken connection could differ from those of the second attempt.
+func TestTable_NoRowsFromACutSample(t *testing.T) {
+	broken := errors.New("broken")
+	got, err := rest(open(t, io.MultiReader(strings.NewReader("a\n50667\n"), iotest.ErrReader(broken)), options{}))
+	if len(got) != 0 || !errors.Is(err, broken) {
+		t.Errorf("got %v and %v", got, err)
+	}
+}
+
+// With any types, a row becomes a document or is refused for a reason of its own: the JSON that is made of it is never wrong.
+func FuzzTable(f *testing.F) {
+	for i, seed := range []string{
+		"a,b[0].c,b[1].c\n1.5,\"{1,2}\",t\n007,{},f\n", "Title;;\n\na;b;a\n1,5;31.01.2024 10:00;=\"01\"\n2;;\nTotal;3,5;\n", "1\t\\N\ta\\nb\n2\tt\t\n\\.\n",
+		"\xff\xfea\x00\r\x001\x00", "a,b\r\xe9,($1)\r", "\"a\",\"b\"\n\"x\",1e5\n", "a,b\n2024-01-31 10:00:00+02,\"{\"\"a\"\",NULL}\"\n",
+	} {
+		f.Add([]byte(seed), uint8(i), uint8(i))
+	}
+	f.Fuzz(func(t *testing.T, file []byte, typ, more uint8) {
+		opts := typed("#1", dump.ColumnType(typ%9))
+		opts.Form, opts.Compression = dump.CSV, dump.Plain
+		opts.Decimal, opts.DateOrder, opts.HeaderLine = "\x00.,"[more%3], []string{"", "dmy", "mdy"}[more/3%3], []int{0, -1, 2}[more/9%3]
+		_, r, _ := wantSameInPieces(t, file, opts)
+		if r == nil {
+			return
+		}
+		for _, bad := range r.Report().Errors {
+			if _, ok := errors.AsType[*dump.RowError](bad.Err); !ok && !strings.Contains(bad.Error(), "deep") {
+				t.Fatal(bad)
+			}
+		}
+	})
+}
