@@ -77,16 +77,8 @@ type Report struct {
 	UnknownCount  int64
 	MembersInFile []string // names of the known members of a dump, in their order
 
-	TextNumbers []TextNumbers // of CSV that was read without a decimal mark: the columns that seem to need one
-	Columns     []Column      // of CSV, once its header was read
-	Table       TableInfo     // of CSV, once its header was read
-}
-
-// TextNumbers are the cells of a column that look like numbers written for people, as 1,234.50, and were taken for texts.
-type TextNumbers struct {
-	Column  string // as it stands in the header
-	Example string
-	Count   int64
+	Columns []Column  // of CSV, once its header was read
+	Table   TableInfo // of CSV, once its header was read
 }
 
 // UnknownMember is a member of a dump that this version passes over.

@@ -9,7 +9,7 @@ func (r *Reader) AppendRow(dst []byte, item *Item) []byte {
 	if !ok {
 		return append(dst, item.Doc.Text()...)
 	}
-	cells := table.cells
+	cells := table.row.cells
 	for len(cells) > 0 && len(cells[len(cells)-1]) == 0 { // spreadsheets add and drop them
 		cells = cells[:len(cells)-1]
 	}

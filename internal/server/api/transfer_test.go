@@ -274,7 +274,7 @@ func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
 	f(400, "parameter compression", "export?compression=lz4", "")
 	f(400, "parameter delimiter", "export?format=csv&delimiter=ab", "")
 	f(400, "parameter decimal", "import?decimal=;", "a\n1\n")
-	f(200, `column a: values such as \"1,5\" were imported as text (1)`, "import", "a;b\n1,5;2\n")
+	f(200, `column \"a\": values such as \"1,5\" were imported as text (1)`, "import", "a|b\n1,5|2\n")
 	f(200, `"Notes":null`, "import?decimal=,", "a;b\n1,5;2\n")
 	f(400, `unknown item type \"Everything\" (available types: Indexes,Documents,`, "export", `{"OperateOnTypes":"Everything"}`)
 	f(501, "encrypting exports", "export", `{"EncryptionKey":"abc"}`)

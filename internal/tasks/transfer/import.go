@@ -192,7 +192,4 @@ func (m *importer) noteUnknown() {
 	for _, name := range m.options.Unknown {
 		m.batch.note("the option %q is unknown to this version", name)
 	}
-	for _, t := range m.file.Report().TextNumbers {
-		m.batch.note("column %s: values such as %q were imported as text (%d); if they are numbers, import the file again and set the decimal separator", t.Column, t.Example, t.Count)
-	}
 }
