@@ -30,6 +30,9 @@ type csvDecoder struct {
 }
 
 func newCSVDecoder(t *text, opts *ReadOptions) *csvDecoder {
+	if opts.Origin == PostgreSQLCopy { // the rows tell which format of COPY it is
+		opts.Origin = PostgreSQL
+	}
 	return &csvDecoder{text: t, opts: opts}
 }
 

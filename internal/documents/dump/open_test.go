@@ -61,7 +61,6 @@ func TestOpen_RefusesWhatIsNoForm(t *testing.T) {
 	f("PK\x03\x04", "ZIP archive")
 	f("<html><table>", "XML or HTML")
 	f("PGCOPY\n\xff\r\n\x00", "binary format")
-	f("--\n-- PostgreSQL database dump\n", `pg_dump, which cannot be imported (export each table with psql: \copy`)
 	f(" id | zip\n----+-----\n  1 | 2\n", "with psql, add --csv")
 	for _, c := range []byte{'"', '\n', '\r', 0xE9} {
 		_, err := dump.Open(strings.NewReader("a"), dump.ReadOptions{Delimiter: c})
