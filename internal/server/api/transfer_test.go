@@ -283,7 +283,7 @@ func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
 	f(200, "@id,@collection\n", "export?format=csv&collections=Nobody", "")
 	f(400, "not a valid marker", "import?resume=x", "{}")
 	f(400, "line 2, column 6: item 1 (Documents): expected a value", "import", "{\"a\":1}\n{\"a\":tru}\n")
-	f(400, `column \"a\": is listed twice"`, "import", "@id,@id\n1,2\n") // and nothing of going on behind what was written
+	f(400, `column \"@id\": is listed twice (rename or skip column #2)"`, "import", "@id,@id\n1,2\n") // and nothing of going on behind what was written
 	f(400, "idPrefix", "import?idPrefix=users", "{}")
 	f(400, "no part with a file", "import", "--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
 	f(400, `part \"importOptions\" comes after the file`, "import", "--x\r\nContent-Disposition: form-data; name=file\r\n\r\n{\"@metadata\":{\"@id\":\"late\"}}\r\n"+
