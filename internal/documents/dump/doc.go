@@ -8,6 +8,9 @@
 // export and import; this package knows only what filters ask of them (filter.go), and how attachments are cut into
 // pieces that fit into items (chunk.go).
 //
+// JSON of other databases is recognized by its first bytes (recognize.go, envelope.go, postgres.go) and converted one document at a time
+// (convert.go, package foreign). raven.go reads the dumps of a RavenDB server.
+//
 // Two things can be wrong with a file. A bad item (a line that is no JSON, a property that appears twice) is an
 // *ItemError: the stream goes on behind it, and as many as ReadOptions.BadMax allows are collected instead of returned.
 // Anything else (*SyntaxError between items, *CutError, *CompressionError) ends the stream; the items before it are good.

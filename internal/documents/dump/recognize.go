@@ -60,7 +60,7 @@ func (r *Reader) jsonDecoder() decoder {
 	if hasPrefix(bytes.TrimLeft(rest, blanks+","), []byte("{")) {
 		r.form = Lines
 	}
-	return &sequenceDecoder{text: t, limit: o.ItemBytesMax}
+	return &sequenceDecoder{text: t, limit: o.ItemBytesMax, taken: r.form == Lines && len(b) == 0} // a table may have no rows
 }
 
 var dialects = map[Origin]foreign.Dialect{

@@ -1,0 +1,323 @@
+package dump_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+// converted is what a reader made of a file.
+type converted struct {
+	docs   []string // with `id ` before each that has one, and a ~ before that if it is local
+	report dump.Report
+	err    error
+}
+
+func (c *converted) said() string {
+	return strings.Join(c.report.Notes, "\n") + "\nwarnings: " + strings.Join(c.report.Warnings, "\n")
+}
+
+func describe(item dump.Item) string {
+	text := string(item.Doc.Text())
+	if id, _ := item.Doc.Root().Path("@metadata.@id"); item.ForeignID {
+		meta := `"@metadata":{"@id":` + string(id.Raw()) + "}"
+		text = id.Str() + " " + strings.Replace(strings.Replace(text, ","+meta, "", 1), meta, "", 1)
+	}
+	if item.LocalID {
+		text = "~" + text
+	}
+	for _, a := range item.Attachments {
+		text += fmt.Sprintf(" +%s %s %q", a.Name, a.ContentType, a.Data)
+	}
+	return text
+}
+
+func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, behind func(m dump.Mark, docs int)) (c converted) {
+	r, err := dump.Open(file, opts)
+	if err != nil {
+		return converted{err: err}
+	}
+	defer r.Close()
+	for err = r.SkipTo(from); err == nil; {
+		var item dump.Item
+		if item, err = r.Next(); err != nil {
+			break
+		}
+		if !item.LeftOut {
+			c.docs = append(c.docs, describe(item))
+		}
+		behind(r.Mark(), len(c.docs))
+	}
+	if c.report = r.Report(); !errors.Is(err, io.EOF) {
+		c.err = err
+	}
+	return c
+}
+
+// convert reads a file, and wants the same documents byte by byte, and from each mark on.
+func convert(t *testing.T, file string, opts dump.ReadOptions) converted {
+	t.Helper()
+	marks := map[dump.Mark]int{}
+	whole := convertFrom(strings.NewReader(file), opts, dump.Mark{}, func(m dump.Mark, docs int) { marks[m] = docs })
+	marks[dump.Mark{}] = 0
+	for mark, done := range marks {
+		var in io.Reader = strings.NewReader(file)
+		if len(file) < 10_000 {
+			in = iotest.OneByteReader(in)
+		}
+		resumed := convertFrom(in, opts, mark, func(dump.Mark, int) {})
+		if got, want := strings.Join(resumed.docs, "\n"), strings.Join(whole.docs[done:], "\n"); got != want || message(resumed.err) != message(whole.err) {
+			t.Errorf("%.300s\nfrom %s: got %.300s and %v, want %.300s and %v", file, mark, got, resumed.err, want, whole.err)
+		}
+	}
+	return whole
+}
+
+func wantDocs(t *testing.T, file string, opts dump.ReadOptions, origin dump.Origin, want ...string) converted {
+	t.Helper()
+	c := convert(t, file, opts)
+	if diff := cmp.Diff(c.docs, want); diff != "" || c.err != nil || c.report.Origin != origin {
+		t.Errorf("%.300s\ngot %s and %v, want %s (-got +want)\n%s", file, c.report.Origin, c.err, origin, diff)
+	}
+	return c
+}
+
+func wantSaid(t *testing.T, c converted, want ...string) {
+	t.Helper()
+	for _, text := range want {
+		if !strings.Contains(c.said(), text) {
+			t.Errorf("the report lacks %q:\n%s", text, c.said())
+		}
+	}
+}
+
+func wantRefused(t *testing.T, file string, opts dump.ReadOptions, want string) {
+	t.Helper()
+	if c := convert(t, file, opts); !strings.Contains(message(c.err), want) {
+		t.Errorf("%.300s\ngot %v, want %s", file, c.err, want)
+	}
+}
+
+var detect dump.ReadOptions
+
+const (
+	oid  = "65a1b2c3d4e5f60718293a4b"
+	uuid = "c8edabc3-f738-4ca3-b68d-ab92a91478a3"
+	oidV = `{"$oid":"` + oid + `"}`
+)
+
+func TestMongo_ConvertsEachType(t *testing.T) {
+	var file, want []string
+	f := func(value, converted string) {
+		file = append(file, fmt.Sprintf(`"v%d":%s`, len(file), value))
+		want = append(want, fmt.Sprintf(`"v%d":%s`, len(want), converted))
+	}
+	f(`[{"a":`+oidV+`}]`, `[{"a":"`+oid+`"}]`)
+	for _, date := range []string{`"2024-01-12T10:30:00.123Z"`, `"2024-01-12T11:30:00.123+0100"`, `1705055400123`, `{"$numberLong":"1705055400123"}`} {
+		f(`{"$date":`+date+`}`, `"2024-01-12T10:30:00.1230000Z"`)
+	}
+	f(`{"$date":{"$numberLong":"-1000000000000"}}`, `"1938-04-24T22:13:20.0000000Z"`)
+	f(`{"$date":{"$numberLong":"999999999999999999"}}`, `999999999999999999`)
+	f(`{"$numberDecimal":"1234567890123456789012.345678901230"}`, `1234567890123456789012.345678901230`)
+	f(`{"$numberDecimal":"1E+6000"}`, `"1E+6000"`)
+	f(`{"$numberLong":"9007199254740993"}`, `9007199254740993`)
+	f(`{"$numberInt":"-7"}`, `-7`)
+	f(`{"$numberDouble":"-0.0"}`, `-0.0`)
+	f(`{"$numberDouble":"NaN"}`, `"NaN"`)
+	f(`{"$binary":{"base64":"aGk=","subType":"00"}}`, `"aGk="`)
+	f(`{"$binary":{"base64":"yO2rw/c4TKO2jauSqRR4ow==","subType":"04"}}`, `"`+uuid+`"`)
+	f(`{"$type":"03","$binary":"yO2rw/c4TKO2jauSqRR4ow=="}`, `"yO2rw/c4TKO2jauSqRR4ow=="`)
+	f(`{"$regularExpression":{"pattern":"^a","options":"i"}}`, `"/^a/i"`)
+	f(`{"$regex":"^a","$options":""}`, `"/^a/"`)
+	f(`{"$timestamp":{"t":1,"i":2}}`, `{"t":1,"i":2}`)
+	f(`{"$ref":"users","$id":`+oidV+`}`, `"`+oid+`"`)
+	f(`{"$ref":"Users","$id":{"$numberInt":"7"}}`, `"users/7"`)
+	f(`{"$ref":"users","$id":`+oidV+`,"$db":"other"}`, `{"$ref":"users","$id":"`+oid+`","$db":"other"}`)
+	f(`{"$undefined":true}`, `null`)
+	f(`{"$minKey":1}`, `{"$minKey":1}`)
+	f(`{"$gt":{"$numberInt":"1"},"$date":"x"}`, `{"$gt":1,"$date":"x"}`) // a stored query
+	f(`"{\"$oid\":1}"`, `"{\"$oid\":1}"`)
+	c := wantDocs(t, `{"_id":`+oidV+`,`+strings.Join(file, ",")+`}`, detect, dump.MongoDB, oid+" {"+strings.Join(want, ",")+"}")
+	wantSaid(t, c, "dates converted to ISO 8601 strings in UTC: 5", "warnings: dates outside the years 0 to 9999")
+
+	wantDocs(t, `{"_id":ObjectId("`+oid+`"),"a":NaN,"b":+Infinity,"c":NumberLong(5),"d":"NaN ObjectId(1)"}`, detect, dump.MongoDB, oid+` {"a":"NaN","b":"Infinity","c":5,"d":"NaN ObjectId(1)"}`)
+	for _, bad := range []string{`{"$oid":"12"}`, `{"$date":"soon"}`, `{"$numberLong":"1,2"}`, `{"$binary":{"base64":"*","subType":"00"}}`} {
+		wantRefused(t, `{"_id":`+oidV+"}\n"+`{"_id":1,"a":[`+bad+`]}`, detect, `line 2, column 1 (byte 44): item 1 (Documents): field "a": `)
+	}
+}
+
+func TestMongo_KeepsKeysInEachLayout(t *testing.T) {
+	docs := []string{`{"_id":` + oidV + `}`, `{"_id":7,"a":1}`, `{"_id":{"r":"eu/w","n":{"$numberInt":"1"}}}`, `{"_id":"a\\b"}`, `{"_id":{"$uuid":"` + uuid + `"},"a":2}`}
+	pretty := strings.NewReplacer(`{"_id"`, "{\r\n\t\"_id\"")
+	for _, file := range []string{
+		strings.Join(docs, "\n"), "\xEF\xBB\xBF" + strings.Join(docs, ",\r\n\r\n") + ",\r\n", "[" + strings.Join(docs, ",") + ",]", "[" + strings.Join(docs, "]\n[") + "]", pretty.Replace(strings.Join(docs, "\n")),
+	} {
+		wantDocs(t, file, detect, dump.MongoDB, oid+" {}", `~7 {"_id":7,"a":1}`, `~eu%2Fw/1 {"_id":{"r":"eu/w","n":1}}`, `~a%5Cb {"_id":"a\\b"}`, uuid+` {"a":2}`)
+	}
+	wantDocs(t, docs[0], dump.ReadOptions{NoIDs: true}, dump.MongoDB, `{"_id":"`+oid+`"}`)
+	wantDocs(t, docs[1], dump.ReadOptions{Origin: dump.MongoDB, Keys: []string{"a"}}, dump.MongoDB, `~1 {"_id":7,"a":1}`)
+	wantRefused(t, `{"_id":null}`, dump.ReadOptions{Origin: dump.MongoDB}, "_id is null")
+}
+
+const couchRows = `{"total_rows":3,"offset":0,"rows":[
+{"id":"_design/app","key":"_design/app","value":{"rev":"1-aa"},"doc":{"_id":"_design/app","_rev":"1-aa"}},
+{"id":"ada","key":"ada","value":{"rev":"1-aa"},"doc":{"_id":"ada","_rev":"1-aa","n":1,"_attachments":{"a.txt":{"content_type":"text/plain","data":"aGk="},"b":{"stub":true}}}},
+{"id":"gone","key":"gone","value":{"rev":"2-aa","deleted":true},"doc":null},
+{"key":"nope","error":"not_found"},
+{"id":"c","key":"c","value":{"rev":"1-bb"},"doc":{"_id":"c","_rev":"1-bb","_conflicts":["1-aa"]}}
+]}
+`
+
+func TestCouch_TakesOneDocumentFromEachRow(t *testing.T) {
+	c := wantDocs(t, couchRows, detect, dump.CouchDB, `ada {"n":1,"_attachments":{"b":{"stub":true}}} +a.txt text/plain "hi"`, "c {}")
+	wantSaid(t, c, "deleted documents skipped: 1", `warnings: design documents skipped: 1 ("_design/app")`, `only their stubs: 1 ("b")`, `error skipped: 1 ("nope")`, `winning revision was imported: 1 ("c")`)
+	doc := `{"_id":"a","_rev":"1-967a00df"}`
+	for _, file := range []string{doc, `{"docs":[{"_id":"a"}],"new_edits":false}`, `{"results":[{"seq":"1","id":"a","changes":[{"rev":"1-a"}],"doc":` + doc + `}],"pending":0}`} {
+		wantDocs(t, file, detect, dump.CouchDB, "a {}")
+	}
+	wantDocs(t, `{"total_rows":0,"offset":0,"rows":[]}`, detect, dump.CouchDB)
+	wantRefused(t, `{"total_rows":1,"rows":[{"id":"a","key":"a","value":{"rev":"1-a"}}]}`, dump.ReadOptions{BadMax: 9}, "include_docs=true")
+	wantRefused(t, couchRows[:len(couchRows)-2], detect, "the file is incomplete")
+}
+
+const dynamoItem = `{"id":{"S":"a/b"},"n":{"N":"+.50"},"l":{"L":[{"NULL":true},{"BOOL":false},{"M":{"S":{"B":"aGk="}}}]},"s":{"SS":["x"]},"ns":{"NS":["007","12345678901234567890123456789012345678"]},"bs":{"BS":["aGk="]}}`
+
+func TestDynamo_ConvertsEachType(t *testing.T) {
+	const want = `{"id":"a/b","n":0.50,"l":[null,false,{"S":"aGk="}],"s":["x"],"ns":[7,12345678901234567890123456789012345678],"bs":["aGk="]}`
+	line := `{"Item":` + dynamoItem + "}\n"
+	wantSaid(t, wantDocs(t, line, detect, dump.DynamoDB, want), "warnings: items that got a generated ID")
+	wantDocs(t, line, dump.ReadOptions{Keys: []string{"id", "n"}}, dump.DynamoDB, "~a%2Fb/0.50 "+want)
+	wantDocs(t, `{"Item":{"PK":{"S":"U#1"},"SK":{"N":"2"}}}`, detect, dump.DynamoDB, `~U#1/2 {"PK":"U#1","SK":2}`)
+	page, last := "{\n\"Items\": ["+dynamoItem+`],"Count":1,"NextToken":"x"}`, `{"Items":[],"Count":0,"ScannedCount":0}`
+	keyed := dump.ReadOptions{Keys: []string{"id"}}
+	wantSaid(t, wantDocs(t, page, keyed, dump.DynamoDB, "~a/b "+want), "warnings: the scan stopped")
+	if c := wantDocs(t, page+last, keyed, dump.DynamoDB, "~a/b "+want); len(c.report.Warnings) > 0 {
+		t.Errorf("a whole scan: %s", c.said())
+	}
+	wantRefused(t, line, dump.ReadOptions{Keys: []string{"ID"}}, `no string or number in "ID"`)
+	wantRefused(t, `{"Item":{"a":{"N":"1x"}}}`, detect, `attribute "a": "1x" is not a number`)
+	wantRefused(t, `{"Metadata":{},"Keys":{"a":{"S":"x"}},"NewImage":{}}`, detect, "incremental export")
+}
+
+// The files are as psql 15 writes them; the column j has the type json, which keeps line breaks.
+var postgresFiles = []string{
+	"   row_to_json   \n-----------------\n {\"id\":1,\"s\":\"\\\"a\\n\\\\ +\",\"j\":[   +\n  ]}\n {\"id\":2}\n(2 rows)\n\n",
+	"row_to_json\r\n{\"id\":1,\"s\":\"\\\"a\\n\\\\ +\",\"j\":[\r\n]}\r\n{\"id\":2}\r\n(2 rows)\r\n",
+	` [{"id":1,"s":"\"a\n\\ +","j":[]},  +` + "\n" + `  {"id":2}]`,
+	`{"id":1,"s":"\\"a\\n\\\\ +","j":[\n ]}` + "\n" + `{"id":2}`,
+	`[{"id":1,"s":"\\"a\\n\\\\ +","j":[]}, \n {"id":2}]`,
+	`"{""id"":1,""s"":""\""a\n\\ +"",""j"":[]}"` + "\n" + `"{""id"":2}"`,
+}
+
+func TestPostgres_RemovesWhatItsToolsAdd(t *testing.T) {
+	for _, file := range postgresFiles {
+		wantDocs(t, file, detect, dump.PostgreSQL, `~1 {"id":1,"s":"\"a\n\\ +","j":[]}`, `~2 {"id":2}`)
+	}
+	const ambiguous = `{"id":1,"s":"a\\nb"}`
+	wantSaid(t, wantDocs(t, ambiguous, detect, dump.PlainJSON, ambiguous), "warnings: every backslash is doubled")
+	wantDocs(t, ambiguous, dump.ReadOptions{Origin: dump.PostgreSQLCopy}, dump.PostgreSQL, `~1 {"id":1,"s":"a\nb"}`)
+	wantDocs(t, `{"id":"`+uuid+`"}`+"\n{\"j\":[\n]}", dump.ReadOptions{Origin: dump.PostgreSQL}, dump.PostgreSQL, uuid+` {"id":"`+uuid+`"}`, `{"j":[]}`)
+	wantDocs(t, " row_to_json\n-----\n(0 rows)\n", detect, dump.PostgreSQL)
+	wantRefused(t, " row_to_json\n-----\n {\"id\":1}\n {\"id\":x}\n", detect, "line 4, column 8")
+	late := convertFrom(strings.NewReader(strings.Repeat(`{"s":"`+strings.Repeat("x", 999)+"\"}\n", 70)+`{"s":"\\"a"}`), detect, dump.Mark{}, func(dump.Mark, int) {})
+	if !strings.Contains(message(late.err), "postgresql-copy") {
+		t.Errorf("a quote behind the sample: got %v", late.err)
+	}
+}
+
+func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
+	for _, doc := range []string{
+		`{"_id":"` + oid + `","path":"C:\\dir"}`, `{"_id":"a","_rev":"draft"}`, `{"rows":3}`, `{"rows":[]}`, `{"Item":{"name":"x"}}`, `{"Item":{"a":{"S":"x"}},"n":1}`,
+		`{"_id":1,"schema":{"$ref":"#/a","$id":"b"}}`, `{"docs":["a"]}`, `{"name":"order","Items":[{"S":"x"}]}`, `{"id":1,"key":"a","value":{"rev":2}}`,
+		`{"_id":` + oidV + `,"@metadata":{"@id":"a"}}`, `{"docs":[{"_id":"a"}],"@metadata":{"@id":"a"}}`,
+	} {
+		if c := wantDocs(t, doc+"\n"+doc, detect, dump.PlainJSON, doc, doc); c.said() != "\nwarnings: " {
+			t.Errorf("%s: %s", doc, c.said())
+		}
+	}
+	own := `{"total_rows":1,"rows":[{"key":"a","value":{"rev":"1-a"},"doc":{"_id":"` + strings.Repeat("a", 100_000) + `"}}],"@metadata":{"@id":"a"}}`
+	wantDocs(t, own, detect, dump.PlainJSON, own)
+	doc := `{"_id":` + oidV + `}`
+	wantDocs(t, doc, dump.ReadOptions{Origin: dump.PlainJSON}, dump.PlainJSON, doc)
+	wantDocs(t, "{\"BuildVersion\":54117,\n\"Docs\":["+doc+`],"Identities":[{"Value":"1"}]}`, detect, dump.AnyOrigin, doc, `{"Value":"1"}`)
+
+	late := strings.Repeat(`{"_id":"a"}`+"\n", 1100) + doc
+	wantSaid(t, convertFrom(strings.NewReader(late), detect, dump.Mark{}, func(dump.Mark, int) {}), "first in line 1101")
+}
+
+func TestOpen_NamesTheRemedyForAnUnknownShape(t *testing.T) {
+	f := func(file, remedy string, opts dump.ReadOptions, origin dump.Origin, want ...string) {
+		t.Helper()
+		if c := convert(t, file, detect); len(c.report.Warnings) != 1 || !strings.HasSuffix(c.report.Warnings[0], remedy) {
+			t.Errorf("%s: got %s, want %s", file, c.said(), remedy)
+		}
+		wantDocs(t, file, opts, origin, want...)
+	}
+	at := func(path string) dump.ReadOptions { return dump.ReadOptions{Path: path} }
+	f(`{"page":1,"data":[{"a":1}]}`+"\n"+`{"data":[{"a":2}],"page":2}`, `path to "data"`, at("data"), dump.PlainJSON, `{"a":1}`, `{"a":2}`)
+	f(`{"u1":{"name":"Ada"},"u2":{"name":"Bob"}}`, `path to "."`, at("."), dump.PlainJSON, `~u1 {"name":"Ada"}`, `~u2 {"name":"Bob"}`)
+	f(`{"a.b":[{"title":"first post"}],"users":[{"name":"Ada Lovelace"}]}`, `"'a.b'" or "users"`, at("$.'a.b'[]"), dump.PlainJSON, `{"title":"first post"}`)
+	f(`{"type":"FeatureCollection","features":[{"type":"Feature"}]}`, `path to "features"`, at("features"), dump.PlainJSON, `{"type":"Feature"}`)
+	hits := `{"took":1,"hits":{"total":1,"hits":[{"_index":"users","_id":"1","_source":{"a":1}}]}}`
+	f(hits, `path to "hits.hits"`, at("hits.hits"), dump.Elasticsearch, `users/1 {"a":1}`)
+	elastic := dump.ReadOptions{Origin: dump.Elasticsearch}
+	wantDocs(t, hits, elastic, dump.Elasticsearch, `users/1 {"a":1}`)
+	f(`{"index":{"_index":"u","_id":1}}`+"\n"+`{"a":1}`+"\n"+`{"create":{}}`+"\n"+`{"index":{}}`, `"elasticsearch"`, elastic, dump.Elasticsearch, `u/1 {"a":1}`, `{"index":{}}`)
+	f(`{"a":{"S":"x"},"b":{"N":"1"}}`, `"dynamodb"`, dump.ReadOptions{Origin: dump.DynamoDB}, dump.DynamoDB, `{"a":"x","b":1}`)
+
+	wantSaid(t, wantDocs(t, `[{"a":{"b":[{},],"c":1}},{"a":{"b":[]}}]`, at("a.b"), dump.PlainJSON, `{}`), `properties outside of "a.b" skipped: 1 ("a.c")`)
+	wantRefused(t, `{"a":{"b":[]},"c":1}`, at("a.B"), `nothing at the path "a.B" (the object that ends here has "a.b", "c")`)
+	wantRefused(t, `{"a":1}`, at("a"), "neither an array nor an object")
+	wantRefused(t, `{"a":[{} {}]}`, at("a"), "a comma or ] was expected")
+	wantRefused(t, "a,b\n1,2", at("a"), "the file is CSV")
+	wantRefused(t, `{"delete":{"_id":"1"}}`, elastic, "delete cannot be imported")
+	wantRefused(t, "\x16\x00\x00\x00\x07_id\x00123456789012\x00", detect, "bsondump")
+	wantRefused(t, "\x6D\xE2\x99\x81", detect, "archive of mongodump")
+	wantRefused(t, "--\r\n-- PostgreSQL database dump\r\n", detect, "pg_dump")
+}
+
+func ravenDump(content string) string {
+	return `{"BuildVersion":54,"Docs":[{"@metadata":{"@export-type":"Attachment"},"Hash":"h","Size":` + fmt.Sprint(len(content)) + `,"Tag":"d"}` + content + `,{"a":1}],` +
+		`"Tombstones":[{"Key":"a","Type":"Document","Collection":"A"},{"Key":"b","Type":"Attachment"}],` +
+		`"Indexes":[{"Type":"AutoMap","Definition":{}},{"Type":"Map","Definition":{"Name":"I"}}],"Identities":[{"Key":"a|","Value":"3"}],` +
+		`"CompareExchange":[{"Key":"k","Value":"{\"Object\":1}"}],"Counters":[{},{}],` +
+		`"CounterGroups":[{"DocId":"a","Values":{"@vals":{"likes":[2,9,3,8],"gone":"A:1","odd":7},"@names":{"likes":"Likes"}}}],` +
+		`"TimeSeries":[{"@raven-data":{"DocId":"a","Name":"Heart"},"@raven-blob-size":3}"]}]}`
+}
+
+func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
+	c := wantDocs(t, ravenDump(" \"}\xff"), detect, dump.RavenDB, `{"Hash":"h","Size":4,"Off":0,"Data":"ICJ9/w=="}`, `{"a":1}`,
+		`{"Id":"a","Collection":"A"}`, `{"Name":"I"}`, `{"Key":"a|","Value":3}`, `{"Key":"k","Value":{"Object":1}}`, `{"Id":"a","Counters":{"Likes":5}}`)
+	wantSaid(t, c, "auto-indexes skipped", `than documents skipped: 1 ("Attachment")`, `warnings: items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `binary format: 1 ("a Heart")`)
+	for size, pieces := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
+		file := ravenDump(strings.Repeat("{", size))
+		if c := convertFrom(strings.NewReader(file), detect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(pieces) {
+			t.Errorf("%d bytes: got %d pieces and %v", size, c.report.Read[dump.Attachments], c.err)
+		}
+	}
+	file := ravenDump("content")
+	wantRefused(t, file[:strings.Index(file, "tent")], detect, "ends in the middle of the content of an attachment")
+	wantRefused(t, file[:len(file)-4], detect, "ends in the middle of TimeSeries")
+	wantRefused(t, strings.Replace(file, `"Size":7`, `"Size":-7`, 1), detect, "does not give their size")
+}
+
+// Whatever a file is taken for, it gives the same in pieces and from each mark.
+func FuzzForeign(f *testing.F) {
+	for _, seed := range append([]string{couchRows, `{"Item":` + dynamoItem + `}`, ravenDump("x"), `{"_id":` + oidV + `,"a":{"$date":1},"b":NaN}`, `{"index":{}}` + "\n{}"}, postgresFiles...) {
+		f.Add([]byte(seed), uint8(0), "")
+	}
+	f.Add([]byte(`[{"a":{"b":{"c":{}}}}]`), uint8(0), "a.b")
+	f.Fuzz(func(t *testing.T, file []byte, origin uint8, path string) {
+		if bytes.Count(file, []byte("{")) < 100 {
+			convert(t, string(file), dump.ReadOptions{Origin: dump.Origin(origin % 9), Path: path, Compression: dump.Plain, BadMax: 1 << 20})
+		}
+	})
+}
