@@ -72,6 +72,24 @@ func BenchmarkRead(b *testing.B) {
 	}
 }
 
+func BenchmarkReadLines(b *testing.B) {
+	var plain, mongo []byte
+	for i := range orders {
+		text := order(nil, i)
+		text = text[1:bytes.Index(text, []byte(`,"@metadata"`))]
+		plain = fmt.Appendf(plain, "{%s}\n", text)
+		mongo = fmt.Appendf(mongo, `{"_id":{"$oid":"%024x"},"At":{"$date":"2024-01-12T10:30:00Z"},%s}`+"\n", i, text)
+	}
+	for name, file := range map[string][]byte{"json": plain, "mongodb": mongo} {
+		b.Run("from="+name, func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				b.SetBytes(readAll(b, file, dump.ReadOptions{}))
+			}
+		})
+	}
+}
+
 func BenchmarkWrite(b *testing.B) {
 	texts := make([][]byte, 1000)
 	for i := range texts {

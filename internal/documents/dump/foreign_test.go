@@ -281,7 +281,6 @@ func TestOpen_NamesTheRemedyForAnUnknownShape(t *testing.T) {
 	wantRefused(t, `{"delete":{"_id":"1"}}`, elastic, "delete cannot be imported")
 	wantRefused(t, "\x16\x00\x00\x00\x07_id\x00123456789012\x00", detect, "bsondump")
 	wantRefused(t, "\x6D\xE2\x99\x81", detect, "archive of mongodump")
-	wantRefused(t, "--\r\n-- PostgreSQL database dump\r\n", detect, "pg_dump")
 }
 
 func ravenDump(content string) string {

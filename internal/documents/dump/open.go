@@ -110,10 +110,10 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 
 // choose finds the form, if none was given, and its decoder.
 func (r *Reader) choose() error {
-	if err := r.text.takeEncoding(r.opts.Encoding); err != nil {
+	if err := refuseNative(r.text); err != nil {
 		return err
 	}
-	if err := refuseNative(r.text); err != nil {
+	if err := r.text.takeEncoding(r.opts.Encoding); err != nil {
 		return err
 	}
 	if r.report.Origin = r.opts.Origin; r.opts.Origin == PostgreSQLCopy {

@@ -11,21 +11,17 @@ import (
 // refuseNative names the files that other databases write only for themselves, and says how to get one that can be read.
 func refuseNative(t *text) error {
 	const export = "export each collection with mongoexport"
-	b := t.see(len(pgDumpHeader) + 4)
+	b := t.see(10)
 	switch {
 	case hasPrefix(b, []byte{0x6D, 0xE2, 0x99, 0x81}):
 		return &FormError{Msg: "the file is an archive of mongodump", Hint: export + ", after mongorestore if you have only this archive"}
 	case len(b) > 9 && b[3] <= 1 && string(b[5:9]) == "_id\x00":
 		return &FormError{Msg: "the file is BSON, as mongodump writes it", Hint: "convert it with bsondump, or " + export}
-	case hasPrefix(b, []byte("PGDMP")), hasPrefix(bytes.ReplaceAll(b[:min(len(b), len(pgDumpHeader)+4)], []byte("\r"), nil), []byte(pgDumpHeader)):
-		return &FormError{Msg: "the file was written by pg_dump", Hint: "export each table as CSV with \\copy, or as JSON with row_to_json"}
 	case hasPrefix(b, []byte("$ion_1_0")):
 		return &FormError{Msg: "the file is in the format Amazon Ion", Hint: "export the table in the format DynamoDB JSON"}
 	}
 	return nil
 }
-
-const pgDumpHeader = "--\n-- PostgreSQL database"
 
 // jsonDecoder returns the decoder for JSON of r.form, or for the list of documents inside of it.
 func (r *Reader) jsonDecoder() decoder {

@@ -46,7 +46,7 @@ func (k *foreignKeys) tell(s *fileState) {
 	case k.prefix == "":
 		s.warnings = append(s.warnings, fmt.Sprintf("IDs such as %q have no prefix, so another table with the same keys would overwrite these documents; set a collection or an ID prefix", k.example))
 	default:
-		s.notes = append(s.notes, fmt.Sprintf("keys that another table may have too got a prefix: %s became %s", k.example, k.prefix+k.example))
+		s.notes = append(s.notes, fmt.Sprintf("keys got a prefix, as other collections may use the same ones: %s became %s", k.example, k.prefix+k.example))
 	}
 	if k.field != "" {
 		s.notes = append(s.notes, fmt.Sprintf("the documents have a field %q, but got generated IDs; to keep their keys, delete them and import the file again with %[1]q as the ID field", k.field))
