@@ -35,6 +35,12 @@ var commandsAccess = map[string]commandAccess{
 	"version": usesNothing,
 	"man":     usesFiles,
 
+	"help":                  usesNothing,
+	"completion bash":       usesNothing,
+	"completion fish":       usesNothing,
+	"completion powershell": usesNothing,
+	"completion zsh":        usesNothing,
+
 	"check":           usesFiles,
 	"compact":         usesFiles,
 	"salvage":         usesFiles,
@@ -42,7 +48,6 @@ var commandsAccess = map[string]commandAccess{
 	"inspect storage": usesFiles,
 	"inspect io":      callsAPI("GET /databases/{db}/debug/io-metrics", access.ReadDatabase).orFiles(),
 
-	"key":          usesNothing,
 	"key generate": usesNothing,
 	"key print":    usesFiles,
 	"key store":    usesFiles,
@@ -136,6 +141,114 @@ var commandsAccess = map[string]commandAccess{
 	"subscription retry":        callsAPI("POST /databases/{db}/subscriptions/dead-letters/retry", access.WriteDatabase),
 	"subscription discard":      callsAPI("POST /databases/{db}/subscriptions/dead-letters/discard", access.WriteDatabase),
 
+	"database list":        callsAPI("GET /databases", access.AnyUser),
+	"database create":      callsAPI("PUT /admin/databases", access.Operate),
+	"database delete":      callsAPI("DELETE /admin/databases", access.Operate),
+	"database enable":      callsAPI("POST /admin/databases/enable", access.Operate),
+	"database reload":      callsAPI("POST /admin/databases/enable", access.Operate),
+	"database disable":     callsAPI("POST /admin/databases/disable", access.Operate),
+	"database lock":        callsAPI("POST /admin/databases/set-lock", access.Operate),
+	"database unlock":      callsAPI("POST /admin/databases/set-lock", access.Operate),
+	"database compact":     callsAPI("POST /admin/compact", access.Operate),
+	"database sample-data": callsAPI("POST /databases/{db}/studio/sample-data", access.WriteDatabase),
+	"database stats":       callsAPI("GET /databases/{db}/stats/detailed", access.ReadDatabase),
+	"database collections": callsAPI("GET /databases/{db}/collections/stats/detailed", access.ReadDatabase),
+	"database storage":     callsAPI("GET /databases/{db}/debug/storage/report", access.ReadDatabase),
+	"database record":      callsAPI("GET /databases/{db}/admin/record", access.AdminDatabase),
+	"database expiration":  callsAPI("POST /databases/{db}/admin/expiration/config", access.AdminDatabase),
+	"database refresh":     callsAPI("POST /databases/{db}/admin/refresh/config", access.AdminDatabase),
+	"database compression": callsAPI("POST /databases/{db}/admin/documents-compression/config", access.AdminDatabase),
+
+	"database conflict-resolution":     callsAPI("POST /admin/replication/conflicts/solver", access.Operate),
+	"database replica list":            callsAPI("GET /databases", access.AnyUser),
+	"database replica add":             callsAPI("PUT /admin/databases/node", access.Operate),
+	"database replica remove":          callsAPI("DELETE /admin/databases", access.Operate),
+	"database replica promote":         callsAPI("POST /admin/databases/promote", access.Operate),
+	"database replica reorder":         callsAPI("POST /admin/databases/reorder", access.Operate),
+	"database replica auto-replace":    callsAPI("POST /admin/databases/dynamic-node-distribution", access.Operate),
+	"database time-series list":        callsAPI("GET /databases/{db}/timeseries/config", access.ReadDatabase),
+	"database time-series set":         callsAPI("PUT /databases/{db}/admin/timeseries/policy", access.AdminDatabase),
+	"database time-series delete":      callsAPI("DELETE /databases/{db}/admin/timeseries/policy", access.AdminDatabase),
+	"database time-series name-values": callsAPI("POST /databases/{db}/timeseries/names/config", access.AdminDatabase),
+	"database analyzer list":           callsAPI("GET /databases/{db}/analyzers", access.ReadDatabase),
+	"database analyzer put":            callsAPI("PUT /databases/{db}/admin/analyzers", access.AdminDatabase),
+	"database analyzer delete":         callsAPI("DELETE /databases/{db}/admin/analyzers", access.AdminDatabase),
+	"database sorter list":             callsAPI("GET /databases/{db}/sorters", access.ReadDatabase),
+	"database sorter put":              callsAPI("PUT /databases/{db}/admin/sorters", access.AdminDatabase),
+	"database sorter delete":           callsAPI("DELETE /databases/{db}/admin/sorters", access.AdminDatabase),
+
+	"document list":               callsAPI("GET /databases/{db}/docs", access.ReadDatabase),
+	"document get":                callsAPI("POST /databases/{db}/docs", access.ReadDatabase),
+	"document attachment list":    callsAPI("POST /databases/{db}/docs", access.ReadDatabase),
+	"document put":                callsAPI("POST /databases/{db}/bulk_docs", access.WriteDatabase),
+	"document delete":             callsAPI("POST /databases/{db}/bulk_docs", access.WriteDatabase),
+	"document conflict resolve":   callsAPI("POST /databases/{db}/bulk_docs", access.WriteDatabase),
+	"document patch":              callsAPI("PATCH /databases/{db}/docs", access.WriteDatabase),
+	"document patch-by-query":     callsAPI("PATCH /databases/{db}/queries", access.WriteDatabase),
+	"document delete-by-query":    callsAPI("DELETE /databases/{db}/queries", access.WriteDatabase),
+	"document attachment get":     callsAPI("GET /databases/{db}/attachments", access.ReadDatabase),
+	"document attachment put":     callsAPI("PUT /databases/{db}/attachments", access.WriteDatabase),
+	"document attachment delete":  callsAPI("DELETE /databases/{db}/attachments", access.WriteDatabase),
+	"document counter list":       callsAPI("GET /databases/{db}/counters", access.ReadDatabase),
+	"document counter increment":  callsAPI("POST /databases/{db}/counters", access.WriteDatabase),
+	"document counter delete":     callsAPI("POST /databases/{db}/counters", access.WriteDatabase),
+	"document time-series list":   callsAPI("GET /databases/{db}/timeseries/stats", access.ReadDatabase),
+	"document time-series get":    callsAPI("GET /databases/{db}/timeseries", access.ReadDatabase),
+	"document time-series append": callsAPI("POST /databases/{db}/timeseries", access.WriteDatabase),
+	"document time-series delete": callsAPI("POST /databases/{db}/timeseries", access.WriteDatabase),
+	"document conflict list":      callsAPI("GET /databases/{db}/replication/conflicts", access.ReadDatabase),
+	"document conflict show":      callsAPI("GET /databases/{db}/replication/conflicts", access.ReadDatabase),
+
+	"revision list":      callsAPI("GET /databases/{db}/revisions", access.ReadDatabase),
+	"revision get":       callsAPI("GET /databases/{db}/revisions", access.ReadDatabase),
+	"revision bin":       callsAPI("GET /databases/{db}/revisions/bin", access.ReadDatabase),
+	"revision restore":   callsAPI("POST /databases/{db}/revisions/revert/docs", access.WriteDatabase),
+	"revision revert":    callsAPI("POST /databases/{db}/revisions/revert", access.AdminDatabase),
+	"revision configure": callsAPI("POST /databases/{db}/admin/revisions/config", access.AdminDatabase),
+	"revision enforce":   callsAPI("POST /databases/{db}/admin/revisions/config/enforce", access.AdminDatabase),
+	"revision delete":    callsAPI("DELETE /databases/{db}/admin/revisions", access.AdminDatabase),
+
+	"compare-exchange list":   callsAPI("GET /databases/{db}/cmpxchg", access.ReadDatabase),
+	"compare-exchange get":    callsAPI("GET /databases/{db}/cmpxchg", access.ReadDatabase),
+	"compare-exchange put":    callsAPI("PUT /databases/{db}/cmpxchg", access.WriteDatabase),
+	"compare-exchange delete": callsAPI("DELETE /databases/{db}/cmpxchg", access.WriteDatabase),
+	"identity list":           callsAPI("GET /databases/{db}/debug/identities", access.ReadDatabase),
+	"identity next":           callsAPI("POST /databases/{db}/identity/next", access.WriteDatabase),
+	"identity set":            callsAPI("POST /databases/{db}/identity/seed", access.WriteDatabase),
+
+	"settings list":  callsAPI("GET /databases/{db}/admin/configuration/settings", access.AdminDatabase),
+	"settings get":   callsAPI("GET /databases/{db}/admin/configuration/settings", access.AdminDatabase),
+	"settings set":   callsAPI("PUT /databases/{db}/admin/configuration/settings", access.AdminDatabase),
+	"settings unset": callsAPI("PUT /databases/{db}/admin/configuration/settings", access.AdminDatabase),
+
+	"operation list":       callsAPI("GET /databases/{db}/operations", access.ReadDatabase),
+	"operation show":       callsAPI("GET /databases/{db}/operations/state", access.ReadDatabase),
+	"operation wait":       callsAPI("GET /databases/{db}/operations/state", access.ReadDatabase),
+	"operation cancel":     callsAPI("POST /databases/{db}/operations/kill", access.WriteDatabase),
+	"operation queries":    callsAPI("GET /databases/{db}/debug/queries/running", access.ReadDatabase),
+	"operation kill-query": callsAPI("POST /databases/{db}/debug/queries/kill", access.WriteDatabase),
+
+	"logs recent":       callsAPI("GET /admin/logs/download", access.Operate),
+	"logs follow":       callsAPI("GET /admin/logs/watch", access.Operate),
+	"logs requests":     callsAPI("GET /admin/traffic-watch", access.Operate),
+	"logs level":        callsAPI("POST /admin/logs/configuration", access.Operate),
+	"debug-package":     callsAPI("GET /databases/{db}/debug/info-package", access.AdminDatabase),
+	"node stats":        callsAPI("GET /admin/stats", access.Operate),
+	"node memory":       callsAPI("GET /admin/debug/memory/stats", access.Operate),
+	"cluster step-down": callsAPI("POST /admin/cluster/reelect", access.AdminCluster),
+
+	"index pause":        callsAPI("POST /databases/{db}/admin/indexes/stop", access.AdminDatabase),
+	"index resume":       callsAPI("POST /databases/{db}/admin/indexes/start", access.AdminDatabase),
+	"index disable":      callsAPI("POST /databases/{db}/admin/indexes/disable", access.AdminDatabase),
+	"index enable":       callsAPI("POST /databases/{db}/admin/indexes/enable", access.AdminDatabase),
+	"index clear-errors": callsAPI("DELETE /databases/{db}/indexes/errors", access.WriteDatabase),
+	"index lock":         callsAPI("POST /databases/{db}/indexes/set-lock", access.AdminDatabase),
+	"index priority":     callsAPI("POST /databases/{db}/indexes/set-priority", access.AdminDatabase),
+	"index terms":        callsAPI("GET /databases/{db}/indexes/terms", access.ReadDatabase),
+	"index performance":  callsAPI("GET /databases/{db}/indexes/performance", access.ReadDatabase),
+	"index map-reduce":   callsAPI("GET /databases/{db}/indexes/map-reduce", access.ReadDatabase),
+	"index test":         callsAPI("POST /databases/{db}/indexes/test", access.ReadDatabase),
+
 	"index list":   callsAPI("GET /databases/{db}/indexes/stats", access.ReadDatabase),
 	"index show":   callsAPI("GET /databases/{db}/indexes", access.ReadDatabase),
 	"index errors": callsAPI("GET /databases/{db}/indexes/errors", access.ReadDatabase),
@@ -147,7 +260,11 @@ var commandsAccess = map[string]commandAccess{
 // withAccess adds the permission that a command needs to its help, for cmd and all below it.
 func withAccess(cmd *cobra.Command) *cobra.Command {
 	if a := commandsAccess[pathOf(cmd)]; a.route != "" {
-		cmd.Long = cmp.Or(cmd.Long, cmd.Short) + "\n\nPermission on a secured server: " + a.needs.String() + "."
+		needs := a.needs.String()
+		if urlArgument(cmd) == "URL[/DATABASE]" && strings.Contains(a.route, "{db}") {
+			needs += "; without DATABASE, " + access.Operate.String()
+		}
+		cmd.Long = cmp.Or(cmd.Long, cmd.Short) + "\n\nPermission on a secured server: " + needs + "."
 	}
 	for _, sub := range cmd.Commands() {
 		withAccess(sub)

@@ -29,7 +29,7 @@ func TestCommands_DeclareTheirAccess(t *testing.T) {
 	left := maps.Clone(commandsAccess)
 	for todo := []*cobra.Command{newRootCommand()}; len(todo) > 0; todo = slices.Concat(todo[1:], todo[0].Commands()) {
 		cmd, path := todo[0], pathOf(todo[0])
-		if !cmd.Runnable() {
+		if isGroup(cmd) {
 			continue
 		}
 		a, declared := left[path]

@@ -166,7 +166,7 @@ func listAPIKeys(cmd *cobra.Command, args []string) error {
 		}
 		return t.Format(time.RFC3339)
 	}
-	table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	table := tabwriter.NewWriter(forTerminal(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "ID\tAccount\tName\tExpires\tLast used\tClearance\tAccess")
 	for _, k := range all {
 		var levels []string

@@ -48,7 +48,7 @@ func showAuthority(cmd *cobra.Command, method, address string) error {
 	if err := callJSON(cmd.Context(), method, address, "", &answer); err != nil {
 		return err
 	}
-	table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	table := tabwriter.NewWriter(forTerminal(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "Authority\tState\tExpires")
 	for _, a := range answer.Authorities {
 		fmt.Fprintf(table, "%s\t%s\t%s\n", a.ID, a.State, a.NotAfter.Format(time.DateOnly))

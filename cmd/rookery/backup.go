@@ -45,7 +45,7 @@ func newBackupCommand() *cobra.Command {
 
 // onSchedule returns a command about one schedule of a database.
 func onSchedule(verb, short string, do func(cmd *cobra.Command, db remoteDatabase, id string) error) *cobra.Command {
-	return onIndexes(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	return onDatabase(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		all, err := db.backups(cmd.Context())
 		if err != nil {
 			return err

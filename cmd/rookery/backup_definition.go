@@ -39,7 +39,7 @@ func (f *backupFlags) definition(cmd *cobra.Command, db remoteDatabase, location
 
 func newBackupCreateCommand() *cobra.Command {
 	var flags backupFlags
-	cmd := onIndexes("create URL/DATABASE TARGET...", "Back up a database once", cobra.MinimumNArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	cmd := onDatabase("create URL/DATABASE TARGET...", "Back up a database once", cobra.MinimumNArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		body, err := flags.definition(cmd, db, args)
 		if err != nil {
 			return err
@@ -59,7 +59,7 @@ type scheduleFlags struct {
 
 func newBackupScheduleCommand() *cobra.Command {
 	var f scheduleFlags
-	cmd := onIndexes("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule", cobra.MinimumNArgs(3), f.schedule)
+	cmd := onDatabase("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule", cobra.MinimumNArgs(3), f.schedule)
 	cmd.Long = "Create or replace a backup schedule. By default it takes a snapshot now and every night, ships the log continuously,\nand removes nothing."
 	f.register(cmd)
 	cmd.Flags().StringVar(&f.full, "full", "0 2 * * *", "cron expression for full backups")

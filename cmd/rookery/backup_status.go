@@ -93,7 +93,7 @@ func localTime(t time.Time) string {
 
 func newBackupStatusCommand() *cobra.Command {
 	var check bool
-	cmd := withOutput(onIndexes("status URL/DATABASE", "Show the schedules of a database, their targets and warnings", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+	cmd := withOutput(onDatabase("status URL/DATABASE", "Show the schedules of a database, their targets and warnings", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
 		var text json.RawMessage
 		var all remoteBackups
 		if err := db.get(cmd.Context(), "/admin/backups", nil, &text); err != nil {

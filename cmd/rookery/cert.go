@@ -92,7 +92,7 @@ func (c certificate) send(cmd *cobra.Command, method, address string) ([]byte, e
 func createCertificate(cmd *cobra.Command, address, name string, c certificate) error {
 	form := strings.ToLower(filepath.Ext(name))
 	if form != ".pfx" && form != ".pem" {
-		return fmt.Errorf("%s: the name must end with .pfx or .pem", name)
+		return usagef("%s: the name must end with .pfx or .pem", name)
 	}
 	days, err := cmd.Flags().GetInt("days")
 	if err != nil {
@@ -168,7 +168,7 @@ func listCertificates(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	table := tabwriter.NewWriter(forTerminal(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "Thumbprint\tName\tExpires\tClearance\tAccess")
 	for _, c := range all {
 		var levels []string

@@ -140,7 +140,7 @@ func listServerCertificates(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	table := tabwriter.NewWriter(forTerminal(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "Source\tThumbprint\tExpires\tRenewal\tNames")
 	for _, c := range answer.Results {
 		renewal := "-"

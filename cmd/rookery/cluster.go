@@ -48,6 +48,9 @@ func newClusterCommand() *cobra.Command {
 				return changeNodes(cmd, http.MethodPost, args[0]+"/admin/cluster/node?"+params.Encode(), "moved")
 			},
 		},
+		onServer("step-down URL", "Let the leader hand its role to another node", cobra.ExactArgs(1), func(cmd *cobra.Command, server remoteDatabase, _ []string) error {
+			return said(cmd, server.exchange(cmd.Context(), http.MethodPost, "/admin/cluster/reelect", nil, nil, nil), "the leader has stepped down")
+		}),
 		newEventsCommand(),
 		newRecoverCommand(), newTokenCommand(),
 		newUpgradeCommand(),

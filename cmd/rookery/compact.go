@@ -33,7 +33,7 @@ followed by the name of the DATABASE. You need free disk space for a copy of the
 is used for it if the disk is full.
 
 You can interrupt the command at any time: the database is then either unchanged or fully compacted. To compact a database
-while the server is running, use POST /admin/compact.
+while the server is running, use "rookery database compact".
 
 Encrypted databases need their key file, as for rookery check.`,
 		Example: "  rookery compact ./data Shop\n  rookery compact ./data/Databases/shop",

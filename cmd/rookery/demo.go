@@ -203,23 +203,12 @@ func call(ctx context.Context, method, address, body string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	resp, err := sendRequest(req)
+	resp, err := sendChecked(req)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = resp.Body.Close() }()
-	answer, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode >= http.StatusMultipleChoices {
-		var told struct{ Message string }
-		if json.Unmarshal(answer, &told) == nil && told.Message != "" {
-			return nil, errors.New(told.Message)
-		}
-		return nil, fmt.Errorf("%s %s answered %s: %s", method, address, resp.Status, answer)
-	}
-	return answer, nil
+	return io.ReadAll(resp.Body)
 }
 
 // callJSON is call for an answer in JSON.

@@ -18,7 +18,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbook"
@@ -210,14 +209,6 @@ func (d *clusterDemo) run(node *demoNode) error {
 	}
 	return nil
 }
-
-// usageError reports a call that makes no sense.
-type usageError struct{ text string }
-
-// Kind implements the fault package's contract.
-func (e *usageError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *usageError) Error() string { return e.text }
 
 func (d *clusterDemo) stop() (err error) {
 	d.mu.Lock()

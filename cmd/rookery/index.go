@@ -24,21 +24,11 @@ func newIndexCommand() *cobra.Command {
 	}
 	cmd.AddCommand(
 		newIndexListCommand(), newIndexShowCommand(), newIndexPutCommand(), newIndexErrorsCommand(),
-		newIndexChangeCommand("reset", "Reset indexes: discard their data and re-index all documents", "RESET", "reset"),
-		newIndexChangeCommand("delete", "Delete indexes", http.MethodDelete, "deleted"),
+		newIndexChangeCommand("reset", "Reset indexes: discard their data and re-index all documents", "RESET", "/indexes", "reset"),
+		newIndexChangeCommand("delete", "Delete indexes", http.MethodDelete, "/indexes", "deleted"),
 	)
+	cmd.AddCommand(indexStateCommands()...)
 	return cmd
-}
-
-// onIndexes returns a command that begins with the address of a database.
-func onIndexes(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, db remoteDatabase, args []string) error) *cobra.Command {
-	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) error {
-		db, err := parseDatabaseURL(args[0])
-		if err != nil {
-			return err
-		}
-		return do(cmd, db, args[1:])
-	}}
 }
 
 // withOutput gives a command the flag that says how its rows are written.
@@ -69,6 +59,7 @@ func showWith(cmd *cobra.Command, rows []any, table string) error {
 		if texts[i], err = json.Marshal(r); err != nil {
 			return err
 		}
+		texts[i] = withPlainSigns(texts[i])
 	}
 	return printRows(cmd.OutOrStdout(), form, texts)
 }
@@ -104,7 +95,7 @@ func newIndexListCommand() *cobra.Command {
 		IsStale                             bool
 		LastIndexingTime                    *string
 	}
-	return withOutput(onIndexes("list URL/DATABASE", "List indexes and their status", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+	return withOutput(onDatabase("list URL/DATABASE", "List indexes and their status", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
 		var got struct{ Results []index }
 		if err := db.get(cmd.Context(), "/indexes/stats", nil, &got); err != nil {
 			return err
@@ -118,17 +109,12 @@ func newIndexListCommand() *cobra.Command {
 }
 
 func newIndexShowCommand() *cobra.Command {
-	return onIndexes("show URL/DATABASE NAME", "Print an index definition in the format that put accepts", cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	return onDatabase("show URL/DATABASE NAME", "Print an index definition in the format that put accepts", cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		text, err := db.definition(cmd, args[0])
 		if err != nil {
 			return err
 		}
-		var b bytes.Buffer
-		if err := json.Indent(&b, withPlainSigns(text), "", "  "); err != nil {
-			return err
-		}
-		_, err = fmt.Fprintln(cmd.OutOrStdout(), b.String())
-		return err
+		return printJSON(cmd, text)
 	})
 }
 
@@ -167,7 +153,7 @@ func (d remoteDatabase) definition(cmd *cobra.Command, name string) (json.RawMes
 
 func newIndexPutCommand() *cobra.Command {
 	var name string
-	cmd := onIndexes("put URL/DATABASE FILE", "Create or update indexes", cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	cmd := onDatabase("put URL/DATABASE FILE", "Create or update indexes", cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		text, err := readFileOr(cmd.InOrStdin(), args[0])
 		if err != nil {
 			return err
@@ -190,7 +176,7 @@ func newIndexPutCommand() *cobra.Command {
 			return err
 		}
 		for _, r := range got.Results {
-			fmt.Fprintf(cmd.ErrOrStderr(), "index %s saved\n", r.Index)
+			note(cmd, "index %s saved", r.Index)
 		}
 		return nil
 	})
@@ -223,7 +209,7 @@ func readDefinitions(text []byte, name string) (list []json.RawMessage, err erro
 			err = json.Unmarshal(text, &struct{}{}) // which says where
 		}
 	case name == "":
-		return nil, errors.New("the file contains a map, not an index definition: set the index name with --name")
+		return nil, usagef("the file contains a map, not an index definition: set the index name with --name")
 	default:
 		text, err = json.Marshal(map[string]any{"Name": name, "Maps": []string{string(text)}})
 		list = []json.RawMessage{text}
@@ -234,7 +220,7 @@ func readDefinitions(text []byte, name string) (list []json.RawMessage, err erro
 func newIndexErrorsCommand() *cobra.Command {
 	type failure struct{ Index, Timestamp, Document, Action, Error string }
 	use := "errors URL/DATABASE [NAME…]"
-	return withOutput(onIndexes(use, "List recent indexing errors", cobra.MinimumNArgs(1), func(cmd *cobra.Command, db remoteDatabase, names []string) error {
+	return withOutput(onDatabase(use, "List recent indexing errors", cobra.MinimumNArgs(1), func(cmd *cobra.Command, db remoteDatabase, names []string) error {
 		var got struct {
 			Results []struct {
 				Name   string
@@ -256,15 +242,15 @@ func newIndexErrorsCommand() *cobra.Command {
 }
 
 // newIndexChangeCommand returns a command that does something to each of the indexes that it is given. It looks first whether they are all there.
-func newIndexChangeCommand(verb, short, method, done string) *cobra.Command {
-	return onIndexes(verb+" URL/DATABASE NAME…", short, cobra.MinimumNArgs(2), func(cmd *cobra.Command, db remoteDatabase, names []string) error {
+func newIndexChangeCommand(verb, short, method, path, done string) *cobra.Command {
+	return onDatabase(verb+" URL/DATABASE NAME…", short, named(2, anyNumber), func(cmd *cobra.Command, db remoteDatabase, names []string) error {
 		for _, name := range names {
 			if _, err := db.definition(cmd, name); err != nil {
 				return err
 			}
 		}
 		for _, name := range names {
-			resp, err := db.send(cmd.Context(), method, "/indexes", url.Values{"name": {name}}, nil, "")
+			resp, err := db.send(cmd.Context(), method, path, url.Values{"name": {name}}, nil, "")
 			if err != nil {
 				return err
 			}

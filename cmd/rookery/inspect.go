@@ -50,7 +50,7 @@ func newInspectStorageCommand() *cobra.Command {
 		Use:   "storage DIR",
 		Short: "Show what uses the disk space of an offline data directory (read-only)",
 		Long: `Show what uses the disk space of each storage environment in DIR: data structures, free pages, preallocated pages and
-journals. Stop the server first. For a running server, use GET /databases/NAME/debug/storage/report.`,
+journals. Stop the server first. For a running server, use "rookery database storage".`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return inspectStorage(cmd.OutOrStdout(), vfs.OS(), filepath.ToSlash(args[0]), details)

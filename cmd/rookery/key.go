@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -33,8 +32,6 @@ func newKeyCommand() *cobra.Command {
 	key := &cobra.Command{
 		Use:   "key",
 		Short: "Manage encryption keys of databases and the master key",
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() }, // so that unknown words are told
 	}
 	key.AddCommand(newKeyGenerateCommand(), newKeyPrintCommand(), newKeyStoreCommand(), newKeyRotateCommand())
 	return key
@@ -64,7 +61,7 @@ with --yes-show. To pass the key to salvage:
 		args:  1,
 		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
 			if !c.has("--yes-show") {
-				return &keyUsageError{what: "this prints the key in plain text: add --yes-show to confirm"}
+				return &usageError{"this prints the key in plain text: add --yes-show to confirm"}
 			}
 			sealed, err := k.Load(cmd.Context(), server.KeyOf(c.config, c.args[0]))
 			if err != nil {
@@ -121,7 +118,7 @@ func rotate(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
 	out := cmd.ErrOrStderr()
 	switch {
 	case c.has("--to") && c.has("--finish"):
-		return &keyUsageError{what: "--to starts a rotation, --finish completes it: use only one of them"}
+		return &usageError{"--to starts a rotation, --finish completes it: use only one of them"}
 	case c.has("--finish"):
 		n, err := k.Settle(cmd.Context())
 		if err == nil {
@@ -168,14 +165,6 @@ func (c keyCall) has(flag string) bool {
 	return ok
 }
 
-// keyUsageError reports a call that makes no sense.
-type keyUsageError struct{ what string }
-
-// Kind is Invalid.
-func (*keyUsageError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *keyUsageError) Error() string { return e.what }
-
 // keyCommand makes the command: it reads flags and settings, and opens the keyring.
 func keyCommand(v keyVerb) *cobra.Command {
 	return &cobra.Command{
@@ -204,7 +193,7 @@ func readKeyCall(v keyVerb, args []string) (keyCall, error) {
 		switch {
 		case ours && takesValue && !hasValue:
 			if i++; i == len(args) {
-				return c, &keyUsageError{what: name + " needs a value"}
+				return c, &usageError{name + " needs a value"}
 			}
 			c.flags[name] = args[i]
 		case ours:
@@ -219,12 +208,14 @@ func readKeyCall(v keyVerb, args []string) (keyCall, error) {
 			c.args = append(c.args, args[i])
 		}
 	}
-	if len(c.args) != v.args {
-		return c, &keyUsageError{what: fmt.Sprintf("accepts %d arg(s), received %d: rookery key %s", v.args, len(c.args), v.use)}
-	}
 	var err error
-	c.config, _, err = config.Parse(settings, os.Environ(), os.ReadFile)
-	return c, err
+	if c.config, _, err = config.Parse(settings, os.Environ(), os.ReadFile); err != nil {
+		return c, explainSetting(err)
+	}
+	if len(c.args) != v.args {
+		return c, usagef("accepts %d arg(s), received %d: rookery key %s", v.args, len(c.args), v.use)
+	}
+	return c, nil
 }
 
 // withKeyring calls fn with the keyring of a data directory that no server works on.

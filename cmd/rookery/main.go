@@ -20,11 +20,8 @@ func main() {
 	makeRoomForWrites()
 	root := newRootCommand()
 	root.SetArgs(withServe(os.Args[1:]))
-	if cmd, err := root.ExecuteContextC(context.Background()); err != nil {
-		fmt.Fprintln(os.Stderr, "rookery:", err)
-		if !cmd.DisableFlagParsing && cmd.ValidateArgs(cmd.Flags().Args()) != nil {
-			fmt.Fprintln(os.Stderr, "usage:", cmd.UseLine())
-		}
+	if err := root.ExecuteContext(context.Background()); err != nil {
+		fmt.Fprintln(forTerminal(os.Stderr), "rookery:", err)
 		os.Exit(exitCode(err))
 	}
 }
@@ -58,36 +55,59 @@ func withServe(args []string) []string {
 
 func newRootCommand() *cobra.Command {
 	root := &cobra.Command{
-		Use:           "rookery",
-		Short:         "A distributed ACID document database",
+		Use:   "rookery",
+		Short: "A distributed ACID document database",
+		Long: `Rookery is a distributed ACID database for JSON documents. This program is its server and its command line.
+
+Commands that work with a running server take its URL as their first argument, followed by the database if they need one:
+
+  http://127.0.0.1:8080        a server
+  http://127.0.0.1:8080/shop   a database
+  127.0.0.1:8080/shop          the same; https is used if you give credentials
+
+You can also paste the address of a page of the Studio.
+
+The exit code is 0 for success, 1 if the work failed, and 2 for a mistake in the command line.`,
+		Example: `  rookery demo
+  rookery query http://127.0.0.1:8080/Northwind "from Orders limit 3"`,
 		Version:       version,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
 	root.SetVersionTemplate("{{.Version}}\n")
-	root.AddCommand(newServeCommand(), newDemoCommand(), newVersionCommand(), newManCommand())
-	root.AddCommand(newCheckCommand(), newInspectCommand(), newCompactCommand(), newSalvageCommand(), newKeyCommand())
-	for _, cmd := range []*cobra.Command{
-		newClusterCommand(),
-		newMaintenanceCommand(),
-		newCertCommand(),
-		newAPIKeyCommand(),
-		newSecretCommand(),
-		newAuditCommand(),
+	addGroup(root, "Server", newServeCommand(), newDemoCommand())
+	addGroup(root, "Data", remoteCommands(
 		newQueryCommand(),
 		newShellCommand(),
 		newSchemaCommand(),
-		newIndexCommand(),
-		newTaskCommand(),
-		newSubscribeCommand(),
-		newSubscriptionCommand(),
-		newBackupCommand(),
-		newRestoreCommand(),
-		newExportCommand(),
+		newDocumentCommand(),
+		newRevisionCommand(),
 		newImportCommand(),
-		newHealthcheckCommand(),
-	} {
-		root.AddCommand(withCredentials(cmd))
-	}
+		newExportCommand(),
+		newSubscribeCommand(),
+		newCompareExchangeCommand(),
+		newIdentityCommand(),
+	)...)
+	addGroup(root, "Administration", remoteCommands(
+		newDatabaseCommand(), newIndexCommand(), newSettingsCommand(), newBackupCommand(), newRestoreCommand(), newSubscriptionCommand(), newTaskCommand(),
+		newClusterCommand(), newMaintenanceCommand(),
+	)...)
+	addGroup(root, "Monitoring", remoteCommands(newHealthcheckCommand(), newLogsCommand(), newOperationCommand(), newDebugPackageCommand())...)
+	addGroup(root, "Security", remoteCommands(newCertCommand(), newAPIKeyCommand(), newSecretCommand(), newAuditCommand())...)
+	addGroup(root, "Files of a stopped server", newCheckCommand(), newInspectCommand(), newCompactCommand(), newSalvageCommand(), newKeyCommand())
+	root.AddCommand(newVersionCommand(), newManCommand())
+	adoptCobraCommands(root)
+	explainOffline(root)
+	withUsageChecks(root)
+	hideGroupUsage(root)
+	shareExamples(root)
 	return withAccess(root)
+}
+
+// remoteCommands gives the flags for secured servers to commands that call the API.
+func remoteCommands(commands ...*cobra.Command) []*cobra.Command {
+	for _, cmd := range commands {
+		withCredentials(cmd)
+	}
+	return commands
 }

@@ -20,8 +20,8 @@ const drainPollEvery = 300 * time.Millisecond
 func newMaintenanceCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
-		Short: "Drain, resume and replace a node",
-		Long:  "Drain, resume and replace a node. URL is that of any running node of the cluster.",
+		Short: "Show the load of a node; drain, resume and replace it",
+		Long:  "Show the load of a node; drain, resume and replace it. With a TAG, URL is that of any running node of the cluster.",
 		Example: `  rookery node drain http://127.0.0.1:8080 B
   rookery node resume http://127.0.0.1:8080 B
   rookery node replace http://127.0.0.1:8080 B`,
@@ -47,6 +47,10 @@ func newMaintenanceCommand() *cobra.Command {
 		},
 	}
 	replace.Flags().StringVar(&newURL, "new-url", "", "URL of the new node, if it differs from that of the old one")
+	cmd.AddCommand(
+		newReportCommand("stats", "Show the CPU, memory, requests and disk I/O of a node", "/admin/stats"),
+		newReportCommand("memory", "Show what a node uses its memory for", "/admin/debug/memory/stats"),
+	)
 	cmd.AddCommand(drain, guardLastCopies(replace), &cobra.Command{
 		Use: "resume URL TAG", Short: "Put a drained node back into service", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {

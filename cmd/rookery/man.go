@@ -21,7 +21,6 @@ func newManCommand() *cobra.Command {
 			if err := os.MkdirAll(args[0], 0o755); err != nil {
 				return err
 			}
-			cmd.Root().InitDefaultCompletionCmd()
 			return writeManPages(args[0], cmd.Root())
 		},
 	}

@@ -125,7 +125,7 @@ func outputForm(form string, terminal bool) (string, error) {
 func (a *asker) setParam(text string) error {
 	name, value, ok := strings.Cut(strings.TrimPrefix(text, "$"), "=")
 	if !ok || name == "" {
-		return fmt.Errorf("%q is not a parameter: expected name=value", text)
+		return usagef("%q is not a parameter: expected name=value", text)
 	}
 	raw := json.RawMessage(value)
 	if !json.Valid(raw) {
@@ -166,7 +166,7 @@ type timing struct {
 // ask sends a query and shows what comes back.
 func (a *asker) ask(ctx context.Context, text string) error {
 	if strings.TrimSpace(text) == "" {
-		return errors.New("the query is empty")
+		return usagef("the query is empty")
 	}
 	if a.flags.explain {
 		return a.explain(ctx, text)

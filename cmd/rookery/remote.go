@@ -19,30 +19,6 @@ type remoteDatabase struct {
 	name string
 }
 
-// parseDatabaseURL reads http://HOST/NAME, or http://HOST/databases/NAME.
-func parseDatabaseURL(text string) (remoteDatabase, error) {
-	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return remoteDatabase{}, fmt.Errorf("%q is not a database URL: expected a URL such as http://127.0.0.1:8080/shop", text)
-	}
-	path := strings.TrimPrefix(strings.Trim(u.EscapedPath(), "/"), "databases/")
-	name, err := url.PathUnescape(path)
-	if err != nil || path == "" || strings.Contains(path, "/") {
-		return remoteDatabase{}, fmt.Errorf("%q has no database name: expected a URL such as http://127.0.0.1:8080/shop", text)
-	}
-	return remoteDatabase{base: u.Scheme + "://" + u.Host + "/databases/" + path, name: name}, nil
-}
-
-// remoteError is what a node answers when something failed.
-type remoteError struct {
-	Message string
-	Type    string
-	Import  *importReport // what an import did before it stopped
-	status  int
-}
-
-func (e *remoteError) Error() string { return e.Message }
-
 // send sends a request, and returns an answer that is good; its body is to be closed.
 func (d remoteDatabase) send(ctx context.Context, method, path string, params url.Values, body io.Reader, contentType string) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, d.base+path+"?"+params.Encode(), body)
@@ -52,21 +28,7 @@ func (d remoteDatabase) send(ctx context.Context, method, path string, params ur
 	if contentType != "" {
 		req.Header.Set("Content-Type", contentType)
 	}
-	resp, err := sendRequest(req)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode < http.StatusMultipleChoices {
-		return resp, nil
-	}
-	defer func() { _ = resp.Body.Close() }()
-	const errorBytesMax = 16 << 20 // reports have a bound far below
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, errorBytesMax))
-	failed := &remoteError{status: resp.StatusCode}
-	if json.Unmarshal(text, failed) != nil || failed.Message == "" {
-		failed.Message = fmt.Sprintf("%s returned %s: %.200s", d.base, resp.Status, text)
-	}
-	return nil, failed
+	return sendChecked(req)
 }
 
 // reserve asks for the id of an operation that is to begin.
@@ -89,12 +51,7 @@ func (d remoteDatabase) failure(ctx context.Context, id string, otherwise error)
 }
 
 func (d remoteDatabase) get(ctx context.Context, path string, params url.Values, into any) error {
-	resp, err := d.send(ctx, http.MethodGet, path, params, nil, "")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = resp.Body.Close() }()
-	return json.NewDecoder(resp.Body).Decode(into)
+	return d.exchange(ctx, http.MethodGet, path, params, nil, into)
 }
 
 // exchange sends body as JSON, and decodes the response. Both may be nil.
@@ -112,11 +69,7 @@ func (d remoteDatabase) exchange(ctx context.Context, method, path string, param
 	if err != nil {
 		return err
 	}
-	defer func() { _ = resp.Body.Close() }()
-	if into == nil {
-		return nil
-	}
-	return json.NewDecoder(resp.Body).Decode(into)
+	return decodeResponse(resp, into)
 }
 
 // timeSpan writes a duration as the protocol does.

@@ -26,7 +26,7 @@ type restoreFlags struct {
 
 func newRestoreCommand() *cobra.Command {
 	var f restoreFlags
-	cmd := onIndexes("restore URL/DATABASE TARGET", "Restore a database, or some documents, from a backup", cobra.ExactArgs(2), f.restore)
+	cmd := onDatabase("restore URL/DATABASE TARGET", "Restore a database, or some documents, from a backup", cobra.ExactArgs(2), f.restore)
 	cmd.Long = `Restore a backup into a new database: the newest state, or the point that you name. An existing database is never overwritten.
 The new one starts with its tasks paused. With --id or --collection, documents come back into an existing database, as new versions.`
 	cmd.Example = `  rookery restore http://127.0.0.1:8080/shop-copy /backups
@@ -157,7 +157,7 @@ func parseMoment(text string, now time.Time) (time.Time, error) {
 }
 
 func newResumeRestoredCommand() *cobra.Command {
-	return onIndexes("resume-restored URL/DATABASE", "Resume all that a restore has paused", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+	return onDatabase("resume-restored URL/DATABASE", "Resume all that a restore has paused", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
 		var result struct{ Resumed []string }
 		if err := db.exchange(cmd.Context(), http.MethodPost, "/admin/restore/resume-tasks", nil, nil, &result); err != nil {
 			return err

@@ -31,6 +31,7 @@ type row struct {
 
 // printRows writes the rows of an answer.
 func printRows(w io.Writer, form string, rows []json.RawMessage) error {
+	w = forTerminal(w)
 	switch form {
 	case "json":
 		var b bytes.Buffer

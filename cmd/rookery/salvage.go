@@ -47,9 +47,7 @@ Files that someone has tampered with can yield documents that were never stored.
 
 Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command failed or a database was not salvaged.`,
 		Example: "  rookery salvage ./data/Databases/shop ./saved",
-		Args: func(cmd *cobra.Command, args []string) error {
-			return couldNotRun(cobra.ExactArgs(2)(cmd, args))
-		},
+		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, out := filepath.ToSlash(filepath.Clean(args[0])), filepath.ToSlash(filepath.Clean(args[1]))
 			encryption, err := readKey(flags.keyFile, cmd.InOrStdin())
@@ -60,7 +58,6 @@ Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command
 			return s.all(dir, out)
 		},
 	}
-	cmd.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return couldNotRun(err) })
 	cmd.Flags().BoolVar(&flags.force, "force", false, "write to OUT even if it is not empty, replacing files of an earlier run")
 	cmd.Flags().BoolVar(&flags.ignoreJournals, "ignore-journals", false, "read the data file only, without applying the journals")
 	cmd.Flags().StringVar(&flags.keyFile, "key-file", "", "file with the encryption key as base64; - reads it from standard input")

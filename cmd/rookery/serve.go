@@ -15,7 +15,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/security"
@@ -60,7 +59,7 @@ func serve(cmd *cobra.Command, args []string) error {
 	}
 	cfg, warnings, err := config.Parse(args, os.Environ(), os.ReadFile)
 	if err != nil {
-		return err
+		return explainSetting(err)
 	}
 	logs := newLogs(cmd.ErrOrStderr(), cfg)
 	log := slog.New(logs)
@@ -234,6 +233,3 @@ func watchStdin(r io.Reader) <-chan struct{} {
 	}()
 	return asked
 }
-
-// isUsage tells a mistake in the call from a failure of the work.
-func isUsage(err error) bool { return fault.Of(err) == fault.Invalid }

@@ -1,10 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -62,7 +60,7 @@ func (s *remoteSubscription) row() any {
 }
 
 func newSubscriptionListCommand() *cobra.Command {
-	return withOutput(onIndexes("list URL/DATABASE", "List subscriptions with their owners, workers and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+	return withOutput(onDatabase("list URL/DATABASE", "List subscriptions with their owners, workers and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
 		var got struct{ Results []json.RawMessage }
 		if err := db.get(cmd.Context(), "/subscriptions/status", nil, &got); err != nil {
 			return err
@@ -83,12 +81,7 @@ func newSubscriptionShowCommand() *cobra.Command {
 		if len(got.Results) != 1 {
 			return fmt.Errorf("there is no subscription %q", name)
 		}
-		var b bytes.Buffer
-		if err := json.Indent(&b, escapeControls(withPlainSigns(got.Results[0])), "", "  "); err != nil {
-			return err
-		}
-		_, err := fmt.Fprintln(cmd.OutOrStdout(), b.String())
-		return err
+		return printJSON(cmd, escapeControls(got.Results[0]))
 	})
 }
 
@@ -137,11 +130,11 @@ func (d remoteDatabase) needWorker(ctx context.Context, name, id string) error {
 	return nil
 }
 
-var errNoSubscriptionName = errors.New("the name of the subscription is empty: rookery subscription list shows the names")
+var errNoSubscriptionName = usagef("the name of the subscription is empty: rookery subscription list shows the names")
 
 // onSubscription returns a command whose arguments are a database and the name of a subscription.
 func onSubscription(verb, short string, do func(cmd *cobra.Command, db remoteDatabase, name string) error) *cobra.Command {
-	return onIndexes(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	return onDatabase(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		if args[0] == "" { // some routes would take it for all
 			return errNoSubscriptionName
 		}
@@ -152,7 +145,7 @@ func onSubscription(verb, short string, do func(cmd *cobra.Command, db remoteDat
 // said prints a line unless there is an error.
 func said(cmd *cobra.Command, err error, format string, args ...any) error {
 	if err == nil {
-		_, err = fmt.Fprintln(cmd.OutOrStdout(), fmt.Sprintf(format, args...))
+		_, err = fmt.Fprintln(forTerminal(cmd.OutOrStdout()), fmt.Sprintf(format, args...))
 	}
 	return err
 }

@@ -50,7 +50,7 @@ func newDeadLettersCommand() *cobra.Command {
 // onDeadLetters returns a command that changes some dead letters, or all.
 func onDeadLetters(verb, short, did string) *cobra.Command {
 	var all bool
-	cmd := onIndexes(verb+" URL/DATABASE NAME [ID...]", short, cobra.MinimumNArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	cmd := onDatabase(verb+" URL/DATABASE NAME [ID...]", short, cobra.MinimumNArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		which := map[string]any{"Ids": args[1:]}
 		if all == (len(args) > 1) {
 			return errors.New("pass either document IDs or --all")

@@ -90,7 +90,7 @@ func definitionValue(cmd *cobra.Command, name string, zero any) (any, error) {
 }
 
 func newSubscriptionCreateCommand() *cobra.Command {
-	return withDefinitionFlags(onIndexes("create URL/DATABASE NAME QUERY", "Create a subscription", cobra.ExactArgs(3), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	return withDefinitionFlags(onDatabase("create URL/DATABASE NAME QUERY", "Create a subscription", cobra.ExactArgs(3), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		definition, webhook, err := givenDefinition(cmd)
 		if err != nil {
 			return err
@@ -105,7 +105,7 @@ func newSubscriptionCreateCommand() *cobra.Command {
 }
 
 func newSubscriptionUpdateCommand() *cobra.Command {
-	cmd := onIndexes("update URL/DATABASE NAME [QUERY]", "Change the query, options or position of a subscription", cobra.RangeArgs(2, 3), updateSubscription)
+	cmd := onDatabase("update URL/DATABASE NAME [QUERY]", "Change the query, options or position of a subscription", cobra.RangeArgs(2, 3), updateSubscription)
 	cmd.Long = cmd.Short + ". What you don't pass stays as it is. Turn an option off with a value such as --retries=0 or --deletes=false."
 	return withDefinitionFlags(cmd)
 }

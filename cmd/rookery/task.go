@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 )
@@ -91,16 +90,16 @@ func newTaskListCommand() *cobra.Command {
 
 // taskListAt returns where the tasks are listed that a URL asks for.
 func taskListAt(text string) (remoteDatabase, string, error) {
-	if u, err := url.Parse(text); err == nil && u.Host != "" && strings.Trim(u.Path, "/") == "" {
-		return remoteDatabase{base: u.Scheme + "://" + u.Host}, "/admin/cluster/tasks", nil
+	at, err := parseServerOrDatabase(text)
+	if at.name == "" {
+		return at, "/admin/cluster/tasks", err
 	}
-	db, err := parseDatabaseURL(text)
-	return db, "/tasks/status", err
+	return at, "/tasks/status", err
 }
 
 // onTask returns a command that posts to a route of a task. Its arguments are the database, the task and, if there are three, a node.
 func onTask(use, short, route, did string, arguments int) *cobra.Command {
-	return onIndexes(use, short, cobra.ExactArgs(arguments), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+	return onDatabase(use, short, cobra.ExactArgs(arguments), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		params := url.Values{"name": args[:1], "node": args[1:]}
 		for _, name := range []string{"from", "pin"} {
 			if flag := cmd.Flags().Lookup(name); flag != nil {

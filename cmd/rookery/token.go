@@ -80,7 +80,7 @@ func listTokens(cmd *cobra.Command, args []string) error {
 	if err := callJSON(cmd.Context(), http.MethodGet, tokensURL(args[0]), "", &answer); err != nil {
 		return err
 	}
-	table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	table := tabwriter.NewWriter(forTerminal(cmd.OutOrStdout()), 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "ID\tName\tRole\tExpires\tUses\tCreated by")
 	for _, t := range answer.Results {
 		uses := strconv.Itoa(t.Uses)

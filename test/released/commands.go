@@ -8,7 +8,7 @@ import (
 )
 
 var (
-	commandLine = regexp.MustCompile(`(?m)^  ([a-z-]+) +\S`)
+	commandLine = regexp.MustCompile(`(?m)^  ([a-z-]+) +[A-Z]`) // its description begins with a capital, unlike the rest of an example
 	flagLine    = regexp.MustCompile(`(?m)^ +(?:-(\w), )?(?:    )?--([\w-]+)(?: (\w+))?(?:   |$)`)
 )
 
@@ -30,8 +30,8 @@ func listCommands(binary, path string) ([]string, error) {
 			lines = append(lines, strings.Join(strings.Fields(path+" "+short+" --"+long+" "+kind), " "))
 		}
 	}
-	_, commands, _ := strings.Cut(string(help), "\nAvailable Commands:\n")
-	commands, _, _ = strings.Cut(commands, "\n\n")
+	_, commands, _ := strings.Cut(string(help), " [command]\n") // under one heading or several
+	commands, _, _ = strings.Cut(commands, "\nFlags:\n")
 	for _, c := range commandLine.FindAllStringSubmatch(commands, -1) {
 		if c[1] == "help" {
 			continue

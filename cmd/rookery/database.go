@@ -1,0 +1,223 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+func newDatabaseCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "database", Short: "Create, configure and delete databases", SuggestFor: []string{"db"},
+		Example: `  rookery database list http://127.0.0.1:8080
+  rookery database create http://127.0.0.1:8080/Shop
+  rookery database sample-data http://127.0.0.1:8080/Shop
+  rookery database stats http://127.0.0.1:8080/Shop
+  rookery database collections http://127.0.0.1:8080/Shop
+  rookery database storage http://127.0.0.1:8080/Shop
+  rookery database record http://127.0.0.1:8080/Shop
+  rookery database compact http://127.0.0.1:8080/Shop --indexes
+  rookery database disable http://127.0.0.1:8080/Shop
+  rookery database enable http://127.0.0.1:8080/Shop
+  rookery database reload http://127.0.0.1:8080/Shop
+  rookery database lock http://127.0.0.1:8080/Shop
+  rookery database unlock http://127.0.0.1:8080/Shop
+  rookery database delete http://127.0.0.1:8080/Shop --yes`,
+	}
+	cmd.AddCommand(
+		newDatabaseListCommand(), newDatabaseCreateCommand(), newDatabaseDeleteCommand(), newDatabaseCompactCommand(),
+		onWholeDatabase("enable", "Load a disabled database", "enabled", func(ctx context.Context, db remoteDatabase) error { return db.toggle(ctx, "enable") }),
+		onWholeDatabase("disable", "Unload a database, and refuse requests to it", "disabled", func(ctx context.Context, db remoteDatabase) error { return db.toggle(ctx, "disable") }),
+		newReloadCommand(),
+		onWholeDatabase("lock", "Protect a database from being deleted", "locked: it cannot be deleted", setDatabaseLock("PreventDeletesError")),
+		onWholeDatabase("unlock", "Allow deleting a database again", "unlocked", setDatabaseLock("Unlock")),
+		onWholeDatabase("sample-data", "Add the sample data of the demo to an empty database", "filled with sample data", func(ctx context.Context, db remoteDatabase) error {
+			return db.exchange(ctx, http.MethodPost, "/studio/sample-data", nil, nil, nil)
+		}),
+		newDatabaseStatsCommand(), newCollectionsCommand(), newStorageCommand(), newRecordCommand(), newReplicaCommand(),
+		newExpiryCommand("expiration", "Show or set the deletion of documents at their @expires time", "DeleteFrequencyInSec"),
+		newExpiryCommand("refresh", "Show or set the rewriting of documents at their @refresh time", "RefreshFrequencyInSec"),
+		newCompressionCommand(), newConflictSolverCommand(), newPolicyCommand(), newAnalyzerCommand(), newSorterCommand(),
+	)
+	return cmd
+}
+
+// onWholeDatabase returns a command that does one thing to a database, and says so.
+func onWholeDatabase(verb, short, done string, do func(context.Context, remoteDatabase) error) *cobra.Command {
+	return onDatabase(verb+" URL/DATABASE", short, cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+		return said(cmd, do(cmd.Context(), db), "Database %q %s.", db.name, done)
+	})
+}
+
+// listedDatabase is what any node knows of a database, also of a disabled one.
+type listedDatabase struct {
+	Name, LockMode        string
+	Disabled, IsEncrypted bool
+	Backup                struct{ LastProven time.Time }
+	NodesTopology         struct {
+		Members, Promotables, Rehabs       []string
+		PromotablesStatus, DemotionReasons map[string]string
+		DynamicNodesDistribution           bool
+	}
+}
+
+func (d *listedDatabase) nodes() []string {
+	return slices.Concat(d.NodesTopology.Members, d.NodesTopology.Promotables, d.NodesTopology.Rehabs)
+}
+
+func (d *listedDatabase) row() any {
+	state := "Online"
+	if d.Disabled {
+		state = "Disabled"
+	}
+	return struct {
+		Name, State, Nodes string
+		Encrypted, Locked  bool
+		LastProvenBackup   string
+	}{d.Name, state, strings.Join(d.nodes(), ","), d.IsEncrypted, d.LockMode != "Unlock", localTime(d.Backup.LastProven)}
+}
+
+// listed returns the entry of the database in the list of all. Routes of the server take a misspelled name for success.
+func (d remoteDatabase) listed(ctx context.Context) (*listedDatabase, error) {
+	var all struct{ Databases []*listedDatabase }
+	if err := d.node().get(ctx, "/databases", nil, &all); err != nil {
+		return nil, err
+	}
+	for _, one := range all.Databases {
+		if strings.EqualFold(one.Name, d.name) {
+			return one, nil
+		}
+	}
+	return nil, fmt.Errorf("database %q does not exist%s", d.name, adviceForMissing(ctx, d.node().base, d.name))
+}
+
+func newDatabaseListCommand() *cobra.Command {
+	return withOutput(onServer("list URL", "List the databases with their states and nodes", cobra.ExactArgs(1), func(cmd *cobra.Command, server remoteDatabase, _ []string) error {
+		var all struct{ Databases []json.RawMessage }
+		if err := server.get(cmd.Context(), "/databases", nil, &all); err != nil {
+			return err
+		}
+		return showResults(cmd, noteIfEmpty(cmd, all.Databases, "No databases. Create one with rookery database create."), (*listedDatabase).row, wholeTable)
+	}))
+}
+
+func newDatabaseCreateCommand() *cobra.Command {
+	var replicas uint16
+	var encrypted, ifMissing bool
+	var nodes []string
+	cmd := onDatabase("create URL/DATABASE", "Create a database", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+		record := map[string]any{"DatabaseName": db.name, "Encrypted": encrypted}
+		factor := int(replicas)
+		if len(nodes) > 0 {
+			record["Topology"], factor = map[string]any{"Members": nodes}, len(nodes)
+		}
+		var made struct{ Topology struct{ Members []string } }
+		err := db.node().exchange(cmd.Context(), http.MethodPut, "/admin/databases", given("name", db.name, "replicationFactor", fmt.Sprint(factor)), record, &made)
+		if failed, ok := errors.AsType[*remoteError](err); ok && failed.status == http.StatusConflict && ifMissing {
+			if _, missing := db.listed(cmd.Context()); missing == nil {
+				return said(cmd, nil, "Database %q already exists.", db.name)
+			}
+		}
+		return said(cmd, err, "Database %q created on node %s.", db.name, strings.Join(made.Topology.Members, ", "))
+	})
+	cmd.Flags().Uint16Var(&replicas, "replicas", 1, "`number` of nodes that keep a replica")
+	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "`tags` of the nodes that keep a replica, comma-separated (default: the cluster chooses)")
+	cmd.Flags().BoolVar(&encrypted, "encrypted", false, "encrypt the files with a new key; you cannot change this later")
+	cmd.Flags().BoolVar(&ifMissing, "if-not-exists", false, "succeed without a change if the database exists")
+	cmd.MarkFlagsMutuallyExclusive("replicas", "nodes")
+	return cmd
+}
+
+func newDatabaseDeleteCommand() *cobra.Command {
+	var keep bool
+	cmd := onDatabase("delete URL/DATABASE", "Delete a database on all nodes", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+		found, err := db.listed(cmd.Context())
+		if err != nil {
+			return err
+		}
+		backup := cmp.Or(localTime(found.Backup.LastProven), "none")
+		if err := found.deletable(); err != nil {
+			return err
+		}
+		if err := confirm(cmd, "delete the database %q on node %s (last proven backup: %s)", found.Name, strings.Join(found.nodes(), ", "), backup); err != nil {
+			return err
+		}
+		return said(cmd, deleteDatabase(cmd, db, nil, keep), "Database %q deleted.", found.Name)
+	})
+	cmd.Flags().BoolVar(&keep, "keep-files", false, "leave the files of the database on disk")
+	cmd.SuggestFor = []string{"drop", "remove"}
+	return withConfirmation(cmd)
+}
+
+// deletable refuses a locked database: in one lock mode, the server ignores a delete without a word.
+func (d *listedDatabase) deletable() error {
+	if d.LockMode != "Unlock" {
+		return fmt.Errorf("database %q is locked: run 'rookery database unlock' first", d.Name)
+	}
+	return nil
+}
+
+// deleteDatabase deletes the replicas on some nodes, or on all.
+func deleteDatabase(cmd *cobra.Command, db remoteDatabase, nodes []string, keepFiles bool) error {
+	var deleted struct{ PendingDeletes []string }
+	body := map[string]any{"DatabaseNames": []string{db.name}, "HardDelete": !keepFiles, "FromNodes": nodes}
+	err := db.node().exchange(cmd.Context(), http.MethodDelete, "/admin/databases", nil, body, &deleted)
+	if len(deleted.PendingDeletes) > 0 {
+		note(cmd, "warning: node %s has not confirmed yet, and deletes its replica when it can", strings.Join(deleted.PendingDeletes, ", "))
+	}
+	return err
+}
+
+// toggle enables or disables the database.
+func (d remoteDatabase) toggle(ctx context.Context, verb string) error {
+	if _, err := d.listed(ctx); err != nil {
+		return err
+	}
+	var toggled struct {
+		Status []struct {
+			Success bool
+			Reason  string
+		}
+	}
+	err := d.node().exchange(ctx, http.MethodPost, "/admin/databases/"+verb, nil, map[string]any{"DatabaseNames": []string{d.name}}, &toggled)
+	if err == nil && len(toggled.Status) == 1 && !toggled.Status[0].Success {
+		return fmt.Errorf("cannot %s database %q: %s", verb, d.name, toggled.Status[0].Reason)
+	}
+	return err
+}
+
+func setDatabaseLock(mode string) func(context.Context, remoteDatabase) error {
+	return func(ctx context.Context, db remoteDatabase) error {
+		if _, err := db.listed(ctx); err != nil {
+			return err
+		}
+		return db.node().exchange(ctx, http.MethodPost, "/admin/databases/set-lock", nil, map[string]any{"DatabaseNames": []string{db.name}, "Mode": mode}, nil)
+	}
+}
+
+func newDatabaseCompactCommand() *cobra.Command {
+	var withIndexes bool
+	cmd := onDatabase("compact URL/DATABASE", "Reclaim the disk space of deleted data on a running server", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+		var indexes struct{ Results []string }
+		if withIndexes {
+			if err := db.get(cmd.Context(), "/indexes", given("namesOnly", "true"), &indexes); err != nil {
+				return err
+			}
+		}
+		var sizes struct{ BytesBefore, BytesAfter int64 }
+		body := map[string]any{"DatabaseName": db.name, "Documents": true, "Indexes": indexes.Results}
+		err := remoteOperation{name: "compaction", on: db.node(), path: "/admin/compact", body: body}.run(cmd, &sizes)
+		return said(cmd, err, "Database %q compacted from %s to %s.", db.name, sizeText(sizes.BytesBefore), sizeText(sizes.BytesAfter))
+	})
+	cmd.Flags().BoolVar(&withIndexes, "indexes", false, "also rebuild all indexes")
+	return explained(cmd, `Only the replica on the node at URL is compacted. It refuses requests meanwhile, and needs free disk space for a copy of the
+live data. If you interrupt the command, the database is unchanged.`)
+}

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/server"
+)
+
+// whileRunning has the commands that need the files of a stopped server, and what to do instead while it runs.
+var whileRunning = map[string]string{
+	"check":           "To verify the data of a running server, 'rookery backup create URL/DATABASE DIR' reads all of it, and proves it with a restore.",
+	"compact":         "To compact a database of a running server, use 'rookery database compact URL/DATABASE'.",
+	"inspect":         "For a running server, use 'rookery database storage URL/DATABASE', or 'rookery document get URL/DATABASE ID'.",
+	"inspect storage": "For a running server, use 'rookery database storage URL/DATABASE'.",
+	"salvage":         "If the server can load the database, 'rookery export URL/DATABASE FILE' gets its documents out.",
+	"cluster recover": "While a majority of the nodes runs, use 'rookery cluster remove URL TAG' for those that are lost.",
+	"key print":       "Name its data directory with --DataDir=DIR.",
+	"key store":       "Name its data directory with --DataDir=DIR.",
+	"key rotate":      "Name its data directory with --DataDir=DIR.",
+}
+
+// explainOffline makes the commands of whileRunning say what to do about a URL, and about files that a server has open.
+func explainOffline(cmd *cobra.Command) {
+	for _, sub := range cmd.Commands() {
+		explainOffline(sub)
+	}
+	instead, run := whileRunning[pathOf(cmd)], cmd.RunE
+	if instead == "" {
+		return
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 && !strings.HasPrefix(args[0], "-") && looksLikeURL(args[0]) {
+			return usagef("this command works on the files of a stopped server, not on a URL.\n%s", instead)
+		}
+		err := run(cmd, args)
+		if !isInUse(err) {
+			return err
+		}
+		if cmd.DisableFlagParsing { // the directory was right
+			return errors.New("a running server uses the data directory: stop it, and run this command again")
+		}
+		return errors.Join(withoutInUse(err), fmt.Errorf("a running server, or another command, uses %s: stop it, and run this command again.\n%s", args[0], instead))
+	}
+}
+
+func isInUse(err error) bool {
+	return errors.As(err, new(*vfs.LockedError)) || errors.As(err, new(*server.DataDirInUseError))
+}
+
+// withoutInUse returns what else went wrong.
+func withoutInUse(err error) error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok { //nolint:errorlint // only the outermost list is one of environments
+		return errors.Join(slices.DeleteFunc(slices.Clone(joined.Unwrap()), isInUse)...)
+	}
+	return nil
+}
