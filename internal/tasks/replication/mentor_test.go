@@ -40,6 +40,13 @@ func (g *group) filling(first string) *atomic.Pointer[string] {
 	return &mentor
 }
 
+// healUnderLoad lets C be reached when A and B have clients already. A mentor that connects at that very moment would else find itself idle, and send all at once.
+func (g *group) healUnderLoad() {
+	g.copies[0].requests.Add(100)
+	g.copies[1].requests.Add(100)
+	g.network.Heal("C")
+}
+
 // serveUntil gives A and B clients until something is so, and returns how long that took.
 func (g *group) serveUntil(is func() bool) time.Duration {
 	g.t.Helper()
@@ -84,7 +91,7 @@ func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		a, b, c := g.copies[0], g.copies[1], g.copies[2]
 		g.filling("B")
-		g.network.Heal("C")
+		g.healUnderLoad()
 		g.serveUntil(func() bool { return c.set.Traffic().Changes > 0 })
 		if fed, waits := b.set.States()[1], a.set.States()[1]; !fed.Feeding || waits.Feeding || c.isFilled() {
 			g.t.Errorf("after the first batch B has %+v, and A %+v", fed, waits)
@@ -105,7 +112,7 @@ func TestMentor_AnotherGoesOnWhereItWas(t *testing.T) {
 			inBubble(t, 3, func(g *group) {
 				c := g.copies[2]
 				mentor := g.filling("B")
-				g.network.Heal("C")
+				g.healUnderLoad()
 				g.serveUntil(func() bool { return c.set.Traffic().Changes > backlogEach })
 				end(g, mentor)
 				g.serveUntil(c.isFilled)
