@@ -141,7 +141,7 @@ fmt: ## format every Go file
 # "lint" checks the format of all that it compiles. This is for the rest: other modules, test data, and files for other systems.
 .PHONY: fmt-check
 fmt-check:
-	$(LINT) fmt --diff bench/peers test/released/testdata $$(go list $(TAGS) -f '{{range .IgnoredGoFiles}}{{$$.Dir}}/{{.}} {{end}}' ./...)
+	$(LINT) fmt --diff bench/peers packaging test/released/testdata $$(go list $(TAGS) -f '{{range .IgnoredGoFiles}}{{$$.Dir}}/{{.}} {{end}}' ./...)
 
 .PHONY: vet
 vet: ## go vet
@@ -424,6 +424,43 @@ tools: ## build the pinned tools ahead of their first use
 .PHONY: clean
 clean: ## remove what was built
 	rm -rf bin
+
+## --- installing; docs/install.md
+
+.PHONY: install
+install: ## rookery into Go's bin directory, or GOBIN
+	go install -ldflags '$(LDFLAGS)' ./cmd/rookery
+
+IMAGE ?= rookery:latest
+MAINTAINER ?= Rookery maintainers <maintainers@rookery.invalid>
+SOURCE_DATE_EPOCH ?= $(or $(shell { echo '$(COMMIT)'; cat internal/base/release/archive.txt; } | grep -oE -m1 '^[0-9]+'),0)
+# Packages are for Linux unless GOOS says otherwise; a tar file is for this system. What writes them and their man pages runs here, whatever they are for.
+FOR_HOST := env -u GOOS -u GOARCH
+PACKED_OS = $(or $(GOOS),linux)
+tar: PACKED_OS = $(shell go env GOOS)
+PACKED = bin/$(PACKED_OS)-$(or $(GOARCH),$(shell go env GOARCH))
+HOST = bin/$(shell go env GOHOSTOS)-$(shell go env GOHOSTARCH)
+PACK = $(FOR_HOST) go run -C packaging . -out '$(CURDIR)/bin/packages'
+
+.PHONY: deb tar image
+deb: ## a Debian package in bin/packages; GOARCH=arm64 for another processor
+tar: ## a tar file for /usr/local in bin/packages; also with GOOS=darwin or windows
+image: ## an OCI image archive for Docker and Podman in bin/packages, named IMAGE
+deb tar image:
+	$(FOR_HOST) go build -ldflags '$(LDFLAGS)' -o $(HOST)/ ./cmd/rookery
+	GOOS=$(PACKED_OS) go build -ldflags '$(LDFLAGS)' -o $(PACKED)/ ./cmd/rookery
+	$(PACK) -binary '$(CURDIR)/$(PACKED)'/rookery* -host '$(CURDIR)/$(HOST)'/rookery* -time $(SOURCE_DATE_EPOCH) -image '$(IMAGE)' -maintainer '$(MAINTAINER)' $@
+
+.PHONY: systemd
+systemd: ## the systemd unit for /usr/local/bin/rookery, its user and its settings, in bin/packages
+	$(PACK) systemd
+
+# The tests get a network of their own, so that servers can have their default addresses.
+.PHONY: packages-test
+packages-test: ## install, run, upgrade and remove each package in a scratch root, and ask each kind of build for its version; needs root
+	tools/packages.sh
+	go mod download && go -C packaging mod download && go -C packaging vet .
+	ROOKERY_DEBIAN=$(CURDIR)/bin/debian go test -count=1 -vet=off -timeout 20m -exec 'unshare --net' ./test/packages
 
 .PHONY: help
 help: ## this list

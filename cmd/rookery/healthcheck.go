@@ -42,9 +42,12 @@ func newHealthcheckCommand() *cobra.Command {
 			if a.path != "" && (a.database == "" || servedAt(cmd, a.server+"/"+a.path)) {
 				a = address{server: a.server + "/" + a.path}
 			}
-			if a.database = cmp.Or(database, a.database); a.database == "" {
+			switch a.database = cmp.Or(database, a.database); {
+			case local: // the other routes need credentials on a secured server
+				err = a.remote().exchange(ctx, http.MethodGet, "/build/version", nil, nil, nil)
+			case a.database == "":
 				err = a.remote().exchange(ctx, http.MethodGet, "/info/tcp", url.Values{"tcp": {"health-check"}}, nil, nil)
-			} else {
+			default:
 				err = a.remote().exchange(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
 			}
 			if errors.Is(err, context.DeadlineExceeded) {

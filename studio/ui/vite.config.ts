@@ -12,6 +12,7 @@ export default defineConfig({
     outDir: "../dist",
     emptyOutDir: true,
     target: "es2022",
+    license: { fileName: "licenses.md" }, // of the libraries in the bundle, whose comments are removed; packages pass them on
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0, // the security policy allows no data: scripts or styles
     reportCompressedSize: false,

@@ -123,6 +123,11 @@ var parts = []part{
 		run:      []string{"make", "cross"}, compiles: 6 * time.Minute,
 	},
 	{
+		name: "packages", proves: "the Debian package, the tar file, the image and the systemd unit install, serve and are reproducible; every build knows its version",
+		packages: []string{binary, "./test/packages"}, folders: []string{"packaging"},
+		run: []string{"make", "packages-test"}, compiles: 4 * time.Minute, // and it installs a Debian
+	},
+	{
 		name: "peers", proves: "the benchmarks run, of Rookery and of its peers",
 		packages: []string{"./cmd/..."}, folders: []string{"bench/peers"},
 		run: []string{"make", "peers", "bench-smoke"}, compiles: 3 * time.Minute,

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"compress/gzip"
+	"crypto/md5"
+	"embed"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+//go:embed debian
+var scripts embed.FS
+
+const settingsFile = "etc/rookery/rookery.env"
+
+var debianArchitectures = map[string]string{"amd64": "amd64", "arm64": "arm64", "386": "i386", "arm": "armhf"}
+
+const control = `Package: rookery
+Version: %s
+Architecture: %s
+Maintainer: %s
+Installed-Size: %d
+Depends: adduser
+Recommends: ca-certificates
+Section: database
+Priority: optional
+Homepage: https://github.com/rookerydb/rookery
+Description: distributed ACID JSON document database
+ Rookery stores JSON documents in transactions, creates the indexes that
+ queries need, and replicates databases across a cluster. This package has
+ the server, its web interface and the command-line tools.
+`
+
+// debianVersion keeps the order of versions: dpkg sorts "~" before the end, as semantic versions do "-".
+func debianVersion(version string) string {
+	version = strings.ReplaceAll(strings.TrimPrefix(version, "v"), "-", "~")
+	if version == "" || version[0] < '0' || version[0] > '9' {
+		return "0~" + version
+	}
+	return version
+}
+
+func debianPackage(b build) (file, error) {
+	version, arch := debianVersion(b.version), debianArchitectures[b.arch]
+	if arch == "" {
+		return file{}, fmt.Errorf("no Debian package for %s: set GOARCH to one of %s", b.arch, strings.Join(slices.Sorted(maps.Keys(debianArchitectures)), ", "))
+	}
+	files, err := b.installation("/usr", "vendor-completions")
+	if err != nil {
+		return file{}, err
+	}
+	changelog := fmt.Appendf(nil, "rookery (%s) unstable; urgency=medium\n\n  * Built from Rookery %s.\n\n -- %s  %s\n", version, b.version, b.maintainer, b.time.Format(time.RFC1123Z))
+	files = append(below("usr/", files), file{"usr/share/doc/rookery/changelog.gz", 0o644, gzipOf(changelog, gzip.BestCompression)})
+	var sums []string
+	var kib int
+	for _, f := range files {
+		sums = append(sums, fmt.Sprintf("%x  %s\n", md5.Sum(f.data), f.name))
+		kib += (len(f.data) + 1023) / 1024
+	}
+	slices.Sort(sums)
+	files = append(files, file{settingsFile, 0o600, environment}) // it may get a join token or a password
+
+	meta := []file{
+		{"control", 0o644, fmt.Appendf(nil, control, version, arch, b.maintainer, kib)},
+		{"conffiles", 0o644, []byte("/" + settingsFile + "\n")},
+		{"md5sums", 0o644, []byte(strings.Join(sums, ""))},
+	}
+	for _, name := range []string{"postinst", "prerm", "postrm"} {
+		script, err := scripts.ReadFile("debian/" + name)
+		must(err)
+		meta = append(meta, file{name, 0o755, script})
+	}
+	member := func(name string, files []file) file {
+		files = append(below("./", withDirectories(files)), file{name: "./", mode: 0o755})
+		return file{name, 0o644, gzipOf(tarOf(files, b.time, nil), gzip.DefaultCompression)}
+	}
+	deb := arOf(b.time, file{"debian-binary", 0o644, []byte("2.0\n")}, member("control.tar.gz", meta), member("data.tar.gz", files))
+	return file{fmt.Sprintf("rookery_%s_%s.deb", version, arch), 0o644, deb}, nil
+}

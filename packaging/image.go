@@ -1,0 +1,129 @@
+package main
+
+import (
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"golang.org/x/crypto/x509roots/fallback/bundle"
+)
+
+// imageUser is the ID that images without a distribution commonly take. It is given as a number, so that Kubernetes can tell that it is not root.
+const imageUser = 65532
+
+const dataDir, backupDir = "/var/lib/rookery", "/var/lib/rookery-backups"
+
+type object = map[string]any
+
+// imageName has the groups: registry, repository, tag.
+var imageName = regexp.MustCompile(`^(localhost/|[\w-]+[.:][\w.:-]+/)?([a-z0-9][a-z0-9._/-]*):(\w[\w.-]{0,127})$`)
+
+// imageArchive is an OCI image layout (image-spec 1.1) with the manifest.json that older versions of Docker read.
+func imageArchive(b build) (file, error) {
+	name := imageName.FindStringSubmatch(b.image)
+	if name == nil {
+		return file{}, fmt.Errorf("%q cannot name an image: write IMAGE=name:tag, with the name in lower case", b.image)
+	}
+	root, err := b.rootFileSystem()
+	if err != nil {
+		return file{}, err
+	}
+	var files []file
+	blob := func(kind string, data []byte) object {
+		files = append(files, file{"blobs/" + strings.Replace(digest(data), ":", "/", 1), 0o644, data})
+		return object{"mediaType": "application/vnd.oci.image." + kind, "digest": digest(data), "size": len(data)}
+	}
+	layer := blob("layer.v1.tar+gzip", gzipOf(root, gzip.DefaultCompression))
+	config := blob("config.v1+json", jsonOf(b.imageConfig(digest(root))))
+	forDocker := object{"Layers": []string{files[0].name}, "Config": files[1].name, "RepoTags": []string{b.image}}
+	manifest := blob("manifest.v1+json", jsonOf(object{
+		"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json", "config": config, "layers": []object{layer},
+	}))
+	manifest["platform"] = object{"os": b.os, "architecture": b.arch}
+	manifest["annotations"] = object{"io.containerd.image.name": fullName(name[1], name[2]) + ":" + name[3], "org.opencontainers.image.ref.name": name[3]}
+	files = append(files,
+		file{"oci-layout", 0o644, jsonOf(object{"imageLayoutVersion": "1.0.0"})},
+		file{"index.json", 0o644, jsonOf(object{"schemaVersion": 2, "mediaType": "application/vnd.oci.image.index.v1+json", "manifests": []object{manifest}})},
+		file{"manifest.json", 0o644, jsonOf([]object{forDocker})},
+	)
+	return file{b.name() + ".oci.tar", 0o644, tarOf(withDirectories(files), b.time, nil)}, nil
+}
+
+// fullName completes a name as Docker does; containerd stores no short ones.
+func fullName(registry, repository string) string {
+	switch {
+	case registry != "":
+		return registry + repository
+	case strings.Contains(repository, "/"):
+		return "docker.io/" + repository
+	}
+	return "docker.io/library/" + repository
+}
+
+func (b build) imageConfig(layer string) object {
+	return object{
+		"os": b.os, "architecture": b.arch, "created": b.time,
+		"rootfs":  object{"type": "layers", "diff_ids": []string{layer}},
+		"history": []object{{"created": b.time, "created_by": "make image"}},
+		"config": object{
+			"User": fmt.Sprintf("%d:%[1]d", imageUser), "WorkingDir": dataDir,
+			"Entrypoint": []string{"/usr/bin/rookery"}, "Cmd": []string{"serve"},
+			// In the environment and not in Cmd: arguments of "docker run" replace that, and the health check does not see them.
+			"Env":          []string{"PATH=/usr/bin", "ROOKERY_Setup_Mode=Secured", "ROOKERY_DataDir=" + dataDir, "ROOKERY_Backup_LocalRootPath=" + backupDir},
+			"ExposedPorts": object{"8080/tcp": object{}},
+			"Volumes":      object{dataDir: object{}, backupDir: object{}},
+			"Healthcheck": object{
+				"Test":     []string{"CMD", "/usr/bin/rookery", "healthcheck", "--local"},
+				"Interval": 10 * time.Second, "Timeout": 10 * time.Second, "StartPeriod": time.Minute, "Retries": 3,
+			},
+			"Labels": object{
+				"org.opencontainers.image.title": "Rookery", "org.opencontainers.image.version": b.version,
+				"org.opencontainers.image.licenses": "Apache-2.0", "org.opencontainers.image.source": "https://github.com/rookerydb/rookery",
+			},
+		},
+	}
+}
+
+// rootFileSystem returns the only layer. It needs no time zones: they are in the binary.
+func (b build) rootFileSystem() ([]byte, error) {
+	program, err := b.program()
+	if err != nil {
+		return nil, err
+	}
+	files := append(below("usr/", program),
+		file{"etc/passwd", 0o644, fmt.Appendf(nil, "root:x:0:0::/:/sbin/nologin\nrookery:x:%d:%[1]d::%s:/sbin/nologin\n", imageUser, dataDir)},
+		file{"etc/group", 0o644, fmt.Appendf(nil, "root:x:0:\nrookery:x:%d:\n", imageUser)},
+		file{"etc/ssl/certs/ca-certificates.crt", 0o644, authorities()},
+		file{name: "tmp/", mode: 0o1777},
+	)
+	owners := map[string]int{}
+	for _, dir := range []string{dataDir, backupDir} { // a new volume gets their owner
+		files = append(files, file{name: dir[1:] + "/", mode: 0o700})
+		owners[dir[1:]+"/"] = imageUser
+	}
+	return tarOf(withDirectories(files), b.time, owners), nil
+}
+
+// authorities returns Mozilla's root certificates as go.mod pins them, not those that the building machine happens to trust.
+func authorities() []byte {
+	text := []byte("# Root certificates of Mozilla's NSS, under the Mozilla Public License 2.0: https://mozilla.org/MPL/2.0/\n")
+	for root := range bundle.Roots() {
+		if root.Constraint == nil { // PEM cannot say that trust has ended at a date
+			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
+		}
+	}
+	return text
+}
+
+func digest(data []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(data)) }
+
+func jsonOf(v any) []byte {
+	text, err := json.Marshal(v)
+	must(err)
+	return text
+}

@@ -1,0 +1,59 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// licenseName finds licenses, and the notices that some of them ask to pass on.
+var licenseName = regexp.MustCompile(`(?i)^(licen[cs]es?|copying|notice|patents)([-._].*)?$`)
+
+// licenses returns Rookery's license and those of all that is in the binary: Go, the modules that were linked, and the libraries of the Studio.
+func (b build) licenses() ([]byte, error) {
+	list := []string{"list", "-m", "-f", "{{.Path}} {{.Version}}\t{{.Dir}}"}
+	for _, m := range b.info.Deps {
+		list = append(list, m.Path)
+	}
+	modules, err := output(b.sources, "go", list...)
+	if err != nil {
+		return nil, err
+	}
+	goRoot, err := output(b.sources, "go", "env", "GOROOT")
+	if err != nil {
+		return nil, err
+	}
+	var text []byte
+	for line := range strings.Lines(fmt.Sprintf("Rookery\t%s\nGo\t%s%sLibraries of the Studio\t%s", b.sources, goRoot, modules, filepath.Join(b.sources, "studio", "dist"))) {
+		name, dir, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "\t")
+		found, err := licensesIn(dir)
+		if err == nil && found == nil && name == "Go" { // Homebrew moves it one level up
+			found, err = licensesIn(filepath.Dir(dir))
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read the license of %s: %w", name, err)
+		}
+		if found == nil {
+			return nil, fmt.Errorf("%s: no license file in %s", name, dir)
+		}
+		text = fmt.Appendf(text, "%s\n%s\n\n%s\n", name, strings.Repeat("=", len(name)), found)
+	}
+	return text, nil
+}
+
+func licensesIn(dir string) (text []byte, err error) {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		if e.IsDir() || !licenseName.MatchString(e.Name()) || filepath.Ext(e.Name()) == ".go" {
+			continue
+		}
+		license, err := os.ReadFile(filepath.Join(dir, e.Name()))
+		if err != nil {
+			return nil, err
+		}
+		text = append(append(text, license...), '\n')
+	}
+	return text, err
+}

@@ -1,0 +1,121 @@
+// Command packaging puts a built binary into a Debian package, a tar file or an OCI image archive, or writes the systemd unit. The Makefile runs it.
+//
+// Start at run. Each format is a list of files (contents.go) in a container (archive.go). The output depends only on the sources and the Go version:
+// files are sorted, belong to root and have the time of the commit.
+package main
+
+import (
+	"bytes"
+	"debug/buildinfo"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// build is what is packed.
+type build struct {
+	sources    string // the root of the repository
+	binary     string // for the target system
+	host       string // the same program for this system, which writes man pages and completions
+	info       *buildinfo.BuildInfo
+	os, arch   string
+	version    string
+	time       time.Time
+	image      string // name and tag
+	maintainer string
+}
+
+var formats = map[string]func(build) (file, error){"deb": debianPackage, "tar": tarFile, "image": imageArchive}
+
+func main() {
+	var b build
+	flag.StringVar(&b.sources, "sources", "..", "root of the repository")
+	flag.StringVar(&b.binary, "binary", "", "the program to pack")
+	flag.StringVar(&b.host, "host", "", "the same program, built for this machine")
+	flag.StringVar(&b.image, "image", "", "name and tag of the image")
+	flag.StringVar(&b.maintainer, "maintainer", "", "name and address in the Debian package")
+	seconds := flag.Int64("time", 0, "time of all files, in seconds since 1970")
+	out := flag.String("out", ".", "directory to write to")
+	flag.Parse()
+	b.time = time.Unix(*seconds, 0).UTC()
+	if err := run(b, flag.Arg(0), *out); err != nil {
+		fmt.Fprintln(os.Stderr, "packaging:", err)
+		os.Exit(1)
+	}
+}
+
+func run(b build, format, out string) error {
+	if format == "systemd" {
+		return write(out, file{"rookery.service", 0o644, unit("/usr/local")}, file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environment})
+	}
+	pack, ok := formats[format]
+	if !ok {
+		return fmt.Errorf("unknown format %q: use deb, tar, image or systemd", format)
+	}
+	if err := b.inspect(); err != nil {
+		return err
+	}
+	if format != "tar" && b.os != "linux" {
+		return fmt.Errorf("%s is only for Linux: use make tar for %s", format, b.os)
+	}
+	packed, err := pack(b)
+	if err != nil {
+		return err
+	}
+	return write(out, packed)
+}
+
+// versionForm is what can stand in the name of a file and in the version of a Debian package.
+var versionForm = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.+-]*$`)
+
+// inspect asks the binaries what they are, so that no package can say anything else.
+func (b *build) inspect() (err error) {
+	if b.info, err = buildinfo.ReadFile(b.binary); err != nil {
+		return err
+	}
+	for _, s := range b.info.Settings {
+		switch s.Key {
+		case "GOOS":
+			b.os = s.Value
+		case "GOARCH":
+			b.arch = s.Value
+		}
+	}
+	version, err := output(b.sources, b.host, "--version")
+	if b.version = strings.TrimSpace(string(version)); err == nil && !versionForm.MatchString(b.version) {
+		err = fmt.Errorf("the version %q cannot name a package: use letters, digits, and . + -", b.version)
+	}
+	return err
+}
+
+// name is that of the tar file and the image archive, without an ending.
+func (b build) name() string { return fmt.Sprintf("rookery-%s-%s-%s", b.version, b.os, b.arch) }
+
+func write(dir string, files ...file) error {
+	err := os.MkdirAll(dir, 0o755)
+	for _, f := range files {
+		name := filepath.Join(dir, f.name)
+		if err = errors.Join(err, os.WriteFile(name, f.data, os.FileMode(f.mode))); err == nil {
+			fmt.Println(name)
+		}
+	}
+	return err
+}
+
+// output runs a command in dir and returns what it prints.
+func output(dir, name string, args ...string) ([]byte, error) {
+	cmd := exec.Command(name, args...)
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w\n%s", cmd, err, &stderr)
+	}
+	return out, nil
+}

@@ -1,0 +1,72 @@
+package packages
+
+import (
+	"archive/zip"
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestPackages_AreReproducible(t *testing.T) {
+	dir, _ := checkout(t)
+	// Elsewhere, later, and with other habits.
+	sh(t, t.TempDir(), `umask 077; export TZ=Asia/Tokyo; git clone -q "$1" .; make deb tar image systemd; diff -r bin/packages "$1/bin/packages"`, dir)
+}
+
+func TestPackages_AreMadeForARM(t *testing.T) {
+	dir, _ := checkout(t)
+	out := sh(t, t.TempDir(), `git clone -q "$1" .; make deb tar image GOARCH=arm64 >&2; cd bin/packages
+		dpkg-deb --field *_arm64.deb Architecture; dpkg-deb --extract *.deb deb; go version -m deb/usr/bin/rookery | grep GOARCH
+		tar -xzOf *-linux-arm64.tar.gz --wildcards '*/bin/rookery' | cmp - deb/usr/bin/rookery
+		ln -s *-linux-arm64.oci.tar image.tar; skopeo inspect --config --raw oci-archive:image.tar`, dir)
+	wantIn(t, out, "arm64\n", "GOARCH=arm64", `"architecture":"arm64"`)
+}
+
+func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
+	dir, version := checkout(t)
+	proxy := publish(t, dir, version)
+	// The modules that others have published come from the cache, which has the layout of a proxy.
+	const fromProxy = `export GOPROXY="file://$2,file://$(go env GOMODCACHE)/cache/download" GONOSUMDB='*' GOMODCACHE=$2.cache GOFLAGS="$GOFLAGS -modcacherw"; `
+	const embedding = `package main
+		import ("io"; "os"; "` + module + `")
+		func main() {
+			node, _ := rookery.Open(rookery.Options{})
+			resp, _ := node.HTTPClient().Get("http://rookery/build/version")
+			io.Copy(os.Stdout, resp.Body)
+		}`
+	for _, c := range []struct{ name, script, want string }{
+		{"make install", `GOBIN=$PWD make -C "$1" install >&2; ./rookery version`, "rookery " + version + " "},
+		{"make with changes", `git clone -q "$1" .; echo >>README.md; GOBIN=$PWD make install >&2; ./rookery version`, "rookery " + version + "+dirty "},
+		{"make with a name", `GOBIN=$PWD make -C "$1" install VERSION=nightly >&2; ./rookery version`, "rookery nightly "},
+		{"go build", `go build -C "$1" -buildvcs=auto -o "$PWD" ./cmd/rookery; ./rookery version`, "rookery " + version + " "},
+		{"go build in an archive", `git -C "$1" archive HEAD | tar -x; go build -buildvcs=auto ./cmd/rookery; ./rookery version`, "rookery " + version + " "},
+		{"make tar in an archive", `git -C "$1" archive HEAD | tar -x; make tar >&2; TZ=UTC tar -tvf bin/packages/*.tar.gz`, "2026-01-31 12:00 rookery-" + version + "-linux"},
+		{"go install", fromProxy + `GOBIN=$PWD go install ` + module + `/cmd/rookery@$3; ./rookery version`, "rookery " + version + " "},
+		{"embedded", fromProxy + `go mod init example.com/shop; go mod edit -require ` + module + `@$3; echo "$4" >main.go; go run -mod=mod .`, `"RookeryVersion":"` + version + `"`},
+	} {
+		t.Run(c.name, func(t *testing.T) { wantIn(t, sh(t, t.TempDir(), c.script, dir, proxy, version, embedding), c.want) })
+	}
+}
+
+// publish returns a directory that serves the sources in dir as a module proxy does. See https://go.dev/ref/mod#goproxy-protocol.
+func publish(t *testing.T, dir, version string) string {
+	t.Helper()
+	proxy := filepath.Join(t.TempDir(), "proxy")
+	at := filepath.Join(proxy, module, "@v")
+	sh(t, dir, `mkdir -p "$1"; echo "$2" >"$1/list"; echo "{\"Version\":\"$2\"}" >"$1/$2.info"; cp go.mod "$1/$2.mod"`, at, version)
+	var archive bytes.Buffer
+	w := zip.NewWriter(&archive)
+	for name := range strings.SplitSeq(sh(t, dir, `git ls-files -- $(git ls-files '*/go.mod' | sed 's|^|:!|; s|go.mod$||')`), "\n") { // without other modules
+		text, err := os.ReadFile(filepath.Join(dir, name))
+		must(t, err)
+		entry, err := w.Create(module + "@" + version + "/" + name)
+		must(t, err)
+		_, err = entry.Write(text)
+		must(t, err)
+	}
+	must(t, w.Close())
+	must(t, os.WriteFile(filepath.Join(at, version+".zip"), archive.Bytes(), 0o644))
+	return proxy
+}

@@ -1,0 +1,101 @@
+package packages
+
+import (
+	"crypto/x509"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"syscall"
+	"testing"
+)
+
+// container is an unpacked image.
+type container struct {
+	root   string
+	Config struct {
+		User, WorkingDir     string
+		Entrypoint, Cmd, Env []string
+		Volumes              map[string]struct{}
+		Healthcheck          struct{ Test []string }
+	}
+}
+
+// unpack has skopeo read the archive as OCI and as Docker would; it and umoci verify the digests.
+func unpack(t *testing.T) container {
+	t.Helper()
+	dir := t.TempDir()
+	c := container{root: dir + "/bundle/rootfs"}
+	must(t, json.Unmarshal([]byte(sh(t, dir, `ln -s "$1" image.tar
+		skopeo --insecure-policy copy --quiet docker-archive:image.tar:rookery:latest dir:docker
+		skopeo --insecure-policy copy --quiet oci-archive:image.tar:latest oci:oci:latest
+		umoci unpack --image oci:latest bundle >&2
+		skopeo inspect --config --raw oci-archive:image.tar`, packed(t, "*.oci.tar"))), &c))
+	return c
+}
+
+// command is a process of the container, with more variables in its environment.
+func (c container) command(t *testing.T, args []string, env ...string) *exec.Cmd {
+	t.Helper()
+	var who syscall.Credential
+	if _, err := fmt.Sscanf(c.Config.User, "%d:%d", &who.Uid, &who.Gid); err != nil || who.Uid == 0 {
+		t.Fatalf("the user is %q", c.Config.User)
+	}
+	return &exec.Cmd{
+		Path: args[0], Args: args, Dir: c.Config.WorkingDir, Env: slices.Concat(c.Config.Env, env), SysProcAttr: &syscall.SysProcAttr{Chroot: c.root, Credential: &who},
+	}
+}
+
+func (c container) run(t *testing.T, env ...string) (stop func()) {
+	t.Helper()
+	check := func() ([]byte, error) { return c.command(t, c.Config.Healthcheck.Test[1:], env...).CombinedOutput() }
+	if out, err := check(); err == nil {
+		t.Errorf("without a server, the health check says %s", out)
+	}
+	stop = serve(t, c.command(t, slices.Concat(c.Config.Entrypoint, c.Config.Cmd), env...))
+	if out, err := check(); err != nil {
+		t.Errorf("the health check: %v: %s", err, out)
+	}
+	return stop
+}
+
+func TestImage_StartsSecuredAndKeepsItsDataInVolumes(t *testing.T) {
+	first := unpack(t)
+	stop := first.run(t)
+	dataDir := first.root + first.Config.WorkingDir
+	withTLS(t, dataDir, false).want(t, http.StatusForbidden, "GET", "/databases", "")
+	admin := withTLS(t, dataDir, true)
+	admin.work(t, encryptedShop)
+	stop()
+
+	second := unpack(t)
+	for volume := range first.Config.Volumes {
+		must(t, os.Remove(second.root+volume))
+		must(t, os.Rename(first.root+volume, second.root+volume))
+	}
+	second.run(t, "ROOKERY_PublicServerUrl=https://localhost:8080")
+	admin.wantShop(t)
+}
+
+func TestImage_ServesWithoutTLSOnlyIfTold(t *testing.T) {
+	c := unpack(t)
+	open := []string{"ROOKERY_Setup_Mode=Unsecured", "ROOKERY_ServerUrl=http://0.0.0.0:8080"}
+	out, err := c.command(t, slices.Concat(c.Config.Entrypoint, c.Config.Cmd), open...).CombinedOutput()
+	if err == nil {
+		t.Error("the server was open to all")
+	}
+	wantIn(t, string(out), "Security.UnsecuredAccessAllowed")
+	c.run(t, append(open, "ROOKERY_Security_UnsecuredAccessAllowed=PublicNetwork")...)
+	anybody.work(t, plainShop)
+}
+
+func TestImage_HasAuthoritiesAndLicenses(t *testing.T) {
+	root := unpack(t).root
+	text, err := os.ReadFile(root + "/etc/ssl/certs/ca-certificates.crt")
+	if err != nil || !x509.NewCertPool().AppendCertsFromPEM(text) {
+		t.Errorf("no certificates: %v", err)
+	}
+	wantIn(t, sh(t, root, "cat usr/share/doc/rookery/copyright"), "Apache License")
+}

@@ -1,0 +1,135 @@
+package packages
+
+import (
+	"bytes"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+const module = "github.com/rookerydb/rookery"
+
+// The scratch repository has a tag and one commit after it, at this time.
+const (
+	tag        = "v0.3.9"
+	commitTime = "2026-01-31T12:00:00Z"
+)
+
+var (
+	debian  = os.Getenv("ROOKERY_DEBIAN") // a root to copy
+	scratch string                        // lives as long as the tests
+)
+
+func TestMain(m *testing.M) {
+	if debian == "" {
+		fmt.Fprintln(os.Stdout, "skipped: run make packages-test")
+		return
+	}
+	err := isolate()
+	if err == nil {
+		scratch, err = os.MkdirTemp("", "rookery-packages-")
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	defer os.RemoveAll(scratch)
+	m.Run()
+}
+
+// isolate makes sure that the servers of the tests, which take their default addresses, meet nobody else. It switches loopback on.
+func isolate() error {
+	if addresses, err := net.InterfaceAddrs(); err != nil || len(addresses) > 0 {
+		return fmt.Errorf("these tests need an empty network namespace, but there are the addresses %v (%w)", addresses, err)
+	}
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM, 0)
+	if err != nil {
+		return err
+	}
+	defer unix.Close(fd)
+	loopback, err := unix.NewIfreq("lo")
+	if err != nil {
+		return err
+	}
+	loopback.SetUint16(unix.IFF_UP)
+	return unix.IoctlIfreq(fd, unix.SIOCSIFFLAGS, loopback)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// sh runs a script in dir, with args as $1 and so on, and returns what it prints.
+func sh(t *testing.T, dir, script string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), "bash", append([]string{"-euo", "pipefail", "-c", script, "bash"}, args...)...)
+	var stderr bytes.Buffer
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=", "GOPROXY=off", "PATH="+os.Getenv("PATH")+":/usr/sbin:/sbin:/usr/bin:/bin")
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s %q: %v\n%s%s", script, args, err, out, &stderr)
+	}
+	return strings.TrimSpace(string(out))
+}
+
+func wantIn(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is missing in:\n%.3000s", part, text)
+		}
+	}
+}
+
+var makeCheckout sync.Once
+
+// checkout returns a repository with the sources as they are, its packages in bin/packages, and its version.
+func checkout(t *testing.T) (dir, version string) {
+	t.Helper()
+	dir = filepath.Join(scratch, "checkout")
+	makeCheckout.Do(func() {
+		sh(t, "../..", `mkdir "$1"
+			git ls-files -z --cached --others --exclude-standard | tar --create --null --ignore-failed-read --files-from - | tar --extract --directory "$1"
+			cd "$1"
+			export GIT_CONFIG_GLOBAL=/dev/null GIT_{AUTHOR,COMMITTER}_NAME=Test GIT_{AUTHOR,COMMITTER}_EMAIL=test@example.com GIT_{AUTHOR,COMMITTER}_DATE=$3
+			git init -q && git add -A && git commit -qm first && git tag "$2" && git commit -qm second --allow-empty
+			make deb tar image systemd`, dir, tag, commitTime)
+	})
+	return dir, "v0.3.10-0.20260131120000-" + sh(t, dir, "git rev-parse HEAD")[:12]
+}
+
+// packed returns the file of checkout that matches pattern.
+func packed(t *testing.T, pattern string) string {
+	t.Helper()
+	dir, _ := checkout(t)
+	names, err := filepath.Glob(filepath.Join(dir, "bin/packages", pattern))
+	if err != nil || len(names) != 1 {
+		t.Fatalf("%s: got %v, %v; want one file", pattern, names, err)
+	}
+	return names[0]
+}
+
+// newDebian returns the root of a new system.
+func newDebian(t *testing.T) string {
+	t.Helper()
+	root := filepath.Join(t.TempDir(), "root")
+	sh(t, "/", `cp -a "$1" "$2"`, debian, root)
+	return root
+}
+
+// inside is sh in a root.
+func inside(t *testing.T, root, script string, args ...string) string {
+	t.Helper()
+	return sh(t, "/", `exec chroot "$@"`, append([]string{root, "/usr/bin/env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "bash", "-euc", script, "bash"}, args...)...)
+}

@@ -1,0 +1,116 @@
+package packages
+
+import (
+	"bufio"
+	"crypto/tls"
+	"crypto/x509"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/client"
+)
+
+// serve starts a server and waits until it is available. stop sends SIGTERM to it and to what wraps it, and wants exit code 0.
+func serve(t *testing.T, cmd *exec.Cmd) (stop func()) {
+	t.Helper()
+	var log strings.Builder
+	if cmd.SysProcAttr == nil {
+		cmd.SysProcAttr = &syscall.SysProcAttr{}
+	}
+	cmd.Stderr, cmd.SysProcAttr.Setpgid = &log, true
+	out, err := cmd.StdoutPipe()
+	must(t, err)
+	must(t, cmd.Start())
+	stop = sync.OnceFunc(func() {
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) // Wait tells if it has ended before
+		_, _ = io.Copy(io.Discard, out)
+		if err := cmd.Wait(); err != nil || strings.Contains(log.String(), "level=ERROR") || strings.Contains(log.String(), "msg=setting") {
+			t.Errorf("the server ended with %v:\n%s", err, &log)
+		}
+	})
+	t.Cleanup(stop)
+	if line, _ := bufio.NewReader(out).ReadString('\n'); !strings.HasPrefix(line, "Server available on: ") {
+		t.Fatalf("the server printed %q", line)
+	}
+	return stop
+}
+
+// user is somebody who reaches the server at localhost:8080.
+type user struct {
+	url  string
+	http *http.Client
+}
+
+var anybody = user{"http://localhost:8080", &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+
+// withTLS trusts the server of dataDir, and is its administrator or a stranger.
+func withTLS(t *testing.T, dataDir string, admin bool) user {
+	t.Helper()
+	authority, err := os.ReadFile(filepath.Join(dataDir, "certificates/ca.pem"))
+	must(t, err)
+	settings := &tls.Config{RootCAs: x509.NewCertPool()}
+	settings.RootCAs.AppendCertsFromPEM(authority)
+	if name := filepath.Join(dataDir, "certificates/admin.pem"); admin {
+		pair, err := tls.LoadX509KeyPair(name, name)
+		must(t, err)
+		settings.Certificates = []tls.Certificate{pair}
+	}
+	return user{"https://localhost:8080", &http.Client{Transport: &http.Transport{TLSClientConfig: settings, DisableKeepAlives: true}}}
+}
+
+// want sends a request, and returns the body of a response with that status.
+func (u user) want(t *testing.T, status int, method, path, body string) string {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), method, u.url+path, strings.NewReader(body))
+	must(t, err)
+	resp, err := u.http.Do(req)
+	must(t, err)
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil || resp.StatusCode != status {
+		t.Fatalf("%s %s: got %s %s (%v), want %d", method, path, resp.Status, text, err, status)
+	}
+	return string(text)
+}
+
+// work creates the database Shop and does what needs most of the system: indexes, scripts, time zones, a backup and a compaction.
+func (u user) work(t *testing.T, record string) {
+	t.Helper()
+	ctx := t.Context()
+	u.want(t, http.StatusCreated, "PUT", "/admin/databases?name=Shop", record)
+	u.want(t, http.StatusNoContent, "POST", "/databases/Shop/studio/sample-data", "")
+	store, err := client.Open(ctx, client.Config{URLs: []string{u.url}, Database: "Shop", HTTPClient: u.http})
+	must(t, err)
+	defer store.Close(ctx)
+	_, err = client.All(client.Query[map[string]any](ctx, store.Session(), "from Orders as o where o.Freight > 100 select { Twice: o.Freight * 2 }", client.WaitForNonStale(time.Minute)))
+	must(t, err)
+	wait := func(operation *client.Operation, err error) {
+		t.Helper()
+		must(t, err)
+		_, err = operation.Wait(ctx)
+		must(t, err)
+	}
+	folder := client.Backup{Folder: "nightly"}
+	wait(store.Backups().Create(ctx, folder))
+	_, err = store.Backups().Schedule(ctx, client.BackupSchedule{Backup: client.Backup{Folder: "yearly"}, Name: "yearly", Full: "0 2 1 1 *", TimeZone: "Asia/Tokyo"})
+	must(t, err)
+	wait(store.Compact(ctx, "Shop"))
+	wantIn(t, u.want(t, http.StatusOK, "GET", "/studio/", ""), "<title>")
+	u.want(t, http.StatusOK, "GET", "/admin/debug/memory/stats", "")
+}
+
+// wantShop checks that what work has stored is there.
+func (u user) wantShop(t *testing.T) {
+	t.Helper()
+	wantIn(t, u.want(t, http.StatusOK, "GET", "/databases/Shop/docs?id=orders/1-A", ""), `"Freight"`)
+}
+
+const plainShop, encryptedShop = `{"DatabaseName":"Shop"}`, `{"DatabaseName":"Shop","Encrypted":true}`

@@ -1,0 +1,124 @@
+package packages
+
+import (
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// service is an installed unit: the values of each key.
+type service struct {
+	root string
+	keys map[string][]string
+}
+
+func readService(t *testing.T, root, name string) service {
+	t.Helper()
+	s := service{root, map[string][]string{}}
+	for _, line := range assignments(t, filepath.Join(root, name)) {
+		key, value, _ := strings.Cut(line, "=")
+		s.keys[key] = append(s.keys[key], value)
+	}
+	return s
+}
+
+func assignments(t *testing.T, name string) []string {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	if !os.IsNotExist(err) {
+		must(t, err)
+	}
+	return regexp.MustCompile(`(?m)^\w+=.*`).FindAllString(string(text), -1)
+}
+
+// start does what systemd would, apart from the sandbox, and waits for the notification. wrapper is put before the command.
+func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
+	t.Helper()
+	owner := s.keys["User"][0] + ":" + s.keys["Group"][0]
+	inside(t, s.root, `cd /var/lib; mkdir -p -m "$1" $2; chown "$3" $2`, s.keys["StateDirectoryMode"][0], s.keys["StateDirectory"][0], owner)
+	manager, err := net.ListenPacket("unixgram", "@rookery-test") // abstract, so of this network namespace
+	must(t, err)
+	defer manager.Close()
+
+	args := slices.Concat(wrapper, []string{sh(t, "/", "command -v chroot"), "--userspec=" + owner, s.root}, strings.Fields(s.keys["ExecStart"][0]))
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Env = slices.Concat(s.keys["Environment"], assignments(t, s.root+strings.TrimPrefix(s.keys["EnvironmentFile"][0], "-")), []string{"NOTIFY_SOCKET=@rookery-test"})
+	stop = serve(t, cmd)
+
+	must(t, manager.SetDeadline(time.Now().Add(time.Minute)))
+	message, err := io.ReadAll(io.LimitReader(manager.(*net.UnixConn), int64(len("READY=1"))))
+	if err != nil || string(message) != "READY=1" {
+		t.Fatalf("systemd was told %q, %v", message, err)
+	}
+	return stop
+}
+
+// systemCalls expands a list such as "@privileged @resources".
+func systemCalls(t *testing.T, list string) (calls []string) {
+	t.Helper()
+	for name := range strings.FieldsSeq(list) {
+		if name[0] != '@' {
+			calls = append(calls, name)
+			continue
+		}
+		calls = append(calls, systemCalls(t, sh(t, "/", `systemd-analyze syscall-filter "$1" | tail -n +2 | grep -v '#'`, name))...)
+	}
+	return calls
+}
+
+func TestUnit_IsValidAndConfined(t *testing.T) {
+	root := t.TempDir()
+	sh(t, root, `dpkg-deb --extract "$1" .; for name in sysinit network-online; do echo '[Unit]' >usr/lib/systemd/system/$name.target; done`, packed(t, "*.deb"))
+	if out := sh(t, root, `systemd-analyze verify --man=no --root="$PWD" rookery.service 2>&1`); out != "" {
+		t.Errorf("systemd-analyze verify:\n%s", out)
+	}
+	t.Log(sh(t, root, `systemd-analyze security --offline=true --threshold=15 --root="$PWD" rookery.service | tail -n 1`)) // an exposure of 1.5 of 10
+}
+
+func TestUnit_AllowsAllThatTheServerDoes(t *testing.T) {
+	root := newDebian(t)
+	install(t, root, packed(t, "*.deb"))
+	inside(t, root, `sed -i 's/^#ROOKERY_Setup_Mode/ROOKERY_Setup_Mode/' /etc/rookery/rookery.env
+		printf '#!/bin/sh\nprintf %%032d 7\n' >/usr/local/bin/master-key; chmod 755 /usr/local/bin/master-key
+		echo ROOKERY_Security_MasterKey_Exec=/usr/local/bin/master-key >>/etc/rookery/rookery.env`)
+	s, trace := readService(t, root, debianUnit), filepath.Join(t.TempDir(), "trace")
+	stop := s.start(t, sh(t, "/", "command -v strace"), "--follow-forks", "--interruptible=never", "--output="+trace)
+	withTLS(t, root+"/var/lib/rookery", true).work(t, encryptedShop)
+	stop()
+
+	text, err := os.ReadFile(trace)
+	must(t, err)
+	_, calls, _ := strings.Cut(string(text), `execve("/usr/bin/rookery"`)
+	found := func(pattern string) (all []string) {
+		for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(calls, -1) {
+			all = append(all, match[1])
+		}
+		slices.Sort(all)
+		return slices.Compact(all)
+	}
+	used := found(`(?m)^\d+ +(\w+)\(`)
+	t.Logf("%d system calls: %s", len(used), used)
+	wantIn(t, strings.Join(used, " "), "mlock", "execve", "accept4", "fallocate")
+	allowed, denied := systemCalls(t, s.keys["SystemCallFilter"][0]), systemCalls(t, strings.TrimPrefix(s.keys["SystemCallFilter"][1], "~"))
+	for _, call := range used {
+		if !slices.Contains(allowed, call) || slices.Contains(denied, call) {
+			t.Errorf("the filter refuses %s", call)
+		}
+	}
+	wantIn(t, s.keys["RestrictAddressFamilies"][0], found(`socket\((AF_\w+)`)...)
+	if writable := found(`(PROT_WRITE\|PROT_EXEC|mprotect\(.*PROT_EXEC)`); writable != nil {
+		t.Errorf("MemoryDenyWriteExecute refuses %s", writable)
+	}
+	for _, name := range found(`openat\(AT_FDCWD, "([^"]+)", O_(?:RDWR|WRONLY)`) {
+		if !strings.HasPrefix(name, "/var/lib/rookery") && name != os.DevNull {
+			t.Errorf("ProtectSystem refuses to write %s", name)
+		}
+	}
+}
