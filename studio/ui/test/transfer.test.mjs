@@ -55,8 +55,9 @@ test("databases go into files, and files into databases", async (t) => {
     const buffer = Buffer.from('{"name":"Nail","size":3}\n{"name":"Screw","size":}\n{"name":"Nut","size":5}\n');
     await imported(page, { name: "parts.jsonl", mimeType: "", buffer });
     const problems = page.getByRole("table", { name: "Problems" });
-    await page.getByRole("article").getByText("line 2").waitFor();
+    await page.getByRole("region", { name: "Interruption" }).getByText("line 2").waitFor();
     await page.getByRole("button", { name: "Skip invalid items and resume" }).click();
+    await page.getByRole("article").getByText("1 document, 1 problem").waitFor();
     await problems.getByRole("row", { name: /^2 / }).waitFor();
     await accessibleInBoth(page);
     assert.equal((await collections("Copy")).Parts, 2);

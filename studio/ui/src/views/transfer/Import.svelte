@@ -1,4 +1,4 @@
-<!-- A file into the database: dumps, JSON and CSV. The server reads it while it comes, and tells how far it is. -->
+<!-- A file into the database: dumps, JSON and CSV. A dry run shows what would come of it, and follows each choice. -->
 <script lang="ts">
   import Upload from "@lucide/svelte/icons/upload";
 
@@ -6,80 +6,111 @@
   import Names, { list, listed } from "../../components/Names.svelte";
   import Operation from "../../components/Operation.svelte";
   import Problem from "../../components/Problem.svelte";
-  import { get, of, post } from "../../lib/api";
-  import { bytes } from "../../lib/format";
-  import { done, finished, follow, isRunning, operations } from "../../lib/notices.svelte";
+  import { ApiError, get, messageOf, of } from "../../lib/api";
+  import { bytes, count, many } from "../../lib/format";
+  import { done, follow, isRunning, operations } from "../../lib/notices.svelte";
   import { figuresOf } from "../../lib/operations";
   import { link, place, setQuery } from "../../lib/router.svelte";
   import { refresh } from "../../lib/state.svelte";
+  import Preview from "./Preview.svelte";
+  import { collectionOf, type DryRun, look, noChoices, queryOf, type Seen, send, typedByWholeFile, type Upload as Sent } from "./reading";
+  import Reading from "./Reading.svelte";
   import Report from "./Report.svelte";
   import { kinds, type Told } from "./transfer";
 
   const KIND = "DatabaseImport";
+  const TYPING_MS = 250;
+  const WATCH_MS = 250;
+  const FORMATS: Record<string, string> = { dump: "Dump", lines: "JSON Lines", array: "JSON array", document: "One document", csv: "CSV" };
 
   let file = $state.raw<File | null>(null);
   let over = $state(false); // a file is held over the page
-  let collection = $state(place.query.collection ?? "");
-  let idField = $state(place.query.id ?? "");
-  let decimal = $state("");
+  let choices = $state({ ...noChoices(), collection: place.query.collection ?? "", id: place.query.id ?? "" });
   let tolerant = $state(false);
   let scripted = $state(false);
   let script = $state("");
-  let busy = $state(false);
-  let failure = $state<unknown>(null);
+  let checkAll = $state(false); // the preview of a large file reads all of it
+  let seen = $state.raw<Seen | null>(null);
+  let layout = $state.raw<DryRun>(); // the last report that had documents: a wrong choice must not take away the means to correct it
+  let looking = $state(false);
+  let looked: ReturnType<typeof look> | undefined;
+  let busy = $state<"" | "types" | "import">("");
+  let started = $state.raw<Sent | null>(null);
+  let stopped = $state.raw<{ typed: Sent; mark: string; error: unknown; told?: Told } | null>(null);
 
-  const chosenKinds = $derived(listed(place.query.kinds));
-  const isDump = $derived(/\.ravendbdump(\.\w+)?$/i.test(file?.name ?? ""));
-  const isTable = $derived(/\.(csv|tsv|tab|txt)(\.\w+)?$/i.test(file?.name ?? ""));
+  const kindList = $derived(place.query.kinds ?? "");
+  const chosenKinds = $derived(listed(kindList));
+  const database = $derived(place.database);
+  const isDump = $derived(layout ? layout.Format === "dump" : /\.ravendbdump(\.\w+)?$/i.test(file?.name ?? ""));
+  const isTable = $derived(layout ? layout.Format === "csv" : /\.(csv|tsv|tab|txt)(\.\w+)?$/i.test(file?.name ?? ""));
+  const types = $derived(isDump ? chosenKinds.join(",") : "");
+  const upload = $derived<Sent | null>(
+    file && { database, file, query: { ...queryOf(file, choices), operateOnTypes: types }, script: scripted ? script : "" },
+  );
   const operation = $derived(operations.list.find((o) => o.database === place.database && String(o.Id) === place.query.operation));
   const report = $derived<Told | null>(operation?.State.Result?.Items ? operation.State.Result : operation?.State.Progress);
+  const current = $derived(upload !== null && started === upload); // nothing was changed since the import
 
   function take(files: FileList | null | undefined) {
     over = false;
     if (busy || !files?.[0]) return;
-    file = files[0];
-    failure = null;
+    const [before, next] = [file, files[0]];
+    if (before && before.name !== next.name) {
+      choices = { ...noChoices(), collection: choices.collection === collectionOf(before.name) ? "" : choices.collection };
+    }
+    choices.collection ||= collectionOf(next.name);
+    [file, seen, layout, stopped, checkAll] = [next, null, undefined, null, false];
     setQuery({ operation: null });
-    if (!isDump && !collection) collection = file.name.replace(/\..*$/, "").replace(/^./, (c) => c.toUpperCase());
   }
 
-  // start sends the file; with resume only what an earlier import of it has not come to.
-  async function start(resume = "") {
-    const { database } = place;
-    const form = new FormData();
-    form.append("importOptions", JSON.stringify({ SkipCorruptedData: tolerant, TransformScript: scripted ? script : "" }));
-    form.append("file", file!);
-    const seen = link("documents", { collection: isDump ? "" : collection.trim() });
-    busy = true;
-    failure = null;
+  $effect(() => {
+    if (!upload) return;
+    const [sent, whole, ending] = [upload, checkAll, new AbortController()];
+    looking = true;
+    looked = new Promise((typed) => setTimeout(typed, TYPING_MS)).then(() => look(sent, whole, ending.signal));
+    void looked.then((result) => {
+      if (ending.signal.aborted) return;
+      [seen, looking] = [result, false];
+      if (result.report?.Format && (!result.error || result.report.Preview)) layout = result.report;
+    });
+    return () => ending.abort();
+  });
+
+  let left = false; // the user has gone to another view, and the import goes on
+  $effect(() => () => (left = true));
+
+  async function start() {
+    const sent = upload!;
+    [busy, started, stopped] = ["types", sent, null];
+    setQuery({ operation: null });
+    const { typed, report } = await looked!;
+    await run(typed ?? (report?.Format === "csv" ? await typedByWholeFile(sent) : sent), "");
+  }
+
+  // run imports a file from a marker on. It keeps the last one that the server has reported, which is all there is if the server dies.
+  async function run(typed: Sent, mark: string) {
+    const { database, file } = typed;
+    const to = link("documents", { collection: isDump ? "" : String(typed.query.collection) });
+    let watching;
+    [busy, stopped] = ["import", null];
     try {
       const { Id } = await get(of(database, "operations/next-operation-id"));
-      setQuery({ operation: Id, collection: isDump ? "" : collection, id: isDump ? "" : idField });
-      finished(database, Id).then(
-        (result) =>
-          done(`Import of ${file!.name}: ${figuresOf(KIND, result)}.`, {
-            text: "View documents",
-            to: seen,
-          }),
-        () => {}, // told below
-      );
-      await post(of(database, "smuggler/import"), {
-        query: {
-          operationId: Id,
-          size: file!.size,
-          resume,
-          operateOnTypes: isDump ? chosenKinds.join(",") : "",
-          collection: isDump ? "" : collection.trim(),
-          id: isDump ? "" : idField.trim(),
-          decimal: isTable ? decimal : "",
-        },
-        body: form,
-      });
-    } catch (e) {
-      await follow(place.database);
-      if (!operation) failure = e; // else it has the same to tell
+      if (!left) setQuery({ operation: Id, collection: isDump ? "" : choices.collection, id: isDump ? "" : choices.id });
+      const resume = mark;
+      watching = setInterval(async () => {
+        await follow(place.database);
+        mark = operations.list.find((o) => o.database === database && o.Id === Id)?.State.Progress?.Mark ?? mark;
+      }, WATCH_MS);
+      const result = await send<Told>(typed, { operationId: Id, size: file.size, resume }, { tolerant });
+      const warnings = result.Warnings ? `, ${many(result.Warnings.length, "warning")}` : "";
+      done(`Import of ${file.name}: ${figuresOf(KIND, result)}${warnings}.`, { text: "View documents", to });
+    } catch (error) {
+      const told = error instanceof ApiError ? error.body?.Import : undefined;
+      stopped = { typed, error, told, mark: told?.Mark ?? mark };
     }
-    busy = false;
+    clearInterval(watching);
+    await follow(place.database);
+    busy = "";
     void refresh();
   }
 
@@ -116,74 +147,124 @@
           <span><b>Choose a file</b>, or drop it here</span>
           <span class="soft small">Rookery and RavenDB exports, JSON, JSON Lines or CSV, optionally compressed with gzip or zstd</span>
         {/if}
-        <input type="file" aria-label="File" disabled={busy} onchange={(event) => take(event.currentTarget.files)} />
+        <input
+          type="file"
+          aria-label="File"
+          disabled={!!busy}
+          onchange={(event) => {
+            take(event.currentTarget.files);
+            event.currentTarget.value = ""; // so that a corrected file can be chosen again
+          }}
+        />
       </label>
 
       {#if file}
-        {#if isDump}
-          <Names title="Include" all="Everything" names={kinds} chosen={chosenKinds} choose={(names) => setQuery({ kinds: list(names) })} />
-        {:else}
-          <div class="fields">
-            <label class="field">
-              <span>Collection</span>
-              <input class="input" bind:value={collection} placeholder="Products" />
-              <small class="soft">for documents without a collection</small>
-            </label>
-            <label class="field">
-              <span>ID field</span>
-              <input class="input" bind:value={idField} placeholder="none: IDs are generated" />
-              <small class="soft">for documents without an ID in their metadata</small>
-            </label>
-            {#if isTable}
-              <label class="field">
-                <span>Number format</span>
-                <select class="input" bind:value={decimal}>
-                  <option value="">1234.5</option>
-                  <option value=",">1.234,5</option>
-                  <option value=".">1,234.5</option>
-                </select>
-                <small class="soft">other values are imported as text</small>
+        <fieldset disabled={!!busy}>
+          {#if isDump}
+            <Names
+              title="Include"
+              all="Everything"
+              names={kinds}
+              chosen={chosenKinds}
+              choose={(names) => setQuery({ kinds: list(names) })}
+            />
+          {:else}
+            <Reading bind:choices report={layout} table={isTable} />
+          {/if}
+          <div class="switches">
+            <label class="check"><input type="checkbox" bind:checked={tolerant} /> Skip invalid items and continue</label>
+            {#if !isDump}
+              <label class="check" title="Otherwise a row gets the same ID each time, so that importing again doubles nothing">
+                <input type="checkbox" bind:checked={choices.newIDs} /> Generate new IDs each time
               </label>
             {/if}
+            <label class="check"><input type="checkbox" bind:checked={scripted} /> Use transform script</label>
           </div>
-        {/if}
-        <label class="check"><input type="checkbox" bind:checked={tolerant} /> Skip invalid items and continue</label>
-        <div class="script">
-          <label class="check"><input type="checkbox" bind:checked={scripted} /> Use transform script</label>
           {#if scripted}
-            <p class="soft small">In the script, <code>this</code> is the document. <code>throw 'skip'</code> skips it.</p>
-            <div class="editor">
-              <Editor label="Script" language="javascript" bind:value={script} hint="this.Imported = true;" />
+            <div class="script">
+              <p class="soft small">In the script, <code>this</code> is the document. <code>throw 'skip'</code> skips it.</p>
+              <div class="editor">
+                <Editor label="Script" language="javascript" bind:value={script} hint="this.Imported = true;" />
+              </div>
             </div>
           {/if}
-        </div>
-        <div>
-          <button class="button main" disabled={busy} onclick={() => start()}><Upload size={14} /> Import into {place.database}</button>
-        </div>
+          <div class="switches">
+            <button class="button main" onclick={start}><Upload size={14} /> Import into {place.database}</button>
+            <span class="soft small" role="status">
+              {#if busy === "types"}Checking the whole file first…{:else if looking}Updating the preview…{/if}
+            </span>
+          </div>
+        </fieldset>
       {/if}
-      {#if failure}<Problem error={failure} />{/if}
-      {#if operation}
+      {#if stopped}
+        {@const { typed, mark, told, error } = stopped}
+        {@const items = parseInt(mark) || 0}
+        <section class="card" aria-label="Interruption">
+          <h2>{told ? "Import stopped" : "Import interrupted"}</h2>
+          <p class="bad reason" role="alert">
+            {error instanceof TypeError
+              ? "The connection to the server was lost, or the file has changed since you chose it."
+              : messageOf(error).split(" (everything before this point")[0]}
+          </p>
+          <p>
+            {#if items}
+              The file is imported up to item {count(items)}{told ? "" : ", and possibly further"}.
+            {:else}
+              {told || (error instanceof ApiError && error.status < 500)
+                ? "Nothing was written."
+                : "The first items may have been written."}
+            {/if}
+            {#if !typed.query.source}
+              Rows without an ID are stored twice if they are imported again.
+            {:else}
+              {told?.ProblemCount ? "You can correct the file and choose it again" : "You can also import it again"}: nothing is stored
+              twice.
+            {/if}
+          </p>
+          {#if told}<Report report={told} />{/if}
+          {#if current}
+            {@const invalid = !!told?.ProblemCount && !tolerant}
+            <p>
+              <button
+                class="button"
+                disabled={!!busy}
+                onclick={() => {
+                  tolerant ||= invalid;
+                  void run(typed, items ? mark : "");
+                }}
+              >
+                {invalid ? "Skip invalid items and resume" : "Resume import"}
+              </button>
+            </p>
+          {/if}
+        </section>
+      {:else if operation}
         <section class="card" aria-label="Import">
           <Operation {operation} />
           {#if report?.Items}<Report {report} />{/if}
-          {#if operation.State.Status === "Faulted" && file && report?.Mark}
-            <p class="go">
-              <button
-                class="button"
-                disabled={busy}
-                onclick={() => {
-                  tolerant = true;
-                  void start(report.Mark);
-                }}
-              >
-                Skip invalid items and resume
-              </button>
+          {#if !isRunning(operation) && !file}
+            <p class="soft small">
+              {operation.State.Status === "Completed"
+                ? "Choose a file to start another import."
+                : "Choose the file again to finish the import. Rows that are already there are not stored twice."}
             </p>
-          {:else if !isRunning(operation) && !busy && !file}
-            <p class="soft small">Choose a file to start another import.</p>
           {/if}
         </section>
       {/if}
+      {#if seen && !current}
+        <section class="card" aria-label="Preview" aria-busy={looking}>
+          <h2>Preview <span class="soft small">{FORMATS[seen.report?.Format ?? ""] ?? ""}</span></h2>
+          <p class="soft small">
+            Nothing is written until you import.
+            {#if !seen.whole}
+              This is the beginning of the file. <button class="link" onclick={() => (checkAll = true)}>Check the whole file</button>
+            {/if}
+          </p>
+          {#if seen.error}<Problem error={seen.error} />{/if}
+          {#if seen.report?.Items}<Report report={seen.report} />{/if}
+        </section>
+      {/if}
+      {#if layout}<fieldset class="preview" disabled={!!busy}><Preview bind:choices report={layout} /></fieldset>{/if}
     </div>
   </div>
 </div>
@@ -192,7 +273,8 @@
   .choices {
     display: grid;
     gap: 18px;
-    max-width: 820px;
+    grid-template-columns: minmax(0, 1fr);
+    max-width: 1080px;
   }
   .file {
     position: relative;
@@ -220,10 +302,30 @@
   .file:focus-within {
     outline: 2px solid var(--accent);
   }
-  .fields {
+  fieldset {
     display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(220px, 1fr));
+    grid-template-columns: minmax(0, 1fr);
     gap: 16px;
+    min-width: 0;
+    margin: 0;
+    padding: 0;
+    border: 0;
+  }
+  .preview {
+    gap: 10px;
+  }
+  .switches {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 8px 24px;
+    align-items: center;
+  }
+  .reason,
+  .file {
+    overflow-wrap: anywhere;
+  }
+  section {
+    overflow-x: auto;
   }
   .script,
   section {

@@ -1,4 +1,4 @@
-<!-- What an import has done: figures for each kind of item, and what was wrong with which line. -->
+<!-- What an import has done, or would do: warnings, figures for each kind of item, and what was wrong with which line. -->
 <script lang="ts">
   import { count, many } from "../../lib/format";
   import { titleOfKind, type Told } from "./transfer";
@@ -6,16 +6,31 @@
   let { report }: { report: Told } = $props();
 
   const items = $derived(Object.entries(report.Items).filter(([, c]) => c.ReadCount + c.ErroredCount > 0));
-  const more = $derived((report.ProblemCount ?? 0) - (report.Problems?.length ?? 0));
+  const problems = $derived((report.Problems ?? []).slice(0, report.DryRun ? 10 : undefined)); // the preview follows below them
+  const more = $derived((report.ProblemCount ?? 0) - problems.length);
+  const old = $derived(
+    Object.entries({
+      "already there, unchanged": report.UnchangedCount ?? 0,
+      "in place of an existing document": report.ReplacedCount ?? 0,
+      "with an ID that is earlier in the file": report.DuplicateCount ?? 0,
+    }).filter(([, n]) => n > 0),
+  );
+  const fresh = $derived(old.reduce((rest, [, n]) => rest - n, report.Items.Documents?.WrittenCount ?? 0));
+  const sentence = (text: string) => text.replace(/^\p{Ll}/u, (c) => c.toUpperCase());
 </script>
 
+{#if report.Warnings?.length}
+  <ul class="warnings" aria-label="Warnings">
+    {#each report.Warnings as warning, i (i)}<li>{sentence(warning)}</li>{/each}
+  </ul>
+{/if}
 {#if items.length}
-  <table class="plain" aria-label="Items">
+  <table class="plain" aria-label={report.DryRun ? "Contents" : "Items"}>
     <thead>
       <tr>
-        <th>Type</th><th class="number">Read</th><th class="number">Written</th><th class="number">Skipped</th><th class="number">
-          Failed
-        </th>
+        <th>Type</th><th class="number">Read</th><th class="number">{report.DryRun ? "To write" : "Written"}</th><th class="number">
+          Skipped
+        </th><th class="number"> Failed </th>
       </tr>
     </thead>
     <tbody>
@@ -31,11 +46,14 @@
     </tbody>
   </table>
 {/if}
-{#if report.Problems?.length}
-  <table class="plain" aria-label="Problems">
+{#if old.length}
+  <p class="small">Documents: {count(fresh)} new; {old.map(([what, n]) => `${count(n)} ${what}`).join("; ")}.</p>
+{/if}
+{#if problems.length}
+  <table class="plain" aria-label={report.DryRun ? "Errors found" : "Problems"}>
     <thead><tr><th class="number">Line</th><th class="number">Column</th><th>Item</th><th>Error</th></tr></thead>
     <tbody>
-      {#each report.Problems as p (p.Item)}
+      {#each problems as p (p.Item)}
         <tr>
           <td class="number">{count(p.Line)}</td>
           <td class="number">{count(p.Column)}</td>
@@ -49,7 +67,7 @@
 {/if}
 {#if report.Notes?.length}
   <ul class="small">
-    {#each report.Notes as note, i (i)}<li>{note}</li>{/each}
+    {#each report.Notes as note, i (i)}<li>{sentence(note)}</li>{/each}
   </ul>
 {/if}
 
@@ -65,5 +83,11 @@
   ul {
     margin: 0;
     padding-left: 18px;
+  }
+  .warnings {
+    padding: 8px 12px 8px 28px;
+    border-radius: var(--radius);
+    background: var(--warn-back);
+    color: var(--warn);
   }
 </style>

@@ -14,4 +14,9 @@ export interface Told {
   Problems?: { Line: number; Column: number; Item: number; Kind: string; ID?: string; Message: string }[] | null;
   ProblemCount?: number;
   Notes?: string[] | null;
+  Warnings?: string[];
+  DryRun?: boolean;
+  ReplacedCount?: number;
+  UnchangedCount?: number;
+  DuplicateCount?: number;
 }

@@ -1,0 +1,125 @@
+// How the file of an import is read: what the user has chosen, and the dry runs that show what comes of it.
+
+import { ApiError, of, post, type Query } from "../../lib/api";
+import type { Told } from "./transfer";
+
+// A larger file is previewed by its beginning, as each change sends it again.
+const WHOLE_BYTES_MAX = 4 << 20;
+const BEGINNING_ITEMS = 1000;
+
+export interface Column {
+  Header: string;
+  Name: string;
+  Type: string;
+  Reason: string;
+  Samples: string[] | null;
+  Empty: number;
+  Suggested: string;
+}
+
+export interface DryRun extends Told {
+  Format: string;
+  Origin?: string;
+  Table?: { Delimiter: string; Decimal: string; Encoding: string; HeaderLine: number; DateOrder: string };
+  Columns?: Column[];
+  Preview?: Record<string, any>[];
+  SuggestedID?: string;
+  SuggestedIDPrefix?: string;
+}
+
+// Choices are named like the parameters of an import. An empty one is left to the server.
+export const noChoices = () => ({
+  collection: "",
+  id: "",
+  idPrefix: "",
+  newIDs: false,
+  from: "",
+  path: "",
+  key: "",
+  encoding: "",
+  delimiter: "",
+  header: "",
+  decimal: "",
+  dateOrder: "",
+  null: "",
+  columns: [] as { header: string; type: string; name: string }[],
+});
+export type Choices = ReturnType<typeof noChoices>;
+
+// Upload is all that decides what an import does.
+export interface Upload {
+  database: string;
+  file: File;
+  query: Query;
+  script: string;
+}
+
+export function queryOf(file: File, { newIDs, columns, key, ...texts }: Choices): Query {
+  return {
+    ...texts,
+    collection: texts.collection.trim(),
+    id: texts.id.trim(),
+    source: newIDs ? "" : file.name,
+    key: key.split(",").map((name) => name.trim()),
+    column: columns.filter((c) => c.type).map((c) => `${c.header}=${c.type}`),
+    rename: columns.filter((c) => c.name).map((c) => `${c.header}=${c.name}`),
+  };
+}
+
+// collectionOf makes OrderLines of order_lines-2024.csv.
+export const collectionOf = (name: string) =>
+  (name.split(".")[0].match(/(?<![\p{L}\p{N}])\p{L}[\p{L}\p{N}]*/gu) ?? []).map((w) => w.replace(/^./u, (c) => c.toUpperCase())).join("");
+
+export function send<T>(upload: Upload, more: Query, { content = upload.file as Blob, tolerant = false, signal }: Sending = {}) {
+  const body = new FormData();
+  body.append("importOptions", JSON.stringify({ SkipCorruptedData: tolerant, TransformScript: upload.script }));
+  body.append("file", content);
+  return post<T>(of(upload.database, "smuggler/import"), { query: { ...upload.query, ...more }, body, signal });
+}
+type Sending = { content?: Blob; tolerant?: boolean; signal?: AbortSignal };
+
+// Seen is the outcome of a dry run. If the file cannot be read to its end, there is an error, and perhaps a report of what came before.
+export interface Seen {
+  report?: DryRun;
+  error?: unknown;
+  whole: boolean; // or only the beginning
+}
+
+async function dryRun(upload: Upload, more: Query, sending: Sending): Promise<Omit<Seen, "whole">> {
+  try {
+    return { report: await send<DryRun>(upload, { ...more, dryRun: true }, sending) };
+  } catch (error) {
+    return { error, report: error instanceof ApiError ? (error.body?.Import ?? undefined) : undefined };
+  }
+}
+
+// withTypes gives each column the type that fits all rows of a report. The server alone decides by the first rows.
+function withTypes(upload: Upload, report?: DryRun): Upload {
+  const types = (report?.Columns ?? []).flatMap((c, i) =>
+    c.Suggested === c.Type || c.Suggested === "auto" ? [] : `#${i + 1}=${c.Suggested}`,
+  );
+  return types.length ? { ...upload, query: { ...upload.query, column: [...(upload.query.column as string[]), ...types] } } : upload;
+}
+
+// look makes a dry run. With a whole file, it also returns the upload with the types that it has found.
+export async function look(upload: Upload, whole: boolean, signal: AbortSignal): Promise<Seen & { typed?: Upload }> {
+  if (whole || upload.file.size <= WHOLE_BYTES_MAX) {
+    const first = await dryRun(upload, {}, { signal });
+    const typed = withTypes(upload, first.report);
+    return { ...(typed === upload ? first : await dryRun(typed, {}, { signal })), whole: true, typed };
+  }
+  const limit = { limit: BEGINNING_ITEMS };
+  const { report } = await dryRun(upload, limit, { signal, content: upload.file.slice(0, WHOLE_BYTES_MAX) });
+  if (!report?.Preview?.length) return { ...(await dryRun(upload, limit, { signal })), whole: false };
+  const items = parseInt(report.Mark!);
+  if (items < BEGINNING_ITEMS && report.Problems?.at(-1)?.Item === items - 1) {
+    report.Problems.pop(); // it is only cut off
+    report.ProblemCount!--;
+  }
+  return { report, whole: false };
+}
+
+// typedByWholeFile reads a large table once before its import.
+export async function typedByWholeFile(upload: Upload): Promise<Upload> {
+  return withTypes(upload, (await dryRun(upload, {}, {})).report);
+}

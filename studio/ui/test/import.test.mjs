@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { accessibleInBoth, picture, Studio } from "./browser.mjs";
+
+test("an import is previewed, and can be resumed", async (t) => {
+  const studio = await Studio.open(t);
+  await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop" });
+  const collections = () => studio.call("GET", "/databases/Shop/collections/stats").then((stats) => stats.Collections);
+  const choose = (page, name, text) =>
+    page.getByLabel("File", { exact: true }).setInputFiles({ name, mimeType: "", buffer: Buffer.from(text) });
+  const start = (page) => page.getByRole("button", { name: "Import into Shop" }).click();
+  const shown = (page, name) => page.getByRole("table", { name: "First documents" }).getByRole("cell", { name, exact: true }).waitFor();
+
+  await t.test("the preview follows each choice, and writes nothing", async () => {
+    const page = await studio.page("#/db/Shop/import", { height: 1200 });
+    const rows = ["Id;Name;Zip;Credit;Since", "7;<b>Ada</b>;01234;1.250,50;03/04/2024", "8;Grace;50667;80,00;05/06/2024"];
+    await choose(page, "customers.csv", rows.join("\n"));
+    await shown(page, '"50667"');
+    await shown(page, '"<b>Ada</b>"');
+    await page.getByRole("button", { name: "Use Id as the ID" }).click();
+    await shown(page, "customers/7");
+    await page.getByLabel("Number format").selectOption("1.234,5");
+    await shown(page, "1250.5");
+    await page.getByLabel("Date order").selectOption("dmy");
+    await page.getByLabel("Type of Name").selectOption("skip");
+    await page.getByLabel("Name of Zip").fill("PostalCode");
+    await page.getByRole("columnheader", { name: "PostalCode" }).waitFor();
+    await picture(page, "import");
+    await accessibleInBoth(page);
+    await page.setViewportSize({ width: 390, height: 800 });
+    assert.ok(await page.locator(".view .body").evaluate((body) => body.scrollWidth <= body.clientWidth), "no sideways scrolling");
+    assert.deepEqual(await collections(), {});
+
+    await start(page);
+    await page.getByRole("article").getByText("2 documents").waitFor();
+    const [{ Name, PostalCode, Since }] = (await studio.call("GET", "/databases/Shop/docs?id=customers/7")).Results;
+    assert.deepEqual([Name, PostalCode, Since.slice(0, 10)], [undefined, "01234", "2024-04-03"]);
+  });
+
+  await t.test("a corrected file doubles nothing", async () => {
+    const page = await studio.page("#/db/Shop/import", { expected: (text) => text.includes("400") });
+    await choose(page, "parts.jsonl", '{"n":1}\n{"n":1}\n{"n":}\n');
+    await page.getByRole("table", { name: "Errors found" }).waitFor();
+    await start(page);
+    await page.getByText("The file is imported up to item 2.").waitFor();
+    await accessibleInBoth(page);
+    await choose(page, "parts.jsonl", '{"n":1}\n{"n":1}\n{"n":3}\n');
+    await page.getByText("1 new; 2 already there, unchanged").waitFor();
+    await start(page);
+    await page.getByRole("article").getByText("3 documents").waitFor();
+    assert.equal((await collections()).Parts, 3);
+  });
+
+  await t.test("a large table has one type for each column, also after a lost connection", async () => {
+    const page = await studio.page("#/db/Shop/import", { expected: (text) => text.includes("ERR_CONNECTION_RESET") });
+    await choose(page, "places.csv", `Zip,Pad\n${`50667,${"x".repeat(500)}\n`.repeat(12_000)}01234,y\n`);
+    await page.getByRole("button", { name: "Check the whole file" }).waitFor();
+    await page.route(/smuggler\/import.*operationId/, (route) => route.abort("connectionreset"), { times: 1 });
+    await start(page);
+    await page.getByRole("button", { name: "Resume import" }).click();
+    await page.getByRole("article").getByText("12,001 documents").waitFor();
+    const { Results } = await studio.call("GET", "/databases/Shop/docs?startsWith=places/&pageSize=1");
+    assert.equal(Results[0].Zip, "50667");
+  });
+});
