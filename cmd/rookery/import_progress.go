@@ -2,14 +2,20 @@ package main
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/url"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
-// importOutcomeWait is how long the server gets to finish its last transaction after an interruption.
-const importOutcomeWait = 5 * time.Second
+const (
+	// importOutcomeWait is how long the server gets to finish its last transaction after an interruption.
+	importOutcomeWait = 5 * time.Second
+	// importSilentPollsMax is how often in a row the server may be unreachable while the upload stands still.
+	importSilentPollsMax = 4
+)
 
 // importWatch keeps the last report of a running import: if the server dies, nobody else can tell how far it came.
 type importWatch struct {
@@ -19,13 +25,19 @@ type importWatch struct {
 	last importReport
 }
 
-func watchImport(ctx context.Context, db remoteDatabase, id string) *importWatch {
+// watchImport calls lost if the server is gone: a request that waits for standard input would not notice.
+func watchImport(ctx context.Context, db remoteDatabase, id string, file *progressReader, lost func(error)) *importWatch {
 	ctx, cancel := context.WithCancel(ctx)
 	var watching sync.WaitGroup
 	w := &importWatch{db: db, id: url.Values{"id": {id}}, stop: func() { cancel(); watching.Wait() }}
 	watching.Go(func() {
-		for pause(ctx, operationPollMax) {
-			_, _ = w.poll(ctx) // the import's own request tells of failures
+		for silent, sent := 0, int64(0); pause(ctx, operationPollMax); sent = file.done.Load() {
+			_, err := w.poll(ctx)
+			if _, answered := errors.AsType[*remoteError](err); err == nil || answered || file.done.Load() != sent {
+				silent = 0
+			} else if silent++; silent == importSilentPollsMax {
+				lost(err)
+			}
 		}
 	})
 	return w
@@ -71,8 +83,9 @@ func pause(ctx context.Context, while time.Duration) bool {
 
 // progressReader shows how much was read.
 type progressReader struct {
-	from        io.Reader
-	done, total int64
+	from  io.Reader
+	total int64
+	done  atomic.Int64
 
 	mu       sync.Mutex // guards progress: a request can end while its body is still being read
 	progress *progress  // nil after end
@@ -82,8 +95,8 @@ func (r *progressReader) Read(p []byte) (int, error) {
 	n, err := r.from.Read(p)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.done += int64(n); r.total > 0 && r.progress != nil {
-		r.progress.update(r.done, r.total)
+	if done := r.done.Add(int64(n)); r.total > 0 && r.progress != nil {
+		r.progress.update(done, r.total)
 	}
 	return n, err
 }

@@ -59,7 +59,7 @@ func (r *importRun) one(ctx context.Context, file importFile, after []importFile
 		return err
 	}
 	if file.size > 0 && !r.flags.singlePass {
-		err = r.read(file, "read", func(content io.Reader) error {
+		err = r.read(file, "read", func(content *progressReader) error {
 			types, err := transfer.WholeFileTypes(ctx, content, o.Read)
 			params["column"] = append(params["column"], types...)
 			return err
@@ -68,7 +68,7 @@ func (r *importRun) one(ctx context.Context, file importFile, after []importFile
 			return orInterrupted(ctx, err)
 		}
 	}
-	return r.read(file, "import", func(content io.Reader) error {
+	return r.read(file, "import", func(content *progressReader) error {
 		if r.flags.dryRun {
 			return orInterrupted(ctx, r.dryRun(ctx, file, content, params))
 		}
@@ -77,7 +77,7 @@ func (r *importRun) one(ctx context.Context, file importFile, after []importFile
 }
 
 // read gives a file to use, and shows how much of it was read.
-func (r *importRun) read(file importFile, verb string, use func(io.Reader) error) error {
+func (r *importRun) read(file importFile, verb string, use func(*progressReader) error) error {
 	content := r.cmd.InOrStdin()
 	if file.name != "-" {
 		f, err := os.Open(file.name)
@@ -100,7 +100,7 @@ func orInterrupted(ctx context.Context, err error) error {
 }
 
 // write imports a file, and tells what was written, however it ends.
-func (r *importRun) write(ctx context.Context, file importFile, after []importFile, content io.Reader, params url.Values) error {
+func (r *importRun) write(ctx context.Context, file importFile, after []importFile, content *progressReader, params url.Values) error {
 	id, err := r.db.reserve(ctx)
 	if isMissingDatabase(err) {
 		return fmt.Errorf("database %q does not exist: create it with %s", r.db.name, r.createCommand())
@@ -109,8 +109,10 @@ func (r *importRun) write(ctx context.Context, file importFile, after []importFi
 		return orInterrupted(ctx, err)
 	}
 	params.Set("operationId", id)
-	watch := watchImport(r.cmd.Context(), r.db, id)
-	report, err := r.send(ctx, content, params)
+	sending, lost := context.WithCancelCause(ctx)
+	defer lost(nil)
+	watch := watchImport(r.cmd.Context(), r.db, id, content, lost)
+	report, err := r.send(sending, content, params)
 	watch.stop()
 	w := r.cmd.ErrOrStderr()
 	refusal, answered := errors.AsType[*remoteError](err)
@@ -216,7 +218,7 @@ func (r *importRun) dryRunHere(ctx context.Context, content io.Reader, params ur
 func (r *importRun) send(ctx context.Context, file io.Reader, params url.Values) (*importReport, error) {
 	defer endProgress(file)
 	body, w := io.Pipe()
-	defer context.AfterFunc(ctx, func() { w.CloseWithError(ctx.Err()) })() // the request waits for its body, and standard input may be silent
+	defer context.AfterFunc(ctx, func() { w.CloseWithError(context.Cause(ctx)) })() // the request waits for its body, and standard input may be silent
 	form := multipart.NewWriter(w)
 	go func() { // ends when the request does, which closes its body
 		part, err := form.CreateFormField("importOptions")

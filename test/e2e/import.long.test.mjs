@@ -7,7 +7,8 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 
-import { BINARY, raw, Server, tempDir } from "./server.mjs";
+import { raw } from "./clients.mjs";
+import { BINARY, Server, tempDir } from "./server.mjs";
 
 const run = (args, input) => spawnSync(BINARY, args, { input, encoding: "utf8" });
 const shell = (line, input) => spawnSync("sh", ["-c", line], { input, encoding: "utf8" });
