@@ -3,6 +3,7 @@ package dump
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,10 +28,11 @@ func (d *csvDecoder) describe(report *Report) {
 		report.Origin = PostgreSQL
 	}
 	var notes, warnings []string
-	for _, c := range d.columns {
-		if c.unnamed && c.tally.all == 0 && c.given == AutoType {
-			continue
-		}
+	columns := d.columns
+	for len(columns) > 0 && columns[len(columns)-1].isPadding() {
+		columns = columns[:len(columns)-1]
+	}
+	for _, c := range columns {
 		column := d.describeColumn(c)
 		report.Columns = append(report.Columns, column)
 		about := "column " + quote(c.header) + ": "
@@ -48,6 +50,9 @@ func (d *csvDecoder) describe(report *Report) {
 	report.Notes = slices.Concat(report.Notes, fileNotes, firstMessages(notes))
 	report.Warnings = slices.Concat(report.Warnings, fileWarnings, firstMessages(warnings))
 }
+
+// isPadding reports whether a column is nothing but a delimiter too many.
+func (c *column) isPadding() bool { return c.unnamed && c.tally.all == 0 && c.given == AutoType }
 
 func firstMessages(all []string) []string {
 	if more := len(all) - columnMessagesMax; more > 1 {
@@ -161,7 +166,7 @@ func (d *csvDecoder) noteAbout(c *column) string {
 		return ""
 	}
 	var notes []string
-	if c.unnamed && d.facts.headerLine > 0 {
+	if c.unnamed && !c.isPadding() && d.facts.headerLine > 0 {
 		notes = append(notes, "it has no name, and was imported as "+c.name)
 	}
 	switch r := c.reading; {
@@ -199,10 +204,22 @@ func (d *csvDecoder) warningAbout(c *column, suggested ColumnType) string {
 	case typ == Number && t.all.Has(cell.NotANumber):
 		e, _ := t.example(cell.NotANumber)
 		return fmt.Sprintf("JSON has no number for %s, so such cells were kept as strings (%d): to import it as null, set the null marker", e, e.count)
+	case typ == Number && c.given == AutoType && isSerialDates(c):
+		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as numbers: if they are dates, format the cells as dates and save the file again", quote(t.samples[0]))
 	case c.given == AutoType && !c.isKey && (typ == Text || typ == Mixed):
 		return d.warningAboutText(c)
 	}
 	return ""
+}
+
+var (
+	dateName   = regexp.MustCompile(`(?i:(^|[^a-z])(date|datum|created|updated|modified|ordered|shipped|birthday)($|[^a-z]))|[a-z](Date|At)$|_(at|on)$`)
+	serialDate = regexp.MustCompile(`^[2-5]\d{4}(\.\d+)?$`) // the days from 1954 to 2064
+)
+
+// isSerialDates reports whether a column is named like dates, and has the numbers that a spreadsheet keeps dates as.
+func isSerialDates(c *column) bool {
+	return len(c.tally.samples) > 0 && !slices.ContainsFunc(c.tally.samples, func(s string) bool { return !serialDate.MatchString(s) }) && dateName.MatchString(c.name)
 }
 
 // warningAboutText speaks of a column that was left as text although it may be meant as something else.
@@ -228,7 +245,7 @@ func (d *csvDecoder) warningAboutText(c *column) string {
 		e, _ := t.example(cell.LeadingZero)
 		return fmt.Sprintf("%s is a string, but other cells are numbers: if all are codes, set the column's type to text", e)
 	case d.facts.exact:
-	case d.facts.quotesAll && quoted && k.Within(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans):
+	case d.facts.quotesAll && quoted && k.Within(cell.Integer|cell.Fraction|cell.PointOrGroup|cell.Booleans|cell.LetterT|cell.LetterF):
 		return asText(first, "every cell of the file is in quotes, so set the column's type if it has numbers or booleans")
 	case k.Within(cell.Dates) && k.Has(cell.DayFirst|cell.MonthFirst|cell.EitherFirst):
 		return asText(first, "to convert them to ISO 8601, which sorts by date, set the date order to "+orderFor(k))

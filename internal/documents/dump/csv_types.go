@@ -26,6 +26,9 @@ func (d *csvDecoder) findTypes() error {
 	}
 	sample, whole := d.sample()
 	f := &d.facts
+	if f.exact && len(d.opts.Columns) == 0 && d.opts.DateOrder == "" { // nothing is to be decided, and the report needs only a few cells
+		sample, whole = sample[:min(len(sample), sniffBytes)], false
+	}
 	f.quotesTexts, f.quotesAll, f.dateOrder = f.quotedHeader, true, dateOrders[d.opts.DateOrder]
 	var totals *row // the last row so far, if it calls itself that
 	for r := range d.rows(sample, d.text.line, whole) {
@@ -176,7 +179,7 @@ func (d *csvDecoder) numbersOf(k cell.Kinds) (decimal byte, numbers cell.Kinds) 
 	numbers = cell.Integer | cell.PointOrGroup | cell.NotANumber
 	switch decimal {
 	case ',':
-		if numbers |= cell.CommaOrGroup | cell.CommaFraction | cell.PointGroups; d.opts.Decimal != 0 || k.Has(cell.CommaFraction) {
+		if numbers |= cell.CommaOrGroup | cell.CommaFraction | cell.PointGroups; d.opts.Decimal != 0 || k.Has(cell.CommaFraction|cell.Integer) { // alone, they may be phone numbers
 			numbers |= cell.SpaceGroups
 		}
 	case '.':

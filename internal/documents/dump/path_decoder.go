@@ -22,9 +22,9 @@ type pathDecoder struct {
 
 	open    []container // the brackets that are open
 	depth   int         // of the path: how many objects are open, the list among them
-	found   bool     // the path, in this page
-	skipped []string // the first members of this page that are not on the path
-	key     string   // of the document that next went to
+	found   bool        // the path, in this page
+	skipped []string    // the first members of this page that are not on the path
+	key     string      // of the document that next went to
 }
 
 type container struct {

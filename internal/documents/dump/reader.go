@@ -77,7 +77,7 @@ type Report struct {
 	UnknownCount  int64
 	MembersInFile []string // names of the known members of a dump, in their order
 
-	Columns []Column  // of CSV, once its header was read
+	Columns []Column  // of CSV, once its header was read; in the order of the file, without unnamed empty ones at the end
 	Table   TableInfo // of CSV, once its header was read
 }
 

@@ -64,6 +64,7 @@ func TestTable_TypesAreOfColumns(t *testing.T) {
 	f(`7|"8"`, `"7"|"8"`, "")
 	f(`7|="0123"|"=""1,5"""`, `"7"|"0123"|"1,5"`, "")
 	f(`12|1E5`, `"12"|"1E5"`, "")
+	f(`1.5|12e4567`, `"1.5"|"12e4567"`, "is not a number")
 	f(`1.5|1E5|1e-07| 3 `, `1.5|1E5|1e-07|3`, "")
 	f(`1|4111111111111111`, `"1"|"4111111111111111"`, "")
 	f(`1|999999999999999`, `1|999999999999999`, "")
@@ -88,6 +89,8 @@ func TestTable_TypesAreOfColumns(t *testing.T) {
 
 	wantTable(t, "Zip,ShipTo.PostalCode,Phone No.,Tel,Unzip\n50667,1010,5550123,12,12345\n", options{},
 		`{"Zip":"50667","ShipTo":{"PostalCode":"1010"},"Phone No.":"5550123","Tel":12,"Unzip":12345}`, "")
+	wantTable(t, "OrderDate,Stock\n45322,45322\n", options{}, `{"OrderDate":45322,"Stock":45322}`, `column "OrderDate": values such as "45322" look like a spreadsheet's day numbers`)
+	wantTable(t, "@id,@collection,a\nx,X,12e4567\n", options{}, `{"@metadata":{"@id":"x","@collection":"X"},"a":"12e4567"}`, "")
 	wantTable(t, "\"a\",\"b\"\n\"1\",\"x\"\n", options{}, `{"a":"1","b":"x"}`, "every cell of the file is in quotes")
 	wantTable(t, "@id,@collection,a\n1,A,01\n2,A,2\n", options{},
 		`{"@metadata":{"@id":"1","@collection":"A"},"a":"01"} {"@metadata":{"@id":"2","@collection":"A"},"a":2}`, "set the column's type to text")
@@ -200,6 +203,9 @@ func TestTable_Headers(t *testing.T) {
 	f("p[1],p[2],Size[1],Sales[2024],Area [0]\n1,2,3,4,5\n", `{"p":[1,2],"Size[1]":3,"Sales[2024]":4,"Area [0]":5}`)
 	f("@id,@collection,a[0]\nx,X,1\n", `{"@metadata":{"@id":"x","@collection":"X"},"a[0]":1}`)
 	wantTable(t, "a,a,a_2\n1,2,3\n", options{}, `{"a":1,"a_3":2,"a_2":3}`, "column #2 was imported as a_3")
+	if _, report := readTable(t, "a,,b,\n1,,2,\n", options{}); len(report.Columns) != 3 || len(report.Notes) != 0 { // callers number them
+		t.Errorf("got %+v and %q", report.Columns, report.Notes)
+	}
 	opts := options{Columns: []dump.ColumnOption{{Header: "k", Name: "@id"}, {Header: "#3", Name: "x.y"}, {Header: "#3", Type: dump.Text}, {Header: "s", Type: dump.Skip}}}
 	report := wantTable(t, "k,z,z,s,\n1,01,3,4,\n2,5,,4,\n", opts, `{"@metadata":{"@id":"1"},"z":"01","x":{"y":"3"}} {"@metadata":{"@id":"2"},"z":"5"}`, "")
 	want := []dump.Column{

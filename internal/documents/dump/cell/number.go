@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"unicode"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
 // minusSign is U+2212, which typesetters and some spreadsheets put before negative numbers.
@@ -65,6 +67,17 @@ func groupMark(text []byte, decimal byte) []byte {
 
 // classifyJSONNumber returns the kind of a number of JSON, or of digits with a zero in front; else 0.
 func classifyJSONNumber(cell []byte) Kinds {
+	kind := classifyDigits(cell)
+	const surelyFinite = 200 // bytes, with two digits in the exponent
+	if n := len(cell); kind.Has(JSONNumbers) && (n > surelyFinite || kind != Integer && n > 4 && countDigits(cell[n-3:]) == 3 && bytes.ContainsAny(cell, "eE")) {
+		if _, err := jsondoc.Parse(cell); err != nil { // 12e4567 is too large for a document, and rather a hash
+			return 0
+		}
+	}
+	return kind
+}
+
+func classifyDigits(cell []byte) Kinds {
 	const digitsMax = 15 // all integers of that length fit into a float64
 	digits := cell
 	if cell[0] == '-' {
@@ -170,7 +183,10 @@ func AppendAmount(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 	if number, ok = AppendNumber(number, cell, decimal); !ok {
 		return dst, false
 	}
-	return append(number, exponent...), true
+	if number = append(number, exponent...); classifyJSONNumber(number[len(dst):]) == 0 {
+		return dst, false
+	}
+	return number, true
 }
 
 // undress takes the currency symbol and one sign from around a number.
