@@ -33,6 +33,9 @@ import Copy from "@lucide/svelte/icons/copy";
 import Workflow from "@lucide/svelte/icons/workflow";
 import Rss from "@lucide/svelte/icons/rss";
 import KeyRound from "@lucide/svelte/icons/key-round";
+import ChartLine from "@lucide/svelte/icons/chart-line";
+import Shrink from "@lucide/svelte/icons/shrink";
+import WholeWord from "@lucide/svelte/icons/whole-word";
 
 import { may, type Permission } from "./lib/session.svelte";
 
@@ -195,6 +198,24 @@ export const views: View[] = [
     load: () => import("./views/map-reduce/MapReduce.svelte"),
   },
   {
+    path: "analyzers",
+    title: "Analyzers",
+    of: "database",
+    needs: "read",
+    group: "Indexes",
+    icon: WholeWord,
+    words: "full-text search tokenizer filters stemming stop words terms",
+    load: () => import("./views/analyzers/Analyzers.svelte"),
+  },
+  {
+    path: "analyzer",
+    title: "Analyzer",
+    of: "database",
+    needs: "read",
+    under: "analyzers",
+    load: () => besideEditor(import("./views/analyzers/Analyzer.svelte")),
+  },
+  {
     path: "patch",
     title: "Patch",
     of: "database",
@@ -317,6 +338,26 @@ export const views: View[] = [
     icon: CalendarClock,
     words: "configuration expiry refresh retention history delete",
     load: () => import("./views/keeping/Keeping.svelte"),
+  },
+  {
+    path: "time-series",
+    title: "Time series",
+    of: "database",
+    needs: "read",
+    group: "Database",
+    icon: ChartLine,
+    words: "policies retention rollups named values configuration",
+    load: () => import("./views/time-series/TimeSeries.svelte"),
+  },
+  {
+    path: "compression",
+    title: "Compression",
+    of: "database",
+    needs: "read",
+    group: "Database",
+    icon: Shrink,
+    words: "documents dictionaries disk space size configuration",
+    load: () => import("./views/compression/Compression.svelte"),
   },
   {
     path: "settings",

@@ -13,6 +13,9 @@ const READER = [
     "Operations",
     "Statistics",
     "Revisions & expiration",
+    "Analyzers",
+    "Time series",
+    "Compression",
     "Disk I/O",
     "Running queries",
     "Storage",
@@ -49,6 +52,10 @@ const CONTROLS = [
   ["db/Northwind/index", "Add map", { Save: 1, Test: 0 }],
   ["db/Northwind/index-errors", "No indexing errors.", { "Clear errors": 1 }],
   ["db/Northwind/keeping", "Expiration and refresh", { Save: 2 }],
+  ["db/Northwind/time-series", "Named values", { Save: 2, "Add collection": 2, "Add names": 2 }],
+  ["db/Northwind/compression", "Uncompressed", { Save: 2, "Add collection": 2 }],
+  ["db/Northwind/analyzers", "All databases", { "New analyzer": 2, "Delete Own": 2, "Delete Shared": 3 }],
+  ["db/Northwind/analyzer?name=Shared", /\d terms/, { Save: 3, Delete: 3 }],
   ["db/Northwind/overview", "Pending writes", {}],
   ["db/Northwind/tasks", "Expiration", { "Pause Expiration": 2, "Restart Expiration": 2, "Choose owner of Expiration": 2 }],
   ["db/Northwind/subscriptions", "needs attention", { "New subscription": 1, "Disable Notes": 1, "Delete Notes": 1 }],
@@ -85,6 +92,9 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
   const { Batch, Items } = await studio.call("POST", "/databases/Northwind/subscriptions/next?name=Notes&maxDocs=1&wait=30");
   const Failed = [{ Id: Items[0].Item["@metadata"]["@id"], Error: "no" }];
   await studio.call("POST", `/databases/Northwind/subscriptions/ack?${new URLSearchParams({ name: "Notes", batch: Batch })}`, { Failed });
+  const Code = JSON.stringify({ Tokenizer: "Letter" });
+  await studio.call("PUT", "/databases/Northwind/admin/analyzers", { Analyzers: [{ Name: "Own", Code }] });
+  await studio.call("PUT", "/admin/analyzers", { Analyzers: [{ Name: "Shared", Code }] });
   const Rare = { Name: "Rare", FullBackupFrequency: "0 0 29 2 *", LocalSettings: { FolderPath: tempDir(t) } };
   await studio.call("POST", "/databases/Northwind/admin/periodic-backup", Rare);
 

@@ -2,10 +2,25 @@
 <script lang="ts">
   import Trash from "@lucide/svelte/icons/trash-2";
 
+  import Sideways from "../../components/Sideways.svelte";
+  import { get, of } from "../../lib/api";
+  import { place } from "../../lib/router.svelte";
+
   type Options = Record<string, any>;
   let { fields = $bindable() }: { fields: Record<string, Options | null> } = $props();
 
   let name = $state("");
+  let custom = $state.raw<string[]>(); // analyzers
+
+  const id = $props.id();
+  const BUILT_IN = ["Standard", "Simple", "Stop", "Whitespace", "LowerCaseWhitespace", "Keyword", "LowerCaseKeyword", "NGram"];
+
+  // They are only suggestions: without them the name can still be typed.
+  const suggest = async () =>
+    (custom ??= await get(of(place.database, "analyzers")).then(
+      ({ Analyzers }) => Analyzers.map((a: { Name: string }) => a.Name),
+      () => undefined,
+    ));
 
   const choices: { key: string; title: string; values: string[] }[] = [
     { key: "Indexing", title: "Indexing", values: ["Default", "Search", "Exact", "No"] },
@@ -21,63 +36,70 @@
   }
 </script>
 
-<table class="plain">
-  <thead>
-    <tr>
-      <th>Field</th>{#each choices as c (c.key)}<th>{c.title}</th>{/each}<th>Analyzer</th><th>Suggestions</th>
-      <th><span class="hidden-text">Remove</span></th>
-    </tr>
-  </thead>
-  <tbody>
-    {#each Object.entries(fields) as [field, options] (field)}
+<Sideways>
+  <table class="plain">
+    <thead>
       <tr>
-        <td><b>{field}</b></td>
-        {#each choices as c (c.key)}
+        <th>Field</th>{#each choices as c (c.key)}<th>{c.title}</th>{/each}<th>Analyzer</th><th>Suggestions</th>
+        <th><span class="hidden-text">Remove</span></th>
+      </tr>
+    </thead>
+    <tbody>
+      {#each Object.entries(fields) as [field, options] (field)}
+        <tr>
+          <td><b>{field}</b></td>
+          {#each choices as c (c.key)}
+            <td>
+              <select
+                class="input"
+                aria-label="{c.title} of {field}"
+                value={options?.[c.key] ?? c.values[0]}
+                onchange={(e) => set(field, c.key, e.currentTarget.value)}
+              >
+                {#each c.values as v (v)}<option>{v}</option>{/each}
+              </select>
+            </td>
+          {/each}
           <td>
-            <select
+            <input
               class="input"
-              aria-label="{c.title} of {field}"
-              value={options?.[c.key] ?? c.values[0]}
-              onchange={(e) => set(field, c.key, e.currentTarget.value)}
-            >
-              {#each c.values as v (v)}<option>{v}</option>{/each}
-            </select>
+              aria-label="Analyzer of {field}"
+              list={id}
+              onfocus={suggest}
+              value={options?.Analyzer ?? ""}
+              onchange={(e) => set(field, "Analyzer", e.currentTarget.value || null)}
+            />
           </td>
-        {/each}
-        <td>
-          <input
-            class="input"
-            aria-label="Analyzer of {field}"
-            value={options?.Analyzer ?? ""}
-            onchange={(e) => set(field, "Analyzer", e.currentTarget.value || null)}
-          />
-        </td>
-        <td>
-          <input
-            type="checkbox"
-            aria-label="Suggestions for {field}"
-            checked={options?.Suggestions ?? false}
-            onchange={(e) => set(field, "Suggestions", e.currentTarget.checked)}
-          />
-        </td>
-        <td>
-          <button
-            class="button bare icon"
-            aria-label="Remove the options of {field}"
-            onclick={() => (fields = Object.fromEntries(Object.entries(fields).filter(([f]) => f !== field)))}
-          >
-            <Trash size={14} />
-          </button>
+          <td>
+            <input
+              type="checkbox"
+              aria-label="Suggestions for {field}"
+              checked={options?.Suggestions ?? false}
+              onchange={(e) => set(field, "Suggestions", e.currentTarget.checked)}
+            />
+          </td>
+          <td>
+            <button
+              class="button bare icon"
+              aria-label="Remove the options of {field}"
+              onclick={() => (fields = Object.fromEntries(Object.entries(fields).filter(([f]) => f !== field)))}
+            >
+              <Trash size={14} />
+            </button>
+          </td>
+        </tr>
+      {/each}
+      <tr>
+        <td colspan="7">
+          <form onsubmit={(e) => (e.preventDefault(), add())}>
+            <input class="input" placeholder="Field, or __all_fields" aria-label="New field" bind:value={name} />
+            <button class="button" disabled={!name}>Add options</button>
+          </form>
         </td>
       </tr>
-    {/each}
-    <tr>
-      <td colspan="7">
-        <form onsubmit={(e) => (e.preventDefault(), add())}>
-          <input class="input" placeholder="Field, or __all_fields" aria-label="New field" bind:value={name} />
-          <button class="button" disabled={!name}>Add options</button>
-        </form>
-      </td>
-    </tr>
-  </tbody>
-</table>
+    </tbody>
+  </table>
+</Sideways>
+<datalist {id}>
+  {#each [...(custom ?? []), ...BUILT_IN.map((name) => `${name}Analyzer`)] as analyzer (analyzer)}<option value={analyzer}></option>{/each}
+</datalist>

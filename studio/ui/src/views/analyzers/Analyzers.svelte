@@ -1,0 +1,67 @@
+<!-- The custom analyzers of a database: its own, and those of the server. -->
+<script lang="ts">
+  import Plus from "@lucide/svelte/icons/plus";
+
+  import Problem from "../../components/Problem.svelte";
+  import { link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { analyzersOf, mayChange, stepsOf, type Analyzer } from "./analyzers";
+  import Delete from "./Delete.svelte";
+
+  let list = $state.raw<Analyzer[] | null>(null);
+  let deleting = $state.raw<Analyzer | null>(null);
+  let failure = $state<unknown>(null);
+
+  const look = () =>
+    analyzersOf(place.database).then(
+      (found) => ([list, failure] = [found, null]),
+      (e) => (failure = e),
+    );
+  void look();
+</script>
+
+<div class="view">
+  <div class="bar">
+    {#if may("admin")}
+      <a class="button main" href={link("analyzer")}><Plus size={14} /> New analyzer</a>
+    {:else}
+      <a class="button" href={link("analyzer")}>Test an analyzer</a>
+    {/if}
+  </div>
+  {#if failure}<Problem error={failure} retry={look} />{/if}
+  {#if list?.length}
+    <div class="body tight">
+      <table class="plain">
+        <thead>
+          <tr><th>Name</th><th>Defined for</th><th>Steps</th><th>Used by</th><th><span class="hidden-text">Delete</span></th></tr>
+        </thead>
+        <tbody>
+          {#each list as a (a.Name)}
+            <tr>
+              <td><a href={link("analyzer", { name: a.Name })}><b>{a.Name}</b></a></td>
+              <td>{a.ServerWide ? "All databases" : "This database"}</td>
+              <td>{stepsOf(a.Code)}</td>
+              <td>
+                {#each a.indexes as name, i (name)}{i ? ", " : ""}<a href={link("index", { name })}>{name}</a>{:else}<span class="soft">
+                    No index
+                  </span>{/each}
+              </td>
+              <td class="buttons">
+                {#if mayChange(a)}<button class="button bare danger" aria-label="Delete {a.Name}" onclick={() => (deleting = a)}>
+                    Delete
+                  </button>{/if}
+              </td>
+            </tr>
+          {/each}
+        </tbody>
+      </table>
+    </div>
+  {:else if list}
+    <p class="body">
+      No custom analyzers yet. An analyzer splits text into the terms that full-text search finds. Define one when you need other stop
+      words, stemming, or a search that ignores accents.
+    </p>
+  {/if}
+</div>
+
+{#if deleting}<Delete analyzer={deleting} deleted={look} close={() => (deleting = null)} />{/if}

@@ -1,0 +1,191 @@
+<!-- The code of one analyzer, and the terms that it makes of a text while you type. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  import Editor from "../../components/Editor.svelte";
+  import { ApiError, isAborted, messageOf, of, post, put } from "../../lib/api";
+  import { count, many } from "../../lib/format";
+  import { done } from "../../lib/notices.svelte";
+  import { go, guard, link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { isRecipe, mayChange, pathOf, sameName, type Analyzer } from "./analyzers";
+  import Delete from "./Delete.svelte";
+
+  let props: { analyzer: Analyzer | undefined; all: Analyzer[] } = $props();
+
+  const { analyzer, all } = untrack(() => ({ ...props })); // another analyzer is another component
+  const database = place.database;
+  const WAIT_MS = 250; // for the next letter, before the server is asked
+  const BEGINNING = `{\n  "Tokenizer": "Standard",\n  "Filters": ["LowerCase", "Stop", "AsciiFolding", "PorterStem"]\n}`;
+
+  let name = $state(analyzer?.Name ?? "");
+  let code = $state(analyzer?.Code ?? BEGINNING);
+  let saved = $state(analyzer?.Code ?? BEGINNING);
+  let serverWide = $state(analyzer?.ServerWide ?? false);
+  let text = $state("The waiters were serving Crème Brûlée at 2 cafés");
+  let result = $state.raw<{ Terms: string[]; Truncated: boolean } | null>(null);
+  let mistake = $state.raw<unknown>(null); // in the code or the text
+  let refusal = $state(""); // of the last save
+  let busy = $state(false);
+  let deleting = $state(false);
+
+  const editable = $derived(analyzer ? mayChange(analyzer) : may("admin"));
+  const changed = $derived(code !== saved || (!analyzer && name !== ""));
+  // A database's own analyzer may take the place of one of the server, but none is overwritten by accident.
+  const taken = $derived(analyzer ? undefined : all.find((a) => sameName(a.Name, name.trim()) && (serverWide || !a.ServerWide)));
+  const marks = $derived(
+    mistake instanceof ApiError && mistake.line ? [{ line: mistake.line, column: mistake.column!, message: mistake.message }] : [],
+  );
+
+  guard(() => editable && changed);
+
+  $effect(() => {
+    const body = { Name: name.trim(), Code: code, Text: text };
+    const stop = new AbortController();
+    refusal = "";
+    const timer = setTimeout(
+      () =>
+        post(of(database, "analyzers/test"), { body, signal: stop.signal }).then(
+          (told) => ([result, mistake] = [told, null]),
+          (e) => isAborted(e) || ([result, mistake] = [null, e]),
+        ),
+      untrack(() => (result || mistake ? WAIT_MS : 0)),
+    );
+    return () => (clearTimeout(timer), stop.abort());
+  });
+
+  // The page shows which analyzer is meant.
+  const reasonOf = (e: unknown) => messageOf(e).replace(/^analyzer ".*?" cannot be made: (.)/, (_, first) => first.toUpperCase());
+
+  async function save() {
+    if (busy || !editable || !changed || taken || !name.trim()) return;
+    const sent = { Name: name.trim(), Code: code };
+    busy = true;
+    try {
+      await put(pathOf(database, serverWide), { body: { Analyzers: [sent] } });
+      saved = sent.Code;
+      done(
+        `Analyzer ${sent.Name} saved.${analyzer?.indexes.length ? ` Rebuilding ${many(analyzer.indexes.length, "index", "indexes")}.` : ""}`,
+      );
+      if (!analyzer) leave(link("analyzer", { name: sent.Name }));
+    } catch (e) {
+      refusal = reasonOf(e);
+    }
+    busy = false;
+  }
+
+  function leave(to: string) {
+    guard(undefined);
+    go(to);
+  }
+</script>
+
+<form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
+  <div class="bar">
+    <span class="path">
+      <a href={link("analyzers")}>Analyzers</a> <span class="soft">/</span> <b>{analyzer?.Name ?? "New analyzer"}</b>
+    </span>
+    {#if analyzer?.ServerWide}<span class="tag">All databases</span>{/if}
+    {#if editable}
+      {#if changed}<span class="tag warn">Unsaved</span>{/if}
+      <span class="push"></span>
+      {#if analyzer}<button type="button" class="button danger" onclick={() => (deleting = true)}>Delete</button>{/if}
+      <button class="button main" disabled={!changed || busy || !!taken}>Save</button>
+    {:else}
+      <span class="soft">You can test changes. Saving them requires {serverWide ? "operator access" : `admin access to ${database}`}.</span>
+    {/if}
+  </div>
+  <div class="body">
+    {#if refusal}<p class="bad refusal" role="alert">Not saved. {refusal}</p>{/if}
+    <div class="cards">
+      <section class="card">
+        {#if !analyzer && editable}
+          <label class="field">
+            <span>Name</span>
+            <input class="input" required pattern=".*\S.*" aria-invalid={!!taken} bind:value={name} />
+          </label>
+          {#if taken}
+            <p class="bad" role="alert">
+              {taken.Name} already exists. Choose another name, or <a href={link("analyzer", { name: taken.Name })}>open it</a>.
+            </p>
+          {/if}
+          {#if may("operator")}<label class="check">
+              <input type="checkbox" bind:checked={serverWide} /> Define it for all databases
+            </label>{/if}
+        {/if}
+        <h2>Code</h2>
+        <div class="code">
+          <Editor label="Code" language={isRecipe(code) ? "json" : "csharp"} {marks} submit={save} bind:value={code} />
+        </div>
+        {#if mistake}<pre class="bad" role="alert">{reasonOf(mistake)}</pre>{/if}
+        <p class="soft small">
+          Tokenizers: <code>Standard</code>, <code>Letter</code>, <code>Whitespace</code>, <code>Keyword</code>. Filters, applied in order:
+          <code>LowerCase</code>, <code>AsciiFolding</code>, <code>PorterStem</code>, <code>Reverse</code>, <code>Stop</code>,
+          <code>{`{"Stop": ["der", "die"]}`}</code>, <code>{`{"Length": [2, 50]}`}</code>, <code>{`{"NGram": [2, 6]}`}</code>,
+          <code>{`{"EdgeNGram": [2, 10]}`}</code>. You can also paste a C# class for Lucene.Net.
+        </p>
+        {#if analyzer?.indexes.length}
+          <p>Saving rebuilds the indexes that use it: {analyzer.indexes.join(", ")}.</p>
+        {:else}
+          <p class="soft small">To use it, enter its name in the options of an index field that has the indexing Search.</p>
+        {/if}
+      </section>
+      <section class="card">
+        <h2>Test</h2>
+        <textarea class="input" rows="4" aria-label="Text to analyze" bind:value={text}></textarea>
+        {#if result}
+          <h3 role="status">{result.Truncated ? `First ${count(result.Terms.length)} terms` : many(result.Terms.length, "term")}</h3>
+          <ul aria-label="Terms">
+            {#each result.Terms as term, i (i)}<li class="mono">{term}</li>{/each}
+          </ul>
+        {/if}
+      </section>
+    </div>
+  </div>
+</form>
+
+{#if deleting}<Delete analyzer={analyzer!} deleted={() => leave(link("analyzers"))} close={() => (deleting = false)} />{/if}
+
+<style>
+  .path,
+  p {
+    overflow-wrap: anywhere;
+  }
+  .refusal {
+    margin-bottom: 12px;
+  }
+  .card {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 8px;
+  }
+  .card h2 {
+    margin: 0;
+  }
+  .code {
+    height: 200px;
+    min-height: 60px;
+    overflow: hidden;
+    border: 1px solid var(--line);
+    border-radius: var(--radius);
+    resize: vertical;
+  }
+  textarea {
+    resize: vertical;
+  }
+  ul {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 6px;
+    margin: 0;
+    padding: 0;
+    list-style: none;
+  }
+  li {
+    padding: 2px 8px;
+    border-radius: 4px;
+    background: var(--chosen);
+    overflow-wrap: anywhere;
+    white-space: pre-wrap;
+  }
+</style>

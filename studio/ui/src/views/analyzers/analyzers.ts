@@ -1,0 +1,42 @@
+// Custom analyzers as the server tells them, and where they are used.
+
+import { del, get, of } from "../../lib/api";
+import { may } from "../../lib/session.svelte";
+import type { Definition } from "../indexes/indexes";
+
+export interface Analyzer {
+  Name: string;
+  Code: string; // a recipe in JSON, or a C# class
+  ServerWide: boolean;
+  indexes: string[]; // of this database that name it
+}
+
+export const sameName = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
+
+export async function analyzersOf(database: string): Promise<Analyzer[]> {
+  const [{ Analyzers }, { Results }] = await Promise.all([
+    get<{ Analyzers: Analyzer[] }>(of(database, "analyzers")),
+    get<{ Results: Definition[] }>(of(database, "indexes")),
+  ]);
+  const uses = (d: Definition, name: string) => Object.values(d.Fields ?? {}).some((field) => sameName(field?.Analyzer ?? "", name));
+  return Analyzers.map((a) => ({ ...a, indexes: Results.filter((d) => uses(d, a.Name)).map((d) => d.Name) }));
+}
+
+// pathOf is where an analyzer is saved and deleted.
+export const pathOf = (database: string, serverWide: boolean) => (serverWide ? "admin/analyzers" : of(database, "admin/analyzers"));
+
+export const mayChange = (a: Analyzer) => may(a.ServerWide ? "operator" : "admin");
+
+export const remove = (database: string, a: Analyzer) => del(pathOf(database, a.ServerWide), { query: { name: a.Name } });
+
+export const isRecipe = (code: string) => /^\s*(\{|$)/.test(code);
+
+// stepsOf names the parts of an analyzer in their order.
+export function stepsOf(code: string): string {
+  try {
+    const { Tokenizer, Filters } = JSON.parse(code);
+    return [Tokenizer, ...(Filters ?? []).map((f: unknown) => (typeof f === "string" ? f : Object.keys(f as object)[0]))].join(" → ");
+  } catch {
+    return "C# class";
+  }
+}

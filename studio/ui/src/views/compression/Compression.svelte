@@ -1,0 +1,123 @@
+<!-- Which documents are compressed with dictionaries, and what that saves. -->
+<script lang="ts">
+  import AddCollection from "../../components/AddCollection.svelte";
+  import ConfigurationForm from "../../components/ConfigurationForm.svelte";
+  import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
+  import { of } from "../../lib/api";
+  import { Configuration } from "../../lib/configuration.svelte";
+  import { bytes, count } from "../../lib/format";
+  import { done } from "../../lib/notices.svelte";
+  import { Polled } from "../../lib/polled.svelte";
+  import { place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+
+  interface Stored {
+    Collections?: string[] | null;
+    CompressAllCollections?: boolean;
+    CompressRevisions?: boolean;
+  }
+
+  interface Sizes {
+    Name: string;
+    CountOfDocuments: number;
+    DocumentsSize: { SizeInBytes: number };
+    DocumentsSizeBeforeCompression: { SizeInBytes: number };
+  }
+
+  const c = new Configuration({
+    path: "documents-compression",
+    draftOf: (stored: Stored | null) => ({
+      ...stored,
+      Collections: [...(stored?.Collections ?? [])].sort(),
+      CompressAllCollections: stored?.CompressAllCollections ?? false,
+      CompressRevisions: stored === null || (stored.CompressRevisions ?? false), // the server's default
+    }),
+    storedOf: (draft) => draft,
+  });
+  const sizes = new Polled<{ Collections: Record<string, Sizes> }>(of(place.database, "collections/stats/detailed"));
+  let added = $state<string[]>([]);
+
+  const same = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
+
+  // Collections that have documents, then those that are only named.
+  const rows = $derived.by(() => {
+    const list: { name: string; sizes?: Sizes }[] = Object.values(sizes.value?.Collections ?? {})
+      .filter((s) => s.Name !== "@hilo")
+      .map((s) => ({ name: s.Name, sizes: s }))
+      .sort((a, b) => a.name.localeCompare(b.name));
+    for (const name of [...(c.stored?.Collections ?? []), ...added]) if (!list.some((row) => same(row.name, name))) list.push({ name });
+    return list;
+  });
+
+  function choose(name: string, on: boolean) {
+    c.draft!.Collections = [...c.draft!.Collections.filter((n) => !same(n, name)), ...(on ? [name] : [])].sort();
+  }
+
+  function savings({ DocumentsSize: after, DocumentsSizeBeforeCompression: before }: Sizes) {
+    const percent = Math.round(100 * (1 - after.SizeInBytes / before.SizeInBytes));
+    return percent > 0 ? `${percent}%` : "–";
+  }
+
+  async function save() {
+    if (await c.save()) done("Compression saved. It applies to each document the next time it is written.");
+  }
+</script>
+
+<ConfigurationForm of={c} {save}>
+  {@const draft = c.draft!}
+  <section>
+    <h2>Document compression</h2>
+    <p class="soft">
+      The server trains a dictionary on similar documents and compresses each of them with it. This saves disk space and costs some CPU
+      time. Existing documents stay as they are until they are written again.
+    </p>
+    <label class="check"><input type="checkbox" bind:checked={draft.CompressRevisions} /> Compress revisions</label>
+    <label class="check">
+      <input type="checkbox" bind:checked={draft.CompressAllCollections} /> Compress all collections, including new ones
+    </label>
+  </section>
+  <section>
+    <h2>Collections</h2>
+    {#if sizes.failure}<Problem error={sizes.failure} />{/if}
+    {#if rows.length}
+      <Sideways card>
+        <table class="plain" aria-label="Collections">
+          <thead>
+            <tr>
+              <th>Compress</th><th class="number">Documents</th><th class="number">Uncompressed</th><th class="number">Stored</th>
+              <th class="number">Savings</th>
+            </tr>
+          </thead>
+          <tbody>
+            {#each rows as { name, sizes } (name)}
+              <tr>
+                <td>
+                  <label class="check">
+                    <input
+                      type="checkbox"
+                      disabled={draft.CompressAllCollections}
+                      checked={draft.CompressAllCollections || draft.Collections.some((n) => same(n, name))}
+                      onchange={(e) => choose(name, e.currentTarget.checked)}
+                    />
+                    {name}
+                  </label>
+                </td>
+                <td class="number">{count(sizes?.CountOfDocuments ?? 0)}</td>
+                <td class="number">{bytes(sizes?.DocumentsSizeBeforeCompression.SizeInBytes ?? 0)}</td>
+                <td class="number">{bytes(sizes?.DocumentsSize.SizeInBytes ?? 0)}</td>
+                <td class="number">{sizes ? savings(sizes) : "–"}</td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </Sideways>
+      <p class="soft small">Documents of 2 KiB and more are always compressed, with a faster method that saves less.</p>
+    {:else if sizes.value}
+      <p class="soft">No collections yet. You can choose one before it has documents.</p>
+    {/if}
+    {#if may("admin") && !draft.CompressAllCollections}
+      <AddCollection taken={rows.map((row) => row.name)} add={(name) => (added.push(name), choose(name, true))} />
+    {/if}
+  </section>
+</ConfigurationForm>

@@ -1,0 +1,85 @@
+<!-- How long the time series of one collection are kept, and how they are rolled up. -->
+<script lang="ts">
+  import Trash from "@lucide/svelte/icons/trash-2";
+
+  import Sideways from "../../components/Sideways.svelte";
+  import { may } from "../../lib/session.svelte";
+  import Length from "./Length.svelte";
+  import { nextRollup, type Collection } from "./policies";
+
+  let { collection = $bindable(), mistake, remove }: { collection: Collection; mistake: string; remove: () => void } = $props();
+
+  const reveal = (message: HTMLElement) => message.scrollIntoView({ block: "nearest" });
+</script>
+
+<section class="card flush" aria-label="Policies of {collection.name}">
+  <header>
+    <h3>{collection.name}</h3>
+    <label class="check"><input type="checkbox" bind:checked={collection.on} /> Enabled</label>
+    {#if may("admin")}<button type="button" class="button bare danger" aria-label="Remove {collection.name}" onclick={remove}>
+        Remove
+      </button>{/if}
+  </header>
+  <Sideways>
+    <table class="plain">
+      <thead><tr><th>Policy</th><th>Interval</th><th>Retention</th><th><span class="hidden-text">Remove</span></th></tr></thead>
+      <tbody>
+        <tr>
+          <td>Raw entries</td>
+          <td class="soft">–</td>
+          <td><Length label="Retention of raw entries" endless bind:length={collection.keep} /></td>
+          <td></td>
+        </tr>
+        {#each collection.rollups as rollup, i (rollup)}
+          {@const name = rollup.name || `rollup ${i + 1}`}
+          <tr>
+            <td><input class="input name" required aria-label="Name of rollup {i + 1}" bind:value={rollup.name} /></td>
+            <td><Length label="Interval of {name}" bind:length={rollup.every} /></td>
+            <td><Length label="Retention of {name}" endless bind:length={rollup.keep} /></td>
+            <td class="buttons">
+              {#if may("admin")}
+                <button type="button" class="button bare icon" aria-label="Remove {name}" onclick={() => collection.rollups.splice(i, 1)}>
+                  <Trash size={14} />
+                </button>
+              {/if}
+            </td>
+          </tr>
+        {/each}
+      </tbody>
+    </table>
+  </Sideways>
+  {#if mistake}<p class="bad" role="alert" use:reveal>{mistake}</p>{/if}
+  {#if may("admin")}
+    <footer>
+      <button type="button" class="button" onclick={() => collection.rollups.push(nextRollup(collection))}>Add rollup</button>
+    </footer>
+  {/if}
+</section>
+
+<style>
+  header {
+    display: flex;
+    align-items: center;
+    gap: 12px;
+    min-height: 42px;
+    padding: 6px 6px 0 12px;
+  }
+  h3 {
+    margin-right: auto;
+    overflow-wrap: anywhere;
+  }
+  th {
+    width: 32%;
+  }
+  .name {
+    width: 140px;
+  }
+  p,
+  footer {
+    padding: 8px 12px;
+  }
+  p {
+    background: var(--bad-back);
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,110 @@
+<!-- Retention, rollups and named values of time series. -->
+<script lang="ts">
+  import AddCollection from "../../components/AddCollection.svelte";
+  import ConfigurationForm from "../../components/ConfigurationForm.svelte";
+  import Confirm from "../../components/Confirm.svelte";
+  import { messageOf } from "../../lib/api";
+  import { Configuration } from "../../lib/configuration.svelte";
+  import { done } from "../../lib/notices.svelte";
+  import { may } from "../../lib/session.svelte";
+  import Names from "./Names.svelte";
+  import { draftOf, forever, losses, mistakeOf, storedOf } from "./policies";
+  import Policies from "./Policies.svelte";
+
+  const c = new Configuration({ path: "timeseries", draftOf, storedOf });
+  let lost = $state.raw<string[]>([]); // to be confirmed
+
+  // The server's message begins with the collection whose policies it refuses.
+  function refusalOf(collection: string): string {
+    const [message, head] = [c.failure ? messageOf(c.failure) : "", `collection ${JSON.stringify(collection)}: `];
+    if (!message.startsWith(head)) return "";
+    const text = message.slice(head.length).replaceAll(/policy 'rawpolicy'/g, "policy for raw entries");
+    return `${text[0]!.toUpperCase()}${text.slice(1)}.`;
+  }
+
+  function ask() {
+    const draft = c.draft!;
+    if (draft.named.some((_, i) => mistakeOf(draft.named, i))) {
+      document.querySelector("main [role=alert].bad")?.scrollIntoView({ block: "nearest" });
+      return;
+    }
+    lost = losses(draftOf(c.stored), draft);
+    if (lost.length === 0) void save();
+  }
+
+  async function save() {
+    if (await c.save()) done("Time series configuration saved.");
+  }
+</script>
+
+<ConfigurationForm of={c} save={ask} placed={c.draft?.collections.some(({ name }) => refusalOf(name))}>
+  {@const draft = c.draft!}
+  <section>
+    <h2>Retention and rollups</h2>
+    <p class="soft">
+      Policies apply to all time series of a collection. A rollup stores the first, last, minimum, maximum, sum and count of each interval
+      in a time series such as <code>HeartRate@ByHour</code>. Entries older than their retention are deleted.
+    </p>
+    {#each draft.collections as collection, i (collection.name)}
+      <Policies
+        bind:collection={draft.collections[i]!}
+        mistake={refusalOf(collection.name)}
+        remove={() => draft.collections.splice(i, 1)}
+      />
+    {:else}
+      <p>
+        No policies yet, so all entries are kept. {#if may("admin")}Add a collection to set its retention and rollups.{/if}
+      </p>
+    {/each}
+    {#if may("admin")}
+      <AddCollection
+        taken={draft.collections.map(({ name }) => name)}
+        add={(name) => draft.collections.push({ name, on: true, keep: forever(), rollups: [] })}
+      />
+    {/if}
+    {#if draft.collections.length}
+      <label>
+        Apply policies every <input class="input" type="number" min="0.01" step="any" placeholder="30" bind:value={draft.minutes} /> minutes
+      </label>
+    {/if}
+  </section>
+  <section>
+    <h2>Named values</h2>
+    <p class="soft">
+      Names for the values of an entry, in their order, such as Latitude and Longitude. They are labels for clients and tools, and don't
+      change the data.
+    </p>
+    {#each draft.named as named, i (named)}
+      <Names bind:named={draft.named[i]!} mistake={mistakeOf(draft.named, i)} remove={() => draft.named.splice(i, 1)} />
+    {:else}
+      <p>No named values yet.</p>
+    {/each}
+    {#if may("admin")}
+      <div>
+        <button type="button" class="button" onclick={() => draft.named.push({ collection: "", series: "", values: [""] })}>
+          Add names
+        </button>
+      </div>
+    {/if}
+  </section>
+</ConfigurationForm>
+
+{#if lost.length}
+  <Confirm title="Delete old entries?" act="Save and delete" yes={save} close={() => (lost = [])}>
+    <p>With this configuration, the server permanently deletes:</p>
+    <ul>
+      {#each lost as what, i (i)}<li>{what}</li>{/each}
+    </ul>
+  </Confirm>
+{/if}
+
+<style>
+  input {
+    width: 84px;
+  }
+  ul {
+    margin: 0;
+    padding-left: 20px;
+    overflow-wrap: anywhere;
+  }
+</style>
