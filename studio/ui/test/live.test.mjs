@@ -34,6 +34,7 @@ suite("traffic", () => {
     await seen("/databases").first().waitFor(); // what this page asks for: so the feed is open
     await page.getByLabel("Kind").selectOption("Data requests");
     await page.getByText(/^Waiting for data requests/).waitFor();
+    await page.getByRole("img", { name: /^2 requests in 1 min/ }).waitFor(); // those that made the database
 
     const ask = (Query) => fetch(`${studio.url}/databases/Northwind/queries`, { method: "POST", body: JSON.stringify({ Query }) });
     for (const id of ["orders/1-A", "companies/3-A", "none"]) await fetch(`${studio.url}/databases/Northwind/docs?id=${id}`);
@@ -44,7 +45,7 @@ suite("traffic", () => {
     await seen("from Products where").getByText("400").waitFor();
     assert.match(await seen("id=notes").innerText(), /PUT\s+201\s.*4\.9 KiB/s);
     await seen("id=none").getByText("404").waitFor();
-    await page.getByRole("img", { name: /^7 requests in 1 min/ }).waitFor();
+    await page.getByRole("img", { name: /^9 requests in 1 min/ }).waitFor();
     await bothThemes(page);
 
     await seen("from Orders limit 3").click();

@@ -89,7 +89,10 @@
         { ...side, space: 84, values: MARKS as uPlot.Axis.Values },
         { ...side, size: 72, values: (_, marks) => marks.map(axis), ...(binary && { incrs: POWERS }) },
       ],
-      ...(zero && { scales: { y: { range: (_: uPlot, _min: number, max: number): uPlot.Range.MinMax => [0, max * 1.1 || 1] } } }),
+      scales: {
+        x: { range: (u, min, max) => (u.data[0]?.length === 1 ? [u.data[0][0]! - 30, u.data[0][0]! + 30] : [min, max]) }, // uPlot would show years
+        ...(zero && { y: { range: (_: uPlot, _min: number, max: number): uPlot.Range.MinMax => [0, max * 1.1 || 1] } }),
+      },
       cursor: {
         bind: {
           dblclick: (_u, _target, all) => (event) => {

@@ -16,13 +16,14 @@
   import Charts, { type Card } from "../../components/Charts.svelte";
   import Headlines from "../../components/Headlines.svelte";
   import Problem from "../../components/Problem.svelte";
-  import { get, of, send } from "../../lib/api";
+  import { get, isAborted, of, send } from "../../lib/api";
   import { bytes, count, duration, instant, many } from "../../lib/format";
   import { listen } from "../../lib/live";
   import { link, place } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { current, databaseNamed } from "../../lib/state.svelte";
   import TasksOff from "../backups/TasksOff.svelte";
+  import { growth, joined, past, type Moment } from "./moments";
 
   interface Index {
     Name: string;
@@ -32,59 +33,33 @@
     Failure: string;
   }
 
-  // Moment is what both feeds said at one time.
-  interface Moment {
-    at: number; // seconds since 1970
-    requests: number; // in a second, of the whole server
-    failed: number;
-    etag: number; // grows with each write
-    indexed: number; // documents that indexes took in since the view was opened
-    size: number; // bytes
-  }
-
-  const KEPT = 600; // moments: five minutes
   const MOMENT_MS = 500;
-  const SMOOTH = 4; // moments: two seconds
 
   let moments = $state.raw<Moment[]>([]);
-  let progress = $state.raw<{ CountOfDocuments: number; LastEtag: number; WritesQueued: number; Indexes: Index[] } | null>(null);
+  let progress = $state.raw<{ CountOfDocuments: number; LastEtag: number; Indexed: number; WritesQueued: number; Indexes: Index[] } | null>(
+    null,
+  );
   let node = $state.raw<any>(null);
   let hints = $state.raw<{ Title: string; Message: string }[]>([]);
   let failure = $state<unknown>(null);
-
-  let indexed = 0;
 
   const isOperator = $derived(may("operator")); // others don't get the figures of the whole server
 
   $effect(() => {
     const db = place.database;
-    let clock = 0; // of the server, milliseconds since 1970; 0 until it is known, as below
-    let since = 0; // batches that ended before have been counted, or were before this view
+    const stop = new AbortController();
     const mine = listen(of(db, "stats/live"), { message: (told) => (progress = told) });
-    const indexing = listen<{ Results: { Performance: { Completed: string; InputCount: number }[] }[] }>(
-      of(db, "indexes/performance/live"),
-      {
-        opened: () => (since = clock),
-        message({ Results }) {
-          since ||= clock;
-          for (const batch of Results.flatMap((index) => index.Performance)) {
-            if (since && instant(batch.Completed) > since) indexed += batch.InputCount;
-          }
-        },
-      },
-    );
     function note(time: number, size: number | undefined, requests = { PerSecond: 0, FailedPerSecond: 0 }) {
-      clock = time;
       if (!progress || size === undefined) return;
       const now = {
-        at: clock / 1000,
+        at: time / 1000,
         requests: requests.PerSecond,
         failed: requests.FailedPerSecond,
         etag: progress.LastEtag,
-        indexed,
+        indexed: progress.Indexed,
         size,
       };
-      moments = [...moments, now].slice(-KEPT);
+      moments = joined(moments, [now]);
     }
     // This one comes twice a second whatever happens, and so it is the clock.
     const all = isOperator
@@ -95,13 +70,17 @@
           },
         })
       : ticks((time) => note(time, current.stats?.SizeOnDisk.SizeInBytes));
+    past(db, isOperator, stop.signal).then(
+      (kept) => (moments = joined(kept, moments)),
+      (e) => isAborted(e) || (failure = e),
+    );
     get(of(db, "debug/performance-hints")).then(
       ({ Results }) => (hints = Results),
       (e) => (failure = e),
     );
     return () => {
       mine.close();
-      indexing.close();
+      stop.abort();
       all.close();
     };
   });
@@ -117,12 +96,6 @@
     return { close: () => clearInterval(timer) };
   }
 
-  // growth returns how much a total grows in a second, over the last moments before each: the feeds do not come at the same time.
-  const growth = (of: (m: Moment) => number) =>
-    moments.map((m, i) => {
-      const before = moments[Math.max(0, i - SMOOTH)]!;
-      return i === 0 ? null : Math.max(0, of(m) - of(before)) / (m.at - before.at);
-    });
   const rate = (v: number) => (v > 0 && v < 10 ? v.toFixed(1) : count(Math.round(v)));
   const charts = $derived<Card[]>([
     {
@@ -131,12 +104,12 @@
       values: [moments.map((m) => m.requests), moments.map((m) => m.failed)],
       axis: rate,
     },
-    { title: "Writes per second", link: link("io"), lines: WRITES, values: [growth((m) => m.etag)], axis: rate },
+    { title: "Writes per second", link: link("io"), lines: WRITES, values: [growth(moments, (m) => m.etag)], axis: rate },
     {
       title: "Documents indexed per second",
       link: link("indexes"),
       lines: INDEXING,
-      values: [growth((m) => m.indexed)],
+      values: [growth(moments, (m) => m.indexed)],
       axis: rate,
     },
     { title: "Size on disk", link: link("storage"), lines: SIZES, values: [moments.map((m) => m.size)], axis: bytes, binary: true },

@@ -27,7 +27,7 @@
   import Summary from "./Summary.svelte";
   import Workers from "./Workers.svelte";
   import { switchLabel, switchState } from "./actions";
-  import { extended, type Sample } from "./history";
+  import { extended, past, type Sample } from "./history";
   import { isMissing, judgeOne, lagDocuments, mayChange, rateText, seconds, STATES, watchOne, type Subscription } from "./subscriptions";
 
   let { name }: { name: string } = $props();
@@ -48,6 +48,18 @@
         status.seenAt / 1000,
         KEPT_SECONDS,
       );
+  });
+
+  // Why there is no history, such as an owner that doesn't respond, is in the status.
+  const found = $derived(s !== undefined && s.Owner !== null);
+  $effect(() => {
+    if (!found) return;
+    const stop = new AbortController();
+    past(name, stop.signal).then(
+      (kept) => (samples = [...kept.filter((m) => m.at < (samples[0]?.at ?? Infinity)), ...samples]),
+      () => {},
+    );
+    return () => stop.abort();
   });
 
   function figures(s: Subscription): Headline[] {

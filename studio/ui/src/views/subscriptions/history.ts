@@ -1,6 +1,8 @@
 // The server counts deliveries and knows the lag of the moment. Rates and charts come from comparing its answers.
 
-import type { Subscription } from "./subscriptions";
+import { get } from "../../lib/api";
+import { instant } from "../../lib/format";
+import { route, type Subscription } from "./subscriptions";
 
 export const RATE_SECONDS = 5; // that a rate is the average of
 const GAP_SECONDS = 15; // without an answer, as in a hidden tab: what happened meanwhile is not known
@@ -15,7 +17,7 @@ export interface Sample {
 }
 
 // extended returns the samples of the last keep seconds, with one more for s.
-export function extended(samples: Sample[], s: Subscription, at: number, keep: number): Sample[] {
+export function extended(samples: Sample[], s: Pick<Subscription, "Owner" | "Delivered" | "Lag">, at: number, keep: number): Sample[] {
   const last = samples.at(-1);
   if (last && at <= last.at) return samples;
   const now: Sample = {
@@ -38,4 +40,15 @@ export function extended(samples: Sample[], s: Subscription, at: number, keep: n
     next = old;
   }
   return [...kept, now];
+}
+
+// past returns the samples that the owner has kept, at the times of this browser.
+export async function past(name: string, signal: AbortSignal): Promise<Sample[]> {
+  type Kept = Pick<Subscription, "Delivered" | "Lag"> & { Time: string };
+  const { Time, Owner, Results } = await get<{ Time: string; Owner: string; Results: Kept[] }>(route("history"), {
+    query: { name },
+    signal,
+  });
+  const ahead = instant(Time) - Date.now();
+  return Results.reduce((samples: Sample[], s) => extended(samples, { ...s, Owner }, (instant(s.Time) - ahead) / 1000, Infinity), []);
 }

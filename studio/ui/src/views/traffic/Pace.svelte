@@ -118,4 +118,17 @@
   .failed {
     fill: var(--bad);
   }
+  @media (max-width: 760px) {
+    .pace {
+      gap: 6px;
+      height: auto;
+    }
+    dl {
+      flex-wrap: wrap;
+      gap: 4px 20px;
+    }
+    figure {
+      flex-wrap: wrap;
+    }
+  }
 </style>

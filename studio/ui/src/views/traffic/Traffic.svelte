@@ -7,6 +7,7 @@
   import Upload from "@lucide/svelte/icons/upload";
 
   import Grid, { type Column } from "../../components/Grid.svelte";
+  import { isAborted } from "../../lib/api";
   import { save } from "../../lib/files";
   import { bytes, clock, count, duration, many, time } from "../../lib/format";
   import { listen } from "../../lib/live";
@@ -14,8 +15,9 @@
   import { place, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
   import { Tail } from "../../lib/tail.svelte";
+  import { trafficHistory } from "../../lib/traffic";
   import Pace from "./Pace.svelte";
-  import { isFailed, isMissing, isSlow, paceOf, Rates, read, SHOWN, spanOf, write, type Request } from "./requests";
+  import { isFailed, isMissing, isSlow, paceOf, PARTS, Rates, read, SHOWN, spanOf, standInsOf, write, type Request } from "./requests";
   import Whole from "./Whole.svelte";
 
   const KEPT = 5000; // requests
@@ -32,6 +34,7 @@
   let file = $state.raw<{ name: string; tail: Tail<Request>; span: [number, number] } | null>(null); // shown in the place of what happens
   const tail = $derived(file?.tail ?? live);
   let rates = $state.raw(new Rates([]));
+  let past = $state.raw<{ last: number; sums: Request[] } | null>(null); // the minute up to the request with the ID last
   let paused = $state(false);
   let connected = $state(true);
   let lost = $state(0);
@@ -40,33 +43,50 @@
   $effect(() => {
     void [db, file];
     live.clear();
+    past = null;
     lost = 0;
   });
+
+  // Sums don't say what a request asked for, or how long each one took.
+  const counted = $derived(filter || kind === "slow" ? null : past);
+  const isNew = (r: Request) => r.RequestId > (counted?.last ?? 0);
 
   $effect(() => {
     void [db, filter, kind];
     tail.refresh();
-    rates = new Rates(untrack(() => live.rows.toReversed()));
+  });
+
+  $effect(() => {
+    void [db, filter, kind];
+    rates = new Rates([...(counted?.sums.filter(fits) ?? []), ...untrack(() => live.rows.toReversed().filter(isNew))]);
   });
 
   $effect(() => {
     if (paused || file) return;
+    const stop = new AbortController();
     const feed = listen<{ Lost: number; Requests: Request[] }>(
       "admin/traffic-watch",
       {
-        opened: () => (connected = true),
+        opened() {
+          connected = true;
+          past = null; // a server that has restarted counts its requests from 1 again
+          trafficHistory({ resourceName: db, seconds: PARTS }, stop.signal).then(
+            (told) => (past = { last: told.LastRequestId, sums: standInsOf(told) }),
+            (e) => isAborted(e) || problem(e, "Couldn't load the last minute"),
+          );
+        },
         closed: () => (connected = false),
         message({ Lost, Requests }) {
           const at = Date.now();
           for (const r of Requests) r.at = at;
           lost += Lost;
           live.add(Requests);
-          rates.add(Requests.filter(fits));
+          rates.add(Requests.filter(fits).filter(isNew));
         },
       },
       { resourceName: db },
     );
-    return () => feed.close();
+    return () => (feed.close(), stop.abort());
   });
 
   const columns: Column[] = [

@@ -1,5 +1,8 @@
 // Requests as /admin/traffic-watch tells them, and how many there were in each second.
 
+import { instant } from "../../lib/format";
+import type { TrafficHistory } from "../../lib/traffic";
+
 export interface Request {
   TimeStamp: string;
   RequestId: number;
@@ -14,13 +17,14 @@ export interface Request {
   RequestSizeInBytes: number;
   ResponseSizeInBytes: number;
   at: number; // when this page heard of it: milliseconds since 1970
+  Count?: number; // it stands for so many, whose sizes and times it adds up
 }
 
 type Kind = "read" | "write" | "query" | "watch";
 
 // Whoever watches a server asks these again and again, this page among them.
 const WATCH =
-  /\/(stats|operations|debug|logs|traffic-watch|changes|healthcheck|version|topology|performance)(\/|$)|^\/(databases|studio(\/.*)?|)$/i;
+  /\/(stats|operations|debug|logs|traffic-watch|traffic-history|changes|healthcheck|version|topology|performance)(\/|$)|^\/(databases|studio(\/.*)?|)$/i;
 const QUERY = /\/queries$/i;
 const READ = /\/(docs|multi_get|has-changed|bulk|export|test)$/i; // also by POST
 
@@ -73,14 +77,14 @@ export interface Pace {
   over: number; // seconds of these
 }
 
-const PARTS = 60;
+export const PARTS = 60;
 const MEAN = 5; // seconds: figures of fewer would jump
 
 const none = (): Sum => ({ count: 0, failed: 0, received: 0, sent: 0, time: 0 });
 
 function join(sum: Sum, r: Request) {
-  sum.count++;
-  sum.failed += Number(isFailed(r));
+  sum.count += r.Count ?? 1;
+  if (isFailed(r)) sum.failed += r.Count ?? 1;
   sum.received += r.RequestSizeInBytes;
   sum.sent += r.ResponseSizeInBytes;
   sum.time += isFeed(r) ? 0 : r.ElapsedMilliseconds;
@@ -118,6 +122,22 @@ export class Rates {
     const parts = this.#until(ms);
     return { parts, length: PARTS, sum: total(parts.slice(-1 - MEAN, -1)), over: MEAN };
   }
+}
+
+// standInsOf returns a request for each sum of the server, at the times of this browser. They have a route instead of an address.
+export function standInsOf({ To, Results }: TrafficHistory): Request[] {
+  const ahead = instant(To) - Date.now();
+  return Results.map((sum) => ({
+    ...sum,
+    TimeStamp: sum.Time,
+    RequestId: 0,
+    HttpMethod: sum.HttpMethod || "GET",
+    RequestUri: sum.Route || "/unknown",
+    DatabaseName: "",
+    CustomInfo: "",
+    ClientIP: "",
+    at: Math.min(Date.parse(sum.Time) + 500 - ahead, Date.now()),
+  }));
 }
 
 const endOf = (r: Request) => Date.parse(r.TimeStamp) + r.ElapsedMilliseconds;
