@@ -38,7 +38,7 @@ suite("map-reduce", () => {
     await page.getByLabel("Document").fill("orders/7-A");
     await page.getByLabel("Document").press("Enter");
     await page.getByText("orders/7-A contributes to:").waitFor();
-    await page.getByRole("table").last().locator("tr.chosen").getByRole("link", { name: "orders/7-a" }).waitFor();
+    await page.getByRole("table").last().locator("tr.chosen").getByRole("link", { name: "orders/7-A", exact: true }).waitFor();
     await accessible(page);
   });
 });

@@ -150,4 +150,9 @@
     overflow-wrap: anywhere;
     pointer-events: none;
   }
+  @media (max-width: 760px) {
+    .pictures {
+      grid-template-columns: 130px minmax(0, 1fr);
+    }
+  }
 </style>

@@ -1,6 +1,7 @@
 <!-- This node's audit log, newest first, and the check of its hash chain. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
   import { get } from "../../lib/api";
   import { count, many, time } from "../../lib/format";
   import { place, setQuery } from "../../lib/router.svelte";
@@ -79,34 +80,36 @@
       </ul>
     {/if}
     {#if entries?.length}
-      <div class="card list">
-        <table class="plain">
-          <thead>
-            <tr><th class="number">Entry</th><th>Time</th><th>Caller</th><th>Action and target</th><th>Outcome</th></tr>
-          </thead>
-          <tbody>
-            {#each entries as e, i (i)}
-              <tr>
-                <td class="number soft">{count(e.Number)}</td>
-                <td class="whole">{time(e.Time)}</td>
-                <td class="name" title={e.Credential}>
-                  {e.Caller || "–"}
-                  <div class="soft small whole">{[e.Via, e.From].filter(Boolean).join(", ")}</div>
-                </td>
-                <td class="name">
-                  <code>{e.Action}</code>
-                  <div class="soft small">{e.Target}</div>
-                </td>
-                <td class="name">
-                  <span class={{ Started: "soft", Succeeded: "" }[e.Outcome] ?? "bad"}>{e.Outcome}</span>
-                  {#if e.Count! > 1}{count(e.Count!)} times{/if}
-                  {#if e.Status >= 400}<span class="soft">({e.Status})</span>{/if}
-                  {#if e.Reason}<div class="soft small">{e.Reason}</div>{/if}
-                </td>
-              </tr>
-            {/each}
-          </tbody>
-        </table>
+      <div class="card">
+        <Sideways>
+          <table class="plain">
+            <thead>
+              <tr><th class="number">Entry</th><th>Time</th><th>Caller</th><th>Action and target</th><th>Outcome</th></tr>
+            </thead>
+            <tbody>
+              {#each entries as e, i (i)}
+                <tr>
+                  <td class="number soft">{count(e.Number)}</td>
+                  <td class="whole">{time(e.Time)}</td>
+                  <td class="name" title={e.Credential}>
+                    {e.Caller || "–"}
+                    <div class="soft small whole">{[e.Via, e.From].filter(Boolean).join(", ")}</div>
+                  </td>
+                  <td class="name">
+                    <code>{e.Action}</code>
+                    <div class="soft small">{e.Target}</div>
+                  </td>
+                  <td class="name">
+                    <span class={{ Started: "soft", Succeeded: "" }[e.Outcome] ?? "bad"}>{e.Outcome}</span>
+                    {#if e.Count! > 1}{count(e.Count!)} times{/if}
+                    {#if e.Status >= 400}<span class="soft">({e.Status})</span>{/if}
+                    {#if e.Reason}<div class="soft small">{e.Reason}</div>{/if}
+                  </td>
+                </tr>
+              {/each}
+            </tbody>
+          </table>
+        </Sideways>
       </div>
     {:else if entries}
       <p class="soft">{before ? "No older entries." : "No entries yet. Changes by administrators and refused sign-ins appear here."}</p>
@@ -117,9 +120,6 @@
 <style>
   .whole {
     white-space: nowrap;
-  }
-  .list {
-    min-width: min-content;
   }
   ul {
     margin: -6px 0 14px;

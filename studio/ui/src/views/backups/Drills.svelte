@@ -1,5 +1,6 @@
 <!-- The latest restore drills of a schedule. -->
 <script lang="ts">
+  import Sideways from "../../components/Sideways.svelte";
   import { duration } from "../../lib/format";
   import Card from "../subscriptions/Card.svelte";
   import type { Schedule, Work } from "./backups";
@@ -14,22 +15,24 @@
     <button class="button" disabled={s.Disabled || !!s.Running || !s.LastFull} onclick={() => run("Drill")}>Run a drill</button>
   {/snippet}
   {#if s.Drills.length}
-    <table class="plain">
-      <thead><tr><th>When</th><th class="optional">Target</th><th>Result</th><th class="number optional">Took</th></tr></thead>
-      <tbody>
-        {#each s.Drills as d}
-          <tr>
-            <td class="when" title={local(msOf(d.At))}>{since(msOf(d.At), now)}</td>
-            <td class="optional">{TARGETS[d.Target]?.title}</td>
-            <td class="result">
-              <span class={d.Ok ? "good" : "bad"}>{d.Ok ? "Passed:" : "Failed:"}</span>
-              {withLocalTimes(d.Error ?? d.Summary)}
-            </td>
-            <td class="number optional">{d.DurationInMs ? duration(d.DurationInMs) : "–"}</td>
-          </tr>
-        {/each}
-      </tbody>
-    </table>
+    <Sideways>
+      <table class="plain">
+        <thead><tr><th>When</th><th class="optional">Target</th><th>Result</th><th class="number optional">Took</th></tr></thead>
+        <tbody>
+          {#each s.Drills as d}
+            <tr>
+              <td class="when" title={local(msOf(d.At))}>{since(msOf(d.At), now)}</td>
+              <td class="optional">{TARGETS[d.Target]?.title}</td>
+              <td class="result">
+                <span class={d.Ok ? "good" : "bad"}>{d.Ok ? "Passed:" : "Failed:"}</span>
+                {withLocalTimes(d.Error ?? d.Summary)}
+              </td>
+              <td class="number optional">{d.DurationInMs ? duration(d.DurationInMs) : "–"}</td>
+            </tr>
+          {/each}
+        </tbody>
+      </table>
+    </Sideways>
   {:else}
     <p class="soft">No drills yet. A drill restores the latest backup into a temporary folder, and compares it with the database.</p>
   {/if}

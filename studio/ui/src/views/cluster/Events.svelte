@@ -1,6 +1,7 @@
 <!-- The event log of the node that serves the Studio. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
   import Tabs from "../../components/Tabs.svelte";
   import { time } from "../../lib/format";
   import { Polled } from "../../lib/polled.svelte";
@@ -52,14 +53,16 @@
       {#if log.value.Error}<p class="warn" role="alert">New events won't survive a restart: {log.value.Error}</p>{/if}
       {#if log.value.Results.length}
         <section class="card">
-          <table class="plain">
-            <thead><tr><th>Time</th><th>Kind</th><th>Event</th></tr></thead>
-            <tbody>
-              {#each log.value.Results as e (e.Number)}
-                <tr><td class="soft when">{time(e.At)}</td><td class="when">{e.Kind}</td><td><EventText event={e} /></td></tr>
-              {/each}
-            </tbody>
-          </table>
+          <Sideways>
+            <table class="plain">
+              <thead><tr><th>Time</th><th>Kind</th><th>Event</th></tr></thead>
+              <tbody>
+                {#each log.value.Results as e (e.Number)}
+                  <tr><td class="soft when">{time(e.At)}</td><td class="when">{e.Kind}</td><td><EventText event={e} /></td></tr>
+                {/each}
+              </tbody>
+            </table>
+          </Sideways>
           {#if log.value.More}<button class="button" onclick={() => (pageSize += PAGE)}>Show older events</button>{/if}
         </section>
       {:else}<p class="soft">No events match. Change the filters to see more.</p>{/if}
@@ -79,5 +82,8 @@
   }
   .button {
     margin-top: 12px;
+  }
+  td:last-child {
+    min-width: 240px;
   }
 </style>

@@ -1,6 +1,7 @@
 <!-- What the observer has decided, and why. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
   import Tabs from "../../components/Tabs.svelte";
   import Verdict from "../../components/Verdict.svelte";
   import { time } from "../../lib/format";
@@ -59,23 +60,25 @@
       <Verdict {...judge(decisions.value)} />
       {#if decisions.value.ObserverLog.length}
         <section class="card">
-          <table class="plain">
-            <thead><tr><th>Time</th><th>Database</th><th>Node</th><th>Decision</th><th>Reason</th></tr></thead>
-            <tbody>
-              {#each decisions.value.ObserverLog as d, i (i)}
-                {@const [label, tone] = ACTIONS[d.Action] ?? [d.Action, ""]}
-                <tr>
-                  <td class="soft when">{time(d.Date)}</td>
-                  <td>{d.Database}</td>
-                  <td>
-                    {#if d.Node}<Letter tag={d.Node} />{/if}
-                  </td>
-                  <td><span class="tag {tone}" title={d.Message}>{label}</span></td>
-                  <td class="reason">{d.Reason && sentence(d.Reason)}</td>
-                </tr>
-              {/each}
-            </tbody>
-          </table>
+          <Sideways>
+            <table class="plain">
+              <thead><tr><th>Time</th><th>Database</th><th>Node</th><th>Decision</th><th>Reason</th></tr></thead>
+              <tbody>
+                {#each decisions.value.ObserverLog as d, i (i)}
+                  {@const [label, tone] = ACTIONS[d.Action] ?? [d.Action, ""]}
+                  <tr>
+                    <td class="soft when">{time(d.Date)}</td>
+                    <td>{d.Database}</td>
+                    <td>
+                      {#if d.Node}<Letter tag={d.Node} />{/if}
+                    </td>
+                    <td><span class="tag {tone}" title={d.Message}>{label}</span></td>
+                    <td class="reason">{d.Reason && sentence(d.Reason)}</td>
+                  </tr>
+                {/each}
+              </tbody>
+            </table>
+          </Sideways>
         </section>
       {:else}<p class="soft">No decisions yet. They appear here when a node fails or a replica catches up.</p>{/if}
     </div>

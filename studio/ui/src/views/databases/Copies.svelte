@@ -1,5 +1,6 @@
 <!-- Before a database or one of its replicas is deleted: what goes, and what is left to get the data from. -->
 <script lang="ts">
+  import Sideways from "../../components/Sideways.svelte";
   import { messageOf } from "../../lib/api";
   import { ago, time } from "../../lib/format";
   import { databaseNamed } from "../../lib/state.svelte";
@@ -31,19 +32,21 @@
 </script>
 
 {#if d}
-  <table class="plain" aria-label="Replicas of {database}">
-    <thead><tr><th>Node</th><th>Role</th><th>State</th><th>Replica</th></tr></thead>
-    <tbody>
-      {#each replicas as r (r.tag)}
-        <tr>
-          <td><Letter tag={r.tag} {nodes} /></td>
-          <td>{r.role}</td>
-          <td>{r.state?.label ?? "Unknown"}</td>
-          <td class:bad={!r.stays}>{r.stays ? "Stays" : "Will be deleted"}</td>
-        </tr>
-      {/each}
-    </tbody>
-  </table>
+  <Sideways>
+    <table class="plain" aria-label="Replicas of {database}">
+      <thead><tr><th>Node</th><th>Role</th><th>State</th><th>Replica</th></tr></thead>
+      <tbody>
+        {#each replicas as r (r.tag)}
+          <tr>
+            <td><Letter tag={r.tag} {nodes} /></td>
+            <td>{r.role}</td>
+            <td>{r.state?.label ?? "Unknown"}</td>
+            <td class:bad={!r.stays}>{r.stays ? "Stays" : "Will be deleted"}</td>
+          </tr>
+        {/each}
+      </tbody>
+    </table>
+  </Sideways>
   {#if others.length}<p>The database stays available on {listed(others)}.</p>
   {:else if node}
     {@const isHealthy = replicas.some((r) => r.tag === node && r.healthy)}

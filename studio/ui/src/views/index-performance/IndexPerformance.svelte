@@ -4,6 +4,7 @@
 
   import Picture from "../../components/Picture.svelte";
   import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
   import TimelineArea, { type Over } from "../../components/Timeline.svelte";
   import TimelineTools from "../../components/TimelineTools.svelte";
   import { get, isAborted, of } from "../../lib/api";
@@ -112,59 +113,63 @@
         {/if}
       {/snippet}
     </TimelineArea>
-    <table class="plain figures">
-      <thead>
-        <tr>
-          <th>Visible range</th><th class="number">Batches</th><th class="number">Documents</th><th class="number">Entries</th>
-          <th class="number">Time</th>
-          {#each steps as s (s)}<th class="number"><i style:background="var({STEPS[s][1]})"></i> {STEPS[s][0]}</th>{/each}
-        </tr>
-      </thead>
-      <tbody>
-        {#each sums as { index, sum } (index)}
-          <tr>
-            <td><a href={link("index-performance", { ...place.query, name: index.name })}>{index.name}</a></td>
-            <td class="number">{count(sum.batches)}</td>
-            <td class="number">
-              {count(sum.documents)}{#if sum.failed}<a class="bad" href={link("index-errors", { name: index.name })}>
-                  , {count(sum.failed)} failed
-                </a>{/if}
-            </td>
-            <td class="number">{count(sum.entries)}</td>
-            <td class="number">{sum.batches ? duration(sum.time) : ""}</td>
-            {#each steps as s (s)}<td class="number">{sum.time ? `${Math.round((100 * sum.steps[s]) / sum.time)}%` : ""}</td>{/each}
-          </tr>
-        {:else}
-          <tr><td colspan="5" class="soft">No indexing activity yet. New batches appear here live.</td></tr>
-        {/each}
-      </tbody>
-    </table>
-    {#if longest.length}
-      <table class="plain">
+    <Sideways>
+      <table class="plain figures">
         <thead>
           <tr>
-            <th>Slowest batches</th><th>Index</th><th class="number">Documents</th><th class="number">Size</th><th class="number">
-              Time
-            </th><th> Outcome </th>
+            <th>Visible range</th><th class="number">Batches</th><th class="number">Documents</th><th class="number">Entries</th>
+            <th class="number">Time</th>
+            {#each steps as s (s)}<th class="number"><i style:background="var({STEPS[s][1]})"></i> {STEPS[s][0]}</th>{/each}
           </tr>
         </thead>
         <tbody>
-          {#each longest as { index, b } (b)}
+          {#each sums as { index, sum } (index)}
             <tr>
-              <td>
-                <button class="link" onclick={() => line.show(b.end + (b.end - b.start) / 2, (b.end - b.start) * 2)}>
-                  {clock(b.start)}
-                </button>
+              <td><a href={link("index-performance", { ...place.query, name: index.name })}>{index.name}</a></td>
+              <td class="number">{count(sum.batches)}</td>
+              <td class="number">
+                {count(sum.documents)}{#if sum.failed}<a class="bad" href={link("index-errors", { name: index.name })}>
+                    , {count(sum.failed)} failed
+                  </a>{/if}
               </td>
-              <td>{index.name}</td>
-              <td class="number">{count(b.documents)}</td>
-              <td class="number">{bytes(b.size)}</td>
-              <td class="number">{duration(busy(b))}</td>
-              <td class:bad={b.error}>{b.error ?? ENDS[b.endedBy]}</td>
+              <td class="number">{count(sum.entries)}</td>
+              <td class="number">{sum.batches ? duration(sum.time) : ""}</td>
+              {#each steps as s (s)}<td class="number">{sum.time ? `${Math.round((100 * sum.steps[s]) / sum.time)}%` : ""}</td>{/each}
             </tr>
+          {:else}
+            <tr><td colspan="5" class="soft">No indexing activity yet. New batches appear here live.</td></tr>
           {/each}
         </tbody>
       </table>
+    </Sideways>
+    {#if longest.length}
+      <Sideways>
+        <table class="plain">
+          <thead>
+            <tr>
+              <th>Slowest batches</th><th>Index</th><th class="number">Documents</th><th class="number">Size</th><th class="number">
+                Time
+              </th><th> Outcome </th>
+            </tr>
+          </thead>
+          <tbody>
+            {#each longest as { index, b } (b)}
+              <tr>
+                <td>
+                  <button class="link" onclick={() => line.show(b.end + (b.end - b.start) / 2, (b.end - b.start) * 2)}>
+                    {clock(b.start)}
+                  </button>
+                </td>
+                <td>{index.name}</td>
+                <td class="number">{count(b.documents)}</td>
+                <td class="number">{bytes(b.size)}</td>
+                <td class="number">{duration(busy(b))}</td>
+                <td class:bad={b.error}>{b.error ?? ENDS[b.endedBy]}</td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </Sideways>
     {/if}
   </div>
 </div>

@@ -187,10 +187,11 @@
   }
   .new {
     display: flex;
+    flex-wrap: wrap;
     gap: 12px;
   }
   .name {
-    width: 420px;
+    width: min(420px, 100%);
   }
   .note {
     padding: 10px 16px;

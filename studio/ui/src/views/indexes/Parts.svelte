@@ -26,8 +26,12 @@
 <style>
   nav {
     display: flex;
+    flex-wrap: wrap;
   }
   a[aria-current] {
     background: var(--chosen);
+  }
+  b {
+    overflow-wrap: anywhere;
   }
 </style>

@@ -185,4 +185,13 @@
   .none {
     padding: 16px;
   }
+  @media (max-width: 760px) {
+    form,
+    .tabs {
+      flex-wrap: wrap;
+    }
+    .query {
+      flex-basis: 100%;
+    }
+  }
 </style>

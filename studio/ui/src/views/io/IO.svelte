@@ -6,6 +6,7 @@
 
   import Picture from "../../components/Picture.svelte";
   import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
   import TimelineArea, { type Over } from "../../components/Timeline.svelte";
   import TimelineTools from "../../components/TimelineTools.svelte";
   import { isAborted, of, send } from "../../lib/api";
@@ -171,60 +172,66 @@
       {/snippet}
     </TimelineArea>
     {#if lost}<p class="warn">{many(lost, "operation")} skipped to keep up.</p>{/if}
-    <table class="plain figures">
-      <thead>
-        <tr>
-          <th>Visible range</th>
-          {#each Object.values(COUNTED) as title (title)}<th class="group" colspan={title === COUNTED.Sync ? 3 : 4}>{title}</th>{/each}
-        </tr>
-        <tr>
-          <th></th>
-          {#each Object.keys(COUNTED) as type (type)}
-            <th class="number first">Count</th>
-            {#if type !== "Sync"}<th class="number">Size</th>{/if}
-            <th class="number">Average</th><th class="number">Max</th>
-          {/each}
-        </tr>
-      </thead>
-      <tbody>
-        {#each seen.sums as { env, of } (env)}
+    <Sideways>
+      <table class="plain figures">
+        <thead>
           <tr>
-            <td>{titleOf(env)}</td>
-            {#each Object.entries(of) as [type, sum] (type)}
-              <td class="number first">
-                {count(sum.count)}{#if sum.failed}<b class="bad">, {count(sum.failed)} failed</b>{/if}
-              </td>
-              {#if type !== "Sync"}<td class="number">{sum.size ? bytes(sum.size) : ""}</td>{/if}
-              <td class="number">{sum.count ? duration(sum.time / sum.count) : ""}</td>
-              <td class="number">{sum.count ? duration(sum.longest) : ""}</td>
+            <th>Visible range</th>
+            {#each Object.values(COUNTED) as title (title)}<th class="group" colspan={title === COUNTED.Sync ? 3 : 4}>{title}</th>{/each}
+          </tr>
+          <tr>
+            <th></th>
+            {#each Object.keys(COUNTED) as type (type)}
+              <th class="number first">Count</th>
+              {#if type !== "Sync"}<th class="number">Size</th>{/if}
+              <th class="number">Average</th><th class="number">Max</th>
             {/each}
           </tr>
-        {/each}
-      </tbody>
-    </table>
-    <table class="plain">
-      <thead>
-        <tr><th>Slowest</th><th>Operation</th><th>Environment</th><th>File</th><th class="number">Size</th><th class="number">Time</th></tr>
-      </thead>
-      <tbody>
-        {#each seen.longest as { env, e } (e)}
+        </thead>
+        <tbody>
+          {#each seen.sums as { env, of } (env)}
+            <tr>
+              <td>{titleOf(env)}</td>
+              {#each Object.entries(of) as [type, sum] (type)}
+                <td class="number first">
+                  {count(sum.count)}{#if sum.failed}<b class="bad">, {count(sum.failed)} failed</b>{/if}
+                </td>
+                {#if type !== "Sync"}<td class="number">{sum.size ? bytes(sum.size) : ""}</td>{/if}
+                <td class="number">{sum.count ? duration(sum.time / sum.count) : ""}</td>
+                <td class="number">{sum.count ? duration(sum.longest) : ""}</td>
+              {/each}
+            </tr>
+          {/each}
+        </tbody>
+      </table>
+    </Sideways>
+    <Sideways>
+      <table class="plain">
+        <thead>
           <tr>
-            <td>
-              <button class="link" onclick={() => line.show(e.start + e.duration * 3, e.duration * 5)}>
-                {clock(e.start)}
-              </button>
-            </td>
-            <td class:bad={e.failed}>{TYPES[e.type]?.name}{e.failed ? ", failed" : ""}</td>
-            <td class="name">{titleOf(env)}</td>
-            <td class="file" title={e.file}>{e.file}</td>
-            <td class="number">{e.size ? bytes(e.size) : ""}</td>
-            <td class="number">{duration(e.duration)}</td>
+            <th>Slowest</th><th>Operation</th><th>Environment</th><th>File</th><th class="number">Size</th><th class="number">Time</th>
           </tr>
-        {:else}
-          <tr><td colspan="6" class="soft">No disk writes in this range. New writes appear here live.</td></tr>
-        {/each}
-      </tbody>
-    </table>
+        </thead>
+        <tbody>
+          {#each seen.longest as { env, e } (e)}
+            <tr>
+              <td>
+                <button class="link" onclick={() => line.show(e.start + e.duration * 3, e.duration * 5)}>
+                  {clock(e.start)}
+                </button>
+              </td>
+              <td class:bad={e.failed}>{TYPES[e.type]?.name}{e.failed ? ", failed" : ""}</td>
+              <td class="name">{titleOf(env)}</td>
+              <td class="file" title={e.file}>{e.file}</td>
+              <td class="number">{e.size ? bytes(e.size) : ""}</td>
+              <td class="number">{duration(e.duration)}</td>
+            </tr>
+          {:else}
+            <tr><td colspan="6" class="soft">No disk writes in this range. New writes appear here live.</td></tr>
+          {/each}
+        </tbody>
+      </table>
+    </Sideways>
   </div>
 </div>
 

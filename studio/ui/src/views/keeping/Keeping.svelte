@@ -1,6 +1,7 @@
 <!-- How long things are kept: revisions of documents, and documents that have an end. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
   import { get, of, post } from "../../lib/api";
   import { done } from "../../lib/notices.svelte";
   import { guard, place } from "../../lib/router.svelte";
@@ -82,60 +83,62 @@
         <p class="soft">
           Earlier versions of documents. With both limits set, a revision is deleted when it exceeds both; with none, all are kept.
         </p>
-        <table class="plain card">
-          <thead>
-            <tr>
-              <th>Collection</th><th>Enabled</th><th>Revisions to keep</th><th>Days to keep</th><th>On document delete</th><th>
-                <span class="hidden-text">Remove</span>
-              </th>
-            </tr>
-          </thead>
-          <tbody>
-            {#each revisions as p, i (p.collection)}
-              {@const name = p.collection || (revisions.length > 1 ? "All other collections" : "All collections")}
+        <Sideways card>
+          <table class="plain">
+            <thead>
               <tr>
-                <td>{name}</td>
-                <td><input type="checkbox" aria-label="Enabled: {name}" bind:checked={p.on} /></td>
-                <td>
-                  <input
-                    class="input"
-                    type="number"
-                    min="0"
-                    placeholder="no limit"
-                    aria-label="Revisions to keep: {name}"
-                    disabled={!p.on}
-                    bind:value={p.count}
-                  />
-                </td>
-                <td>
-                  <input
-                    class="input"
-                    type="number"
-                    min="0"
-                    step="any"
-                    placeholder="no limit"
-                    aria-label="Days to keep: {name}"
-                    disabled={!p.on}
-                    bind:value={p.days}
-                  />
-                </td>
-                <td>
-                  <select class="input" aria-label="On document delete: {name}" disabled={!p.on} bind:value={p.purge}>
-                    <option value={false}>Keep revisions</option>
-                    <option value={true}>Delete revisions</option>
-                  </select>
-                </td>
-                <td class="number">
-                  {#if p.collection && may("admin")}
-                    <button type="button" class="button bare" aria-label="Remove {name}" onclick={() => revisions.splice(i, 1)}>
-                      Remove
-                    </button>
-                  {/if}
-                </td>
+                <th>Collection</th><th>Enabled</th><th>Revisions to keep</th><th>Days to keep</th><th>On document delete</th><th>
+                  <span class="hidden-text">Remove</span>
+                </th>
               </tr>
-            {/each}
-          </tbody>
-        </table>
+            </thead>
+            <tbody>
+              {#each revisions as p, i (p.collection)}
+                {@const name = p.collection || (revisions.length > 1 ? "All other collections" : "All collections")}
+                <tr>
+                  <td>{name}</td>
+                  <td><input type="checkbox" aria-label="Enabled: {name}" bind:checked={p.on} /></td>
+                  <td>
+                    <input
+                      class="input"
+                      type="number"
+                      min="0"
+                      placeholder="no limit"
+                      aria-label="Revisions to keep: {name}"
+                      disabled={!p.on}
+                      bind:value={p.count}
+                    />
+                  </td>
+                  <td>
+                    <input
+                      class="input"
+                      type="number"
+                      min="0"
+                      step="any"
+                      placeholder="no limit"
+                      aria-label="Days to keep: {name}"
+                      disabled={!p.on}
+                      bind:value={p.days}
+                    />
+                  </td>
+                  <td>
+                    <select class="input" aria-label="On document delete: {name}" disabled={!p.on} bind:value={p.purge}>
+                      <option value={false}>Keep revisions</option>
+                      <option value={true}>Delete revisions</option>
+                    </select>
+                  </td>
+                  <td class="number">
+                    {#if p.collection && may("admin")}
+                      <button type="button" class="button bare" aria-label="Remove {name}" onclick={() => revisions.splice(i, 1)}>
+                        Remove
+                      </button>
+                    {/if}
+                  </td>
+                </tr>
+              {/each}
+            </tbody>
+          </table>
+        </Sideways>
         {#if others.length && may("admin")}
           <select
             class="input"
@@ -175,16 +178,11 @@
   section {
     display: grid;
     gap: 10px;
-    justify-items: start;
+    grid-template-columns: minmax(0, 1fr);
     max-width: 900px;
   }
-  table.card {
-    padding: 0;
-    border-collapse: separate;
-    border-spacing: 0;
-  }
-  tr:last-child td {
-    border-bottom: 0;
+  section > select {
+    justify-self: start;
   }
   input[type="number"] {
     width: 84px;

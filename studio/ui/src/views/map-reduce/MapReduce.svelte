@@ -168,4 +168,13 @@
   .way {
     overflow: auto;
   }
+  @media (max-width: 760px) {
+    .halves {
+      grid-template: fit-content(35%) minmax(0, 1fr) / minmax(0, 1fr);
+    }
+    .results {
+      border-right: 0;
+      border-bottom: 1px solid var(--line);
+    }
+  }
 </style>

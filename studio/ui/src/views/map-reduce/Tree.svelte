@@ -41,7 +41,7 @@
   }
 
   const titleOf = (node: Node) => (node.level === 0 ? many(node.items.length, "map result") : many(node.items.length, "partial result"));
-  const isOwn = (name: string) => name !== "" && name === document.toLowerCase();
+  const isOwn = (name: string) => name !== "" && name.toLowerCase() === document.toLowerCase();
 </script>
 
 <div class="tree">

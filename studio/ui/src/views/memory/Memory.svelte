@@ -19,6 +19,7 @@
   import Charts, { type Card } from "../../components/Charts.svelte";
   import Headlines from "../../components/Headlines.svelte";
   import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
   import { get } from "../../lib/api";
   import { bytes, count, duration, instant, time } from "../../lib/format";
   import { listen } from "../../lib/live";
@@ -181,62 +182,70 @@
     <div class="cards">
       <section class="card">
         <h2>Memory usage</h2>
-        <table class="plain">
-          <thead class="hidden-text"><tr><th>Part</th><th>Size</th><th>Share</th></tr></thead>
-          <tbody>
-            {#each [...parts].sort((a, b) => b.Bytes - a.Bytes) as part (part.Name)}
-              {#if part.Bytes > 0}
-                <tr>
-                  <td>{NAMES[part.Name] ?? part.Name}</td>
-                  <td class="number">{bytes(part.Bytes)}</td>
-                  <td class="share"><i style:width="{Math.min(100, (100 * part.Bytes) / (last?.resident || 1))}%"></i></td>
-                </tr>
-              {/if}
-            {/each}
-          </tbody>
-        </table>
+        <Sideways>
+          <table class="plain">
+            <thead class="hidden-text"><tr><th>Part</th><th>Size</th><th>Share</th></tr></thead>
+            <tbody>
+              {#each [...parts].sort((a, b) => b.Bytes - a.Bytes) as part (part.Name)}
+                {#if part.Bytes > 0}
+                  <tr>
+                    <td>{NAMES[part.Name] ?? part.Name}</td>
+                    <td class="number">{bytes(part.Bytes)}</td>
+                    <td class="share"><i style:width="{Math.min(100, (100 * part.Bytes) / (last?.resident || 1))}%"></i></td>
+                  </tr>
+                {/if}
+              {/each}
+            </tbody>
+          </table>
+        </Sideways>
       </section>
       {#if files.length}
         <section class="card">
           <h2>Data files in memory</h2>
-          <table class="plain">
-            <thead><tr><th>File</th><th class="number">In memory</th><th class="number">File size</th></tr></thead>
-            <tbody>
-              {#each files as file (file.Path)}
-                <tr>
-                  <td class="path" title={file.Path}>{file.Path.split("/").slice(-3).join("/")}</td>
-                  <td class="number">{bytes(file.Resident)}</td>
-                  <td class="number">{bytes(file.Mapped)}</td>
-                </tr>
-              {/each}
-            </tbody>
-          </table>
+          <Sideways>
+            <table class="plain">
+              <thead><tr><th>File</th><th class="number">In memory</th><th class="number">File size</th></tr></thead>
+              <tbody>
+                {#each files as file (file.Path)}
+                  <tr>
+                    <td class="path" title={file.Path}>{file.Path.split("/").slice(-3).join("/")}</td>
+                    <td class="number">{bytes(file.Resident)}</td>
+                    <td class="number">{bytes(file.Mapped)}</td>
+                  </tr>
+                {/each}
+              </tbody>
+            </table>
+          </Sideways>
         </section>
       {/if}
       {#if held.length}
         <section class="card">
           <h2>Database pages</h2>
-          <table class="plain">
-            <thead><tr><th>Database</th><th class="number">Retained</th><th class="number">Unflushed</th></tr></thead>
-            <tbody>
-              {#each held as d (d.Name)}
-                <tr><td>{d.Name}</td><td class="number">{bytes(d.PagesHeld)}</td><td class="number">{bytes(d.PagesUnflushed)}</td></tr>
-              {/each}
-            </tbody>
-          </table>
+          <Sideways>
+            <table class="plain">
+              <thead><tr><th>Database</th><th class="number">Retained</th><th class="number">Unflushed</th></tr></thead>
+              <tbody>
+                {#each held as d (d.Name)}
+                  <tr><td>{d.Name}</td><td class="number">{bytes(d.PagesHeld)}</td><td class="number">{bytes(d.PagesUnflushed)}</td></tr>
+                {/each}
+              </tbody>
+            </table>
+          </Sideways>
         </section>
       {/if}
       {#if details?.Changes.length}
         <section class="card">
           <h2>Low-memory events</h2>
-          <table class="plain">
-            <thead><tr><th>Time</th><th>Memory level</th><th class="number">Available</th></tr></thead>
-            <tbody>
-              {#each [...details.Changes].reverse() as change (change.At)}
-                <tr><td>{time(change.At)}</td><td>{change.Severity}</td><td class="number">{bytes(change.Available)}</td></tr>
-              {/each}
-            </tbody>
-          </table>
+          <Sideways>
+            <table class="plain">
+              <thead><tr><th>Time</th><th>Memory level</th><th class="number">Available</th></tr></thead>
+              <tbody>
+                {#each [...details.Changes].reverse() as change (change.At)}
+                  <tr><td>{time(change.At)}</td><td>{change.Severity}</td><td class="number">{bytes(change.Available)}</td></tr>
+                {/each}
+              </tbody>
+            </table>
+          </Sideways>
         </section>
       {/if}
     </div>

@@ -1,6 +1,7 @@
 <!-- What the database has, and what it does, as it is now. -->
 <script lang="ts">
   import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
   import { get, of } from "../../lib/api";
   import { bytes, count, duration, many } from "../../lib/format";
   import { listen } from "../../lib/live";
@@ -129,105 +130,115 @@
 
     <section>
       <h2>Collections</h2>
-      <table class="plain card" aria-label="Collections">
-        <thead>
-          <tr>
-            <th>Name</th>
-            <th class="number">Documents</th>
-            <th class="number">Size</th>
-            <th class="number">Before compression</th>
-            <th class="number">Revisions</th>
-            <th class="number">Tombstones</th>
-          </tr>
-        </thead>
-        <tbody>
-          {#each collections as c (c.Name)}
+      <Sideways card>
+        <table class="plain" aria-label="Collections">
+          <thead>
             <tr>
-              <td><a href={link("documents", { collection: c.Name })}>{c.Name}</a></td>
-              <td class="number">{count(c.CountOfDocuments)}</td>
-              <td class="number">{size(c.DocumentsSize)}</td>
-              <td class="number">{size(c.DocumentsSizeBeforeCompression)}</td>
-              <td class="number">{size(c.RevisionsSize)}</td>
-              <td class="number">{size(c.TombstonesSize)}</td>
+              <th>Name</th>
+              <th class="number">Documents</th>
+              <th class="number">Size</th>
+              <th class="number">Before compression</th>
+              <th class="number">Revisions</th>
+              <th class="number">Tombstones</th>
             </tr>
-          {:else}
-            <tr>
-              <td colspan="6" class="soft">
-                No documents yet. {#if may("write")}<a href={link("document")}>Create the first one</a>.{/if}
-              </td>
-            </tr>
-          {/each}
-        </tbody>
-      </table>
+          </thead>
+          <tbody>
+            {#each collections as c (c.Name)}
+              <tr>
+                <td><a href={link("documents", { collection: c.Name })}>{c.Name}</a></td>
+                <td class="number">{count(c.CountOfDocuments)}</td>
+                <td class="number">{size(c.DocumentsSize)}</td>
+                <td class="number">{size(c.DocumentsSizeBeforeCompression)}</td>
+                <td class="number">{size(c.RevisionsSize)}</td>
+                <td class="number">{size(c.TombstonesSize)}</td>
+              </tr>
+            {:else}
+              <tr>
+                <td colspan="6" class="soft">
+                  No documents yet. {#if may("write")}<a href={link("document")}>Create the first one</a>.{/if}
+                </td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </Sideways>
     </section>
 
     <section>
       <h2>Indexes</h2>
-      <table class="plain card" aria-label="Indexes">
-        <thead>
-          <tr>
-            <th>Name</th><th>State</th><th class="number">Entries</th><th class="number">To index</th><th class="number">
-              Documents per second
-            </th>
-          </tr>
-        </thead>
-        <tbody>
-          {#each progress?.Indexes ?? [] as i (i.Name)}
+      <Sideways card>
+        <table class="plain" aria-label="Indexes">
+          <thead>
             <tr>
-              <td><a href={link("index", { name: i.Name })}>{i.Name}</a></td>
-              <td>
-                {#if i.State !== "Normal"}<span class="tag bad">{i.State}</span>
-                {:else if i.Paused}<span class="tag">Paused</span>
-                {:else if i.Stale}<span class="tag warn">Stale</span>
-                {:else}<span class="tag good">Up to date</span>{/if}
-              </td>
-              <td class="number">{count(i.Entries)}</td>
-              <td class="number">{count(i.Waiting)}</td>
-              <td class="number">{count(Math.round(i.MappedPerSecond))}</td>
+              <th>Name</th><th>State</th><th class="number">Entries</th><th class="number">To index</th><th class="number">
+                Documents per second
+              </th>
             </tr>
-          {:else}
-            <tr><td colspan="5" class="soft">No indexes yet. Queries create the auto-indexes they need.</td></tr>
-          {/each}
-        </tbody>
-      </table>
+          </thead>
+          <tbody>
+            {#each progress?.Indexes ?? [] as i (i.Name)}
+              <tr>
+                <td><a href={link("index", { name: i.Name })}>{i.Name}</a></td>
+                <td>
+                  {#if i.State !== "Normal"}<span class="tag bad">{i.State}</span>
+                  {:else if i.Paused}<span class="tag">Paused</span>
+                  {:else if i.Stale}<span class="tag warn">Stale</span>
+                  {:else}<span class="tag good">Up to date</span>{/if}
+                </td>
+                <td class="number">{count(i.Entries)}</td>
+                <td class="number">{count(i.Waiting)}</td>
+                <td class="number">{count(Math.round(i.MappedPerSecond))}</td>
+              </tr>
+            {:else}
+              <tr><td colspan="5" class="soft">No indexes yet. Queries create the auto-indexes they need.</td></tr>
+            {/each}
+          </tbody>
+        </table>
+      </Sideways>
     </section>
 
     {#if may("admin")}<section>
         <h2>Open transactions</h2>
-        <table class="plain card" aria-label="Open transactions">
-          <thead><tr><th>Environment</th><th>Type</th><th class="number">Open for</th><th class="number">Retained pages</th></tr></thead>
-          <tbody>
-            {#each transactions as t, i (i)}
-              <tr>
-                <td>{t.Environment}</td>
-                <td>{kinds[t.Kind]}{(t.Count ?? 1) > 1 ? `, ${many(t.Count!, "reader")}` : ""}</td>
-                <td class="number">{duration(t.Age)}</td>
-                <td class="number">{count(t.PagesHeld ?? 0)}</td>
-              </tr>
-            {:else}
-              <tr><td colspan="4" class="soft">No open transactions. A long-running transaction keeps old pages in memory.</td></tr>
-            {/each}
-          </tbody>
-        </table>
+        <Sideways card>
+          <table class="plain" aria-label="Open transactions">
+            <thead><tr><th>Environment</th><th>Type</th><th class="number">Open for</th><th class="number">Retained pages</th></tr></thead>
+            <tbody>
+              {#each transactions as t, i (i)}
+                <tr>
+                  <td>{t.Environment}</td>
+                  <td>{kinds[t.Kind]}{(t.Count ?? 1) > 1 ? `, ${many(t.Count!, "reader")}` : ""}</td>
+                  <td class="number">{duration(t.Age)}</td>
+                  <td class="number">{count(t.PagesHeld ?? 0)}</td>
+                </tr>
+              {:else}
+                <tr><td colspan="4" class="soft">No open transactions. A long-running transaction keeps old pages in memory.</td></tr>
+              {/each}
+            </tbody>
+          </table>
+        </Sideways>
       </section>{/if}
 
     <section>
       <h2>Change feed consumers</h2>
-      <table class="plain card" aria-label="Change feed consumers">
-        <thead><tr><th>Consumer</th><th class="number">Position</th><th class="number">Tombstones held back</th><th>Status</th></tr></thead>
-        <tbody>
-          {#each consumers as c (c.Name)}
-            <tr>
-              <td>{c.Name}</td>
-              <td class="number">{count(c.Position)}</td>
-              <td class="number">{count(c.TombstonesHeldBack)}</td>
-              <td>{c.Status}</td>
-            </tr>
-          {:else}
-            <tr><td colspan="4" class="soft">No consumers. Tombstones are removed by the next cleanup.</td></tr>
-          {/each}
-        </tbody>
-      </table>
+      <Sideways card>
+        <table class="plain" aria-label="Change feed consumers">
+          <thead>
+            <tr><th>Consumer</th><th class="number">Position</th><th class="number">Tombstones held back</th><th>Status</th></tr>
+          </thead>
+          <tbody>
+            {#each consumers as c (c.Name)}
+              <tr>
+                <td>{c.Name}</td>
+                <td class="number">{count(c.Position)}</td>
+                <td class="number">{count(c.TombstonesHeldBack)}</td>
+                <td>{c.Status}</td>
+              </tr>
+            {:else}
+              <tr><td colspan="4" class="soft">No consumers. Tombstones are removed by the next cleanup.</td></tr>
+            {/each}
+          </tbody>
+        </table>
+      </Sideways>
     </section>
   {/if}
 </div>
@@ -241,21 +252,12 @@
   }
   .cards {
     display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(300px, 1fr));
+    grid-template-columns: repeat(auto-fit, minmax(min(300px, 100%), 1fr));
     gap: 14px;
   }
   section {
     display: grid;
     gap: 8px;
     min-width: 0;
-  }
-  table.card {
-    padding: 0;
-    border-collapse: separate;
-    border-spacing: 0;
-    overflow: hidden;
-  }
-  tr:last-child td {
-    border-bottom: 0;
   }
 </style>
