@@ -8,6 +8,7 @@
   import type { DifferenceProps } from "../components/Difference.svelte";
   import { languages } from "./languages";
   import { theme } from "./theme";
+  import { overSelection } from "./typing";
 
   let { before, value = $bindable(), labels, readonly = true }: DifferenceProps = $props();
 
@@ -23,6 +24,15 @@
     ".cm-collapsedLines": { background: "var(--hover)", color: "var(--soft)", padding: "3px 10px" },
     ".cm-collapsedLines:before, .cm-collapsedLines:after": { content: "none" }, // signs that few fonts have
   });
+
+  // The merge view listens for the mouse alone. A click that a key has made has no count.
+  function copyButton() {
+    const button = document.createElement("button");
+    button.textContent = "→";
+    button.title = button.ariaLabel = `Copy this change to ${labels[1]}`;
+    button.onclick = (event) => event.detail === 0 && button.dispatchEvent(new MouseEvent("mousedown", { bubbles: true }));
+    return button;
+  }
 
   function show(host: HTMLElement) {
     const root = host.attachShadow({ mode: "open" });
@@ -45,6 +55,7 @@
         doc: value,
         extensions: [
           history(),
+          overSelection,
           keymap.of([...defaultKeymap, ...historyKeymap]),
           EditorView.updateListener.of((update) => {
             if (update.docChanged) value = update.state.doc.toString();
@@ -53,6 +64,7 @@
         ],
       },
       revertControls: readonly ? undefined : "a-to-b",
+      renderRevertControl: copyButton,
       collapseUnchanged: before === value ? undefined : { margin: 3, minSize: 6 },
     });
     return { destroy: () => view.destroy() };

@@ -3,7 +3,7 @@
   import Problem from "../../components/Problem.svelte";
   import { get, isAborted, of } from "../../lib/api";
   import { many, time } from "../../lib/format";
-  import { link, place } from "../../lib/router.svelte";
+  import { link, place, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { current } from "../../lib/state.svelte";
   import Policy from "./Policy.svelte";
@@ -20,7 +20,18 @@
   let failure = $state<unknown>(null);
 
   const conflicts = $derived(current.stats?.CountOfDocumentsConflicts);
-  const chosen = $derived(place.query.id ?? ids?.[0] ?? "");
+  const chosen = $derived(place.query.id ?? "");
+
+  // The address names what is open, so that a draft stays when the list changes.
+  $effect(() => {
+    if (!chosen && ids?.[0]) setQuery({ id: ids[0] });
+  });
+
+  function resolved() {
+    ids = ids!.filter((id) => id.toLowerCase() !== chosen.toLowerCase());
+    setQuery({ id: ids[0] });
+    void look();
+  }
 
   $effect(() => {
     void conflicts; // grows when others bring some
@@ -62,7 +73,7 @@
         {#if total > read}<button class="button" onclick={() => (wanted += PAGE)}>Show more ({many(total, "version")} total)</button>{/if}
       </nav>
       <div class="one">
-        {#key chosen}<Resolve id={chosen} resolved={() => look()} />{/key}
+        {#key chosen}{#if chosen}<Resolve id={chosen} {resolved} />{/if}{/key}
       </div>
     {/if}
   </div>
@@ -104,5 +115,20 @@
   .one {
     flex: 1;
     min-width: 0;
+    min-height: 0;
+  }
+  @media (max-width: 640px) {
+    .both {
+      flex-direction: column;
+    }
+    nav {
+      display: flex;
+      width: auto;
+      border-right: 0;
+      border-bottom: 1px solid var(--line);
+    }
+    nav > * {
+      flex: none;
+    }
   }
 </style>

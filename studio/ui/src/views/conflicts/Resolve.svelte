@@ -7,18 +7,19 @@
   import { ApiError, isAborted, of, send } from "../../lib/api";
   import { time } from "../../lib/format";
   import { elements, members, plain } from "../../lib/json";
+  import { shortcuts } from "../../lib/keys";
   import { done } from "../../lib/notices.svelte";
-  import { guard, link, setQuery } from "../../lib/router.svelte";
-  import { place } from "../../lib/router.svelte";
+  import { guard, link, place } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { stored } from "../document/stored";
-  import { merge, mergeVectors, type Merged } from "./merge";
+  import { inCollection, merge, mergeVectors, type Merged } from "./merge";
 
   let { id, resolved }: { id: string; resolved: () => void } = $props();
 
   interface Version {
     vector: string;
     modified: string;
+    collection?: string;
     text: string; // empty: the document was deleted
   }
 
@@ -38,6 +39,7 @@
     return () => stop.abort();
   });
   guard(() => text !== proposal.text);
+  $effect(() => (may("write") ? shortcuts({ keys: "mod+s", does: "Resolve and save", run: save }) : undefined));
 
   async function read(signal?: AbortSignal) {
     try {
@@ -48,6 +50,7 @@
         return {
           vector: plain(v.get("ChangeVector")),
           modified: plain(v.get("LastModified")),
+          collection: JSON.parse(doc ?? "null")?.["@metadata"]?.["@collection"],
           text: doc && doc !== "null" ? stored(doc).text : "",
         };
       });
@@ -66,7 +69,6 @@
   function over(what: string) {
     done(what, { text: "View document", to: link("document", { id }) });
     guard(undefined);
-    setQuery({ id: null });
     resolved();
   }
 
@@ -83,10 +85,17 @@
       over(outcome);
     } catch (e) {
       const moved = e instanceof ApiError && e.status === 409;
-      const edited = text === proposal.text ? null : text;
-      if (moved) await read();
-      if (edited !== null) use(edited);
-      failure = moved ? new Error("The conflict has changed since you opened it. Review the versions and try again.") : e;
+      failure = e;
+      if (moved) {
+        const edited = text === proposal.text ? null : text;
+        await read();
+        if (edited !== null) use(edited);
+        failure = new Error(
+          versions!.length > 0
+            ? "The conflict has changed since you opened it. Review the versions and try again."
+            : "The conflict was resolved elsewhere. Your changes were not saved.",
+        );
+      }
     }
     busy = false;
   }
@@ -96,7 +105,10 @@
     replaced++;
   }
 
-  const save = () => decide("PUT", text, `Conflict in ${id} resolved.`);
+  function save() {
+    if (busy || !text || !versions?.length) return;
+    void decide("PUT", inCollection(text, versions.find((v) => v.collection)?.collection), `Conflict in ${id} resolved.`);
+  }
   const remove = () => decide("DELETE", undefined, `${id} deleted.`);
 </script>
 
@@ -104,10 +116,13 @@
   {#if failure}<Problem error={failure} />{/if}
   {#if versions?.length === 0}
     <p class="soft"><a href={link("document", { id })}>{id}</a> is not in conflict.</p>
+    {#if text !== proposal.text}<div class="body tight">
+        <Editor label="Your unsaved version" language="json" value={text} readonly />
+      </div>{/if}
   {:else if versions}
     {@const version = versions[shown]!}
     <div class="bar">
-      <b>{id}</b>
+      <b class="id">{id}</b>
       <span class="push"></span>
       {#if may("write")}<button class="button danger" onclick={() => (deleting = true)}>Delete document</button>
         <button class="button main" disabled={busy || !text} onclick={save}>Resolve and save</button>{/if}
@@ -121,9 +136,15 @@
           <header>
             <label class="check" title="Compare with the resolved version">
               <input type="radio" value={i} bind:group={shown} />
-              {time(v.modified)}
+              Version {i + 1} <span class="soft small" title={v.vector}>{time(v.modified)}</span>
             </label>
-            {#if v.text && may("write")}<button class="button" aria-label="Use this version" onclick={() => use(v.text)}>Use</button>{/if}
+            {#if may("write")}<button
+                class="button"
+                aria-label="Use this version"
+                onclick={() => (v.text ? use(v.text) : (deleting = true))}
+              >
+                Use
+              </button>{/if}
           </header>
           {#if v.text}<div class="text"><Editor label="Text of version {i + 1}" language="json" value={v.text} readonly /></div>{:else}<p
               class="soft"
@@ -137,7 +158,7 @@
       {#key replaced}<Difference
           before={version.text}
           bind:value={text}
-          labels={[`Version ${version.vector}`, "Resolved version"]}
+          labels={[`Version ${shown + 1}`, "Resolved version"]}
           readonly={!may("write")}
         />{/key}
     </div>
@@ -147,6 +168,9 @@
 {#if deleting}<Confirm title="Delete {id}?" act="Delete" yes={remove} close={() => (deleting = false)} />{/if}
 
 <style>
+  .id {
+    overflow-wrap: anywhere;
+  }
   .versions {
     display: flex;
     flex: none;
@@ -156,7 +180,7 @@
   }
   section {
     display: flex;
-    flex: 1 0 280px;
+    flex: 1 0 300px;
     flex-direction: column;
     min-width: 0;
     border-right: 1px solid var(--line);

@@ -35,6 +35,18 @@ export function merge(versions: string[]): Merged {
   return { text: format(join(versions, "")), differ: [...new Set(differ)] };
 }
 
+// inCollection returns a document that is in collection unless it names another one: left out, it would move to no collection.
+export function inCollection(text: string, collection: string | undefined): string {
+  try {
+    const { "@metadata": metadata = {} } = JSON.parse(text);
+    if (!collection || !isObject(text.trim()) || "@collection" in metadata) return text;
+  } catch {
+    return text; // the server says where it is wrong
+  }
+  const fields = members(text);
+  return object(fields.set("@metadata", object(members(fields.get("@metadata") ?? "{}").set("@collection", JSON.stringify(collection)))));
+}
+
 // mergeVectors returns the change vector that has the highest etag of each replica.
 export function mergeVectors(vectors: string[]): string {
   const etagOf = (entry: string) => BigInt(/:(\d+)-/.exec(entry)![1]!);

@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+
+import { accessible } from "./browser.mjs";
+
+const PHONE = { width: 390, height: 800 };
+
+// looksRight checks what page shows now in a wide window and on a phone: it is accessible, and no control is out of reach beside the window.
+export async function looksRight(page) {
+  const wide = page.viewportSize();
+  await accessible(page);
+  await page.setViewportSize(PHONE);
+  await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
+  const beyond = await page.evaluate(() =>
+    [...document.querySelectorAll("html, main, main :is(.view, .bar, .body), dialog[open]")]
+      .filter((e) => e.scrollWidth > e.clientWidth + 1)
+      .map((e) => `${e.tagName}.${e.className}`),
+  );
+  assert.deepEqual(beyond, [], "wider than a phone");
+  await accessible(page);
+  await page.setViewportSize(wide);
+}

@@ -1,0 +1,99 @@
+// Conflicts as they really arise: two replicas take writes while the other one is down.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { startCluster, until } from "../../../test/e2e/nodes.mjs";
+import { Studio, write } from "./browser.mjs";
+import { looksRight } from "./looks.mjs";
+
+const DB = "/databases/Shop";
+const IDS = ["proposal", "typed", "copied", "used", "deleted", "kept", "raced", "edited"].map((name) => `carts/${name}`);
+
+test("every way through the Conflicts page ends in a saved document", async (t) => {
+  const studio = await Studio.beside(t);
+  const [a, b] = await startCluster(t);
+  t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
+  studio.url = a.url;
+  await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop", Topology: { Members: ["A", "B"] } });
+  await studio.call("POST", "/admin/replication/conflicts/solver?name=Shop", { ResolveToLatest: false });
+  const send = (node, method, to, body) =>
+    until(`${node.tag} takes ${to}`, async () => (await fetch(node.url + DB + to, { method, body })).ok);
+  const put = (node, id, fields) => send(node, "PUT", `/docs?id=${id}`, `{${fields},"@metadata":{"@collection":"Carts"}}`);
+  for (const id of IDS) await put(a, id, '"Item":"none"');
+  await send(b, "GET", `/docs?id=${IDS.at(-1)}`);
+  await b.kill();
+  for (const id of IDS) await put(a, id, '"Item":"tea","Price":3.50');
+  await send(a, "PUT", "/attachments?id=carts/proposal&name=note.txt", "hello");
+  await a.kill();
+  await b.start();
+  for (const id of IDS) await (/deleted|kept/.test(id) ? send(b, "DELETE", `/docs?id=${id}`) : put(b, id, '"Item":"milk","City":"Graz"'));
+  await a.start();
+  await until("all conflict", async () => (await (await fetch(`${a.url}${DB}/stats`)).json()).CountOfDocumentsConflicts === IDS.length);
+
+  const page = await studio.page("#/db/Shop/conflicts", { expected: (text) => /status of (400|409)/.test(text) });
+  const click = (name, within = page) => within.getByRole("button", { name, exact: true }).click();
+  const version = (n) => page.getByRole("region", { name: `Version ${n}` });
+  const open = async (id) => {
+    await page.getByRole("navigation", { name: "Documents in conflict" }).getByRole("link", { name: id }).click();
+    await page.locator("b", { hasText: id }).waitFor();
+    await page.getByRole("textbox", { name: "Resolved version" }).waitFor();
+  };
+  // saved wants the document on the other replica, too.
+  const saved = async (id, pattern) => {
+    await page.getByText(`Conflict in ${id} resolved.`).waitFor();
+    await send(b, "GET", `/docs?id=${id}`);
+    assert.match(await (await fetch(`${a.url}${DB}/docs?id=${id}`)).text(), pattern);
+  };
+
+  await open("carts/proposal");
+  await looksRight(page);
+  await click("Resolve and save");
+  await saved("carts/proposal", /"Item":"milk","City":"Graz","Price":3\.50,.*note\.txt/);
+
+  // Wrong JSON is refused and stays. A text without metadata stays in its collection.
+  await open("carts/typed");
+  await write(page, "Resolved version", '{"Item": both}');
+  await click("Resolve and save");
+  await page.getByRole("alert").getByText("line 1, column 10").waitFor();
+  await page.getByRole("textbox", { name: "Resolved version" }).getByText("both").waitFor();
+  await write(page, "Resolved version", '{"Item": "both"}');
+  await page.keyboard.press("Control+s");
+  await saved("carts/typed", /"Item":"both".*"@collection":"Carts"/);
+
+  await open("carts/copied");
+  await page.getByRole("button", { name: "Copy this change" }).first().press("Enter");
+  await page.getByRole("textbox", { name: "Resolved version" }).getByText("tea").waitFor();
+  await click("Resolve and save");
+  await saved("carts/copied", /"Item":"tea"/);
+
+  await open("carts/used");
+  await click("Use this version", version(1));
+  await version(1).getByRole("radio").check();
+  await click("Resolve and save");
+  await saved("carts/used", /"Item":"milk","City":"Graz","@metadata"/);
+
+  await open("carts/deleted");
+  await click("Use this version", version(1));
+  await click("Delete", page.getByRole("dialog"));
+  await page.getByText("carts/deleted deleted.").waitFor();
+
+  await open("carts/kept");
+  await click("Resolve and save");
+  await saved("carts/kept", /"Item":"tea"/);
+
+  await open("carts/edited");
+  await click("Delete document");
+  await click("Delete", page.getByRole("dialog"));
+  await page.getByText("carts/edited deleted.").waitFor();
+
+  // Somebody else is quicker: nothing is overwritten, and the draft can still be copied.
+  await open("carts/raced");
+  await write(page, "Resolved version", '{"Item": "mine"}');
+  await put(a, "carts/raced", '"Item":"theirs"');
+  await page.getByRole("navigation", { name: "Documents in conflict" }).getByRole("link").waitFor({ state: "detached" });
+  await click("Resolve and save");
+  await page.getByText("The conflict was resolved elsewhere.").waitFor();
+  await page.getByLabel("Your unsaved version").getByText("mine").waitFor();
+  assert.equal((await studio.call("GET", `${DB}/docs?id=carts/raced`)).Results[0].Item, "theirs");
+});
