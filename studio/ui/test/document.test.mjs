@@ -160,7 +160,7 @@ test("document", async (t) => {
     await page.getByText('"Quick"').waitFor();
     await page.getByLabel("ID").fill("shippers/1-A"); // is taken
     await page.getByRole("button", { name: "Save" }).click();
-    await page.getByRole("alert").getByText("shippers/1-A").waitFor();
+    await page.getByRole("button", { name: "Change the ID" }).click();
     await page.getByLabel("ID").fill("shippers/copy");
     await page.getByRole("button", { name: "Save" }).click();
     await page.waitForURL(/id=shippers%2Fcopy/);

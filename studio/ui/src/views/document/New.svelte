@@ -1,11 +1,14 @@
 <!-- A document that is not stored yet. -->
 <script lang="ts">
+  import { tick } from "svelte";
+
   import Editor from "../../components/Editor.svelte";
   import Problem from "../../components/Problem.svelte";
   import { shortcuts } from "../../lib/keys";
   import { done } from "../../lib/notices.svelte";
   import { guard, place, setQuery } from "../../lib/router.svelte";
   import { Draft } from "./draft.svelte";
+  import Taken from "./Taken.svelte";
   import { blank, copy } from "./template";
 
   let { collection, like, id: wanted }: { collection: string; like: string; id: string } = $props();
@@ -13,6 +16,7 @@
   const draft = new Draft(place.database, "");
   // svelte-ignore state_referenced_locally (another id in the address is another view)
   let id = $state(wanted);
+  let field: HTMLInputElement;
 
   async function begin() {
     try {
@@ -33,6 +37,13 @@
     setQuery({ id: stored, new: null, like: null });
   }
 
+  async function changeID() {
+    draft.taken = "";
+    await tick(); // the dialog gives the focus back first
+    field.focus();
+    field.setSelectionRange(id.lastIndexOf("/") + 1, id.length);
+  }
+
   const kind = $derived(
     id.endsWith("/")
       ? "The server appends a number."
@@ -51,7 +62,16 @@
 
 <div class="view">
   <div class="bar">
-    <label class="id">ID <input class="input mono" bind:value={id} autocomplete="off" spellcheck="false" /></label>
+    <label class="id">
+      ID <input
+        class="input mono"
+        bind:this={field}
+        bind:value={id}
+        onkeydown={(event) => event.key === "Enter" && draft.known && (event.preventDefault(), save())}
+        autocomplete="off"
+        spellcheck="false"
+      />
+    </label>
     <span class="soft">{kind}</span>
     <button class="button main push" disabled={draft.busy || !draft.known} onclick={save}>Save</button>
   </div>
@@ -65,11 +85,14 @@
   </div>
 </div>
 
+{#if draft.taken}<Taken id={draft.taken} close={() => (draft.taken = "")} change={changeID} />{/if}
+
 <style>
   .id {
     display: flex;
     align-items: center;
     gap: 8px;
+    min-width: 0;
   }
   .id .input {
     width: 300px;

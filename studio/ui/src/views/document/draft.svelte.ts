@@ -18,6 +18,7 @@ export class Draft {
   stored = $state.raw<Stored | null>(null); // what the text began with; null: the document is not there
   newer = $state.raw<Stored | null | undefined>(); // what others made of it since then; null: it was deleted
   refused = $state(false); // a save, because of newer
+  taken = $state(""); // the ID that a new document could not have, because another one has it
   known = $state(false);
   busy = $state(false);
   failure = $state<unknown>(null);
@@ -145,9 +146,17 @@ export class Draft {
   }
 
   async #explain(e: unknown, id: string) {
-    if (e instanceof ApiError && e.type === "ConcurrencyException" && id === this.id) {
-      this.newer = await read(this.db, id).catch(() => null);
-      this.refused = true;
+    if (e instanceof ApiError && e.type === "ConcurrencyException") {
+      if (!this.id) {
+        this.taken = id;
+        return;
+      }
+      try {
+        this.newer = await read(this.db, id);
+        this.refused = true;
+      } catch (reason) {
+        this.failure = reason; // such as a conflict: the document is not deleted
+      }
       return;
     }
     this.failure = e;

@@ -41,14 +41,17 @@ export interface Stored {
   metadata: Metadata;
 }
 
+// bare returns a document without what a put leaves out.
+export function bare(fields: Map<string, string>): string {
+  const metadata = [...members(fields.get("@metadata") ?? "{}")].filter(([name]) => !SERVERS.has(name));
+  const rest = [...fields].filter(([name]) => name !== "@metadata");
+  return object(metadata.length > 0 ? [...rest, ["@metadata", object(metadata)]] : rest);
+}
+
 // stored reads a document out of an answer.
 export function stored(json: string): Stored {
   const fields = members(json);
-  const metadata = fields.get("@metadata") ?? "{}";
-  const rest = [...members(metadata)].filter(([name]) => !SERVERS.has(name));
-  fields.delete("@metadata");
-  if (rest.length > 0) fields.set("@metadata", object(rest));
-  return { text: format(object(fields)), size: json.length, metadata: JSON.parse(metadata) };
+  return { text: format(bare(fields)), size: json.length, metadata: JSON.parse(fields.get("@metadata") ?? "{}") };
 }
 
 async function one(path: string, query: Query, signal?: AbortSignal): Promise<Stored | null> {
