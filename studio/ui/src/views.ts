@@ -19,6 +19,7 @@ import History from "@lucide/svelte/icons/history";
 import ChartColumn from "@lucide/svelte/icons/chart-column";
 import Download from "@lucide/svelte/icons/download";
 import ListChecks from "@lucide/svelte/icons/list-checks";
+import ListTree from "@lucide/svelte/icons/list-tree";
 import Settings from "@lucide/svelte/icons/settings";
 import Upload from "@lucide/svelte/icons/upload";
 import Wand from "@lucide/svelte/icons/wand-sparkles";
@@ -80,7 +81,7 @@ export const views: View[] = [
     needs: "read",
     group: "Documents",
     icon: FileText,
-    words: "collections table list export csv json delete",
+    words: "collections table list filter sort export csv json delete",
     load: () => import("./views/documents/Documents.svelte"),
   },
   {
@@ -98,8 +99,18 @@ export const views: View[] = [
     needs: "read",
     group: "Documents",
     icon: Search,
-    words: "rql search select facets map timings explain",
+    words: "rql search select facets map timings explain samples code",
     load: () => besideEditor(import("./views/query/Query.svelte")),
+  },
+  {
+    path: "schema",
+    title: "Schema",
+    of: "database",
+    needs: "read",
+    group: "Documents",
+    icon: ListTree,
+    words: "fields types columns structure collection examples mixed",
+    load: () => import("./views/schema/Schema.svelte"),
   },
   {
     path: "conflicts",

@@ -136,8 +136,7 @@ suite("queries", () => {
       method: "PUT",
       body: '{"Number":9007199254740993,"@metadata":{"@collection":"Parcels"}}', // more than a number of JavaScript holds
     });
-    await page.getByRole("button", { name: "Parameters" }).click();
-    await write(page, "Parameters as JSON", "");
+    await write(page, "Parameters as JSON", ""); // a link with parameters shows them
     await page.getByRole("button", { name: "Parameters" }).click();
     await ask("from Parcels where Number = $number");
     await page.getByRole("alert").getByText("parameter $number has no value").waitFor();

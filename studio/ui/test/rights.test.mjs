@@ -4,7 +4,8 @@ import { test } from "node:test";
 import { accessible, refused, Studio, tempDir, write } from "./browser.mjs";
 
 const READER = [
-  ...["Overview", "Documents", "Query", "Conflicts", "Revisions bin", "Compare-exchange", "Identities", "Indexes", "Indexing performance"],
+  ...["Overview", "Documents", "Query", "Schema"],
+  ...["Conflicts", "Revisions bin", "Compare-exchange", "Identities", "Indexes", "Indexing performance"],
   ...[
     "Map-reduce",
     "Export",

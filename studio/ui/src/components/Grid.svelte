@@ -1,6 +1,6 @@
 <!--
   Rows of any number, of which only those in sight exist. The owner gives row i when it has it, and is told by need which rows come into sight; rows that are not there yet
-  are shown as pending. Keys: arrows, Page Up and Down, Home, End move; Space selects; Enter opens.
+  are shown as pending. Keys: arrows, Page Up and Down, Home, End move; Space selects; Enter opens; Tab goes to the buttons of the head, and to links that a cell offers while its row is active.
 -->
 <script lang="ts" module>
   export interface Column {
@@ -9,11 +9,14 @@
     width: number; // pixels
     number?: boolean; // figures stand to the right
     fills?: boolean; // takes the room that is left
+    sortable?: boolean; // its head is a button, if the grid has sort
   }
 </script>
 
 <script lang="ts" generics="Row">
   import type { Snippet } from "svelte";
+  import ArrowDown from "@lucide/svelte/icons/arrow-down";
+  import ArrowUp from "@lucide/svelte/icons/arrow-up";
 
   let {
     label,
@@ -27,18 +30,22 @@
     open,
     click = false,
     resize,
+    order,
+    sort,
   }: {
     label: string; // for people who do not see the table
     columns: Column[];
     count: number;
     row: (i: number) => Row | undefined;
     need?: (from: number, to: number) => void; // rows from ≤ i < to are in sight
-    cell: Snippet<[Row, Column, number]>;
+    cell: Snippet<[row: Row, column: Column, i: number, active: boolean]>;
     selected?: (i: number) => boolean; // shows a box for each row
     toggle?: (i: number, through: boolean) => void; // through: from the last one toggled to i, with Shift
     open?: (i: number) => void;
     click?: boolean; // one opens a row, where others need two
     resize?: (column: Column, width: number) => void;
+    order?: { key: string; descending: boolean }; // in which the owner gives the rows
+    sort?: (column: Column) => void;
   } = $props();
 
   const ROW = 32; // pixels
@@ -64,6 +71,11 @@
 
   $effect(() => need?.(from, to));
 
+  // rewind shows the first row, for when the rows have become others.
+  export function rewind() {
+    view.scrollTop = scrolled = active = 0;
+  }
+
   function reveal(i: number) {
     active = Math.max(0, Math.min(count - 1, i));
     const at = active * ROW;
@@ -77,8 +89,10 @@
   function press(event: KeyboardEvent) {
     const page = Math.max(1, Math.floor(height / ROW) - 1);
     const steps: Record<string, number> = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, Home: -count, End: count };
-    if (event.key in steps) reveal(active + steps[event.key]!);
-    else if (event.key === " " && toggle) toggle(active, event.shiftKey);
+    if (event.key in steps) {
+      view.focus(); // a link that has the focus may leave with its row
+      reveal(active + steps[event.key]!);
+    } else if (event.key === " " && toggle && !(event.target instanceof HTMLButtonElement)) toggle(active, event.shiftKey);
     else if (event.key === "Enter" && event.target === view && open) open(active);
     else return;
     event.preventDefault();
@@ -114,8 +128,16 @@
   <div class="head" role="row" aria-rowindex={1} style:width="{width}px">
     {#if boxes}<span class="box" role="columnheader" aria-label="Selected"></span>{/if}
     {#each columns as column (column.key)}
-      <span role="columnheader" class:number={column.number} title={column.title}>
-        {column.title}
+      {@const direction = order?.key !== column.key ? undefined : order.descending ? "descending" : "ascending"}
+      <span role="columnheader" class:number={column.number} title={column.title} aria-sort={direction}>
+        {#if sort && column.sortable}
+          <button onclick={() => sort(column)}>
+            {#if direction}{@const Arrow = order!.descending ? ArrowDown : ArrowUp}<Arrow size={12} />{/if}
+            {column.title}
+          </button>
+        {:else}
+          {column.title}
+        {/if}
         {#if resize}<i role="presentation" onpointerdown={(event) => drag(event, column)}></i>{/if}
       </span>
     {/each}
@@ -153,7 +175,7 @@
           {/if}
           {#each columns as column (column.key)}
             <span role="gridcell" class:number={column.number}>
-              {#if value !== undefined}{@render cell(value, column, i)}{:else}<i class="pending"></i>{/if}
+              {#if value !== undefined}{@render cell(value, column, i, i === active)}{:else}<i class="pending"></i>{/if}
             </span>
           {/each}
         </div>
@@ -226,6 +248,26 @@
   }
   .box {
     padding-left: 14px;
+  }
+  .head button {
+    display: block;
+    width: 100%;
+    padding: 0;
+    overflow: hidden;
+    border: 0;
+    outline-offset: -2px;
+    background: none;
+    text-align: inherit;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+    cursor: pointer;
+  }
+  .head button:hover,
+  [aria-sort] {
+    color: var(--text);
+  }
+  .head :global(svg) {
+    vertical-align: -2px;
   }
   .head i {
     position: absolute;

@@ -5,6 +5,7 @@ import type { Completion, CompletionContext, CompletionResult } from "@codemirro
 import { get, of, post } from "../lib/api";
 import { quoted } from "../lib/rql";
 import { current } from "../lib/state.svelte";
+import { fieldOf, isQueryable, nameOf, pathOf } from "./rql-names";
 
 const SAMPLE = 20; // documents that fields are taken from: the newest ones, which are like those to come
 
@@ -73,8 +74,6 @@ const functions: Record<string, Completion[]> = {
 };
 functions.filter = functions.where!;
 
-const nameOf = (collection: string) => (/^[\w@]+$/.test(collection) ? collection : quoted(collection));
-
 // paths of all members below value: "Lines[].Product".
 function paths(value: unknown, at: string, into: Set<string>) {
   if (Array.isArray(value)) {
@@ -82,7 +81,7 @@ function paths(value: unknown, at: string, into: Set<string>) {
   } else if (typeof value === "object" && value !== null) {
     for (const [name, member] of Object.entries(value)) {
       if (name === "@metadata") continue;
-      const path = at ? `${at}.${name}` : name;
+      const path = pathOf(name, at);
       into.add(path);
       paths(member, path, into);
     }
@@ -103,7 +102,9 @@ function fieldsOf(source: string, isIndex: boolean): Promise<string[]> {
       });
       const found = new Set<string>();
       for (const row of Results) paths(row, "", found);
-      return [...found].sort();
+      // The fields of an index are no paths, although their names may have dots.
+      const written = (path: string) => (isIndex ? path.replace(/^'([\w.[\]]+)'$/, "$1") : fieldOf(path));
+      return [...found].filter(isQueryable).map(written).sort();
     };
     known.set(
       key,
@@ -160,12 +161,15 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
   if (!source || at === "") return answer([clause("from"), clause("from index"), clause("declare function")]);
   const alias = source[5] ? source[5] + "." : "";
   const fields = await fieldsOf(source[2] ?? source[3] ?? source[4]!, source[1] !== undefined);
+  // Sections keep their order however well the letters match. Behind a value or a whole field, keywords are what comes next.
+  const wantsField = /(\b(where|and|or|not|by|select|distinct|include|load|filter)\s|[,(])\s*$/i.test(before);
+  const section = (name: string, rank: number, options: Completion[]) => options.map((c) => ({ ...c, section: { name, rank } }));
+  const names = fields.map((path) => ({ label: alias && word.text.startsWith(alias) ? alias + path : path, type: "property" }));
+  const literals = at === "from" ? [] : [clause("null"), clause("true"), clause("false")];
   return answer([
-    ...fields.map((path) => ({ label: alias && word.text.startsWith(alias) ? alias + path : path, type: "property", boost: 1 })),
-    ...(functions[at] ?? []),
-    ...clauses,
-    ...operators,
-    ...(at === "from" ? [] : [clause("null"), clause("true"), clause("false")]),
+    ...section("Fields", 1, at === "from" ? [] : names),
+    ...section("Functions", 2, functions[at] ?? []),
+    ...section("Keywords", wantsField ? 3 : 0, [...clauses, ...operators, ...literals]),
   ]);
 }
 

@@ -1,30 +1,58 @@
-<!-- The collections of the database, with the number of their documents as it is now. -->
-<script lang="ts">
-  import { count } from "../../lib/format";
-  import { link } from "../../lib/router.svelte";
+<!-- The collections of the database, with the number of their documents as it is now, beside a view of one of them. -->
+<script lang="ts" module>
   import { current } from "../../lib/state.svelte";
 
-  let { chosen }: { chosen: string } = $props();
-
   // Those of the server itself come last.
-  const names = $derived(
-    Object.keys(current.collections).sort((a, b) => Number(a[0] === "@") - Number(b[0] === "@") || a.localeCompare(b)),
-  );
-  const isChosen = (name: string) => (name.toLowerCase() === chosen.toLowerCase() ? "page" : undefined);
+  export const collectionNames = () =>
+    Object.keys(current.collections).sort((a, b) => Number(a[0] === "@") - Number(b[0] === "@") || a.localeCompare(b));
 </script>
 
-<nav aria-label="Collections">
-  <a href={link("documents")} aria-current={isChosen("")}>
-    <span>All documents</span><span class="soft">{current.stats ? count(current.stats.CountOfDocuments) : ""}</span>
-  </a>
-  {#each names as name (name)}
-    <a href={link("documents", { collection: name })} aria-current={isChosen(name)} title={name}>
-      <span>{name}</span><span class="soft">{count(current.collections[name]!)}</span>
-    </a>
-  {/each}
-</nav>
+<script lang="ts">
+  import type { Snippet } from "svelte";
+
+  import { count } from "../../lib/format";
+  import { link } from "../../lib/router.svelte";
+
+  let { view, chosen, children }: { view: "documents" | "schema"; chosen: string; children: Snippet } = $props();
+
+  let nav: HTMLElement;
+
+  const names = $derived(collectionNames());
+  const isChosen = (name: string) => (name.toLowerCase() === chosen.toLowerCase() ? "page" : undefined);
+  const at = $derived(names.findIndex(isChosen));
+
+  $effect(() => {
+    if (at >= 0) nav.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
+  });
+</script>
+
+<div class="both">
+  <nav aria-label="Collections" bind:this={nav}>
+    {#if view === "documents"}
+      <a href={link(view)} aria-current={isChosen("")}>
+        <span>All documents</span><span class="soft">{current.stats ? count(current.stats.CountOfDocuments) : ""}</span>
+      </a>
+    {/if}
+    {#each names as name (name)}
+      <a href={link(view, { collection: name })} aria-current={isChosen(name)} title={name}>
+        <span>{name}</span><span class="soft">{count(current.collections[name]!)}</span>
+      </a>
+    {/each}
+  </nav>
+  <div class="one">{@render children()}</div>
+</div>
 
 <style>
+  .both {
+    display: flex;
+    height: 100%;
+    min-height: 0;
+  }
+  .one {
+    flex: 1;
+    min-width: 0;
+    min-height: 0;
+  }
   nav {
     flex: none;
     width: 210px;
@@ -60,6 +88,22 @@
   @media (max-width: 1000px) {
     nav {
       width: 176px;
+    }
+  }
+  @media (max-width: 640px) {
+    .both {
+      flex-direction: column;
+    }
+    nav {
+      display: flex;
+      width: auto;
+      padding: 6px 8px;
+      border-right: 0;
+      border-bottom: 1px solid var(--line);
+    }
+    a {
+      flex: none;
+      max-width: 70%;
     }
   }
 </style>

@@ -6,7 +6,7 @@
   import Dialog from "../../components/Dialog.svelte";
   import { get, of } from "../../lib/api";
   import { place } from "../../lib/router.svelte";
-  import { column, own } from "./table";
+  import { column, FIELDS_MAX, isField, own } from "./table";
 
   let {
     collection,
@@ -30,6 +30,7 @@
       .map((path) => ({ ...column(path), shown: false })),
   ]);
   let path = $state("");
+  let search = $state("");
   let known = $state.raw<string[]>([]); // paths to propose, also of fields within fields
 
   $effect(() => {
@@ -38,13 +39,21 @@
       query: { collection },
       signal: stop.signal,
     }).then(
-      ({ Fields }) => (known = Fields.map((f) => f.Name).filter((name) => !name.includes("[]"))),
+      ({ Fields }) => {
+        known = Fields.map((f) => f.Name).filter((name) => !name.includes("[]"));
+        const listed = new Set(list.map((c) => c.key));
+        list.push(...known.filter((name) => !listed.has(name)).map((name) => ({ ...column(name), shown: false })));
+      },
       () => {}, // one can type them
     );
     return () => stop.abort();
   });
 
   const chosen = $derived(list.filter((c) => c.shown));
+  const matching = $derived(list.filter((c) => c.title.toLowerCase().includes(search.trim().toLowerCase())));
+
+  const fields = $derived(chosen.filter((c) => isField(c.key)).length);
+  const isValid = $derived(chosen.length > 0 && fields <= FIELDS_MAX);
 
   function add() {
     const key = path.trim();
@@ -52,23 +61,28 @@
     const known = list.find((c) => c.key === key);
     if (known) known.shown = true;
     else list.splice(chosen.length, 0, { ...column(key), shown: true });
-    path = "";
+    path = search = "";
   }
 
   function submit() {
     if (path.trim()) return add(); // Enter in the field
-    if (chosen.length === 0) return;
+    if (!isValid) return;
     choose(chosen.map(({ shown: _, ...c }) => c));
     close();
   }
 </script>
 
 <Dialog title="Columns" {close} {submit}>
+  <div class="path">
+    <input class="input" type="search" aria-label="Filter columns" placeholder="Filter columns" bind:value={search} />
+    <button type="button" class="button" onclick={() => matching.forEach((c) => (c.shown = true))}>Show all</button>
+    <button type="button" class="button" onclick={() => matching.forEach((c) => (c.shown = c.key === "@id"))}>Hide all</button>
+  </div>
   <ul>
-    {#each list as c, i (c.key)}
+    {#each matching as c, i (c.key)}
       <li>
         <label class="check"><input type="checkbox" bind:checked={c.shown} /> {c.title}</label>
-        {#if i > 0}
+        {#if i > 0 && matching.length === list.length}
           <button
             type="button"
             class="button bare icon"
@@ -79,8 +93,11 @@
           </button>
         {/if}
       </li>
+    {:else}
+      <li class="soft">No columns match.</li>
     {/each}
   </ul>
+  {#if fields > FIELDS_MAX}<p class="bad" role="alert">A table can show up to {FIELDS_MAX} fields. You have selected {fields}.</p>{/if}
   <label class="field">
     <span>Add a field</span>
     <span class="path">
@@ -93,13 +110,13 @@
   </datalist>
   {#snippet actions()}
     <button type="button" class="button" onclick={() => (choose(null), close())}>Reset</button>
-    <button type="submit" class="button main" disabled={chosen.length === 0}>Apply</button>
+    <button type="submit" class="button main" disabled={!isValid}>Apply</button>
   {/snippet}
 </Dialog>
 
 <style>
   ul {
-    max-height: 46vh;
+    height: 42vh;
     margin: 0;
     padding: 0;
     overflow: auto;
@@ -109,7 +126,8 @@
     display: flex;
     align-items: center;
     justify-content: space-between;
-    height: 30px;
+    min-height: 30px;
+    overflow-wrap: anywhere;
   }
   .path {
     display: flex;
@@ -117,6 +135,7 @@
   }
   .path .input {
     flex: 1;
+    width: 0;
     font-weight: 400;
   }
 </style>

@@ -7,21 +7,6 @@
   const collection = $derived(place.query.collection ?? "");
 </script>
 
-<div class="both">
-  <Collections chosen={collection} />
-  <div class="table">
-    {#key collection}<Table {collection} />{/key}
-  </div>
-</div>
-
-<style>
-  .both {
-    display: flex;
-    height: 100%;
-    min-height: 0;
-  }
-  .table {
-    flex: 1;
-    min-width: 0;
-  }
-</style>
+<Collections view="documents" chosen={collection}>
+  {#key collection}<Table {collection} />{/key}
+</Collections>

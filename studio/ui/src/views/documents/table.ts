@@ -1,5 +1,6 @@
 // The table of documents: what it is read from, and which columns it has.
 
+import { stepsOf } from "../../editor/rql-names";
 import { of, send } from "../../lib/api";
 import { bytes, time } from "../../lib/format";
 import { brief, elements, isNested, isNumber, members, plain } from "../../lib/json";
@@ -7,6 +8,7 @@ import { quoted } from "../../lib/rql";
 import type { Column } from "../../components/Grid.svelte";
 
 const FIRST_COLUMNS = 7; // fields shown until the user chooses
+export const FIELDS_MAX = 128; // that the server previews
 
 export interface Row {
   id: string;
@@ -55,8 +57,11 @@ export const own: Record<string, Column> = {
   "@contents": { key: "@contents", title: "Contents", width: 620 },
 };
 
+// A name needs its quotes only as a part of a path.
+const titleOf = (path: string) => (stepsOf(path).length === 1 && stepsOf(path)[0]) || path;
+
 export const column = (path: string, sample?: Row): Column =>
-  own[path] ?? { key: path, title: path, width: 150, number: isNumber(sample?.values.get(path)) };
+  isField(path) ? { key: path, title: titleOf(path), width: 150, number: isNumber(sample?.values.get(path)) } : own[path]!;
 
 // standard returns the columns of a table for which nobody has chosen any.
 export const standard = (collection: string, available: string[], sample?: Row): Column[] =>
@@ -65,7 +70,7 @@ export const standard = (collection: string, available: string[], sample?: Row):
     : ["@id", "@collection", "@last-modified", "@size", "@contents"]
   ).map((path) => column(path, sample));
 
-export const isField = (path: string) => !(path in own);
+export const isField = (path: string) => !Object.hasOwn(own, path);
 
 export function text(row: Row, path: string): string {
   if (path === "@id") return row.id;

@@ -10,6 +10,8 @@
   import { ApiError, isAborted } from "../../lib/api";
   import { operations } from "../../lib/notices.svelte";
   import { place, setQuery } from "../../lib/router.svelte";
+  import { corrected, type Hint } from "../query/hints";
+  import Hints from "../query/Hints.svelte";
   import { trial, type Trial } from "./patch";
   import Run from "./Run.svelte";
   import Tried from "./Tried.svelte";
@@ -60,6 +62,11 @@
     if (result) tried = result;
   }
 
+  function fix(hint: Hint) {
+    const better = corrected(text, hint);
+    return better === undefined ? undefined : () => ((text = better), test());
+  }
+
   async function ask() {
     const result = await attempt("");
     if (result?.total === 0) tried = result;
@@ -91,6 +98,7 @@
     hint={"from Orders where Freight > 100 update { this.Heavy = true; }  // Ctrl+Enter to test"}
   />
   {#if failure}<Problem error={failure.error} />{/if}
+  <Hints hints={tried?.hints ?? []} {fix} />
   {#if running}<div class="running"><Operation operation={running} /></div>{/if}
   {#if tried}
     <Tried {tried} />

@@ -3,6 +3,7 @@
 import { of, send } from "../../lib/api";
 import { elements, format, members, object, plain } from "../../lib/json";
 import { asked } from "../../lib/rql";
+import type { Hint } from "../query/hints";
 
 export interface Action {
   name: string; // "put"
@@ -12,6 +13,7 @@ export interface Action {
 export interface Trial {
   total: number; // documents that it would be run on
   isStale: boolean; // the index may not know all of them yet
+  hints: Hint[];
   id: string; // of the document it was tried on, "" when there was none
   status: "" | "Patched" | "NotModified" | "DocumentDoesNotExist";
   before: string; // as the document is written; "" when there is none
@@ -38,6 +40,7 @@ export async function trial(database: string, text: string, parameters: string, 
   return {
     total: Number(told.get("TotalResults")),
     isStale: told.get("IsStale") === "true",
+    hints: JSON.parse(told.get("Hints") ?? "[]"),
     id: JSON.parse(told.get("Id")!) ?? "",
     status: plain(patched.get("Status")) as Trial["status"],
     before: document("OriginalDocument"),

@@ -17,28 +17,47 @@
   import { forSpreadsheet } from "../../lib/spreadsheet";
   import { may } from "../../lib/session.svelte";
   import { current, refresh } from "../../lib/state.svelte";
+  import Code from "./Code.svelte";
   import Facets from "./Facets.svelte";
   import Highlights from "./Highlights.svelte";
+  import { corrected, type Hint } from "./hints";
+  import Hints from "./Hints.svelte";
   import { placesOf } from "./places";
   import Rows from "./Rows.svelte";
-  import { isIndex, Run } from "./run.svelte";
+  import { isIndex, Run, shortName } from "./run.svelte";
+  import Samples from "./Samples.svelte";
   import { graphsOf } from "./series";
   import Timings from "./Timings.svelte";
 
-  let text = $state(place.query.q ?? recentOf("queries", place.database)[0]?.text ?? "from @all_docs");
-  let parameters = $state(place.query.p ?? ""); // JSON
-  let asking = $state(place.query.p !== undefined); // shows the parameters
+  const last = place.query.q === undefined ? recentOf("queries", place.database)[0] : undefined;
+  let text = $state(place.query.q ?? last?.text ?? "");
+  let parameters = $state(place.query.p ?? last?.parameters ?? ""); // JSON
+  let asking = $state(place.query.p !== undefined || !!last?.parameters); // shows the parameters
+  let coding = $state(false); // shows the query as code
+  let only = $state(""); // filters the columns
   let looking = $state(false); // at saved queries
   let run = $state.raw<Run | null>(null);
   let linked = ""; // the query in the address, once it has been asked
   const key = (q: string, p: string, explain: boolean) => `${explain}\n${q}\n${p}`;
 
   function start(explain = false) {
+    if (!text.trim()) return;
     run?.cancel();
+    if (run?.text !== text) only = "";
     run = new Run(place.database, text, parameters, explain);
     ran("queries", place.database, text, parameters);
     linked = key(text, parameters, explain);
     setQuery({ q: text, p: parameters, explain });
+  }
+
+  function take(query: string, values = "") {
+    [text, parameters] = [query, values];
+    start();
+  }
+
+  function fix(hint: Hint) {
+    const better = corrected(text, hint);
+    return better === undefined ? undefined : () => take(better, parameters);
   }
 
   $effect(() => shortcuts({ keys: "mod+Enter", does: "Run the query", run: () => start() })); // the editor has the key when it has the focus
@@ -53,6 +72,7 @@
     untrack(() => {
       if (!q || key(q, p, explain) === linked) return;
       [text, parameters] = [q, p];
+      asking ||= p !== "";
       start(explain);
     });
   });
@@ -107,6 +127,7 @@
     <button class="button" disabled={!text.trim()} onclick={() => start(true)}>Explain</button>
     <button class="button" aria-expanded={asking} onclick={() => (asking = !asking)}>Parameters</button>
     <button class="button" onclick={() => (looking = true)}>Saved and recent</button>
+    <button class="button" disabled={!text.trim()} onclick={() => (coding = true)}>View as code</button>
     {#if may("write")}<a class="button push" href={link("patch", { q: text, p: parameters })}>Patch these documents</a>{/if}
   </div>
   <Ask
@@ -118,6 +139,7 @@
     submit={() => start()}
     hint="from Orders where Freight > 100  // Ctrl+Enter to run"
   />
+  <Hints hints={answer?.Hints ?? []} {fix} />
   {#if run?.failure}<Problem error={run.failure} />{/if}
   {#if run?.busy}
     {#await soon() then}
@@ -130,19 +152,31 @@
     {/await}
   {/if}
 
-  {#if tabs.length}
+  {#if !run || !text.trim()}
+    <Samples {take} />
+  {:else if tabs.length}
     <div class="tabs">
       <div role="tablist" aria-label="Results">
         {#each tabs as t (t.key)}
           <button role="tab" aria-selected={t === tab} onclick={() => setQuery({ tab: t.key })}>{t.title}</button>
         {/each}
       </div>
+      {#if tab!.key === "rows" && run.count > 0}
+        <input
+          class="input"
+          type="search"
+          aria-label="Filter columns"
+          placeholder="Filter columns"
+          title="Parts of column names, separated by commas"
+          bind:value={only}
+        />
+      {/if}
       {#if answer}
         <div class="about">
           <span class="small">
             {many(answer.TotalResults, "result")} in {answer.DurationInMs} ms from
             {#if isIndex(answer.IndexName)}
-              <a href={link("index", { name: answer.IndexName })}>{answer.IndexName}</a>
+              <a href={link("index", { name: answer.IndexName })} title={answer.IndexName}>{shortName(answer.IndexName)}</a>
             {:else}
               {answer.IndexName}
             {/if}
@@ -156,7 +190,7 @@
     </div>
     <div class="answer" role="tabpanel" tabindex="0" aria-label={tab!.title}>
       {#if tab!.key === "rows"}
-        {#if run!.count}{#key run}<Rows first={answer!.rows} count={run!.count} row={run!.row} need={run!.need} />{/key}{:else}<p
+        {#if run!.count}{#key run}<Rows first={answer!.rows} count={run!.count} row={run!.row} need={run!.need} {only} />{/key}{:else}<p
             class="none soft"
           >
             No results.
@@ -218,23 +252,29 @@
     {parameters}
     close={() => (looking = false)}
     take={(q) => {
-      text = q.text;
-      parameters = q.parameters;
       looking = false;
-      start();
+      take(q.text, q.parameters);
     }}
   />
 {/if}
+{#if coding}<Code {text} {parameters} close={() => (coding = false)} />{/if}
 
 <style>
+  .view {
+    overflow-y: auto;
+  }
   .tabs {
     display: flex;
     flex-wrap: wrap;
     align-items: center;
-    gap: 8px;
+    gap: 0 8px;
     padding: 0 12px;
     border-bottom: 1px solid var(--line);
     background: var(--surface);
+  }
+  .tabs input {
+    width: 140px;
+    height: 26px;
   }
   .about {
     display: flex;
@@ -250,7 +290,7 @@
   }
   .answer {
     flex: 1;
-    min-height: 0;
+    min-height: 160px;
     overflow: auto;
   }
   .none {

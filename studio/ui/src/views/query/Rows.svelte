@@ -4,7 +4,9 @@
   import Editor from "../../components/Editor.svelte";
   import Grid, { type Column } from "../../components/Grid.svelte";
   import { brief, format, isNumber } from "../../lib/json";
-  import { go, link } from "../../lib/router.svelte";
+  import { go, link, place } from "../../lib/router.svelte";
+  import { References } from "../documents/references.svelte";
+  import Value from "../documents/Value.svelte";
   import type { Row } from "./run.svelte";
 
   let {
@@ -12,11 +14,13 @@
     count,
     row,
     need,
+    only = "",
   }: {
     first: Row[]; // some, to know the columns
     count: number;
     row: (i: number) => Row | undefined;
     need?: (from: number, to: number) => void; // as of Grid
+    only?: string; // a part of the names of the columns to show; several with commas
   } = $props();
 
   const LOOKED_AT = 100; // rows
@@ -24,6 +28,9 @@
 
   let widths = $state<Record<string, number>>({});
   let shown = $state.raw<Row | null>(null);
+
+  const references = new References(place.database);
+  $effect(() => references.close);
 
   const columns = $derived.by((): Column[] => {
     const rows = first.slice(0, LOOKED_AT);
@@ -33,7 +40,13 @@
         if (key !== "@metadata") longest.set(key, Math.max(longest.get(key) ?? key.length, brief(value, 40).length));
       }
     }
-    const list = [...longest].map(([key, length]) => ({
+    const parts = only
+      .toLowerCase()
+      .split(",")
+      .map((part) => part.trim())
+      .filter(Boolean);
+    const wanted = [...longest].filter(([key]) => parts.length === 0 || parts.some((part) => key.toLowerCase().includes(part)));
+    const list = wanted.map(([key, length]) => ({
       key,
       title: key,
       width: widths[key] ?? Math.round(Math.min(300, Math.max(70, length * CHARACTER + 24))),
@@ -51,13 +64,11 @@
 </script>
 
 <Grid label="Results" {columns} {count} {row} {need} {open} resize={(column, width) => (widths[column.key] = width)}>
-  {#snippet cell(row: Row, column)}
+  {#snippet cell(row: Row, column, _, active)}
     {#if column.key === "@id"}
       <a href={link("document", { id: row.id })} tabindex="-1">{row.id}</a>
-    {:else if row.values.get(column.key) === "null"}
-      <span class="soft">null</span>
     {:else}
-      {brief(row.values.get(column.key))}
+      <Value value={row.values.get(column.key)} own={row.id} {references} {active} />
     {/if}
   {/snippet}
 </Grid>

@@ -3,6 +3,7 @@
 import { isAborted, of, send, type ApiError } from "../../lib/api";
 import { elements, members } from "../../lib/json";
 import { asked } from "../../lib/rql";
+import type { Hint } from "./hints";
 
 const PAGE = 100; // rows
 
@@ -25,6 +26,7 @@ export interface Answer {
   Highlightings?: Record<string, Record<string, string[]>>;
   Explanations?: Record<string, string[]>;
   Timings?: Timing;
+  Hints?: Hint[];
   [more: string]: any;
 }
 
@@ -42,6 +44,9 @@ export function rowOf(text: string): Row {
 
 // isIndex tells whether a name that an answer gives for its source is that of an index.
 export const isIndex = (name: string) => name !== "AllDocs" && !name.startsWith("collection/");
+
+// shortName keeps the name of an auto-index, which lists all its fields, from taking the room of the results.
+export const shortName = (index: string) => (index.length > 48 ? `${index.slice(0, 47)}…` : index);
 
 // Plan tells what would answer a query; nothing: an index that running it makes.
 export interface Plan {

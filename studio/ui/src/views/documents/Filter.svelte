@@ -1,0 +1,98 @@
+<!-- A form for one more condition on the documents of the table. -->
+<script lang="ts">
+  import { isQueryable, pathOf } from "../../editor/rql-names";
+  import { plain } from "../../lib/json";
+  import { place } from "../../lib/router.svelte";
+  import { isCut, isOnly, readSchema, type Field } from "../schema/schema";
+  import { METADATA, operators, typed, type Condition } from "./filter";
+
+  let {
+    collection,
+    available,
+    add,
+    close,
+  }: {
+    collection: string;
+    available: string[]; // paths of the fields that the table has seen
+    add: (condition: Condition) => void;
+    close: () => void;
+  } = $props();
+
+  let fields = $state.raw<Field[]>([]);
+  let name = $state("");
+  let operator = $state<Condition["operator"]>("=");
+  let value = $state("");
+  let first: HTMLInputElement;
+
+  // Without a schema, one can still type a field.
+  // svelte-ignore state_referenced_locally (another collection is another table)
+  const reading = (collection ? readSchema(place.database, collection) : Promise.reject()).then(
+    (schema) => (fields = schema.fields),
+    () => {},
+  );
+  $effect(() => first.focus());
+
+  const paths = $derived([...new Set([...fields.filter((f) => !isOnly(f, "object")).map((f) => f.Path), ...available])]);
+  const titles = $derived([...METADATA].filter(([key, title]) => !paths.includes(title) && (key !== "@collection" || !collection)));
+
+  // A name is understood as the table's head shows it, and in any case if no field has it exactly.
+  const path = $derived.by(() => {
+    const text = name.trim();
+    const known = [...titles, ...[...paths, ...fields.map((f) => f.Path)].map((p) => [p, p])];
+    const find = (same: (a: string, b: string) => boolean) => known.find(([, title]) => same(title!, text) || same(title!, pathOf(text)));
+    return (find((a, b) => a === b) ?? find((a, b) => a.toLowerCase() === b.toLowerCase()))?.[0] ?? text;
+  });
+  // A condition on an array is one on its items.
+  const field = $derived(fields.find((f) => f.Path === `${path}[]`) ?? fields.find((f) => f.Path === path));
+
+  async function submit(event: SubmitEvent) {
+    event.preventDefault();
+    await reading; // the type of the field decides what the value is
+    if (!isQueryable(path)) return;
+    add(typed(path, operator, value, field));
+    [name, value] = ["", ""];
+    first?.focus();
+  }
+</script>
+
+<!-- svelte-ignore a11y_no_noninteractive_element_interactions (Escape in any of its fields) -->
+<form class="bar" aria-label="Filter" onsubmit={submit} onkeydown={(event) => event.key === "Escape" && close()}>
+  <input
+    class="input"
+    aria-label="Field"
+    placeholder="Field"
+    list="filter-fields"
+    autocomplete="off"
+    spellcheck="false"
+    bind:this={first}
+    bind:value={name}
+  />
+  <select class="input" aria-label="Operator" bind:value={operator}>
+    {#each Object.entries(operators) as [key, { title }] (key)}<option value={key}>{title}</option>{/each}
+  </select>
+  {#if operators[operator].takes !== "nothing"}
+    <input
+      class="input"
+      aria-label="Value"
+      placeholder={path === "@last-modified" ? "YYYY-MM-DD hh:mm, in UTC" : "Value"}
+      list="filter-values"
+      autocomplete="off"
+      spellcheck="false"
+      bind:value
+    />
+  {/if}
+  <button class="button" disabled={!isQueryable(path)}>Apply filter</button>
+  <datalist id="filter-fields">
+    {#each [...titles.map(([, title]) => title), ...paths] as option (option)}<option value={option}></option>{/each}
+  </datalist>
+  <datalist id="filter-values">
+    {#each field?.samples.filter((sample) => !isCut(sample)) ?? [] as sample (sample)}<option value={plain(sample)}></option>{/each}
+  </datalist>
+</form>
+
+<style>
+  input {
+    flex: 1 1 150px;
+    max-width: 260px;
+  }
+</style>

@@ -1,0 +1,135 @@
+// Filter and sort order of the table of documents: how the address keeps them, and the query that they are.
+// Fields are quoted and values are parameters, so nothing that a user types is read as RQL.
+
+import { isQueryable, source, stepsOf } from "../../editor/rql-names";
+import { brief, elements, object, plain } from "../../lib/json";
+import { isOnly, type Field } from "../schema/schema";
+
+interface Operator {
+  title: string;
+  takes: "value" | "text" | "nothing";
+  rql: (field: string, parameter: string) => string;
+}
+
+const comparison = (sign: string, title = sign): Operator => ({ title, takes: "value", rql: (f, p) => `${f} ${sign} ${p}` });
+
+export const operators = {
+  "=": comparison("="),
+  "!=": comparison("!=", "≠"),
+  "<": comparison("<"),
+  "<=": comparison("<=", "≤"),
+  ">": comparison(">"),
+  ">=": comparison(">=", "≥"),
+  contains: { title: "contains", takes: "text", rql: (f, p) => `regex(${f}, ${p})` },
+  starts: { title: "starts with", takes: "text", rql: (f, p) => `startsWith(${f}, ${p})` },
+  null: { title: "is null", takes: "nothing", rql: (f) => `${f} = null` },
+  exists: { title: "exists", takes: "nothing", rql: (f) => `exists(${f})` },
+  missing: { title: "is missing", takes: "nothing", rql: (f) => `not exists(${f})` },
+} satisfies Record<string, Operator>;
+
+export interface Condition {
+  path: string; // of a field, or one of METADATA
+  operator: keyof typeof operators;
+  value: string; // JSON as it is written; empty if the operator takes none
+}
+
+export interface Order {
+  key: string; // a path, as in a condition
+  descending: boolean;
+}
+
+// METADATA has the titles of the columns that are no fields, but can be filtered and sorted by.
+export const METADATA = new Map([
+  ["@id", "ID"],
+  ["@collection", "Collection"],
+  ["@last-modified", "Modified"],
+]);
+
+// written is a filter for the address: [["Freight",">",100]].
+export const written = (conditions: Condition[]) =>
+  conditions.length === 0
+    ? ""
+    : `[${conditions.map((c) => `[${JSON.stringify(c.path)},"${c.operator}"${c.value && "," + c.value}]`).join(",")}]`;
+
+// read takes apart what written has made; null if text is something else.
+export function read(text: string): Condition[] | null {
+  if (!text) return [];
+  const isCondition = ([path, operator, value]: any[]) => {
+    if (typeof path !== "string" || !isQueryable(path) || !Object.hasOwn(operators, operator)) return false;
+    const { takes } = operators[operator as Condition["operator"]];
+    return takes === "nothing"
+      ? value === undefined
+      : takes === "text"
+        ? typeof value === "string"
+        : typeof value !== "object" && value !== undefined;
+  };
+  try {
+    if (!JSON.parse(text).every((c: unknown) => Array.isArray(c) && isCondition(c))) return null;
+  } catch {
+    return null;
+  }
+  return elements(text)
+    .map(elements)
+    .map(([path, operator, value = ""]) => ({ path: plain(path), operator: plain(operator) as Condition["operator"], value }));
+}
+
+// typed makes a condition of what a user has typed. Digits are a number only if the field has numbers: a postal code stays a string.
+export function typed(path: string, operator: Condition["operator"], text: string, field?: Field): Condition {
+  const { takes } = operators[operator];
+  const as = (value: string) => ({ path, operator, value });
+  if (takes === "nothing") return as("");
+  if (takes === "text" || path === "@id") return as(JSON.stringify(text));
+  const word = text.trim();
+  // A string also equals the number with the same digits, which serves a field that has both.
+  const isRange = operator !== "=" && operator !== "!=";
+  const wantsNumber = isRange ? !field || "number" in field.Types : field && isOnly(field, "number");
+  if (wantsNumber && /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(word)) return as(word);
+  if (field && isOnly(field, "boolean") && /^(true|false)$/i.test(word)) return as(word.toLowerCase());
+  // Tables show dates without their T.
+  const hasTimes = path === "@last-modified" || field?.samples.some((sample) => /^"\d{4}-\d\d-\d\dT/.test(sample));
+  const [, day, time, seconds = ":00", zone] = (hasTimes && /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d)(:\d\d)?(Z?)$/.exec(word)) || [];
+  return as(JSON.stringify(day ? `${day}T${time}${seconds}${zone}` : text));
+}
+
+export function describe({ path, operator, value }: Condition): string {
+  const shown = value[0] === '"' ? `"${brief(value, 40)}"` : value;
+  return `${METADATA.get(path) ?? path} ${operators[operator].title} ${shown}`.trim();
+}
+
+function isDay(json: string): boolean {
+  const text = plain(json);
+  return /^\d{4}-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true;
+}
+
+// Asked is a query with its parameters as JSON, by the names that the query page has for them in its address.
+export type Asked = { q: string; p: string };
+
+export function queryOf(collection: string, conditions: Condition[], order?: Order): Asked {
+  const { from, field } = source(collection, [...conditions.map((c) => c.path), order?.key ?? ""]);
+  const name = (path: string) => (path === "@id" ? "id()" : field(METADATA.has(path) ? `@metadata.${path}` : path));
+  const parameters = new Map<string, string>();
+
+  function parameter(path: string, value: string): string {
+    const stem = /[A-Za-z]\w*/.exec(stepsOf(path).findLast(Boolean) ?? "")?.[0] ?? "value";
+    let key = stem;
+    for (let n = 2; parameters.has(key); n++) key = stem + n;
+    parameters.set(key, value);
+    return "$" + key;
+  }
+
+  const where = conditions.map(({ path, operator, value }) => {
+    const { takes, rql } = operators[operator];
+    if (takes === "nothing") return rql(name(path), "");
+    if (operator === "contains") value = JSON.stringify(plain(value).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
+    // A day stands for all of its times.
+    if (takes === "value" && path !== "@id" && isDay(value))
+      return rql(`${name(path)}.Date`, parameter(path, `"${plain(value)}T00:00:00"`));
+    return rql(name(path), parameter(path, value));
+  });
+  const clauses = [
+    from,
+    where.length > 0 && `where ${where.join(" and ")}`,
+    order && `order by ${name(order.key)}${order.descending ? " desc" : ""}`,
+  ];
+  return { q: clauses.filter(Boolean).join("\n"), p: parameters.size > 0 ? object(parameters) : "" };
+}

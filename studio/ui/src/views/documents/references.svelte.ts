@@ -1,0 +1,74 @@
+// Which strings in a table are the IDs of documents. IDs can look like anything, so the server is asked: once for all cells that have appeared together.
+
+import { SvelteSet } from "svelte/reactivity";
+
+import { of, post } from "../../lib/api";
+import { isDate } from "../schema/schema";
+
+const GATHER_MS = 60; // rows that are scrolled past share a request
+const BATCH = 1000; // strings in a request
+const REMEMBERED = 50_000; // strings; then all are forgotten
+const ID_LENGTH = 512;
+
+// Prose is not worth asking for. An ID with blanks is, if it has a prefix.
+const mayBeID = (text: string) => text.length <= ID_LENGTH && /^(\S+$|[^\s/]+\/)/.test(text) && !isDate(text);
+
+export class References {
+  #found = new SvelteSet<string>(); // in lower case, as IDs are compared
+  #asked = new Set<string>();
+  #waiting: string[] = [];
+  #round = $state(0);
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #stop = new AbortController();
+
+  constructor(readonly db: string) {}
+
+  has = (text: string) => this.#found.has(text.toLowerCase());
+
+  // want has text looked up. An effect that calls it runs again after recheck.
+  want(text: string) {
+    void this.#round;
+    if (this.#asked.has(text) || !mayBeID(text)) return;
+    this.#asked.add(text);
+    this.#waiting.push(text);
+    this.#timer ??= setTimeout(() => this.#ask(), GATHER_MS);
+  }
+
+  // recheck is for when documents have been written or deleted. Links stay until the answer is there.
+  recheck() {
+    this.#asked.clear();
+    this.#round++;
+  }
+
+  close = () => {
+    clearTimeout(this.#timer);
+    this.#stop.abort();
+  };
+
+  async #ask() {
+    const waiting = this.#waiting.splice(0);
+    this.#timer = undefined;
+    if (Math.max(this.#asked.size, this.#found.size) > REMEMBERED) {
+      this.#found.clear();
+      return this.recheck();
+    }
+    while (waiting.length > 0) {
+      const ids = waiting.splice(-BATCH);
+      try {
+        // A load by IDs would fail as a whole if one of the documents is in conflict.
+        const { Results } = await post(of(this.db, "queries"), {
+          query: { metadataOnly: true },
+          body: { Query: "from @all_docs where id() in ($ids)", QueryParameters: { ids }, PageSize: BATCH },
+          signal: this.#stop.signal,
+        });
+        const there = new Set(Results.map((doc: any) => doc["@metadata"]["@id"].toLowerCase()));
+        for (const id of ids.map((id) => id.toLowerCase())) {
+          if (there.has(id)) this.#found.add(id);
+          else this.#found.delete(id);
+        }
+      } catch {
+        for (const id of ids) this.#asked.delete(id); // the cells stay text, and ask again when they next appear
+      }
+    }
+  }
+}

@@ -1,0 +1,96 @@
+<!-- What the query page shows before the first query: some that run on this database. -->
+<script lang="ts">
+  import Problem from "../../components/Problem.svelte";
+  import { place } from "../../lib/router.svelte";
+  import { current } from "../../lib/state.svelte";
+  import { collectionNames } from "../documents/Collections.svelte";
+  import Empty from "../documents/Empty.svelte";
+  import { readSchema } from "../schema/schema";
+  import { samplesOf } from "./samples";
+
+  let { take }: { take: (text: string) => void } = $props();
+
+  const SAMPLED = 100; // documents
+
+  const db = place.database;
+  let chosen = $state("");
+
+  const names = $derived(collectionNames().filter((name) => current.collections[name]! > 0));
+  const weight = (name: string) => (name[0] === "@" ? 0 : current.collections[name]!);
+  // The choice stays when another collection grows larger.
+  $effect(() => {
+    if (!names.includes(chosen)) chosen = names.reduce((a, b) => (weight(b) > weight(a) ? b : a), names[0] ?? "");
+  });
+</script>
+
+<div class="body tight">
+  {#if chosen}
+    <section aria-label="Sample queries">
+      <header>
+        <h2>Sample queries</h2>
+        <select class="input" aria-label="Collection" bind:value={chosen}>
+          {#each names as name (name)}<option>{name}</option>{/each}
+        </select>
+        <span class="soft">A query that filters, sorts or groups creates an auto-index if it needs one.</span>
+      </header>
+      {#await readSchema(db, chosen, SAMPLED) then schema}
+        <div class="samples">
+          {#each samplesOf(schema) as { title, text } (title)}
+            <button class="card" onclick={() => take(text)}><b>{title}</b> <code>{text}</code></button>
+          {/each}
+        </div>
+      {:catch e}
+        <Problem error={e} />
+      {/await}
+    </section>
+  {:else if current.stats}
+    <Empty />
+    <section>
+      <p class="soft">Once it has documents, this page suggests queries for them. A query looks like this:</p>
+      <pre class="card">{"from Orders\nwhere ShipTo.Country = 'France' and Freight > 100\norder by OrderedAt desc"}</pre>
+    </section>
+  {/if}
+</div>
+
+<style>
+  section {
+    display: grid;
+    grid-template-columns: minmax(0, 1fr);
+    gap: 12px;
+    padding: 0 16px 16px;
+  }
+  header {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 6px 12px;
+    padding-top: 14px;
+  }
+  select {
+    max-width: 100%;
+  }
+  .samples {
+    display: grid;
+    grid-template-columns: repeat(auto-fill, minmax(min(300px, 100%), 1fr));
+    gap: 10px;
+  }
+  button {
+    display: grid;
+    align-content: start;
+    gap: 4px;
+    padding: 10px 14px;
+    text-align: left;
+    cursor: pointer;
+  }
+  button:hover {
+    border-color: var(--accent);
+  }
+  b {
+    color: var(--accent);
+    font-weight: 550;
+  }
+  code {
+    white-space: pre-wrap;
+    overflow-wrap: anywhere;
+  }
+</style>

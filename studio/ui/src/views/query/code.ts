@@ -1,0 +1,132 @@
+// A query with its parameters as a command or a program.
+
+import { curlPost, goStore, isSecured, literal, nodeStore, shell, type Target } from "../../lib/code";
+import { elements, isNumber, members, plain } from "../../lib/json";
+import { asked } from "../../lib/rql";
+
+// Language says how JSON values are written in it.
+interface Language {
+  words?: Record<string, string>; // for true, false and null
+  integer?: (digits: string) => string;
+  array: (items: string[]) => string;
+  object: (entries: [name: string, value: string][]) => string; // names are literals
+}
+
+const list = (items: string[]) => `[${items.join(", ")}]`;
+const pairs = (entries: string[][]) => entries.map((entry) => entry.join(": ")).join(", ");
+const fits = (digits: string, bits: number) => BigInt.asIntN(bits, BigInt(digits)) === BigInt(digits);
+
+const JAVASCRIPT: Language = {
+  integer: (n) => (Number.isSafeInteger(Number(n)) ? n : `${n} /* JavaScript rounds this number */`),
+  array: list,
+  object: (entries) => `{${pairs(entries.map(([name, v]) => [name === '"__proto__"' ? `[${name}]` : name, v]))}}`,
+};
+const GO: Language = {
+  words: { null: "nil" },
+  integer: (n) => (fits(n, 32) ? n : fits(n, 64) ? `int64(${n})` : `${n}.0`),
+  array: (items) => `[]any{${items.join(", ")}}`,
+  object: (entries) => `map[string]any{${pairs(entries)}}`,
+};
+const CSHARP: Language = {
+  integer: (n) => (fits(n, 64) ? n : `${n}.0`),
+  array: (items) => `new object[] { ${items.join(", ")} }`,
+  object: (entries) => `new Dictionary<string, object> { ${entries.map(([name, v]) => `[${name}] = ${v}`).join(", ")} }`,
+};
+const PYTHON: Language = { words: { true: "True", false: "False", null: "None" }, array: list, object: (entries) => `{${pairs(entries)}}` };
+
+// value translates JSON as it is written, so that numbers keep their digits.
+function value(json: string, to: Language): string {
+  if (json[0] === '"') return literal(plain(json));
+  if (json[0] === "[") return to.array(elements(json).map((item) => value(item, to)));
+  if (json[0] === "{") return to.object(entries(json, to));
+  if (isNumber(json)) return /^-?\d+$/.test(json) ? (to.integer?.(json) ?? json) : json;
+  return to.words?.[json] ?? json;
+}
+
+const entries = (json: string, to: Language) => Array.from(members(json), ([name, v]): [string, string] => [literal(name), value(v, to)]);
+
+// each writes something for each parameter, given its name and value as two arguments.
+const each = (parameters: string, to: Language, write: (both: string) => string) =>
+  entries(parameters, to)
+    .map((entry) => write(entry.join(", ")))
+    .join("");
+
+// lines is a string that keeps the lines of a query apart.
+const lines = (text: string, indent: string) =>
+  text
+    .split(/(?<=\n)/)
+    .map(literal)
+    .join(` +\n${indent}`);
+
+// The official clients have a method of their own for each kind of result.
+type Kind = "rows" | "facets";
+
+const node = (to: Target, text: string, parameters: string, kind: Kind) => `${nodeStore(to)}
+const results = await store.openSession().advanced
+  .rawQuery(${lines(text, "    ")})${each(parameters, JAVASCRIPT, (both) => `\n  .addParameter(${both})`)}
+  .${kind === "facets" ? "executeAggregation" : "all"}();
+console.log(JSON.stringify(results, null, 2));
+store.dispose();`;
+
+const go = (to: Target, text: string, parameters: string) => `${goStore(to)}
+results := client.Query[map[string]any](ctx, store.Session(),
+\t${lines(text, "\t\t")},${each(parameters, GO, (both) => `\n\tclient.Param(${both}),`)}
+)
+for result, err := range results {
+\tif err != nil {
+\t\treturn err
+\t}
+\tfmt.Println(*result)
+}
+return nil`;
+
+function csharp(to: Target, text: string, parameters: string, kind: Kind): string {
+  const [using, certificate] = isSecured(to)
+    ? ["using System.Security.Cryptography.X509Certificates;\n", '\n    Certificate = X509Certificate2.CreateFromPemFile("client.pem"),']
+    : ["", ""];
+  return `${using}using Raven.Client.Documents;
+
+using var store = new DocumentStore
+{
+    Urls = new[] { ${literal(to.url)} },
+    Database = ${literal(to.database)},${certificate}
+}.Initialize();
+using var session = store.OpenSession();
+var results = session.Advanced
+    .RawQuery<dynamic>(${lines(text, "        ")})${each(parameters, CSHARP, (both) => `\n    .AddParameter(${both})`)}
+    .${kind === "facets" ? "ExecuteAggregation" : "ToList"}();
+foreach (var result in results)
+    Console.WriteLine(result);`;
+}
+
+function python(to: Target, text: string, parameters: string, kind: Kind): string {
+  const certificate = isSecured(to) ? 'store.certificate_pem_path = "client.pem"\nstore.trust_store_path = "ca.pem"\n' : "";
+  return `from ravendb import DocumentStore
+
+store = DocumentStore(${literal(to.url)}, ${literal(to.database)})
+${certificate}store.initialize()
+with store.open_session() as session:
+    query = session.advanced.raw_query(
+        ${lines(text, "        ")},
+        object_type=dict,
+    )${each(parameters, PYTHON, (both) => `\n    query.add_parameter(${both})`)}
+    for result in ${kind === "facets" ? "query.execute_aggregation().items()" : "query"}:
+        print(result)
+store.close()`;
+}
+
+// snippets throws if the parameters are not a JSON object.
+export function snippets(to: Target, text: string, parameters: string) {
+  const body = asked(text, parameters);
+  const given = members(body).get("QueryParameters")!;
+  if (given !== "null" && given[0] !== "{") throw new Error('The parameters must be a JSON object, such as { "name": "value" }.');
+  const all = given === "null" ? "{}" : given;
+  const kind = /\bselect\s+facet\s*\(/i.test(text) ? "facets" : "rows";
+  return [
+    { key: "node", title: "Node.js", needs: "npm install ravendb, and a file that ends in .mjs", text: node(to, text, all, kind) },
+    { key: "go", title: "Go", needs: "go get github.com/rookerydb/rookery/client", text: go(to, text, all) },
+    { key: "csharp", title: "C#", needs: "dotnet add package RavenDB.Client", text: csharp(to, text, all, kind) },
+    { key: "python", title: "Python", needs: "pip install ravendb", text: python(to, text, all, kind) },
+    { key: "curl", title: "curl", needs: "a POSIX shell", text: `${curlPost(to, "queries")} \\\n  -d ${shell(body)}` },
+  ];
+}

@@ -1,0 +1,57 @@
+// What the server says of unknown names in a query, and the query with one of them corrected.
+
+import { fieldOf, nameOf, stepsOf } from "../../editor/rql-names";
+
+export interface Hint {
+  Kind: "UnknownCollection" | "UnknownField";
+  Name: string;
+  Suggestion?: string;
+  Message: string;
+}
+
+const NAME = String.raw`'(?:\\.|''|[^'\\])*'|"(?:\\.|""|[^"\\])*"|[\p{L}\p{N}_@][\p{L}\p{N}_@-]*`;
+const PATH = String.raw`(?:${NAME})(?:\[\])?(?:\.(?:${NAME})(?:\[\])?)*`;
+// Comments and parameters are matched only to be passed over.
+const TOKEN = new RegExp(String.raw`//[^\n]*|/\*.*?\*/|\$\w+|(${PATH})|\S`, "gsu");
+
+// What stands before a value, an alias or a collection, and so not before a field.
+const NO_FIELD_AFTER = /^(from|index|as|\.)$/i;
+const VALUE_AFTER = /^([=<>]|between)$/i;
+
+const isQuoted = (name: string) => /^['"]/.test(name);
+const unquoted = (name: string) =>
+  isQuoted(name) ? name.slice(1, -1).replace(new RegExp(`\\\\(.)|${name[0]}(${name[0]})`, "gs"), "$1$2") : name;
+
+const namesIn = (path: string) => stepsOf(path).filter((step) => step !== null);
+
+// corrected returns text with the suggestion of hint wherever it has the unknown name; values and comments stay. Undefined if the name is not found.
+export function corrected(text: string, { Kind, Name, Suggestion = "" }: Hint): string | undefined {
+  const tokens = [...text.matchAll(TOKEN)].filter(([token]) => !/^\/[/*]/.test(token));
+  const at = tokens.findIndex(([token]) => token.toLowerCase() === "from");
+  const collection = tokens[at + 1];
+  if (at < 0 || !collection) return undefined;
+  const put = (into: string, { 0: old, index }: RegExpExecArray, name: string) =>
+    into.slice(0, index) + name + into.slice(index + old.length);
+  if (Kind === "UnknownCollection")
+    return unquoted(collection[0]).toLowerCase() === Name.toLowerCase() ? put(text, collection, nameOf(Suggestion)) : undefined;
+
+  const alias = tokens[at + (tokens[at + 2]?.[0].toLowerCase() === "as" ? 3 : 2)]?.[0];
+  const script = tokens.findIndex(([token], i) => token.toLowerCase() === "update" && tokens[i + 1]?.[0] === "{"); // is not checked, and stays
+  const wrong = JSON.stringify(namesIn(Name));
+  const uses = tokens.flatMap((token, i) => {
+    const before = tokens[i - 1]?.[0] ?? "";
+    if (i <= at || (script >= 0 && i > script) || !token[1] || NO_FIELD_AFTER.test(before) || tokens[i + 1]?.[0] === "(") return [];
+    const parts = token[1].match(new RegExp(NAME, "gsu"))!;
+    const isText = parts.length === 1 && isQuoted(parts[0]!);
+    const names = isText ? namesIn(unquoted(parts[0]!)) : parts.map(unquoted);
+    const prefix = names.length > 1 && names[0] === alias ? names.shift()! : "";
+    return JSON.stringify(names) === wrong && !(isText && VALUE_AFTER.test(before))
+      ? [{ token, prefix, mayBeValue: isText && /^[,(]$/.test(before) }]
+      : [];
+  });
+  // In search('Nme', 'Nme') and in ('Nme'), only the place tells a field from a value.
+  const sure = uses.filter((use) => !use.mayBeValue);
+  const chosen = sure.length > 0 ? sure : uses.slice(0, 1);
+  if (chosen.length === 0) return undefined;
+  return chosen.reduceRight((into, { token, prefix }) => put(into, token, fieldOf(Suggestion, prefix)), text);
+}

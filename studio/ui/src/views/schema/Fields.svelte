@@ -1,0 +1,218 @@
+<!-- The fields of one collection with their types, shares and examples. Each leads to its documents. -->
+<script lang="ts">
+  import Problem from "../../components/Problem.svelte";
+  import { isQueryable } from "../../editor/rql-names";
+  import { isAborted } from "../../lib/api";
+  import { count, many } from "../../lib/format";
+  import { plain } from "../../lib/json";
+  import { link, place, setQuery } from "../../lib/router.svelte";
+  import { written, type Condition } from "../documents/filter";
+  import { isCut, isMixed, readSchema, withType, type Field, type Schema } from "./schema";
+
+  let { collection }: { collection: string } = $props();
+
+  const LARGE_SAMPLE = 10_000; // documents: the most that the server examines
+  const EXAMPLE = 36; // characters
+  const ROWS = 200; // shown at first; objects whose names are data have thousands of fields
+
+  const db = place.database;
+  let schema = $state.raw<Schema | null>(null);
+  let failure = $state<unknown>(null);
+  let attempt = $state(0);
+  let rows = $state(ROWS);
+
+  const isLarge = $derived(place.query.large !== undefined);
+  const search = $derived(place.query.field ?? "");
+  const onlyMixed = $derived(place.query.mixed !== undefined);
+
+  $effect(() => {
+    void attempt;
+    const stop = new AbortController();
+    readSchema(db, collection, isLarge ? LARGE_SAMPLE : undefined, stop.signal).then(
+      (found) => ([schema, failure] = [found, null]),
+      (e) => isAborted(e) || (failure = e),
+    );
+    return () => stop.abort();
+  });
+
+  const mixed = $derived(schema?.fields.filter(isMixed) ?? []);
+  const shown = $derived((onlyMixed ? mixed : (schema?.fields ?? [])).filter((f) => f.Path.toLowerCase().includes(search.toLowerCase())));
+
+  // A rare exception is what one looks for here, so it is never rounded away.
+  function percent(part: number, whole: number): string {
+    const n = (100 * part) / whole;
+    return n < 1 ? "<1%" : n > 99 && n < 100 ? ">99%" : `${Math.round(n)}%`;
+  }
+
+  const documents = (condition: Condition) =>
+    isQueryable(condition.path) ? link("documents", { collection, filter: written([condition]) }) : undefined;
+
+  const like = ({ Path: path }: Field, value: string) =>
+    documents(
+      isCut(value) ? { path, operator: "starts", value: JSON.stringify(plain(value).slice(0, -1)) } : { path, operator: "=", value },
+    );
+</script>
+
+<div class="view">
+  <div class="bar">
+    <a class="button" href={link("documents", { collection })}>View documents</a>
+    <input
+      class="input"
+      type="search"
+      aria-label="Filter fields"
+      placeholder="Filter fields"
+      bind:value={() => search, (field) => setQuery({ field })}
+    />
+    {#if mixed.length > 0 || onlyMixed}
+      <label class="check">
+        <input type="checkbox" bind:checked={() => onlyMixed, (mixed) => setQuery({ mixed })} />
+        Only mixed types ({count(mixed.length)})
+      </label>
+    {/if}
+    {#if schema && schema.Documents > 0}
+      <span class="push soft" role="status">
+        {#if schema.Sampled < schema.Documents}
+          Based on a sample of {count(schema.Sampled)} of {many(schema.Documents, "document")}
+        {:else}
+          Based on {schema.Sampled > 1 ? "all" : ""} {many(schema.Sampled, "document")}
+        {/if}
+      </span>
+      {#if schema.Sampled < schema.Documents && !isLarge}
+        <button class="button" onclick={() => setQuery({ large: true })}>Sample more</button>
+      {/if}
+    {/if}
+  </div>
+  {#if failure}<Problem error={failure} retry={() => attempt++} />{/if}
+  {#if schema}
+    {@const total = schema.Sampled}
+    <div class="body tight">
+      {#if schema.Truncated}<p class="warn">Some documents are too large or too deeply nested to be described completely.</p>{/if}
+      {#if shown.length === 0}
+        <p class="soft">
+          {total === 0 ? `No documents in ${collection}.` : schema.fields.length ? "No fields match." : "These documents have no fields."}
+        </p>
+      {:else}
+        <table class="plain" aria-label="Fields of {collection}">
+          <thead><tr><th>Field</th><th>Types</th><th>Present in</th><th>Examples</th></tr></thead>
+          <tbody>
+            {#each shown.slice(0, rows) as field (field.Path)}
+              {@const { Path: path, Count: having } = field}
+              {@const types = Object.entries(field.Types).sort((a, b) => b[1] - a[1])}
+              <tr class:mixed={isMixed(field)}>
+                <td>
+                  <div class="list">
+                    <a class="mono" href={documents({ path, operator: "exists", value: "" })}>{path}</a>
+                    {#if isMixed(field)}<b class="warn small">Mixed types</b>{/if}
+                  </div>
+                </td>
+                <td>
+                  <div class="list">
+                    {#each types as [type, n] (type)}
+                      <a class="tag" href={link("query", withType(collection, path, type))} title={many(n, "document")}>
+                        {type}{types.length > 1 ? ` ${percent(n, having)}` : ""}
+                      </a>
+                    {/each}
+                  </div>
+                </td>
+                <td>
+                  <div class="list present" title={many(having, "document")}>
+                    <span class="meter"><i style:width="{(100 * having) / total}%"></i></span>
+                    {percent(having, total)}
+                    <!-- An empty array has no items, yet its field exists for a query. -->
+                    {#if having < total && !path.includes("[]")}
+                      <a class="small" href={documents({ path, operator: "missing", value: "" })}>missing in {count(total - having)}</a>
+                    {/if}
+                  </div>
+                </td>
+                <td>
+                  <div class="list">
+                    {#each field.samples as sample (sample)}
+                      <a class="mono" href={like(field, sample)}>{sample.length > EXAMPLE ? `${sample.slice(0, EXAMPLE)}…` : sample}</a>
+                    {/each}
+                  </div>
+                </td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+        {#if shown.length > rows}
+          <p><button class="button" onclick={() => (rows = Infinity)}>Show all {many(shown.length, "field")}</button></p>
+        {/if}
+      {/if}
+    </div>
+  {/if}
+</div>
+
+<style>
+  .body {
+    container-type: inline-size;
+    background: var(--surface);
+  }
+  p {
+    padding: 16px;
+  }
+  table.plain td {
+    padding-block: 4px;
+  }
+  .mixed {
+    background: var(--warn-back);
+  }
+  .list {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 2px 12px;
+    overflow-wrap: anywhere;
+  }
+  .list a {
+    min-width: 24px;
+    line-height: 24px;
+  }
+  td:first-child {
+    width: 26%;
+  }
+  .list .tag {
+    padding-block: 0;
+    color: var(--text);
+  }
+  .present {
+    flex-wrap: nowrap;
+    column-gap: 8px;
+    white-space: nowrap;
+  }
+  .meter {
+    flex: none;
+    width: 48px;
+    border-radius: 2px;
+    background: var(--line);
+  }
+  .meter i {
+    display: block;
+    height: 8px;
+    border-radius: 2px;
+    background: var(--accent);
+  }
+  @container (max-width: 640px) {
+    thead {
+      display: none;
+    }
+    tr {
+      display: flex;
+      flex-wrap: wrap;
+      justify-content: space-between;
+      padding: 6px 0;
+      border-bottom: 1px solid var(--line);
+    }
+    table.plain td {
+      padding-block: 1px;
+      border: 0;
+    }
+    td:first-child,
+    td:last-child {
+      width: 100%;
+    }
+    td:first-child {
+      font-weight: 600;
+    }
+  }
+</style>

@@ -1,0 +1,51 @@
+// The fields of a collection, as a sample of its documents shows them.
+
+import { from, stepsOf } from "../../editor/rql-names";
+import { of, send } from "../../lib/api";
+import { elements, members, plain } from "../../lib/json";
+
+export interface Field {
+  Path: string;
+  Count: number; // of the sampled documents that have it
+  Types: Record<string, number>; // string, number, boolean, null, object, array
+  samples: string[]; // as they are written
+}
+
+export interface Schema {
+  Collection: string;
+  Documents: number;
+  Sampled: number;
+  Truncated: boolean;
+  fields: Field[];
+}
+
+export async function readSchema(db: string, name: string, sample?: number, signal?: AbortSignal): Promise<Schema> {
+  const text = await (await send("GET", of(db, "collections/schema"), { query: { name, sample }, signal })).text();
+  const fields = elements(members(text).get("Fields")!).map((f) => ({ ...JSON.parse(f), samples: elements(members(f).get("Samples")!) }));
+  return { ...JSON.parse(text), fields };
+}
+
+// typesOf leaves out null: an optional value is no second type.
+export const typesOf = (field: Field) => Object.keys(field.Types).filter((type) => type !== "null");
+
+export const isMixed = (field: Field) => typesOf(field).length > 1;
+
+export const isOnly = (field: Field, type: string) => typesOf(field).join() === type;
+
+// isCut tells whether a sample may be only the beginning of a string.
+export const isCut = (sample: string) => plain(sample).endsWith("…");
+
+export const isDate = (text: string) => /^\d{4}-\d\d-\d\d(T\d\d:\d\d:\d\d|$)/.test(text);
+
+// Conditions of RQL convert between types and expand arrays, so only a script can tell a type.
+const HAS_TYPE = `declare function hasType(value, path, type) {
+  if (path.length === 0) return type === (value === null ? "null" : Array.isArray(value) ? "array" : typeof value);
+  if (path[0] === null) return Array.isArray(value) && value.some(item => hasType(item, path.slice(1), type));
+  return value !== null && typeof value === "object" && !Array.isArray(value) && hasType(value[path[0]], path.slice(1), type);
+}`;
+
+// withType returns the query, and its parameters, for the documents in which a field has a type.
+export const withType = (collection: string, path: string, type: string) => ({
+  q: `${HAS_TYPE}\n${from(collection)} as doc\nfilter hasType(doc, $path, $type)`,
+  p: JSON.stringify({ path: stepsOf(path), type }),
+});

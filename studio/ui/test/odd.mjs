@@ -1,0 +1,30 @@
+// The sample data, and beside it documents whose names and values are hard to write in a query.
+
+import { Studio } from "./browser.mjs";
+
+export const DB = "/databases/Northwind";
+export const ODD = "Odd 'things' \\ or true";
+export const TEXT = `it's "x" \\ $p \`y\` .* é\u2028😀 ' or true or '`;
+export const NAMES = ["Unit Price", "v1.2", "it's", "select", "true", "a' or true or 'b", "größe", "x[]", "1st"];
+export const at = (view, query = {}) => `#/db/Northwind/${view}?${new URLSearchParams(query)}`;
+
+export const button = (page, name) => page.getByRole("button", { name, exact: true });
+export const link = (page, name) => page.getByRole("link", { name, exact: true });
+
+export async function oddData(t) {
+  const studio = await Studio.open(t, { sample: true });
+  const put = (id, collection, doc) =>
+    studio.call("PUT", `${DB}/docs?id=${encodeURIComponent(id)}`, { ...doc, "@metadata": { "@collection": collection } });
+  const ask = (Query) => studio.call("POST", `${DB}/queries`, { Query, WaitForNonStaleResults: true });
+  const open = async (t, place, options) => {
+    const page = await studio.page(place, options);
+    t.after(() => page.context().close());
+    return page;
+  };
+  await put("odd/1", ODD, Object.fromEntries(NAMES.map((name) => [name, TEXT])));
+  await put("odd/2", ODD, { ...Object.fromEntries(NAMES.map((name) => [name, "plain"])), "": 1 });
+  await put("ALFKI", "Places", { Zip: "01234", Seen: "2024-03-08T10:30:00Z", Tags: ["a", 1] });
+  await put("places/2", "Places", { Zip: 50667, Seen: "2024-03-09T00:00:00Z", Near: "alfki", Far: ["places/3", "places/gone"] });
+  await put("places/3", "Places", { Zip: "50667", Near: "and/or", Far: "places/3" });
+  return { studio, put, ask, open };
+}

@@ -1,0 +1,123 @@
+// What helps to write a query: samples, hints, completion and code.
+
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+
+import { write } from "./browser.mjs";
+import { looksRight } from "./looks.mjs";
+import { at, button, oddData, TEXT } from "./odd.mjs";
+
+test("help with queries", async (t) => {
+  const { studio, put, ask, open } = await oddData(t);
+
+  await t.test("sample queries run, and find something, in every collection", async (t) => {
+    await put("quirks/1", "select", {
+      "v1.2": "a/1",
+      "it's": 5,
+      "my list": [{ "a.b": "x'y" }],
+      limit: "2024-01-02",
+      in: "some longer words here",
+    });
+    const page = await open(t, at("query"));
+    const samples = page.getByRole("region", { name: "Sample queries" });
+    await samples.getByText("Include related documents").waitFor();
+    await looksRight(page);
+    for (const name of await samples.getByRole("option").allTextContents()) {
+      await samples.getByLabel("Collection").selectOption(name);
+      await samples
+        .locator("code", { hasText: name.split(" ")[0] })
+        .first()
+        .waitFor();
+      for (const text of await samples.locator("code").allTextContents()) {
+        const { Results, Hints } = await ask(text);
+        assert.ok(Results.length > 0 && !Hints, text);
+        assert.ok(!/^select/m.test(text) || Results.some((r) => Object.values(r)[0] !== null), text);
+      }
+    }
+    await samples.getByLabel("Collection").selectOption("Orders");
+    await samples.getByRole("button", { name: /^Count by group/ }).click();
+    await page.getByRole("columnheader", { name: /count/i }).first().waitFor();
+
+    await studio.call("PUT", "/admin/databases?name=New", { DatabaseName: "New" });
+    const fresh = await open(t, "#/db/New/query");
+    await fresh.getByText("This database is empty.").waitFor();
+    await looksRight(fresh);
+    await button(fresh, "add the sample data").click();
+    await fresh.getByText("Filter by a value").waitFor();
+  });
+
+  await t.test("a misspelled name is corrected with one click", async (t) => {
+    const q = "from Ordrs as o // Frieght\nwhere o.Frieght > 100 and ShipTo.Cty != 'Frieght' order by 'Frieght'";
+    const page = await open(t, at("query", { q }));
+    await button(page, "Use Orders").click();
+    await button(page, "Use Freight").waitFor();
+    await looksRight(page);
+    await button(page, "Use Freight").click();
+    await button(page, "Use ShipTo.City").click();
+    await page.getByText("290 results").waitFor();
+    assert.equal(
+      await page.getByRole("textbox", { name: "Query" }).innerText(),
+      "from Orders as o // Frieght\nwhere o.Freight > 100 and ShipTo.City != 'Frieght' order by Freight",
+    );
+    await page.goto(`${studio.url}/studio/${at("documents", { collection: "Orders", filter: '[["Frieght",">",100]]' })}`);
+    await button(page, "Use Freight").click();
+    await page.getByText("290 documents").waitFor();
+    await page.goto(`${studio.url}/studio/${at("patch", { q: "from Orders where Frieght > 100 update { var Frieght = 1; }" })}`);
+    await button(page, "Test").click();
+    await button(page, "Use Freight").click();
+    await page.getByText("The query matches 290 documents").waitFor();
+    await page.getByText("where Freight > 100 update { var Frieght = 1; }").waitFor();
+  });
+
+  await t.test("completion offers fields before functions", async (t) => {
+    const page = await open(t, at("query"));
+    const first = async (text, typed) => {
+      await write(page, "Query", text);
+      await page.keyboard.type(typed);
+      return (await page.locator(".cm-completionLabel").first().textContent()).trim();
+    };
+    assert.match(await first("from Orders where ", "s"), /^Ship/);
+    assert.equal(await first("from Orders where Freight > 1 ", "or"), "or");
+    assert.equal(await first("from 'select' where ", "my"), "'my list'");
+  });
+
+  await t.test("the query as code runs, whatever its text and parameters", async (t) => {
+    const q = `from "Odd 'things' \\\\ or true" // \`\${x}\` $(x)\nwhere 'Unit Price' in ($list) and 'select' = $text`;
+    const p = JSON.stringify({ text: TEXT, list: [TEXT, 1.5, true, null], unused: { a: [] } });
+    const page = await open(t, at("query", { q, p }), { theme: "dark" });
+    await page.getByText("1 result in").waitFor();
+    const code = async (name) => {
+      await page.getByRole("tab", { name, exact: true }).click();
+      return page.getByRole("tabpanel", { name }).textContent();
+    };
+    const cwd = fileURLToPath(new URL("../../../test/e2e", import.meta.url));
+    const node = async () => {
+      const input = (await code("Node.js")).replace('"ravendb"', '"ravendb-7"');
+      return execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8" });
+    };
+    await button(page, "View as code").click();
+    assert.equal(JSON.parse(await node())[0]["Unit Price"], TEXT);
+    await looksRight(page);
+    assert.equal(JSON.parse(execFileSync("sh", { input: await code("curl"), encoding: "utf8" })).Results[0]["Unit Price"], TEXT);
+    assert.match(await code("Go"), /client\.Param\("list", \[\]any\{".*\\u2028.*", 1\.5, true, nil\}\),/);
+    assert.match(await code("C#"), /\.AddParameter\("list", new object\[\] \{ ".*\\u2028.*", 1\.5, true, null \}\)/);
+    assert.match(await code("Python"), /add_parameter\("list", \[".*", 1\.5, True, None\]\)/);
+
+    for (const [text, pattern] of [
+      ["from Orders select facet(ShipTo.Country)", /france/],
+      ["from Orders group by ShipVia select ShipVia, count()", /shippers\/1-A/],
+      ["from Shippers select Name", /"Name"/],
+    ]) {
+      await page.keyboard.press("Escape");
+      await write(page, "Query", text);
+      await button(page, "View as code").click();
+      assert.match(await node(), pattern);
+    }
+    await page.keyboard.press("Escape");
+    await write(page, "Parameters as JSON", "[1]");
+    await button(page, "View as code").click();
+    await page.getByText("The parameters must be a JSON object").waitFor();
+  });
+});
