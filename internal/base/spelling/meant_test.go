@@ -19,6 +19,8 @@ func TestMeant(t *testing.T) {
 	f("Category", "Categories", "Catgory Categories")
 	f("People", "Person", "Person")
 	f("Nmae", "Name", "Note Name")
+	f("Prise", "PricePerUnit", "Name PricePerUnit")
+	f("Price", "UnitPrice", "PrizeMoney UnitPrice")
 	f("X", "", "Y") // short names have nothing in common
 	f("Weight", "", "Width Name")
 	f("Name", "", "Name")
