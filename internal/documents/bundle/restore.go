@@ -50,7 +50,7 @@ func (s *Store) Restore(tx *storage.WriteTx, in Restored) (missing []Attachment,
 		if err != nil {
 			return nil, err
 		}
-		in.Put.Restored.SetAttachments = true
+		in.Put.Restored.SetAttachments, in.Put.SkipUnchanged = true, false
 	}
 	_, err = s.Put(tx, in.Put)
 	if _, moved := errors.AsType[*docstore.CollectionMismatchError](err); moved {

@@ -53,7 +53,7 @@ func (w *write) restoredAt() (time.Time, bool) {
 }
 
 // IsStored reports whether to put in would change nothing: the document is there, was changed last at in.Restored.At, and is the same but for what belongs to it. Of a document in conflict it is enough that one
-// of its versions is so.
+// of its versions is so. With in.SkipUnchanged, the time of a document does not matter.
 func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 	_, ok, err := s.documents.Get(tx, appendFolded(nil, in.ID))
 	if err != nil || !ok && s.conflicts.Count(tx) == 0 {
@@ -70,7 +70,7 @@ func (s *Store) IsStored(tx *storage.WriteTx, in Put) (bool, error) {
 	w.lookFor(in.ID)
 	w.keepsBody = true
 	w.load()
-	if w.err != nil || !w.isOf(in.Restored.At) || w.wouldMove() {
+	if w.err != nil || !in.SkipUnchanged && !w.isOf(in.Restored.At) || w.wouldMove() {
 		return false, w.done()
 	}
 	w.checkCollection()

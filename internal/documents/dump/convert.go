@@ -109,7 +109,7 @@ func (d *doubts) watch(item *Item, doc jsondoc.Value, origin Origin, log *foreig
 	if origin == PlainJSON && foreign.HasExtendedJSON(doc) {
 		log.Say(foreign.Finding{
 			What:   `values such as {"$date":…} or {"$oid":…}, first in ` + item.At.String() + `, look like MongoDB's Extended JSON and were not converted`,
-			Remedy: `to convert them, set the source format to "mongodb"`,
+			Remedy: `to convert them, set the origin to "mongodb"`,
 		})
 		d.watching = false
 	}

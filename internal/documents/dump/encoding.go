@@ -67,11 +67,16 @@ func (t *text) decode() {
 
 // transform passes all that is not consumed yet through a transformer.
 func (t *text) transform(by transform.Transformer) {
+	t.filter(func(in io.Reader) io.Reader { return transform.NewReader(in, by) })
+}
+
+// filter passes all that is not consumed yet through a reader.
+func (t *text) filter(through func(io.Reader) io.Reader) {
 	rest := t.in
 	if t.end != nil {
 		rest = endedReader{t.end}
 	}
-	t.in = transform.NewReader(io.MultiReader(bytes.NewReader(t.seen()), rest), by)
+	t.in = through(io.MultiReader(bytes.NewReader(t.seen()), rest))
 	t.buf, t.r, t.w, t.end = make([]byte, windowBytes), 0, 0, nil
 }
 

@@ -159,6 +159,7 @@ func TestMongo_KeepsKeysInEachLayout(t *testing.T) {
 	pretty := strings.NewReplacer(`{"_id"`, "{\r\n\t\"_id\"")
 	for _, file := range []string{
 		strings.Join(docs, "\n"), "\xEF\xBB\xBF" + strings.Join(docs, ",\r\n\r\n") + ",\r\n", "[" + strings.Join(docs, ",") + ",]", "[" + strings.Join(docs, "]\n[") + "]", pretty.Replace(strings.Join(docs, "\n")),
+		strings.Join(docs, ""), strings.Join(docs, "\r"),
 	} {
 		wantDocs(t, file, detect, dump.MongoDB, oid+" {}", `~7 {"_id":7,"a":1}`, `~eu%2Fw/1 {"_id":{"r":"eu/w","n":1}}`, `~a%5Cb {"_id":"a\\b"}`, uuid+` {"a":2}`)
 	}
@@ -280,6 +281,9 @@ func TestOpen_NamesTheRemedyForAnUnknownShape(t *testing.T) {
 	wantRefused(t, "a,b\n1,2", at("a"), "the file is CSV")
 	wantRefused(t, `{"delete":{"_id":"1"}}`, elastic, "delete cannot be imported")
 	wantRefused(t, "\x16\x00\x00\x00\x07_id\x00123456789012\x00", detect, "bsondump")
+	wantRefused(t, "--\r\n-- PostgreSQL database dump\r\n", detect, "pg_dump")
+	wantRefused(t, "```json\n{\n  \"a\": 1\n}\n```\n", detect, "JSON behind a comment")
+	wantRefused(t, "HTTP/1.1 200 OK\r\nServer: CouchDB\r\n\r\n"+couchRows, detect, "curl without -i")
 	wantRefused(t, "\x6D\xE2\x99\x81", detect, "archive of mongodump")
 }
 

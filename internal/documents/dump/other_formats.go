@@ -25,6 +25,12 @@ var otherFormats = []struct {
 	{regexp.MustCompile(`^SQLite format 3\x00`), "a SQLite database", "export each table with: sqlite3 -header -csv FILE 'select * from NAME'"},
 	{regexp.MustCompile(`^PAR1\x15`), "a Parquet file", "convert it to CSV or JSON Lines"},
 	{regexp.MustCompile(`^PGCOPY\n`), "in the binary format of PostgreSQL's COPY", hintCopyCSV},
+	{regexp.MustCompile(`^(PGDMP|--\r?\n-- PostgreSQL database)`), "the output of pg_dump", hintCopyCSV},
+	{
+		regexp.MustCompile(`^((//|\x60{3})[^\n]*\n\s*)+[{\[]\s*["{]`), "JSON behind a comment or a code fence",
+		"remove the lines around the JSON",
+	},
+	{regexp.MustCompile(`^HTTP/[\d.]+ \d{3}\b`), "an HTTP response with its headers", "save only the body: run curl without -i"},
 	{regexp.MustCompile(`^-- (MySQL|MariaDB) dump`), "the output of mysqldump", "export each table as CSV"},
 	{
 		regexp.MustCompile(`^([^\n"]* \| [^\n"]*\n[ :|+]*---[-: |+]*|\+(-+\+)+)\r?\n`), "a table drawn as text",

@@ -29,7 +29,7 @@ var wrappingNotes = [...]string{
 
 // psqlHeader finds the name of the column: any name above psql's rule, or without a rule that of a function that makes JSON.
 var psqlHeader = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^\s*(?:[^\n|{\[]+\n(?:-|─){3,}|(?:row_to_json|to_jsonb?|jsonb?_agg|array_to_json|jsonb?_build_object))\r?\n(\s*(?:[{\[]|\(0 rows\)))`)
+	return regexp.MustCompile(`^\s*(?:[^\n|{\[]+\n(?:-|─){3,}|(?:row_to_json|to_jsonb?|jsonb?_agg|array_to_json|jsonb?_build_object))[ \r]*\n(\s*(?:[{\[]|\(0 rows\)))`)
 })
 
 // wrappingOf recognizes a wrapping by the first bytes, and returns the size of its header.
@@ -114,7 +114,7 @@ func doubling(b []byte) (suspect, refuted bool) {
 
 var doubled = foreign.Finding{
 	What:   `every backslash is doubled, as in \\n, and was imported that way`,
-	Remedy: `if PostgreSQL's COPY wrote the file, set the source format to "postgresql-copy"`,
+	Remedy: `if PostgreSQL's COPY wrote the file, set the origin to "postgresql-copy"`,
 }
 
 // without returns b without a wrapping.
@@ -193,18 +193,6 @@ func (u *unwrapper) follows(c byte) bool {
 	return true
 }
 
-// remainder reads what a text has not consumed.
-type remainder struct{ text *text }
-
-func (r remainder) Read(p []byte) (int, error) {
-	if len(r.text.seen()) == 0 && !r.text.more() {
-		return 0, r.text.end
-	}
-	n := copy(p, r.text.seen())
-	r.text.advance(n)
-	return n, nil
-}
-
 // unwrap makes r read the JSON inside of what PostgreSQL's tools wrote, if they did.
 func (r *Reader) unwrap() {
 	if r.opts.Origin != AnyOrigin && r.opts.Origin != PostgreSQL && r.opts.Origin != PostgreSQLCopy || r.form == Dump || r.form == CSV {
@@ -222,10 +210,8 @@ func (r *Reader) unwrap() {
 	if w == unwrapped {
 		return
 	}
-	outer := r.text
-	outer.advance(header)
-	r.text = newText(newUnwrapper(w, remainder{outer}))
-	r.text.off, r.text.line, r.text.lineOff = outer.off, outer.line, outer.lineOff
+	r.text.advance(header)
+	r.text.filter(func(in io.Reader) io.Reader { return newUnwrapper(w, in) })
 	r.wrapping, r.report.Origin = w, PostgreSQL
 	r.log.Say(foreign.Finding{What: wrappingNotes[w]})
 	if c, _ := r.text.peek(); c != '[' {

@@ -12,7 +12,7 @@ const hintForm = "dumps, JSON and CSV are read, plain or compressed with gzip or
 //
 //   - [ begins an array of documents;
 //   - { begins a dump if the first member is BuildVersion; else JSON lines if the first value ends on its line, or a line
-//     longer than sniffBytes begins with it; else one document;
+//     longer than sniffBytes begins with it; else objects in a row, with or without line breaks;
 //   - other text is CSV.
 //
 // It consumes nothing but white space in front; of CSV only lines of it, as the first column may have no name.
@@ -47,7 +47,7 @@ func sniffObject(t *text) Form {
 	}
 	var x extent
 	n, _ := x.scan(b)
-	if bytes.IndexByte(b[:n], '\n') >= 0 {
+	if bytes.IndexByte(b[:n], '\n') >= 0 || hasPrefix(bytes.TrimLeft(b[n:], " \t\r"), []byte("{")) {
 		return Single
 	}
 	return Lines

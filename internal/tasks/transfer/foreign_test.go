@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
@@ -19,6 +20,18 @@ func importForeign(t *testing.T, db *database.DB, file string, o transfer.Import
 	t.Helper()
 	o.Options = dump.DefaultOptions()
 	return transfer.Import(t.Context(), db, nil, strings.NewReader(file), o, ignore)
+}
+
+func lastEtag(t *testing.T, db *database.DB, id string) (etag int64) {
+	t.Helper()
+	if err := db.View(func(tx *storage.ReadTx) error {
+		d, _, err := db.Store().Get(tx, id)
+		etag = d.Etag
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return etag
 }
 
 func TestImport_KeepsForeignKeysApart(t *testing.T) {
@@ -79,11 +92,21 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 		t.Fatalf("got %+v and %v, want %+v", r.Items, err, want)
 	}
 
+	before := lastEtag(t, db, "b")
+	if _, err = importForeign(t, db, couch, transfer.ImportOptions{}); err != nil || lastEtag(t, db, "b") != before {
+		t.Errorf("the same file wrote again, or failed: %v", err)
+	}
+	for _, collection := range []string{"", "Posts"} { // other attachments, then the same in another collection
+		if _, err = importForeign(t, db, strings.Replace(couch, `"z"`, `"last"`, 1), transfer.ImportOptions{Collection: collection}); err != nil {
+			t.Fatal(err)
+		}
+	}
+
 	var file strings.Builder
 	if _, err := transfer.Export(t.Context(), db, nil, &file, exportOf(dump.DefaultOptions()), ignore); err != nil {
 		t.Fatal(err)
 	}
-	for text, want := range map[string]int{`"Name":"raw","Hash":"` + hashOf(raw): 2, `","Hash":"` + hashOf("hi"): 2, `"Name":"z"`: 1, `"Data":"aGk="`: 1, theirs: 0} {
+	for text, want := range map[string]int{`"Name":"raw","Hash":"` + hashOf(raw): 2, `","Hash":"` + hashOf("hi"): 2, `"Name":"z"`: 0, `"Name":"last"`: 1, `"Data":"aGk="`: 1, theirs: 0} {
 		if got := strings.Count(file.String(), text); got != want {
 			t.Errorf("the export has %s %d times, want %d", text, got, want)
 		}

@@ -75,6 +75,9 @@ func importFile(ctx context.Context, db *database.DB, c Cluster, file io.Reader,
 	if _, wrongMark := errors.AsType[*dump.MarkError](err); wrongMark { // to resume there again would be bad advice
 		return Report{}, fmt.Errorf("%w; import the file without a marker", err)
 	}
+	if _, useless := errors.AsType[*dump.FormError](err); useless && m.file.Report().Read[dump.Documents] == 0 { // nor would it help to try again
+		return Report{}, err
+	}
 	if err != nil {
 		r := m.committer.told("The import was interrupted.")
 		return r, &StoppedError{Report: r, Err: orEnded(ctx, err)}

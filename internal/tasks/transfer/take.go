@@ -123,7 +123,7 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 		cmd.In.Put.Separator = 0 // the server completes it
 	}
 	if m.restore == nil {
-		cmd.Compare, cmd.KeepOthers, cmd.In.Put.SkipUnchanged = !e.generated, item.ForeignID, cmd.In.SkipOthers
+		cmd.Compare, cmd.KeepOthers, cmd.In.Put.SkipUnchanged = !e.generated, item.ForeignID, cmd.In.SkipOthers || len(item.Attachments) > 0
 	}
 	e.homeless = m.file.Form() != dump.Dump && textOf(meta, "@collection") == ""
 	m.findings.homeless = m.findings.homeless || e.homeless

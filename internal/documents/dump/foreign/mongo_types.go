@@ -84,7 +84,7 @@ func (c *Converter) typedNumber(v jsondoc.Value) bool {
 func (c *Converter) date(v jsondoc.Value) bool {
 	if v.Kind() == jsondoc.String {
 		for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05", time.DateOnly} {
-			if at, err := time.Parse(layout, v.Str()); err == nil {
+			if at, err := time.Parse(layout, strings.Replace(v.Str(), " ", "T", 1)); err == nil {
 				return c.instant(at)
 			}
 		}

@@ -21,10 +21,10 @@ type Shape struct {
 // ShapeOf looks at the first document of a file that is not converted. It reports false if nothing is suspect.
 func ShapeOf(v jsondoc.Value) (Shape, bool) {
 	if verb, _ := BulkAction(v); verb != "" {
-		return Shape{Finding{"the file looks like an Elasticsearch bulk request, whose action lines are not documents", `set the source format to "elasticsearch"`}, true}, true
+		return Shape{Finding{"the file looks like an Elasticsearch bulk request, whose action lines are not documents", `set the origin to "elasticsearch"`}, true}, true
 	}
 	if v.Len() > 1 && IsDynamoItem(v) {
-		return Shape{Finding{`the values look like DynamoDB's, such as {"S":"text"}, and were not converted`, `set the source format to "dynamodb"`}, true}, true
+		return Shape{Finding{`the values look like DynamoDB's, such as {"S":"text"}, and were not converted`, `set the origin to "dynamodb"`}, true}, true
 	}
 	var found []string
 	var paths []string
