@@ -83,6 +83,7 @@ func (r *Reader) parseAgain(body []byte, err error) error {
 // doubts watches documents that are not converted for signs that they should have been.
 type doubts struct {
 	watching bool
+	inList   bool // the user has said where the documents are
 	seen     int64
 	shape    foreign.Shape // of the first document
 	keyed    bool          // the first document has _id, so any later one may show that MongoDB wrote the file
@@ -98,7 +99,7 @@ func (d *doubts) watch(item *Item, doc jsondoc.Value, origin Origin, log *foreig
 	if d.seen++; d.seen == 1 {
 		_, d.keyed = doc.Field("_id")
 	}
-	if item.Ordinal == 0 && origin == PlainJSON {
+	if item.Ordinal == 0 && origin == PlainJSON && !d.inList {
 		d.shape, _ = foreign.ShapeOf(doc)
 	}
 	if !d.refuted {
@@ -115,6 +116,13 @@ func (d *doubts) watch(item *Item, doc jsondoc.Value, origin Origin, log *foreig
 	}
 	if d.seen >= watchedMax && !d.keyed && origin == PlainJSON {
 		d.watching = false
+	}
+}
+
+// refused looks at why an item is bad: a whole file in one object may be too large to show its shape.
+func (d *doubts) refused(item *Item, err error) {
+	if _, large := errors.AsType[*TooLargeError](err); large && item.Ordinal == 0 && d.watching && !d.inList {
+		d.shape.Finding = foreign.Finding{What: "the file is one object that is too large for a document", Remedy: "if it holds a list of documents, set the path to that list"}
 	}
 }
 

@@ -276,6 +276,8 @@ func TestOpen_NamesTheRemedyForAnUnknownShape(t *testing.T) {
 
 	wantSaid(t, wantDocs(t, `[{"a":{"b":[{},],"c":1}},{"a":{"b":[]}}]`, at("a.b"), dump.PlainJSON, `{}`), `properties outside of "a.b" skipped: 1 ("a.c")`)
 	wantRefused(t, `{"a":{"b":[]},"c":1}`, at("a.B"), `nothing at the path "a.B" (the object that ends here has "a.b", "c")`)
+	wantSaid(t, convert(t, `{"data":[{"a":1}]}`, dump.ReadOptions{ItemBytesMax: 10}), "set the path to that list")
+	wantDocs(t, `{"":{},"b":{}}`, at("."), dump.PlainJSON, `{}`, `~b {}`)
 	wantRefused(t, `{"a":1}`, at("a"), "neither an array nor an object")
 	wantRefused(t, `{"a":[{} {}]}`, at("a"), "a comma or ] was expected")
 	wantRefused(t, "a,b\n1,2", at("a"), "the file is CSV")

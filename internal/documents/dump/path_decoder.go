@@ -92,6 +92,9 @@ func (d *pathDecoder) step() (found bool, err error) {
 	return false, d.page(c)
 }
 
+// keyed reports whether the list that is being read is an object.
+func (d *pathDecoder) keyed() bool { return d.open[len(d.open)-1].closer == '}' }
+
 func (d *pathDecoder) page(c byte) error {
 	if c != '{' {
 		return &SyntaxError{At: d.text.at(0), Msg: "an object was expected"}

@@ -170,6 +170,7 @@ func (r *Reader) finish(item Item, err error) (Item, error) {
 	r.mark = Mark{Items: item.Ordinal + 1, Off: r.text.off}
 	if ok {
 		r.report.Bad++
+		r.doubts.refused(&item, bad.err)
 		return Item{}, &ItemError{At: r.faultAt(item.At, bad.err), Item: item.Kind, Ordinal: item.Ordinal, Err: bad.err}
 	}
 	r.report.Read[item.Kind]++

@@ -69,12 +69,13 @@ func (r *Reader) recognize() {
 		r.report.Origin = originOf(sampleOf(head(r.text)))
 	}
 	dialect := dialects[r.report.Origin]
-	if path, ok := r.decode.(*pathDecoder); dialect == nil && (len(r.opts.Keys) > 0 || ok && path.key != "") {
+	if path, ok := r.decode.(*pathDecoder); dialect == nil && (len(r.opts.Keys) > 0 || ok && path.keyed()) {
 		dialect = foreign.Plain
 	}
 	if dialect != nil {
 		r.converter = &foreign.Converter{Dialect: dialect, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
 	}
+	r.doubts.inList = r.opts.Path != ""
 	r.doubts.watching = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == unwrapped
 }
 
