@@ -31,8 +31,8 @@ func newSchemaCommand() *cobra.Command {
 		Short: "Show the fields of collections",
 		Long: `Show the fields of a collection, or of all collections: their types, the share of documents that have them, and example
 values. The figures come from a sample that is spread over the whole collection, so a rare field may be missing.`,
-		Example: `  rookery schema http://127.0.0.1:8080/shop
-  rookery schema http://127.0.0.1:8080/shop Orders --sample 10000 --json`,
+		Example: `  rookery schema http://127.0.0.1:8080/Northwind
+  rookery schema http://127.0.0.1:8080/Northwind Orders --sample 10000 --json`,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			db, err := parseDatabaseURL(args[0])

@@ -3,29 +3,35 @@ package index
 import (
 	"cmp"
 	"fmt"
-	"slices"
 )
 
 // Find returns the automatic index that answers what a query needs. Without one, missing is the definition to create: it serves the queries before as well.
 //
 // An index that has not had all documents yet is returned only when no other answers: whoever wants fresh answers waits for it.
 func (s *Set) Find(n Need) (x *Index, missing *Automatic) {
-	var fitting []*Index
+	all := s.list.Load().all
+	if x = covering(all, n); x != nil {
+		return x, nil
+	}
 	var others []*Automatic
-	for _, x := range s.list.Load().all {
-		a := x.decided()
-		if a == nil {
-			continue
-		}
-		others = append(others, a)
-		if a.Covers(n) == "" {
-			fitting = append(fitting, x)
+	for _, x := range all {
+		if a := x.decided(); a != nil {
+			others = append(others, a)
 		}
 	}
-	if len(fitting) == 0 {
-		return nil, widened(n, others)
+	return nil, widened(n, others)
+}
+
+// Covering is Find for those who create no index: nil if none answers.
+func (s *Set) Covering(n Need) *Index { return covering(s.list.Load().all, n) }
+
+func covering(all []*Index, n Need) (best *Index) {
+	for _, x := range all {
+		if a := x.decided(); a != nil && a.Covers(n) == "" && (best == nil || compareFit(x, best) > 0) {
+			best = x
+		}
 	}
-	return slices.MaxFunc(fitting, compareFit), nil
+	return best
 }
 
 // compareFit puts the index behind that answers better: one that works and has all documents, then the one with more fields, which will be the one that stays.
@@ -49,7 +55,7 @@ type Explanation struct{ Index, Reason string }
 
 // Explain says for each automatic index of the collection why it does not answer what a query needs, or answers it.
 func (s *Set) Explain(n Need) []Explanation {
-	chosen, _ := s.Find(n)
+	chosen := s.Covering(n)
 	list := []Explanation{}
 	for _, x := range s.list.Load().all {
 		a := x.decided()

@@ -50,7 +50,15 @@ type Options struct {
 }
 
 // Describe looks at documents of every age. Errors are those of ctx and of the store.
-func Describe(ctx context.Context, c Collection, o Options) (*Description, error) {
+func Describe(ctx context.Context, c Collection, o Options) (d *Description, err error) {
+	err = c.apart(func(c Collection) error {
+		d, err = describe(ctx, c, o)
+		return err
+	})
+	return d, err
+}
+
+func describe(ctx context.Context, c Collection, o Options) (*Description, error) {
 	total, _, err := c.state()
 	if err != nil {
 		return nil, err

@@ -17,6 +17,8 @@ const (
 	// valuesMax bounds the values that are looked at in one document, and sampleBytesMax the documents of a sample together.
 	valuesMax      = 8192
 	sampleBytesMax = 256 << 20
+	// heldBytesMax is how much memory the pages that were read may take before they are given back.
+	heldBytesMax = 1 << 20
 	// examplesMax is how many different values are shown of a field, and exampleRunesMax how long one is.
 	examplesMax     = 3
 	exampleRunesMax = 80

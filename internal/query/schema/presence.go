@@ -27,8 +27,8 @@ func NewPresence(store *docstore.Store, view func(func(*storage.ReadTx) error) e
 
 // Source is the documents that are asked about.
 type Source struct {
-	Collection string     // in any case; empty for all documents
-	Past       storage.Tx // an older snapshot; nil for the newest
+	Collection string          // in any case; empty for all documents
+	Past       *storage.ReadTx // an older snapshot; nil for the newest
 }
 
 // place is a field of a collection, as queries spell both.
@@ -86,7 +86,7 @@ func (p *Presence) IsAbsent(ctx context.Context, from Source, path string) (is b
 
 func (p *Presence) in(from Source, fn func(Collection) error) error {
 	if from.Past != nil {
-		return fn(Collection{Tx: from.Past, Store: p.store, Name: from.Collection})
+		return Collection{Tx: from.Past, Store: p.store, Name: from.Collection}.apart(fn)
 	}
 	return p.view(func(tx *storage.ReadTx) error { return fn(Collection{Tx: tx, Store: p.store, Name: from.Collection}) })
 }
@@ -116,7 +116,8 @@ func (p *Presence) with(ctx context.Context, from Source, path string, fn func(C
 		case a == b:
 			return fn(now, pr)
 		}
-		return fn(then, &proof{scan: scan{witness: pr.witness, proven: pr.proven}, suggestion: pr.suggestion})
+		older := &proof{scan: scan{witness: pr.witness, proven: pr.proven}, suggestion: pr.suggestion}
+		return then.apart(func(c Collection) error { return fn(c, older) })
 	})
 }
 

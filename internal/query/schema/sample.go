@@ -10,7 +10,7 @@ import (
 
 // Collection is the documents of one collection in one snapshot.
 type Collection struct {
-	Tx    storage.Tx
+	Tx    *storage.ReadTx
 	Store *docstore.Store
 	Name  string // in any case; empty for all documents
 }
@@ -24,12 +24,41 @@ func (c Collection) state() (documents, newest int64, err error) {
 	return stats.Documents, stats.LastDocumentEtag, err
 }
 
-// after yields the documents that were written after an etag, oldest first.
+// after yields the documents that were written after an etag, oldest first. Each is valid until the next one is read.
 func (c Collection) after(etag int64) iter.Seq2[docstore.Document, error] {
-	if c.Name == "" {
-		return c.Store.Since(c.Tx, etag, 0)
+	return func(yield func(docstore.Document, error) bool) {
+		for from, more := etag, true; more; {
+			c.release()
+			docs := c.Store.Since(c.Tx, from, 0)
+			if c.Name != "" {
+				docs = c.Store.InCollection(c.Tx, c.Name, from)
+			}
+			more = false
+			for doc, err := range docs {
+				if !yield(doc, err) || err != nil {
+					return
+				}
+				if from, more = doc.Etag, c.Tx.HeldBytes() >= heldBytesMax; more {
+					break
+				}
+			}
+		}
 	}
-	return c.Store.InCollection(c.Tx, c.Name, etag)
+}
+
+// release gives back the pages that were read, if they are many: those of an encrypted database take memory, of which a transaction gets only so much. So nobody
+// else may be using Tx: see apart.
+func (c Collection) release() {
+	if c.Tx.HeldBytes() >= heldBytesMax {
+		c.Tx.Forget()
+	}
+}
+
+// apart runs fn on the same snapshot in a transaction of its own.
+func (c Collection) apart(fn func(Collection) error) error {
+	c.Tx = c.Tx.Again()
+	defer c.Tx.Close()
+	return fn(c)
 }
 
 // first returns the first of docs; its etag is 0 if there is none.
@@ -54,6 +83,7 @@ func (c Collection) sample(total, size int64) iter.Seq2[docstore.Document, error
 		oldest, err := first(c.after(0))
 		from := oldest.Etag - 1
 		for i := int64(0); i < parts && err == nil; i++ {
+			c.release()
 			var last docstore.Document
 			if last, err = first(c.Store.NewestPast(c.Tx, c.Name, int(total-total*(i+1)/parts))); err != nil {
 				break

@@ -29,7 +29,12 @@ var all = schema.Source{Collection: "Things"}
 
 func newThings(t *testing.T) *things {
 	t.Helper()
-	s := &things{t: t, env: storagetest.Open(t, memfs.New(memfs.WithoutCrashes()))}
+	return newThingsWith(t, storagetest.Options(memfs.New(memfs.WithoutCrashes())))
+}
+
+func newThingsWith(t *testing.T, o storage.Options) *things {
+	t.Helper()
+	s := &things{t: t, env: storagetest.OpenWith(t, o)}
 	s.store = docstore.New(docstore.Options{NodeTag: "A", DatabaseID: strings.Repeat("A", 22), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2))})
 	s.Presence = schema.NewPresence(s.store, s.env.View)
 	return s
@@ -136,6 +141,27 @@ func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 	f(false, 1)
 	s.put(1, func(int) (int, string) { return 2, `"A":3` })
 	f(true, 5)
+}
+
+// Pages of encrypted databases are read into memory too.
+func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
+	o := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
+	o.NoMapping, o.TxPageBytesMax = true, 2<<20
+	s := newThingsWith(t, o)
+	for batch := range 8 {
+		s.put(200, func(i int) (int, string) { return batch*200 + i, `"A":"` + strings.Repeat("x", 1500) + `"` })
+	}
+	s.must(s.env.Close()) // so that the pages come from the file
+	s.env = storagetest.OpenWith(t, o)
+	s.Presence = schema.NewPresence(s.store, s.env.View)
+	if absent, err := s.IsAbsent(t.Context(), all, "B"); !absent || err != nil {
+		t.Errorf("absent: %t, %v", absent, err)
+	}
+	for _, size := range []int{1000, 1600} {
+		if d, _ := s.describe(size); d.Sampled != size {
+			t.Errorf("sampled %d of %d", d.Sampled, size)
+		}
+	}
 }
 
 // paths are the names of a query.

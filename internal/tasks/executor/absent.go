@@ -11,11 +11,11 @@ import (
 
 // absence keeps what no document has out of the index of one query. See docs/adr/0092-absent-fields.md.
 type absence struct {
-	past    storage.Tx   // the snapshot that the query reads; nil: the newest
-	watch   *index.Watch // nil until a field is checked
-	empty   bool         // the collection has no documents
-	paths   []string     // that no document has, and that the chosen index lacks
-	present []string     // that turned up while the query waited
+	past    *storage.ReadTx // the snapshot that the query reads; nil: the newest
+	watch   *index.Watch    // nil until a field is checked
+	empty   bool            // the collection has no documents
+	paths   []string        // that no document has, and that the chosen index lacks
+	present []string        // that turned up while the query waited
 }
 
 // check finds what is absent of a need. A field counts as present if that cannot be told in time: an index for it is never wrong.

@@ -34,7 +34,7 @@ func (f Freshness) await(ctx context.Context, x *index.Index) (fresh bool, err e
 
 // readIndex reads the index that answers, for the documents of past, or for the newest if that is nil. An index gives way to a wider or a newer one at any time, and
 // then that one answers.
-func (q *Query) readIndex(ctx context.Context, o *Opened, past storage.Tx, read func(*index.Index) (*index.Reading, error)) {
+func (q *Query) readIndex(ctx context.Context, o *Opened, past *storage.ReadTx, read func(*index.Index) (*index.Reading, error)) {
 	const triesMax = 10 // nobody replaces indexes faster than they are asked, unless something is wrong
 	lacking := absence{past: past}
 	defer lacking.reset()
@@ -68,7 +68,7 @@ func (q *Query) chooseIndex(ctx context.Context, lacking *absence) (x *index.Ind
 		return set.Queried(q.Plan.Index())
 	}
 	need := *q.Plan.Need()
-	if x, _ = set.Find(need); x == nil {
+	if x = set.Covering(need); x == nil {
 		if err := lacking.check(ctx, set, need); err != nil || lacking.empty {
 			return nil, err
 		}

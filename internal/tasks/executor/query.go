@@ -198,7 +198,7 @@ func (q *Query) Explain(ctx context.Context) (answers string, list []index.Expla
 		return q.Plan.IndexName(), []index.Explanation{{Index: q.Plan.IndexName(), Reason: "the query needs no index: it reads the documents themselves"}}, nil
 	}
 	indexes := q.Source.DB.Indexes()
-	chosen, _ := indexes.Find(*need)
+	chosen := indexes.Covering(*need)
 	if chosen == nil {
 		var lacking absence
 		defer lacking.reset()
@@ -210,7 +210,7 @@ func (q *Query) Explain(ctx context.Context) (answers string, list []index.Expla
 		}
 		if len(need.GroupBy) == 0 {
 			need = new(need.Without(lacking.paths))
-			chosen, _ = indexes.Find(*need)
+			chosen = indexes.Covering(*need)
 		}
 	}
 	if chosen != nil {
