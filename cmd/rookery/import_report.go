@@ -77,6 +77,8 @@ var optionWords = []struct{ words, flag string }{
 	{"set the delimiter", "--delimiter"},
 	{"set the encoding", "--encoding"},
 	{"header line", "--header"},
+	{"null marker", "--null"},
+	{"rename ", "--rename HEADER=NAME"},
 	{"set the path", "--path"},
 	{"set the key", "--key"},
 	{"the origin", "--from"},
