@@ -268,8 +268,9 @@ func orderFor(k cell.Kinds) string {
 		return "mdy"
 	case 0:
 		return "dmy or mdy"
+	default:
+		return "dmy or mdy, and correct the dates that have the other order"
 	}
-	return "dmy or mdy, and correct the dates that have the other order"
 }
 
 // warningAboutStrays speaks of a column of numbers or booleans that a few other cells have made text.

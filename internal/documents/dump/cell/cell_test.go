@@ -1,0 +1,46 @@
+package cell_test
+
+import (
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/dump/cell"
+)
+
+// Callers copy cells into documents by their kind, so the kinds must agree with the parser, and all conversions must be JSON.
+func FuzzCell(f *testing.F) {
+	for _, seed := range []string{
+		"-1.5e-7", "12e4567", "1.", "007", "1.234,5", "($1,234.50)", "\u2212.5", "31 Jan 2024 1:05 pm", "2024-02-29T23:59:59.5+05:30", "0001-01-01 00:00:00+01", "12/31/2024",
+		`{{1,NULL},{"a\"",t}}`, `{"a":1}`, `"x"`, "null",
+	} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if text = cell.Trim(text); len(text) == 0 {
+			return
+		}
+		var c cell.Classifier
+		kind := c.Classify(text)
+		if isJSON := kind.Has(cell.JSONNumbers | cell.Boolean | cell.Null | cell.Structure | cell.EmptyBraces | cell.JSONString); isJSON != c.IsJSON(text) {
+			t.Fatalf("the kind is %b, and the parser disagrees", kind)
+		}
+		converted := func(out []byte, ok bool) jsondoc.Doc {
+			doc, err := jsondoc.Parse(out)
+			if ok && err != nil || !ok && len(out) > 0 {
+				t.Fatalf("got %q, %t and %v", out, ok, err)
+			}
+			return doc
+		}
+		converted(cell.AppendAmount(nil, text, '.'))
+		converted(cell.AppendAmount(nil, text, ','))
+		if kind.Has(cell.Arrays) && converted(cell.AppendArray(nil, text, cell.Elements(kind))) == nil {
+			t.Fatal("an array is not converted")
+		}
+		if date := converted(cell.AppendDate(nil, text, cell.MonthFirst)); date != nil && kind != cell.ISODate {
+			if _, err := instant.ParseDate(date.Root().Str()); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}
