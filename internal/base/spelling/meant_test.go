@@ -18,7 +18,7 @@ func TestMeant(t *testing.T) {
 	f("first_name", "FirstName", "first_names FirstName")
 	f("Category", "Categories", "Catgory Categories")
 	f("People", "Person", "Person")
-	f("Nmae", "Name", "Note Name")
+	f("Szie", "Size", "Side Size")
 	f("Prise", "PricePerUnit", "Name PricePerUnit")
 	f("Price", "UnitPrice", "PrizeMoney UnitPrice")
 	f("X", "", "Y") // short names have nothing in common

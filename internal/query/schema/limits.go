@@ -3,9 +3,10 @@ package schema
 import "time"
 
 const (
-	// SampleDefault is how many documents Describe looks at unless told otherwise, and SampleMax how many at most: a tenth of a second for usual ones.
+	// SampleDefault is how many documents Describe looks at unless told otherwise.
 	SampleDefault = 1000
-	SampleMax     = 10_000
+	// SampleMax is the largest sample.
+	SampleMax = 10_000
 	// FieldsMax bounds the fields of a description, and pathBytesMax the path of one: objects whose names are data have ever new ones.
 	FieldsMax    = 2048
 	pathBytesMax = 1024

@@ -26,6 +26,7 @@ func (n *node) query(text string, headers ...string) answer {
 	return n.want(http.StatusOK, "POST", queries, fmt.Sprintf(`{"Query":%q,"WaitForNonStaleResults":true}`, text), headers...)
 }
 
+//nolint:misspell // they are its subject
 func TestHints_NameWhatWasMeant(t *testing.T) {
 	n := shops(t)
 	n.want(http.StatusCreated, "PUT", docs+"?id=shops/4",
