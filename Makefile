@@ -437,7 +437,7 @@ SOURCE_DATE_EPOCH ?= $(or $(shell { echo '$(COMMIT)'; cat internal/base/release/
 # Packages are for Linux unless GOOS says otherwise; a tar file is for this system. What writes them and their man pages runs here, whatever they are for.
 FOR_HOST := env -u GOOS -u GOARCH
 PACKED_OS = $(or $(GOOS),linux)
-tar: PACKED_OS = $(shell go env GOOS)
+tar: PACKED_OS = $(or $(GOOS),$(shell go env GOOS))
 PACKED = bin/$(PACKED_OS)-$(or $(GOARCH),$(shell go env GOARCH))
 HOST = bin/$(shell go env GOHOSTOS)-$(shell go env GOHOSTARCH)
 PACK = $(FOR_HOST) go run -C packaging . -out '$(CURDIR)/bin/packages'

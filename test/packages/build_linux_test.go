@@ -24,6 +24,11 @@ func TestPackages_AreMadeForARM(t *testing.T) {
 	wantIn(t, out, "arm64\n", "GOARCH=arm64", `"architecture":"arm64"`)
 }
 
+// Compiling for other systems takes minutes, and "make cross" does it.
+func TestTar_IsForTheSystemThatIsNamed(t *testing.T) {
+	wantIn(t, sh(t, "../..", "make --dry-run tar GOOS=darwin GOARCH=arm64"), "GOOS=darwin go build", "bin/darwin-arm64")
+}
+
 func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 	dir, version := checkout(t)
 	proxy := publish(t, dir, version)
