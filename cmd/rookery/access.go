@@ -119,6 +119,12 @@ var commandsAccess = map[string]commandAccess{
 	"backup points":   callsAPI("POST /admin/restore/points", access.Operate),
 	"restore":         callsAPI("POST /admin/restore/database", access.Operate),
 
+	"backup server-wide schedule": callsAPI("PUT /admin/configuration/server-wide/backup", access.Operate),
+	"backup server-wide list":     callsAPI("GET /admin/configuration/server-wide/tasks", access.Operate),
+	"backup server-wide enable":   callsAPI("POST /admin/configuration/server-wide/state", access.Operate),
+	"backup server-wide disable":  callsAPI("POST /admin/configuration/server-wide/state", access.Operate),
+	"backup server-wide delete":   callsAPI("DELETE /admin/configuration/server-wide/task", access.Operate),
+
 	"task resume-restored": callsAPI("POST /databases/{db}/admin/restore/resume-tasks", access.AdminDatabase),
 
 	"task list":     callsAPI("GET /admin/cluster/tasks", access.Operate),
@@ -154,6 +160,7 @@ var commandsAccess = map[string]commandAccess{
 	"database stats":       callsAPI("GET /databases/{db}/stats/detailed", access.ReadDatabase),
 	"database collections": callsAPI("GET /databases/{db}/collections/stats/detailed", access.ReadDatabase),
 	"database storage":     callsAPI("GET /databases/{db}/debug/storage/report", access.ReadDatabase),
+	"database debug":       callsAPI("GET /databases/{db}/debug/txinfo", access.AdminDatabase),
 	"database record":      callsAPI("GET /databases/{db}/admin/record", access.AdminDatabase),
 	"database expiration":  callsAPI("POST /databases/{db}/admin/expiration/config", access.AdminDatabase),
 	"database refresh":     callsAPI("POST /databases/{db}/admin/refresh/config", access.AdminDatabase),

@@ -22,8 +22,11 @@ import (
 func newAPIKeyCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "api-key", Short: "Create, list, change and revoke the API keys of a secured server",
-		Example: `  rookery api-key create https://localhost:8080 shop --access Shop=ReadWrite --out shop.key --cert admin.pfx
-  rookery query https://localhost:8080/Shop "from Orders" --key-file shop.key --ca ca.pem`,
+		Example: `  rookery api-key create https://localhost:8080 shop --access Northwind=ReadWrite --out shop.key --cert admin.pfx
+  rookery query https://localhost:8080/Northwind "from Orders limit 3" --key-file shop.key --ca ca.pem
+  rookery api-key list https://localhost:8080 --cert admin.pfx
+  rookery api-key edit https://localhost:8080 "$ID" --access Northwind=Read --cert admin.pfx
+  rookery api-key revoke https://localhost:8080 "$ID" --cert admin.pfx`,
 	}
 	cmd.AddCommand(
 		newAPIKeyCreateCommand(),
@@ -150,7 +153,7 @@ func revokeAPIKey(cmd *cobra.Command, args []string) error {
 // checkKeyID keeps a whole key, given by mistake, out of URLs and messages.
 func checkKeyID(id string) error {
 	if !regexp.MustCompile(`^[[:xdigit:]]{32}$`).MatchString(id) {
-		return errors.New("the ID of an API key is the 32 hexadecimal digits after rk1-: see rookery api-key list")
+		return usagef("the ID of an API key is the 32 hexadecimal digits after rk1-: see rookery api-key list")
 	}
 	return nil
 }
@@ -190,7 +193,7 @@ func getAPIKeys(cmd *cobra.Command, server string) ([]apiKey, error) {
 func printToken(cmd *cobra.Command, args []string) error {
 	keys, ok := httpClient(cmd.Context()).Transport.(*client.KeyTransport)
 	if !ok {
-		return errors.New("a token needs an API key: use --key-file, or set ROOKERY_API_KEY and leave out --cert")
+		return usagef("a token needs an API key: use --key-file, or set ROOKERY_API_KEY and leave out --cert")
 	}
 	token, err := keys.Token(cmd.Context(), args[0])
 	if err != nil {

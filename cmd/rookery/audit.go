@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -25,7 +24,7 @@ func newAuditCommand() *cobra.Command {
 		Long: "Show and verify the audit log. Each node has its own. Give the node's URL, its data directory, or the directory of its log.",
 		Example: `  rookery audit list https://localhost:8080
   rookery audit verify https://localhost:8080
-  rookery audit verify ./copy-of-b/audit --cluster https://a.example:8080 --node B`,
+  rookery audit verify ./copy-of-a/audit --cluster https://localhost:8080 --node A`,
 	}
 	var limit int
 	var before uint64
@@ -118,7 +117,7 @@ func auditPage(ctx context.Context, source string, before uint64, size int) ([]a
 func verifyAudit(ctx context.Context, source, cluster, node string) (report audit.Report, err error) {
 	if address := auditURL(source); address != "" {
 		if cluster != "" {
-			return report, errors.New("--cluster is for a directory: a node already checks its log against its anchor")
+			return report, usagef("--cluster is for a directory: a node already checks its log against its anchor")
 		}
 		err = getJSON(ctx, address+"/verify", &report)
 		return report, err

@@ -15,10 +15,17 @@ func newBackupCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "backup",
 		Short: "Create, schedule and verify backups",
-		Example: `  rookery backup create http://127.0.0.1:8080/shop /backups
-  rookery backup schedule http://127.0.0.1:8080/shop nightly s3://backups/shop --keep 30d
-  rookery backup status http://127.0.0.1:8080/shop
-  rookery backup points http://127.0.0.1:8080 /backups`,
+		Example: `  rookery backup create http://127.0.0.1:8080/Northwind /backups/once
+  rookery backup points http://127.0.0.1:8080 /backups/once
+  rookery backup schedule http://127.0.0.1:8080/Northwind nightly /backups/nightly --keep 30d
+  rookery backup schedule http://127.0.0.1:8080/Northwind offsite s3://backups/northwind --keep 30d
+  rookery backup run http://127.0.0.1:8080/Northwind nightly
+  rookery backup status http://127.0.0.1:8080/Northwind
+  rookery backup verify http://127.0.0.1:8080/Northwind nightly
+  rookery backup drill http://127.0.0.1:8080/Northwind nightly
+  rookery backup disable http://127.0.0.1:8080/Northwind nightly
+  rookery backup enable http://127.0.0.1:8080/Northwind nightly
+  rookery backup delete http://127.0.0.1:8080/Northwind nightly`,
 	}
 	var incremental bool
 	run := onSchedule("run", "Run a schedule now, and wait for it", func(cmd *cobra.Command, db remoteDatabase, id string) error {
@@ -27,7 +34,7 @@ func newBackupCommand() *cobra.Command {
 	})
 	run.Flags().BoolVar(&incremental, "incremental", false, "back up only what has changed since the last backup")
 	cmd.AddCommand(
-		newBackupCreateCommand(), newBackupScheduleCommand(), newBackupStatusCommand(), newBackupPointsCommand(), run,
+		newBackupCreateCommand(), newBackupScheduleCommand(), newBackupStatusCommand(), newBackupPointsCommand(), run, newServerWideCommand(),
 		onSchedule("drill", "Restore the newest backup aside, and compare it with the database", runDrill),
 		onSchedule("verify", "Read all files of a schedule, and compare them with their hashes", runVerify),
 		newBackupSwitchCommand("enable", "Enable a schedule", false),

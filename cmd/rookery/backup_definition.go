@@ -62,6 +62,11 @@ func newBackupScheduleCommand() *cobra.Command {
 	cmd := onDatabase("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule", cobra.MinimumNArgs(3), f.schedule)
 	cmd.Long = "Create or replace a backup schedule. By default it takes a snapshot now and every night, ships the log continuously,\nand removes nothing."
 	f.register(cmd)
+	return cmd
+}
+
+func (f *scheduleFlags) register(cmd *cobra.Command) {
+	f.backupFlags.register(cmd)
 	cmd.Flags().StringVar(&f.full, "full", "0 2 * * *", "cron expression for full backups")
 	cmd.Flags().StringVar(&f.incremental, "incremental", "", "cron expression for incremental backups")
 	cmd.Flags().StringVar(&f.zone, "time-zone", "UTC", "time zone of the cron expressions, such as Europe/Berlin")
@@ -70,14 +75,31 @@ func newBackupScheduleCommand() *cobra.Command {
 	cmd.Flags().Var(&f.keep, "keep", "remove backups that are older than this, such as 30d")
 	cmd.Flags().Var(&f.keepLog, "keep-log", "with --keep: how far back every transaction can be restored")
 	cmd.Flags().Var(&f.lock, "object-lock", "have S3 or Azure refuse to delete files for this long")
-	return cmd
+}
+
+// scheduled returns the definition of a schedule.
+func (f *scheduleFlags) scheduled(cmd *cobra.Command, at remoteDatabase, name string, locations []string) (map[string]any, error) {
+	if f.keepLog > 0 && f.keep == 0 {
+		return nil, &usageError{"--keep-log needs --keep"}
+	}
+	body, err := f.definition(cmd, at, locations)
+	if err != nil {
+		return nil, err
+	}
+	body["Name"], body["Continuous"], body["TimeZone"], body["ObjectLockFor"] = name, !f.logical && !f.noLog, f.zone, f.lock
+	body["FullBackupFrequency"], body["IncrementalBackupFrequency"] = f.full, f.incremental
+	if f.keep > 0 {
+		body["RetentionPolicy"] = map[string]days{"MinimumBackupAgeToKeep": f.keep, "PointInTimeFor": f.keepLog}
+	}
+	return body, nil
+}
+
+func errScheduleExists(name string) error {
+	return fmt.Errorf("the schedule %q exists: to replace it with all its options, add --replace", name)
 }
 
 func (f *scheduleFlags) schedule(cmd *cobra.Command, db remoteDatabase, args []string) error {
-	if f.keepLog > 0 && f.keep == 0 {
-		return &usageError{"--keep-log needs --keep"}
-	}
-	body, err := f.definition(cmd, db, args[1:])
+	body, err := f.scheduled(cmd, db, args[0], args[1:])
 	if err != nil {
 		return err
 	}
@@ -88,14 +110,9 @@ func (f *scheduleFlags) schedule(cmd *cobra.Command, db remoteDatabase, args []s
 	did := "created"
 	if old := all.find(args[0]); old != nil {
 		if !f.replace { // options that are left out, such as the key, would be lost
-			return fmt.Errorf("the schedule %q exists: to replace it with all its options, add --replace", old.Name)
+			return errScheduleExists(old.Name)
 		}
 		body["TaskId"], did = old.TaskID, "replaced"
-	}
-	body["Name"], body["Continuous"], body["TimeZone"], body["ObjectLockFor"] = args[0], !f.logical && !f.noLog, f.zone, f.lock
-	body["FullBackupFrequency"], body["IncrementalBackupFrequency"] = f.full, f.incremental
-	if f.keep > 0 {
-		body["RetentionPolicy"] = map[string]days{"MinimumBackupAgeToKeep": f.keep, "PointInTimeFor": f.keepLog}
 	}
 	if err := db.exchange(cmd.Context(), http.MethodPost, "/admin/periodic-backup", nil, body, nil); err != nil {
 		return err

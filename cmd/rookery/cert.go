@@ -26,9 +26,16 @@ import (
 func newCertCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "cert", Short: "Manage client and server certificates",
-		Example: `  export ROOKERY_CERT=data/certificates/admin.pfx
-  rookery cert create https://localhost:8080 shop-app.pfx --access Shop=ReadWrite
-  rookery cert list https://localhost:8080`,
+		Example: `  export ROOKERY_CERT=admin.pfx
+  rookery cert create https://localhost:8080 shop-app.pfx --access Northwind=ReadWrite
+  rookery cert add https://localhost:8080 reports.pem --access Northwind=Read
+  rookery cert list https://localhost:8080
+  rookery cert edit https://localhost:8080 "$THUMBPRINT" --access Northwind=Admin
+  rookery cert revoke https://localhost:8080 "$THUMBPRINT"
+  rookery cert server https://localhost:8080
+  rookery cert authority https://localhost:8080
+  rookery cert rotate-authority https://localhost:8080
+  rookery cert replace https://localhost:8080 server.pfx`,
 	}
 	create := newGrantCommand("create URL FILE", "Create a certificate, and write it with its key to a .pfx or .pem file", createCertificate)
 	create.Flags().Int("days", int(cert.ClientLifetime/(24*time.Hour)), "how long it is valid")

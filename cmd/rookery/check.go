@@ -36,6 +36,8 @@ For encrypted databases, the key file must be next to the database. The master k
 (ROOKERY_Security_MasterKey_Path, …) or from master.key in the data directory.
 
 Prints one line per environment and per problem. Exits with 1 if it finds a problem.`,
+		Example: `  rookery check ./data
+  rookery check ./data/Databases/northwind`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return check(cmd.OutOrStdout(), vfs.OS(), filepath.ToSlash(args[0]))

@@ -15,9 +15,15 @@ func newClusterCommand() *cobra.Command {
 		Use:   "cluster",
 		Short: "Show and change the nodes of a cluster",
 		Example: `  rookery cluster status http://127.0.0.1:8080
-  rookery cluster add http://127.0.0.1:8080 http://127.0.0.1:8081
-  rookery cluster remove http://127.0.0.1:8080 B
-  rookery cluster recover ./data`,
+  rookery cluster decisions http://127.0.0.1:8080
+  rookery cluster suspend http://127.0.0.1:8080
+  rookery cluster resume http://127.0.0.1:8080
+  rookery cluster demote http://127.0.0.1:8080 C
+  rookery cluster promote http://127.0.0.1:8080 C
+  rookery cluster add http://127.0.0.1:8080 http://127.0.0.1:8081 --tag D
+  rookery cluster move http://127.0.0.1:8080 D http://127.0.0.1:8081
+  rookery cluster remove http://127.0.0.1:8080 D
+  rookery cluster step-down http://127.0.0.1:8080`,
 	}
 	var tag string
 	var watcher bool

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -56,9 +55,9 @@ func newEventsCommand() *cobra.Command {
 			}
 			switch {
 			case follow && form != "table" && form != "ndjson":
-				return fmt.Errorf("--follow cannot write %s: use table or ndjson", form)
+				return usagef("--follow cannot write %s: use table or ndjson", form)
 			case limit < 0 || since < 0:
-				return errors.New("--limit and --since must not be negative")
+				return usagef("--limit and --since must not be negative")
 			}
 			r := eventReader{address: strings.TrimRight(args[0], "/") + "/admin/cluster/events", filters: url.Values{}, form: form, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr()}
 			for name, value := range filters {

@@ -36,8 +36,9 @@ You can interrupt the command at any time: the database is then either unchanged
 while the server is running, use "rookery database compact".
 
 Encrypted databases need their key file, as for rookery check.`,
-		Example: "  rookery compact ./data Shop\n  rookery compact ./data/Databases/shop",
-		Args:    cobra.RangeArgs(1, 2),
+		Example: `  rookery compact ./data Northwind
+  rookery compact ./data/Databases/northwind`,
+		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := filepath.ToSlash(args[0])
 			if len(args) == 2 {

@@ -71,7 +71,7 @@ func (c credentials) withKey(base http.RoundTripper) (http.RoundTripper, error) 
 	source := "ROOKERY_API_KEY"
 	switch {
 	case strings.HasPrefix(c.keyFile, "rk1-") && len(c.keyFile) > 64: // the error of Open would print it
-		return nil, errors.New("--key-file takes the name of a file, not the key: other users can read the arguments of a process")
+		return nil, usagef("--key-file takes the name of a file, not the key: other users can read the arguments of a process")
 	case c.keyFile != "":
 		file, err := os.Open(c.keyFile)
 		if err != nil {
@@ -146,5 +146,8 @@ func explainFailure(address string, err error) error {
 	if refusal, ok := errors.AsType[*client.ServerError](err); ok && refusal.Message != "" {
 		return errors.New(refusal.Message)
 	}
-	return mistake.OfDial(address, err)
+	if err = mistake.OfDial(address, err); mistake.Of(err) == mistake.Unreachable && isLoopbackURL(address) {
+		return fmt.Errorf("%w\n%s", err, "Start a server with 'rookery serve', or one with sample data with 'rookery demo'.")
+	}
+	return err
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
 func newDatabaseCommand() *cobra.Command {
@@ -42,7 +44,7 @@ func newDatabaseCommand() *cobra.Command {
 		onWholeDatabase("sample-data", "Add the sample data of the demo to an empty database", "filled with sample data", func(ctx context.Context, db remoteDatabase) error {
 			return db.exchange(ctx, http.MethodPost, "/studio/sample-data", nil, nil, nil)
 		}),
-		newDatabaseStatsCommand(), newCollectionsCommand(), newStorageCommand(), newRecordCommand(), newReplicaCommand(),
+		newDatabaseStatsCommand(), newCollectionsCommand(), newStorageCommand(), newRecordCommand(), newDatabaseDebugCommand(), newReplicaCommand(),
 		newExpiryCommand("expiration", "Show or set the deletion of documents at their @expires time", "DeleteFrequencyInSec"),
 		newExpiryCommand("refresh", "Show or set the rewriting of documents at their @refresh time", "RefreshFrequencyInSec"),
 		newCompressionCommand(), newConflictSolverCommand(), newPolicyCommand(), newAnalyzerCommand(), newSorterCommand(),
@@ -113,15 +115,24 @@ func newDatabaseCreateCommand() *cobra.Command {
 	var replicas uint16
 	var encrypted, ifMissing bool
 	var nodes []string
+	var keyFile string
 	cmd := onDatabase("create URL/DATABASE", "Create a database", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
-		record := map[string]any{"DatabaseName": db.name, "Encrypted": encrypted}
+		if ifMissing {
+			if _, err := db.listed(cmd.Context()); err == nil {
+				return said(cmd, nil, "Database %q already exists.", db.name)
+			}
+		}
+		if err := db.storeKey(cmd, keyFile); err != nil {
+			return err
+		}
+		record := map[string]any{"DatabaseName": db.name, "Encrypted": encrypted || keyFile != ""}
 		factor := int(replicas)
 		if len(nodes) > 0 {
 			record["Topology"], factor = map[string]any{"Members": nodes}, len(nodes)
 		}
 		var made struct{ Topology struct{ Members []string } }
 		err := db.node().exchange(cmd.Context(), http.MethodPut, "/admin/databases", given("name", db.name, "replicationFactor", fmt.Sprint(factor)), record, &made)
-		if failed, ok := errors.AsType[*remoteError](err); ok && failed.status == http.StatusConflict && ifMissing {
+		if failed, ok := errors.AsType[*remoteError](err); ok && failed.status == http.StatusConflict && ifMissing { // another caller was faster
 			if _, missing := db.listed(cmd.Context()); missing == nil {
 				return said(cmd, nil, "Database %q already exists.", db.name)
 			}
@@ -131,9 +142,28 @@ func newDatabaseCreateCommand() *cobra.Command {
 	cmd.Flags().Uint16Var(&replicas, "replicas", 1, "`number` of nodes that keep a replica")
 	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "`tags` of the nodes that keep a replica, comma-separated (default: the cluster chooses)")
 	cmd.Flags().BoolVar(&encrypted, "encrypted", false, "encrypt the files with a new key; you cannot change this later")
+	cmd.Flags().StringVar(&keyFile, "database-key", "", "encrypt the files with the key in this `file`, as 'rookery key generate' prints it")
 	cmd.Flags().BoolVar(&ifMissing, "if-not-exists", false, "succeed without a change if the database exists")
 	cmd.MarkFlagsMutuallyExclusive("replicas", "nodes")
+	cmd.Example = `  rookery database create http://127.0.0.1:8080/Shop --if-not-exists
+  rookery key generate > vault.key
+  rookery database create https://localhost:8080/Vault --database-key vault.key`
 	return cmd
+}
+
+// storeKey gives the server the key of a database that is about to be created, if file names one.
+func (d remoteDatabase) storeKey(cmd *cobra.Command, file string) error {
+	if file == "" {
+		return nil
+	}
+	if !strings.HasPrefix(d.base, "https:") && !isLoopbackURL(d.base) { // the server would refuse it too, but only after it has crossed the network
+		return mistake.SecretInClear.Errorf("%s has no TLS", d.node().base)
+	}
+	key, err := keyFromFile(cmd, file)
+	if err != nil {
+		return err
+	}
+	return d.node().upload(cmd.Context(), http.MethodPost, "/admin/secrets", given("name", d.name), strings.NewReader(key), "text/plain", nil)
 }
 
 func newDatabaseDeleteCommand() *cobra.Command {

@@ -26,7 +26,10 @@ func newDemoCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Start a temporary server with sample data and run example queries",
-		Args:  cobra.NoArgs,
+		Example: `  rookery demo
+  rookery demo --once
+  rookery demo --nodes 3`,
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if secure {
 				address = strings.Replace(address, "http://", "https://", 1)

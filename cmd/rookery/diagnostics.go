@@ -25,6 +25,29 @@ func newDebugPackageCommand() *cobra.Command {
 databases. It has no documents or secrets, but may contain document IDs. Use "-" for standard output.`)
 }
 
+func newDatabaseDebugCommand() *cobra.Command {
+	cmd := onDatabase("debug URL/DATABASE REPORT", "Print a diagnostic report of a database on one node as JSON", named(2, 2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
+		route, err := choose(args[0], [2]string{"jobs", "jobs"}, [2]string{"change-feed", "change-feed"}, [2]string{"replication", "replication"},
+			[2]string{"transactions", "txinfo"}, [2]string{"hints", "performance-hints"})
+		if err != nil {
+			return err
+		}
+		var report json.RawMessage
+		if err := db.get(cmd.Context(), "/debug/"+route, nil, &report); err != nil {
+			return err
+		}
+		return printJSON(cmd, report)
+	})
+	cmd.Example = "  rookery database debug http://127.0.0.1:8080/Northwind jobs\n  rookery database debug http://127.0.0.1:8080/Northwind transactions"
+	return explained(cmd, `REPORT is one of:
+
+  jobs           background jobs with their last runs and failures
+  change-feed    consumers of the change feed, and the tombstones that they hold back
+  replication    links to the other replicas with their lag
+  transactions   open transactions, and the clients that hold them
+  hints          slow disk operations`)
+}
+
 // newReportCommand returns a command that shows what a route of the server returns.
 func newReportCommand(verb, short, path string) *cobra.Command {
 	return withOutput(onServer(verb+" URL", short, cobra.ExactArgs(1), func(cmd *cobra.Command, server remoteDatabase, _ []string) error {

@@ -82,12 +82,8 @@ func newAttachmentPutCommand() *cobra.Command {
 			return usagef("an attachment from standard input needs --name")
 		}
 		params := given("id", args[0], "name", name, "contentType", cmp.Or(contentType, mime.TypeByExtension(filepath.Ext(name))))
-		resp, err := db.send(cmd.Context(), http.MethodPut, "/attachments", params, content, "application/octet-stream")
-		if err != nil {
-			return err
-		}
 		var saved struct{ Size int64 }
-		err = decodeResponse(resp, &saved)
+		err := db.upload(cmd.Context(), http.MethodPut, "/attachments", params, content, "application/octet-stream", &saved)
 		return said(cmd, err, "Attachment %q saved (%s).", name, sizeText(saved.Size))
 	})
 	cmd.Flags().StringVar(&name, "name", "", "name of the attachment (default: that of FILE); required for standard input, \"-\"")

@@ -38,9 +38,9 @@ compress the file. Use "-" for standard output. FILE appears under its name only
 
 CSV has two forms. The exact one can be imported without loss. The one for --spreadsheet is for opening in Excel, LibreOffice
 or Google Sheets: codes keep their leading zeros, and no text runs as a formula.`,
-		Example: `  rookery export http://127.0.0.1:8080/shop shop.ravendbdump
-  rookery export http://127.0.0.1:8080/shop --only Orders - --format lines | jq .Total
-  rookery export http://127.0.0.1:8080/shop --only Products --spreadsheet products.csv`,
+		Example: `  rookery export http://127.0.0.1:8080/Northwind shop.ravendbdump
+  rookery export http://127.0.0.1:8080/Northwind --collection Orders - --format lines | jq .Total
+  rookery export http://127.0.0.1:8080/Northwind --collection Products --spreadsheet products.csv`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			db, err := parseDatabaseURL(args[0])
@@ -51,6 +51,7 @@ or Google Sheets: codes keep their leading zeros, and no text runs as a formula.
 		},
 	}
 	flags.register(cmd)
+	cmd.Flags().Var(cmd.Flag("only").Value, "collection", "the same as --only")
 	cmd.Flags().StringVar(&flags.compression, "compression", "", "none, gzip or zstd")
 	cmd.Flags().StringVar(&flags.columns, "columns", "", "CSV columns, comma-separated, e.g. @id,Name,Address.City (default: all)")
 	cmd.Flags().BoolVar(&flags.spreadsheet, "spreadsheet", false, "write CSV for Excel and other spreadsheets")
@@ -90,7 +91,7 @@ func exportTo(cmd *cobra.Command, db remoteDatabase, name string, flags *exportF
 	}
 	format, compression := formOf(name)
 	if flags.decimal != "" && !flags.spreadsheet {
-		return errors.New("--decimal needs --spreadsheet: the exact form always has a decimal point")
+		return usagef("--decimal needs --spreadsheet: the exact form always has a decimal point")
 	}
 	params := url.Values{}
 	if flags.spreadsheet {

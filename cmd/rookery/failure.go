@@ -85,6 +85,8 @@ func adviceFor(ctx context.Context, server string, failed *remoteError, missing 
 		return adviceForMissing(ctx, server, missing)
 	case failed.is("DatabaseDisabled"):
 		return "\nEnable it with 'rookery database enable'."
+	case failed.is("DatabaseNotRelevant"):
+		return fmt.Sprintf("\n'rookery cluster status %s' shows the URLs of the nodes.", server)
 	case failed.is("DocumentConflict"):
 		return "\nSee the versions with 'rookery document conflict show'."
 	case failed.is("RouteNotFound"):
@@ -100,14 +102,3 @@ func adviceForMissing(ctx context.Context, server, name string) string {
 		didYouMean(name, all.Databases), server, url.PathEscape(name))
 }
 
-// decodeResponse reads the JSON of a response, and closes it. into may be nil.
-func decodeResponse(resp *http.Response, into any) error {
-	defer func() { _ = resp.Body.Close() }()
-	if into == nil {
-		return nil
-	}
-	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
-		return fmt.Errorf("the response of %s is not that of a Rookery server, or ended early: %w", resp.Request.URL.Host, err)
-	}
-	return nil
-}

@@ -17,10 +17,24 @@ func newIndexCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "index",
 		Short: "Manage the indexes of a database",
-		Example: `  rookery index list http://127.0.0.1:8080/shop
-  rookery index show http://127.0.0.1:8080/shop Orders/ByCity > by-city.json
-  rookery index put http://127.0.0.1:8080/shop by-city.json
-  echo "map('Orders', o => ({ City: o.ShipTo.City }))" | rookery index put http://127.0.0.1:8080/shop - --name Orders/ByCity`,
+		Example: `  rookery index list http://127.0.0.1:8080/Northwind
+  rookery index show http://127.0.0.1:8080/Northwind Products/Search > search.json
+  rookery index test http://127.0.0.1:8080/Northwind search.json --documents 3
+  rookery index put http://127.0.0.1:8080/Northwind search.json
+  echo "map('Orders', o => ({ City: o.ShipTo.City }))" | rookery index put http://127.0.0.1:8080/Northwind - --name Orders/ByCity
+  rookery index terms http://127.0.0.1:8080/Northwind Orders/ByCompanyName CompanyName
+  rookery index map-reduce http://127.0.0.1:8080/Northwind Orders/SumByCompany orders/1-A
+  rookery index performance http://127.0.0.1:8080/Northwind Orders/ByCity
+  rookery index errors http://127.0.0.1:8080/Northwind
+  rookery index clear-errors http://127.0.0.1:8080/Northwind Orders/ByCity
+  rookery index pause http://127.0.0.1:8080/Northwind Orders/ByCity
+  rookery index resume http://127.0.0.1:8080/Northwind Orders/ByCity
+  rookery index disable http://127.0.0.1:8080/Northwind Orders/ByCity
+  rookery index enable http://127.0.0.1:8080/Northwind Orders/ByCity
+  rookery index priority http://127.0.0.1:8080/Northwind Orders/ByCity low
+  rookery index lock http://127.0.0.1:8080/Northwind Products/Search error
+  rookery index reset http://127.0.0.1:8080/Northwind Orders/ByCity
+  rookery index delete http://127.0.0.1:8080/Northwind Orders/ByCity`,
 	}
 	cmd.AddCommand(
 		newIndexListCommand(), newIndexShowCommand(), newIndexPutCommand(), newIndexErrorsCommand(),

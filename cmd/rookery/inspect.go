@@ -18,8 +18,9 @@ func newInspectCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "inspect DIR",
 		Short: "Dump the contents of an offline data directory as text (read-only)",
-		Example: `  rookery inspect rookery-data/Databases/shop
-  rookery inspect rookery-data/Databases/shop --page 12`,
+		Example: `  rookery inspect ./data/Databases/northwind
+  rookery inspect ./data/Databases/northwind --page 12
+  rookery inspect storage ./data --details`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dump := (*storage.Env).Dump

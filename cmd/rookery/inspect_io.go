@@ -25,8 +25,9 @@ func newInspectIOCommand() *cobra.Command {
 
 FILE is a recording from GET /databases/{db}/debug/io-metrics?format=file. Use "-" for standard input.
 URL is the URL of a database on a running server.`,
-		Example: "  rookery inspect io http://127.0.0.1:8080/databases/Northwind --last 10s\n  rookery inspect io io-metrics.ndjson --width 150",
-		Args:    cobra.ExactArgs(1),
+		Example: `  rookery inspect io http://127.0.0.1:8080/Northwind --last 10s
+  rookery inspect io io-metrics.ndjson --width 150`,
+		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return inspectIO(cmd, args[0], picture)
 		},

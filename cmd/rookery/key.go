@@ -32,6 +32,10 @@ func newKeyCommand() *cobra.Command {
 	key := &cobra.Command{
 		Use:   "key",
 		Short: "Manage encryption keys of databases and the master key",
+		Example: `  rookery key generate > vault.key
+  rookery key store Vault --DataDir=./data < vault.key
+  rookery key print Vault --yes-show --DataDir=./data
+  rookery key rotate --DataDir=./data`,
 	}
 	key.AddCommand(newKeyGenerateCommand(), newKeyPrintCommand(), newKeyStoreCommand(), newKeyRotateCommand())
 	return key

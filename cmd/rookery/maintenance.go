@@ -22,9 +22,11 @@ func newMaintenanceCommand() *cobra.Command {
 		Use:   "node",
 		Short: "Show the load of a node; drain, resume and replace it",
 		Long:  "Show the load of a node; drain, resume and replace it. With a TAG, URL is that of any running node of the cluster.",
-		Example: `  rookery node drain http://127.0.0.1:8080 B
+		Example: `  rookery node stats http://127.0.0.1:8080
+  rookery node memory http://127.0.0.1:8080
+  rookery node drain http://127.0.0.1:8080 B
   rookery node resume http://127.0.0.1:8080 B
-  rookery node replace http://127.0.0.1:8080 B`,
+  rookery node replace http://127.0.0.1:8080 C`,
 	}
 	var moves bool
 	var timeout time.Duration

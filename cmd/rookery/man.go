@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -96,8 +97,8 @@ func manCommands(b *strings.Builder, cmd *cobra.Command) {
 		return
 	}
 	b.WriteString(".SH COMMANDS\n")
-	for _, group := range append([]*cobra.Group{{}}, cmd.Groups()...) {
-		if group.Title != "" {
+	for _, group := range append(slices.Clone(cmd.Groups()), &cobra.Group{Title: "Other commands"}) {
+		if len(cmd.Groups()) > 0 {
 			fmt.Fprintf(b, ".SS %s\n", roff(strings.TrimSuffix(group.Title, ":")))
 		}
 		for _, sub := range cmd.Commands() {

@@ -39,11 +39,11 @@ func explainOffline(cmd *cobra.Command) {
 			return usagef("this command works on the files of a stopped server, not on a URL.\n%s", instead)
 		}
 		err := run(cmd, args)
-		if !isInUse(err) {
-			return err
+		if inUse, ok := errors.AsType[*server.DataDirInUseError](err); ok && cmd.DisableFlagParsing {
+			return fmt.Errorf("data directory %q is in use by another server: stop that server, and run this command again", inUse.Dir)
 		}
-		if cmd.DisableFlagParsing { // the directory was right
-			return errors.New("a running server uses the data directory: stop it, and run this command again")
+		if !isInUse(err) || len(args) == 0 || exitCode(err) != exitFailure { // salvage has its own words and codes
+			return err
 		}
 		return errors.Join(withoutInUse(err), fmt.Errorf("a running server, or another command, uses %s: stop it, and run this command again.\n%s", args[0], instead))
 	}
@@ -55,7 +55,7 @@ func isInUse(err error) bool {
 
 // withoutInUse returns what else went wrong.
 func withoutInUse(err error) error {
-	if joined, ok := err.(interface{ Unwrap() []error }); ok { //nolint:errorlint // only the outermost list is one of environments
+	if joined, ok := err.(interface{ Unwrap() []error }); ok { // only the outermost list is one of environments
 		return errors.Join(slices.DeleteFunc(slices.Clone(joined.Unwrap()), isInUse)...)
 	}
 	return nil

@@ -38,9 +38,9 @@ standard input.
 
 Results are printed as a table in a terminal, otherwise as one JSON object per line. Large results are streamed.
 A collection or field that no document has gets a hint with the nearest name.`,
-		Example: `  rookery query http://127.0.0.1:8080/shop "from Orders where Freight > 100 order by Freight as double desc limit 10"
-  rookery query http://127.0.0.1:8080/shop 'from Orders where Company = $c select OrderedAt, Freight' -p c=companies/1-A -o csv
-  rookery query http://127.0.0.1:8080/shop --explain "from Orders where ShipTo.City = 'London'"`,
+		Example: `  rookery query http://127.0.0.1:8080/Northwind "from Orders where Freight > 100 order by Freight as double desc limit 10"
+  rookery query http://127.0.0.1:8080/Northwind 'from Orders where Company = $c select OrderedAt, Freight' -p c=companies/1-A -o csv
+  rookery query http://127.0.0.1:8080/Northwind --explain "from Orders where ShipTo.City = 'London'"`,
 		Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			db, err := parseDatabaseURL(args[0])
@@ -87,6 +87,7 @@ type asker struct {
 func newAsker(cmd *cobra.Command, db remoteDatabase, flags queryFlags) (*asker, error) {
 	a := &asker{db: db, flags: flags, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr(), params: map[string]json.RawMessage{}}
 	a.terminal = isTerminal(a.out)
+	a.out, a.notes = forTerminal(a.out), forTerminal(a.notes)
 	if err := a.setOutput(flags.output); err != nil {
 		return nil, err
 	}
@@ -118,7 +119,7 @@ func outputForm(form string, terminal bool) (string, error) {
 		}
 		return "ndjson", nil
 	}
-	return "", fmt.Errorf("%q is not an output format: use table, json, ndjson, csv or spreadsheet", form)
+	return "", usagef("%q is not an output format: use table, json, ndjson, csv or spreadsheet", form)
 }
 
 // setParam reads name=value. What is no JSON is a text, so that ids need no quotes.

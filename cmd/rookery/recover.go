@@ -30,6 +30,8 @@ with the highest term, or the highest index if the terms are equal. Never recove
 Nodes that come back later are refused. Restart them with --join to add them again: they get the databases from the recovered
 node, and their own database files move to the directory Former. Documents that only they had are not merged. To get them back,
 run "rookery salvage" on these files and import the result into a new database.`,
+		Example: `  rookery cluster recover ./data
+  rookery cluster recover ./data --yes`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o := cluster.Options{

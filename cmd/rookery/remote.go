@@ -65,11 +65,23 @@ func (d remoteDatabase) exchange(ctx context.Context, method, path string, param
 		}
 		content, contentType = bytes.NewReader(text), "application/json"
 	}
+	return d.upload(ctx, method, path, params, content, contentType, into)
+}
+
+// upload sends content as it is, and decodes the response. into may be nil.
+func (d remoteDatabase) upload(ctx context.Context, method, path string, params url.Values, content io.Reader, contentType string, into any) error {
 	resp, err := d.send(ctx, method, path, params, content, contentType)
 	if err != nil {
 		return err
 	}
-	return decodeResponse(resp, into)
+	defer func() { _ = resp.Body.Close() }()
+	if into == nil {
+		return nil
+	}
+	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
+		return fmt.Errorf("the response of %s is not that of a Rookery server, or ended early: %w", resp.Request.URL.Host, err)
+	}
+	return nil
 }
 
 // timeSpan writes a duration as the protocol does.

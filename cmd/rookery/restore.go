@@ -29,9 +29,9 @@ func newRestoreCommand() *cobra.Command {
 	cmd := onDatabase("restore URL/DATABASE TARGET", "Restore a database, or some documents, from a backup", cobra.ExactArgs(2), f.restore)
 	cmd.Long = `Restore a backup into a new database: the newest state, or the point that you name. An existing database is never overwritten.
 The new one starts with its tasks paused. With --id or --collection, documents come back into an existing database, as new versions.`
-	cmd.Example = `  rookery restore http://127.0.0.1:8080/shop-copy /backups
-  rookery restore http://127.0.0.1:8080/shop-copy s3://backups/shop --time "2030-05-01 14:29:30"
-  rookery restore http://127.0.0.1:8080/shop /backups --time 2h --id orders/1-A`
+	cmd.Example = `  rookery restore http://127.0.0.1:8080/Northwind-copy /backups
+  rookery restore http://127.0.0.1:8080/Northwind-may s3://backups/northwind --time "2030-05-01 14:29:30"
+  rookery restore http://127.0.0.1:8080/Northwind /backups --id orders/1-A`
 	f.register(cmd)
 	set := cmd.Flags()
 	set.StringVar(&f.time, "time", "", "restore the state at this time, which is local unless it has a zone, or so long ago, such as 90m")
@@ -157,7 +157,7 @@ func parseMoment(text string, now time.Time) (time.Time, error) {
 }
 
 func newResumeRestoredCommand() *cobra.Command {
-	return onDatabase("resume-restored URL/DATABASE", "Resume all that a restore has paused", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
+	cmd := onDatabase("resume-restored URL/DATABASE", "Resume all that a restore has paused", cobra.ExactArgs(1), func(cmd *cobra.Command, db remoteDatabase, _ []string) error {
 		var result struct{ Resumed []string }
 		if err := db.exchange(cmd.Context(), http.MethodPost, "/admin/restore/resume-tasks", nil, nil, &result); err != nil {
 			return err
@@ -165,4 +165,6 @@ func newResumeRestoredCommand() *cobra.Command {
 		_, err := fmt.Fprintf(cmd.OutOrStdout(), "Resumed tasks: %s.\n", oneLine(orNone(result.Resumed)))
 		return err
 	})
+	cmd.Example = "  rookery task resume-restored http://127.0.0.1:8080/Northwind-copy"
+	return cmd
 }

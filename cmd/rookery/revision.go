@@ -21,7 +21,7 @@ func newRevisionCommand() *cobra.Command {
   rookery revision get http://127.0.0.1:8080/Northwind orders/1-A 2
   rookery revision restore http://127.0.0.1:8080/Northwind orders/1-A 2
   rookery revision bin http://127.0.0.1:8080/Northwind
-  rookery revision revert http://127.0.0.1:8080/Northwind --time 1s --collection Orders --yes
+  rookery revision revert http://127.0.0.1:8080/Northwind --time 2h --collection Orders --yes
   rookery revision enforce http://127.0.0.1:8080/Northwind --yes
   rookery revision delete http://127.0.0.1:8080/Northwind orders/1-A --yes`,
 	}

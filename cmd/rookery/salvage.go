@@ -46,7 +46,7 @@ the key file is intact. In a whole data directory, the key serves the databases 
 Files that someone has tampered with can yield documents that were never stored.
 
 Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command failed or a database was not salvaged.`,
-		Example: "  rookery salvage ./data/Databases/shop ./saved",
+		Example: `  rookery salvage ./data/Databases/northwind ./saved`,
 		Args:    cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir, out := filepath.ToSlash(filepath.Clean(args[0])), filepath.ToSlash(filepath.Clean(args[1]))

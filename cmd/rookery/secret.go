@@ -23,8 +23,9 @@ func newSecretCommand() *cobra.Command {
 		Use: "secret", Short: "Set, list and delete the secrets of a secured cluster",
 		Long: "Manage the cluster's encrypted store for cloud credentials, connection strings and passphrases. You cannot read a value back.",
 		Example: `  rookery secret set https://localhost:8080 backup/s3 --file credentials.json
-  pass show orders-db | rookery secret set https://localhost:8080 etl/orders
-  rookery secret list https://localhost:8080`,
+  printenv ORDERS_PASSWORD | rookery secret set https://localhost:8080 etl/orders
+  rookery secret list https://localhost:8080
+  rookery secret delete https://localhost:8080 etl/orders`,
 	}
 	var file string
 	set := &cobra.Command{
@@ -82,7 +83,7 @@ func readSecret(stdin io.Reader, file string) (string, error) {
 		defer func() { _ = f.Close() }()
 		in = f
 	} else if f, ok := stdin.(*os.File); ok && isTerminal(f) {
-		return "", errors.New("a terminal would show the value: pipe it to standard input, or use --file")
+		return "", usagef("a terminal would show the value: pipe it to standard input, or use --file")
 	}
 	data, err := io.ReadAll(io.LimitReader(in, secretReadMax))
 	if err != nil {

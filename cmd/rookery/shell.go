@@ -25,7 +25,7 @@ func newShellCommand() *cobra.Command {
 the line ends with "\". Press Tab to complete keywords, collections, indexes and fields. Type .help for all commands.
 
 If standard input is not a terminal, end each query with ";" at the end of a line. The first error stops the run.`,
-		Example: "  rookery shell http://127.0.0.1:8080/shop",
+		Example: "  rookery shell http://127.0.0.1:8080/Northwind",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			db, err := parseDatabaseURL(args[0])

@@ -42,9 +42,9 @@ func newSubscribeCommand() *cobra.Command {
 		Long: "Print the documents that match a query, and then each one that is written, as one line of JSON each. Stop with Ctrl-C.\n\n" +
 			"Without --name, the command uses a temporary subscription, and deletes it when it ends. With --name, it creates a\n" +
 			"subscription or continues where that one stopped. Documents are acknowledged after they are printed.",
-		Example: `  rookery subscribe http://127.0.0.1:8080/shop "from Orders where Freight > 100"
-  rookery subscribe http://127.0.0.1:8080/shop "from Orders" --from now --deletes
-  rookery subscribe http://127.0.0.1:8080/shop "from Orders" --name archive --until-caught-up >> orders.ndjson`,
+		Example: `  rookery subscribe http://127.0.0.1:8080/Northwind "from Orders where Freight > 100"
+  rookery subscribe http://127.0.0.1:8080/Northwind "from Orders" --from now --deletes
+  rookery subscribe http://127.0.0.1:8080/Northwind "from Orders" --name archive --until-caught-up >> orders.ndjson`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			db, err := parseDatabaseURL(args[0])
 			if err != nil {
@@ -53,7 +53,7 @@ func newSubscribeCommand() *cobra.Command {
 			if len(args) == 2 {
 				s.definition.Query = args[1]
 			} else if s.definition.Name == "" {
-				return errors.New("nothing to subscribe to: pass a query, or the --name of a subscription")
+				return usagef("nothing to subscribe to: pass a query, or the --name of a subscription")
 			}
 			s.definition.From, s.out, s.notes = startPoint(s.definition.From), cmd.OutOrStdout(), cmd.ErrOrStderr()
 			return s.run(cmd.Context(), db)

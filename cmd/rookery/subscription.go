@@ -16,10 +16,17 @@ func newSubscriptionCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "subscription",
 		Short: "Manage subscriptions and their dead letters",
-		Example: `  rookery subscription create http://127.0.0.1:8080/shop mail "from Orders" --retries 5 --order-by Company
-  rookery subscription list http://127.0.0.1:8080/shop
-  rookery subscription dead-letters http://127.0.0.1:8080/shop mail
-  rookery subscription retry http://127.0.0.1:8080/shop mail --all`,
+		Example: `  rookery subscription create http://127.0.0.1:8080/Northwind mail "from Orders" --retries 5 --order-by Company
+  rookery subscription list http://127.0.0.1:8080/Northwind
+  rookery subscription show http://127.0.0.1:8080/Northwind mail
+  rookery subscription update http://127.0.0.1:8080/Northwind mail "from Orders where Freight > 100"
+  rookery subscription dead-letters http://127.0.0.1:8080/Northwind mail
+  rookery subscription retry http://127.0.0.1:8080/Northwind mail --all
+  rookery subscription discard http://127.0.0.1:8080/Northwind mail --all
+  rookery subscription drop http://127.0.0.1:8080/Northwind mail
+  rookery subscription disable http://127.0.0.1:8080/Northwind mail
+  rookery subscription enable http://127.0.0.1:8080/Northwind mail
+  rookery subscription delete http://127.0.0.1:8080/Northwind mail`,
 	}
 	cmd.AddCommand(
 		newSubscriptionListCommand(), newSubscriptionShowCommand(), newSubscriptionCreateCommand(), newSubscriptionUpdateCommand(), newSubscriptionDeleteCommand(),

@@ -2,7 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -53,7 +52,7 @@ func onDeadLetters(verb, short, did string) *cobra.Command {
 	cmd := onDatabase(verb+" URL/DATABASE NAME [ID...]", short, cobra.MinimumNArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		which := map[string]any{"Ids": args[1:]}
 		if all == (len(args) > 1) {
-			return errors.New("pass either document IDs or --all")
+			return usagef("pass either document IDs or --all")
 		} else if all {
 			which = map[string]any{"All": true}
 		}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -78,7 +77,7 @@ func definitionValue(cmd *cobra.Command, name string, zero any) (any, error) {
 	case time.Duration:
 		d, err := cmd.Flags().GetDuration(name)
 		if d < 0 {
-			err = fmt.Errorf("--%s is negative: expected a duration such as 30s", name)
+			err = usagef("--%s is negative: expected a duration such as 30s", name)
 		}
 		return timeSpan(d), err
 	}
@@ -118,7 +117,7 @@ func updateSubscription(cmd *cobra.Command, db remoteDatabase, args []string) er
 	case len(args) == 2:
 		definition["Query"] = args[1]
 	case len(definition)+len(webhook) == 0:
-		return errors.New("nothing to change: pass a query or a flag")
+		return usagef("nothing to change: pass a query or a flag")
 	}
 	definition["Name"] = args[0]
 	if webhook["Url"] == "" {

@@ -16,9 +16,13 @@ func newTaskCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "task",
 		Short: "List, pause, restart and move background tasks",
-		Example: `  rookery task list http://127.0.0.1:8080
-  rookery task pause http://127.0.0.1:8080/shop Expiration
-  rookery task assign http://127.0.0.1:8080/shop Expiration B --pin`,
+		Example: `  rookery database expiration http://127.0.0.1:8080/Northwind --enable
+  rookery task list http://127.0.0.1:8080
+  rookery task pause http://127.0.0.1:8080/Northwind Expiration
+  rookery task resume http://127.0.0.1:8080/Northwind Expiration
+  rookery task restart http://127.0.0.1:8080/Northwind Expiration
+  rookery task assign http://127.0.0.1:8080/Northwind Expiration A --pin
+  rookery task unassign http://127.0.0.1:8080/Northwind Expiration`,
 	}
 	restart := onTask("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position", "restart", "restarted", 2)
 	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to; for a subscription now, a time or a change vector")

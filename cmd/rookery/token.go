@@ -27,7 +27,9 @@ func tokensURL(server string) string { return strings.TrimRight(server, "/") + "
 func newTokenCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "token", Short: "Create, list and revoke the join tokens of a secured cluster",
-		Example: "  rookery cluster token create https://localhost:8080 --uses 1 --valid-for 10m",
+		Example: `  rookery cluster token create https://localhost:8080 --uses 1 --valid-for 10m
+  rookery cluster token list https://localhost:8080
+  rookery cluster token revoke https://localhost:8080 "$ID"`,
 	}
 	cmd.AddCommand(
 		newCreateTokenCommand(),

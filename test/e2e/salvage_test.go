@@ -140,7 +140,7 @@ func TestSalvage_RefusesWhatItCannotDo(t *testing.T) {
 	dir := t.TempDir()
 	f("no data file", dir, filepath.Join(dir, "out"))
 	f("no such file", filepath.Join(dir, "nowhere"), filepath.Join(dir, "out"))
-	f("accepts 2 arg", dir)
+	f("expected DATA_DIR OUT", dir)
 	f("unknown flag", "--no-such-flag", dir, dir)
 	f("base64", "--key-file=-", dir, filepath.Join(dir, "out"))
 }

@@ -8,7 +8,8 @@ import (
 )
 
 var (
-	commandLine = regexp.MustCompile(`(?m)^  ([a-z-]+) +[A-Z]`) // its description begins with a capital, unlike the rest of an example
+	commandLine = regexp.MustCompile(`(?m)^  ([a-z-]+) +\S`)
+	examples    = regexp.MustCompile(`(?s)\nExamples:\n.*?\n\n`)
 	flagLine    = regexp.MustCompile(`(?m)^ +(?:-(\w), )?(?:    )?--([\w-]+)(?: (\w+))?(?:   |$)`)
 )
 
@@ -30,7 +31,7 @@ func listCommands(binary, path string) ([]string, error) {
 			lines = append(lines, strings.Join(strings.Fields(path+" "+short+" --"+long+" "+kind), " "))
 		}
 	}
-	_, commands, _ := strings.Cut(string(help), " [command]\n") // under one heading or several
+	_, commands, _ := strings.Cut(examples.ReplaceAllString(string(help), "\n"), " [command]\n") // under one heading or several
 	commands, _, _ = strings.Cut(commands, "\nFlags:\n")
 	for _, c := range commandLine.FindAllStringSubmatch(commands, -1) {
 		if c[1] == "help" {

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/internal/server/config"
+)
+
+// allCommands returns root and all commands below it.
+func allCommands(root *cobra.Command) []*cobra.Command {
+	all := []*cobra.Command{root}
+	for _, cmd := range root.Commands() {
+		all = append(all, allCommands(cmd)...)
+	}
+	return all
+}
+
+var shellWord = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']+`)
+
+// callsIn returns the arguments of each call of the program in a line for a shell.
+func callsIn(line string) (calls [][]string) {
+	for _, rest := range strings.Split(line, "rookery ")[1:] {
+		if strings.Contains(line, "$(rookery "+rest) {
+			rest = rest[:strings.LastIndex(rest, ")")]
+		}
+		words := shellWord.FindAllString(rest, -1)
+		if end := slices.IndexFunc(words, func(word string) bool { return strings.Contains("| < >>", word) }); end >= 0 {
+			words = words[:end]
+		}
+		for i, word := range words {
+			if word[0] == '"' || word[0] == '\'' {
+				words[i] = word[1 : len(word)-1]
+			}
+		}
+		calls = append(calls, words)
+	}
+	return calls
+}
+
+// accepted does with a call all that comes before its work, and returns the command that it calls.
+func accepted(args []string) (*cobra.Command, error) {
+	cmd, rest, err := newRootCommand().Find(args) // a new tree, as flags remember
+	switch {
+	case err != nil:
+		return cmd, err
+	case cmd.Name() == "serve":
+		_, _, err = config.Parse(spellOut(rest), nil, nil)
+		return cmd, err
+	case cmd.DisableFlagParsing:
+		return cmd, nil
+	}
+	if err := cmd.ParseFlags(rest); err != nil {
+		return cmd, err
+	}
+	return cmd, cmd.ValidateArgs(cmd.Flags().Args())
+}
+
+// TestExamples_Run in test/e2e also runs them.
+func TestExamples_AreValidCalls(t *testing.T) {
+	called := map[string][]string{} // by the lines, which groups share with their commands
+	for _, cmd := range allCommands(newRootCommand()) {
+		isShown := isGroup(cmd) && cmd.Example != ""
+		for line := range strings.Lines(cmd.Example) {
+			line = strings.TrimSpace(line)
+			if _, seen := called[line]; !seen {
+				for _, args := range callsIn(line) {
+					found, err := accepted(args)
+					if err != nil {
+						t.Errorf("%s\n%v", line, err)
+					}
+					called[line] = append(called[line], pathOf(found))
+				}
+			}
+			isShown = isShown || slices.Contains(called[line], pathOf(cmd))
+		}
+		if !isShown {
+			t.Errorf("%s has no example: add one to it, or to its group", cmd.CommandPath())
+		}
+	}
+}
+
+func TestManPages_ShowTextAsItIs(t *testing.T) {
+	root := &cobra.Command{Use: "rookery", Version: "1"}
+	cmd := &cobra.Command{Use: "get ID…", Short: "Get it", Long: ".csv is\nfine.\n\n  --a=b   a row", Example: `  rookery get 'a\b' -x`, Run: func(*cobra.Command, []string) {}}
+	cmd.Flags().IntP("limit", "l", 7, "at most this `number`")
+	root.AddCommand(cmd)
+	page := manPage(cmd)
+	for _, want := range []string{
+		".PP\n\\&.csv is\nfine.\n.TP\n\\fB\\-\\-a=b\\fR\na row\n",
+		"\\fB\\-l\\fR, \\fB\\-\\-limit\\fR \\fInumber\\fR\nat most this number (default 7)\n",
+		`rookery get \(aqa\eb\(aq \-x`,
+	} {
+		if !strings.Contains(page, want) {
+			t.Errorf("got no %q in:\n%s", want, page)
+		}
+	}
+}

@@ -1,0 +1,182 @@
+package e2e_test
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+// notRun has a part of each example that this test cannot run, and why.
+var notRun = map[string]string{
+	"s3://":                "needs S3; test/targets has it",
+	"cert acme":            "needs a certificate authority; the Pebble tests run it",
+	"operation kill-query": "needs the ID of a query that is running; TestOperation_CancelsAndKills runs it",
+}
+
+// endless finds the examples that run until they are interrupted.
+var endless = regexp.MustCompile(`^rookery (serve|demo$|demo --nodes|logs follow|logs requests|subscribe )|--follow`)
+
+// before has the commands that make what the examples of a command take for granted. $D is the database, $U its server.
+var before = map[string]string{
+	"import": `printf 'Sku,Name\n1,Tea\n' > products.csv; echo '{"Freight":1}' > orders.jsonl; rookery export $D shop.ravendbdump`,
+	"document conflict": `rookery database conflict-resolution $D --latest=false; echo '{}' | rookery document put $D users/1 - --collection Users
+		echo '{"BuildVersion":54117,"Conflicts":[{"Id":"users/1","Collection":"Users","ChangeVector":"B:1-1123456789012345678901","LastModified":"2024-01-01T00:00:00.0000000Z",
+		"Doc":{"Name":"Eve","@metadata":{"@collection":"Users"}}}]}' > conflict.ravendbdump; rookery import $D conflict.ravendbdump`,
+	"restore":              `rookery backup create $D $PWD/backups`,
+	"task resume-restored": `rookery backup create $D $PWD/backups; rookery restore $D-copy $PWD/backups`,
+	"inspect io":           `curl -sf "$U/databases/Northwind/debug/io-metrics?format=file" > io-metrics.ndjson`,
+	"secret":               `echo '{}' > credentials.json; export ORDERS_PASSWORD=x`,
+	"audit":                `until rookery audit verify $U | grep -qv "without an anchor"; do sleep 1; done; mkdir copy-of-a; cp -r data/audit copy-of-a/`,
+	"cluster token":        `rookery cluster token create $U; ID=$(rookery cluster token list $U | awk 'NR == 2 { print $1 }')`,
+	"api-key":              `rookery api-key create $U other; ID=$(rookery api-key list $U | awk 'NR == 2 { print $1 }')`,
+	"api-key token":        `rookery api-key create $U shop --out shop.key; unset ROOKERY_CERT`,
+	"cert": `openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=reports -addext extendedKeyUsage=clientAuth -addext basicConstraints=CA:FALSE -keyout reports.key -out reports.pem
+		THUMBPRINT=$(openssl x509 -in reports.pem -noout -fingerprint -sha1 | cut -d= -f2 | tr -d :)
+		openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -addext subjectAltName=DNS:localhost,IP:127.0.0.1 -keyout server.key -out server.pem
+		openssl pkcs12 -export -passout pass: -inkey server.key -in server.pem -out server.pfx`,
+}
+
+// story is the examples of one help text. They run one after the other in one shell.
+type story struct {
+	path  string
+	lines []string
+}
+
+var listedCommand = regexp.MustCompile(`(?m)^  ([a-z-]+) +[A-Z]`)
+
+// storiesOf returns the examples of a command and of all below it, without those that only repeat lines of a group.
+func storiesOf(t *testing.T, path string, told []string) (all []story) {
+	t.Helper()
+	_, help := runToEnd(t, append(strings.Fields(path), "--help")...)
+	_, examples, _ := strings.Cut(help, "\nExamples:\n")
+	examples, _, _ = strings.Cut(examples, "\n\n")
+	s := story{path: path}
+	for line := range strings.Lines(examples) {
+		s.lines = append(s.lines, strings.TrimSpace(line))
+	}
+	if slices.ContainsFunc(s.lines, func(line string) bool { return !slices.Contains(told, line) }) {
+		all = append(all, s)
+	}
+	_, commands, _ := strings.Cut(strings.Replace(help, examples, "", 1), " [command]\n")
+	for _, found := range listedCommand.FindAllStringSubmatch(commands, -1) {
+		all = append(all, storiesOf(t, strings.TrimSpace(path+" "+found[1]), slices.Concat(told, s.lines))...)
+	}
+	return all
+}
+
+// Every example of every help text succeeds: against the demo, or else a cluster, a secured server, or the files of a stopped one.
+func TestExamples_Run(t *testing.T) {
+	for _, program := range []string{"bash", "curl", "jq", "openssl", "timeout"} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("the examples need %s", program)
+		}
+	}
+	stories := append(storiesOf(t, "", nil), storiesOf(t, "man", nil)...)
+	if len(stories) < 40 {
+		t.Fatalf("found the examples of only %d commands", len(stories))
+	}
+	for _, s := range stories {
+		t.Run(strings.TrimSpace("rookery "+s.path), func(t *testing.T) {
+			t.Parallel()
+			s.run(t)
+		})
+	}
+}
+
+func (s story) run(t *testing.T) {
+	t.Helper()
+	dir := t.TempDir()
+	url, spare := s.stage(t, dir)
+	places := strings.NewReplacer("--ServerUrl=http://127.0.0.1:8080", "--ServerUrl=http://127.0.0.1:0", "rookery demo", "rookery demo --url http://127.0.0.1:0",
+		"http://127.0.0.1:8080", url, "https://localhost:8080", url, "http://127.0.0.1:8081", spare, " /backups", " "+dir+"/backups")
+	script := "U=" + url + " D=" + url + "/Northwind\n" + before[s.path] + "\nset -x\n"
+lines:
+	for _, line := range s.lines {
+		for part, why := range notRun {
+			if strings.Contains(line, part) {
+				t.Logf("%s: %s", line, why)
+				continue lines
+			}
+		}
+		placed := places.Replace(line)
+		if strings.Count(placed, "://") != strings.Count(placed, "://127.0.0.1:") {
+			t.Fatalf("%s: this test has no such server", line)
+		}
+		if endless.MatchString(line) {
+			placed = "timeout 2 " + placed + " || [ $? = 124 ]" // it was still running
+		}
+		if strings.Contains(line, "node replace") {
+			placed = "kill -9 " + spare + "; until " + placed + "; do sleep 0.2; done" // it is for a node that the cluster has missed
+		}
+		script += placed + "\n"
+	}
+	binary, _ := rookeryBinary() // it has printed the help
+	if err := os.Symlink(binary, filepath.Join(dir, "rookery")); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	shell := exec.CommandContext(ctx, "bash", "-eu", "-o", "pipefail", "-c", script)
+	shell.WaitDelay = time.Second
+	shell.Dir, shell.Env = dir, []string{"PATH=" + dir + string(os.PathListSeparator) + os.Getenv("PATH"), "HOME=" + dir, "TMPDIR=" + dir}
+	if strings.HasPrefix(url, "https") {
+		shell.Env = append(shell.Env, "ROOKERY_CERT=admin.pfx")
+	}
+	if out, err := shell.CombinedOutput(); err != nil {
+		t.Errorf("%v after:\n%s", err, out[max(0, len(out)-2000):])
+	}
+}
+
+// stage starts what a story needs. spare is the URL of a node to add, or the process ID of one to lose.
+func (s story) stage(t *testing.T, dir string) (url, spare string) {
+	t.Helper()
+	text, data := strings.Join(s.lines, "\n"), filepath.Join(dir, "data")
+	fill := func(database string, flags ...string) {
+		t.Helper()
+		mustRun(t, "", nil, slices.Concat([]string{"database", "create", database}, flags)...)
+		flags = slices.DeleteFunc(flags, func(flag string) bool { return strings.HasPrefix(flag, "--replicas") })
+		mustRun(t, "", nil, slices.Concat([]string{"database", "sample-data", database}, flags)...)
+	}
+	switch {
+	case strings.Contains(text, "https://localhost"):
+		url = startCommand(t, command(t, "serve", "--secure", "--ServerUrl=https://127.0.0.1:0", "--DataDir="+data)).url
+		for _, name := range []string{"admin.pfx", "ca.pem"} {
+			if err := os.Link(filepath.Join(data, "certificates", name), filepath.Join(dir, name)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		fill(strings.TrimPrefix(url, "https://")+"/Northwind", "--cert", filepath.Join(dir, "admin.pfx")) // credentials mean https
+	case slices.Contains([]string{"cluster", "cluster recover", "node", "database replica"}, s.path):
+		c := startNodes(t, 3)
+		url, spare = c.servers[0].url, strconv.Itoa(c.servers[2].cmd.Process.Pid)
+		fill(url+"/Northwind", "--replicas=3")
+		switch s.path {
+		case "cluster":
+			spare = startServer(t, t.TempDir()).url
+		case "cluster recover":
+			for _, node := range c.servers {
+				node.kill()
+			}
+			if err := os.Symlink(c.dirs[0], data); err != nil {
+				t.Fatal(err)
+			}
+		}
+	case strings.Contains(text, "./data"):
+		node := startServer(t, data)
+		fill(node.url + "/Northwind")
+		node.terminate(t)
+		url = node.url
+	default:
+		demo := command(t, "demo", "--url", "http://127.0.0.1:0")
+		demo.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
+		url = startCommand(t, demo).url
+	}
+	return url, spare
+}
