@@ -15,6 +15,7 @@
   let read = $state(0); // versions
   let total = $state(0);
   let wanted = $state(PAGE);
+  let open = $state<Resolve>();
   let configuring = $state(false);
   let scriptFailure = $state.raw<{ Start: string; Error: string } | null>(null);
   let failure = $state<unknown>(null);
@@ -43,8 +44,11 @@
   async function look(pageSize = wanted, signal?: AbortSignal) {
     try {
       const found = await get(of(place.database, "replication/conflicts"), { query: { pageSize }, signal });
+      const wasListed = ids?.includes(chosen);
       ids = [...new Set<string>(found.Results.map((v: { Id: string }) => v.Id))];
       [read, total, failure] = [found.Results.length, found.TotalResults, null];
+      // A script or somebody else has resolved it.
+      if (wasListed && !ids.includes(chosen) && !open?.isInUse()) setQuery({ id: ids[0] });
       const { Jobs } = await get(of(place.database, "debug/jobs"), { signal });
       scriptFailure = Jobs.find((j: { Name: string }) => j.Name === "ConflictResolution").LastFailure;
     } catch (e) {
@@ -73,7 +77,7 @@
         {#if total > read}<button class="button" onclick={() => (wanted += PAGE)}>Show more ({many(total, "version")} total)</button>{/if}
       </nav>
       <div class="one">
-        {#key chosen}{#if chosen}<Resolve id={chosen} {resolved} />{/if}{/key}
+        {#key chosen}{#if chosen}<Resolve bind:this={open} id={chosen} {resolved} />{/if}{/key}
       </div>
     {/if}
   </div>

@@ -39,6 +39,7 @@
     return () => stop.abort();
   });
   guard(() => text !== proposal.text);
+  export const isInUse = () => busy || deleting || text !== proposal.text;
   $effect(() => (may("write") ? shortcuts({ keys: "mod+s", does: "Resolve and save", run: save }) : undefined));
 
   async function read(signal?: AbortSignal) {
