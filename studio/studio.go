@@ -14,6 +14,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/gzip"
+
+	"github.com/rookerydb/rookery/docs"
 )
 
 // Path is where Handler expects to be served, with everything below it.
@@ -33,36 +35,48 @@ type asset struct {
 	gzipped []byte // nil when that is no shorter
 }
 
-// Handler serves the Studio below Path. It is safe for concurrent use. Files are compressed when they are first asked for, and kept.
+// Handler serves the Studio below Path, and the pages of the manual for its help. It is safe for concurrent use. Files are compressed when they are first asked for, and kept.
 func Handler() http.Handler {
 	files, err := fs.Sub(dist, "dist")
 	if err != nil {
 		panic("BUG: the Studio was not embedded: " + err.Error())
 	}
-	return newHandler(files)
+	return newHandler(files, docs.Pages)
 }
 
-func newHandler(files fs.FS) http.Handler {
+func newHandler(files, manual fs.FS) http.Handler {
 	assets := map[string]func() asset{}
+	for _, name := range fileNames(files) {
+		assets[name] = sync.OnceValue(func() asset { return newAsset(mime.TypeByExtension(path.Ext(name)), read(files, name)) })
+	}
+	addManual(assets, manual)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(w, r, assets) })
+}
+
+func fileNames(files fs.FS) (names []string) {
 	err := fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() {
-			assets[name] = sync.OnceValue(func() asset { return load(files, name) })
+			names = append(names, name)
 		}
 		return err
 	})
 	if err != nil {
 		panic("BUG: files that the binary carries cannot be listed: " + err.Error())
 	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serve(w, r, assets) })
+	return names
 }
 
-func load(files fs.FS, name string) asset {
+func read(files fs.FS, name string) []byte {
 	text, err := fs.ReadFile(files, name)
 	if err != nil {
 		panic("BUG: a file that the binary carries cannot be read: " + err.Error())
 	}
+	return text
+}
+
+func newAsset(kind string, text []byte) asset {
 	sum := sha256.Sum256(text)
-	a := asset{kind: mime.TypeByExtension(path.Ext(name)), etag: `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`, plain: text}
+	a := asset{kind: kind, etag: `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`, plain: text}
 	var short bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&short, gzip.BestCompression)
 	_, _ = w.Write(text) // into memory

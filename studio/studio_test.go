@@ -22,7 +22,7 @@ func get(t *testing.T, method, path string, header ...string) *httptest.Response
 		r.Header.Set(header[i], header[i+1])
 	}
 	w := httptest.NewRecorder()
-	newHandler(files).ServeHTTP(w, r)
+	newHandler(files, fstest.MapFS{}).ServeHTTP(w, r)
 	return w
 }
 

@@ -12,7 +12,7 @@ import (
 // A package owns its test data and the folders below it, but not the packages there; the root owns its Go files only.
 func TestCovered_FollowsPackages(t *testing.T) {
 	files := []string{
-		"Makefile", "README.md", "doc.go", "docs/page.md", "go.mod", "go.sum",
+		"Makefile", "README.md", "doc.go", "docs/docs.go", "docs/page.md", "go.mod", "go.sum",
 		"internal/a/a.go", "internal/a/b/b.go", "internal/a/b/testdata/fuzz/1", "internal/a/testdata/x.golden",
 		"studio/dist/app.js", "studio/studio.go", "studio/ui/src/App.svelte",
 	}
@@ -31,6 +31,7 @@ func TestCovered_FollowsPackages(t *testing.T) {
 		t.Errorf("covered by a package that is only imported: %q, want it without its test data", got)
 	}
 	f([]string{"internal/a/b"}, nil, "go.mod", "go.sum", "internal/a/b/b.go", "internal/a/b/testdata/fuzz/1")
+	f([]string{"docs"}, nil, "docs/docs.go", "go.mod", "go.sum")
 	f([]string{"."}, []string{"studio/ui"}, "doc.go", "go.mod", "go.sum", "studio/ui/src/App.svelte")
 }
 

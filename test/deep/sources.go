@@ -66,7 +66,7 @@ func (t tree) hash(ctx context.Context, p part) (string, error) {
 }
 
 // covered returns the files of folders and of packages, whose values say whether their tests count. A package owns what lies below it, such as testdata, down to
-// the next package; the root owns its Go files and the list of modules only.
+// the next package; the root owns its Go files and the list of modules only. So does docs: the binary carries its pages, but editing one doesn't call for long tests.
 func covered(files []string, packages map[string]bool, folders []string) []string {
 	owners := map[string]bool{}
 	for _, name := range files {
@@ -84,7 +84,7 @@ func covered(files []string, packages map[string]bool, folders []string) []strin
 		}
 		tests, imported := packages[owner]
 		isTest := strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/")
-		return !imported || isTest && !tests || owner == "." && !strings.HasSuffix(name, ".go")
+		return !imported || isTest && !tests || (owner == "." || owner == "docs") && !strings.HasSuffix(name, ".go")
 	})
 }
 

@@ -3,6 +3,7 @@
   import { tick, untrack, type Component } from "svelte";
   import { MediaQuery } from "svelte/reactivity";
   import Bell from "@lucide/svelte/icons/bell";
+  import Help from "@lucide/svelte/icons/circle-question-mark";
   import LockOpen from "@lucide/svelte/icons/lock-open";
   import MenuIcon from "@lucide/svelte/icons/menu";
   import Moon from "@lucide/svelte/icons/moon";
@@ -22,8 +23,9 @@
   import { bytes, many } from "./lib/format";
   import { needed } from "./lib/grants";
   import { readable, shortcuts } from "./lib/keys";
+  import { FIRST_PAGE, manualLink } from "./lib/manual";
   import { follow, isRunning, notices, operations } from "./lib/notices.svelte";
-  import { departure, go, guard, link, place } from "./lib/router.svelte";
+  import { departure, go, guard, hasUnsaved, link, place } from "./lib/router.svelte";
   import { isAuthenticated, may, session } from "./lib/session.svelte";
   import { switchTheme, theme } from "./lib/settings.svelte";
   import { backupLack, current, databaseNamed, enter, isRestoring, refresh, server } from "./lib/state.svelte";
@@ -89,6 +91,11 @@
     ),
   );
 
+  // Help opens in a new tab while the view has unsaved work.
+  function keepWork({ currentTarget }: { currentTarget: HTMLAnchorElement }) {
+    currentTarget.target = hasUnsaved() ? "_blank" : "";
+  }
+
   const leave = () => {
     const { to } = departure;
     guard(undefined);
@@ -116,6 +123,9 @@
     <button class="search" aria-label="Search" onclick={() => (searching = "everything")}>
       <Search size={14} /> <span>Search</span> <kbd>{readable("mod+k")}</kbd>
     </button>
+    <a class="button bare icon" aria-label="Help" title="Help" href={manualLink(view?.help ?? FIRST_PAGE)} onclick={keepWork}>
+      <Help size={16} />
+    </a>
     <button
       class="button bare icon bell"
       aria-label="Notifications{notices.unread ? `, ${notices.unread} new` : ''}"
@@ -157,7 +167,7 @@
           <a href={link("databases", {}, "")}>go to your databases</a>.
         </p>
       </section>
-    {:else if isRestoring(database)}
+    {:else if isRestoring(database) && view.path !== "manual"}
       <section class="nothing" role="status">
         <h2>{place.database} is being restored</h2>
         <p>
@@ -253,7 +263,7 @@
     text-overflow: ellipsis;
     white-space: nowrap;
   }
-  header > button {
+  header > :is(a, button) {
     flex: none;
   }
   .search {
@@ -356,6 +366,7 @@
       grid-template-areas: "header" "main" "footer";
     }
     header {
+      gap: 2px;
       padding: 0 6px;
     }
     .search {

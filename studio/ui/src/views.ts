@@ -54,6 +54,7 @@ export interface View {
   under?: string; // the path of the one that is marked in the menu, for a view without a heading
   icon?: Icon;
   words?: string; // more that the search finds it by
+  help: string; // its page in docs, with a heading or without: "backup.md#restore"
   load: () => Promise<{ default: Component }>;
 }
 
@@ -72,6 +73,7 @@ export const views: View[] = [
     group: "",
     icon: Gauge,
     words: "dashboard live charts requests writes indexing size",
+    help: "studio.md#overview",
     load: () => import("./views/overview/Overview.svelte"),
   },
   {
@@ -82,6 +84,7 @@ export const views: View[] = [
     group: "Documents",
     icon: FileText,
     words: "collections table list filter sort export csv json delete",
+    help: "studio-documents.md",
     load: () => import("./views/documents/Documents.svelte"),
   },
   {
@@ -90,6 +93,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     under: "documents",
+    help: "studio.md#document",
     load: () => besideEditor(import("./views/document/Document.svelte")),
   },
   {
@@ -100,6 +104,7 @@ export const views: View[] = [
     group: "Documents",
     icon: Search,
     words: "rql search select facets map timings explain samples code",
+    help: "rql.md",
     load: () => besideEditor(import("./views/query/Query.svelte")),
   },
   {
@@ -110,6 +115,7 @@ export const views: View[] = [
     group: "Documents",
     icon: ListTree,
     words: "fields types columns structure collection examples mixed",
+    help: "studio-documents.md#schema",
     load: () => import("./views/schema/Schema.svelte"),
   },
   {
@@ -120,6 +126,7 @@ export const views: View[] = [
     group: "Documents",
     icon: GitMerge,
     words: "versions resolve merge",
+    help: "conflicts.md",
     load: () => import("./views/conflicts/Conflicts.svelte"),
   },
   {
@@ -130,6 +137,7 @@ export const views: View[] = [
     group: "Documents",
     icon: History,
     words: "deleted documents restore",
+    help: "studio.md#revisions-bin",
     load: () => import("./views/documents/Bin.svelte"),
   },
   {
@@ -140,6 +148,7 @@ export const views: View[] = [
     group: "Documents",
     icon: ArrowLeftRight,
     words: "cmpxchg cluster values atomic guards",
+    help: "studio.md#compare-exchange",
     load: () => import("./views/cluster-values/CompareExchange.svelte"),
   },
   {
@@ -150,6 +159,7 @@ export const views: View[] = [
     group: "Documents",
     icon: Hash,
     words: "ids numbers",
+    help: "studio.md#identities",
     load: () => import("./views/cluster-values/Identities.svelte"),
   },
   {
@@ -160,6 +170,7 @@ export const views: View[] = [
     group: "Indexes",
     icon: Layers,
     words: "stale progress reset pause lock priority",
+    help: "studio.md#indexes",
     load: () => import("./views/indexes/Indexes.svelte"),
   },
   {
@@ -169,6 +180,7 @@ export const views: View[] = [
     needs: "read",
     under: "indexes",
     words: "new definition map reduce fields",
+    help: "definitions.md",
     load: () => besideEditor(import("./views/indexes/Index.svelte")),
   },
   {
@@ -177,6 +189,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     under: "indexes",
+    help: "guides/indexing.md#terms-what-an-index-contains",
     load: () => import("./views/indexes/Terms.svelte"),
   },
   {
@@ -186,6 +199,7 @@ export const views: View[] = [
     needs: "read",
     under: "indexes",
     words: "failed",
+    help: "studio.md#indexing-errors",
     load: () => import("./views/indexes/Errors.svelte"),
   },
   {
@@ -196,6 +210,7 @@ export const views: View[] = [
     group: "Indexes",
     icon: ChartGantt,
     words: "batches slow speed timeline steps",
+    help: "studio.md#indexing-performance",
     load: () => import("./views/index-performance/IndexPerformance.svelte"),
   },
   {
@@ -206,6 +221,7 @@ export const views: View[] = [
     group: "Indexes",
     icon: Network,
     words: "results groups tree rows partial",
+    help: "studio.md#map-reduce",
     load: () => import("./views/map-reduce/MapReduce.svelte"),
   },
   {
@@ -216,6 +232,7 @@ export const views: View[] = [
     group: "Indexes",
     icon: WholeWord,
     words: "full-text search tokenizer filters stemming stop words terms",
+    help: "studio.md#analyzers",
     load: () => import("./views/analyzers/Analyzers.svelte"),
   },
   {
@@ -224,6 +241,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     under: "analyzers",
+    help: "definitions.md#analyzers",
     load: () => besideEditor(import("./views/analyzers/Analyzer.svelte")),
   },
   {
@@ -234,6 +252,7 @@ export const views: View[] = [
     group: "Data",
     icon: Wand,
     words: "update script javascript change many",
+    help: "patching.md",
     load: () => besideEditor(import("./views/patch/Patch.svelte")),
   },
   {
@@ -244,6 +263,7 @@ export const views: View[] = [
     group: "Data",
     icon: Upload,
     words: "dump csv json lines file restore load",
+    help: "studio.md#import-and-export",
     load: () => import("./views/transfer/Import.svelte"),
   },
   {
@@ -254,6 +274,7 @@ export const views: View[] = [
     group: "Data",
     icon: Download,
     words: "dump csv json lines file download",
+    help: "studio.md#import-and-export",
     load: () => import("./views/transfer/Export.svelte"),
   },
   {
@@ -264,6 +285,7 @@ export const views: View[] = [
     group: "Data",
     icon: Rss,
     words: "workers queues webhooks dead letters retries lag feed consumers",
+    help: "studio-subscriptions.md",
     load: () => import("./views/subscriptions/Subscriptions.svelte"),
   },
   {
@@ -272,6 +294,7 @@ export const views: View[] = [
     of: "database",
     needs: "read",
     under: "subscriptions",
+    help: "studio-subscriptions.md#lag-and-rate",
     load: () => import("./views/subscriptions/Subscription.svelte"),
   },
   {
@@ -280,6 +303,7 @@ export const views: View[] = [
     of: "database",
     needs: "write",
     under: "subscriptions",
+    help: "subscriptions.md#creating-and-changing",
     load: () => besideEditor(import("./views/subscriptions/Edit.svelte")),
   },
   {
@@ -290,6 +314,7 @@ export const views: View[] = [
     group: "Data",
     icon: Workflow,
     words: "owner background expiration refresh pause restart preferred node",
+    help: "tasks.md",
     load: () => import("./views/cluster/Tasks.svelte"),
   },
   {
@@ -300,6 +325,7 @@ export const views: View[] = [
     group: "Data",
     icon: ListChecks,
     words: "running progress cancel long work",
+    help: "studio.md#operations",
     load: () => import("./views/operations/Operations.svelte"),
   },
   {
@@ -310,6 +336,7 @@ export const views: View[] = [
     group: "Database",
     icon: ChartColumn,
     words: "counts sizes change vector transactions stats",
+    help: "studio.md#statistics",
     load: () => import("./views/statistics/Statistics.svelte"),
   },
   {
@@ -320,6 +347,7 @@ export const views: View[] = [
     group: "Database",
     icon: Archive,
     words: "restore point in time recover schedule snapshot drill verify retention s3 azure sftp",
+    help: "studio-backups.md",
     load: () => import("./views/backups/Backups.svelte"),
   },
   {
@@ -328,6 +356,7 @@ export const views: View[] = [
     of: "both",
     needs: "admin",
     under: "backups",
+    help: "studio-backups.md#schedules",
     load: () => import("./views/backups/Edit.svelte"),
   },
   {
@@ -338,6 +367,7 @@ export const views: View[] = [
     group: "Database",
     icon: Copy,
     words: "group topology members promotable rehab mentor replication factor lag dynamic distribution",
+    help: "studio-cluster.md#replicas",
     load: () => import("./views/cluster/Replicas.svelte"),
   },
   {
@@ -348,6 +378,7 @@ export const views: View[] = [
     group: "Database",
     icon: CalendarClock,
     words: "configuration expiry refresh retention history delete",
+    help: "studio.md#revisions-and-expiration",
     load: () => import("./views/keeping/Keeping.svelte"),
   },
   {
@@ -358,6 +389,7 @@ export const views: View[] = [
     group: "Database",
     icon: ChartLine,
     words: "policies retention rollups named values configuration",
+    help: "studio.md#time-series",
     load: () => import("./views/time-series/TimeSeries.svelte"),
   },
   {
@@ -368,6 +400,7 @@ export const views: View[] = [
     group: "Database",
     icon: Shrink,
     words: "documents dictionaries disk space size configuration",
+    help: "studio.md#compression",
     load: () => import("./views/compression/Compression.svelte"),
   },
   {
@@ -378,6 +411,7 @@ export const views: View[] = [
     group: "Database",
     icon: Settings,
     words: "configuration options",
+    help: "settings.md",
     load: () => import("./views/settings/Settings.svelte"),
   },
   {
@@ -388,6 +422,7 @@ export const views: View[] = [
     group: "Diagnostics",
     icon: Activity,
     words: "journal flush sync writes timeline slow",
+    help: "studio.md#disk-io",
     load: () => import("./views/io/IO.svelte"),
   },
   {
@@ -398,6 +433,7 @@ export const views: View[] = [
     group: "Diagnostics",
     icon: Timer,
     words: "slow kill now",
+    help: "studio.md#running-queries",
     load: () => import("./views/running-queries/RunningQueries.svelte"),
   },
   {
@@ -408,6 +444,7 @@ export const views: View[] = [
     group: "Diagnostics",
     icon: HardDrive,
     words: "disk space size report pages free tables trees journals",
+    help: "studio.md#storage",
     load: () => import("./views/storage/Storage.svelte"),
   },
   {
@@ -418,6 +455,7 @@ export const views: View[] = [
     group: "Diagnostics",
     icon: MemoryStick,
     words: "processor cpu goroutines garbage collection heap",
+    help: "studio.md#memory",
     load: () => import("./views/memory/Memory.svelte"),
   },
   {
@@ -428,6 +466,7 @@ export const views: View[] = [
     group: "Diagnostics",
     icon: Radio,
     words: "requests http watch slow failed rates",
+    help: "studio.md#traffic-watch",
     load: () => import("./views/traffic/Traffic.svelte"),
   },
   {
@@ -438,6 +477,7 @@ export const views: View[] = [
     group: "Diagnostics",
     icon: ScrollText,
     words: "logs errors warnings messages download level",
+    help: "studio.md#logs",
     load: () => import("./views/logs/Logs.svelte"),
   },
   {
@@ -448,6 +488,7 @@ export const views: View[] = [
     group: "Diagnostics",
     icon: Package,
     words: "support help trouble archive zip download",
+    help: "studio.md#debug-package",
     load: () => import("./views/debug-package/DebugPackage.svelte"),
   },
   {
@@ -458,6 +499,7 @@ export const views: View[] = [
     group: "Server",
     icon: Server,
     words: "nodes members leader replication lag join add remove topology drain upgrade",
+    help: "studio-cluster.md",
     load: () => import("./views/cluster/Cluster.svelte"),
   },
   {
@@ -467,6 +509,7 @@ export const views: View[] = [
     needs: "operator",
     under: "cluster",
     words: "cluster decisions suspend resume rehab replace",
+    help: "observer.md",
     load: () => import("./views/cluster/Observer.svelte"),
   },
   {
@@ -476,6 +519,7 @@ export const views: View[] = [
     needs: "operator",
     under: "cluster",
     words: "cluster log history elections joins refusals",
+    help: "events.md",
     load: () => import("./views/cluster/Events.svelte"),
   },
   {
@@ -486,6 +530,7 @@ export const views: View[] = [
     group: "Server",
     icon: Database,
     words: "create delete new",
+    help: "studio.md#databases",
     load: () => import("./views/databases/Databases.svelte"),
   },
   {
@@ -496,6 +541,7 @@ export const views: View[] = [
     group: "Server",
     icon: Archive,
     words: "server-wide schedules all databases proven",
+    help: "studio-backups.md",
     load: () => import("./views/backups/ServerBackups.svelte"),
   },
   {
@@ -505,6 +551,7 @@ export const views: View[] = [
     needs: "operator",
     under: "backups",
     words: "backup recover disaster bucket folder s3 azure sftp",
+    help: "backup.md#restore",
     load: () => import("./views/backups/FromTarget.svelte"),
   },
   {
@@ -515,6 +562,7 @@ export const views: View[] = [
     group: "Server",
     icon: KeyRound,
     words: "security users permissions certificates api keys join tokens revoke tls",
+    help: "security.md#users-and-permissions",
     load: () => import("./views/access/Access.svelte"),
   },
   {
@@ -524,6 +572,7 @@ export const views: View[] = [
     needs: "operator",
     under: "access",
     words: "security refused sign-in login verify",
+    help: "security.md#audit-log",
     load: () => import("./views/access/Access.svelte"),
   },
   {
@@ -533,6 +582,7 @@ export const views: View[] = [
     needs: "operator",
     under: "access",
     words: "security ca node certificates rotate renew tls",
+    help: "security.md#replace-the-ca",
     load: () => import("./views/access/Access.svelte"),
   },
   {
@@ -543,7 +593,17 @@ export const views: View[] = [
     group: "Server",
     icon: Settings,
     words: "configuration options environment",
+    help: "settings.md",
     load: () => import("./views/settings/Settings.svelte"),
+  },
+  {
+    path: "manual",
+    title: "Manual",
+    of: "both",
+    needs: "user",
+    words: "help documentation docs guides reference",
+    help: "studio.md",
+    load: () => import("./views/manual/Manual.svelte"),
   },
 ];
 

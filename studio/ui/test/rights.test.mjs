@@ -145,7 +145,7 @@ test("an address doesn't lead past the menu, and new rights show without a reloa
   await page.getByText("It requires read access to Secret").waitFor();
   await accessible(page);
   await page.keyboard.press("Control+k");
-  assert.deepEqual(await page.getByRole("option").allInnerTexts(), ["Databases\nView", "Northwind\nDatabase"]);
+  assert.deepEqual(await page.getByRole("option").allInnerTexts(), ["Databases\nView", "Manual\nView", "Northwind\nDatabase"]);
   await page.keyboard.press("Escape");
 
   await page.goto(`${studio.url}/studio/#/db/Northwind/keeping`);

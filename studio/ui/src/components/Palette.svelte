@@ -25,7 +25,7 @@
 
   const all = $derived<Found[]>([
     ...views
-      .filter((v) => (v.group !== undefined || v.of === "server") && isOffered(v, place.database))
+      .filter((v) => (v.group !== undefined || v.of === "server" || v.path === "manual") && isOffered(v, place.database))
       .map((v) => ({ kind: "View", text: v.title, to: link(v.path, {}, v.of === "server" ? "" : place.database), words: v.words })),
     ...(server.databases ?? []).map((d) => ({ kind: "Database", text: d.Name, to: link("documents", {}, d.Name) })),
     ...Object.keys(current.collections).map((name) => ({ kind: "Collection", text: name, to: link("documents", { collection: name }) })),

@@ -3,6 +3,7 @@
   import Dialog from "../../components/Dialog.svelte";
   import { get, messageOf, of, put } from "../../lib/api";
   import { place } from "../../lib/router.svelte";
+  import Description from "./Description.svelte";
   import type { Setting } from "./settings";
 
   let { setting, changed, close }: { setting: Setting; changed: () => void; close: () => void } = $props();
@@ -32,7 +33,7 @@
 </script>
 
 <Dialog title={setting.Key} {close} submit={() => value.trim() && save(value.trim())}>
-  <p class="soft">{setting.Description.replaceAll("`", "")}</p>
+  <p class="soft"><Description text={setting.Description} /></p>
   <label class="field">
     <span>Value for {place.database}</span>
     <input

@@ -7,6 +7,7 @@
   import { link, place, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import Change from "./Change.svelte";
+  import Description from "./Description.svelte";
   import Reopen from "./Reopen.svelte";
   import { matches, originOf, type Setting } from "./settings";
 
@@ -94,7 +95,7 @@
                 <code class="key">{s.Key}</code>
                 {#if !s.Acts}<span class="tag warn">no effect</span>{/if}
                 <p class="soft small">
-                  {#each s.Description.split("`") as part, i (i)}{#if i % 2}<code>{part}</code>{:else}{part}{/if}{/each}
+                  <Description text={s.Description} />
                 </p>
               </td>
               <td class="value mono">{s.Value || "–"}</td>

@@ -6,7 +6,7 @@ export interface Setting {
   Default: string;
   Source: "Default" | "Environment" | "File" | "CommandLine" | "DatabaseRecord";
   Name: string; // of the variable or the file
-  Description: string; // Markdown, of which only `code` is used
+  Description: string; // Markdown, of which only `code` and links are used
   Acts: boolean;
   OfDatabases: boolean; // a database may have its own value
 }

@@ -1,0 +1,48 @@
+package studio
+
+import (
+	"encoding/json"
+	"io/fs"
+	"strings"
+	"sync"
+)
+
+const (
+	manualPath   = "manual/"
+	contentsName = manualPath + "contents.json"
+)
+
+// manualPage is one entry of the list of pages.
+type manualPage struct {
+	Path     string
+	Headings []string // as they are written, without "#"; the first is the title
+}
+
+// addManual adds the pages, which the Studio renders itself, and the list of them.
+func addManual(assets map[string]func() asset, pages fs.FS) {
+	names := fileNames(pages)
+	for _, name := range names {
+		assets[manualPath+name] = sync.OnceValue(func() asset { return newAsset("text/markdown; charset=utf-8", read(pages, name)) })
+	}
+	assets[contentsName] = sync.OnceValue(func() asset {
+		list := make([]manualPage, len(names))
+		for i, name := range names {
+			list[i] = manualPage{name, headingsOf(string(read(pages, name)))}
+		}
+		text, _ := json.Marshal(list) // only strings
+		return newAsset("application/json", text)
+	})
+}
+
+func headingsOf(page string) []string {
+	headings, inCode := []string{}, false
+	for line := range strings.Lines(page) {
+		if strings.HasPrefix(line, "```") {
+			inCode = !inCode
+		}
+		if text := strings.TrimLeft(line, "#"); !inCode && text != line && strings.HasPrefix(text, " ") {
+			headings = append(headings, strings.TrimSpace(text))
+		}
+	}
+	return headings
+}

@@ -1,0 +1,65 @@
+package studio
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func TestHeadings_SkipCode(t *testing.T) {
+	got := headingsOf("# Title\r\n\n#hash\n```sh\n# a comment\n```\n### `GET /x`")
+	if diff := cmp.Diff(got, []string{"Title", "`GET /x`"}); diff != "" {
+		t.Errorf("(-got +want):\n%s", diff)
+	}
+}
+
+// The Help button of each view leads to a page that the binary serves, and to a heading that the page has.
+func TestManual_HasHelpForEveryView(t *testing.T) {
+	h := Handler()
+	fetch := func(name string) *httptest.ResponseRecorder {
+		w := httptest.NewRecorder()
+		h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, Path+name, http.NoBody))
+		return w
+	}
+	var pages []manualPage
+	if err := json.Unmarshal(fetch(contentsName).Body.Bytes(), &pages); err != nil {
+		t.Fatal(err)
+	}
+	places, notInAnchor := map[string]bool{}, regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+	for _, p := range pages {
+		if places[p.Path] = true; len(p.Headings) == 0 {
+			t.Errorf("docs/%s has no title", p.Path)
+		}
+		for _, heading := range p.Headings {
+			places[p.Path+"#"+strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")] = true
+		}
+	}
+	source, err := os.ReadFile("ui/src/views.ts")
+	if err != nil {
+		t.Fatal(err)
+	}
+	helps := regexp.MustCompile(`(?m)^    help: "(.*)",$`).FindAllSubmatch(source, -1)
+	if views := strings.Count(string(source), "\n    path: "); len(helps) != views || views == 0 {
+		t.Errorf("%d of %d views name their help", len(helps), views)
+	}
+	for _, help := range helps {
+		if !places[string(help[1])] {
+			t.Errorf("views.ts names %s, which is not in docs", help[1])
+		}
+	}
+
+	if w := fetch(manualPath + "guides/first-steps.md"); !strings.HasPrefix(w.Body.String(), "# ") || w.Header().Get("Content-Type") != "text/markdown; charset=utf-8" {
+		t.Errorf("a page: %d %v", w.Code, w.Header())
+	}
+	for _, name := range []string{"docs.go", "studio/query.png", "../index.html", "guides"} {
+		if w := fetch(manualPath + name); w.Code != http.StatusNotFound {
+			t.Errorf("%s: status %d, want 404", name, w.Code)
+		}
+	}
+}

@@ -1,0 +1,163 @@
+<!-- The manual of this build: the list of pages, and the one that the address names. -->
+<script lang="ts">
+  import { tick } from "svelte";
+
+  import Problem from "../../components/Problem.svelte";
+  import { FIRST_PAGE } from "../../lib/manual";
+  import { link, place } from "../../lib/router.svelte";
+  import Markdown from "./Markdown.svelte";
+  import { contents, grouped, tokensOf, type Page } from "./pages";
+
+  let pages = $state.raw<Page[]>([]);
+  let shown = $state.raw<{ path: string; tokens: Awaited<ReturnType<typeof tokensOf>> }>();
+  let failure = $state<unknown>(null);
+  let search = $state("");
+  let listed = $state(false); // on a phone, the list is shown instead of the page
+  let body: HTMLElement;
+
+  const path = $derived(place.query.page || FIRST_PAGE);
+  const page = $derived(pages.find((p) => p.path === path));
+  const groups = $derived(grouped(pages, search));
+
+  const load = () =>
+    contents().then(
+      (found) => ([pages, failure] = [found, null]),
+      (e) => (failure = e),
+    );
+  void load();
+
+  $effect(() => {
+    const wanted = page;
+    if (!wanted) return;
+    tokensOf(wanted).then(
+      (tokens) => wanted === page && ([shown, failure] = [{ path: wanted.path, tokens }, null]),
+      (e) => wanted === page && (failure = e),
+    );
+  });
+
+  async function reveal() {
+    const { at } = place.query;
+    listed = false;
+    await tick();
+    const heading = body?.querySelector<HTMLElement>(at ? `[data-anchor="${CSS.escape(at)}"]` : "[data-anchor]");
+    heading?.focus({ preventScroll: true });
+    if (at && heading) heading.scrollIntoView();
+    else body?.scrollTo(0, 0);
+  }
+  $effect(() => void (shown?.path === path && reveal()));
+
+  // A link to where the address already points changes nothing by itself.
+  const again = (event: MouseEvent) => (event.target as Element).closest("a")?.hash === location.hash && reveal();
+</script>
+
+<!-- svelte-ignore a11y_click_events_have_key_events, a11y_no_static_element_interactions (Enter on a link is a click) -->
+<div class="view" class:listed onclick={again}>
+  <div class="bar">
+    <button class="button" aria-expanded={listed} onclick={() => (listed = !listed)}>{listed ? "Back to the page" : "All pages"}</button>
+  </div>
+  <div class="halves">
+    <nav aria-label="Pages of the manual">
+      <input
+        class="input"
+        type="search"
+        placeholder="Search titles and headings"
+        aria-label="Search titles and headings"
+        bind:value={search}
+      />
+      {#each groups as group (group.title)}
+        <details open={group.open || search !== "" || group.pages.some((p) => p.path === path)}>
+          <summary>{group.title}</summary>
+          {#each group.pages as p (p.path)}
+            <a href={link("manual", { page: p.path })} aria-current={p.path === path ? "page" : undefined}>{p.title}</a>
+            {#each p.sections as { title, anchor } (anchor)}
+              <a class="section small" href={link("manual", { page: p.path, at: anchor })}>{title}</a>
+            {/each}
+          {/each}
+        </details>
+      {:else}
+        {#if search}<p class="soft">No title or heading matches “{search}”.</p>{/if}
+      {/each}
+    </nav>
+    <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
+    <div class="body" tabindex="0" bind:this={body}>
+      {#if failure}
+        <Problem error={failure} retry={load} />
+      {:else if pages.length && !page}
+        <p>The manual has no page “{path}”. <a href={link("manual")}>Go to its first page</a></p>
+      {:else if shown}
+        {#key shown}<Markdown {...shown} />{/key}
+      {/if}
+    </div>
+  </div>
+</div>
+
+<style>
+  .bar {
+    display: none;
+  }
+  .halves {
+    display: grid;
+    flex: 1;
+    grid-template: minmax(0, 1fr) / 260px minmax(0, 1fr);
+    min-height: 0;
+  }
+  .body {
+    padding: 16px 28px;
+    outline-offset: -2px;
+    background: var(--surface);
+  }
+  nav {
+    overflow: auto;
+    padding: 12px 10px;
+    border-right: 1px solid var(--line);
+    overflow-wrap: anywhere;
+  }
+  input {
+    width: 100%;
+  }
+  summary,
+  nav p {
+    margin-top: 8px;
+    padding: 3px 6px;
+  }
+  summary {
+    font-weight: 600;
+    cursor: pointer;
+  }
+  nav a {
+    display: block;
+    min-height: 24px;
+    padding: 3px 8px 3px 20px;
+    border-radius: 5px;
+    color: inherit;
+  }
+  nav a.section {
+    padding-left: 32px;
+    color: var(--soft);
+  }
+  nav a:hover {
+    background: var(--hover);
+    text-decoration: none;
+  }
+  nav a[aria-current] {
+    background: var(--chosen);
+  }
+  @media (max-width: 760px) {
+    .bar {
+      display: flex;
+    }
+    .halves {
+      grid-template-columns: minmax(0, 1fr);
+    }
+    .body {
+      padding: 16px;
+    }
+    .view:not(.listed) nav,
+    .listed .body {
+      display: none;
+    }
+    nav a {
+      padding-block: 7px;
+    }
+  }
+</style>

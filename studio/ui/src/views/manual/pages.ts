@@ -1,0 +1,57 @@
+// The pages of the manual, which the server carries as Markdown.
+
+import { Lexer, type Token, type Tokens } from "marked";
+
+import { anchorsOf } from "../../lib/manual";
+
+export interface Page {
+  path: string;
+  title: string;
+  sections: { title: string; anchor: string }[];
+}
+
+export type Heading = Tokens.Heading & { anchor?: string };
+
+// They are files of the Studio, not of the API.
+async function read(name: string): Promise<string> {
+  const answer = await fetch(new URL(`manual/${name.split("/").map(encodeURIComponent).join("/")}`, document.baseURI));
+  if (!answer.ok) throw new Error(`The server returned status ${answer.status} for ${name}.`);
+  return answer.text();
+}
+
+export async function contents(): Promise<Page[]> {
+  const list: { Path: string; Headings: string[] }[] = JSON.parse(await read("contents.json"));
+  return list.map(({ Path, Headings }) => {
+    const anchors = anchorsOf(Headings);
+    const [first, ...sections] = Headings.map((text, i) => ({ title: text.replaceAll("`", ""), anchor: anchors[i]! }));
+    return { path: Path, title: first?.title ?? Path, sections };
+  });
+}
+
+export async function tokensOf({ path }: Page): Promise<Token[]> {
+  const tokens = Lexer.lex(await read(path));
+  const headings = tokens.filter((t): t is Heading => t.type === "heading");
+  for (const [i, anchor] of anchorsOf(headings.map((h) => h.text)).entries()) headings[i]!.anchor = anchor;
+  return tokens;
+}
+
+// GROUPS are the parts of the list of pages, by how their paths begin.
+const GROUPS = [
+  { title: "Studio", begins: "studio", open: true },
+  { title: "Guides", begins: "guides/", open: true },
+  { title: "Reference", begins: "", open: true },
+  { title: "File formats", begins: "format/", open: false },
+  { title: "Design decisions", begins: "adr/", open: false },
+];
+
+// grouped lists the pages that have all words in their title or in a heading, each with those headings.
+export function grouped(pages: Page[], search: string) {
+  const words = search.toLowerCase().split(/\s+/).filter(Boolean);
+  const has = (text: string) => words.every((word) => text.toLowerCase().includes(word));
+  const found = pages
+    .map((p) => ({ ...p, sections: words.length && !has(p.title) ? p.sections.filter((s) => has(`${p.title} ${s.title}`)) : [] }))
+    .filter((p) => has(p.title) || p.sections.length)
+    .sort((a, b) => a.title.localeCompare(b.title));
+  const groupOf = (p: Page) => GROUPS.find((g) => g.begins && p.path.startsWith(g.begins))?.title ?? "Reference";
+  return GROUPS.map((g) => ({ ...g, pages: found.filter((p) => groupOf(p) === g.title) })).filter((g) => g.pages.length);
+}

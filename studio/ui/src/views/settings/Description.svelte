@@ -1,0 +1,14 @@
+<!-- The description of a setting, with its code and its links into the manual. -->
+<script lang="ts">
+  import { manualLink } from "../../lib/manual";
+
+  let { text }: { text: string } = $props();
+
+  const parts = $derived([...text.matchAll(/`([^`]*)`|\[([^\]]*)\]\(([^)\s]*)\)|.[^`[]*/gs)]);
+</script>
+
+{#each parts as [whole, code, label, target], i (i)}
+  {#if code !== undefined}<code>{code}</code>
+  {:else if target && manualLink(target)}<a href={manualLink(target)}>{label!.replaceAll("`", "")}</a>
+  {:else}{label ?? whole}{/if}
+{/each}
