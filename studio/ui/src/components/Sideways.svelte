@@ -5,13 +5,35 @@
   let { card = false, children }: { card?: boolean; children: Snippet } = $props();
 
   let scrolls = $state(false);
+  let more = $state(false); // to the right; phones show no scroll bar that would tell
+
+  function look(box: HTMLElement) {
+    scrolls = box.scrollWidth > box.clientWidth;
+    more = box.scrollWidth - box.clientWidth - box.scrollLeft > 1;
+  }
 
   function watch(box: HTMLElement) {
-    const sizes = new ResizeObserver(() => (scrolls = box.scrollWidth > box.clientWidth));
+    const sizes = new ResizeObserver(() => look(box));
     for (const one of [box, ...box.children]) sizes.observe(one);
     return () => sizes.disconnect();
   }
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->
-<div class="sideways" class:card class:flush={card} tabindex={scrolls ? 0 : undefined} {@attach watch}>{@render children()}</div>
+<div
+  class="sideways"
+  class:card
+  class:flush={card}
+  class:more
+  onscroll={(event) => look(event.currentTarget)}
+  tabindex={scrolls ? 0 : undefined}
+  {@attach watch}
+>
+  {@render children()}
+</div>
+
+<style>
+  .more {
+    box-shadow: inset -14px 0 10px -12px var(--soft);
+  }
+</style>

@@ -127,7 +127,7 @@
         {#if analyzer?.indexes.length}
           <p>Saving rebuilds the indexes that use it: {analyzer.indexes.join(", ")}.</p>
         {:else}
-          <p class="soft small">To use it, enter its name in the options of an index field that has the indexing Search.</p>
+          <p class="soft small">To use it in an index, set a field's Indexing to Search and enter this analyzer's name.</p>
         {/if}
       </section>
       <section class="card">

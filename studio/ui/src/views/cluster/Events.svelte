@@ -83,7 +83,21 @@
   .button {
     margin-top: 12px;
   }
-  td:last-child {
-    min-width: 240px;
+  @media (max-width: 760px) {
+    thead {
+      display: none;
+    }
+    tr {
+      display: grid;
+      grid-template-columns: auto minmax(0, 1fr);
+    }
+    table.plain td:not(:last-child) {
+      width: auto;
+      padding-bottom: 0;
+      border: 0;
+    }
+    td:last-child {
+      grid-column: 1 / -1;
+    }
   }
 </style>

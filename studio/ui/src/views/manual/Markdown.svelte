@@ -76,7 +76,7 @@
   {:else if t.type !== "space" && t.type !== "def"}{t.raw}{/if}
 {/snippet}
 
-<article>{@render all(tokens)}</article>
+<article data-page={path}>{@render all(tokens)}</article>
 
 <style>
   article {

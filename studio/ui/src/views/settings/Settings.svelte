@@ -99,7 +99,7 @@
                 </p>
               </td>
               <td class="value mono">{s.Value || "–"}</td>
-              <td class="value mono soft">{s.Default || "–"}</td>
+              <td class="value mono soft default">{s.Default || "–"}</td>
               <td>
                 {#if s.Source === "Default"}<span class="soft">Default</span>{:else}<span class="tag good">{originOf(s)}</span>{/if}
                 {#if s.Name}<p class="mono small value">{s.Name}</p>{/if}
@@ -156,5 +156,32 @@
   }
   .none {
     padding: 16px;
+  }
+  /* The values go below the description, which would push them out of the window. */
+  @media (max-width: 760px) {
+    table {
+      display: block;
+    }
+    thead,
+    .default {
+      display: none;
+    }
+    tbody {
+      display: block;
+    }
+    tr {
+      display: flex;
+      flex-wrap: wrap;
+      align-items: baseline;
+      border-bottom: 1px solid var(--line);
+    }
+    table.plain td {
+      max-width: 100%;
+      border: 0;
+    }
+    table.plain td:first-child {
+      width: 100%;
+      padding-bottom: 0;
+    }
   }
 </style>

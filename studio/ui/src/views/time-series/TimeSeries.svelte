@@ -8,16 +8,20 @@
   import { done } from "../../lib/notices.svelte";
   import { may } from "../../lib/session.svelte";
   import Names from "./Names.svelte";
-  import { draftOf, forever, losses, mistakeOf, storedOf } from "./policies";
+  import { draftOf, forever, losses, mistakeOf, storedOf, type Collection } from "./policies";
   import Policies from "./Policies.svelte";
 
   const c = new Configuration({ path: "timeseries", draftOf, storedOf });
   let lost = $state.raw<string[]>([]); // to be confirmed
+  let sent = $state.raw<string[]>([]); // the collections of the last save, as JSON
 
-  // The server's message begins with the collection whose policies it refuses.
-  function refusalOf(collection: string): string {
-    const [message, head] = [c.failure ? messageOf(c.failure) : "", `collection ${JSON.stringify(collection)}: `];
-    if (!message.startsWith(head)) return "";
+  const message = $derived(c.failure ? messageOf(c.failure) : "");
+  const headOf = (collection: string) => `collection ${JSON.stringify(collection)}: `;
+
+  // The server's message begins with the collection whose policies it refuses. It is shown there until they are changed.
+  function refusalOf(collection: Collection): string {
+    const head = headOf(collection.name);
+    if (!message.startsWith(head) || !sent.includes(JSON.stringify(collection))) return "";
     const text = message.slice(head.length).replaceAll(/policy 'rawpolicy'/g, "policy for raw entries");
     return `${text[0]!.toUpperCase()}${text.slice(1)}.`;
   }
@@ -33,11 +37,12 @@
   }
 
   async function save() {
+    sent = c.draft!.collections.map((collection) => JSON.stringify(collection));
     if (await c.save()) done("Time series configuration saved.");
   }
 </script>
 
-<ConfigurationForm of={c} save={ask} placed={c.draft?.collections.some(({ name }) => refusalOf(name))}>
+<ConfigurationForm of={c} save={ask} placed={sent.some((text) => message.startsWith(headOf(JSON.parse(text).name)))}>
   {@const draft = c.draft!}
   <section>
     <h2>Retention and rollups</h2>
@@ -46,11 +51,7 @@
       in a time series such as <code>HeartRate@ByHour</code>. Entries older than their retention are deleted.
     </p>
     {#each draft.collections as collection, i (collection.name)}
-      <Policies
-        bind:collection={draft.collections[i]!}
-        mistake={refusalOf(collection.name)}
-        remove={() => draft.collections.splice(i, 1)}
-      />
+      <Policies bind:collection={draft.collections[i]!} mistake={refusalOf(collection)} remove={() => draft.collections.splice(i, 1)} />
     {:else}
       <p>
         No policies yet, so all entries are kept. {#if may("admin")}Add a collection to set its retention and rollups.{/if}
