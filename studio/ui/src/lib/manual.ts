@@ -6,12 +6,12 @@ export const FIRST_PAGE = "studio.md";
 
 // manualLink returns the address of "backup.md#retention", as the page from would write it. It is "" for what is not a page of the manual.
 export function manualLink(target: string, from = ""): string {
-  const base = "file:///docs/";
+  const base = new URL("manual/", document.baseURI);
   let path: string, anchor: string;
   try {
-    const url = new URL(target, base + from);
-    if (!url.href.startsWith(base)) return "";
-    [path, anchor] = [decodeURIComponent(url.pathname.slice("/docs/".length)), decodeURIComponent(url.hash.slice(1))];
+    const url = new URL(target, base.href + from);
+    if (!url.href.startsWith(base.href)) return "";
+    [path, anchor] = [decodeURIComponent(url.pathname.slice(base.pathname.length)), decodeURIComponent(url.hash.slice(1))];
   } catch {
     return "";
   }
