@@ -109,8 +109,9 @@
   }
 
   // Colours are drawn, not styled: a change of the theme or of the lines makes a new plot.
+  const same = $derived(lines); // unlike the property, it doesn't change with the object that it is part of
   $effect(() => {
-    void [theme.now, lines];
+    void [theme.now, same];
     plot = untrack(() => new uPlot(options(), data as uPlot.AlignedData, box));
     return () => plot?.destroy();
   });

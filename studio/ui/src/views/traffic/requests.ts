@@ -24,7 +24,7 @@ type Kind = "read" | "write" | "query" | "watch";
 
 // Whoever watches a server asks these again and again, this page among them.
 const WATCH =
-  /\/(stats|operations|debug|logs|traffic-watch|traffic-history|changes|healthcheck|version|topology|performance)(\/|$)|^\/(databases|studio(\/.*)?|)$/i;
+  /\/(stats|operations|debug|logs|traffic-watch|traffic-history|changes|healthcheck|version|topology|whoami|performance)(\/|$)|^\/(databases|studio(\/.*)?|)$/i;
 const QUERY = /\/queries$/i;
 const READ = /\/(docs|multi_get|has-changed|bulk|export|test)$/i; // also by POST
 
