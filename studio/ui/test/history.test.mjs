@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+
+import { Studio } from "./browser.mjs";
+
+const DB = "/databases/Northwind";
+
+// valuesOf moves the pointer along a chart, and returns what its legend says of the first line.
+async function valuesOf(page, title) {
+  const chart = page.getByRole("img", { name: `${title} over time` });
+  await chart.scrollIntoViewIfNeeded();
+  const { x, y, width } = await chart.locator(".u-over").boundingBox();
+  const values = [];
+  for (let step = 0; step < 20; step++) {
+    await page.mouse.move(x + 1 + (step * width) / 20, y + 10);
+    values.push(parseFloat((await chart.locator(".u-value").nth(1).innerText()).replace(",", "")));
+  }
+  return values.filter((v) => !isNaN(v));
+}
+
+test("charts show what happened before they were opened", async (t) => {
+  const studio = await Studio.open(t, { sample: true });
+  await studio.call("PUT", `${DB}/subscriptions`, { Name: "Notes", Query: "from Notes" });
+  await studio.call("PUT", `${DB}/indexes`, { Indexes: [{ Name: "Notes", Maps: ["map('Notes', n => ({ N: n.N }))"] }] });
+  const samples = async () => (await studio.call("GET", `${DB}/subscriptions/history?name=Notes`)).Results.length;
+  async function nextSample() {
+    for (const before = await samples(); (await samples()) === before;) await setTimeout(500); // the server takes one every five seconds
+  }
+  await nextSample();
+  for (let N = 0; N < 200; N++) await studio.call("PUT", `${DB}/docs?id=notes/${N}`, { N, "@metadata": { "@collection": "Notes" } });
+  await studio.call("POST", `${DB}/queries`, { Query: "from index Notes", WaitForNonStaleResults: true });
+  await nextSample();
+  await nextSample();
+
+  const opened = async (place, history) => {
+    let loaded;
+    const page = await studio.page(place, { prepare: (page) => void (loaded = page.waitForResponse(history)) });
+    await (await loaded).finished();
+    return page;
+  };
+
+  await t.test("traffic", async () => {
+    const page = await studio.page("#/db/Northwind/traffic?kind=write");
+    await page.getByRole("img", { name: /^20\d requests in 1 min/ }).waitFor(); // with those that made the database
+    await page.getByLabel("Kind").selectOption("Queries");
+    await page.getByRole("img", { name: /^1 request in 1 min/ }).waitFor();
+    await studio.call("POST", `${DB}/queries`, { Query: "from Notes limit 1" });
+    await page.getByRole("img", { name: /^2 requests in 1 min/ }).waitFor();
+    await page.getByLabel("Filter").fill("limit 1"); // the server's sums have no texts
+    await page.getByRole("img", { name: /^1 request in 1 min/ }).waitFor();
+  });
+
+  await t.test("overview", async () => {
+    const page = await opened("#/db/Northwind/overview", /traffic-history/);
+    await page.getByText("Pending writes").waitFor();
+    const plot = await page.locator(".u-over").first().elementHandle();
+    assert.ok((await valuesOf(page, "Requests per second (server-wide)"))[0] > 0, "no requests at the start of the chart");
+    for (const title of ["Writes per second", "Documents indexed per second"]) {
+      const values = await valuesOf(page, title);
+      assert.ok(Math.max(...values) > 0, `${title}: ${values}`);
+    }
+    assert.ok(await plot.evaluate((p) => p.isConnected), "new data made a new chart, which forgets the zoom");
+  });
+
+  await t.test("subscription", async () => {
+    const page = await opened("#/db/Northwind/subscription?name=Notes", /subscriptions\/history/);
+    const values = await valuesOf(page, "Lag in documents");
+    assert.deepEqual([values[0], values.at(-1)], [0, 200]);
+  });
+});

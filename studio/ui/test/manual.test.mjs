@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { accessibleInBoth, Studio } from "./browser.mjs";
+
+const isInView = (heading) => heading.evaluate((h) => h === document.activeElement && h.getBoundingClientRect().bottom < innerHeight);
+
+test("the manual", async (t) => {
+  const studio = await Studio.open(t, { sample: true });
+
+  await t.test("opens at the section of the view, and is loaded only then", async () => {
+    const asked = [];
+    const page = await studio.page("#/db/Northwind/time-series", { prepare: (page) => page.on("request", (r) => asked.push(r.url())) });
+    const article = page.getByRole("article");
+    const reached = async (name) => {
+      const heading = article.getByRole("heading", { name, exact: true }).and(page.locator(":focus"));
+      assert.ok(await isInView(heading), `${name} is not in view`);
+    };
+    await page.getByText("No policies yet").waitFor();
+    assert.ok(!asked.some((url) => /\/manual\/|\/Manual-/.test(url)), "the manual was loaded before it was opened");
+    await page.getByRole("link", { name: "Help" }).click();
+    await reached("Time series");
+    await accessibleInBoth(page);
+
+    await article.getByRole("link", { name: "guides", exact: true }).click();
+    await reached("First steps");
+    await page.getByLabel("Search titles and headings").fill("retention");
+    await page.getByRole("navigation", { name: "Pages of the manual" }).getByRole("link", { name: "Retention", exact: true }).click();
+    await reached("Retention");
+    assert.match(page.url(), /#\/db\/Northwind\/manual\?page=backup.md&at=retention$/);
+    for (const _ of ["First steps", "Time series", "the view"]) await page.goBack();
+    await page.getByText("No policies yet").waitFor();
+    assert.deepEqual(
+      asked.filter((url) => !url.startsWith(studio.url)),
+      [],
+    );
+
+    // Unsaved work stays where it is.
+    await page.getByRole("button", { name: "Add names" }).click();
+    const [tab] = await Promise.all([page.context().waitForEvent("page"), page.getByRole("link", { name: "Help" }).click()]);
+    await tab.getByRole("article").getByRole("heading", { name: "Time series" }).waitFor();
+    await page.getByText("Unsaved").waitFor();
+  });
+
+  await t.test("has every page, and every link in it leads to a heading", async () => {
+    const pages = await studio.call("GET", "/studio/manual/contents.json");
+    const page = await studio.page("#/manual");
+    const [places, links] = [new Set(), new Map()];
+    for (const { Path, Headings } of pages) {
+      await page.evaluate((to) => (location.hash = to), `#/manual?${new URLSearchParams({ page: Path })}`);
+      await page.locator(`article[data-page="${Path}"]`).waitFor();
+      const { anchors, hashes } = await page.getByRole("article").evaluate((article) => ({
+        anchors: [...article.querySelectorAll("[data-anchor]")].map((h) => h.dataset.anchor),
+        hashes: [...article.querySelectorAll("a[href^='#']")].map((a) => a.hash),
+      }));
+      assert.equal(anchors.length, Headings.length, `headings of ${Path}`);
+      for (const anchor of ["", ...anchors]) places.add(`${Path}#${anchor}`);
+      for (const to of hashes.map((hash) => new URLSearchParams(hash.split("?")[1])))
+        links.set(`${to.get("page")}#${to.get("at") ?? ""}`, Path);
+    }
+    assert.ok(links.size > 100, `only ${links.size} links`);
+    assert.deepEqual(
+      [...links].filter(([to]) => !places.has(to)),
+      [],
+    );
+  });
+
+  await t.test("shows markup as text, and says when a page is missing", async () => {
+    const body = "# T\n\n<!-- hidden -->\n\n<img src=x onerror=alert(1)>\n\n[run](javascript:alert(1)) [up](../README.md) `<b>` &lt;i&gt;";
+    const page = await studio.page("#/manual?page=rql.md", {
+      prepare: (page) => page.route("**/manual/rql.md", (route) => route.fulfill({ body })),
+    });
+    const article = page.getByRole("article");
+    await article.getByText("run up <b> <i>").waitFor();
+    assert.match(await article.innerText(), /^T\s+<img src=x onerror=alert\(1\)>\s+run/);
+    assert.equal(await article.locator("a, img, b, i").count(), 0);
+    await page.evaluate(() => (location.hash = "#/manual?page=../index.html"));
+    await page.getByText("The manual has no page “../index.html”.").waitFor();
+  });
+
+  await t.test("is linked from the descriptions of settings, and lists its pages on a phone", async () => {
+    const page = await studio.page("#/settings?filter=Backup.LocalRootPath", { width: 390 });
+    await page.getByRole("row").getByRole("link", { name: "backup", exact: true }).click();
+    await page.getByRole("heading", { name: "Backup and restore" }).waitFor();
+    await page.getByRole("button", { name: "All pages" }).click();
+    await page.getByRole("link", { name: "RQL reference" }).click();
+    await page.getByRole("heading", { name: "RQL reference" }).waitFor();
+    await accessibleInBoth(page);
+  });
+});
