@@ -205,7 +205,7 @@ func printWarnings(to io.Writer, warnings []string) {
 	}
 }
 
-func (r *remarks) print(to io.Writer) {
+func (r *remarks) show(to io.Writer) {
 	printWarnings(to, r.Warnings)
 	for _, hint := range r.Hints {
 		fmt.Fprintln(to, "hint:", oneLine(hint.Message))
@@ -224,7 +224,7 @@ func (a *asker) conclude(got *answer) {
 	if got.Timings != nil {
 		got.Timings.show(a.notes, "all", 0)
 	}
-	got.print(a.notes)
+	got.show(a.notes)
 }
 
 // post sends a query with its parameters, and gives a good answer to read.
@@ -262,7 +262,7 @@ func (a *asker) stream(ctx context.Context, text string) error {
 			if err != nil {
 				return errors.Join(out.Flush(), fmt.Errorf("the response ended early: %w", err))
 			}
-			line.Stats.print(a.notes)
+			line.Stats.show(a.notes)
 			if line.Item != nil {
 				_, _ = out.Write(line.Item)
 				if err := out.WriteByte('\n'); err != nil {
