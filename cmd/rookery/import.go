@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
@@ -60,7 +61,8 @@ Start with --dry-run: it shows columns, types, the first documents and all error
 
 The import stops at the first error unless you allow more with --errors. An interrupted import prints what was written and
 the command that resumes it. Running the same command again is also safe: rows without an ID get one that is derived from
-the file's name, the row's number and its content, so they are not stored twice.`,
+the file's name, the row's number and its content, so they are not stored twice. Standard input has no name: give it one
+with --source for the same effect.`,
 		Example: `  rookery import http://127.0.0.1:8080/Northwind --dry-run products.csv
   rookery import http://127.0.0.1:8080/Northwind --collection Products --id Sku --id-prefix products/ products.csv
   rookery import http://127.0.0.1:8080/Northwind --collection Orders --errors 100 orders.jsonl
@@ -114,6 +116,8 @@ type importFile struct {
 	resume string
 	size   int64 // 0 unless it can be read twice
 	stream bool  // a pipe, whose name says nothing about its content
+
+	retyped []dump.Column // whose first rows suggest another type than the whole file
 }
 
 // files looks at all files first, so that a misspelled name stops the command before anything is written.

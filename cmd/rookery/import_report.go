@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
@@ -26,6 +27,9 @@ const (
 
 // tellImport tells people what an import did. Warnings come last, where they are seen.
 func tellImport(w io.Writer, file importFile, r *importReport) {
+	for _, c := range file.retyped {
+		fmt.Fprintf(w, "%s: column %q: has the type %s, because %s\n", file.name, c.Header, c.Suggested, retypedReason(c))
+	}
 	for _, note := range r.Notes {
 		fmt.Fprintf(w, "%s: %s\n", file.name, withFlags(note))
 	}
@@ -34,6 +38,13 @@ func tellImport(w io.Writer, file importFile, r *importReport) {
 	for _, warning := range r.Warnings {
 		fmt.Fprintf(w, "%s: warning: %s\n", file.name, withFlags(warning))
 	}
+}
+
+func retypedReason(c dump.Column) string {
+	if c.Misfits == 0 {
+		return "the rows after the first ones say so"
+	}
+	return fmt.Sprintf("cells after the first rows do not fit the type %s (%d)", c.Type, c.Misfits)
 }
 
 func tellProblems(w io.Writer, file importFile, r *importReport, most int) {
@@ -81,7 +92,9 @@ var optionWords = []struct{ words, flag string }{
 	{"rename ", "--rename HEADER=NAME"},
 	{"set the path", "--path"},
 	{"set the key", "--key"},
-	{"the origin", "--from"},
+	{"source format", "--from"},
+	{"null marker", "--null"},
+	{"rename the column", "--rename HEADER=NAME"},
 }
 
 // withFlags adds the flags to a message that speaks of options.
@@ -110,7 +123,7 @@ func tellDryRun(w io.Writer, file importFile, r *importReport) {
 		}
 	}
 	setting("Format", cmp.Or(formatTitles[r.Format], r.Format), "--format")
-	setting("Origin", r.Origin, "--from")
+	setting("Source format", r.Origin, "--from")
 	if t := r.Table; t != nil {
 		header := "none"
 		if t.HeaderLine > 0 {
@@ -125,6 +138,9 @@ func tellDryRun(w io.Writer, file importFile, r *importReport) {
 	if len(r.Columns) > 0 {
 		fmt.Fprintln(table, "\nCOLUMN\tFIELD\tTYPE\tEMPTY\tSAMPLES\tWHY")
 		for _, c := range r.Columns {
+			if i := slices.IndexFunc(file.retyped, func(other dump.Column) bool { return other.Header == c.Header }); i >= 0 {
+				c.Reason = retypedReason(file.retyped[i])
+			}
 			fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\n", oneLine(c.Header), oneLine(c.Name), c.Type, c.Empty, cut(oneLine(strings.Join(c.Samples, " | "))), oneLine(c.Reason))
 		}
 		fmt.Fprintln(table, "Change a column with --column HEADER=TYPE (text, number, boolean, date, json, array, mixed, skip) or --rename HEADER=NAME.")

@@ -60,8 +60,10 @@ func (r *importRun) one(ctx context.Context, file importFile, after []importFile
 	}
 	if file.size > 0 && !r.flags.singlePass {
 		err = r.read(file, "read", func(content *progressReader) error {
-			types, err := transfer.WholeFileTypes(ctx, content, o.Read)
-			params["column"] = append(params["column"], types...)
+			file.retyped, err = transfer.RetypedColumns(ctx, content, o.Read)
+			for _, c := range file.retyped {
+				params.Add("column", c.Header+"="+c.Suggested.String())
+			}
 			return err
 		})
 		if err != nil {
@@ -102,9 +104,6 @@ func orInterrupted(ctx context.Context, err error) error {
 // write imports a file, and tells what was written, however it ends.
 func (r *importRun) write(ctx context.Context, file importFile, after []importFile, content *progressReader, params url.Values) error {
 	id, err := r.db.reserve(ctx)
-	if isMissingDatabase(err) {
-		return fmt.Errorf("database %q does not exist: create it with %s", r.db.name, r.createCommand())
-	}
 	if err != nil {
 		return orInterrupted(ctx, err)
 	}
@@ -125,7 +124,11 @@ func (r *importRun) write(ctx context.Context, file importFile, after []importFi
 		return nil
 	case answered && refusal.Import != nil:
 		tellImport(w, file, refusal.Import)
-		r.tellResume(w, file, after, refusal.Import, true)
+		if refusal.status < http.StatusInternalServerError && refusal.Import.Mark == (dump.Mark{}).String() && refusal.Import.ProblemCount == 0 {
+			fmt.Fprintf(w, "%s: nothing was written\n", file.name) // and the same command would fail again
+		} else {
+			r.tellResume(w, file, after, refusal.Import, true)
+		}
 		return errors.New(withoutResumeAdvice(refusal.Message))
 	case answered && refusal.status < http.StatusInternalServerError:
 		return err // before anything was written
@@ -158,7 +161,7 @@ func withoutResumeAdvice(message string) string {
 
 func isMissingDatabase(err error) bool {
 	refusal, ok := errors.AsType[*remoteError](err)
-	return ok && strings.HasSuffix(refusal.Type, "DatabaseDoesNotExistException")
+	return ok && refusal.is("DatabaseDoesNotExist")
 }
 
 func (r *importRun) createCommand() string {

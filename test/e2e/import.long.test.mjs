@@ -67,11 +67,11 @@ for (const how of ["a killed server", "Ctrl+C"]) {
 test("a dry run shows the types of the whole file, with or without a database", async (t) => {
   const { url } = await shop(t);
   const file = path.join(tempDir(t), "places.csv");
-  writeFileSync(file, `Zip,Pad\n${`50667,${"x".repeat(500)}\n`.repeat(12_000)}01234,y\n`);
+  writeFileSync(file, `Area,Pad\n${`50667,${"x".repeat(500)}\n`.repeat(12_000)}01234,y\n`);
   for (const name of ["shop", "none"]) {
     const { status, stdout, stderr } = run(["import", `${url}/${name}`, "--dry-run", file]);
     assert.equal(status, 0, stderr);
-    assert.match(stdout, /^Zip +Zip +text /m);
+    assert.match(stdout, /^Area +Area +text /m);
     assert.match(stdout, /12001 to write/);
     assert.match(stdout, /Suggested flags: --collection Places/);
   }

@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/rookerydb/rookery/internal/database"
@@ -41,9 +40,9 @@ func (c *committer) rehearse(entries []*entry) error {
 	})
 }
 
-// WholeFileTypes reads a table to its end, and returns the values of the parameter column that give each column one type for all rows. Other files are not read.
+// RetypedColumns reads a table to its end, and returns the columns whose Suggested type an import must be told to give all their rows one type. Other files are not read.
 // What is wrong with the file is left to the import to report: the error is that of ctx.
-func WholeFileTypes(ctx context.Context, file io.Reader, o dump.ReadOptions) (columns []string, err error) {
+func RetypedColumns(ctx context.Context, file io.Reader, o dump.ReadOptions) (columns []dump.Column, err error) {
 	r, err := dump.Open(file, o)
 	if err != nil {
 		return nil, ctx.Err()
@@ -55,9 +54,9 @@ func WholeFileTypes(ctx context.Context, file io.Reader, o dump.ReadOptions) (co
 			break
 		}
 	}
-	for i, c := range r.Report().Columns {
+	for _, c := range r.Report().Columns {
 		if c.Suggested != c.Type && c.Suggested != dump.AutoType {
-			columns = append(columns, fmt.Sprintf("#%d=%s", i+1, c.Suggested))
+			columns = append(columns, c)
 		}
 	}
 	return columns, ctx.Err()

@@ -100,6 +100,8 @@ func TestImport_AgainDoublesNothing(t *testing.T) {
 	f(file, params, file, "source=q.csv&collection=P", 8, transfer.Outcomes{})
 	f(file, "collection=P", file, "collection=P", 8, transfer.Outcomes{})
 	f("{\"a\":1}\n{\"a\":}\n", params, "{\"a\":1}\n{\"a\":1}\n", params, 2, transfer.Outcomes{UnchangedCount: 1})
+	// A column gets another type, or another name.
+	f(file, params, file, params+"&column=a%3Dtext", 4, transfer.Outcomes{ReplacedCount: 4})
 	f(file, params, "c,b\n1,x\n1,x\n2,y\n3,z\n", params, 4, transfer.Outcomes{ReplacedCount: 4})
 }
 

@@ -20,8 +20,8 @@ test("an import is previewed, and can be resumed", async (t) => {
     await shown(page, '"<b>Ada</b>"');
     await page.getByRole("button", { name: "Use Id as the ID" }).click();
     await shown(page, "customers/7");
-    await page.getByLabel("Number format").selectOption("1.234,5");
-    await shown(page, "1250.5");
+    await page.getByLabel("Decimal separator").selectOption(",");
+    await shown(page, "1250.50");
     await page.getByLabel("Date order").selectOption("dmy");
     await page.getByLabel("Type of Name").selectOption("skip");
     await page.getByLabel("Name of Zip").fill("PostalCode");
@@ -54,13 +54,13 @@ test("an import is previewed, and can be resumed", async (t) => {
 
   await t.test("a large table has one type for each column, also after a lost connection", async () => {
     const page = await studio.page("#/db/Shop/import", { expected: (text) => text.includes("ERR_CONNECTION_RESET") });
-    await choose(page, "places.csv", `Zip,Pad\n${`50667,${"x".repeat(500)}\n`.repeat(12_000)}01234,y\n`);
+    await choose(page, "places.csv", `Area,Pad\n${`50667,${"x".repeat(500)}\n`.repeat(12_000)}01234,y\n`);
     await page.getByRole("button", { name: "Check the whole file" }).waitFor();
     await page.route(/smuggler\/import.*operationId/, (route) => route.abort("connectionreset"), { times: 1 });
     await start(page);
     await page.getByRole("button", { name: "Resume import" }).click();
     await page.getByRole("article").getByText("12,001 documents").waitFor();
     const { Results } = await studio.call("GET", "/databases/Shop/docs?startsWith=places/&pageSize=1");
-    assert.equal(Results[0].Zip, "50667");
+    assert.equal(Results[0].Area, "50667");
   });
 });

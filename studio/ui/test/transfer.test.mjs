@@ -65,7 +65,7 @@ test("databases go into files, and files into databases", async (t) => {
     const csv = Buffer.from("Code;Name;Area\nDE;Germany;357.588,5\nFR;France;551.695\n");
     await page.getByLabel("File").setInputFiles({ name: "countries.csv", mimeType: "", buffer: csv });
     await page.getByLabel("ID field").fill("Code");
-    await page.getByLabel("Number format").selectOption("1.234,5");
+    await page.getByLabel("Decimal separator").selectOption(",");
     await page.getByRole("button", { name: "Import into Copy" }).click();
     await page.getByRole("article").getByText("2 documents").waitFor();
     assert.equal((await studio.call("GET", "/databases/Copy/docs?id=DE")).Results[0].Area, 357588.5);

@@ -47,7 +47,7 @@
                 value={type}
                 onchange={(event) => choose(c.Header, { type: event.currentTarget.value })}
               >
-                <option value="">Automatic{type ? "" : `: ${c.Type}`}</option>
+                <option value="">{type ? "Automatic" : `${c.Type} (auto)`}</option>
                 {#each TYPES as name (name)}<option>{name}</option>{/each}
               </select>
             </td>

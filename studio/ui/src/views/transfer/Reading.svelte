@@ -4,15 +4,36 @@
 
   let { choices = $bindable(), report, table }: { choices: Choices; report?: DryRun; table: boolean } = $props();
 
-  const ORIGINS = { json: "Plain JSON", mongodb: "MongoDB", couchdb: "CouchDB", dynamodb: "DynamoDB", postgresql: "PostgreSQL" };
-  const ENCODINGS = { "utf-8": "UTF-8", "utf-16": "UTF-16", "windows-1252": "Windows-1252" };
+  const ORIGINS = {
+    json: "Plain JSON",
+    mongodb: "MongoDB",
+    couchdb: "CouchDB",
+    dynamodb: "DynamoDB",
+    elasticsearch: "Elasticsearch",
+    postgresql: "PostgreSQL",
+    "postgresql-copy": "PostgreSQL COPY",
+  };
+  const TABLE_ORIGINS = { postgresql: "PostgreSQL" };
+  const ENCODINGS = {
+    "utf-8": "UTF-8",
+    "utf-16": "UTF-16",
+    "windows-1252": "Windows-1252",
+    "windows-1250": "Windows-1250",
+    "windows-1251": "Windows-1251",
+    "iso-8859-2": "ISO 8859-2",
+    macintosh: "Mac Roman",
+    shift_jis: "Shift JIS",
+    gbk: "GBK",
+    big5: "Big5",
+    "euc-kr": "EUC-KR",
+  };
   const DELIMITERS = { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Vertical bar", " ": "Space" };
-  const DECIMALS = { ",": "1.234,5", ".": "1,234.5" };
-  const DATE_ORDERS = { dmy: "Day/month/year", mdy: "Month/day/year" };
+  const DECIMALS = { ",": "Comma", ".": "Point" };
+  const DATE_ORDERS = { dmy: "Day first", mdy: "Month first" };
 
   const found = $derived(report?.Table);
   const fields = $derived(Object.keys(report?.Preview?.[0] ?? {}).filter((name) => name !== "@metadata"));
-  const header = $derived(!found ? "" : found.HeaderLine > 0 ? `: ${found.HeaderLine}` : ": none");
+  const header = $derived(found ? `${found.HeaderLine > 0 ? found.HeaderLine : "none"} (auto)` : "Automatic");
 </script>
 
 {#snippet choice(
@@ -24,7 +45,7 @@
   <label class="field">
     <span>{label}</span>
     <select class="input" bind:value={choices[name]}>
-      <option value="">Automatic{now && !choices[name] ? `: ${titles[now] ?? now}` : ""}</option>
+      <option value="">{now && !choices[name] ? `${titles[now] ?? now} (auto)` : "Automatic"}</option>
       {#each Object.entries(titles) as [value, title] (value)}<option {value}>{title}</option>{/each}
     </select>
   </label>
@@ -63,29 +84,29 @@
 <div class="fields narrow">
   {#if table}
     {@render choice("Delimiter", "delimiter", DELIMITERS, found?.Delimiter)}
-    {@render choice("Number format", "decimal", DECIMALS, found?.Decimal)}
+    {@render choice("Decimal separator", "decimal", DECIMALS, found?.Decimal)}
     {@render choice("Date order", "dateOrder", DATE_ORDERS, found?.DateOrder)}
     <label class="field">
       <span>Header line</span>
-      <input class="input" bind:value={choices.header} placeholder="Automatic{header}" title="A line number, or none" />
+      <input class="input" bind:value={choices.header} placeholder={header} title="A line number, or none" />
     </label>
     <label class="field">
-      <span>Text for null</span>
+      <span>Null marker</span>
       <input class="input" bind:value={choices.null} placeholder="such as NULL" />
     </label>
   {:else}
-    {@render choice("Origin", "from", ORIGINS, report?.Origin)}
     <label class="field">
       <span>Path to the documents</span>
       <input class="input" bind:value={choices.path} placeholder="such as hits.hits" />
     </label>
-    {#if report?.Origin === "dynamodb" || choices.key}
+    {#if report?.Origin === "dynamodb" || report?.Origin === "postgresql" || choices.key}
       <label class="field">
-        <span>Key attributes</span>
+        <span>Key</span>
         <input class="input" bind:value={choices.key} placeholder="such as pk, sk" />
       </label>
     {/if}
   {/if}
+  {@render choice("Source format", "from", table ? TABLE_ORIGINS : ORIGINS, report?.Origin)}
   {@render choice("Encoding", "encoding", ENCODINGS, found?.Encoding)}
 </div>
 
@@ -97,7 +118,7 @@
     align-items: start;
   }
   .narrow {
-    grid-template-columns: repeat(auto-fill, minmax(150px, 1fr));
+    grid-template-columns: repeat(auto-fill, minmax(160px, 1fr));
   }
   .input {
     width: 100%;

@@ -1,6 +1,6 @@
 // How the file of an import is read: what the user has chosen, and the dry runs that show what comes of it.
 
-import { ApiError, of, post, type Query } from "../../lib/api";
+import { ApiError, of, type Query, send as request } from "../../lib/api";
 import type { Told } from "./transfer";
 
 // A larger file is previewed by its beginning, as each change sends it again.
@@ -70,11 +70,18 @@ export function queryOf(file: File, { newIDs, columns, key, ...texts }: Choices)
 export const collectionOf = (name: string) =>
   (name.split(".")[0].match(/(?<![\p{L}\p{N}])\p{L}[\p{L}\p{N}]*/gu) ?? []).map((w) => w.replace(/^./u, (c) => c.toUpperCase())).join("");
 
-export function send<T>(upload: Upload, more: Query, { content = upload.file as Blob, tolerant = false, signal }: Sending = {}) {
+export async function send<T>(upload: Upload, more: Query, { content = upload.file as Blob, tolerant = false, signal }: Sending = {}) {
   const body = new FormData();
   body.append("importOptions", JSON.stringify({ SkipCorruptedData: tolerant, TransformScript: upload.script }));
   body.append("file", content);
-  return post<T>(of(upload.database, "smuggler/import"), { query: { ...upload.query, ...more }, body, signal });
+  const response = await request("POST", of(upload.database, "smuggler/import"), { query: { ...upload.query, ...more }, body, signal });
+  return JSON.parse(await response.text(), keepDigits) as T;
+}
+
+// keepDigits has a preview show numbers as they will be stored, where the browser can: JavaScript would round long ones.
+function keepDigits(_: string, value: unknown, context?: { source?: string }) {
+  const changed = typeof value === "number" && context?.source && context.source !== String(value);
+  return changed ? (JSON as any).rawJSON(context.source) : value;
 }
 type Sending = { content?: Blob; tolerant?: boolean; signal?: AbortSignal };
 
