@@ -217,8 +217,8 @@
             {#if !typed.query.source}
               Rows without an ID are stored twice if they are imported again.
             {:else}
-              {told?.ProblemCount ? "You can correct the file and choose it again" : "You can also import it again"}: nothing is stored
-              twice.
+              {told?.ProblemCount ? "You can correct the file and choose it again" : "It is safe to resume or to start over"}: nothing is
+              stored twice.
             {/if}
           </p>
           {#if told}<Report report={told} />{/if}
@@ -325,7 +325,7 @@
     overflow-wrap: anywhere;
   }
   section {
-    overflow-x: auto;
+    grid-template-columns: minmax(0, 1fr);
   }
   .script,
   section {

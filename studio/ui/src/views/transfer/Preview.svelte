@@ -113,4 +113,9 @@
   .text {
     color: var(--string);
   }
+  @media (max-width: 480px) {
+    .input {
+      width: 120px;
+    }
+  }
 </style>

@@ -90,4 +90,14 @@
     background: var(--warn-back);
     color: var(--warn);
   }
+  @media (max-width: 480px) {
+    table.plain :is(th, td) {
+      padding-inline: 4px;
+      font-size: var(--small);
+      white-space: normal;
+    }
+    table.plain td:not(.number) {
+      overflow-wrap: anywhere;
+    }
+  }
 </style>

@@ -68,7 +68,9 @@ export function queryOf(file: File, { newIDs, columns, key, ...texts }: Choices)
 
 // collectionOf makes OrderLines of order_lines-2024.csv.
 export const collectionOf = (name: string) =>
-  (name.split(".")[0].match(/(?<![\p{L}\p{N}])\p{L}[\p{L}\p{N}]*/gu) ?? []).map((w) => w.replace(/^./u, (c) => c.toUpperCase())).join("");
+  (name.replace(/\..*/s, "").match(/(?<![\p{L}\p{N}])\p{L}[\p{L}\p{N}]*/gu) ?? [])
+    .map((w) => w.replace(/^./u, (c) => c.toUpperCase()))
+    .join("");
 
 export async function send<T>(upload: Upload, more: Query, { content = upload.file as Blob, tolerant = false, signal }: Sending = {}) {
   const body = new FormData();
