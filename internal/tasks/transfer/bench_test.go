@@ -62,3 +62,20 @@ func BenchmarkExport(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkDryRun is what an import of rows without IDs does before it writes.
+func BenchmarkDryRun(b *testing.B) {
+	const count = 100_000
+	file := bytes.NewBufferString("Name,City,Price,Stock,Active\n")
+	for i := range count {
+		fmt.Fprintf(file, "Product %d,City %d,%d.25,%d,true\n", i, i%977, i%500, i%40)
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		o := transfer.ImportOptions{Options: dump.DefaultOptions(), DryRun: true, Collection: "Products", Source: "products.csv"}
+		if _, err := transfer.Import(b.Context(), nil, nil, bytes.NewReader(file.Bytes()), o, ignore); err != nil {
+			b.Fatal(err)
+		}
+	}
+	b.ReportMetric(float64(count*b.N)/b.Elapsed().Seconds(), "docs/s")
+}
