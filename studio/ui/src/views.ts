@@ -263,7 +263,7 @@ export const views: View[] = [
     group: "Data",
     icon: Upload,
     words: "dump csv json lines file restore load",
-    help: "studio.md#import-and-export",
+    help: "import.md",
     load: () => import("./views/transfer/Import.svelte"),
   },
   {
