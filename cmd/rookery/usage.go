@@ -105,8 +105,18 @@ func refuseCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	return withUsageLine(cmd, unknownCommand(cmd, args[0]))
+	err := withUsageLine(cmd, unknownCommand(cmd, args[0]))
+	if !cmd.HasParent() {
+		return firstWordError{err}
+	}
+	return err
 }
+
+// firstWordError reports that the program has no such command. It is the one mistake that ends with 1: test/released holds that code as a promise.
+type firstWordError struct{ error }
+
+// ExitCode is what the process ends with.
+func (firstWordError) ExitCode() int { return exitFailure }
 
 func unknownCommand(cmd *cobra.Command, word string) string {
 	var names []string
