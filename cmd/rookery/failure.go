@@ -101,4 +101,3 @@ func adviceForMissing(ctx context.Context, server, name string) string {
 	return fmt.Sprintf("%s\nList the databases with 'rookery database list %s', or create this one with 'rookery database create %[2]s/%s'.",
 		didYouMean(name, all.Databases), server, url.PathEscape(name))
 }
-

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 )
@@ -49,15 +50,26 @@ func propertiesOf(path string, object json.RawMessage) ([]property, error) {
 	var all []property
 	for _, name := range r.names {
 		value := r.cells[name]
-		if value[0] != '{' {
+		var objects []json.RawMessage
+		isList := bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &objects) == nil && !slices.ContainsFunc(objects, func(o json.RawMessage) bool { return o[0] != '{' })
+		if !isList && value[0] != '{' {
 			all = append(all, property{path + name, cell(value)})
 			continue
 		}
-		inner, err := propertiesOf(path+name+".", value)
-		if err != nil {
-			return nil, err
+		if !isList {
+			objects = []json.RawMessage{value}
 		}
-		all = append(all, inner...)
+		for i, object := range objects {
+			below := path + name + "."
+			if isList {
+				below = fmt.Sprintf("%s%s[%d].", path, name, i)
+			}
+			inner, err := propertiesOf(below, object)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, inner...)
+		}
 	}
 	return all, nil
 }

@@ -35,6 +35,10 @@ func (r *request) csv(each func(take func(row []byte) error) error) error {
 		if columns, err = dump.ColumnsOf(names...); err != nil || len(names) == 0 {
 			return err
 		}
+	} else if spreadsheet == nil { // whether strings need quotes to keep their type depends on all of them
+		if err := each(parsed(func(doc jsondoc.Doc) error { columns.NoteValues(doc); return nil })); err != nil {
+			return err
+		}
 	}
 	var out dump.RowWriter
 	if spreadsheet != nil {

@@ -85,6 +85,10 @@ func TestStreams_AsTables(t *testing.T) {
 	if got := n.want(http.StatusOK, "GET", streamed+"/queries?format=csv&spreadsheet=true&field=@id&field=Of&query="+url.QueryEscape("from Users order by Name limit 1"), "").body; !strings.HasPrefix(got, "\ufeff'@id,Of\r\nusers/a,\"{\"\"City") {
 		t.Errorf("for a spreadsheet: got %q", got)
 	}
+	// Unquoted, 7 would come back as text like the cell beside it.
+	if got := n.want(http.StatusOK, "GET", streamed+"/queries?format=csv&field=V&query="+url.QueryEscape("from Users as u order by u.Name select { V: u.Name == 'Bob' ? 7 : 'x' }"), "").body; got != "\"V\"\n\"x\"\n7\n" {
+		t.Errorf("a column of two types: got %q", got)
+	}
 	n.want(http.StatusBadRequest, "GET", streamed+"/queries?format=csv&query="+url.QueryEscape("from Users where"), "")
 	given := streamed + "/queries?format=csv&query=" + url.QueryEscape("from Users where Name in ($names) select Name") + "&parameters="
 	if got := n.want(http.StatusOK, "GET", given+url.QueryEscape(`{"names":["bob","Cy"]}`), "").body; got != "@id,@collection,Name\nusers/b,Users,Bob\n" {
