@@ -274,7 +274,7 @@ export const views: View[] = [
     group: "Data",
     icon: Download,
     words: "dump csv json lines file download",
-    help: "studio.md#import-and-export",
+    help: "import.md",
     load: () => import("./views/transfer/Export.svelte"),
   },
   {
