@@ -274,7 +274,7 @@ export const views: View[] = [
     group: "Data",
     icon: Download,
     words: "dump csv json lines file download",
-    help: "import.md",
+    help: "studio.md#import-and-export",
     load: () => import("./views/transfer/Export.svelte"),
   },
   {
