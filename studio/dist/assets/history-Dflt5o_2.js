@@ -1,0 +1,17 @@
+import{$ as e,An as t,Dn as n,F as r,H as i,On as a,P as o,Q as s,Qt as c,_n as l,b as u,bn as d,en as f,it as p,kn as m,m as h,mn as g,on as _,rn as v,tn as y,yn as b}from"./index-9t2xRfwe.js";import{a as x,i as S,n as C,o as w,s as T,t as E}from"./code-DTMZH5mD.js";import{c as D}from"./subscriptions-Cgd9w-ay.js";var O=e=>`rookery subscribe ${T(`${e.url}/${encodeURIComponent(e.database)}`)}${S(e)?` --cert client.pem --ca ca.pem`:``}`,k=(e,t)=>`${O(e)} ${T(t)}`,A=(e,t)=>E(e,`subscriptions/stream?name=${encodeURIComponent(t)}`,`-sSNL`),j=(e,t)=>[{key:`rookery`,title:`rookery`,text:`${O(e)} \\
+  --name ${T(t)}`},{key:`curl`,title:`curl`,text:A(e,t)},{key:`node`,title:`Node.js`,text:function(e,t){return`${w(e)}
+const worker = store.subscriptions.getSubscriptionWorker({
+  subscriptionName: ${x(t)},
+});
+worker.on("error", console.error);
+worker.on("batch", (batch, acknowledge) => {
+  for (const item of batch.items) console.log(item.id);
+  acknowledge();
+});`}(e,t)},{key:`go`,title:`Go`,text:function(e,t){return`${C(e)}
+return client.Consume(ctx, store, ${x(t)}, client.WorkerOptions{},
+	func(ctx context.Context, b *client.Batch[map[string]any]) error {
+		for _, item := range b.Items {
+			fmt.Println(item.ID)
+		}
+		return nil // acknowledges the batch
+	})`}(e,t)}],M=e=>e.Disabled?`Enable`:`Disable`;async function N(e){let t=M(e).toLowerCase();try{await p(D(`update`),{body:{Id:e.SubscriptionId,Disabled:!e.Disabled}}),h(`${e.SubscriptionName} ${t}d.`)}catch(n){u(n,`Couldn't ${t} ${e.SubscriptionName}`)}}var P=1e3;async function F(e,t,n){let r=async n=>(await p(D(`dead-letters/${t}`),{query:{name:e},body:n})).Count;if(n===`Dead`)return r({All:!0});let i=n===`Retrying`?await I(e):n,a=0;for(let e=0;e<i.length;e+=P)a+=await r({Ids:i.slice(e,e+P)});return a}async function I(t){let n=new Set;for(let r=0,i=1/0;r<i;){let a=await e(D(`dead-letters`),{query:{name:t,state:`Retrying`,start:r,pageSize:P}});for(let{Id:e}of a.Results)n.add(e);r+=a.Results.length,i=a.Results.length?Math.min(i,a.TotalResults):0}return[...n]}var L=v(`<p class="svelte-gyvrb0"><b> </b> <!> Your documents don't change.</p>`);function R(e,o){a(o,!0),i(e,{title:`Delete subscription?`,act:`Delete subscription`,yes:async function(){let e=o.subscription.SubscriptionName;await s(D(),{query:{taskName:e}}),h(`${e} deleted.`),await o.deleted()},get close(){return o.close},children:(e,n)=>{var i=L(),a=l(i),s=b(a,!0),u=d(a),p=d(u),h=e=>{var t=_();g(e=>f(t,`This disconnects ${e??``}.`),[()=>r(o.subscription.Workers.length,`worker`)]),y(e,t)};c(p,e=>{o.subscription.Workers.length&&e(h)}),m(),t(i),g(e=>{f(s,o.subscription.SubscriptionName),f(u,` is deleted with its position${e??``}. `)},[()=>o.subscription.DeadLetters?` and ${r(o.subscription.DeadLetters,`dead letter`)}`:``]),y(e,i)},$$slots:{default:!0}}),n()}var z=15;function B(e,t,n,r){let i=e.at(-1);if(i&&n<=i.at)return e;let a={at:n,owner:t.Owner,delivered:t.Delivered,documents:t.Lag?.Documents??null,seconds:t.Lag?.Seconds??null,rate:null},o=e.filter(e=>e===i||n-e.at<=r);if(i&&n-i.at>z)return[...o,{...i,at:i.at+1,documents:null,seconds:null,rate:null},a];let s=a;for(let e=o.length-1;e>=0&&n-s.at<5;e--){let t=o[e];if(t.owner!==a.owner||t.delivered>s.delivered||s.at-t.at>z/2)break;a.rate=(a.delivered-t.delivered)/(n-t.at),s=t}return[...o,a]}async function V(t,n){let{Time:r,Owner:i,Results:a}=await e(D(`history`),{query:{name:t},signal:n}),s=o(r)-Date.now();return a.reduce((e,t)=>B(e,{...t,Owner:i},(o(t.Time)-s)/1e3,1/0),[])}export{M as a,k as c,F as i,V as n,N as o,R as r,j as s,B as t};

@@ -1,0 +1,1 @@
+var e={format:`csv`,spreadsheet:`true`,decimal:new Intl.NumberFormat(navigator.language).format(1.5).includes(`,`)?`,`:`.`};export{e as t};
