@@ -137,6 +137,22 @@ func (c *Columns) note(v jsondoc.Value, path []string) error {
 	return nil
 }
 
+// wholeAt returns the column that an object goes into as JSON: its own, unless the columns below it take all of its values.
+func (c *Columns) wholeAt(path []string, object jsondoc.Value) (place int, ok bool) {
+	place, ok = c.cells[columnOf(path)]
+	return place, ok && !c.takeAll(object, path)
+}
+
+func (c *Columns) takeAll(v jsondoc.Value, path []string) bool {
+	for name, value := range v.Fields() {
+		below := append(path, name)
+		if !c.has(columnOf(below)) && (leaf(value) || !c.takeAll(value, below)) {
+			return false
+		}
+	}
+	return true
+}
+
 func (c *Columns) has(column string) bool {
 	_, ok := c.cells[column]
 	return ok

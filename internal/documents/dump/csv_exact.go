@@ -48,7 +48,11 @@ func (c *Columns) noteValues(v jsondoc.Value, path []string) {
 		below := append(path, name)
 		if !leaf(value) {
 			c.noteValues(value, below)
-		} else if i, ok := c.cells[columnOf(below)]; ok && value.Kind() != jsondoc.Null {
+			if _, whole := c.wholeAt(below, value); !whole {
+				continue
+			}
+		}
+		if i, ok := c.cells[columnOf(below)]; ok && value.Kind() != jsondoc.Null {
 			n := c.values
 			typ := n.detected(value)
 			n.misread = n.misread || typ == Mixed || typ == Number && n.codes[i] || n.types[i] != AutoType && n.types[i] != typ

@@ -43,6 +43,20 @@ func TestCSVWriter_QuotesOnlyIfTypesWouldChange(t *testing.T) {
 	f("\"a\",\"b\"\n\"TRUE\",\n", `{"a":"TRUE"}`)
 }
 
+func TestCSVWriter_PutsAnObjectIntoItsOwnColumn(t *testing.T) {
+	f := func(names []string, want string, docs ...string) {
+		t.Helper()
+		if got := string(writeChosen(t, 0, names, docs...)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	const doc, cell = `{"a":{"b":1,"c":{"d":2}}}`, `"{""b"":1,""c"":{""d"":2}}"`
+	f([]string{"a"}, "a\n"+cell+"\n", doc)
+	f([]string{"a"}, "\"a\"\n"+cell+"\n\"x\"\n", doc, `{"a":"x"}`)
+	f([]string{"a", "a.b"}, "a,a.b\n"+cell+",1\n", doc)
+	f([]string{"a", "a.b", "a.c"}, "a,a.b,a.c\n,1,\"{\"\"d\"\":2}\"\n", doc)
+}
+
 // lookAlikes are values that a reader of tables could take for others.
 var lookAlikes = []any{
 	"x", "y z", "a;b", "a,b", "01234", "50667", "1E5", "1,5", "1.500", "TRUE", "t", "f", "NaN", "null", `\N`, `\.`, "{1,2}", "{}", `="1"`, "'=1", "Total", "", " ", " 5", `"q"`,

@@ -86,7 +86,11 @@ func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
 	for name, value := range v.Fields() {
 		below := append(path, name)
 		if !leaf(value) {
+			lost := c.leftOut
 			c.fill(value, below)
+			if i, ok := c.columns.wholeAt(below, value); ok {
+				c.cells[i], c.leftOut = value.AppendJSON(c.cells[i]), lost
+			}
 			continue
 		}
 		if i, ok := c.columns.cells[columnOf(below)]; ok {
