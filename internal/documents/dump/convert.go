@@ -27,7 +27,7 @@ func (r *Reader) document(item *Item, body []byte) error {
 	if d, ok := r.decode.(*dumpDecoder); ok && d.raven != nil {
 		return d.raven.convert(item, root)
 	}
-	if r.converter == nil || r.opts.Origin == AnyOrigin && r.report.Origin != PlainJSON && isOwn(root) {
+	if r.converter == nil || r.isJSON() && r.opts.Origin == AnyOrigin && r.report.Origin != PlainJSON && isOwn(root) {
 		return nil
 	}
 	key := ""

@@ -326,3 +326,22 @@ func FuzzForeign(f *testing.F) {
 		}
 	})
 }
+
+func TestPostgres_CSVHasKeysLikeJSON(t *testing.T) {
+	const file = "id,n\n7,a\n"
+	wantDocs(t, file, dump.ReadOptions{Origin: dump.PostgreSQL}, dump.PostgreSQL, `~7 {"id":7,"n":"a"}`)
+	wantDocs(t, file, dump.ReadOptions{Origin: dump.PostgreSQL, NoIDs: true}, dump.PostgreSQL, `{"id":7,"n":"a"}`)
+	wantDocs(t, file, dump.ReadOptions{Keys: []string{"n", "id"}}, dump.AnyOrigin, `~a/7 {"id":7,"n":"a"}`)
+	wantDocs(t, file, detect, dump.AnyOrigin, `{"id":7,"n":"a"}`)
+}
+
+func TestForeignKeys_DoNotEndLikeRequestsForAnID(t *testing.T) {
+	f := func(key, want string) {
+		t.Helper()
+		doc := `{"_id":` + key + `}`
+		wantDocs(t, doc, dump.ReadOptions{Origin: dump.MongoDB}, dump.MongoDB, "~"+want+" "+doc)
+	}
+	f(`"http://example.com/"`, "http://example.com%2F")
+	f(`"a|b|"`, "a|b%7C")
+	f(`{"a":1,"b":""}`, "1%2F")
+}

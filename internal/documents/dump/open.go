@@ -133,7 +133,7 @@ func (r *Reader) choose() error {
 		r.decode = r.jsonDecoder()
 	case CSV:
 		r.table = newCSVDecoder(r.text, &r.opts)
-		r.decode = r.table
+		r.decode, r.converter = r.table, r.tableConverter()
 		if err := refuseOtherFormats(r.text); err != nil {
 			return err
 		}

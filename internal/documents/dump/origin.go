@@ -63,8 +63,8 @@ func (r *Reader) checkOrigin() error {
 	case r.isJSON():
 	case o.Path != "":
 		return &OptionError{Option: "Path", Msg: "it is for JSON, and the file is " + file}
-	case len(o.Keys) > 0:
-		return &OptionError{Option: "Key", Msg: "it is for JSON, and the file is " + file}
+	case len(o.Keys) > 0 && r.form == Dump:
+		return &OptionError{Option: "Key", Msg: "it is for JSON and CSV, and the file is " + file}
 	case o.Origin == AnyOrigin, o.Origin == PlainJSON, o.Origin == RavenDB && r.form == Dump, r.report.Origin == PostgreSQL && r.form == CSV:
 	default:
 		return &OptionError{Option: "From", Msg: fmt.Sprintf("%s is for JSON, and the file is %s", o.Origin, file)}

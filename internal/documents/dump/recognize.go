@@ -79,6 +79,18 @@ func (r *Reader) recognize() {
 	r.doubts.watching = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == unwrapped
 }
 
+// tableConverter gives rows their IDs as if they were JSON. It is nil unless the user has named keys or the origin: cells only hint at PostgreSQL.
+func (r *Reader) tableConverter() *foreign.Converter {
+	c := &foreign.Converter{Dialect: foreign.Plain, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
+	switch {
+	case r.report.Origin == PostgreSQL:
+		c.Dialect = foreign.Postgres
+	case len(c.Keys) == 0:
+		return nil
+	}
+	return c
+}
+
 func originOf(sample []jsondoc.Value) Origin {
 	switch {
 	case slices.ContainsFunc(sample, isOwn):

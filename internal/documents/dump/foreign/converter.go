@@ -82,7 +82,7 @@ func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error
 			return Document{}, err
 		}
 	}
-	if d.ID != "" {
+	if d.ID = closed(d.ID); d.ID != "" {
 		d.Doc, err = c.withID(d.Doc, d.ID)
 	}
 	return d, err
@@ -145,10 +145,10 @@ func Plain(c *Converter, v jsondoc.Value, _ *Document) error {
 	return nil
 }
 
-// Postgres is the dialect of rows as row_to_json writes them: the column id is the key.
+// Postgres is the dialect of rows, from row_to_json or from CSV: the column id is the key.
 func Postgres(c *Converter, v jsondoc.Value, d *Document) error {
 	c.text = v.AppendJSON(c.text)
-	if !c.takesKey() {
+	if own, _ := v.Path(metadata + ".@id"); !c.takesKey() || own.Str() != "" {
 		return nil
 	}
 	key, _ := v.Field("id")

@@ -36,6 +36,14 @@ func idPart(text string, ofSeveral bool) string {
 	return string(id)
 }
 
+// closed percent-encodes a last / or |. An ID that ends with one asks the server for a new ID, so each save of the document would add a copy.
+func closed(id string) string {
+	if last := len(id) - 1; last >= 0 && (id[last] == '/' || id[last] == '|') {
+		return fmt.Sprintf("%s%%%02X", id[:last], id[last])
+	}
+	return id
+}
+
 // idOf returns the ID for a key: its text, or for an object or array that of its values, joined by slashes.
 func idOf(key jsondoc.Value) string {
 	if key.Kind() != jsondoc.Object && key.Kind() != jsondoc.Array {

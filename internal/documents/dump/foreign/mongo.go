@@ -79,7 +79,7 @@ func (c *Converter) reference(collection string, key jsondoc.Value) error {
 	if !unique {
 		id = strings.ToLower(collection) + "/" + id
 	}
-	c.text = jsondoc.AppendString(c.text[:start], id)
+	c.text = jsondoc.AppendString(c.text[:start], closed(id))
 	c.Log.Count(Finding{What: "DBRefs converted to document IDs"})
 	return nil
 }
