@@ -98,10 +98,27 @@ func (d *csvDecoder) isCopyText(sample []byte) bool {
 			if hasPrefix(text, []byte{'"'}) && bytes.Contains(text, []byte(`""`)) {
 				return false
 			}
-			found = found || string(text) == copyNull
+			if string(text) == copyNull {
+				found = true
+			} else if d.opts.Origin != PostgreSQL && hasBareBackslash(text) && string(text) != `\.` {
+				return false
+			}
 		}
 	}
 	return found
+}
+
+// hasBareBackslash reports whether a cell has a backslash that COPY would have doubled, as C:\Users has.
+func hasBareBackslash(text []byte) bool {
+	for i := 0; i+1 < len(text); i++ {
+		if text[i] != '\\' {
+			continue
+		}
+		if i++; bytes.IndexByte([]byte(`\bfnrtv`), text[i]) < 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // shapes returns those of the first rows.

@@ -149,6 +149,7 @@ func (d *csvDecoder) areDates(k cell.Kinds) bool {
 func (d *csvDecoder) typeOf(k cell.Kinds) (_ ColumnType, decimal byte) {
 	decimal, numbers := d.numbersOf(k)
 	postgres := d.facts.postgres
+	arrays := postgres && (k.Has(cell.Several|cell.EmptyBraces|cell.NumberArray) || d.opts.Origin == PostgreSQL || d.escaped) // Windows writes GUIDs in braces
 	switch {
 	case k == 0:
 		return AutoType, 0
@@ -158,7 +159,7 @@ func (d *csvDecoder) typeOf(k cell.Kinds) (_ ColumnType, decimal byte) {
 		return Boolean, 0
 	case k == cell.ISODate, postgres && k.Within(postgresTimes) && k != cell.EndlessTime:
 		return Date, 0
-	case postgres && k.Within(cell.Arrays|cell.EmptyBraces) && k != cell.EmptyBraces:
+	case arrays && k.Within(cell.Arrays|cell.EmptyBraces) && k != cell.EmptyBraces:
 		return List, 0
 	case k.Has(jsonMarks) && k != cell.JSONString && k.Within(jsonMarks|cell.JSONNumbers|cell.Boolean):
 		return JSON, 0

@@ -233,7 +233,7 @@ func TestTable_FromPostgreSQL(t *testing.T) {
 	if report := wantTable(t, header+rows, options{}, want+"}", ""); report.Origin != dump.PostgreSQL {
 		t.Errorf("the origin is %s", report.Origin)
 	}
-	wantTable(t, header+rows, options{Origin: dump.PostgreSQL}, want+`,"b":null}`, "")
+	wantTable(t, header+rows, options{Origin: dump.PostgreSQL}, want+`,"b":null}`, `without a value in the column "id"`)
 	wantTable(t, strings.ReplaceAll(header, ",", "\t")+text+"\\.\n", options{}, want+`,"b":null}`, "")
 	wantTable(t, "1,t\n2,f\n", options{}, `{"Column1":1,"Column2":true} {"Column1":2,"Column2":false}`, "the first line looks like data")
 	wantTable(t, "a,b\n\"{1,2}\",1\n", options{Origin: dump.PlainJSON}, `{"a":"{1,2}","b":1}`, "")
@@ -314,4 +314,10 @@ func FuzzTable(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestTable_LeavesWhatOnlyLooksLikePostgreSQL(t *testing.T) {
+	const guid = "{3F2504E0-4F89-11D3-9A0C-0305E82C3301}"
+	wantTable(t, "a,b\n"+guid+",t\n,f\n", options{}, `{"a":"`+guid+`","b":true} {"b":false}`, "")
+	wantTable(t, "path\tn\nC:\\Users\\new\t\\N\n", options{}, `{"path":"C:\\Users\\new","n":null}`, "")
 }
