@@ -100,6 +100,8 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 		if column.Suggested = column.Type; column.Type == Mixed {
 			column.Reason = "the file gives each cell its own type"
 		}
+	case column.Type == AutoType && t.types == 1<<Text: // setting the type would only turn null into a string
+		column.Type = Text
 	case column.Type == AutoType && t.all&^noValue != 0:
 		column.Reason = "its first rows are empty"
 	case column.Type == Text && !c.isKey:

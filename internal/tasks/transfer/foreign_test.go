@@ -112,3 +112,19 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 		}
 	}
 }
+
+func TestDryRun_RefusesKeysThatDifferInCase(t *testing.T) {
+	o := transfer.ImportOptions{DryRun: true, Read: dump.ReadOptions{Origin: dump.MongoDB}}
+	r, err := importForeign(t, nil, `{"_id":"aB"}{"_id":"aB"}{"_id":"Ab"}`, o)
+	if want := (transfer.Counts{ReadCount: 3, WrittenCount: 2, ErroredCount: 1}); err != nil || r.Items["Documents"] != want {
+		t.Errorf("got %+v and %v, want %+v", r.Items, err, want)
+	}
+}
+
+// A type that is set would turn each null into a string.
+func TestRetypedColumns_LeavesTextThatBeginsWithNulls(t *testing.T) {
+	file := "a,b\n" + strings.Repeat(strings.Repeat("x", 1<<20)+",null\n", 4) + "x,word\n"
+	if columns, err := transfer.RetypedColumns(t.Context(), strings.NewReader(file), dump.ReadOptions{}); err != nil || len(columns) > 0 {
+		t.Errorf("got %+v and %v, want no column", columns, err)
+	}
+}

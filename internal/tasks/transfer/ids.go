@@ -1,12 +1,14 @@
 package transfer
 
 import (
+	"math"
 	"strconv"
 	"strings"
 
 	"github.com/zeebo/xxh3"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
@@ -24,7 +26,7 @@ type ids struct {
 	seed       uint64
 	prefix     string
 	buf        []byte
-	seen       map[uint64]struct{} // hashes of the first idsSeenMax IDs that the file gave
+	seen       map[uint64]uint32 // hashes of the first idsSeenMax IDs that the file gave: in lower case, and as they are
 }
 
 // complete gives a document of a plain file its collection and its ID. An ID that the server is to generate is left as its prefix.
@@ -61,7 +63,10 @@ func (m *importer) complete(item *dump.Item, e *entry) (doc jsondoc.Doc, err err
 		e.id, e.generated = o.generatedPrefix(o.Collection), true
 		return doc, nil
 	}
-	e.repeated = m.ids.repeats(e.id)
+	var otherCase bool
+	if e.repeated, otherCase = m.ids.repeats(e.id); otherCase && item.ForeignID && o.DryRun { // an import finds that out in the database
+		return nil, &docstore.InvalidIDError{ID: e.id, Why: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field"}
+	}
 	return doc, nil
 }
 
@@ -116,15 +121,15 @@ func uncompressedName(name string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
 }
 
-// repeats tells whether the file has given an ID before.
-func (d *ids) repeats(id string) bool {
-	hash := xxh3.HashString(strings.ToLower(id))
-	_, seen := d.seen[hash]
+// repeats tells whether the file has given an ID before, and whether that was in another case.
+func (d *ids) repeats(id string) (seen, otherCase bool) {
+	hash, exact := xxh3.HashString(strings.ToLower(id)), uint32(xxh3.HashString(id)&math.MaxUint32)
+	first, seen := d.seen[hash]
 	if !seen && len(d.seen) < idsSeenMax {
 		if d.seen == nil {
-			d.seen = map[uint64]struct{}{}
+			d.seen = map[uint64]uint32{}
 		}
-		d.seen[hash] = struct{}{}
+		d.seen[hash] = exact
 	}
-	return seen
+	return seen, seen && first != exact
 }
