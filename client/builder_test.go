@@ -174,3 +174,21 @@ func TestBuilder_NamesAndValuesStayText(t *testing.T) {
 		t.Errorf("got %d results: %v", len(got), got)
 	}
 }
+
+func TestBuilder_FindsNamesWithDots(t *testing.T) {
+	s := rookerytest.New(t).Session()
+	for i, id := range []string{"a", "b"} {
+		must(t, s.Store(t.Context(), &object{"No.": i, "v": object{"1.2": id}, "d": object{"x": 1}}, id, client.InCollection("Parts")))
+	}
+	must(t, s.SaveChanges(t.Context()))
+	q := rql.From("Parts").Where(rql.Property("No.").Equal(1), rql.Field("d.x").Equal(1)).Select(rql.Property("v", "1.2").As("V"))
+	got, err := client.All(rql.Query[object](t.Context(), s, q, fresh))
+	must(t, err)
+	if len(got) != 1 || (*got[0])["V"] != "b" {
+		t.Errorf("%s: got %v", q, got)
+	}
+	for _, bad := range []rql.Expression{rql.Field("id()"), rql.Property("id()"), rql.Property()} {
+		_, _, err := q.Where(bad.Equal(1)).Build()
+		wantAs[*client.UsageError](t, err)
+	}
+}

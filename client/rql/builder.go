@@ -81,6 +81,7 @@ func (b Builder) Offset(n int) Builder {
 func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 	w := &writer{parameters: map[string]any{}}
 	w.write(join(text("from "), b.source))
+	clauses := w.text.Len()
 	list(w, " group by ", b.groupBy, func(e Expression) fragment { return e.fragment })
 	if len(b.where) > 0 {
 		w.text.WriteString(" where ")
@@ -105,7 +106,10 @@ func (b Builder) Build() (rql string, parameters map[string]any, err error) {
 	if w.err != nil {
 		return "", nil, w.err
 	}
-	return w.text.String(), w.parameters, nil
+	if rql = w.text.String(); w.needsAlias {
+		rql = rql[:clauses] + " as " + alias + rql[clauses:]
+	}
+	return rql, w.parameters, nil
 }
 
 // String returns the text of the query, which has no values and so can go into a log.

@@ -1,10 +1,39 @@
 package rql
 
+import "strings"
+
 // Expression is something that a result has: a field, its ID, or a figure of its group. As an Order it is ascending; as a Column it has its own name.
 type Expression struct{ fragment fragment }
 
-// Field is the field at a path, such as "Name", "ShipTo.City" or "Lines[].Product". Names are those in the JSON, and case-sensitive.
-func Field(path string) Expression { return Expression{quoted(path)} }
+// Field is the field at a path, such as "Name", "ShipTo.City" or "Lines[].Product". Names are those in the JSON, and case-sensitive. For a name with a dot in it, use Property.
+func Field(path string) Expression { return Expression{join(notID(path), quoted(path))} }
+
+// Property is the field that these names lead to, each taken as it is: Property("Price (incl. VAT)"), Property("Versions", "1.2").
+func Property(names ...string) Expression {
+	return Expression{func(w *writer) {
+		if len(names) == 0 {
+			w.fail("Property without a name", "name the field")
+		}
+		w.write(notID(strings.Join(names, ".")))
+		w.needsAlias = true
+		w.text.WriteString(alias)
+		for _, name := range names {
+			w.write(join(text("."), quoted(name)))
+		}
+	}}
+}
+
+// alias stands for the document: only after one does RQL take a quoted text as a name and not as a path. Paths that begin with it lose it, so it is no likely name.
+const alias = "@document"
+
+// notID refuses the name under which indexes keep the document ID. The server would answer for the ID, not for the field.
+func notID(path string) fragment {
+	return func(w *writer) {
+		if path == "id()" {
+			w.fail(`a field named "id()" in a query`, "use ID() for the document ID; a field of that name cannot be queried")
+		}
+	}
+}
 
 // ID is the document ID.
 func ID() Expression { return Expression{text("id()")} }

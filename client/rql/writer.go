@@ -12,6 +12,7 @@ import (
 type writer struct {
 	text       strings.Builder
 	parameters map[string]any
+	needsAlias bool
 	err        error
 }
 
