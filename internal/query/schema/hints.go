@@ -163,6 +163,11 @@ func (h *hinter) fieldHint(ctx context.Context, path string, indexed bool) (hint
 		if err := h.suggest(ctx, c, pr, path); err != nil {
 			return err
 		}
+		if pr.suggestion.dotted {
+			fact := fmt.Sprintf("%q is read as a path. For the field with this name, give the collection an alias, as in: as d where d.%s", path, QuoteName(path))
+			hint = new(NewHint(UnknownField, strings.Clone(path), "", fact))
+			return nil
+		}
 		in := ""
 		if c.Name != "" {
 			in = " in " + pr.suggestion.collection

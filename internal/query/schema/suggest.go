@@ -17,6 +17,7 @@ type suggestion struct {
 	of         state
 	collection string // as documents spell it
 	path       string // empty: no field is similar
+	dotted     bool   // a field has the whole path as its name
 }
 
 // suggest brings the suggestion of a proof up to date. It needs a sample, so while documents change that happens once in a period.
@@ -31,6 +32,7 @@ func (h *hinter) suggest(ctx context.Context, c Collection, pr *proof, path stri
 		}
 	}
 	pr.suggestion = suggestion{made: true, period: h.period, of: now, collection: h.sample.Collection, path: h.sample.nearest(path)}
+	pr.suggestion.dotted = strings.Contains(path, ".") && h.sample.root.fields[path] != nil
 	return nil
 }
 

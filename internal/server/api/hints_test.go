@@ -58,6 +58,10 @@ func TestHints_NameWhatWasMeant(t *testing.T) {
 	f("from Shops as s select s.Owner as Boss include Boss", "")
 	f("from Shops group by City where Total > 1 order by Count select City, sum(Size) as Total", "")
 
+	if got := hintsOf(t, n.query("from Shops where 'a.b' = 1").body); len(got) != 1 || !strings.Contains(got[0].Message, "where d.'a.b'") {
+		t.Errorf("a name with a dot got the hints %v", got)
+	}
+
 	const want = `"Hints":[{"Kind":"UnknownField","Name":"Sise","Suggestion":"Size","Message":"No document in Shops has the field \"Sise\". Did you mean \"Size\"?"}]`
 	update := `{"Query":{"Query":"from shops where Sise = 1 update { this.A = 1 }"}}`
 	for _, a := range []answer{
