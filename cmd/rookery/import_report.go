@@ -92,9 +92,7 @@ var optionWords = []struct{ words, flag string }{
 	{"rename ", "--rename HEADER=NAME"},
 	{"set the path", "--path"},
 	{"set the key", "--key"},
-	{"source format", "--from"},
-	{"null marker", "--null"},
-	{"rename the column", "--rename HEADER=NAME"},
+	{"set the origin", "--from"},
 }
 
 // withFlags adds the flags to a message that speaks of options.

@@ -230,8 +230,11 @@ func (r *request) fileForm() (form dump.Form, delimiter byte, err error) {
 		return form, 0, &invalidError{what: "parameter format", value: name, want: "dump, lines or csv"}
 	}
 	if text := r.params.get("delimiter"); text != "" {
+		if text == `\t` || strings.EqualFold(text, "tab") {
+			text = "\t"
+		}
 		if len(text) != 1 {
-			return form, 0, &invalidError{what: "parameter delimiter", value: text, want: "one character"}
+			return form, 0, &invalidError{what: "parameter delimiter", value: text, want: `one character, or "tab"`}
 		}
 		delimiter = text[0]
 	}

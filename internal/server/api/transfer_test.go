@@ -273,6 +273,7 @@ func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
 	f(200, "\ufeff'@id;'@collection\r\n", "export?format=csv&spreadsheet=true&decimal=,&collections=Nobody", "")
 	f(400, "parameter compression", "export?compression=lz4", "")
 	f(400, "parameter delimiter", "export?format=csv&delimiter=ab", "")
+	f(200, "@id\t@collection", "export?format=csv&delimiter=tab", "")
 	f(400, "parameter decimal", "import?decimal=;", "a\n1\n")
 	f(200, `column \"a\": values such as \"1,5\" were imported as text (1)`, "import", "a|b\n1,5|2\n")
 	f(200, `"Notes":null`, "import?decimal=,", "a;b\n1,5;2\n")
