@@ -128,3 +128,10 @@ func TestRetypedColumns_LeavesTextThatBeginsWithNulls(t *testing.T) {
 		t.Errorf("got %+v and %v, want no column", columns, err)
 	}
 }
+
+func TestImport_TakesIDsFromAColumnWithADot(t *testing.T) {
+	r, err := importForeign(t, nil, "Order No.,b\nA1,2\n", transfer.ImportOptions{DryRun: true, IDProperty: "Order No."})
+	if err != nil || r.Items["Documents"].WrittenCount != 1 {
+		t.Errorf("got %+v and %v", r.Items, err)
+	}
+}

@@ -72,7 +72,10 @@ func (m *importer) complete(item *dump.Item, e *entry) (doc jsondoc.Doc, err err
 
 // keyOf returns the text or number in a field.
 func keyOf(doc jsondoc.Doc, path string) (string, error) {
-	v, _ := doc.Root().Path(path)
+	v, ok := doc.Root().Path(path)
+	if !ok {
+		v, _ = doc.Root().Field(path) // a header such as "Order No."
+	}
 	text := v.Str()
 	if v.Kind() == jsondoc.Number {
 		text = string(v.Raw())
