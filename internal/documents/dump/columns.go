@@ -178,6 +178,9 @@ func ColumnsOf(names ...string) (*Columns, error) {
 	c := &Columns{}
 	for _, name := range names {
 		path, err := parseColumn(name)
+		if !strings.Contains(name, "'") && strings.Contains(name+" ", ". ") { // punctuation, as in "No.": no path is written so
+			path, err = []string{name}, nil
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -102,4 +103,22 @@ func TestCSV_ChosenColumnsRoundTrip(t *testing.T) {
 			t.Fatalf("(-got +want)\n%s\n%s", diff, file)
 		}
 	})
+}
+
+func TestCSV_HeadersWithPunctuationStayNames(t *testing.T) {
+	names := []string{"No.", "Price (incl. VAT)", "Ann's", "'a.b'"}
+	const doc = `{"No.":1,"Price (incl. VAT)":2,"Ann's":3,"a.b":4}`
+	if got := string(writeChosen(t, 0, names, doc)); !strings.HasSuffix(got, "\n1,2,3,4\n") {
+		t.Errorf("the exact form lacks values: %q", got)
+	}
+	columns, err := dump.ColumnsOf(names...)
+	check(t, err)
+	var file bytes.Buffer
+	w, err := dump.NewSpreadsheetWriter(&file, dump.SpreadsheetOptions{Columns: columns})
+	check(t, err)
+	check(t, errors.Join(w.Add(parse(t, doc)), w.Close()))
+	if want := "\ufeffNo.,Price (incl. VAT),Ann's,'a.b'\r\n1,2,3,4\r\n"; file.String() != want {
+		t.Errorf("got %q, want %q", &file, want)
+	}
+	wantTable(t, file.String(), options{}, doc, "")
 }

@@ -46,11 +46,23 @@ func NewSpreadsheetWriter(w io.Writer, opts SpreadsheetOptions) (*SpreadsheetWri
 	}
 	s := &SpreadsheetWriter{out: newSink(w, opts.Compression), columns: opts.Columns, style: style}
 	for _, name := range opts.Columns.Names() {
-		s.cells = append(s.cells, style.appendText(nil, []byte(name)))
+		s.cells = append(s.cells, style.appendText(nil, []byte(withoutQuotes(name))))
 	}
 	s.out.block = append(s.out.block, "\ufeff"...) // without it, Excel reads the code page of the system
 	s.appendRow()
 	return s, nil
+}
+
+// withoutQuotes returns a column as people write it, if a reader takes that for the same field: No. for 'No.'.
+func withoutQuotes(column string) string {
+	path, err := parseColumn(column)
+	if err != nil || len(path) != 1 || path[0] != strings.TrimSpace(path[0]) || strings.HasPrefix(path[0], "'") {
+		return column
+	}
+	if read, err := fieldPaths(path, false); err != nil || !slices.Equal(read[0], []step{{name: path[0]}}) {
+		return column
+	}
+	return path[0]
 }
 
 // Add adds a document, as clients load it. The error is that of the file, and stays; *ClosedError behind Close.
