@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -107,13 +106,13 @@ func exportTo(cmd *cobra.Command, db remoteDatabase, name string, flags *exportF
 		}
 	}
 	if name == "-" {
-		return export(cmd.Context(), db, params, options, cmd.OutOrStdout())
+		return export(cmd, db, params, options, cmd.OutOrStdout())
 	}
 	file, err := os.Create(name + ".new")
 	if err != nil {
 		return err
 	}
-	err = errors.Join(export(cmd.Context(), db, params, options, file), file.Sync(), file.Close())
+	err = errors.Join(export(cmd, db, params, options, file), file.Sync(), file.Close())
 	if err != nil {
 		return errors.Join(err, os.Remove(file.Name()))
 	}
@@ -128,7 +127,8 @@ func exportTo(cmd *cobra.Command, db remoteDatabase, name string, flags *exportF
 }
 
 // export copies what the node answers. An answer that breaks off has its reason in the state of the operation.
-func export(ctx context.Context, db remoteDatabase, params url.Values, options []byte, w io.Writer) error {
+func export(cmd *cobra.Command, db remoteDatabase, params url.Values, options []byte, w io.Writer) error {
+	ctx := cmd.Context()
 	id, err := db.reserve(ctx)
 	if err != nil {
 		return err
@@ -141,6 +141,12 @@ func export(ctx context.Context, db remoteDatabase, params url.Values, options [
 	defer func() { _ = resp.Body.Close() }()
 	if _, err := io.Copy(w, resp.Body); err != nil {
 		return db.failure(ctx, id, err)
+	}
+	var state struct{ Result struct{ Notes []string } }
+	if db.get(ctx, "/operations/state", url.Values{"id": {id}}, &state) == nil { // the file is whole even if this fails
+		for _, note := range state.Result.Notes {
+			fmt.Fprintln(forTerminal(cmd.ErrOrStderr()), note)
+		}
 	}
 	return nil
 }

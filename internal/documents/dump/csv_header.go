@@ -26,6 +26,8 @@ type column struct {
 	first   cell.Kinds // of the sample
 	reading reading    // what was decided from them
 	tally   columnTally
+
+	unguarded bool // a cell has lost the apostrophe in front of it
 }
 
 // readHeader consumes the header, if there is one, and returns the columns.

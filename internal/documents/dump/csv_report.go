@@ -171,6 +171,9 @@ func (d *csvDecoder) noteAbout(c *column) string {
 	if c.unnamed && !c.isPadding() && d.facts.headerLine > 0 {
 		notes = append(notes, "it has no name, and was imported as "+c.name)
 	}
+	if c.unguarded {
+		notes = append(notes, "an apostrophe in front of =, +, - or @ was removed, as it only keeps a spreadsheet from running a formula")
+	}
 	switch r := c.reading; {
 	case r.typ == Number && r.decimal == ',' && d.opts.Decimal == 0:
 		notes = append(notes, converted(cell.Formatted|cell.PointOrGroup, "were read with a decimal comma"))

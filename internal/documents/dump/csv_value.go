@@ -29,6 +29,7 @@ func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, 
 			return cell.Word | cell.Quoted, inner
 		}
 		if d.facts.guarded && isGuarded(text) {
+			c.unguarded = true
 			return cell.Word | cell.Quoted, text[1:]
 		}
 	}

@@ -73,6 +73,11 @@ func (e *exporter) run(w io.Writer, sources []source) (_ Report, err error) {
 			return e.told("The export was interrupted."), orEnded(ctx, fmt.Errorf("export %s: %w", s.kind, err))
 		}
 	}
+	if e.empty != nil {
+		for _, name := range e.empty.Names() {
+			e.tally.note("column %q is empty: no exported document has this field", name)
+		}
+	}
 	err = orEnded(ctx, e.out.Close())
 	return e.told("Export completed."), err
 }
@@ -110,6 +115,7 @@ func (e *exporter) sources() []source {
 type exporter struct {
 	ctx       context.Context //nolint:containedctx // it lives as long as the call that it was given to
 	db        *database.DB
+	empty     *dump.EmptyColumns // of chosen columns
 	cluster   Cluster
 	options   ExportOptions
 	filter    *dump.Filter

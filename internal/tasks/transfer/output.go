@@ -24,12 +24,15 @@ func (e *exporter) newOutput(w io.Writer) (output, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(e.options.Columns) > 0 {
+			e.empty = dump.NewEmptyColumns(columns)
+		}
 		if s := e.options.Spreadsheet; s != nil {
 			rows, err := dump.NewSpreadsheetWriter(w, dump.SpreadsheetOptions{Columns: columns, Delimiter: e.options.Delimiter, Decimal: s.Decimal, Compression: compression})
-			return rowsOutput{rows}, err
+			return rowsOutput{rows, e.empty}, err
 		}
 		rows, err := dump.NewCSVWriter(w, dump.CSVOptions{Columns: columns, Delimiter: e.options.Delimiter, Compression: compression})
-		return rowsOutput{rows}, err
+		return rowsOutput{rows, e.empty}, err
 	default:
 		e.dump = dump.NewWriter(w, dump.WriteOptions{Compression: compression})
 		return dumpOutput{e.dump}, nil
@@ -46,12 +49,18 @@ func (o linesOutput) add(_ dump.Kind, text []byte) error {
 	return o.Add(func(dst []byte) []byte { return append(dst, text...) })
 }
 
-type rowsOutput struct{ dump.RowWriter }
+type rowsOutput struct {
+	dump.RowWriter
+	empty *dump.EmptyColumns // nil unless the columns were chosen
+}
 
 func (o rowsOutput) add(_ dump.Kind, text []byte) error {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
 		return err
+	}
+	if o.empty != nil {
+		o.empty.Note(doc)
 	}
 	return o.Add(doc)
 }
