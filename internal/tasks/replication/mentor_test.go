@@ -27,6 +27,7 @@ func (g *group) filling(first string) *atomic.Pointer[string] {
 	}
 	g.network.Cut("C")
 	g.limit(g.heldMax)
+	g.copies[2].filledBy.Store(nil) // a member may have reached C before the cut, and found nothing to send
 	doc, err := jsondoc.Parse([]byte(`{}`))
 	must(g.t, err)
 	for _, c := range g.copies[:2] {
@@ -38,13 +39,6 @@ func (g *group) filling(first string) *atomic.Pointer[string] {
 	}
 	<-time.After(10 * time.Second)
 	return &mentor
-}
-
-// healUnderLoad lets C be reached when A and B have clients already. A mentor that connects at that very moment would else find itself idle, and send all at once.
-func (g *group) healUnderLoad() {
-	g.copies[0].requests.Add(100)
-	g.copies[1].requests.Add(100)
-	g.network.Heal("C")
 }
 
 // serveUntil gives A and B clients until something is so, and returns how long that took.
@@ -91,7 +85,7 @@ func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 	inBubble(t, 3, func(g *group) {
 		a, b, c := g.copies[0], g.copies[1], g.copies[2]
 		g.filling("B")
-		g.healUnderLoad()
+		g.network.Heal("C")
 		g.serveUntil(func() bool { return c.set.Traffic().Changes > 0 })
 		if fed, waits := b.set.States()[1], a.set.States()[1]; !fed.Feeding || waits.Feeding || c.isFilled() {
 			g.t.Errorf("after the first batch B has %+v, and A %+v", fed, waits)
@@ -112,7 +106,7 @@ func TestMentor_AnotherGoesOnWhereItWas(t *testing.T) {
 			inBubble(t, 3, func(g *group) {
 				c := g.copies[2]
 				mentor := g.filling("B")
-				g.healUnderLoad()
+				g.network.Heal("C")
 				g.serveUntil(func() bool { return c.set.Traffic().Changes > backlogEach })
 				end(g, mentor)
 				g.serveUntil(c.isFilled)
