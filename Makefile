@@ -55,6 +55,10 @@ RACE ?= ./internal/database ./internal/query/index ./internal/cluster ./internal
 ALONE := KeepsItsPromises|HundredNodes|Model|Compact|Replay|OverParts|MakesRoom|MoreThanOneRun
 # Tests that the race detector makes ten times as long; "make race" has them.
 LONG_RACED := TestSet_Random|Behind|NothingCrossesTwice|ArriveWhole|LongAttachment|TestMentor_|HandOver_Leaves|TestPropose_S|SixJoin|TestRemoval_|TestValues_|TestOpen_|TestCluster_Refuses|FullDisk|WideningEnds|MapOnlyWhat|KeepsTheNewest|IsDeterministic|TestRecover_
+# Short tests that still take a second or more. "make" leaves them out, to stay under two minutes when all others have to run; "make fast" and "make test" have them.
+SLOW := Hostile|SameAnswer_(ByIndexAndByLook|Shops)|TestShortSequences|TestOptions_GiveTheSame|TestDemoCluster_Says|TestRun_(SavesWhat|UsesWhat|TakesWhat)|TestSet_(Random|NothingCrosses)
+SLOW := $(SLOW)|WhoIsGoneIsDropped|EveryClientSeesEvery|KeepsItsPromises|GivesWayToWrites|IsFoundOrHarmless|TestTransactions_SurvivePower|GoesOnWhereItStopped|TestService_(Matches|KeepsABounded)
+SLOW := $(SLOW)|HoldBackTheDisk|NowLocksOut|CutAnywhereLeaves|ReusesFreedSpace|TestReplicas_TakeTurns|AnOperatorCannotRise|OnlyItsNodeHas|HundredNodes|AnswersAtTheEndOfTheArray|TestClusterOverview_FullDisk
 # For what compiles everything once more and runs briefly: without inlining, compiling takes a third less. The runtime and its timers keep it.
 QUICKLY := -gcflags='all=-l $(NO_DEBUGGER)' $(foreach code,runtime internal/... sync/... time,-gcflags='$(code)=$(NO_DEBUGGER)')
 # Code without goroutines that computes a lot, so that the race detector would only slow it down.
@@ -72,6 +76,7 @@ SMALL_RUN ?=
 CROSS ?= linux/arm64 linux/386 linux/arm darwin/arm64 windows/amd64
 
 .PHONY: commit
+commit: SKIPPED = $(SLOW)
 commit: check fast ## format, vet, lint, layers, fast tests: before every commit
 
 # Model tests repeat the same histories here, so that a failure is that of a change; "make" and "make sim" try new ones.
@@ -168,7 +173,7 @@ layers: ## imports against internal/archtest/layers.txt, and what files may say
 # Disks in memory make much garbage: collecting it less often saves a fifth of the time.
 .PHONY: fast
 fast: ## all unit tests, the deep ones at a short size
-	GOGC=400 go test -short -vet=off $(TAGS) -p $(AT_ONCE) ./...
+	GOGC=400 go test -short -vet=off $(TAGS) -p $(AT_ONCE) $(if $(SKIPPED),-skip '$(SKIPPED)') ./...
 
 .PHONY: unit
 unit: ## unit tests at their whole size, but for those that "make crash answers" runs for longer
