@@ -154,7 +154,7 @@ forEachClient((client) => {
       for (const form of ["ndjson", "table"]) {
         const { stdout, stderr } = await promisify(execFile)(BINARY, ["query", `${c.url}/Shop`, "from Users where age = 6", "-o", form]);
         assert.match(stdout, /Fay/);
-        assert.match(stderr, /^warning: .* by a scan/);
+        assert.match(stderr, /^warning: .* by a scan/m);
       }
       for (const operation of [
         new client.PatchByQueryOperation("from Users where city = 'Ulm' update { this.name = 'Flo' }"),
