@@ -271,3 +271,30 @@ func FuzzEntry(f *testing.F) {
 		}
 	})
 }
+
+func TestList_KeepsScriptsApart(t *testing.T) {
+	db, all := open(t)
+	of := func(script, id string) deadletter.Entry {
+		e := dead(id)
+		e.Script, e.Step, e.Line, e.Input, e.Origin = script, "Transform", 3, `{"N":1}`, "orders"
+		return e
+	}
+	record(db, 7, of("one", "a"), of("two", "a"), of("two", "b"), of("three", "a"))
+	two := deadletter.List{DB: db.DB, Task: 7, Script: "TWO"}
+	wantPage(t, db, two, "b:Dead:3 a:Dead:3")
+	db.MustView(func(tx *storage.ReadTx) error {
+		got, _, err := two.Get(tx, deadletter.Key{ID: "b", Script: "two"})
+		if got.Etag = 0; got != of("two", "b") {
+			t.Errorf("got %+v", got)
+		}
+		return err
+	})
+	a := deadletter.Selection{IDs: []string{"A"}}
+	if n, err := two.Retry(t.Context(), a, noon); n != 1 || err != nil {
+		t.Errorf("retried %d: %v", n, err)
+	}
+	if n, err := all.Discard(t.Context(), a); n != 3 || err != nil {
+		t.Errorf("discarded %d: %v", n, err)
+	}
+	wantPage(t, db, all, "b:Dead:3")
+}

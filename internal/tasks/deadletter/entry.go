@@ -28,6 +28,13 @@ type Entry struct {
 	NextTry      time.Time // zero for a dead letter
 	Dead         bool
 
+	// For tasks that run scripts.
+	Script string // the name of the one that has failed. Each has entries of its own
+	Step   string // at which it has failed, in the task's own word
+	Line   int    // of the script; 0: the error is not about one
+	Input  string // text in UTF-8 that the script was given. The task bounds it
+	Origin string // text in UTF-8: what else the task needs to try again, if no document has that
+
 	Etag int64 // of the entry itself on this replica; set by reads
 }
 
@@ -35,14 +42,15 @@ type Entry struct {
 type Key struct {
 	ID       string
 	Revision string // its change vector, for an entry about a revision
+	Script   string // in any casing
 }
 
 // Key returns the name of e.
 func (e *Entry) Key() Key {
 	if e.Revision {
-		return Key{ID: e.ID, Revision: e.ChangeVector}
+		return Key{ID: e.ID, Revision: e.ChangeVector, Script: e.Script}
 	}
-	return Key{ID: e.ID}
+	return Key{ID: e.ID, Script: e.Script}
 }
 
 // State says what an entry waits for.
@@ -68,9 +76,19 @@ const idPrefix = Collection + "/"
 // taskPrefix is how the IDs of a task's entries begin.
 func taskPrefix(task uint64) string { return idPrefix + strconv.FormatUint(task, 10) + "/" }
 
+// scriptPrefix is how the IDs of the entries of one of a task's scripts begin. Without a script it is taskPrefix.
+func scriptPrefix(task uint64, script string) string {
+	if script == "" {
+		return taskPrefix(task)
+	}
+	return taskPrefix(task) + hash(docstore.Folded(script))[:scriptHashBytes] + "-"
+}
+
+const scriptHashBytes = 16
+
 // storedID is the ID of the document that holds an entry. It has a hash in it, as the ID that it tells of may already be as long as IDs can be.
 func storedID(task uint64, key Key) string {
-	id := taskPrefix(task) + hash(docstore.Folded(key.ID))
+	id := scriptPrefix(task, key.Script) + hash(docstore.Folded(key.ID))
 	if key.Revision != "" {
 		id += "/" + hash([]byte(key.Revision))
 	}
@@ -83,7 +101,7 @@ func hash(text []byte) string {
 }
 
 func (e *Entry) encode() (jsondoc.Doc, error) {
-	text := appendText(make([]byte, 0, 320+len(e.Error)), `{"Id":`, e.ID)
+	text := appendText(make([]byte, 0, 320+len(e.Error)+len(e.Input)), `{"Id":`, e.ID)
 	text = appendText(text, `,"ChangeVector":`, e.ChangeVector)
 	if e.Revision {
 		text = append(text, `,"Revision":true`...)
@@ -91,8 +109,13 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 	if e.Deleted {
 		text = append(text, `,"Deleted":true`...)
 	}
-	if e.OrderingKey != "" {
-		text = appendText(text, `,"OrderingKey":`, e.OrderingKey)
+	for _, member := range [...][2]string{{`,"OrderingKey":`, e.OrderingKey}, {`,"Script":`, e.Script}, {`,"Step":`, e.Step}, {`,"Input":`, e.Input}, {`,"Origin":`, e.Origin}} {
+		if member[1] != "" {
+			text = appendText(text, member[0], member[1])
+		}
+	}
+	if e.Line > 0 {
+		text = strconv.AppendInt(append(text, `,"Line":`...), int64(e.Line), 10)
 	}
 	text = appendText(text, `,"State":`, string(e.State()))
 	text = strconv.AppendInt(append(text, `,"Tries":`...), int64(e.Tries), 10)
@@ -149,6 +172,17 @@ func decode(task uint64, d *docstore.Document) (Entry, bool) {
 			e.Deleted, _ = v.Bool()
 		case "OrderingKey":
 			e.OrderingKey = v.Str()
+		case "Script":
+			e.Script = v.Str()
+		case "Step":
+			e.Step = v.Str()
+		case "Input":
+			e.Input = v.Str()
+		case "Origin":
+			e.Origin = v.Str()
+		case "Line":
+			line, _ := v.Int64()
+			e.Line = int(min(max(line, 0), 1<<30))
 		case "Tries":
 			tries, _ := v.Int64()
 			e.Tries = int(min(max(tries, 0), 1<<30))

@@ -14,7 +14,11 @@ import (
 type List struct {
 	DB   *database.DB
 	Task uint64
+	// Script narrows the list to the entries of one script. Empty: all of the task.
+	Script string
 }
+
+func (l List) prefix() string { return scriptPrefix(l.Task, l.Script) }
 
 // Get returns one entry.
 func (l List) Get(tx storage.Tx, key Key) (Entry, bool, error) {
@@ -74,15 +78,15 @@ func (l List) changed(tx storage.Tx, after int64) (bool, error) {
 	if changed, err := store.CollectionChanged(tx, Collection, after); !changed || err != nil {
 		return false, err
 	}
-	return store.PrefixChanged(tx, taskPrefix(l.Task), after, changesLookedAtMax)
+	return store.PrefixChanged(tx, l.prefix(), after, changesLookedAtMax)
 }
 
 func (l List) documents(tx storage.Tx) iter.Seq2[docstore.Document, error] {
-	return l.DB.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: taskPrefix(l.Task)})
+	return l.DB.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: l.prefix()})
 }
 
 func (l List) entries(documents iter.Seq2[docstore.Document, error], state State) iter.Seq2[Entry, error] {
-	prefix := taskPrefix(l.Task)
+	prefix := l.prefix()
 	return func(yield func(Entry, error) bool) {
 		for d, err := range documents {
 			if err != nil {

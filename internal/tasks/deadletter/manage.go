@@ -59,11 +59,17 @@ func (l List) change(ctx context.Context, s Selection, do act) (count int, err e
 
 // selected returns the IDs under which the entries are stored, each once.
 func (l List) selected(tx storage.Tx, s Selection) (ids []string, err error) {
-	prefixes := []string{taskPrefix(l.Task)}
+	prefixes := []string{l.prefix()}
 	if !s.All {
-		prefixes = make([]string, len(s.IDs))
-		for i, id := range s.IDs {
-			prefixes[i] = storedID(l.Task, Key{ID: id}) // also of the entries about its revisions
+		scripts, err := l.scriptPrefixes(tx)
+		if err != nil {
+			return nil, err
+		}
+		prefixes = nil
+		for _, script := range scripts {
+			for _, id := range s.IDs {
+				prefixes = append(prefixes, script+hash(docstore.Folded(id))) // also of the entries about its revisions
+			}
 		}
 		slices.Sort(prefixes)
 	}
@@ -78,6 +84,24 @@ func (l List) selected(tx storage.Tx, s Selection) (ids []string, err error) {
 		}
 	}
 	return ids, nil
+}
+
+// scriptPrefixes returns the list's own prefix, and those of the scripts that have entries in it, at one lookup for each.
+func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
+	prefixes := []string{l.prefix()}
+	end := len(taskPrefix(l.Task)) + scriptHashBytes
+	for after, found := "", l.Script == ""; found; {
+		found = false
+		for d, err := range l.DB.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: l.prefix(), StartAfter: after, Limit: 1}) {
+			if err != nil {
+				return nil, err
+			}
+			if id := string(docstore.Folded(d.ID)); len(id) > end && id[end] == '-' {
+				prefixes, after, found = append(prefixes, id[:end+1]), max(id, id[:end+1]+"g"), true // behind all hashes
+			}
+		}
+	}
+	return prefixes, nil
 }
 
 // change is the command that does something to entries as they are by then.

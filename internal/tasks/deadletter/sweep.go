@@ -45,12 +45,12 @@ func firstAfter(db *database.DB, after string) (id string, err error) {
 	return id, err
 }
 
-// Clear removes all entries of the task, in either state, and returns how many there were. It works on a full disk.
+// Clear removes all entries of the list, in either state, and returns how many there were. It works on a full disk.
 func (l List) Clear(ctx context.Context) (count int, err error) {
 	for after := ""; ; {
 		var batch database.Batch
 		err := l.DB.View(func(tx *storage.ReadTx) error {
-			for d, err := range l.DB.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: taskPrefix(l.Task), StartAfter: after}) {
+			for d, err := range l.DB.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: l.prefix(), StartAfter: after}) {
 				if err != nil || len(batch.Commands) == writesMax {
 					return err
 				}
