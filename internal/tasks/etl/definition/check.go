@@ -1,0 +1,123 @@
+package definition
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/cron"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
+// Check returns an *Error for the first mistake in d. The name of the task is the cluster's to judge.
+func (d *Definition) Check() error {
+	if d.ConnectionStringName == "" {
+		return refuse("ConnectionStringName", "name the connection string of the destination")
+	}
+	return cmp.Or(d.checkTransforms(), d.checkTargets(), d.checkOptions())
+}
+
+func (d *Definition) checkTransforms() error {
+	if len(d.Transforms) == 0 {
+		return refuse("Transforms", `add at least one, such as {"Collections":["Orders"],"Script":"loadToOrders(this)"}`)
+	}
+	if err := checkNames("Transforms[%d].Name", d.Transforms, TransformsMax, func(t Transform) string { return t.Name }); err != nil {
+		return err
+	}
+	for i, t := range d.Transforms {
+		if err := t.check(fmt.Sprintf("Transforms[%d]", i)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *Transform) check(at string) error {
+	switch {
+	case len(t.Name) > NameBytesMax:
+		return refuse(at+".Name", "it is longer than %d bytes", NameBytesMax)
+	case t.ApplyToAllDocuments && len(t.Collections) > 0:
+		return refuse(at, "use either Collections or ApplyToAllDocuments")
+	case !t.ApplyToAllDocuments && len(t.Collections) == 0:
+		return refuse(at+".Collections", "name at least one collection, or set ApplyToAllDocuments")
+	case slices.ContainsFunc(t.Collections, func(c string) bool { return strings.EqualFold(c, "@failed-deliveries") }):
+		return refuse(at+".Collections", "@failed-deliveries cannot be a source, as the task itself writes to it")
+	}
+	return checkNames(at+".Collections[%d]", t.Collections, CollectionsMax, func(c string) string { return c })
+}
+
+func (d *Definition) checkTargets() error {
+	table := func(t Table) string { return t.TableName }
+	err := cmp.Or(
+		checkNames("SqlTables[%d].TableName", d.Tables, TargetsMax, table),
+		checkNames("OlapTables[%d].TableName", d.OlapTables, TargetsMax, table),
+		checkNames("ElasticIndexes[%d].IndexName", d.ElasticIndexes, TargetsMax, func(x Index) string { return x.IndexName }),
+		checkNames("Queues[%d].Name", d.Queues, TargetsMax, func(q Queue) string { return q.Name }),
+	)
+	if err != nil || d.EtlType != connection.SQL {
+		return err
+	}
+	if len(d.Tables) == 0 {
+		return refuse("SqlTables", `declare each table that the scripts load to, such as {"TableName":"orders","DocumentIdColumn":"id"}`)
+	}
+	for i, t := range d.Tables {
+		if err := checkName(fmt.Sprintf("SqlTables[%d].DocumentIdColumn", i), t.DocumentIDColumn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *Definition) checkOptions() error {
+	if err := cmp.Or(checkSeconds("LoadRequestTimeoutInSec", d.LoadRequestTimeoutInSec), checkSeconds("CommandTimeout", d.CommandTimeout)); err != nil {
+		return err
+	}
+	if d.EtlType != connection.Olap {
+		return nil
+	}
+	if d.Format != "" && !strings.EqualFold(d.Format, "Parquet") {
+		return refuse("Format", "%.64q is not supported: use Parquet", d.Format)
+	}
+	if _, err := cron.Parse(d.Schedule()); err != nil {
+		return refuse("RunFrequency", "%v", err)
+	}
+	return nil
+}
+
+func checkSeconds(member string, seconds *int) error {
+	if seconds != nil && (*seconds < 0 || *seconds > timeoutSecondsMax) {
+		return refuse(member, "use 0 to %d seconds, not %d", timeoutSecondsMax, *seconds)
+	}
+	return nil
+}
+
+// checkNames wants a name for each item that no other has, in any case. member has a %d for the index.
+func checkNames[T any](member string, list []T, most int, nameOf func(T) string) error {
+	if len(list) > most {
+		return refuse(member[:strings.LastIndex(member, "[")], "there are %d, and the limit is %d", len(list), most)
+	}
+	for i, item := range list {
+		at, name := fmt.Sprintf(member, i), nameOf(item)
+		if err := checkName(at, name); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(list[:i], func(other T) bool { return strings.EqualFold(nameOf(other), name) }) {
+			return refuse(at, "%q is there twice; names are case-insensitive", name)
+		}
+	}
+	return nil
+}
+
+func checkName(member, name string) error {
+	switch {
+	case strings.TrimSpace(name) == "":
+		return refuse(member, "it must not be empty")
+	case len(name) > TargetBytesMax:
+		return refuse(member, "it is longer than %d bytes", TargetBytesMax)
+	case strings.ContainsFunc(name, unicode.IsControl):
+		return refuse(member, "%q has a control character", name)
+	}
+	return nil
+}

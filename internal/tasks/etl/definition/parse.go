@@ -1,0 +1,112 @@
+package definition
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
+// Error reports a definition that cannot work.
+type Error struct {
+	Member string // such as Transforms[0].Collections; empty: the whole
+	Why    string
+}
+
+// Kind implements the fault package's contract.
+func (e *Error) Kind() fault.Kind { return fault.Invalid }
+
+func (e *Error) Error() string {
+	if e.Member == "" {
+		return "invalid ETL task: " + e.Why
+	}
+	return fmt.Sprintf("invalid ETL task: %s: %s", e.Member, e.Why)
+}
+
+func refuse(member, format string, args ...any) error {
+	return &Error{Member: member, Why: fmt.Sprintf(format, args...)}
+}
+
+// Types returns the values of EtlType.
+func Types() []connection.Type {
+	return []connection.Type{connection.Raven, connection.SQL, connection.Olap, connection.ElasticSearch, connection.Queue}
+}
+
+// Parse reads a definition, and gives its defaults to what is left out. EtlType may stay empty. The error is an *Error.
+func Parse(text []byte) (Definition, error) {
+	d := Definition{QuoteTables: true, ParameterizeDeletes: true}
+	if err := json.Unmarshal(text, &d); err != nil {
+		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+			return d, refuse(wrong.Field, "use %s, not %s", wordFor(wrong.Type), wrong.Value)
+		}
+		return d, refuse("", "%v", err)
+	}
+	if d.EtlType != "" {
+		i := slices.IndexFunc(Types(), func(t connection.Type) bool { return strings.EqualFold(string(t), string(d.EtlType)) })
+		if i < 0 {
+			return d, refuse("EtlType", "%.64q is not supported: use Raven, Sql, Olap, ElasticSearch or Queue", d.EtlType)
+		}
+		d.EtlType = Types()[i]
+	}
+	for i := range d.Transforms {
+		d.Transforms[i].Name = cmp.Or(d.Transforms[i].Name, fmt.Sprintf("Script #%d", i+1))
+	}
+	return d, nil
+}
+
+func wordFor(t reflect.Type) string {
+	words := map[reflect.Kind]string{reflect.String: "a string", reflect.Bool: "true or false", reflect.Int: "a whole number", reflect.Slice: "an array"}
+	return cmp.Or(words[t.Kind()], "an object")
+}
+
+// FreeName returns a name for a task that was put without one. taken tells those that the database has.
+func (d *Definition) FreeName(taken func(name string) bool) string {
+	base := "ETL to " + strings.ToValidUTF8(d.ConnectionStringName[:min(len(d.ConnectionStringName), NameBytesMax/2)], "")
+	name := base
+	for n := 2; taken(name); n++ {
+		name = fmt.Sprintf("%s #%d", base, n)
+	}
+	return name
+}
+
+// Schedule returns the cron expression by which the task runs, in UTC. It is empty for one that follows each change.
+func (d *Definition) Schedule() string {
+	if d.EtlType != connection.Olap {
+		return ""
+	}
+	return cmp.Or(strings.TrimSpace(d.RunFrequency), "@hourly")
+}
+
+// TransformMissingError reports a transform that a task does not have.
+type TransformMissingError struct {
+	Name   string
+	Others []string
+}
+
+// Kind implements the fault package's contract.
+func (e *TransformMissingError) Kind() fault.Kind { return fault.NotFound }
+
+func (e *TransformMissingError) Error() string {
+	return fmt.Sprintf("transform %.200q does not exist: the task has %s", e.Name, strings.Join(e.Others, ", "))
+}
+
+// Select returns the transform with a name, in any case, or all for the empty one. The error is a *TransformMissingError.
+func (d *Definition) Select(name string) ([]Transform, error) {
+	if name == "" {
+		return d.Transforms, nil
+	}
+	missing := &TransformMissingError{Name: name}
+	for _, t := range d.Transforms {
+		if strings.EqualFold(t.Name, name) {
+			return []Transform{t}, nil
+		}
+		missing.Others = append(missing.Others, t.Name)
+	}
+	return nil, missing
+}
