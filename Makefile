@@ -262,6 +262,11 @@ targets: $(BUILT) ## backups to MinIO, Azurite and OpenSSH on loopback: object l
 	tools/targets.sh
 	ROOKERY_TARGETS=$(CURDIR)/bin/targets ROOKERY_BIN=$(BIN) go test -count=1 -vet=off $(TAGS) -timeout 10m -parallel 4 ./test/targets
 
+.PHONY: etl
+etl: $(BUILT) ## ETL to real servers on loopback: repeated batches, fences, refused documents, lost commits, outages, and a killed owner
+	tools/etl.sh
+	ROOKERY_ETL=$(CURDIR)/bin/etl ROOKERY_BIN=$(BIN) go test -count=1 -vet=off $(TAGS) -timeout 15m -parallel 4 ./test/etl
+
 .PHONY: histories
 histories: ## check what clients of three real nodes see in HISTORY_ROUNDS of kills, pauses and cuts; SEED repeats the faults, PLANTED names a bug to find
 	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/storage/planted.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery

@@ -83,6 +83,11 @@ var parts = []part{
 		run: []string{"make", "targets"}, compiles: time.Minute, // and it installs the servers
 	},
 	{
+		name: "etl", proves: "ETL keeps its guarantees with real servers, through lost commits, outages and a killed owner",
+		packages: []string{binary, "./test/etl"}, folders: []string{"tools/etl.sh"},
+		run: []string{"make", "etl"}, compiles: 2 * time.Minute, // and it installs the servers
+	},
+	{
 		name: "whole", proves: "unit tests at their whole size",
 		packages: []string{"./internal/...", "./client/...", "./cmd/...", ".", "./examples/...", "./test/failover"},
 		run:      []string{"make", "unit"},

@@ -10,9 +10,10 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/test/outside"
 )
 
-var httpClient = sync.OnceValue(func() *http.Client { return &http.Client{Transport: onlyHere().Transport(nil)} })
+var httpClient = sync.OnceValue(func() *http.Client { return &http.Client{Transport: outside.OnlyHere().Transport(nil)} })
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -24,7 +25,7 @@ func must(t *testing.T, err error) {
 // await looks again and again until something is true.
 func await(t *testing.T, what string, isTrue func() bool) {
 	t.Helper()
-	for limit := time.After(patience); !isTrue(); {
+	for limit := time.After(outside.Patience); !isTrue(); {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-limit:

@@ -19,6 +19,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/test/outside"
 )
 
 type object = map[string]any
@@ -36,7 +37,7 @@ func startNode(t *testing.T, settings ...string) *node {
 		t.Skip("needs the binary: run make targets")
 	}
 	n := &node{t: t, dir: t.TempDir()}
-	address, stop := start(t, func(port string) *exec.Cmd {
+	address, stop := outside.Start(t, func(port string) *exec.Cmd {
 		return exec.Command(os.Getenv("ROOKERY_BIN"), append([]string{
 			"serve", "--DataDir=" + n.dir, "--ServerUrl=http://127.0.0.1:" + port, "--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1",
 		}, settings...)...)
@@ -163,7 +164,7 @@ func (n *node) backUp(definition object, attachment []byte) {
 
 func TestServer_LocksItsFilesWithASecretThatCannotDelete(t *testing.T) {
 	s3Server.place(t)
-	d, secrets := newBucketWith(t, s3Server.address, minio.MakeBucketOptions{ObjectLocking: true}), t.TempDir()
+	d, secrets := newBucketWith(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), t.TempDir()
 	role := assumeRole(t, d, "s3:PutObject", "s3:PutObjectRetention", "s3:GetObject", "s3:ListBucket", "s3:AbortMultipartUpload").S3
 	text, _ := json.Marshal(object{"AwsAccessKey": role.AwsAccessKey, "AwsSecretKey": role.AwsSecretKey, "AwsSessionToken": role.AwsSessionToken})
 	must(t, os.Mkdir(secrets+"/backup", 0o700))

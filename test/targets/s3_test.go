@@ -15,6 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/test/outside"
 )
 
 // assumeRole returns d with temporary credentials that allow only the given actions.
@@ -36,8 +37,8 @@ func assumeRole(t *testing.T, d target.Destination, actions ...string) target.De
 func TestS3_LockedFilesStay(t *testing.T) {
 	plain, o := s3Server.place(t), options()
 	o.PartBytes = s3Server.partBytes
-	d, until := newBucketWith(t, s3Server.address, minio.MakeBucketOptions{ObjectLocking: true}), time.Now().Add(time.Hour)
-	to, client := open(t, o, d), s3Client(t, s3Server.address)
+	d, until := newBucketWith(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), time.Now().Add(time.Hour)
+	to, client := open(t, o, d), s3Client(t, s3Server.Address(t))
 	// These cannot see the lock, so it is the server that refuses.
 	blind := open(t, o, assumeRole(t, d, "s3:GetObject", "s3:ListBucket", "s3:DeleteObject", "s3:DeleteObjectVersion"))
 	for name, b := range map[string][]byte{"small": []byte("x"), "large": targettest.Random(1, 6<<20)} {
@@ -88,7 +89,7 @@ func TestS3_RunsTheScriptAgainAfterARefusal(t *testing.T) {
 	}
 	reader, writer := assumeRole(t, d, "s3:GetObject"), assumeRole(t, d, "s3:*")
 	provide(reader)
-	d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.Script = "", "", &target.Script{Exec: "cat", Arguments: `"` + file + `"`, TimeoutInMs: patience.Milliseconds()}
+	d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.Script = "", "", &target.Script{Exec: "cat", Arguments: `"` + file + `"`, TimeoutInMs: outside.Patience.Milliseconds()}
 	o := options()
 	o.Programs = []string{"cat"}
 	to := open(t, o, d)

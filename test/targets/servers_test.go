@@ -1,7 +1,6 @@
 package targets_test
 
 import (
-	"context"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
@@ -9,16 +8,12 @@ import (
 	"encoding/base64"
 	"encoding/pem"
 	"errors"
-	"fmt"
-	"net"
-	"net/netip"
 	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -28,28 +23,17 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"golang.org/x/crypto/ssh"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
+	"github.com/rookerydb/rookery/test/outside"
 )
-
-// patience is how long a test waits for what must happen, on a machine that may be very busy.
-const patience = 2 * time.Minute
 
 const s3User, s3Secret, azureAccount = "rookery", "not-a-real-secret", "rookery"
 
 var azureKey = base64.StdEncoding.EncodeToString([]byte("not a real key either"))
 
-// onlyHere is the policy of all clients in these tests. It resolves no name and allows one address.
-func onlyHere() outgoing.Policy {
-	here, _ := outgoing.ParseRule("127.0.0.1")
-	return outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{here}, Resolve: func(_ context.Context, host string) ([]netip.Addr, error) {
-		return nil, fmt.Errorf("the test must not look up %s", host)
-	}}
-}
-
 func options() target.Options {
-	return target.Options{Connect: remote.Connect, Policy: onlyHere(), Backoff: target.Backoff{First: 5 * time.Millisecond}}
+	return target.Options{Connect: remote.Connect, Policy: outside.OnlyHere(), Backoff: target.Backoff{First: 5 * time.Millisecond}}
 }
 
 func open(t *testing.T, o target.Options, d target.Destination) target.Target {
@@ -60,33 +44,22 @@ func open(t *testing.T, o target.Options, d target.Destination) target.Target {
 	return to
 }
 
-// server is one of the real servers. It is started by the first test that needs it.
+// server is one of the real servers.
 type server struct {
-	name      string
-	partBytes int64 // the smallest that it takes
-	command   func(t *testing.T, dir, port string) *exec.Cmd
+	*outside.Server
+	partBytes int64                                                 // the smallest that it takes
 	empty     func(t *testing.T, address string) target.Destination // makes a new place in it
-
-	once    sync.Once
-	address string
-	stop    func()
 }
 
 var (
-	s3Server    = &server{name: "S3", partBytes: 5 << 20, command: minioCommand, empty: newBucket}
-	azureServer = &server{name: "Azure", partBytes: 100 << 10, command: azuriteCommand, empty: newContainer}
-	sftpServer  = &server{name: "SFTP", partBytes: 20 << 10, command: sshdCommand, empty: newRemoteFolder}
+	s3Server    = &server{&outside.Server{Name: "S3", Command: minioCommand}, 5 << 20, newBucket}
+	azureServer = &server{&outside.Server{Name: "Azure", Command: azuriteCommand}, 100 << 10, newContainer}
+	sftpServer  = &server{&outside.Server{Name: "SFTP", Command: sshdCommand}, 20 << 10, newRemoteFolder}
 	servers     = []*server{s3Server, azureServer, sftpServer}
 )
 
 func TestMain(m *testing.M) {
-	defer func() {
-		for _, s := range servers {
-			if s.stop != nil {
-				s.stop()
-			}
-		}
-	}()
+	defer outside.StopAll()
 	m.Run()
 }
 
@@ -94,7 +67,7 @@ func TestMain(m *testing.M) {
 func eachServer(t *testing.T, test func(t *testing.T, s *server)) {
 	t.Helper()
 	for _, s := range servers {
-		t.Run(s.name, func(t *testing.T) {
+		t.Run(s.Name, func(t *testing.T) {
 			t.Parallel()
 			test(t, s)
 		})
@@ -107,73 +80,7 @@ func (s *server) place(t *testing.T) target.Destination {
 	if os.Getenv("ROOKERY_TARGETS") == "" || testing.Short() {
 		t.Skip("needs real servers: run make targets")
 	}
-	s.once.Do(func() {
-		dir, err := os.MkdirTemp("", "rookery-targets-") //nolint:usetesting // it outlives the test that starts the server
-		must(t, err)
-		address, stop := start(t, func(port string) *exec.Cmd { return s.command(t, dir, port) })
-		s.address, s.stop = address, func() {
-			stop()
-			os.RemoveAll(dir)
-		}
-	})
-	if s.address == "" {
-		t.Fatalf("the %s server did not start", s.name)
-	}
-	return s.empty(t, s.address)
-}
-
-// start runs a program until it listens. The port that was free may be taken before the program binds it, so it gets three tries.
-func start(t *testing.T, command func(port string) *exec.Cmd) (address string, stop func() (output string)) {
-	t.Helper()
-	var output strings.Builder
-	for range 3 {
-		l := listen(t)
-		l.Close()
-		address = l.Addr().String()
-		_, port, _ := net.SplitHostPort(address)
-		cmd, ended := command(port), make(chan struct{})
-		cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, time.Second
-		must(t, cmd.Start())
-		go func() {
-			defer close(ended)
-			_ = cmd.Wait() // it is killed
-		}()
-		stop = func() string {
-			_ = cmd.Process.Kill() // fails if it has ended already
-			<-ended
-			return output.String()
-		}
-		if listens(t, address, ended) {
-			return address, stop
-		}
-		stop()
-	}
-	t.Fatalf("a server does not start:\n%s", &output)
-	return "", nil
-}
-
-func listens(t *testing.T, address string, ended <-chan struct{}) bool {
-	t.Helper()
-	for limit := time.After(patience); ; {
-		select {
-		case <-ended:
-			return false
-		case <-limit:
-			return false
-		case <-time.After(50 * time.Millisecond):
-			if conn, err := onlyHere().Dial(t.Context(), "tcp", address); err == nil {
-				return conn.Close() == nil
-			}
-		}
-	}
-}
-
-func listen(t *testing.T) net.Listener {
-	t.Helper()
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	must(t, err)
-	t.Cleanup(func() { l.Close() })
-	return l
+	return s.empty(t, s.Address(t))
 }
 
 func program(name string, env []string, args ...string) *exec.Cmd {
@@ -189,7 +96,7 @@ func minioCommand(_ *testing.T, dir, port string) *exec.Cmd {
 
 func s3Client(t *testing.T, address string) *minio.Core {
 	t.Helper()
-	c, err := minio.NewCore(address, &minio.Options{Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "us-east-1", Transport: onlyHere().Transport(nil)})
+	c, err := minio.NewCore(address, &minio.Options{Creds: credentials.NewStaticV4(s3User, s3Secret, ""), Region: "us-east-1", Transport: outside.OnlyHere().Transport(nil)})
 	must(t, err)
 	return c
 }

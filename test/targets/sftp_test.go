@@ -12,6 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/test/outside"
 )
 
 func TestSFTP_SignsInWithKeys(t *testing.T) {
@@ -50,7 +51,7 @@ func passwordServer(t *testing.T, passwords *atomic.Int32) target.Destination {
 		return nil, nil
 	}}
 	config.AddHostKey(secondHostKey)
-	l, home := listen(t), t.TempDir()
+	l, home := outside.Listen(t), t.TempDir()
 	go func() {
 		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
 			go serveSFTP(conn, config, home)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/targettest"
+	"github.com/rookerydb/rookery/test/outside"
 )
 
 func TestTargets_Conform(t *testing.T) {
@@ -64,7 +65,7 @@ func wantNoLeftovers(t *testing.T, d target.Destination, name string) {
 		})
 	}
 	if d.S3 != nil {
-		client, key := s3Client(t, s3Server.address), target.Prefix(d.S3.RemoteFolderName)+target.Prefix(d.Subfolder)+name
+		client, key := s3Client(t, s3Server.Address(t)), target.Prefix(d.S3.RemoteFolderName)+target.Prefix(d.Subfolder)+name
 		found, err := client.ListMultipartUploads(t.Context(), d.S3.BucketName, key, "", "", "", 100)
 		must(t, err)
 		for _, u := range found.Uploads {
@@ -79,19 +80,19 @@ func TestTargets_GoOnAfterACutAnywhere(t *testing.T) {
 	eachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
 		d := s.place(t)
-		p, large := newProxy(t, s.address), targettest.Random(1, int(2*s.partBytes+2000))
+		p, large := newProxy(t, s), targettest.Random(1, int(2*s.partBytes+2000))
 		story(t, s, options(), p.before(d).Sub("whole"), large)
-		turns, bytes := p.next(cut{})
-		var cuts []cut
+		turns, bytes := p.Next(outside.Cut{})
+		var cuts []outside.Cut
 		for turn := range turns {
-			cuts = append(cuts, cut{turn: turn + 1})
+			cuts = append(cuts, outside.Cut{Turn: turn + 1})
 		}
 		for i := range 8 {
-			cuts = append(cuts, cut{bytes: bytes * (2*i + 1) / 16})
+			cuts = append(cuts, outside.Cut{Bytes: bytes * (2*i + 1) / 16})
 		}
 		t.Logf("%d cuts", len(cuts))
 		for i, c := range cuts {
-			p.next(c)
+			p.Next(c)
 			if story(t, s, options(), p.before(d).Sub(fmt.Sprint(i)), large); t.Failed() {
 				t.Fatalf("with %+v", c)
 			}
@@ -104,10 +105,10 @@ func TestTargets_SendOnlyOnePartAgain(t *testing.T) {
 		t.Helper()
 		d, o := s.place(t), options()
 		o.PartBytes = max(s.partBytes, 1<<20)
-		p, large := newProxy(t, s.address), targettest.Random(2, int(6*o.PartBytes))
-		p.next(cut{bytes: len(large) * 9 / 10})
+		p, large := newProxy(t, s), targettest.Random(2, int(6*o.PartBytes))
+		p.Next(outside.Cut{Bytes: len(large) * 9 / 10})
 		must(t, put(t, open(t, o, p.before(d)), "large", large))
-		if _, bytes := p.next(cut{}); bytes > len(large)*3/2 {
+		if _, bytes := p.Next(outside.Cut{}); bytes > len(large)*3/2 {
 			t.Errorf("%d bytes were sent for a file of %d", bytes, len(large))
 		}
 		wantFile(t, open(t, o, d), "large", large)
@@ -119,10 +120,10 @@ func TestTargets_GiveUpAConnectionThatStalls(t *testing.T) {
 		t.Helper()
 		d, o := s.place(t), options()
 		o.Stall, o.Backoff.Attempts = time.Second, 50 // a busy machine stalls too
-		p, large := newProxy(t, s.address), targettest.Random(3, int(2*s.partBytes+2000))
-		for i, c := range []cut{{turn: 2}, {bytes: len(large) / 2}, {bytes: len(large) * 3 / 2}} { // the first answer, the upload, the download
-			c.silently = true
-			p.next(c)
+		p, large := newProxy(t, s), targettest.Random(3, int(2*s.partBytes+2000))
+		for i, c := range []outside.Cut{{Turn: 2}, {Bytes: len(large) / 2}, {Bytes: len(large) * 3 / 2}} { // the first answer, the upload, the download
+			c.Silently = true
+			p.Next(c)
 			story(t, s, o, p.before(d).Sub(fmt.Sprint(i)), large)
 		}
 	})

@@ -1,0 +1,92 @@
+package etl_test
+
+import (
+	"crypto/rand"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/test/nodes"
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+func TestMain(m *testing.M) {
+	defer outside.StopAll()
+	m.Run()
+}
+
+// needServers skips a test unless tools/etl.sh has run.
+func needServers(t *testing.T) {
+	t.Helper()
+	if os.Getenv("ROOKERY_ETL") == "" || testing.Short() {
+		t.Skip("needs real servers: run make etl")
+	}
+}
+
+// program returns a command of those that tools/etl.sh has linked. It gets no environment but env and PATH.
+func program(t *testing.T, name string, env []string, args ...string) *exec.Cmd {
+	t.Helper()
+	path, err := filepath.EvalSymlinks(filepath.Join(os.Getenv("ROOKERY_ETL"), name)) // the server's user may not be able to look into the checkout
+	must(t, err)
+	cmd := exec.Command(path, args...)
+	cmd.Env = append(env, "PATH="+os.Getenv("PATH"))
+	return cmd
+}
+
+// runToEnd runs a command that prepares a server.
+func runToEnd(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
+	if output, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, output)
+	}
+}
+
+// testNode is what destinations get in these tests.
+func testNode() load.Node {
+	return load.Node{Policy: outside.OnlyHere(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)}
+}
+
+// startNodes runs three processes of the real binary, which can connect to 127.0.0.1 only.
+func startNodes(t *testing.T, settings ...string) *nodes.Cluster {
+	t.Helper()
+	needServers(t)
+	binary := os.Getenv("ROOKERY_BIN")
+	if binary == "" {
+		t.Skip("needs the binary in ROOKERY_BIN: run make etl")
+	}
+	return nodes.Start(t, nodes.Options{Binary: binary, Settings: append(settings, "--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1")})
+}
+
+// newName returns a name for a database, an index or a queue that no other test has.
+func newName() string { return "t" + strings.ToLower(rand.Text()[:12]) }
+
+// rowOf returns what loadTo(target, body) makes.
+func rowOf(t *testing.T, target, body string) load.Row {
+	t.Helper()
+	doc, err := jsondoc.Parse([]byte(body))
+	must(t, err)
+	return load.Row{Target: target, Body: doc}
+}
+
+// send renders changes and loads them.
+func send(t *testing.T, d load.Destination, at load.Checkpoint, changes ...load.Change) error {
+	t.Helper()
+	r, err := d.Render(&load.Batch{Changes: changes})
+	if err != nil {
+		return err
+	}
+	return d.Load(t.Context(), r, at)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

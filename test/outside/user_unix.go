@@ -1,0 +1,28 @@
+//go:build unix
+
+package outside
+
+import (
+	"os"
+	"os/exec"
+	"os/user"
+	"strconv"
+	"syscall"
+	"testing"
+)
+
+// Unprivileged has a server that refuses root run as "nobody" if the test is root, and gives it the folder in which it starts.
+func Unprivileged(t *testing.T, dir string, cmd *exec.Cmd) *exec.Cmd {
+	t.Helper()
+	cmd.Dir = dir
+	if os.Getuid() != 0 {
+		return cmd
+	}
+	nobody, err := user.Lookup("nobody")
+	must(t, err)
+	uid, _ := strconv.Atoi(nobody.Uid)
+	gid, _ := strconv.Atoi(nobody.Gid)
+	must(t, os.Chown(dir, uid, gid))
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
+	return cmd
+}

@@ -1,0 +1,40 @@
+#!/usr/bin/env bash
+# Makes sure that there are servers for "make etl", and links them into bin/etl. Those on PATH come first.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+dir=$PWD/bin/etl
+mkdir -p "$dir"
+PATH=$PATH:/usr/sbin
+
+# debian PACKAGE: installs it as root, but not where systemd runs: there the package would also start a server for everybody.
+debian() {
+	if [ "$(id -u)" = 0 ] && [ ! -d /run/systemd/system ] && command -v apt-get >/dev/null; then
+		apt-get update -qq || true # lists may be there, and good enough
+		DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$1" >/dev/null
+	fi
+}
+
+# link PACKAGE PROGRAM...: links the programs, or says which package has them.
+link() {
+	local package=$1 name found
+	shift
+	for name; do
+		if ! found=$(command -v "$name"); then
+			echo "the tests of ETL need $name: install $package" >&2
+			exit 1
+		fi
+		ln -sf "$found" "$dir/$name"
+	done
+}
+
+# Debian keeps PostgreSQL's programs off PATH.
+find_postgres() {
+	for folder in /usr/lib/postgresql/*/bin; do PATH=$PATH:$folder; done
+	command -v initdb >/dev/null
+}
+find_postgres || { debian postgresql && find_postgres; } || true
+link postgresql initdb postgres
+
+command -v mariadbd >/dev/null || debian mariadb-server
+link mariadb-server mariadb-install-db mariadbd
