@@ -1,0 +1,125 @@
+package remote
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"net/http"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// Client is an http.RoundTripper, so it follows no redirect by itself. Any number of goroutines may use it.
+type Client struct {
+	transport  *http.Transport
+	tokens     *tokens // nil without an API key
+	requireTLS bool
+}
+
+// New returns a client without connecting. The error is a *SettingsError.
+func New(to connection.RavenSettings, node load.Node) (*Client, error) {
+	settings, err := tlsSettings(to, node)
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{transport: node.Policy.Transport(settings), requireTLS: node.RequireTLS}
+	if to.APIKey != "" {
+		key, ok := parseKey(to.APIKey)
+		if !ok {
+			return nil, &SettingsError{"the ApiKey of the connection string is incomplete or has a typo: copy the whole key, which begins with rk1-"}
+		}
+		if c.tokens = (&tokens{key: key, now: node.Now, byOrigin: map[string]token{}}); node.Now == nil {
+			c.tokens.now = time.Now
+		}
+	}
+	return c, nil
+}
+
+func tlsSettings(to connection.RavenSettings, node load.Node) (*tls.Config, error) {
+	roots := trusted(node)
+	if to.Authority != "" && !roots.AppendCertsFromPEM([]byte(to.Authority)) {
+		return nil, &SettingsError{"the Authority of the connection string has no certificate in PEM format: use certificates/ca.pem of the other cluster"}
+	}
+	own := node.Certificate
+	switch {
+	case to.APIKey != "":
+		own = nil
+	case to.Certificate != "":
+		pair, err := tls.X509KeyPair([]byte(to.Certificate), []byte(to.Certificate))
+		if err != nil { // which may quote the text
+			return nil, &SettingsError{"the Certificate of the connection string is not a certificate with its unencrypted key in PEM format"}
+		}
+		for _, der := range pair.Certificate[1:] { // a cluster puts its authority into the files that it makes
+			if issuer, err := x509.ParseCertificate(der); err == nil {
+				roots.AddCert(issuer)
+			}
+		}
+		own = func() *tls.Certificate { return &pair }
+	}
+	settings := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
+	// It is sent whichever issuers the server names: a hub does not name those of its sinks, and a refusal can say what is wrong.
+	settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		if own != nil {
+			if c := own(); c != nil {
+				return c, nil
+			}
+		}
+		return &tls.Certificate{}, nil
+	}
+	return settings, nil
+}
+
+// trusted returns a pool that may be changed.
+func trusted(node load.Node) *x509.CertPool {
+	if node.RootCAs != nil {
+		return node.RootCAs.Clone()
+	}
+	if roots, err := x509.SystemCertPool(); err == nil {
+		return roots
+	}
+	return x509.NewCertPool()
+}
+
+// RoundTrip sends a request with the credentials. A login that the other side refuses is a *RefusedError.
+func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
+	origin := req.URL.Scheme + "://" + req.URL.Host
+	bearer, err := c.admit(req, origin)
+	if err != nil {
+		if req.Body != nil {
+			_ = req.Body.Close() // as the interface asks
+		}
+		return nil, err
+	}
+	if bearer != "" {
+		req = req.Clone(req.Context())
+		req.Header.Set("Authorization", "Bearer "+bearer)
+	}
+	resp, err := c.send(req)
+	if err == nil && bearer != "" && resp.StatusCode == http.StatusForbidden {
+		c.tokens.forget(origin)
+	}
+	return resp, err
+}
+
+// admit refuses what must not be sent, and returns the token for the rest, if there is an API key.
+func (c *Client) admit(req *http.Request, origin string) (bearer string, err error) {
+	if c.requireTLS && req.URL.Scheme != "https" {
+		return "", &SettingsError{"the database is encrypted, and " + origin + " does not use TLS: use an https address"}
+	}
+	if c.tokens == nil {
+		return "", nil
+	}
+	return c.tokens.get(req.Context(), origin, c.send)
+}
+
+func (c *Client) send(req *http.Request) (*http.Response, error) {
+	resp, err := c.transport.RoundTrip(req)
+	if err != nil {
+		return nil, explain(err)
+	}
+	return resp, nil
+}
+
+// Close closes the connections that are not in use.
+func (c *Client) Close() { c.transport.CloseIdleConnections() }

@@ -1,0 +1,82 @@
+package remote
+
+import (
+	"crypto/ecdh"
+	"crypto/ed25519"
+	"crypto/hmac"
+	"crypto/hpke"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strings"
+)
+
+// The client's side of a login with an API key, as in ADR 0068. The Go client has its own, since it shares no code with the server.
+
+const (
+	requestLabel  = "rookery login 1 request"
+	responseLabel = "rookery login 1 response"
+
+	tokenBytes = 72
+	grantBytes = tokenBytes + 8 // the token and its lifetime, which the server's proof covers
+)
+
+var errImpostor = errors.New("the server has not proved that it knows the API key: check the URL")
+
+type key struct {
+	id     []byte
+	signer ed25519.PrivateKey
+	proof  []byte
+}
+
+func parseKey(text string) (k key, ok bool) {
+	parts := strings.SplitN(strings.TrimSpace(text), "-", 4)
+	if len(parts) != 4 || parts[0] != "rk1" {
+		return k, false
+	}
+	id, err1 := hex.DecodeString(parts[1])
+	seed, err2 := hex.DecodeString(parts[2])
+	sum := sha256.Sum256([]byte(strings.Join(parts[:3], "-")))
+	if err1 != nil || err2 != nil || len(id) != 16 || len(seed) != 32 || parts[3] != hex.EncodeToString(sum[:4]) {
+		return k, false
+	}
+	return key{id: id, signer: ed25519.NewKeyFromSeed(mac(seed, []byte("rookery key 1 sign"))), proof: mac(seed, []byte("rookery key 1 proof"))}, true
+}
+
+// begin returns the request for the node with a public key, and what takes the token out of its response.
+func (k key) begin(server []byte, origin string) (request []byte, finish func(response []byte) (string, error), err error) {
+	kem := hpke.DHKEM(ecdh.X25519())
+	to, err := kem.NewPublicKey(server)
+	if err != nil {
+		return nil, nil, errImpostor
+	}
+	own, err := kem.GenerateKey()
+	if err != nil {
+		return nil, nil, err
+	}
+	fields := slices.Concat(k.id, own.PublicKey().Bytes())
+	signature := ed25519.Sign(k.signer, slices.Concat([]byte(requestLabel), server, fields, []byte(origin)))
+	sealed, err := hpke.Seal(to, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(requestLabel), slices.Concat(fields, signature))
+	if err != nil {
+		return nil, nil, errImpostor
+	}
+	hint := sha256.Sum256(server)
+	request = slices.Concat(hint[:8], sealed)
+	return request, func(response []byte) (string, error) {
+		plain, err := hpke.Open(own, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response)
+		if err != nil || len(plain) < grantBytes || !hmac.Equal(plain[grantBytes:], mac(k.proof, request, plain[:grantBytes])) {
+			return "", errImpostor
+		}
+		return "rkt1." + base64.RawURLEncoding.EncodeToString(plain[:tokenBytes]), nil
+	}, nil
+}
+
+func mac(key []byte, parts ...[]byte) []byte {
+	h := hmac.New(sha256.New, key)
+	for _, part := range parts {
+		h.Write(part)
+	}
+	return h.Sum(nil)
+}

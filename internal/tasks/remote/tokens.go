@@ -1,0 +1,99 @@
+package remote
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+)
+
+// tokens is the logins of one key. Each node has to prove itself before it gets a request.
+type tokens struct {
+	key key
+	now func() time.Time
+
+	mu       sync.Mutex // guards byOrigin
+	byOrigin map[string]token
+}
+
+type token struct {
+	text  string
+	until time.Time
+}
+
+type sender func(*http.Request) (*http.Response, error)
+
+func (t *tokens) get(ctx context.Context, origin string, send sender) (string, error) {
+	t.mu.Lock()
+	known, begun := t.byOrigin[origin], t.now()
+	t.mu.Unlock()
+	if begun.Before(known.until) {
+		return known.text, nil
+	}
+	text, err := t.logIn(ctx, origin, send)
+	if err != nil {
+		return "", fmt.Errorf("log in with the API key: %w", err)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.byOrigin[origin] = token{text: text, until: begun.Add(tokenUse)}
+	return text, nil
+}
+
+func (t *tokens) forget(origin string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.byOrigin, origin)
+}
+
+func (t *tokens) logIn(ctx context.Context, origin string, send sender) (string, error) {
+	_, body, err := ask(ctx, send, http.MethodGet, origin+"/.well-known/rookery-login", nil)
+	if err != nil {
+		return "", err
+	}
+	for range loginAttemptsMax {
+		var shown struct{ PublicKey []byte }
+		if json.Unmarshal(body, &shown) != nil || len(shown.PublicKey) == 0 {
+			return "", errors.New("the server has no public key for logins")
+		}
+		request, finish, err := t.key.begin(shown.PublicKey, origin)
+		if err != nil {
+			return "", err
+		}
+		var status int
+		if status, body, err = ask(ctx, send, http.MethodPost, origin+"/login?origin="+url.QueryEscape(origin), request); err != nil {
+			return "", err
+		}
+		if status == http.StatusOK {
+			return finish(body)
+		}
+	}
+	return "", errors.New("the server's public key keeps changing: give each node its own address, without a load balancer")
+}
+
+// ask returns a response with the status 200, or with 421 and the node's new key.
+func ask(ctx context.Context, send sender, method, address string, message []byte) (status int, body []byte, err error) {
+	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
+	if err != nil {
+		return 0, nil, err
+	}
+	if message != nil {
+		req.Header.Set("Content-Type", "application/octet-stream")
+	}
+	resp, err := send(req)
+	if err != nil {
+		return 0, nil, err
+	}
+	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusMisdirectedRequest {
+		return 0, nil, Refusal(resp)
+	}
+	defer func() { _ = resp.Body.Close() }()
+	body, err = io.ReadAll(io.LimitReader(resp.Body, responseBytesMax))
+	return resp.StatusCode, body, err
+}
