@@ -52,6 +52,8 @@ type Table struct {
 	TableName        string
 	DocumentIDColumn string `json:"DocumentIdColumn"`
 	InsertOnlyMode   bool
+	// Columns are types for those of Parquet files, which otherwise follow the values of each batch.
+	Columns map[string]string `json:",omitempty"`
 }
 
 // Index is an index of Elasticsearch.

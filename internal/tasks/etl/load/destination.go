@@ -23,7 +23,7 @@ type Destination interface {
 	// Begin connects, and shuts out owners with a lower term, where the destination can. The error is ErrFenced if one with a higher term was there.
 	// It is called again with the same term after a failure.
 	Begin(ctx context.Context, term uint64) (Resume, error)
-	// Render turns a batch into what will be sent. It needs no connection and changes nothing: a dry run ends here. The error is a *RefusedError.
+	// Render turns a batch into what will be sent. It needs no connection and changes nothing: a dry run ends here. Errors: *RefusedError, and ErrChanged if it reads attachments.
 	Render(b *Batch) (Rendered, error)
 	// Load sends what Render has returned, which may have no changes. Nil means that all of it is durable there.
 	Load(ctx context.Context, r Rendered, at Checkpoint) error

@@ -1,0 +1,173 @@
+package elasticsearch
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// client makes requests to the first node that answers, and stays with it.
+type client struct {
+	http          *http.Client
+	nodes         []*url.URL
+	current       int
+	authorization string
+}
+
+// invalidError reports a definition or a connection string that cannot work.
+type invalidError struct{ message string }
+
+func invalidf(format string, args ...any) error { return &invalidError{fmt.Sprintf(format, args...)} }
+
+func (e *invalidError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *invalidError) Error() string { return e.message }
+
+// failure is the server's error for a request, or for an item of one. Nothing else of a response is quoted: the address may be that of another service.
+type failure struct {
+	Status   int `json:"-"`
+	Type     string
+	Reason   string
+	CausedBy *failure `json:"caused_by"`
+}
+
+func (f *failure) Error() string {
+	if f.Type == "" {
+		return fmt.Sprintf("Elasticsearch answered %d %s", f.Status, http.StatusText(f.Status))
+	}
+	reason := f.Reason
+	if f.CausedBy != nil {
+		reason += ": " + f.CausedBy.Reason
+	}
+	return fmt.Sprintf("%.100s: %.*s", f.Type, reasonBytesMax, reason)
+}
+
+// statusOf returns 0 for an error that is no answer of the server.
+func statusOf(err error) int {
+	if f, ok := errors.AsType[*failure](err); ok {
+		return f.Status
+	}
+	return 0
+}
+
+func newClient(settings connection.ElasticSettings, node load.Node) (*client, error) {
+	c := &client{}
+	for i, text := range settings.Nodes {
+		switch u, err := url.Parse(strings.TrimSpace(text)); {
+		case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
+			return nil, invalidf("Nodes[%d] is not a URL such as https://search.example.com:9200", i)
+		case node.RequireTLS && u.Scheme != "https":
+			return nil, invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel", u.Host)
+		default:
+			c.nodes = append(c.nodes, u)
+		}
+	}
+	if len(c.nodes) == 0 {
+		return nil, invalidf("Nodes is empty: add a URL such as https://search.example.com:9200")
+	}
+	secured, login := &tls.Config{RootCAs: node.RootCAs, MinVersion: tls.VersionTLS12}, cmp.Or(settings.Authentication, &connection.ElasticAuthentication{})
+	encode := func(a, b string) string { return base64.StdEncoding.EncodeToString([]byte(a + ":" + b)) }
+	switch key := login.APIKey; {
+	case key != nil && key.Encoded+key.Key != "":
+		c.authorization = "ApiKey " + cmp.Or(key.Encoded, encode(key.ID, key.Key))
+	case login.Basic != nil && login.Basic.Username != "":
+		c.authorization = "Basic " + encode(login.Basic.Username, login.Basic.Password)
+	}
+	if login.Certificate != nil {
+		if err := addCertificates(secured, login.Certificate.CertificatesBase64); err != nil {
+			return nil, err
+		}
+	}
+	c.http = &http.Client{Transport: node.Policy.Transport(secured), Timeout: requestTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return c, nil
+}
+
+// addCertificates presents those that have a private key. If there are others, only they are trusted.
+func addCertificates(to *tls.Config, list []string) error {
+	trusted := x509.NewCertPool()
+	for i, text := range list {
+		raw, _ := base64.StdEncoding.DecodeString(text) // what is left of a bad one is refused below
+		if authority, err := x509.ParseCertificate(raw); err == nil {
+			trusted.AddCert(authority)
+			to.RootCAs = trusted
+		} else if trusted.AppendCertsFromPEM(raw) {
+			to.RootCAs = trusted
+		} else if key, leaf, chain, err := pkcs12.DecodeChain(raw, ""); err == nil {
+			own := tls.Certificate{PrivateKey: key, Certificate: [][]byte{leaf.Raw}}
+			for _, c := range chain {
+				own.Certificate = append(own.Certificate, c.Raw)
+			}
+			to.Certificates = append(to.Certificates, own)
+		} else {
+			return invalidf("CertificatesBase64[%d] is neither a certificate nor a PKCS #12 file without a password, in base64", i)
+		}
+	}
+	return nil
+}
+
+// do makes a request that may be repeated, and reads the response into result, unless that is nil. path is escaped.
+func (c *client) do(ctx context.Context, method, path string, body []byte, result any) (err error) {
+	for range c.nodes {
+		err = c.try(ctx, c.nodes[c.current], method, path, body, result)
+		if status := statusOf(err); err == nil || ctx.Err() != nil || status > 0 && status < http.StatusBadGateway {
+			return err
+		}
+		c.current = (c.current + 1) % len(c.nodes)
+	}
+	return err
+}
+
+func (c *client) try(ctx context.Context, node *url.URL, method, path string, body []byte, result any) error {
+	request, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(node.String(), "/")+path, bytes.NewReader(body))
+	if err != nil {
+		return invalidf("the URL of %s cannot be used", node.Host)
+	}
+	request.Header.Set("Content-Type", "application/json") // also right for the lines of a bulk request
+	if c.authorization != "" {
+		request.Header.Set("Authorization", c.authorization)
+	}
+	response, err := c.http.Do(request)
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return fmt.Errorf("%s does not answer: %w", node.Host, failed.Err)
+	}
+	defer response.Body.Close() //nolint:errcheck // it was only read
+	text, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax))
+	switch {
+	case err != nil:
+		return fmt.Errorf("%s broke off its response: %w", node.Host, err)
+	case response.StatusCode >= http.StatusMultipleChoices:
+		var told struct{ Error failure }
+		_ = json.Unmarshal(text, &told) // a proxy's page has none
+		told.Error.Status = response.StatusCode
+		if response.StatusCode == http.StatusTooManyRequests {
+			seconds, _ := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16)
+			return &load.BusyError{RetryAfter: time.Duration(seconds) * time.Second, Err: &told.Error}
+		}
+		return &told.Error
+	case result != nil && json.Unmarshal(text, result) != nil:
+		return notElasticsearch(node)
+	}
+	return nil
+}
+
+func notElasticsearch(node *url.URL) error {
+	return fmt.Errorf("%s does not answer as Elasticsearch does", node.Host)
+}

@@ -1,0 +1,117 @@
+package elasticsearch
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+type destination struct {
+	o       load.Options
+	client  *client
+	indexes map[string]index // that the script can name, by their names in lower case
+
+	version int64             // of the last batch
+	fields  map[string]string // for each index that has been prepared since Begin, the field by which a document's entries are found
+}
+
+// New is a load.Driver.
+func New(o load.Options) (load.Destination, error) {
+	c, err := newClient(o.Connection.ElasticSettings, o.Node)
+	if err != nil {
+		return nil, err
+	}
+	d := &destination{o: o, client: c, indexes: map[string]index{}}
+	names := slices.Clone(o.Targets)
+	switch {
+	case o.Transform.Script == "":
+		names = append(names, o.Transform.Collections...)
+	case o.AnyTarget:
+		for _, declared := range o.Definition.ElasticIndexes {
+			names = append(names, declared.IndexName)
+		}
+	}
+	for _, name := range names {
+		x, err := d.newIndex(name)
+		if err != nil {
+			return nil, err
+		}
+		d.indexes[x.name] = x
+	}
+	return d, nil
+}
+
+func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) {
+	d.version, d.fields = max(d.version, d.o.Now().UnixMicro()), map[string]string{}
+	_, err := d.product(ctx)
+	return load.Resume{Guarantee: load.Idempotent}, err
+}
+
+// product returns the server's name and version.
+func (d *destination) product(ctx context.Context) (string, error) {
+	var root struct {
+		Version struct{ Number, Distribution string }
+	}
+	switch err := d.client.do(ctx, http.MethodGet, "/", nil, &root); {
+	case statusOf(err) == http.StatusForbidden: // the task needs no right to monitor the cluster
+		return "Elasticsearch", nil
+	case err != nil:
+		return "", err
+	case root.Version.Number == "":
+		return "", notElasticsearch(d.client.nodes[d.client.current])
+	case root.Version.Distribution == "opensearch":
+		return fmt.Sprintf("OpenSearch %.20s", root.Version.Number), nil
+	}
+	return fmt.Sprintf("Elasticsearch %.20s", root.Version.Number), nil
+}
+
+func (d *destination) Check(ctx context.Context) load.Report {
+	product, err := d.product(ctx)
+	if err != nil {
+		return load.Report{Error: err.Error()}
+	}
+	report := load.Report{Reachable: true, Server: product, Guarantee: load.Idempotent}
+	for _, name := range slices.Sorted(maps.Keys(d.indexes)) {
+		x := d.indexes[name]
+		_, err := d.findField(ctx, x)
+		isNew := statusOf(err) == http.StatusNotFound
+		if err != nil && !isNew {
+			report.Missing = append(report.Missing, fmt.Sprintf("Index %s cannot be used: %v.", name, err))
+		}
+		if missing := d.missingPrivileges(ctx, x, isNew); len(missing) > 0 {
+			report.Missing = append(report.Missing, fmt.Sprintf("The account lacks the privileges %s on index %s: add them to its role.", strings.Join(missing, ", "), name))
+		}
+	}
+	return report
+}
+
+// missingPrivileges is empty, too, where the server does not tell: without security, and in OpenSearch.
+func (d *destination) missingPrivileges(ctx context.Context, x index, isNew bool) []string {
+	needed := []string{"index", "view_index_metadata"}
+	if !x.insertOnly {
+		needed = append(needed, "delete", "read", "maintenance")
+	}
+	if isNew {
+		needed = append(needed, "create_index")
+	}
+	var told struct{ Index map[string]map[string]bool }
+	if d.client.do(ctx, http.MethodPost, "/_security/user/_has_privileges", marshal(object{"index": []object{{"names": []string{x.name}, "privileges": needed}}}), &told) != nil {
+		return nil
+	}
+	return slices.DeleteFunc(needed, func(name string) bool { return told.Index[x.name][name] })
+}
+
+func (d *destination) Close() { d.client.http.CloseIdleConnections() }
+
+type object = map[string]any
+
+func marshal(o object) []byte {
+	text, _ := json.Marshal(o) // of texts and numbers
+	return text
+}

@@ -1,0 +1,133 @@
+package elasticsearch
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// rendered is what a batch does to each index, by its name.
+type rendered map[string]*work
+
+type work struct {
+	index
+	entries  []entry
+	replaced map[int]string // the documents whose other entries go, by their place in the batch
+}
+
+// entry is one item of a bulk request.
+type entry struct {
+	change int // its place in the batch
+	id     string
+	source []byte // nil: it is deleted
+}
+
+func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
+	r, refused := rendered{}, map[int]error{}
+	for i := range b.Changes {
+		if err := d.render(r, i, &b.Changes[i]); err != nil {
+			refused[i] = err
+		}
+	}
+	if len(refused) > 0 {
+		return nil, refusal(refused, false)
+	}
+	return r, nil
+}
+
+func refusal(changes map[int]error, loaded bool) error {
+	return &load.RefusedError{Changes: changes, Loaded: loaded, Err: changes[slices.Min(slices.Collect(maps.Keys(changes)))]}
+}
+
+func (r rendered) of(x index) *work {
+	if r[x.name] == nil {
+		r[x.name] = &work{index: x, replaced: map[int]string{}}
+	}
+	return r[x.name]
+}
+
+func (d *destination) render(r rendered, i int, c *load.Change) error {
+	id, indexes := strings.ToLower(c.ID), d.indexes // IDs of documents ignore case, and terms do not
+	if _, ok := indexes[strings.ToLower(c.Collection)]; !ok && d.o.Transform.Script == "" {
+		x, err := d.newIndex(c.Collection)
+		if err != nil {
+			return err
+		}
+		indexes = maps.Clone(indexes)
+		indexes[x.name] = x
+	}
+	replaces := func(x index) bool { return c.Replaces && !c.Revision && !x.insertOnly }
+	counts := map[string]int{}
+	for _, row := range c.Rows {
+		x, ok := indexes[strings.ToLower(row.Target)]
+		if !ok {
+			return fmt.Errorf("index %q is not in ElasticIndexes: add it there, so that deletes reach it", row.Target)
+		}
+		body, err := jsondoc.Set(row.Body, []string{x.idProperty}, jsondoc.AppendString(nil, id))
+		if err != nil {
+			return err
+		}
+		version := c.ChangeVector
+		if replaces(x) {
+			version = ""
+		}
+		w := r.of(x)
+		w.entries = append(w.entries, entry{change: i, id: entryID(id, version, counts[x.name]), source: body.Text()})
+		counts[x.name]++
+	}
+	for _, x := range indexes {
+		if replaces(x) {
+			r.of(x).replaced[i] = id
+		}
+	}
+	return nil
+}
+
+// entryID names the n-th entry of a document in an index. The first has the document's ID. The others end in "|", which no such ID does. With a version, it stays beside those of other versions.
+func entryID(document, version string, n int) string {
+	id := document
+	switch {
+	case version != "":
+		sum := sha256.Sum256([]byte(version))
+		id = fmt.Sprintf("%s|%x|%d|", document, sum[:8], n+1)
+	case n > 0:
+		id = fmt.Sprintf("%s|%d|", document, n+1)
+	}
+	if len(id) > idBytesMax {
+		return fmt.Sprintf("%x|", sha256.Sum256([]byte(id)))
+	}
+	return id
+}
+
+// outdated returns the query for the entries that documents have made before, and no longer make.
+func (w *work) outdated(field string, but map[int]error) (query object, ok bool) {
+	documents, kept := []string{}, []string{}
+	for _, i := range slices.Sorted(maps.Keys(w.replaced)) {
+		if but[i] == nil {
+			documents = append(documents, w.replaced[i])
+		}
+	}
+	for _, e := range w.entries {
+		kept = append(kept, e.id)
+	}
+	return object{"bool": object{"filter": object{"terms": object{field: documents}}, "must_not": object{"ids": object{"values": kept}}}}, len(documents) > 0
+}
+
+func (r rendered) Steps() []load.Step {
+	var steps []load.Step
+	for _, name := range slices.Sorted(maps.Keys(r)) {
+		w := r[name]
+		for _, e := range w.entries {
+			steps = append(steps, load.Step{Action: "index", Target: name, Headers: map[string]string{"_id": e.id}, Text: string(e.source)})
+		}
+		if query, ok := w.outdated(w.idProperty, nil); ok {
+			steps = append(steps, load.Step{Action: "delete", Target: name, Text: string(marshal(object{"query": query}))})
+		}
+	}
+	return steps
+}

@@ -1,0 +1,131 @@
+package parquet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// probe is the file with which Check tries a target. Readers of Parquet pass over names that start with an underscore.
+const probe = "_rookery-check"
+
+type destination struct {
+	o       load.Options
+	tables  map[string]layout // those that the definition has, by their names in lower case
+	targets []target.Target   // open after Begin
+}
+
+// New is a load.Driver.
+func New(o load.Options) (load.Destination, error) {
+	if format := o.Definition.Format; format != "" && !strings.EqualFold(format, "Parquet") {
+		return nil, target.Invalidf("Format %q is not supported: use Parquet", format)
+	}
+	settings := o.Connection.Settings
+	if err := settings.Validate(); err != nil {
+		return nil, err
+	}
+	if len(settings.Enabled()) == 0 {
+		return nil, target.Invalidf("connection string %q has no place for files: set LocalSettings, S3Settings, AzureSettings or SftpSettings", o.Connection.Name)
+	}
+	for _, place := range settings.Enabled() {
+		if err := o.Files.Check(place); err != nil {
+			return nil, err
+		}
+		if o.RequireTLS && isPlainHTTP(place) {
+			return nil, target.Invalidf("%s is reached without TLS, and the database is encrypted: use https, or set AllowEtlOnNonEncryptedChannel", place)
+		}
+	}
+	d := &destination{o: o, tables: map[string]layout{}}
+	for _, t := range o.Definition.OlapTables {
+		l, err := newLayout(t)
+		if err != nil {
+			return nil, err
+		}
+		d.tables[strings.ToLower(t.TableName)] = l
+	}
+	return d, nil
+}
+
+func isPlainHTTP(place target.Destination) bool {
+	var url string
+	switch {
+	case place.S3 != nil:
+		url = place.S3.CustomServerURL
+	case place.Azure != nil:
+		url = place.Azure.CustomServerURL
+	}
+	return strings.HasPrefix(strings.ToLower(url), "http://")
+}
+
+func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) {
+	d.Close()
+	for _, place := range d.o.Connection.Enabled() {
+		t, err := d.o.Files.Open(ctx, place)
+		if err != nil {
+			return load.Resume{}, err
+		}
+		d.targets = append(d.targets, t)
+	}
+	return load.Resume{Guarantee: load.AtLeastOnce}, nil
+}
+
+func (d *destination) Check(ctx context.Context) load.Report {
+	report := load.Report{Guarantee: load.AtLeastOnce}
+	once := d.o.Files
+	once.Backoff = target.Backoff{Attempts: 1} // somebody waits for the answer
+	var places []string
+	for _, place := range d.o.Connection.Enabled() {
+		t, err := once.Open(ctx, place)
+		if err == nil {
+			places = append(places, t.Location())
+			if err = t.Put(ctx, probe, target.Bytes([]byte("Rookery can write here.\n")), time.Time{}); err == nil && t.Remove(ctx, probe) != nil {
+				report.Note = fmt.Sprintf("The file %s stays in %s, as it could not be deleted. The task deletes nothing.", probe, t.Location())
+			}
+			_ = t.Close()
+		}
+		if refused, ok := errors.AsType[*target.RefusedError](err); ok && refused.Action == "write" {
+			report.Missing = append(report.Missing, refused.Error())
+		} else if err != nil {
+			report.Error = err.Error()
+			return report
+		}
+	}
+	report.Reachable, report.Server = true, strings.Join(places, ", ")
+	return report
+}
+
+func (d *destination) Load(ctx context.Context, r load.Rendered, _ load.Checkpoint) error {
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var uploads sync.WaitGroup
+	slots := make(chan struct{}, uploadsMax)
+	for _, f := range r.(files) {
+		for _, t := range d.targets {
+			if slots <- struct{}{}; ctx.Err() != nil {
+				<-slots
+				break
+			}
+			uploads.Go(func() {
+				defer func() { <-slots }()
+				if err := t.Put(ctx, f.name, f.content, time.Time{}); err != nil {
+					stop(err)
+				}
+			})
+		}
+	}
+	uploads.Wait()
+	return context.Cause(ctx)
+}
+
+func (d *destination) Close() {
+	for _, t := range d.targets {
+		_ = t.Close() // what was put is durable
+	}
+	d.targets = nil
+}

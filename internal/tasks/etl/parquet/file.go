@@ -1,0 +1,135 @@
+package parquet
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	pq "github.com/parquet-go/parquet-go"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+const fileNameBytes = len("20060102T150405Z-0123456789abcdef01234567.parquet")
+
+// file is the rows of one partition of a table.
+type file struct {
+	name     string
+	content  target.Content
+	idColumn string
+	columns  []column
+	rows     []row
+}
+
+// files is a rendered batch.
+type files []*file
+
+func newFile(folder, idColumn string, columns []column, rows []row) (*file, error) {
+	f := &file{idColumn: idColumn, columns: columns, rows: rows}
+	var out bytes.Buffer
+	if err := f.write(&out); err != nil {
+		return nil, err
+	}
+	f.content = target.Bytes(out.Bytes())
+	f.name = fmt.Sprintf("%s/%s-%x.parquet", folder, rows[0].change.LastModified.UTC().Format("20060102T150405Z"), f.content.SHA256[:12])
+	return f, nil
+}
+
+func (f *file) write(out io.Writer) error {
+	group := pq.Group{f.idColumn: pq.String(), secondsColumn: pq.Int(64), timeColumn: timestamp.node()}
+	for _, c := range f.columns {
+		group[c.name] = pq.Optional(c.kind.node())
+	}
+	schema := pq.NewSchema("row", group)
+	places := map[string]int{}
+	for i, field := range schema.Fields() {
+		places[field.Name()] = i
+	}
+	w := pq.NewWriter(out, schema, pq.Compression(&pq.Snappy)) // which every reader has
+	values := []pq.Row{make(pq.Row, len(group))}
+	put := func(name string, v pq.Value, definitionLevel int) {
+		i := places[name]
+		values[0][i] = v.Level(0, definitionLevel, i)
+	}
+	for _, r := range f.rows {
+		put(f.idColumn, pq.ByteArrayValue([]byte(r.change.ID)), 0)
+		put(secondsColumn, pq.Int64Value(r.change.LastModified.Unix()), 0)
+		put(timeColumn, pq.Int64Value(r.change.LastModified.UnixMicro()), 0)
+		for i := range f.columns {
+			c := &f.columns[i]
+			if blob, ok := r.Blobs[c.name]; ok {
+				content, err := read(blob)
+				if err != nil {
+					return err
+				}
+				put(c.name, pq.ByteArrayValue(content), 1)
+			} else if v, _ := r.Body.Root().Field(c.name); v.IsNull() {
+				put(c.name, pq.NullValue(), 0)
+			} else {
+				put(c.name, c.value(v), 1)
+			}
+		}
+		if _, err := w.WriteRows(values); err != nil {
+			return err
+		}
+	}
+	return w.Close()
+}
+
+func read(blob load.Attachment) ([]byte, error) {
+	r, err := blob.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close() //nolint:errcheck // it was only read
+	content := make([]byte, blob.Size)
+	_, err = io.ReadFull(r, content)
+	return content, err
+}
+
+// Steps implements load.Rendered.
+func (all files) Steps() []load.Step {
+	steps := make([]load.Step, len(all))
+	for i, f := range all {
+		step := load.Step{Action: "write", Target: f.name, Columns: []string{f.idColumn, secondsColumn, timeColumn}}
+		step.Text = fmt.Sprintf("%s string, %s int64, %s timestamp", f.idColumn, secondsColumn, timeColumn)
+		for _, c := range f.columns {
+			step.Columns = append(step.Columns, c.name)
+			step.Text += ", " + c.name + " " + kindNames[c.kind]
+		}
+		for _, r := range f.rows {
+			step.Rows = append(step.Rows, f.show(r))
+		}
+		steps[i] = step
+	}
+	return steps
+}
+
+func (f *file) show(r row) []json.RawMessage {
+	quoted := func(s string) json.RawMessage { return jsondoc.AppendString(nil, s) }
+	instant := func(t time.Time) json.RawMessage {
+		return quoted(t.UTC().Truncate(time.Microsecond).Format(time.RFC3339Nano))
+	}
+	shown := []json.RawMessage{quoted(r.change.ID), strconv.AppendInt(nil, r.change.LastModified.Unix(), 10), instant(r.change.LastModified)}
+	for _, c := range f.columns {
+		v, _ := r.Body.Root().Field(c.name)
+		value := json.RawMessage(v.AppendJSON(nil))
+		switch blob, isBlob := r.Blobs[c.name]; {
+		case isBlob:
+			value = quoted(fmt.Sprintf("(attachment %s, %d bytes)", blob.Name, blob.Size))
+		case v.IsNull():
+		case c.kind == timestamp:
+			t, _ := timeOf(v)
+			value = instant(t)
+		case c.kind == text && v.Kind() != jsondoc.String:
+			value = quoted(string(value))
+		}
+		shown = append(shown, value)
+	}
+	return shown
+}

@@ -1,0 +1,179 @@
+package parquet_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	pq "github.com/parquet-go/parquet-go"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/parquet"
+)
+
+var modified = time.Date(2026, 5, 1, 10, 0, 0, 123456700, time.UTC)
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func options(dir string, tables ...definition.Table) load.Options {
+	o := load.Options{Targets: []string{"Sales"}}
+	o.Connection.Local, o.Definition.OlapTables, o.Transform.Script = &target.LocalSettings{FolderPath: dir}, tables, "loadToSales(this)"
+	return o
+}
+
+func open(t *testing.T, tables ...definition.Table) (d load.Destination, dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	d = must(parquet.New(options(dir, tables...)))
+	t.Cleanup(d.Close)
+	must(d.Begin(t.Context(), 1))
+	return d, dir
+}
+
+func sales(bodies ...string) *load.Batch {
+	var b load.Batch
+	for i, body := range bodies {
+		b.Changes = append(b.Changes, load.Change{ID: fmt.Sprint("orders/", i), LastModified: modified, Replaces: true, Rows: []load.Row{{Target: "Sales", Body: must(jsondoc.Parse([]byte(body)))}}})
+	}
+	return &b
+}
+
+func send(t *testing.T, d load.Destination, b *load.Batch) {
+	t.Helper()
+	if err := d.Load(t.Context(), must(d.Render(b)), load.Checkpoint{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// column returns the type and the values of a column, for each file by its folder.
+func column(dir, name string) map[string]string {
+	found := map[string]string{}
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, _ error) error {
+		if e.IsDir() {
+			return nil
+		}
+		content := string(must(os.ReadFile(filepath.Join(dir, path))))
+		file := must(pq.OpenFile(strings.NewReader(content), int64(len(content))))
+		leaf, ok := file.Schema().Lookup(name)
+		if !ok {
+			return nil
+		}
+		rows := make([]pq.Row, file.NumRows())
+		_, _ = file.RowGroups()[0].Rows().ReadRows(rows)
+		told := leaf.Node.Type().String()
+		for _, row := range rows {
+			told += " " + row[leaf.ColumnIndex].String()
+		}
+		found[filepath.ToSlash(filepath.Dir(path))] += told
+		return nil
+	})
+	return found
+}
+
+func TestColumns_WidenWithoutLoss(t *testing.T) {
+	for values, want := range map[string]string{
+		`1 null -9223372036854775808`:    "INT(64,true) 1 <null> -9223372036854775808",
+		`1 2.5`:                          "DOUBLE 1 2.5",
+		`9007199254740993 2.5`:           "STRING 9007199254740993 2.5",
+		`2.5 9007199254740993`:           "STRING 2.5 9007199254740993",
+		`0.12345678901234567890 1`:       "STRING 0.12345678901234567890 1",
+		`92233720368547758080`:           "STRING 92233720368547758080",
+		`true false`:                     "BOOLEAN true false",
+		`true 1 "a\"b" [1]`:              `STRING true 1 a"b [1]`,
+		`{"a":1} [2]`:                    `JSON {"a":1} [2]`,
+		`"1970-01-01T01:00:01.5+01:00"`:  "TIMESTAMP(isAdjustedToUTC=true,unit=MICROS) 1500000",
+		`"1970-01-01T00:00:01.0000000"`:  "STRING 1970-01-01T00:00:01.0000000",
+		`"1970-01-01T00:00:01Z" "never"`: "STRING 1970-01-01T00:00:01Z never",
+		`null`:                           "",
+	} {
+		var bodies []string
+		for value := range strings.FieldsSeq(values) {
+			bodies = append(bodies, `{"V":`+value+`}`)
+		}
+		d, dir := open(t)
+		send(t, d, sales(bodies...))
+		if got := column(dir, "V")["Sales"]; got != want {
+			t.Errorf("%s became %q, want %q", values, got, want)
+		}
+	}
+}
+
+func TestDeclaredColumns_KeepTheirTypeAndRefuseOthers(t *testing.T) {
+	d, dir := open(t, definition.Table{TableName: "sales", DocumentIDColumn: "Order", Columns: map[string]string{"Total": "double", "Note": "String"}})
+	send(t, d, sales(`{"Total":1,"Order":"from the script"}`))
+	got := []string{column(dir, "Total")["Sales"], column(dir, "Note")["Sales"], column(dir, "Order")["Sales"]}
+	if diff := cmp.Diff([]string{"DOUBLE 1", "STRING <null>", "STRING orders/0"}, got); diff != "" {
+		t.Error(diff)
+	}
+	_, err := d.Render(sales(`{"Total":1}`, `{"Total":"much"}`))
+	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 1 || !strings.Contains(fmt.Sprint(refused.Changes[1]), "Total is declared as double") {
+		t.Errorf("got %v, want the second document refused", err)
+	}
+	if _, err := parquet.New(options(dir, definition.Table{TableName: "Sales", Columns: map[string]string{"Total": "money"}})); err == nil || !strings.Contains(err.Error(), "int64, double") {
+		t.Errorf("got %v, want the types listed", err)
+	}
+}
+
+func TestPartitions_StayInTheirFolder(t *testing.T) {
+	d, dir := open(t)
+	b := sales(`{}`, `{}`, `{}`, `{}`)
+	for i, value := range []string{"2026", "../../x", "", "2026"} {
+		b.Changes[i].Rows[0].Partitions = []load.Partition{{Name: "year", Value: value}}
+	}
+	b.Changes = append(b.Changes, load.Change{ID: "orders/gone", Deleted: true, Replaces: true}, load.Change{ID: "orders/kept", Deleted: true})
+	send(t, d, b)
+	send(t, d, b) // a repeat adds no file
+	want := map[string]string{
+		"Sales/year=2026": "STRING orders/0 orders/3", "Sales/year=%2E.%2F..%2Fx": "STRING orders/1", "Sales/year=__HIVE_DEFAULT_PARTITION__": "STRING orders/2",
+		"_deleted/Sales": "STRING orders/gone",
+	}
+	if diff := cmp.Diff(want, column(dir, "_id")); diff != "" {
+		t.Error(diff)
+	}
+
+	b.Changes[1].Rows[0].Partitions[0].Value = strings.Repeat("x", 300)
+	if _, err := d.Render(b); !strings.Contains(fmt.Sprint(err), "255 bytes") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestSteps_ShowWhatIsWritten(t *testing.T) {
+	d, dir := open(t)
+	b := sales(`{"Total":1,"Logo":null}`, `{"Total":"none"}`)
+	b.Changes[0].Rows[0].Blobs = map[string]load.Attachment{"Logo": {Name: "logo", Size: 3, Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("PNG")), nil }}}
+	step := must(d.Render(b)).Steps()[0]
+	send(t, d, b)
+	if _, err := os.Stat(filepath.Join(dir, step.Target)); err != nil {
+		t.Error(err)
+	}
+	got := []string{step.Text, fmt.Sprintf("%s", step.Rows[0]), column(dir, "Logo")["Sales"]}
+	want := []string{
+		"_id string, _lastModifiedTime int64, _lastModified timestamp, Logo binary, Total string",
+		`["orders/0" 1777629600 "2026-05-01T10:00:00.123456Z" "(attachment logo, 3 bytes)" "1"]`, "BYTE_ARRAY PNG <null>",
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
+func TestCheck_LeavesNothing(t *testing.T) {
+	d, dir := open(t)
+	if report := d.Check(t.Context()); !report.Reachable || len(must(os.ReadDir(dir))) > 0 {
+		t.Errorf("got %+v and %v, want a reachable and empty folder", report, must(os.ReadDir(dir)))
+	}
+}

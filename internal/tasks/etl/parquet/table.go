@@ -1,0 +1,197 @@
+package parquet
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// The columns that each file has besides those of the script.
+const (
+	defaultIDColumn = "_id"
+	secondsColumn   = "_lastModifiedTime" // Unix time, as readers of RavenDB's files expect it
+	timeColumn      = "_lastModified"     // exact enough to tell which of two rows is newer
+)
+
+// deletesFolder has a table of deleted documents for each table. They cannot lie among its rows, as their partition is not known.
+const deletesFolder = "_deleted"
+
+// layout is what a definition says of a table.
+type layout struct {
+	idColumn string
+	declared map[string]kind
+}
+
+func newLayout(t definition.Table) (layout, error) {
+	l := layout{idColumn: t.DocumentIDColumn, declared: map[string]kind{}}
+	if l.idColumn == secondsColumn || l.idColumn == timeColumn {
+		return l, target.Invalidf("table %s: DocumentIdColumn cannot be %s, which has the time", t.TableName, l.idColumn)
+	}
+	for name, typeName := range t.Columns {
+		k := slices.IndexFunc(kindNames[:], func(known string) bool { return strings.EqualFold(known, typeName) })
+		if k <= int(nothing) {
+			return l, target.Invalidf("table %s: column %s has the unknown type %q: use one of %s", t.TableName, name, typeName, strings.Join(kindNames[1:], ", "))
+		}
+		l.declared[name] = kind(k)
+	}
+	return l, nil
+}
+
+// table is the rows of a batch that share their columns.
+type table struct {
+	layout
+	columns    map[string]*column
+	partitions map[string][]row // by folder
+}
+
+type row struct {
+	change *load.Change
+	*load.Row
+}
+
+// Render implements load.Destination.
+func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
+	tables, refused := map[string]*table{}, map[int]error{}
+	add := func(folder string, r row) error {
+		if tables[folder] == nil {
+			tables[folder] = d.newTable(r.Target, r.Body != nil)
+		}
+		return tables[folder].add(folder, r)
+	}
+	for i := range b.Changes {
+		c := &b.Changes[i]
+		var err error
+		for j := range c.Rows {
+			err = cmp.Or(err, add(escape(c.Rows[j].Target), row{c, &c.Rows[j]}))
+		}
+		if c.Deleted && (c.Replaces || c.Revision) {
+			for _, name := range d.tablesOf(c) {
+				err = cmp.Or(err, add(deletesFolder+"/"+escape(name), row{c, &load.Row{Target: name}}))
+			}
+		}
+		if err != nil {
+			refused[i] = err
+		}
+	}
+	if len(refused) > 0 {
+		return nil, &load.RefusedError{Changes: refused, Err: refused[slices.Min(slices.Collect(maps.Keys(refused)))]}
+	}
+	var all files
+	for _, name := range slices.Sorted(maps.Keys(tables)) {
+		t := tables[name]
+		if len(t.columns) > columnsMax {
+			return nil, &load.RefusedError{Err: fmt.Errorf("table %s would have %d columns, and the limit is %d: put such members into an object, which becomes one column", name, len(t.columns), columnsMax)}
+		}
+		columns := t.finalColumns()
+		for _, folder := range slices.Sorted(maps.Keys(t.partitions)) {
+			f, err := newFile(folder, t.idColumn, columns, t.partitions[folder])
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, f)
+		}
+	}
+	return all, nil
+}
+
+// tablesOf returns the tables that may have rows of a document.
+func (d *destination) tablesOf(c *load.Change) []string {
+	names := slices.Clone(d.o.Targets)
+	switch {
+	case d.o.Transform.Script == "":
+		names = append(names, c.Collection)
+	case d.o.AnyTarget:
+		for _, t := range d.o.Definition.OlapTables {
+			names = append(names, t.TableName)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func (d *destination) newTable(name string, hasMembers bool) *table {
+	t := &table{layout: d.tables[strings.ToLower(name)], columns: map[string]*column{}, partitions: map[string][]row{}}
+	t.idColumn = cmp.Or(t.idColumn, defaultIDColumn)
+	for name, k := range t.declared {
+		if hasMembers && !t.isOwn(name) {
+			t.columns[name] = &column{name: name, kind: k, declared: true}
+		}
+	}
+	return t
+}
+
+// isOwn tells whether the destination fills a column, whatever the script has put there.
+func (t *table) isOwn(name string) bool {
+	return name == t.idColumn || name == secondsColumn || name == timeColumn
+}
+
+func (t *table) add(folder string, r row) error {
+	if strings.EqualFold(r.Target, deletesFolder) {
+		return fmt.Errorf("a table cannot be called %s: that folder has the deleted documents", deletesFolder)
+	}
+	for _, p := range r.Partitions {
+		folder += "/" + escape(p.Name) + "=" + cmp.Or(escape(p.Value), "__HIVE_DEFAULT_PARTITION__")
+	}
+	if len(t.partitions[folder]) == 0 && target.CheckName(folder+"/"+strings.Repeat("x", fileNameBytes)) != nil {
+		return fmt.Errorf("%.100q cannot be a folder: a name is empty, or the path of a file would have more than %d bytes", folder, target.NameBytesMax)
+	}
+	if part := slices.MaxFunc(strings.Split(folder, "/"), func(a, b string) int { return len(a) - len(b) }); len(part) > 255 {
+		return fmt.Errorf("%.100q cannot be a folder: file systems allow 255 bytes", part)
+	}
+	if r.Body != nil {
+		for name, value := range r.Body.Root().Fields() {
+			if err := t.note(name, r, kindOf(value), isExactDouble(value)); err != nil {
+				return err
+			}
+		}
+	}
+	t.partitions[folder] = append(t.partitions[folder], r)
+	return nil
+}
+
+func (t *table) note(name string, r row, k kind, isExact bool) error {
+	if blob, ok := r.Blobs[name]; ok {
+		if k = binary; blob.Size > blobBytesMax {
+			return fmt.Errorf("attachment %q has %d bytes, and a column takes %d at most", blob.Name, blob.Size, blobBytesMax)
+		}
+	}
+	switch {
+	case k == nothing || t.isOwn(name):
+		return nil
+	case name == "":
+		return errors.New("a member has an empty name, which a column cannot have")
+	case t.columns[name] == nil:
+		name = strings.Clone(name)
+		t.columns[name] = &column{name: name}
+	}
+	return t.columns[name].note(k, isExact)
+}
+
+// finalColumns returns the columns of the script, sorted.
+func (t *table) finalColumns() []column {
+	columns := make([]column, 0, len(t.columns))
+	for _, name := range slices.Sorted(maps.Keys(t.columns)) {
+		columns = append(columns, *t.columns[name])
+	}
+	return columns
+}
+
+// escape makes a text part of a folder's name, as Hive does, so that readers get the same text back and it cannot lead to another folder.
+func escape(text string) string {
+	var name strings.Builder
+	for i := range len(text) {
+		if c := text[i]; c < ' ' || c == 0x7f || strings.IndexByte(`"#%'*/:<=>?[\]^{|}`, c) >= 0 || (c == '.' || c == ' ') && (i == 0 || i == len(text)-1) {
+			fmt.Fprintf(&name, "%%%02X", c)
+		} else {
+			name.WriteByte(c)
+		}
+	}
+	return name.String()
+}
