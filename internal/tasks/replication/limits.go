@@ -45,3 +45,9 @@ const (
 	pauseMin     = 10 * time.Millisecond
 	pauseMax     = 500 * time.Millisecond
 )
+
+// Between groups.
+const (
+	// PathsMax is how many paths a list may have.
+	PathsMax = 256
+)

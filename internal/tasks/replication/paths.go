@@ -1,0 +1,125 @@
+package replication
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+// Paths choose documents by their IDs. The zero value allows all.
+type Paths struct {
+	limited bool
+	list    []string // in lower case, sorted by what stands before the *; none is covered by another
+}
+
+// ParsePaths reads a list of IDs, and of prefixes that end with *, in any case. An empty list allows nothing. The error is a *PathError.
+func ParsePaths(list []string) (Paths, error) {
+	if len(list) > PathsMax {
+		return Paths{}, &PathError{Path: list[PathsMax], Why: fmt.Sprintf("a list may have %d paths: use prefixes such as orders/*", PathsMax)}
+	}
+	return parsePaths(list)
+}
+
+func parsePaths(list []string) (Paths, error) {
+	folded := make([]string, len(list))
+	for i, path := range list {
+		switch {
+		case path == "":
+			return Paths{}, &PathError{Why: "it is empty: use an ID, or a prefix such as orders/*"}
+		case len(path) > docstore.IDBytesMax:
+			return Paths{}, &PathError{Path: path[:docstore.IDBytesMax], Why: fmt.Sprintf("it is longer than %d bytes", docstore.IDBytesMax)}
+		case strings.Contains(stem(path), "*"):
+			return Paths{}, &PathError{Path: path, Why: "* may only be the last character"}
+		}
+		folded[i] = string(docstore.Folded(path))
+	}
+	return pathsOf(folded), nil
+}
+
+// pathsOf sorts list in place.
+func pathsOf(list []string) Paths {
+	slices.SortFunc(list, func(a, b string) int {
+		if c := strings.Compare(stem(a), stem(b)); c != 0 {
+			return c
+		}
+		return len(b) - len(a) // the prefix first
+	})
+	p := Paths{limited: true}
+	for _, path := range list {
+		if path == "*" {
+			return Paths{}
+		}
+		if len(p.list) == 0 || !covers(p.list[len(p.list)-1], stem(path)) {
+			p.list = append(p.list, path)
+		}
+	}
+	return p
+}
+
+func stem(path string) string { return strings.TrimSuffix(path, "*") }
+
+func covers(path, id string) bool {
+	prefix, isPrefix := strings.CutSuffix(path, "*")
+	return id == prefix || isPrefix && strings.HasPrefix(id, prefix)
+}
+
+// Allows tells whether a document is among them.
+func (p Paths) Allows(id string) bool {
+	if !p.limited {
+		return true
+	}
+	_, ok := p.find(string(docstore.Folded(id)))
+	return ok
+}
+
+// find returns the path that covers an ID in lower case.
+func (p Paths) find(id string) (path string, ok bool) {
+	i, found := slices.BinarySearchFunc(p.list, id, func(path, id string) int { return strings.Compare(stem(path), id) })
+	if !found {
+		i--
+	}
+	if i < 0 || !covers(p.list[i], id) {
+		return "", false
+	}
+	return p.list[i], true
+}
+
+// And returns what both allow.
+func (p Paths) And(other Paths) Paths {
+	switch {
+	case !p.limited:
+		return other
+	case !other.limited:
+		return p
+	}
+	return pathsOf(append(p.within(other), other.within(p)...))
+}
+
+// within returns the paths of which other allows everything.
+func (p Paths) within(other Paths) (list []string) {
+	for _, path := range p.list {
+		if wider, ok := other.find(stem(path)); ok && (wider == path || wider != stem(wider)) {
+			list = append(list, path)
+		}
+	}
+	return list
+}
+
+// List returns the paths in lower case, as ParsePaths reads them.
+func (p Paths) List() []string {
+	if !p.limited {
+		return []string{"*"}
+	}
+	return slices.Clone(p.list)
+}
+
+// PathError reports a path that cannot be used.
+type PathError struct{ Path, Why string }
+
+// Kind implements the fault package's contract.
+func (e *PathError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *PathError) Error() string { return fmt.Sprintf("invalid path %q: %s", e.Path, e.Why) }
