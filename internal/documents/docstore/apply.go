@@ -251,7 +251,7 @@ func (w *write) merge(in Incoming, p *plan) {
 		w.at = timeOf(p.mine.ticks)
 		savesMine = savesMine && in.Data == nil
 	}
-	if w.store.conflictPolicy.Load().Disabled || p.areFailedDeliveries() {
+	if w.store.conflictPolicy.Load().Disabled || p.areBookkeeping() {
 		return
 	}
 	if savesMine {

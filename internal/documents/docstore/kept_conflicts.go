@@ -23,7 +23,7 @@ func (s *Store) SetKeptConflicts(k *KeptConflicts) {
 // keepsConflict tells whether two versions both stay. What the cluster has decided, and numbers that were given out, have an order of their own.
 func (w *write) keepsConflict(in Incoming, p *plan) bool {
 	k := w.store.kept.Load()
-	if k == nil || p.same || p.mine.deleted && p.others.deleted || p.mine.decision != p.others.decision || p.mine.hiLo+p.others.hiLo > 0 || p.areFailedDeliveries() {
+	if k == nil || p.same || p.mine.deleted && p.others.deleted || p.mine.decision != p.others.decision || p.mine.hiLo+p.others.hiLo > 0 || p.areBookkeeping() {
 		return false
 	}
 	return k.All || slices.Contains(k.Collections, string(p.mine.collection)) || slices.Contains(k.Collections, string(p.others.collection))

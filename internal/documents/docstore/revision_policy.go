@@ -55,7 +55,7 @@ func (s *Store) configuredPolicy(key []byte) *RevisionPolicy {
 	if own, ok := p.Collections[string(bytes.TrimSuffix(key, []byte{0}))]; ok {
 		return &own
 	}
-	if bytes.Equal(key, hiLoKey) || isFailedDeliveries(key) {
+	if bytes.Equal(key, hiLoKey) || isBookkeeping(key) {
 		return nil
 	}
 	return p.Default

@@ -12,7 +12,7 @@ import (
 
 // Source says what a task follows.
 type Source struct {
-	Collection string // in any casing. Empty: all but @hilo and @failed-deliveries
+	Collection string // in any casing. Empty: all but @hilo, @failed-deliveries and @queue-sinks
 	Deletes    bool   // also documents that were deleted, or have left the collection
 	Revisions  bool   // revisions in place of documents. Deletes are among them anyway
 }
@@ -35,7 +35,7 @@ func (s Source) steps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2
 
 // has tells whether a step belongs to the source.
 func (s Source) has(step *docstore.Step) bool {
-	if s.Collection == "" && (step.IsIn(docstore.HiLoCollection) || step.IsIn(docstore.FailedDeliveriesCollection)) {
+	if s.Collection == "" && (step.IsIn(docstore.HiLoCollection) || step.IsIn(docstore.FailedDeliveriesCollection) || step.IsIn(docstore.QueueSinksCollection)) {
 		return false
 	}
 	return s.Deletes || step.Kind == docstore.StepWritten

@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -28,7 +27,7 @@ func (e *exporter) eachDocument(kind dump.Kind, each func(tx *storage.ReadTx, d 
 				return false, err
 			}
 			e.visit.seen++
-			if !e.ofAny.Keep(dump.Documents, d.Data) || isFailedDelivery(d.Collection) {
+			if !e.ofAny.Keep(dump.Documents, d.Data) || docstore.IsBookkeeping(d.Collection) {
 				if kind == dump.Documents {
 					e.tally.counts[kind].SkippedCount++
 				}
@@ -56,11 +55,6 @@ func (e *exporter) hasAny(tx storage.Tx, kind dump.Kind) (bool, error) {
 	default:
 		return true, nil
 	}
-}
-
-// isFailedDelivery tells the retries and dead letters of tasks, which only backups carry: they name their task by an ID that is another task's in another cluster.
-func isFailedDelivery(collection string) bool {
-	return strings.EqualFold(collection, docstore.FailedDeliveriesCollection)
 }
 
 func (e *exporter) documents(each walker) error {
@@ -137,7 +131,7 @@ func (e *exporter) tombstones() error {
 				return false, nil
 			}
 			e.visit.seen++
-			if text := appendTombstone(nil, &t); !isFailedDelivery(t.Collection) && e.takes(dump.Tombstones, text) {
+			if text := appendTombstone(nil, &t); !docstore.IsBookkeeping(t.Collection) && e.takes(dump.Tombstones, text) {
 				e.visit.add(func(dst []byte) []byte { return append(dst, text...) })
 			}
 			if after = t.Etag; e.visit.full() {

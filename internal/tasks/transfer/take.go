@@ -100,7 +100,7 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 		}
 	}
 	meta, _ := doc.Root().Field("@metadata")
-	if isFailedDelivery(textOf(meta, "@collection")) {
+	if docstore.IsBookkeeping(textOf(meta, "@collection")) {
 		m.batch.counts[dump.Documents].SkippedCount++
 		return nil
 	}

@@ -67,4 +67,7 @@ type Index struct {
 type Queue struct {
 	Name                     string
 	DeleteProcessedDocuments bool
+	// SendDeletes sends an event for each document that is deleted. In RabbitMQ it has the routing key DeleteRoutingKey.
+	SendDeletes      bool   `json:",omitempty"`
+	DeleteRoutingKey string `json:",omitempty"`
 }
