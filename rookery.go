@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
+	"github.com/rookerydb/rookery/internal/tasks/etl/drivers"
 )
 
 // Options says how a node shall run. The zero value is one that keeps everything in memory.
@@ -55,7 +56,7 @@ func Open(o Options) (*Node, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	pipe := node.NewPipe()
-	running, err := node.Start(node.Options{Config: settings, Logger: log, Version: release.Version(), URL: url, Listeners: []net.Listener{pipe}, OpenTarget: remote.Connect})
+	running, err := node.Start(node.Options{Config: settings, Logger: log, Version: release.Version(), URL: url, Listeners: []net.Listener{pipe}, OpenTarget: remote.Connect, Drivers: drivers.All()})
 	if err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/node"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
+	"github.com/rookerydb/rookery/internal/tasks/etl/drivers"
 	"github.com/rookerydb/rookery/studio"
 )
 
@@ -46,7 +47,7 @@ func startNodeOn(cfg config.Config, logs *logbook.Book, stop func(), rig func(*n
 	options := node.Options{
 		Config: cfg, Logger: log, Logs: logs, Version: version, URL: url, Listeners: listeners, Machine: lookAtMachine(cfg, log),
 		Studio: studio.Handler(), ListenNodes: func(last string) (net.Listener, string, error) { return listenNodes(cfg, last) },
-		Stop: stop, Hosts: certificateHosts(cfg), OpenTarget: remote.Connect,
+		Stop: stop, Hosts: certificateHosts(cfg), OpenTarget: remote.Connect, Drivers: drivers.All(),
 	}
 	if rig != nil {
 		rig(&options)

@@ -30,7 +30,7 @@ type Proposal struct {
 const (
 	plainVersion   = 1
 	sealedVersion  = 2
-	commandVersion = 4 // the switch to cluster version 3 or later has that as its version. An older build must stop there: it would refuse the command, and go on with another State
+	commandVersion = 5 // the switch to cluster version 3 or later has that as its version. An older build must stop there: it would refuse the command, and go on with another State
 )
 
 // envelope is a proposal as it stands in the log; docs/format/raft.md says the same.
@@ -136,6 +136,14 @@ var decoders = map[string]func([]byte) (heading, state.Command, error){
 	state.DeleteBackup{}.Type():           decodeBody[state.DeleteBackup],
 	state.PutServerWideBackup{}.Type():    decodeBody[state.PutServerWideBackup],
 	state.DeleteServerWideBackup{}.Type(): decodeBody[state.DeleteServerWideBackup],
+
+	state.PutOngoingTask{}.Type():              decodeBody[state.PutOngoingTask],
+	state.DeleteOngoingTask{}.Type():           decodeBody[state.DeleteOngoingTask],
+	state.PutConnectionString{}.Type():         decodeBody[state.PutConnectionString],
+	state.DeleteConnectionString{}.Type():      decodeBody[state.DeleteConnectionString],
+	state.PutServerWideReplication{}.Type():    decodeBody[state.PutServerWideReplication],
+	state.DeleteServerWideReplication{}.Type(): decodeBody[state.DeleteServerWideReplication],
+
 	state.ReorderMembers{}.Type():         decodeBody[state.ReorderMembers],
 	state.RaiseVersion{}.Type():           decodeBody[state.RaiseVersion],
 	state.SetAway{}.Type():                decodeBody[state.SetAway],

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
 // BackupRef selects a backup task by its ID, or else by its name.
@@ -72,7 +72,7 @@ func (s *Server) PutBackup(ctx context.Context, database string, task definition
 	var old state.Backup
 	if task.TaskID != 0 {
 		old, err = BackupRef{ID: task.TaskID}.find(d)
-		if err != nil && !slices.ContainsFunc(keptBackups(d), func(k keptBackup) bool { return k.TaskID == task.TaskID }) {
+		if err != nil && !slices.ContainsFunc(keptTasks(d, state.RecordBackups), func(k keptTask) bool { return k.TaskID == task.TaskID }) {
 			return ChangedBackup{}, err
 		}
 	}
@@ -94,7 +94,7 @@ func (s *Server) PutBackup(ctx context.Context, database string, task definition
 }
 
 func serverWideError(b state.Backup) error {
-	return &state.BackupConflictError{Name: b.Name, Why: "is server-wide: change it for all databases, or exclude this one there"}
+	return &state.BackupConflictError{Name: b.Name, Why: state.IsServerWide}
 }
 
 func assignmentOf(task definition.Task) state.Assignment {
@@ -123,7 +123,7 @@ func (s *Server) prepareBackup(d *state.Database, old state.Backup, task definit
 		return state.Backup{}, err
 	}
 	if err = def.Validate(); err == nil && !task.Disabled {
-		err = cmp.Or(def.ValidateSchedule(), s.checkTargets(def))
+		err = cmp.Or(def.ValidateSchedule(), s.checkTargets(def.Settings))
 	}
 	if err == nil && def.EncryptionMode(false) == definition.UseDatabaseKey && (d == nil || !d.Encrypted) {
 		err = errNoDatabaseKey
@@ -132,17 +132,15 @@ func (s *Server) prepareBackup(d *state.Database, old state.Backup, task definit
 		return state.Backup{}, err
 	}
 	shown, secrets := def.Split()
-	b := state.Backup{ID: old.ID, Etag: old.Etag, Name: task.Name, ByOperator: byOperator || old.ByOperator, Definition: state.MustMarshal(shown), Secrets: old.Secrets}
-	if isSealedWell := s.security == nil || len(old.Secrets) == 0 || old.Secrets[0] == byClusterKey; !maps.Equal(secrets, oldSecrets) || len(secrets) == 0 || !isSealedWell {
-		b.Secrets, err = s.sealSecrets(d, secrets)
-	}
+	b := state.Backup{ID: old.ID, Etag: old.Etag, Name: task.Name, ByOperator: byOperator || old.ByOperator, Definition: state.MustMarshal(shown)}
+	b.Secrets, err = s.resealSecrets(d, secrets, oldSecrets, old.Secrets)
 	return b, err
 }
 
 // completeDefinition refuses a definition that the caller may not use, and gives it the secrets of old that it only has masks for.
 func (s *Server) completeDefinition(d *state.Database, old state.Backup, def definition.Definition, byOperator bool) (_ definition.Definition, oldSecrets definition.Secrets, err error) {
 	was, _ := definition.Parse(old.Definition) // a new one has none
-	oldSecrets, unread := s.openSecrets(d, old)
+	oldSecrets, unread := s.backupSecrets(d, old)
 	if def, err = def.WithSecretsOf(was.Definition, oldSecrets); err != nil {
 		return def, nil, cmp.Or(unread, err)
 	}
@@ -156,8 +154,12 @@ func (s *Server) completeDefinition(d *state.Database, old state.Backup, def def
 
 // checkPrivileges keeps the administrator of a database from using the node's files, programs and secrets, beyond what an operator has approved.
 func (s *Server) checkPrivileges(def, approved definition.Definition, byOperator bool) error {
-	for _, p := range def.Privileges(&approved) {
-		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDir(def.Local.FolderPath)) {
+	return s.checkEach(def.Privileges(&approved), def.Settings, byOperator)
+}
+
+func (s *Server) checkEach(privileges []definition.Privilege, targets target.Settings, byOperator bool) error {
+	for _, p := range privileges {
+		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDir(targets.Local.FolderPath)) {
 			return &PrivilegeError{p}
 		}
 	}
@@ -187,13 +189,13 @@ func (s *Server) checkApproved(b state.Backup, def definition.Definition) error 
 }
 
 // checkTargets refuses targets that this node's settings do not allow.
-func (s *Server) checkTargets(def definition.Definition) error {
-	for _, to := range def.Enabled() {
+func (s *Server) checkTargets(targets target.Settings) error {
+	for _, to := range targets.Enabled() {
 		if err := s.targets.Check(to); err != nil {
 			return err
 		}
 		if l := to.Local; l != nil && l.FolderPath != "" && s.config.Backup.LocalRoot == "" && !filepath.IsAbs(l.FolderPath) {
-			return &definition.InvalidError{Why: fmt.Sprintf("LocalSettings.FolderPath is %q: use an absolute path on the server, or set Backup.LocalRootPath", l.FolderPath)}
+			return target.Invalidf("LocalSettings.FolderPath is %q: use an absolute path on the server, or set Backup.LocalRootPath", l.FolderPath)
 		}
 	}
 	return nil
@@ -221,7 +223,7 @@ func (s *Server) checkEnabled(d *state.Database, b state.Backup) error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(s.checkApproved(b, def), def.ValidateSchedule(), s.checkTargets(def))
+	return cmp.Or(s.checkApproved(b, def), def.ValidateSchedule(), s.checkTargets(def.Settings))
 }
 
 // DeleteBackup deletes a backup task of a database. Its backups stay.
@@ -290,7 +292,7 @@ func (s *Server) DeleteServerWideBackup(ctx context.Context, name string, by Bac
 	return s.proposeBackup(ctx, by, b.ID, state.DeleteServerWideBackup{ID: b.ID})
 }
 
-// PrivilegeError reports a backup definition that only an operator may use.
+// PrivilegeError reports a backup definition or a connection string that only an operator may use.
 type PrivilegeError struct{ definition.Privilege }
 
 // Kind implements the fault package's contract.

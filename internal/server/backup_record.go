@@ -70,7 +70,7 @@ func (s *Server) withoutShownBackups(ctx context.Context, database string, recor
 	for item := range member.Items() {
 		task, _ := definition.Parse(item.Raw())
 		b, isOurs := d.BackupByID(task.TaskID)
-		isKept := slices.Contains(keptBackups(d), keptBackup{task.TaskID, task.Name, task.Disabled})
+		isKept := slices.Contains(keptTasks(d, state.RecordBackups), keptTask{task.TaskID, task.Name, task.Disabled})
 		switch {
 		case !isOurs || isKept && task.Name != b.Name:
 			kept = append(kept, item.Raw())
@@ -103,14 +103,14 @@ func isSameTask(a, b definition.Task) bool {
 	return bytes.Equal(known(a), known(b))
 }
 
-// keptBackup is an entry that the record only keeps.
-type keptBackup struct {
+// keptTask is an entry that the record only keeps.
+type keptTask struct {
 	TaskID   uint64
 	Name     string
 	Disabled bool
 }
 
-func keptBackups(d *state.Database) (list []keptBackup) {
-	_ = json.Unmarshal(d.Field(state.RecordBackups), &list) // it may be anything, and then has none
+func keptTasks(d *state.Database, member string) (list []keptTask) {
+	_ = json.Unmarshal(d.Field(member), &list) // it may be anything, and then has none
 	return list
 }

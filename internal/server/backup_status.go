@@ -119,7 +119,7 @@ func (s *Server) judge(all *Backups) {
 		}
 		all.Warnings = append(all.Warnings, t.Status.Warnings(t.Name, now)...)
 	}
-	for _, k := range keptBackups(all.Record) {
+	for _, k := range keptTasks(all.Record, state.RecordBackups) {
 		if !k.Disabled {
 			warn(schedule.NotRunning, 0, "The backup definition %.80q is only stored in the database record, and does not run. Create a backup task with this name to replace it.", k.Name)
 			break

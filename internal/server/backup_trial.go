@@ -93,7 +93,7 @@ func (s *Server) tryTimes(property string, text *string, zone *time.Location) Ti
 // tryTarget does all that a backup needs of a target. The right to delete is not among that.
 func (s *Server) tryTarget(ctx context.Context, to target.Destination) error {
 	if to.Local != nil {
-		if err := s.checkTargets(definition.Definition{Settings: target.Settings{Local: to.Local}}); err != nil {
+		if err := s.checkTargets(target.Settings{Local: to.Local}); err != nil {
 			return err
 		}
 	}

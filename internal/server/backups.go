@@ -109,7 +109,7 @@ func (s *Server) BackUpOnce(ctx context.Context, database string, def definition
 	if def, err = def.WithSecretsOf(definition.Definition{}, nil); err != nil {
 		return 0, err
 	}
-	if err := cmp.Or(s.checkPrivileges(def, definition.Definition{}, byOperator), def.ValidateRun(), s.checkTargets(def)); err != nil {
+	if err := cmp.Or(s.checkPrivileges(def, definition.Definition{}, byOperator), def.ValidateRun(), s.checkTargets(def.Settings)); err != nil {
 		return 0, err
 	}
 	operations := backupOperations{s, u.record.Name}

@@ -84,3 +84,6 @@ const (
 	// infoBytesMax bounds what another node says of itself.
 	infoBytesMax = 64 << 10
 )
+
+// connectionTestTimeout bounds the test of a connection string.
+const connectionTestTimeout = 20 * time.Second

@@ -31,6 +31,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
@@ -58,6 +59,8 @@ type Options struct {
 	Network transport.Network
 	// OpenTarget leads to backup targets on other machines; nil: only folders can be used.
 	OpenTarget target.Connector
+	// Drivers lead to the systems that connection strings name. A task that needs one that is missing says so.
+	Drivers load.Drivers
 	// Decided, if there is one, gets each decision of the cluster as this node applies it. It must not wait.
 	Decided func(cluster.Decision)
 	// Sizes are zero in a running server. Small ones let files change, and snapshots be taken, in a short run.
@@ -103,6 +106,7 @@ type Server struct {
 	executor   *executor.Executor
 	pacer      *replication.Pacer
 	targets    target.Options
+	drivers    load.Drivers
 
 	backupTurns    chan struct{}                   // holds one element for each backup or drill that runs
 	backupProblems atomic.Pointer[[]peers.Problem] // of the backup tasks that this node holds
@@ -137,7 +141,7 @@ func Open(o Options) (*Server, error) {
 		layout: layout{root: o.Config.DataDir}, machine: o.Machine, profile: profileOf(o), sizes: o.Sizes, loads: make(chan struct{}, o.Config.ConcurrentLoads),
 		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), moments: tail.New[Moment](momentsMax),
 	}
-	s.news = make(chan struct{}, 1)
+	s.news, s.drivers = make(chan struct{}, 1), o.Drivers
 	s.targets, s.backupTurns = s.targetOptions(o), make(chan struct{}, max(1, o.Config.Backup.ConcurrentMax))
 	s.batches = subscription.NewBudget(s.profile.DeliveryBytes)
 	if o.Config.RunInMemory {

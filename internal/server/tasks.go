@@ -12,11 +12,11 @@ import (
 
 // newJobs returns the background jobs of the database that the unit has opened.
 func (u *unit) newJobs(s *Server) *job.Set {
-	return job.New(job.Options{
+	return job.New(u.withOngoing(s, job.Options{
 		DB: u.db, DatabaseID: u.record.ID, Cluster: s.cluster, Now: s.now, Logger: s.log, Keys: u.keysOutside(), Random: s.secrets, Serve: u.serve, Backup: u.runBackups,
 		FirstLive:       func() string { return u.firstLive(s.NodeTag()) },
 		ElectionTimeout: s.config.Cluster.ElectionTimeout, CleanTombstonesEvery: s.config.CleanTombstonesEvery,
-	})
+	}))
 }
 
 // firstLive returns the first member that the node with a tag can reach. It owns all tasks at cluster version 1, where nodes of older builds choose likewise. While nodes are

@@ -154,6 +154,18 @@ func applyCommand(s *State, e Entry) (*State, []Outcome, error) {
 		return s.putServerWideBackup(e, cmd)
 	case DeleteServerWideBackup:
 		return s.deleteServerWideBackup(e, cmd)
+	case PutOngoingTask:
+		return s.putOngoingTask(e, cmd)
+	case DeleteOngoingTask:
+		return s.deleteOngoingTask(e, cmd)
+	case PutConnectionString:
+		return s.putConnectionString(e, cmd)
+	case DeleteConnectionString:
+		return s.deleteConnectionString(e, cmd)
+	case PutServerWideReplication:
+		return s.putServerWideReplication(e, cmd)
+	case DeleteServerWideReplication:
+		return s.deleteServerWideReplication(e, cmd)
 	case ReorderMembers:
 		return s.reorderMembers(e, cmd)
 	case AddMentoredReplica:
@@ -222,6 +234,11 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 	}
 	for _, b := range s.ServerWideBackups {
 		d = d.followingServerWide(e, b)
+	}
+	for _, r := range s.ServerWideReplications {
+		if !keysOf(r.Excluded)[Key(d.Name)] {
+			d = d.withReplication(e, r)
+		}
 	}
 	return s.with(d), done(d.Name), nil
 }

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
@@ -49,19 +47,12 @@ func (b Backup) Task() TaskName { return TaskName{Kind: BackupKind, Name: b.Name
 
 // Backup returns the schedule with a name, in any case.
 func (d *Database) Backup(name string) (Backup, bool) {
-	return d.findBackup(func(b Backup) bool { return strings.EqualFold(b.Name, name) })
+	return findIn(d.Backups, func(b Backup) bool { return strings.EqualFold(b.Name, name) })
 }
 
 // BackupByID returns the schedule with an ID.
 func (d *Database) BackupByID(id uint64) (Backup, bool) {
-	return d.findBackup(func(b Backup) bool { return b.ID == id })
-}
-
-func (d *Database) findBackup(is func(Backup) bool) (Backup, bool) {
-	if i := slices.IndexFunc(d.Backups, is); i >= 0 {
-		return d.Backups[i], true
-	}
-	return Backup{}, false
+	return findIn(d.Backups, func(b Backup) bool { return b.ID == id })
 }
 
 // WithField returns a copy of d in which a member of the record that the cluster only keeps has another value.
@@ -72,15 +63,7 @@ func (d *Database) WithField(name string, value json.RawMessage) *Database {
 }
 
 func (b *Backup) check() error {
-	switch _, err := parseObject(b.Definition); {
-	case strings.TrimSpace(b.Name) == "" || len(b.Name) > backupNameBytesMax || !utf8.ValidString(b.Name) || strings.ContainsFunc(b.Name, unicode.IsControl):
-		return &InvalidCommandError{Field: "Name", Why: fmt.Sprintf("must have 1 to %d bytes, and no control characters", backupNameBytesMax)}
-	case len(b.Definition)+len(b.Secrets) > backupBytesMax:
-		return &InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("is larger than %d bytes", backupBytesMax)}
-	case err != nil:
-		return &InvalidCommandError{Field: "Definition", Why: err.Error()}
-	}
-	return nil
+	return checkDefinition(b.Name, b.Definition, b.Secrets, backupBytesMax)
 }
 
 func (stored *storedState) checkBackups() error {

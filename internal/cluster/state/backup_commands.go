@@ -71,7 +71,7 @@ func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	d = d.withoutKeptBackup(b.Name).changed(e)
+	d = d.withoutKept(RecordBackups, b.Name).changed(e)
 	if err := d.changeTask(e, d.setBackup(e, b), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign}); err != nil {
 		return nil, nil, err
 	}
@@ -99,7 +99,7 @@ func placed(e Entry, b Backup, others []Backup) (Backup, error) {
 	}
 	old := others[i]
 	if b.Etag != old.Etag {
-		return b, &BackupConflictError{Name: old.Name, Why: "was changed by another request at the same time: try again"}
+		return b, &BackupConflictError{Name: old.Name, Why: changedMeanwhile}
 	}
 	if b.Name != old.Name || b.ByOperator != old.ByOperator || !bytes.Equal(b.Definition, old.Definition) || !bytes.Equal(b.Secrets, old.Secrets) {
 		b.Etag = e.Index
@@ -131,10 +131,10 @@ func (d *Database) removeBackup(b Backup) {
 	}
 }
 
-// withoutKeptBackup drops what the record only keeps under a name: a schedule that runs takes its place.
-func (d *Database) withoutKeptBackup(name string) *Database {
+// withoutKept drops what a list of the record only keeps under a name: a task that runs takes its place.
+func (d *Database) withoutKept(member, name string) *Database {
 	var kept []json.RawMessage
-	if json.Unmarshal(d.Field(RecordBackups), &kept) != nil {
+	if json.Unmarshal(d.Field(member), &kept) != nil {
 		return d
 	}
 	left := slices.DeleteFunc(kept, func(text json.RawMessage) bool {
@@ -144,7 +144,7 @@ func (d *Database) withoutKeptBackup(name string) *Database {
 	if len(left) == len(kept) {
 		return d
 	}
-	return d.WithField(RecordBackups, MustMarshal(left))
+	return d.WithField(member, MustMarshal(left))
 }
 
 // checkOwnBackup refuses a task that is none of the database's own schedules.
@@ -153,7 +153,7 @@ func (d *Database) checkOwnBackup(name TaskName) error {
 	case d.isGone(name):
 		return &BackupMissingError{Name: name.Name}
 	case b.ServerWide:
-		return &BackupConflictError{Name: b.Name, Why: "is server-wide: change it for all databases, or exclude this one there"}
+		return &BackupConflictError{Name: b.Name, Why: IsServerWide}
 	}
 	return nil
 }
@@ -186,20 +186,14 @@ func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, [
 	}
 	b.ServerWide = true
 	i := slices.IndexFunc(others, func(o Backup) bool { return o.ID == b.ID })
-	switch _, isNode := s.Node(b.Assign.Mentor); {
-	case b.Assign.Mentor != "" && !isNode && (i < 0 || s.ServerWideBackups[i].Assign.Mentor != b.Assign.Mentor):
-		return nil, nil, &NodeMissingError{Tag: b.Assign.Mentor}
-	case b.Assign.Mentor == "" && b.Assign.Pinned:
-		return nil, nil, &InvalidCommandError{Field: "Pinned", Why: "needs a preferred node"}
-	case len(b.Excluded) > namesMax:
-		return nil, nil, &InvalidCommandError{Field: "ExcludedDatabases", Why: fmt.Sprintf("has more than %d names", namesMax)}
+	var was Assignment
+	if i >= 0 {
+		was = s.ServerWideBackups[i].Assign
 	}
-	for _, name := range b.Excluded {
-		if err := ValidateName(name); err != nil {
-			return nil, nil, err
-		}
+	if err := s.checkServerWide(b.Assign, was, b.Excluded); err != nil {
+		return nil, nil, err
 	}
-	excluded := b.excludedKeys()
+	excluded := keysOf(b.Excluded)
 	next := s.withEachDatabase(func(d *Database) *Database {
 		if excluded[Key(d.Name)] {
 			return d.withoutBackup(e, b.ID)
@@ -212,6 +206,24 @@ func (s *State) putServerWideBackup(e Entry, cmd PutServerWideBackup) (*State, [
 		next.ServerWideBackups = append(next.ServerWideBackups, b)
 	}
 	return next, done(b.Name), nil
+}
+
+// checkServerWide checks where a task for all databases is to run. Its preferred node may have left since that was chosen.
+func (s *State) checkServerWide(to, was Assignment, excluded []string) error {
+	switch _, isNode := s.Node(to.Mentor); {
+	case to.Mentor != "" && !isNode && was.Mentor != to.Mentor:
+		return &NodeMissingError{Tag: to.Mentor}
+	case to.Mentor == "" && to.Pinned:
+		return &InvalidCommandError{Field: "Pinned", Why: "needs a preferred node"}
+	case len(excluded) > namesMax:
+		return &InvalidCommandError{Field: "ExcludedDatabases", Why: fmt.Sprintf("has more than %d names", namesMax)}
+	}
+	for _, name := range excluded {
+		if err := ValidateName(name); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *State) deleteServerWideBackup(e Entry, cmd DeleteServerWideBackup) (*State, []Outcome, error) {
@@ -233,9 +245,9 @@ func (s *State) withEachDatabase(change func(*Database) *Database) *State {
 	return &next
 }
 
-func (b *ServerWideBackup) excludedKeys() map[string]bool {
-	keys := make(map[string]bool, len(b.Excluded))
-	for _, name := range b.Excluded {
+func keysOf(databases []string) map[string]bool {
+	keys := make(map[string]bool, len(databases))
+	for _, name := range databases {
 		keys[Key(name)] = true
 	}
 	return keys
@@ -243,7 +255,7 @@ func (b *ServerWideBackup) excludedKeys() map[string]bool {
 
 // followingServerWide returns a new database with a server-wide schedule, unless that excludes it.
 func (d *Database) followingServerWide(e Entry, b ServerWideBackup) *Database {
-	if b.excludedKeys()[Key(d.Name)] {
+	if keysOf(b.Excluded)[Key(d.Name)] {
 		return d
 	}
 	return d.withServerWide(e, b)
@@ -257,10 +269,15 @@ func (d *Database) withServerWide(e Entry, wide ServerWideBackup) *Database {
 	}
 	next := d.withOwnTasks().changed(e)
 	t := next.setBackup(e, b)
-	t.Paused, t.Mentor, t.Pinned = wide.Paused, wide.Assign.Mentor, wide.Assign.Pinned
-	i, _ := next.findTask(t.TaskName)
-	next.Tasks = slices.Insert(next.Tasks, i, &t) // not by putTask: no limit of one database may stop it for all
+	next.addServerWideTask(t, wide.Paused, wide.Assign)
 	return next
+}
+
+// addServerWideTask does not go by putTask: no limit of one database may stop a task for all.
+func (d *Database) addServerWideTask(t Task, paused bool, to Assignment) {
+	t.Paused, t.Mentor, t.Pinned = paused, to.Mentor, to.Pinned
+	i, _ := d.findTask(t.TaskName)
+	d.Tasks = slices.Insert(d.Tasks, i, &t)
 }
 
 func (d *Database) withoutBackup(e Entry, id uint64) *Database {

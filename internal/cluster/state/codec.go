@@ -16,7 +16,8 @@ const (
 	securedVersion    = 4
 	raisedVersion     = 5 // with a cluster version
 	subscribedVersion = 6 // with cluster version 3
-	stateVersion      = 7 // with cluster version 4 or later
+	backedUpVersion   = 7 // with cluster version 4
+	stateVersion      = 8 // with cluster version 5 or later
 )
 
 // storedState is a State as snapshots hold it; docs/format/raft.md says the same.
@@ -38,6 +39,7 @@ type storedState struct {
 	Security       map[string]*SecurityTable `json:",omitempty"`
 	Observer       observerState             `json:",omitzero"`
 	Backups        []ServerWideBackup        `json:",omitempty"`
+	Replications   []ServerWideReplication   `json:",omitempty"`
 	Databases      []storedDatabase
 	Requests       []request
 }
@@ -62,6 +64,9 @@ type storedDatabase struct {
 	Backups           []Backup       `json:",omitempty"`
 
 	Restore *Restore `json:",omitempty"`
+
+	Ongoing           []OngoingTask      `json:",omitempty"`
+	ConnectionStrings []ConnectionString `json:",omitempty"`
 }
 
 // AppendState appends s as snapshots hold it. Equal States give equal bytes.
@@ -88,7 +93,10 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Version = subscribedVersion
 	}
 	if s.version >= BackupsVersion {
-		stored.Version, stored.Backups = stateVersion, s.ServerWideBackups
+		stored.Version, stored.Backups = backedUpVersion, s.ServerWideBackups
+	}
+	if s.version >= OngoingVersion {
+		stored.Version, stored.Replications = stateVersion, s.ServerWideReplications
 	}
 	if s.CodeEtag > 0 {
 		stored.CodeEtag, stored.Analyzers, stored.Sorters = s.CodeEtag, s.Code(nil, Analyzers), s.Code(nil, Sorters)
@@ -97,7 +105,7 @@ func AppendState(dst []byte, s *State) []byte {
 		stored.Databases = append(stored.Databases, storedDatabase{
 			Name: d.Name, ID: d.ID, Etag: d.Etag, Disabled: d.Disabled, LockMode: d.LockMode, Deletion: d.Deletion,
 			Encrypted: d.Encrypted, Topology: d.Topology, Settings: d.Settings, Client: d.Client, Tasks: d.Tasks, Rest: objectOf(d.rest),
-			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups, Restore: d.Restore,
+			Subscriptions: d.Subscriptions, SubscriptionsEtag: d.SubscriptionsEtag, Backups: d.Backups, Restore: d.Restore, Ongoing: d.Ongoing, ConnectionStrings: d.ConnectionStrings,
 		})
 	}
 	return append(dst, MustMarshal(stored)...)
@@ -137,6 +145,7 @@ func (stored *storedState) state() (*State, error) {
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
 		LastTag: stored.LastTag, Removed: stored.Removed, Recoveries: stored.Recoveries, Client: stored.Client, databases: make(map[string]*Database, len(stored.Databases)), requests: stored.Requests,
 		reserved: stored.Reserved, security: stored.Security, version: stored.ClusterVersion, owners: stored.Index, ServerWideBackups: stored.Backups,
+		ServerWideReplications: stored.Replications,
 	}
 	if len(s.Nodes) == 0 || s.ClusterID == "" {
 		return nil, errors.New("it has no nodes or no cluster id")
@@ -155,7 +164,7 @@ func (stored *storedState) state() (*State, error) {
 	if s.observer = stored.Observer; slices.ContainsFunc(s.Decisions(), func(d Decision) bool { return !Writable(d.At) }) {
 		return nil, errors.New("a decision has a time out of range")
 	}
-	if err := cmp.Or(s.takeCode(stored), stored.checkBackups()); err != nil {
+	if err := cmp.Or(s.takeCode(stored), stored.checkBackups(), stored.checkOngoing()); err != nil {
 		return nil, err
 	}
 	for i := range stored.Databases {
@@ -209,6 +218,7 @@ func (stored *storedDatabase) database() (*Database, error) {
 		Name: stored.Name, ID: stored.ID, Etag: stored.Etag, Disabled: stored.Disabled, LockMode: stored.LockMode,
 		Deletion: stored.Deletion, Encrypted: stored.Encrypted, Topology: stored.Topology, Settings: stored.Settings, Client: stored.Client, Tasks: stored.Tasks, rest: rest,
 		Subscriptions: stored.Subscriptions, SubscriptionsEtag: stored.SubscriptionsEtag, Backups: stored.Backups, Restore: stored.Restore,
+		Ongoing: stored.Ongoing, ConnectionStrings: stored.ConnectionStrings,
 	}, nil
 }
 

@@ -24,6 +24,9 @@ type Database struct {
 	Backups []Backup // its own schedules and the server-wide ones that reach it, sorted by ID
 	Restore *Restore // nil unless it comes from a backup
 
+	Ongoing           []OngoingTask      // its own and the server-wide ones that reach it, sorted by Key
+	ConnectionStrings []ConnectionString // likewise, sorted by type and name
+
 	rest []field // other members of the record as they were put, in their order
 }
 

@@ -7,6 +7,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
+// Why a definition cannot be changed, after its name.
+const (
+	IsServerWide     = "is server-wide: change it for all databases, or exclude this one there"
+	changedMeanwhile = "was changed by another request at the same time: try again"
+)
+
 // DatabaseMissingError reports a database that the cluster does not have, or that is being deleted.
 type DatabaseMissingError struct{ Name string }
 

@@ -48,8 +48,26 @@ const (
 // The limits of backup schedules. All nodes must refuse the same, so a change needs a cluster version.
 const (
 	// BackupsMax bounds the schedules of a database, and apart from those the server-wide ones.
-	BackupsMax         = 32
-	backupNameBytesMax = 256
+	BackupsMax = 32
+	// definedNameBytesMax is also for ongoing tasks and connection strings.
+	definedNameBytesMax = 256
 	// backupBytesMax bounds a definition with its secrets: room for a private key. A snapshot has a server-wide one once for each database.
 	backupBytesMax = 64 << 10
+)
+
+// The limits of ongoing tasks and connection strings. All nodes must refuse the same, so a change needs a cluster version.
+const (
+	// OngoingMax bounds the ongoing tasks of a database, and ConnectionStringsMax its connection strings. Server-wide ones do not count.
+	OngoingMax           = 256
+	ConnectionStringsMax = 256
+	// ServerWideReplicationsMax is low, because a snapshot has each once for each database.
+	ServerWideReplicationsMax = 32
+	// ongoingBytesMax bounds a definition with its secrets: room for scripts, and for the certificates of a hub's sinks.
+	ongoingBytesMax = 1 << 20
+	// allOngoingBytesMax bounds those of a database together: they are in the memory of each node, and in each snapshot.
+	allOngoingBytesMax = 16 << 20
+	connectionBytesMax = 64 << 10
+	// OngoingHistoryMax bounds the definitions that are kept of a task, and historyBytesMax the earlier ones of them together.
+	OngoingHistoryMax = 5
+	historyBytesMax   = 128 << 10
 )

@@ -2,7 +2,15 @@ package state
 
 import (
 	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
 // The kinds of ongoing tasks, under the names that clients use for their types.
@@ -18,6 +26,37 @@ const (
 	SinkKind             = "PullReplicationAsSink"
 )
 
+// OngoingKind is what the cluster knows of a kind of ongoing task.
+type OngoingKind struct {
+	Name       string
+	Member     string // the list of a record in which clients read such tasks
+	Connection string // the type of their connection strings; empty: they have none
+	IsEtl      bool
+}
+
+// OngoingKinds are all of them.
+var OngoingKinds = []OngoingKind{
+	{RavenEtlKind, "RavenEtls", "Raven", true},
+	{SQLEtlKind, "SqlEtls", "Sql", true},
+	{OlapEtlKind, "OlapEtls", "Olap", true},
+	{ElasticSearchEtlKind, "ElasticSearchEtls", "ElasticSearch", true},
+	{QueueEtlKind, "QueueEtls", "Queue", true},
+	{QueueSinkKind, "QueueSinks", "Queue", false},
+	{ReplicationKind, "ExternalReplications", "Raven", false},
+	{HubKind, "HubPullReplications", "", false},
+	{SinkKind, "SinkPullReplications", "Raven", false},
+}
+
+// FindOngoingKind returns the kind with a name, in any case.
+func FindOngoingKind(name string) (OngoingKind, bool) {
+	return findIn(OngoingKinds, func(k OngoingKind) bool { return strings.EqualFold(k.Name, name) })
+}
+
+// IsOngoing tells whether n is the task of an OngoingTask.
+func (n TaskName) IsOngoing() bool {
+	return slices.ContainsFunc(OngoingKinds, func(k OngoingKind) bool { return k.Name == n.Kind })
+}
+
 // OngoingTask defines work that moves data between a database and another system. Its task says whether it is disabled, and where it runs.
 type OngoingTask struct {
 	Key  uint64 // the log index of its creation. Positions, fences and dead letters go by it
@@ -30,20 +69,106 @@ type OngoingTask struct {
 	ServerWide       bool            `json:",omitempty"`
 	Definition       json.RawMessage // an object as it was put, without secrets and without what the fields here and its Task say; the cluster only keeps it
 	Secrets          []byte          `json:",omitempty"` // as the server has sealed them
+
+	// History has the last few definitions, newest first. The first is Definition itself, and has no text.
+	History []PastDefinition `json:",omitempty"`
+}
+
+// PastDefinition is what an ongoing task was from a decision on.
+type PastDefinition struct {
+	Etag             uint64
+	At               time.Time
+	Name             string
+	ConnectionString string          `json:",omitempty"`
+	Definition       json.RawMessage `json:",omitempty"`
 }
 
 // Task returns the name of the task that runs t.
 func (t OngoingTask) Task() TaskName { return TaskName{Kind: t.Kind, Name: t.Name} }
 
-// ConnectionName tells a connection string from the others of its database.
-type ConnectionName struct{ Type, Name string }
-
-// ConnectionString says how another system is reached. Tasks only name it, so that their definitions can move between environments.
-type ConnectionString struct {
-	ConnectionName
-	Etag uint64 // the log index of its last change
-	// ByOperator says that an operator has approved what it asks of the node that uses it: a folder, a program, a secret or the certificate of the server.
-	ByOperator bool            `json:",omitempty"`
-	Definition json.RawMessage // an object, with masks in the place of secrets; the cluster only keeps it
-	Secrets    []byte          `json:",omitempty"` // as the server has sealed them
+// OngoingByName returns the ongoing task with a name, in any case.
+func (d *Database) OngoingByName(name string) (OngoingTask, bool) {
+	return findIn(d.Ongoing, func(t OngoingTask) bool { return strings.EqualFold(t.Name, name) })
 }
+
+// OngoingByKey returns the ongoing task with a Key.
+func (d *Database) OngoingByKey(key uint64) (OngoingTask, bool) {
+	return findIn(d.Ongoing, func(t OngoingTask) bool { return t.Key == key })
+}
+
+// OngoingEtag returns the log index of the last change of t or of its connection string.
+func (d *Database) OngoingEtag(t OngoingTask) uint64 {
+	to, _ := d.ConnectionString(t.ConnectionString)
+	return max(t.Etag, to.Etag)
+}
+
+func findIn[T any](list []T, is func(T) bool) (found T, ok bool) {
+	if i := slices.IndexFunc(list, is); i >= 0 {
+		return list[i], true
+	}
+	return found, false
+}
+
+// Check refuses what no cluster keeps. The error is an *InvalidCommandError.
+func (t *OngoingTask) Check() error {
+	switch kind, ok := FindOngoingKind(t.Kind); {
+	case !ok || kind.Name != t.Kind:
+		return &InvalidCommandError{Field: "Kind", Why: fmt.Sprintf("%q is no kind of ongoing task", t.Kind)}
+	case kind.Connection != t.ConnectionString.Type || (kind.Connection == "") != (t.ConnectionString.Name == ""):
+		return &InvalidCommandError{Field: "ConnectionStringName", Why: fmt.Sprintf("must name a connection string of type %q", kind.Connection)}
+	case len(t.ConnectionString.Name) > taskNameBytesMax:
+		return &InvalidCommandError{Field: "ConnectionStringName", Why: "is too long"}
+	}
+	return checkDefinition(t.Name, t.Definition, t.Secrets, ongoingBytesMax)
+}
+
+func checkDefinition(name string, definition json.RawMessage, secrets []byte, bytesMax int) error {
+	switch _, err := parseObject(definition); {
+	case strings.TrimSpace(name) == "" || len(name) > definedNameBytesMax || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
+		return &InvalidCommandError{Field: "Name", Why: fmt.Sprintf("must have 1 to %d bytes, and no control characters", definedNameBytesMax)}
+	case len(definition)+len(secrets) > bytesMax:
+		return &InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("is larger than %d bytes", bytesMax)}
+	case err != nil:
+		return &InvalidCommandError{Field: "Definition", Why: err.Error()}
+	}
+	return nil
+}
+
+func (stored *storedState) checkOngoing() error {
+	isBad := func(t OngoingTask) bool {
+		return !Writable(t.CreatedAt) || len(t.Definition) == 0 || slices.ContainsFunc(t.History, func(p PastDefinition) bool { return !Writable(p.At) })
+	}
+	isEmpty := func(c ConnectionString) bool { return len(c.Definition) == 0 }
+	if slices.ContainsFunc(stored.Replications, func(r ServerWideReplication) bool { return isBad(r.Task) || isEmpty(r.To) }) ||
+		slices.ContainsFunc(stored.Databases, func(d storedDatabase) bool {
+			return slices.ContainsFunc(d.Ongoing, isBad) || slices.ContainsFunc(d.ConnectionStrings, isEmpty)
+		}) {
+		return errors.New("an ongoing task or a connection string has no definition, or a time out of range")
+	}
+	return nil
+}
+
+// OngoingMissingError reports an ongoing task that does not exist.
+type OngoingMissingError struct {
+	TaskName        // the kind may be empty
+	ID       uint64 // 0: it was asked for by its name
+}
+
+// Kind implements the fault package's contract.
+func (e *OngoingMissingError) Kind() fault.Kind { return fault.NotFound }
+
+func (e *OngoingMissingError) Error() string {
+	what := strings.TrimSpace(e.TaskName.Kind + " task")
+	if e.ID != 0 {
+		return fmt.Sprintf("%s with ID %d does not exist", what, e.ID)
+	}
+	return fmt.Sprintf("%s %q does not exist", what, e.Name)
+}
+
+// OngoingConflictError reports what cannot be done to an ongoing task as it stands.
+type OngoingConflictError struct{ Name, Why string }
+
+// Kind implements the fault package's contract.
+func (e *OngoingConflictError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *OngoingConflictError) Error() string { return fmt.Sprintf("task %q %s", e.Name, e.Why) }

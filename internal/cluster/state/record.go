@@ -42,6 +42,7 @@ var recordFields = []field{
 	{"OlapEtls", emptyArray},
 	{"ElasticSearchEtls", emptyArray},
 	{"QueueEtls", emptyArray},
+	{"QueueSinks", emptyArray},
 	{"Studio", null},
 	{"TruncatedClusterTransactionIndex", json.RawMessage(`0`)},
 	{"UnusedDatabaseIds", emptyArray},

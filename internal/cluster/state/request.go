@@ -27,3 +27,6 @@ func (s *State) remember(r request) {
 	keep := s.requests[max(0, len(s.requests)+1-requestsMax):]
 	s.requests = append(slices.Clone(keep), r)
 }
+
+// Repeats returns the result of an earlier request with an id. A request that has replaced what it names cannot be checked a second time.
+func (s *State) Repeats(requestID string) (Result, bool) { return s.findRequest(requestID) }

@@ -29,6 +29,8 @@ type State struct {
 
 	// ServerWideBackups are the backup schedules for all databases, oldest first.
 	ServerWideBackups []ServerWideBackup
+	// ServerWideReplications are the external replications for all databases, oldest first.
+	ServerWideReplications []ServerWideReplication
 
 	// CodeEtag grows with each change of what Code returns for all databases.
 	CodeEtag uint64

@@ -163,6 +163,10 @@ func (d *Database) isGone(name TaskName) bool {
 		b, ok := d.Backup(name.Name)
 		return !ok || b.Name != name.Name
 	}
+	if name.IsOngoing() {
+		t, _ := d.OngoingByName(name.Name)
+		return t.Task() != name
+	}
 	if name.Kind != SubscriptionKind {
 		return false
 	}

@@ -37,9 +37,9 @@ func (n TaskName) Key() uint64 {
 	return binary.BigEndian.Uint64(sum[:]) >> 11
 }
 
-// SealedFor keeps the sealed progress of one task from being opened as that of another. A subscription or backup task takes its progress along when it is renamed, so only its kind counts.
+// SealedFor keeps the sealed progress of one task from being opened as that of another. A subscription, backup task or ongoing task takes its progress along when it is renamed, so only its kind counts.
 func (n TaskName) SealedFor() []byte {
-	if n.Kind == SubscriptionKind || n.Kind == BackupKind {
+	if n.Kind == SubscriptionKind || n.Kind == BackupKind || n.IsOngoing() {
 		n.Name = ""
 	}
 	return []byte("task " + n.Kind + "/" + n.Name)
@@ -88,7 +88,7 @@ func (d *Database) putTask(t Task) error {
 	switch i, found := d.findTask(t.TaskName); {
 	case found:
 		d.Tasks[i] = &t
-	case len(d.Tasks) >= tasksMax+len(d.Subscriptions)+len(d.Backups):
+	case len(d.Tasks) >= tasksMax+len(d.Subscriptions)+len(d.Backups)+len(d.Ongoing):
 		return &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("a database has at most %d tasks", tasksMax)}
 	default:
 		d.Tasks = slices.Insert(d.Tasks, i, &t)

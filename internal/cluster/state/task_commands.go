@@ -147,6 +147,11 @@ func (s *State) changeTask(e Entry, cmd ChangeTask) (*State, []Outcome, error) {
 			return nil, nil, err
 		}
 	}
+	if cmd.Task.IsOngoing() {
+		if d, err = d.beforeChangeOf(e, cmd); err != nil {
+			return nil, nil, err
+		}
+	}
 	if d.isGone(cmd.Task) {
 		return nil, nil, &SubscriptionMissingError{Name: cmd.Task.Name}
 	}

@@ -14,7 +14,8 @@ const (
 	ObserverVersion      = 2 // the observer, drained nodes, and owners of tasks
 	SubscriptionsVersion = 3
 	BackupsVersion       = 4 // backup schedules and restores
-	NewestVersion        = BackupsVersion
+	OngoingVersion       = 5 // ongoing tasks and connection strings
+	NewestVersion        = OngoingVersion
 )
 
 // ClusterVersion returns the version that the cluster has switched to.

@@ -3,6 +3,7 @@ package job
 import (
 	"context"
 	"encoding/json"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -13,7 +14,7 @@ const backupsMember = "(backup schedules)"
 
 // backups follows each backup schedule that this node holds, in one long pass.
 var backups = Job{
-	Name: state.BackupKind, Place: OneNode, Member: backupsMember, Split: splitBackups, Plan: planBackup, Etag: etagOfBackup,
+	Name: state.BackupKind, Place: OneNode, Member: backupsMember, Split: splitBackups, Plan: planBackup, Etag: etagOf,
 	Refused: "failed to read a backup task", Failed: "backup task stopped, and starts again",
 }
 
@@ -22,6 +23,9 @@ func Members(d *state.Database) func(name string) []byte {
 	return func(name string) []byte {
 		if name == backupsMember {
 			return state.MustMarshal(d.Backups)
+		}
+		if kind, ok := strings.CutPrefix(name, ongoingMember); ok {
+			return ongoingOf(d, kind)
 		}
 		return d.Field(name)
 	}
@@ -37,9 +41,9 @@ func splitBackups(text []byte) map[string][]byte {
 	return named
 }
 
-func etagOfBackup(text []byte) uint64 {
+func etagOf(text []byte) uint64 {
 	var def struct{ Etag uint64 }
-	_ = json.Unmarshal(text, &def) // planBackup refuses what cannot be read
+	_ = json.Unmarshal(text, &def) // Plan refuses what cannot be read
 	return def.Etag
 }
 

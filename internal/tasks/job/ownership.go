@@ -37,7 +37,7 @@ type view struct {
 	wanted    bool // this node is the owner, and the task is not paused
 	hasLeader bool
 	awaited   bool // another node holds it, and can release it
-	outdated  bool // its subscription or backup schedule was changed or deleted, and the Set follows in a moment
+	outdated  bool // its definition was changed or deleted, and the Set follows in a moment
 
 	changed <-chan struct{}
 }
@@ -65,6 +65,10 @@ func etagIn(d *state.Database, name state.TaskName) uint64 {
 	if name.Kind == state.BackupKind {
 		def, _ := d.Backup(name.Name)
 		return def.Etag
+	}
+	if name.IsOngoing() {
+		def, _ := d.OngoingByName(name.Name)
+		return d.OngoingEtag(def)
 	}
 	def, _ := d.Subscription(name.Name)
 	return def.Etag

@@ -20,7 +20,8 @@ type Progress struct {
 	Failing   bool      `json:",omitempty"` // the last pass has failed
 	LastError Failure   `json:",omitzero"`
 
-	ConnectedAt time.Time `json:",omitzero"` // when a worker of a subscription was last accepted
+	ConnectedAt time.Time `json:",omitzero"`  // when a worker of a subscription was last accepted
+	Details     string    `json:",omitempty"` // of an ongoing task; up to its kind
 }
 
 // Failure is an error of a pass.

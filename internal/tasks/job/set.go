@@ -153,11 +153,11 @@ func (s *Set) saveLast() {
 	saving.Wait()
 }
 
-// States returns how the jobs stand, in the order of the table. Subscriptions are not among them: Tasks has those.
+// States returns how the jobs stand, in the order of the table. Subscriptions and ongoing tasks are not among them: Tasks has those.
 func (s *Set) States() []State {
 	var list []State
 	for _, w := range s.works.Load().list {
-		if w.job.Serve == nil {
+		if w.job.Serve == nil && !w.name.IsOngoing() {
 			now, _ := w.current()
 			list = append(list, now)
 		}

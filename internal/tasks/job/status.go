@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// TaskStatus is how a task stands in the cluster. All but Lag comes from the cluster's state, so all nodes tell the same; only the holder of a subscription may be ahead.
+// TaskStatus is how a task stands in the cluster. All but Lag comes from the cluster's state, so all nodes tell the same; only the holder of a subscription or ongoing task may be ahead.
 type TaskStatus struct {
 	Task     state.Task
 	Owner    state.Ownership
@@ -128,14 +128,14 @@ func (s *Set) WithLag(t TaskStatus) TaskStatus {
 	return t
 }
 
-// newest returns the saved progress. Where nothing has to be saved this node may know more, and so does the holder of a subscription, which saves late what no worker waits for.
+// newest returns the saved progress. Where nothing has to be saved this node may know more, and so does the holder of a subscription or ongoing task, which saves late what nobody waits for.
 func (s *Set) newest(now *state.State, saved state.Task) Progress {
 	if w := s.find(saved.TaskName); w != nil {
 		t := w.o.Task
 		t.mu.Lock()
 		progress, known := t.progress, t.known
 		t.mu.Unlock()
-		if known == saved.Term && (modeOf(now) != byTerm || w.job.Serve != nil && saved.Holder == s.o.Cluster.Tag()) {
+		if known == saved.Term && (modeOf(now) != byTerm || (w.job.Serve != nil || saved.IsOngoing()) && saved.Holder == s.o.Cluster.Tag()) {
 			return progress
 		}
 	}
@@ -203,7 +203,12 @@ func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 	if w == nil {
 		return nil, &TaskMissingError{Name: t.Task.Name}
 	}
+	_, plan := w.current()
 	switch p.Position, p.Failing = "", false; {
+	case plan.Seek != nil:
+		if p.Position, err = plan.Seek(t.Progress.Position, from); err != nil {
+			return nil, err
+		}
 	case t.Task.Kind == state.BackupKind: // its position is all that it knows of its backups
 		return nil, &PointError{From: from, Want: `"run now" to make a backup at once`}
 	case from == Beginning && w.job.Serve == nil:

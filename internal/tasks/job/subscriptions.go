@@ -18,16 +18,7 @@ var subscriptions = Job{
 }
 
 func planSubscription(o Options, def state.Subscription) Plan {
-	var pause time.Duration // before the next pass, which follows only after a failure
-	pass := func(ctx context.Context) (int64, error) {
-		began := time.Now()
-		err := o.Serve(ctx, def, o.Task)
-		if time.Since(began) > servePauseMax {
-			pause = 0
-		}
-		pause = min(max(2*pause, servePauseMin), servePauseMax)
-		return 0, err // it has told Task.Count
-	}
+	plan := longPass(func(ctx context.Context) error { return o.Serve(ctx, def, o.Task) })
 	source := sync.OnceValues(func() (feed.Source, error) { // only where somebody asks: most subscriptions are idle, or on other nodes
 		m, err := query.NewMatcher(def.Query, query.MatcherOptions{})
 		if err != nil {
@@ -35,7 +26,7 @@ func planSubscription(o Options, def state.Subscription) Plan {
 		}
 		return feed.Source{Collection: m.Collection(), Deletes: def.Deletes, Revisions: m.Revisions()}, nil
 	})
-	lag := func(position string) (Lag, error) {
+	plan.Lag = func(position string) (Lag, error) {
 		from, err := source()
 		if err != nil {
 			return Lag{}, err
@@ -43,7 +34,22 @@ func planSubscription(o Options, def state.Subscription) Plan {
 		behind, err := feed.LagOf(o.DB, from, position)
 		return Lag{Items: behind.Documents, More: behind.AtLeast, Since: behind.Oldest}, err
 	}
-	return Plan{Pass: pass, Next: func() time.Duration { return pause }, Lag: lag}
+	return plan
+}
+
+// longPass plans a pass that ends only by a failure, and tells Task.Count by itself.
+func longPass(run func(ctx context.Context) error) Plan {
+	var pause time.Duration // before the next pass
+	pass := func(ctx context.Context) (int64, error) {
+		began := time.Now()
+		err := run(ctx)
+		if time.Since(began) > servePauseMax {
+			pause = 0
+		}
+		pause = min(max(2*pause, servePauseMin), servePauseMax)
+		return 0, err
+	}
+	return Plan{Pass: pass, Next: func() time.Duration { return pause }}
 }
 
 // seekSubscription takes the points of feed.Start, and the short words of operators.

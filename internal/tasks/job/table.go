@@ -18,7 +18,7 @@ import (
 )
 
 // jobs is what each open database has done to it in the background. They start in this order.
-var jobs = []Job{
+var jobs = append([]Job{
 	timeSeriesPolicies,
 	expiration,
 	refresh,
@@ -29,7 +29,7 @@ var jobs = []Job{
 	conflictResolution,
 	subscriptions,
 	backups,
-}
+}, ongoingTasks()...)
 
 // Job is a row of the table.
 type Job struct {
@@ -48,6 +48,8 @@ type Job struct {
 	Serve func(o Options, def state.Subscription) Plan
 	// Etag, if there is one, returns that of the definition in a text, where the cluster's state has one. No pass begins with an outdated one.
 	Etag func(text []byte) uint64
+	// Key, if there is one, returns what stays the same in a text when its task is renamed.
+	Key func(text []byte) uint64
 	// Seek returns the position for a point that an operator names, or a *PointError. Nil: the task restarts from the beginning only.
 	Seek func(o Options, from string) (position string, err error)
 
@@ -61,9 +63,10 @@ type definition struct {
 	text         []byte
 	subscription *state.Subscription // in the place of text
 	textEtag     uint64              // see Job.Etag
+	key          uint64              // see Job.Key
 }
 
-// etag returns that of the subscription or backup schedule; 0 for other work.
+// etag returns that of the subscription, backup schedule or ongoing task; 0 for other work.
 func (def definition) etag() uint64 {
 	if def.subscription == nil {
 		return def.textEtag
@@ -71,9 +74,10 @@ func (def definition) etag() uint64 {
 	return def.subscription.Etag
 }
 
-// succeeds tells whether def takes the place of old: by its name, or as a subscription that was renamed.
+// succeeds tells whether def takes the place of old: by its name, or as a task that was renamed.
 func (def definition) succeeds(old definition) bool {
-	return def.name.Kind == old.name.Kind && (strings.EqualFold(def.name.Name, old.name.Name) || def.subscription != nil && def.subscription.ID == old.subscription.ID)
+	isRenamed := def.key != 0 && def.key == old.key || def.subscription != nil && old.subscription != nil && def.subscription.ID == old.subscription.ID
+	return def.name.Kind == old.name.Kind && (isRenamed || strings.EqualFold(def.name.Name, old.name.Name))
 }
 
 // clone returns a definition that keeps no list of all subscriptions alive.
@@ -111,6 +115,9 @@ func (j *Job) definitions(member func(name string) []byte, subscriptions []state
 			if j.Etag != nil {
 				def.textEtag = j.Etag(def.text)
 			}
+			if j.Key != nil {
+				def.key = j.Key(def.text)
+			}
 			if !yield(def) {
 				return
 			}
@@ -146,6 +153,8 @@ type Plan struct {
 
 	// Lag, if there is one, tells what a task at a position has yet to do. Any node of the database calls it, beside passes.
 	Lag func(position string) (Lag, error)
+	// Seek, if there is one, stands in the place of Job.Seek for a task whose next position depends on its definition and on its last.
+	Seek func(position, from string) (string, error)
 }
 
 // Options says what jobs work with.
@@ -165,6 +174,11 @@ type Options struct {
 	Serve func(ctx context.Context, def state.Subscription, hold *Task) error
 	// Backup is the pass of a backup task: it follows its schedule until ctx ends.
 	Backup func(ctx context.Context, def state.Backup, hold *Task) error
+	// Ongoing is the pass of an ongoing task: it moves data until ctx ends, which it does when def or its connection string changes. After an error it starts again.
+	Ongoing func(ctx context.Context, def state.OngoingTask, hold *Task) error
+	// OngoingLag is Plan.Lag of such a task. OngoingSeek is Job.Seek, also for Beginning; it gets the position that the task has.
+	OngoingLag  func(def state.OngoingTask, position string) (Lag, error)
+	OngoingSeek func(def state.OngoingTask, position, from string) (string, error)
 
 	ElectionTimeout      time.Duration // of the cluster
 	CleanTombstonesEvery time.Duration // longer than snapshots are held

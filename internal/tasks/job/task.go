@@ -21,7 +21,7 @@ type Task struct {
 	moved  chan struct{} // capacity 1: the progress has changed
 
 	confirmed *confirmation
-	etag      atomic.Uint64 // of the subscription or backup schedule that the passes serve; 0: it is another kind of task
+	etag      atomic.Uint64 // of the definition that the passes serve; 0: the cluster's state has none
 
 	claiming sync.Mutex // held while Term claims, so that passes and saves get the same term
 
@@ -66,6 +66,21 @@ func (t *Task) Count(n int64) {
 		p.Processed, p.At, p.Failing = p.Processed+n, now, false
 		return p
 	})
+}
+
+// SetDetails keeps a short text that the kind of the task reads, for what all nodes are to tell of it. It is saved with the position, and shares its limit.
+func (t *Task) SetDetails(details string) {
+	t.change(func(p Progress) Progress {
+		p.Details = details
+		return p
+	})
+}
+
+// Details returns what SetDetails has kept, here or on the owner before.
+func (t *Task) Details() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.progress.Details
 }
 
 // Connected notes that a worker of a subscription was accepted.

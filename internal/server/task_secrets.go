@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 )
 
-// The first byte of a state.Backup's secrets says what they are sealed with. See ADR 0088.
+// The secrets of backup tasks, ongoing tasks and connection strings are sealed alike, under the labels that backups have. The first byte says with which key. See ADR 0088.
 const (
 	byClusterKey  = 'c' // in a secured cluster
 	byDatabaseKey = 'd' // else, for a task of an encrypted database
@@ -26,7 +27,7 @@ func secretsOwner(d *state.Database) string {
 	return "database " + d.ID
 }
 
-func (s *Server) sealSecrets(d *state.Database, secrets definition.Secrets) ([]byte, error) {
+func (s *Server) sealSecrets(d *state.Database, secrets map[string]string) ([]byte, error) {
 	if len(secrets) == 0 {
 		return nil, nil
 	}
@@ -51,16 +52,33 @@ func (s *Server) sealSecrets(d *state.Database, secrets definition.Secrets) ([]b
 	return keys.AppendValue([]byte{byDatabaseKey}, plain, &nonce, []byte("backup task")), nil
 }
 
-// openSecrets returns those of a schedule of d, which is nil for a server-wide one.
-func (s *Server) openSecrets(d *state.Database, b state.Backup) (secrets definition.Secrets, err error) {
-	if len(b.Secrets) == 0 {
-		return nil, nil
+// resealSecrets is sealSecrets that keeps the stored bytes where they will do, so that a task whose definition has not changed goes on.
+func (s *Server) resealSecrets(d *state.Database, secrets, old map[string]string, stored []byte) ([]byte, error) {
+	if len(secrets) > 0 && maps.Equal(secrets, old) && (s.security == nil || stored[0] == byClusterKey) {
+		return stored, nil
 	}
+	return s.sealSecrets(d, secrets)
+}
+
+// backupSecrets returns those of a schedule of d, which is nil for a server-wide one.
+func (s *Server) backupSecrets(d *state.Database, b state.Backup) (definition.Secrets, error) {
 	if b.ServerWide {
 		d = nil
 	}
+	secrets, err := s.openSecrets(d, b.Secrets)
+	if err != nil {
+		return nil, fmt.Errorf("the credentials of backup task %q cannot be read: %w", b.Name, err)
+	}
+	return secrets, nil
+}
+
+// openSecrets undoes sealSecrets.
+func (s *Server) openSecrets(d *state.Database, stored []byte) (secrets map[string]string, err error) {
+	if len(stored) == 0 {
+		return nil, nil
+	}
 	var plain []byte
-	switch by, sealed := b.Secrets[0], b.Secrets[1:]; {
+	switch by, sealed := stored[0], stored[1:]; {
 	case by == byNoKey:
 		plain = append(plain, sealed...)
 	case by == byClusterKey && s.security != nil:
@@ -72,12 +90,9 @@ func (s *Server) openSecrets(d *state.Database, b state.Backup) (secrets definit
 	}
 	defer clear(plain)
 	if err == nil && json.Unmarshal(plain, &secrets) != nil { // its error could quote them
-		err = errors.New("they are damaged")
+		return nil, errors.New("they are damaged")
 	}
-	if err != nil {
-		return nil, fmt.Errorf("the credentials of backup task %q cannot be read: %w", b.Name, err)
-	}
-	return secrets, nil
+	return secrets, err
 }
 
 func (s *Server) openWithDatabaseKey(d *state.Database, sealed []byte) ([]byte, error) {
@@ -108,7 +123,7 @@ func (s *Server) wholeDefinition(d *state.Database, b state.Backup) (definition.
 	if err != nil {
 		return stored.Definition, err
 	}
-	secrets, err := s.openSecrets(d, b)
+	secrets, err := s.backupSecrets(d, b)
 	if err != nil {
 		return stored.Definition, err
 	}

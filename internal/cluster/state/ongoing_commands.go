@@ -1,0 +1,189 @@
+package state
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// PutOngoingTask creates an ongoing task of a database, or replaces one. What is nil stays. The outcome has its name.
+// Errors: *DatabaseMissingError, *OngoingMissingError, *OngoingConflictError, *ConnectionMissingError, *ConnectionConflictError, *NodeMissingError, *InvalidCommandError.
+type PutOngoingTask struct {
+	Name, DatabaseID string
+	// Task has the Key and the Etag of the one that it replaces. Without a Key it is new, and gets the index of the entry.
+	Task   OngoingTask
+	Paused *bool       `json:",omitempty"`
+	Assign *Assignment `json:",omitempty"`
+	// Copied says that it comes from a backup or an export. Its connection string may be missing then.
+	Copied bool `json:",omitempty"`
+}
+
+// DeleteOngoingTask removes an ongoing task with its progress. Errors: *DatabaseMissingError, *OngoingMissingError, *OngoingConflictError.
+type DeleteOngoingTask struct {
+	Name, DatabaseID string
+	Key              uint64
+}
+
+// Type implements Command.
+func (PutOngoingTask) Type() string { return "PutOngoingTask" }
+
+// Type implements Command.
+func (DeleteOngoingTask) Type() string { return "DeleteOngoingTask" }
+
+// ClusterVersion is what VersionFor asks.
+func (PutOngoingTask) ClusterVersion() int { return OngoingVersion }
+
+// ClusterVersion is what VersionFor asks.
+func (DeleteOngoingTask) ClusterVersion() int { return OngoingVersion }
+
+func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, error) {
+	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	if err != nil {
+		return nil, nil, err
+	}
+	if old, _ := d.OngoingByKey(cmd.Task.Key); old.ServerWide {
+		return nil, nil, &OngoingConflictError{Name: old.Name, Why: IsServerWide}
+	}
+	t, err := placedOngoing(e, cmd.Task, slices.DeleteFunc(slices.Clone(d.Ongoing), func(t OngoingTask) bool { return t.ServerWide }), OngoingMax)
+	if err = cmp.Or(err, checkNoPrefix(t.Name, ServerWideReplicationPrefix), d.checkConnectionOf(t, cmd.Copied)); err != nil {
+		return nil, nil, err
+	}
+	kind, _ := FindOngoingKind(t.Kind)
+	d = d.withoutKept(kind.Member, t.Name).changed(e)
+	if err := d.changeTask(e, d.setOngoing(e, t), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign}); err != nil {
+		return nil, nil, err
+	}
+	return s.with(d), done(t.Name), nil
+}
+
+func checkNoPrefix(name, prefix string) error {
+	if len(name) >= len(prefix) && strings.EqualFold(name[:len(prefix)], prefix) {
+		return &InvalidCommandError{Field: "Name", Why: fmt.Sprintf("must not start with %q", prefix)}
+	}
+	return nil
+}
+
+// checkConnectionOf keeps the tasks of a database from the credentials of a server-wide one.
+func (d *Database) checkConnectionOf(t OngoingTask, mayMiss bool) error {
+	switch _, ok := d.ConnectionString(t.ConnectionString); {
+	case checkNoPrefix(t.ConnectionString.Name, ServerWideConnectionPrefix) != nil:
+		return &ConnectionConflictError{Name: t.ConnectionString.Name, Why: "belongs to a server-wide task: give this task one of its own"}
+	case !ok && !mayMiss && t.ConnectionString.Type != "":
+		return d.MissingConnection(t.ConnectionString)
+	}
+	return nil
+}
+
+// placedOngoing returns t as it is stored among others, one of which it may replace. Its Etag stays where nothing changes, so that its pass goes on.
+func placedOngoing(e Entry, t OngoingTask, others []OngoingTask, countMax int) (OngoingTask, error) {
+	if err := t.Check(); err != nil {
+		return t, err
+	}
+	size := len(t.Definition)
+	for _, o := range others {
+		if o.Key == t.Key {
+			continue
+		}
+		if size += len(o.Definition); strings.EqualFold(o.Name, t.Name) {
+			return t, &OngoingConflictError{Name: o.Name, Why: fmt.Sprintf("already exists, with the type %s and the TaskId %d: send that to change it, or choose another name", o.Kind, o.ID)}
+		}
+	}
+	old, exists := findIn(others, func(o OngoingTask) bool { return o.Key == t.Key })
+	switch {
+	case size > allOngoingBytesMax:
+		return t, &InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("would make those of all ongoing tasks larger than %d bytes", allOngoingBytesMax)}
+	case t.Key == 0 && len(others) >= countMax:
+		return t, &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("would exceed the limit of %d tasks: delete unused ones", countMax)}
+	case t.Key == 0:
+		old = OngoingTask{Key: e.Index, ID: e.Index, CreatedAt: e.At}
+	case !exists:
+		return t, &OngoingMissingError{TaskName: t.Task()}
+	case t.Kind != old.Kind:
+		return t, &OngoingConflictError{Name: old.Name, Why: fmt.Sprintf("has the type %s, which cannot be changed: delete it, and create another", old.Kind)}
+	case t.Etag != old.Etag:
+		return t, &OngoingConflictError{Name: old.Name, Why: changedMeanwhile}
+	}
+	t.Key, t.ID, t.CreatedAt, t.History, t.ServerWide = old.Key, old.ID, old.CreatedAt, old.History, false
+	if kind, _ := FindOngoingKind(t.Kind); kind.IsEtl {
+		t.ID, t.Etag = e.Index, e.Index
+	}
+	if t.Name != old.Name || t.ConnectionString != old.ConnectionString || !bytes.Equal(t.Definition, old.Definition) || !bytes.Equal(t.Secrets, old.Secrets) {
+		t.Etag = e.Index
+		t.History = append([]PastDefinition{{Etag: e.Index, At: e.At, Name: t.Name, ConnectionString: t.ConnectionString.Name}}, old.asHistory()...)
+	}
+	return t, nil
+}
+
+// asHistory returns what is kept of t when another definition follows.
+func (t *OngoingTask) asHistory() []PastDefinition {
+	past, size := t.Definitions(), 0
+	for i, p := range past {
+		if size += len(p.Definition); size > historyBytesMax || i+1 == OngoingHistoryMax {
+			return past[:i]
+		}
+	}
+	return past
+}
+
+// Definitions returns History with the text of its first.
+func (t *OngoingTask) Definitions() []PastDefinition {
+	past := slices.Clone(t.History)
+	if len(past) > 0 {
+		past[0].Definition = t.Definition
+	}
+	return past
+}
+
+// setOngoing stores t in a Database that has its own tasks, and returns its task, which the caller stores. With a new name that begins a term, and keeps its progress.
+func (d *Database) setOngoing(e Entry, t OngoingTask) Task {
+	var task Task
+	if old, ok := d.OngoingByKey(t.Key); ok {
+		task = d.Task(old.Task())
+		d.removeOngoing(old)
+	}
+	if task.TaskName != t.Task() {
+		task.TaskName, task.Term, task.Holder, task.Sequence = t.Task(), e.Index, "", 0
+	}
+	d.Ongoing = append(slices.Clone(d.Ongoing), t)
+	slices.SortFunc(d.Ongoing, func(a, b OngoingTask) int { return cmp.Compare(a.Key, b.Key) })
+	return task
+}
+
+// removeOngoing takes t and its task out of a Database that has its own tasks.
+func (d *Database) removeOngoing(t OngoingTask) {
+	d.Ongoing = slices.DeleteFunc(slices.Clone(d.Ongoing), func(o OngoingTask) bool { return o.Key == t.Key })
+	if i, ok := d.findTask(t.Task()); ok {
+		d.Tasks = slices.Delete(d.Tasks, i, i+1)
+	}
+}
+
+func (s *State) deleteOngoingTask(e Entry, cmd DeleteOngoingTask) (*State, []Outcome, error) {
+	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
+	if err != nil {
+		return nil, nil, err
+	}
+	t, ok := d.OngoingByKey(cmd.Key)
+	switch {
+	case !ok:
+		return nil, nil, &OngoingMissingError{ID: cmd.Key}
+	case t.ServerWide:
+		return nil, nil, &OngoingConflictError{Name: t.Name, Why: IsServerWide}
+	}
+	d.removeOngoing(t)
+	return s.with(d.changed(e)), done(t.Name), nil
+}
+
+// beforeChangeOf returns d for a ChangeTask about an ongoing task. Clients read in the record whether and where that runs, so its etag grows.
+func (d *Database) beforeChangeOf(e Entry, cmd ChangeTask) (*Database, error) {
+	switch t, _ := d.OngoingByName(cmd.Task.Name); {
+	case d.isGone(cmd.Task):
+		return nil, &OngoingMissingError{TaskName: cmd.Task}
+	case cmd.Paused == nil && cmd.Assign == nil:
+		return d, nil
+	case t.ServerWide:
+		return nil, &OngoingConflictError{Name: t.Name, Why: IsServerWide}
+	}
+	return d.changed(e), nil
+}

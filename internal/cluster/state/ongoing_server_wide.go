@@ -1,0 +1,108 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+)
+
+// These stand before the name of a server-wide replication in each database that it reaches: in that of its task, and of its connection string.
+const (
+	ServerWideReplicationPrefix = "Server Wide External Replication, "
+	ServerWideConnectionPrefix  = "Server Wide Raven Connection String, "
+)
+
+// ServerWideReplication is an external replication that each database gets a copy of, also one that is created later.
+type ServerWideReplication struct {
+	Task     OngoingTask
+	To       ConnectionString // named as Task
+	Paused   bool             `json:",omitempty"`
+	Assign   Assignment       `json:",omitzero"`
+	Excluded []string         `json:",omitempty"` // names of databases, in any case
+}
+
+// PutServerWideReplication is PutOngoingTask for all databases. Errors: *OngoingMissingError, *OngoingConflictError, *NodeMissingError, *InvalidCommandError.
+type PutServerWideReplication struct{ Replication ServerWideReplication }
+
+// DeleteServerWideReplication removes one from all databases. The error is an *OngoingMissingError.
+type DeleteServerWideReplication struct{ Key uint64 }
+
+// Type implements Command.
+func (PutServerWideReplication) Type() string { return "PutServerWideReplication" }
+
+// Type implements Command.
+func (DeleteServerWideReplication) Type() string { return "DeleteServerWideReplication" }
+
+// ClusterVersion is what VersionFor asks.
+func (PutServerWideReplication) ClusterVersion() int { return OngoingVersion }
+
+// ClusterVersion is what VersionFor asks.
+func (DeleteServerWideReplication) ClusterVersion() int { return OngoingVersion }
+
+func (s *State) putServerWideReplication(e Entry, cmd PutServerWideReplication) (*State, []Outcome, error) {
+	r := cmd.Replication
+	r.To.ConnectionName = ConnectionName{Type: "Raven", Name: r.Task.Name}
+	r.Task.Kind, r.Task.ConnectionString = ReplicationKind, r.To.ConnectionName
+	var others []OngoingTask
+	var old ServerWideReplication
+	for _, other := range s.ServerWideReplications {
+		if others = append(others, other.Task); other.Task.Key == r.Task.Key {
+			old = other
+		}
+	}
+	var err error
+	r.Task, err = placedOngoing(e, r.Task, others, ServerWideReplicationsMax)
+	if err = cmp.Or(err, r.To.Check(), s.checkServerWide(r.Assign, old.Assign, r.Excluded)); err != nil {
+		return nil, nil, err
+	}
+	r.To, r.Task.History = r.To.after(e, old.To), nil // a snapshot would have the history once for each database
+	r.Task.Etag = max(r.Task.Etag, r.To.Etag)
+	r.Task.ServerWide, r.To.ServerWide = true, true
+	excluded := keysOf(r.Excluded)
+	next := s.withEachDatabase(func(d *Database) *Database {
+		if excluded[Key(d.Name)] {
+			return d.withoutReplication(e, r.Task.Key)
+		}
+		return d.withReplication(e, r)
+	})
+	next.ServerWideReplications = append(s.otherReplications(r.Task.Key), r)
+	slices.SortFunc(next.ServerWideReplications, func(a, b ServerWideReplication) int { return cmp.Compare(a.Task.Key, b.Task.Key) })
+	return next, done(r.Task.Name), nil
+}
+
+func (s *State) otherReplications(key uint64) []ServerWideReplication {
+	return slices.DeleteFunc(slices.Clone(s.ServerWideReplications), func(r ServerWideReplication) bool { return r.Task.Key == key })
+}
+
+func (s *State) deleteServerWideReplication(e Entry, cmd DeleteServerWideReplication) (*State, []Outcome, error) {
+	r, ok := findIn(s.ServerWideReplications, func(r ServerWideReplication) bool { return r.Task.Key == cmd.Key })
+	if !ok {
+		return nil, nil, &OngoingMissingError{TaskName: TaskName{Kind: ReplicationKind}, ID: cmd.Key}
+	}
+	next := s.withEachDatabase(func(d *Database) *Database { return d.withoutReplication(e, cmd.Key) })
+	next.ServerWideReplications = s.otherReplications(cmd.Key)
+	return next, done(r.Task.Name), nil
+}
+
+func (d *Database) withReplication(e Entry, wide ServerWideReplication) *Database {
+	t, to := wide.Task, wide.To
+	t.Name, to.Name = ServerWideReplicationPrefix+t.Name, ServerWideConnectionPrefix+t.Name
+	t.ConnectionString = to.ConnectionName
+	next := d.withOwnTasks().changed(e)
+	if old, ok := d.OngoingByKey(t.Key); ok {
+		next.removeConnection(old.ConnectionString)
+	}
+	next.setConnection(to)
+	next.addServerWideTask(next.setOngoing(e, t), wide.Paused, wide.Assign)
+	return next
+}
+
+func (d *Database) withoutReplication(e Entry, key uint64) *Database {
+	t, ok := d.OngoingByKey(key)
+	if !ok {
+		return d
+	}
+	next := d.withOwnTasks().changed(e)
+	next.removeOngoing(t)
+	next.removeConnection(t.ConnectionString)
+	return next
+}

@@ -1,0 +1,74 @@
+package server
+
+import (
+	"context"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// kindOf is the table of the kinds of ongoing tasks.
+func kindOf(kind string) ongoingKind {
+	switch kind {
+	case state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind:
+		return ongoingKind{}
+
+	case state.QueueSinkKind:
+		return ongoingKind{}
+
+	case state.ReplicationKind:
+		return ongoingKind{}
+
+	case state.HubKind:
+		return ongoingKind{}
+
+	case state.SinkKind:
+		return ongoingKind{}
+	}
+	return ongoingKind{}
+}
+
+// ongoingKind is what a kind of ongoing task does in its own way. Each function may be nil.
+type ongoingKind struct {
+	// Check refuses a definition that is put, without connecting. o.def is the task as it will be, with a Key only if it replaces old, and without its sealed secrets.
+	// Check may change Definition and Secrets of the change, whose masks are replaced already.
+	Check func(o ongoing, old state.OngoingTask, change *OngoingChange) error
+	// Run is the pass: see job.Options.Ongoing. Its error is redacted. Nil: there is nothing to do.
+	Run func(ctx context.Context, o ongoing, hold *job.Task) error
+	// Lag tells what a task at a position has yet to do, by this node's replica.
+	Lag func(o ongoing, position string) (job.Lag, error)
+	// Position returns one as operators read it. Nil: none is shown.
+	Position func(o ongoing, position string) string
+	// Seek returns the position for job.Beginning or another point, or a *job.PointError. Nil: the task restarts only from the beginning, with an empty position.
+	Seek func(o ongoing, position, from string) (string, error)
+	// Details corrects and adds to what is told of each task. It never waits.
+	Details func(o ongoing, status job.TaskStatus, details *OngoingDetails)
+	// Members adds to what GET /task tells, or replaces some of it.
+	Members func(o ongoing, status job.TaskStatus, members map[string]any)
+	// Test tries a connection string for this kind of task, in the place of its driver's Check.
+	Test func(ctx context.Context, s *Server, d *state.Database, to connection.String, node load.Node) load.Report
+}
+
+// ongoing is an ongoing task on this node.
+type ongoing struct {
+	s   *Server
+	u   *unit // nil without an open replica, but never for Run, Lag and Seek
+	d   *state.Database
+	def state.OngoingTask
+}
+
+// json returns the definition as clients put it, with masks for its secrets.
+func (o ongoing) json() []byte { return OngoingJSON(o.d, o.def) }
+
+// connect returns the task's connection string with its secrets, and what it may use of the node. It makes no connection.
+func (o ongoing) connect() (connection.String, load.Node, error) {
+	to, err := o.s.Connection(o.d, o.def.ConnectionString)
+	if err != nil {
+		return to, load.Node{}, err
+	}
+	node := o.s.nodeFor(o.d, to)
+	node.RequireTLS = node.RequireTLS && string(membersOf(o.def.Definition)["AllowEtlOnNonEncryptedChannel"]) != "true"
+	return to, node, nil
+}

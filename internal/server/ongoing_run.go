@@ -1,0 +1,55 @@
+package server
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// withOngoing returns o with the functions for the ongoing tasks of the database that the unit has opened.
+func (u *unit) withOngoing(s *Server, o job.Options) job.Options {
+	of := func(def state.OngoingTask) ongoing { return ongoing{s: s, u: u, d: u.latest.Load(), def: def} }
+	o.Ongoing = func(ctx context.Context, def state.OngoingTask, hold *job.Task) error { return of(def).run(ctx, hold) }
+	o.OngoingLag = func(def state.OngoingTask, position string) (job.Lag, error) { return of(def).lag(position) }
+	o.OngoingSeek = func(def state.OngoingTask, position, from string) (string, error) {
+		return of(def).seek(position, from)
+	}
+	return o
+}
+
+func (o ongoing) run(ctx context.Context, hold *job.Task) error {
+	run := kindOf(o.def.Kind).Run
+	if run == nil {
+		<-ctx.Done()
+		return nil
+	}
+	if o.def.ConnectionString.Type == "" {
+		return run(ctx, o, hold)
+	}
+	to, _, err := o.connect()
+	if err != nil {
+		return err
+	}
+	return to.Redact(run(ctx, o, hold))
+}
+
+var errNoLag = errors.New("this kind of task has no lag")
+
+func (o ongoing) lag(position string) (job.Lag, error) {
+	if lag := kindOf(o.def.Kind).Lag; lag != nil {
+		return lag(o, position)
+	}
+	return job.Lag{}, errNoLag
+}
+
+func (o ongoing) seek(position, from string) (string, error) {
+	if seek := kindOf(o.def.Kind).Seek; seek != nil {
+		return seek(o, position, from)
+	}
+	if from != job.Beginning {
+		return "", &job.PointError{From: from, Want: job.Beginning + ", as it has no other position to go back to"}
+	}
+	return "", nil
+}

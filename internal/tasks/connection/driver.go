@@ -1,0 +1,105 @@
+package connection
+
+import (
+	"cmp"
+	"log/slog"
+	"net"
+	"strings"
+)
+
+// The names of drivers, which package load has too.
+const (
+	postgreSQL = "PostgreSQL"
+	mySQL      = "MySQL"
+	sqlServer  = "SQL Server"
+)
+
+const factoryNames = "Npgsql, MySqlConnector.MySqlConnectorFactory or Microsoft.Data.SqlClient"
+
+var hostKeys = []string{"host", "server", "datasource", "address", "addr", "networkaddress"}
+
+// Driver returns the name of the driver that c needs. The error is an *InvalidError.
+func (c String) Driver() (name string, err error) {
+	switch {
+	case c.Type == Raven:
+		return "Rookery", nil
+	case c.Type == Olap:
+		return "Parquet", nil
+	case c.Type == ElasticSearch:
+		return "Elasticsearch", nil
+	case c.Type == Queue && c.BrokerType == Kafka:
+		return "Kafka", nil
+	case c.Type == Queue && c.BrokerType == RabbitMQ:
+		return "RabbitMQ", nil
+	case c.Type == SQL && c.driver() != "":
+		return c.driver(), nil
+	case c.Type == SQL:
+		return "", Invalidf("%q has the FactoryName %q, which this server can store but not connect to: use %s", c.Name, c.FactoryName, factoryNames)
+	}
+	return "", Invalidf("%q is for a system that this server cannot connect to", c.Name)
+}
+
+// driver is empty for a provider that there is none for.
+func (s SQLSettings) driver() string {
+	switch strings.ToLower(s.FactoryName) {
+	case "npgsql":
+		return postgreSQL
+	case "mysql.data.mysqlclient", "mysqlconnector.mysqlconnectorfactory", "mysqlconnector":
+		return mySQL
+	case "system.data.sqlclient", "microsoft.data.sqlclient":
+		return sqlServer
+	}
+	return ""
+}
+
+// Location says for people where c leads, such as db.example.com:5432/dw. It has no secrets.
+func (c String) Location() string {
+	c, _ = c.Split()
+	var list []string
+	switch c.Type {
+	case Raven:
+		for _, u := range c.URLs {
+			list = append(list, strings.TrimRight(u, "/")+"/databases/"+c.Database)
+		}
+	case SQL:
+		return c.SQLSettings.location()
+	case Olap:
+		for _, to := range c.Enabled() {
+			list = append(list, to.Location())
+		}
+	case ElasticSearch:
+		for _, u := range c.Nodes {
+			list = append(list, splitURL(u).location())
+		}
+	case Queue:
+		if c.BrokerType == Kafka && c.Kafka != nil {
+			return c.Kafka.BootstrapServers
+		}
+		if c.RabbitMQ != nil {
+			return splitURL(c.RabbitMQ.ConnectionString).location()
+		}
+	}
+	return strings.Join(list, ", ")
+}
+
+func (s SQLSettings) location() string {
+	if isURL(s.ConnectionString) {
+		return splitURL(s.ConnectionString).location()
+	}
+	pairs, _ := Pairs(s.ConnectionString) // what cannot be read has none
+	host := Lookup(pairs, hostKeys...)
+	port := cmp.Or(Lookup(pairs, "port"), map[string]string{postgreSQL: "5432", mySQL: "3306"}[s.driver()])
+	if _, _, err := net.SplitHostPort(host); err != nil && host != "" && port != "" && !strings.ContainsAny(host, "/,") {
+		host = net.JoinHostPort(strings.Trim(host, "[]"), port)
+	}
+	if database := Lookup(pairs, "database", "db", "initialcatalog"); database != "" {
+		return host + "/" + database
+	}
+	return host
+}
+
+// String keeps secrets out of what is printed by mistake.
+func (c String) String() string { return c.Name + " (" + c.Location() + ")" }
+
+// LogValue implements slog.LogValuer, likewise.
+func (c String) LogValue() slog.Value { return slog.StringValue(c.String()) }

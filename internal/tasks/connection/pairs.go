@@ -1,0 +1,94 @@
+package connection
+
+import (
+	"strings"
+	"unicode"
+)
+
+// Pair is one key=value of a connection string in the syntax of ADO.NET.
+type Pair struct {
+	Key   string // as it is written, without blanks around it
+	Value string // without its quotes
+
+	from, to int // where the value stands in the text, with its quotes
+}
+
+// Name returns the key in lower case, without blanks, "_" and "-": providers take "User ID" for "userid".
+func (p Pair) Name() string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) || r == '_' || r == '-' {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, p.Key)
+}
+
+// Pairs reads text such as `Host=db; Password='a;b'`, in its order; of two pairs with one key the later counts. A value may stand in single or double quotes, in which that
+// quote is doubled. The error is an *InvalidError, which has a position and never quotes the text.
+func Pairs(text string) (pairs []Pair, err error) {
+	for at := 0; ; {
+		if at = skip(text, at, blanks+";"); at == len(text) {
+			return pairs, nil
+		}
+		n := strings.IndexAny(text[at:], "=;")
+		if n <= 0 || text[at+n] == ';' {
+			return nil, Invalidf("ConnectionString has no key=value at byte %d: write it like Host=db;Database=dw, with quotes around a value that has a semicolon", at+1)
+		}
+		p := Pair{Key: strings.TrimSpace(text[at : at+n]), from: skip(text, at+n+1, blanks)}
+		if err := p.readValue(text); err != nil {
+			return nil, err
+		}
+		pairs, at = append(pairs, p), p.to
+	}
+}
+
+const blanks = " \t\r\n"
+
+func skip(text string, at int, set string) int {
+	return len(text) - len(strings.TrimLeft(text[at:], set))
+}
+
+func (p *Pair) readValue(text string) error {
+	rest := text[p.from:]
+	if rest == "" || rest[0] != '"' && rest[0] != '\'' {
+		value, _, _ := strings.Cut(rest, ";")
+		p.Value = strings.TrimRight(value, blanks)
+		p.to = p.from + len(p.Value)
+		return nil
+	}
+	quote := rest[:1]
+	for p.to = p.from + 1; ; p.to++ {
+		n := strings.Index(text[p.to:], quote)
+		if n < 0 {
+			return Invalidf("ConnectionString has a quote at byte %d that is not closed: double a quote inside a value", p.from+1)
+		}
+		if p.to += n + 1; !strings.HasPrefix(text[p.to:], quote) {
+			break
+		}
+	}
+	p.Value = strings.ReplaceAll(text[p.from+1:p.to-1], quote+quote, quote)
+	if next := skip(text, p.to, blanks); next < len(text) && text[next] != ';' {
+		return Invalidf("ConnectionString needs a semicolon at byte %d, after the closing quote: double a quote inside a value", next+1)
+	}
+	return nil
+}
+
+// Quote returns a value as it has to stand in such a text.
+func Quote(value string) string {
+	if strings.ContainsAny(value, `;'"`) || strings.Trim(value, blanks) != value {
+		return `"` + strings.ReplaceAll(value, `"`, `""`) + `"`
+	}
+	return value
+}
+
+// Lookup returns the value of the last pair that has one of the names, which are as Pair.Name returns them.
+func Lookup(pairs []Pair, names ...string) (value string) {
+	for _, p := range pairs {
+		for _, name := range names {
+			if p.Name() == name {
+				value = p.Value
+			}
+		}
+	}
+	return value
+}

@@ -1,0 +1,184 @@
+package connection
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Types are all of them.
+var Types = []Type{Raven, SQL, Olap, ElasticSearch, Queue}
+
+// InvalidError reports a connection string that cannot be used. It never quotes a secret.
+type InvalidError struct{ Why string }
+
+// Kind implements the fault package's contract.
+func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *InvalidError) Error() string { return "invalid connection string: " + e.Why }
+
+// Invalidf returns an *InvalidError.
+func Invalidf(format string, args ...any) error {
+	return &InvalidError{Why: fmt.Sprintf(format, args...)}
+}
+
+// ParseType takes any case.
+func ParseType(text string) (Type, bool) {
+	if i := slices.IndexFunc(Types, func(t Type) bool { return strings.EqualFold(string(t), text) }); i >= 0 {
+		return Types[i], true
+	}
+	return "", false
+}
+
+// Parse reads a connection string as clients put it. It drops members that it does not know, and those of other types: they may have secrets. The error is an *InvalidError.
+func Parse(text []byte) (String, error) { return ParseAs(text, "", "") }
+
+// ParseAs is Parse for one that may leave its type and name to the place where it stands.
+func ParseAs(text []byte, t Type, name string) (String, error) {
+	c := String{Type: t, Name: name}
+	err := json.Unmarshal(text, &c)
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		got, _, _ := strings.Cut(wrong.Value, " ") // the rest would be the value
+		if wrong.Field == "" {
+			return String{}, Invalidf("it must be a JSON object, not a JSON %s", got)
+		}
+		return String{}, Invalidf("%s cannot be this %s (at byte %d)", wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:], got, wrong.Offset)
+	}
+	if broken, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return String{}, Invalidf("it is not valid JSON at byte %d", broken.Offset)
+	}
+	if err != nil {
+		return String{}, Invalidf("it is not valid JSON")
+	}
+	return c.ofItsType()
+}
+
+func (c String) ofItsType() (String, error) {
+	only := String{Name: c.Name}
+	switch only.Type, _ = ParseType(string(c.Type)); only.Type {
+	case Raven:
+		only.RavenSettings = c.RavenSettings
+	case SQL:
+		only.SQLSettings = c.SQLSettings
+	case Olap:
+		only.Settings = c.Settings
+	case ElasticSearch:
+		only.ElasticSettings = c.ElasticSettings
+	case Queue:
+		only.QueueSettings = c.QueueSettings
+		for _, b := range []Broker{Kafka, RabbitMQ} {
+			if strings.EqualFold(string(b), string(c.BrokerType)) {
+				only.BrokerType = b
+			}
+		}
+	default:
+		return only, Invalidf("Type is %q: use Raven, Sql, Olap, ElasticSearch or Queue", c.Type)
+	}
+	return only, nil
+}
+
+// JSON returns c as clients read it, with the members of its type. It has the secrets that c has: show only what Split returns.
+func (c String) JSON() json.RawMessage {
+	all := struct {
+		Name string
+		Type Type
+		*RavenSettings
+		*SQLSettings
+		*target.Settings
+		*ElasticSettings
+		*QueueSettings
+	}{Name: c.Name, Type: c.Type}
+	switch c.Type {
+	case Raven:
+		all.RavenSettings = &c.RavenSettings
+	case SQL:
+		all.SQLSettings = &c.SQLSettings
+	case Olap:
+		all.Settings = &c.Settings
+	case ElasticSearch:
+		all.ElasticSettings = &c.ElasticSettings
+	case Queue:
+		all.QueueSettings = &c.QueueSettings
+	}
+	text, _ := json.Marshal(all) // texts, numbers, and JSON that Parse has read
+	return text
+}
+
+// Validate refuses what is not even stored. Clients may store strings for systems that this server cannot reach: Driver refuses those.
+func (c String) Validate() error {
+	if strings.TrimSpace(c.Name) == "" {
+		return Invalidf("it has no Name")
+	}
+	switch c.Type {
+	case Raven:
+		return c.RavenSettings.validate()
+	case SQL:
+		return c.SQLSettings.validate()
+	case ElasticSearch:
+		if len(c.Nodes) == 0 || slices.Contains(c.Nodes, "") {
+			return Invalidf("Nodes needs the URL of a node, such as https://search.example.com:9200")
+		}
+	case Queue:
+		return c.QueueSettings.validate()
+	case Olap:
+		if s := c.Settings; s.Local == nil && s.S3 == nil && s.Azure == nil && s.SFTP == nil && len(s.GoogleCloud)+len(s.FTP)+len(s.Glacier) == 0 {
+			return Invalidf("it has no target: add LocalSettings, S3Settings, AzureSettings or SftpSettings")
+		}
+	}
+	return nil
+}
+
+func (s RavenSettings) validate() error {
+	switch {
+	case s.Database == "":
+		return Invalidf("Database is missing")
+	case len(s.URLs) == 0:
+		return Invalidf("TopologyDiscoveryUrls needs the URL of a node, such as https://db.example.com:8080")
+	}
+	for i, text := range s.URLs {
+		switch u, err := url.Parse(strings.TrimSpace(text)); {
+		case strings.ContainsAny(text, "@?#"):
+			return Invalidf("TopologyDiscoveryUrls[%d] has credentials or a query: use ApiKey or Certificate", i)
+		case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+			return Invalidf("TopologyDiscoveryUrls[%d] is not a URL such as https://db.example.com:8080", i)
+		}
+	}
+	if strings.Contains(s.Authority, "PRIVATE KEY") {
+		return Invalidf("Authority has a private key: give only the certificate of the authority")
+	}
+	return nil
+}
+
+func (s SQLSettings) validate() error {
+	switch {
+	case strings.TrimSpace(s.ConnectionString) == "":
+		return Invalidf("ConnectionString is missing")
+	case s.FactoryName == "":
+		return Invalidf("FactoryName is missing: use %s", factoryNames)
+	case s.driver() == "" || isURL(s.ConnectionString) || s.ConnectionString == hidden.Mask:
+		return nil
+	}
+	_, err := Pairs(s.ConnectionString)
+	return err
+}
+
+func (s QueueSettings) validate() error {
+	switch {
+	case s.BrokerType != Kafka && s.BrokerType != RabbitMQ:
+		return Invalidf("BrokerType is %q: this server supports Kafka and RabbitMq", s.BrokerType)
+	case s.BrokerType == Kafka && (s.Kafka == nil || strings.TrimSpace(s.Kafka.BootstrapServers) == ""):
+		return Invalidf("KafkaConnectionSettings.BootstrapServers is missing: give host:port, or several with commas between")
+	case s.Kafka != nil && strings.Contains(s.Kafka.BootstrapServers, "@"):
+		return Invalidf("KafkaConnectionSettings.BootstrapServers has credentials: use the options sasl.username and sasl.password")
+	case s.BrokerType == RabbitMQ && (s.RabbitMQ == nil || strings.TrimSpace(s.RabbitMQ.ConnectionString) == ""):
+		return Invalidf("RabbitMqConnectionSettings.ConnectionString is missing: give a URL such as amqps://user:password@mq.example.com/")
+	}
+	return nil
+}

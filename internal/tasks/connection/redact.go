@@ -1,0 +1,93 @@
+package connection
+
+import (
+	"cmp"
+	"encoding/base64"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+)
+
+// wordBytesMax is the length up to which a secret is taken out only where it stands alone: a password such as "a" would leave nothing of a message.
+const wordBytesMax = 5
+
+// Redact returns err without the secrets of c in its text. All errors of drivers go through it. errors.Is and errors.As still find what err wraps, whose own text is not redacted.
+func (c String) Redact(err error) error {
+	if err == nil {
+		return nil
+	}
+	if text := c.RedactText(err.Error()); text != err.Error() {
+		return &redactedError{text: text, cause: err}
+	}
+	return err
+}
+
+type redactedError struct {
+	text  string
+	cause error
+}
+
+func (e *redactedError) Error() string { return e.text }
+
+func (e *redactedError) Unwrap() error { return e.cause }
+
+// RedactText is Redact for a text.
+func (c String) RedactText(text string) string {
+	for _, secret := range c.spellings() {
+		if len(secret) > wordBytesMax {
+			text = strings.ReplaceAll(text, secret, hidden.Mask)
+		} else {
+			text = withoutWord(text, secret)
+		}
+	}
+	return text
+}
+
+// spellings returns each secret in the forms in which a library or a server may repeat it, the longest first.
+func (c String) spellings() (list []string) {
+	_, secrets := c.Split()
+	for _, written := range secrets {
+		plain := []string{written}
+		if pairs, err := Pairs("k=" + written); err == nil && len(pairs) == 1 {
+			plain = append(plain, pairs[0].Value)
+		}
+		if unescaped, err := url.PathUnescape(written); err == nil {
+			plain = append(plain, unescaped)
+		}
+		for _, s := range plain {
+			quoted := strconv.Quote(s)
+			list = append(list, s, url.QueryEscape(s), url.PathEscape(s), quoted[1:len(quoted)-1])
+		}
+	}
+	if a := c.Authentication; a != nil && a.Basic != nil {
+		list = append(list, base64.StdEncoding.EncodeToString([]byte(a.Basic.Username+":"+a.Basic.Password)))
+	}
+	if a := c.Authentication; a != nil && a.APIKey != nil {
+		list = append(list, base64.StdEncoding.EncodeToString([]byte(a.APIKey.ID+":"+a.APIKey.Key)))
+	}
+	slices.SortFunc(list, func(a, b string) int { return cmp.Or(cmp.Compare(len(b), len(a)), cmp.Compare(a, b)) })
+	return slices.DeleteFunc(slices.Compact(list), func(s string) bool { return s == "" })
+}
+
+func withoutWord(text, word string) string {
+	isInWord := func(r rune, _ int) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+	var out strings.Builder
+	for at := 0; ; {
+		n := strings.Index(text[at:], word)
+		if n < 0 {
+			return out.String() + text[at:]
+		}
+		from, to := at+n, at+n+len(word)
+		if isInWord(utf8.DecodeLastRuneInString(text[:from])) || isInWord(utf8.DecodeRuneInString(text[to:])) {
+			out.WriteString(text[at:to])
+		} else {
+			out.WriteString(text[at:from] + hidden.Mask)
+		}
+		at = to
+	}
+}

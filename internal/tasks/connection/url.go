@@ -1,0 +1,55 @@
+package connection
+
+import "strings"
+
+// urlParts is a URL that is taken apart more generously than by net/url: a password with a "/" or "#" that nobody has escaped is still a password.
+type urlParts struct {
+	scheme   string // with "://"; may be empty
+	user     string
+	password string // with ":" before it; may be empty
+	place    string // with "@" before it, if the URL has one
+	query    string // with "?" before it; may be empty
+}
+
+func isURL(text string) bool {
+	scheme, _, ok := strings.Cut(text, "://")
+	return ok && !strings.ContainsAny(scheme, "=;:@")
+}
+
+func splitURL(text string) (u urlParts) {
+	if isURL(text) {
+		n := strings.Index(text, "://") + len("://")
+		u.scheme, text = text[:n], text[n:]
+	}
+	if at := strings.LastIndexByte(text, '@'); at >= 0 {
+		u.user, text = text[:at], text[at:]
+		if colon := strings.IndexByte(u.user, ':'); colon >= 0 {
+			u.user, u.password = u.user[:colon], u.user[colon:]
+		}
+	}
+	if u.place = text; strings.Contains(text, "?") {
+		n := strings.IndexByte(text, '?')
+		u.place, u.query = text[:n], text[n:]
+	}
+	return u
+}
+
+func (u urlParts) location() string { return u.scheme + strings.TrimPrefix(u.place, "@") }
+
+// mapURL replaces the password of a URL, and the secrets in its query.
+func mapURL(property, text string, f visitor) string {
+	if head, query, ok := strings.Cut(text, "?"); ok && strings.Contains(query, "@") && isSecretName(query) {
+		return f(property, head+"?"+query) // nobody can tell where its password ends
+	}
+	u := splitURL(text)
+	if len(u.password) > 1 {
+		u.password = ":" + f(property+".password", u.password[1:])
+	}
+	parameters := strings.Split(u.query, "&")
+	for i, p := range parameters {
+		if key, value, _ := strings.Cut(p, "="); value != "" && isSecretName(key) {
+			parameters[i] = key + "=" + f(property+"."+strings.TrimPrefix(key, "?"), value)
+		}
+	}
+	return u.scheme + u.user + u.password + u.place + strings.Join(parameters, "&")
+}
