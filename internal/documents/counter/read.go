@@ -68,6 +68,11 @@ func (s *Store) countersOf(row *table.Row, yield func(Counter, error) bool) bool
 	return ok
 }
 
+// OfRow yields the counters of a group, also those that were deleted. The sequence ends at its first error.
+func (s *Store) OfRow(row *table.Row) iter.Seq2[Counter, error] {
+	return func(yield func(Counter, error) bool) { s.countersOf(row, yield) }
+}
+
 // Rows returns the groups that were changed after an etag, in the order of etags and undecoded.
 func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.groups.Sequence(tx, etagIndex, uint64(after)+1)

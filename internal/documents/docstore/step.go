@@ -55,6 +55,12 @@ func (s *Step) IsIn(folded string) bool {
 	return len(key) == len(folded)+1 && string(key[:len(folded)]) == folded
 }
 
+// IsInSystem tells whether the row is in a collection of the server's own: one whose name begins with @, but for that of documents without a collection.
+func (s *Step) IsInSystem() bool {
+	key := s.field(fieldCollectionKey)
+	return len(key) > 0 && key[0] == '@' && !s.IsIn(docrow.EmptyCollection)
+}
+
 func (s *Step) field(i int) []byte {
 	if !s.hasRow {
 		return nil

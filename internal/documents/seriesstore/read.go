@@ -86,6 +86,20 @@ func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[Written, error] {
 	}
 }
 
+// WrittenBefore tells whether a series has a segment that was last written before an etag.
+func (s *Store) WrittenBefore(tx storage.Tx, document []byte, name string, etag int64) (bool, error) {
+	for row, err := range s.segments.AscendPrefix(tx, "", seriesrow.AppendPlace(nil, document, name)) {
+		var w Written
+		if err == nil {
+			w, err = decodeWritten(&row)
+		}
+		if err != nil || w.Etag < etag {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
 // SegmentRows returns the segments that were written after an etag, in the order of etags and undecoded.
 func (s *Store) SegmentRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.segments.Sequence(tx, etagIndex, uint64(after)+1)

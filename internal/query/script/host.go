@@ -44,7 +44,7 @@ func writes(name string) bool {
 // natives are the functions that the prelude is given, in the order of its parameters. Scripts do not see them.
 func (r *runtime) natives() []func(args []lib.TJSValue) lib.TJSValue {
 	return []func(args []lib.TJSValue) lib.TJSValue{
-		r.nativeID, r.nativeHost, r.nativeOutput, r.nativeNow, r.nativeRandom, r.nativeRaw, r.nativeClass, r.nativeVisit,
+		r.nativeID, r.nativeHost, r.nativeOutput, r.nativeNow, r.nativeRandom, r.nativeRaw, r.nativeClass, r.nativeVisit, r.nativeEmit,
 	}
 }
 
@@ -148,6 +148,9 @@ func (r *runtime) nativeVisit(args []lib.TJSValue) lib.TJSValue {
 // nativeHost calls the host: its first argument is the name.
 func (r *runtime) nativeHost(args []lib.TJSValue) lib.TJSValue {
 	u := r.run
+	if len(args) == 0 {
+		return jsUndefined()
+	}
 	name, _ := r.text(args[0])
 	if u.hostCalls++; u.hostCalls > u.limits.HostCalls {
 		u.stop = u.overLimit(HostCalls)
@@ -187,11 +190,19 @@ func (u *run) values(args []lib.TJSValue) ([]Value, error) {
 	return values, nil
 }
 
-// callHost remembers what the host panics with: it has to get around the engine to Run's caller.
-func (u *run) callHost(name string, args []Value) (Value, error) {
+func (u *run) callHost(name string, args []Value) (v Value, err error) {
 	if u.in.Host == nil {
 		return Value{}, &NotOfferedError{Name: name}
 	}
+	err = u.guarded(func() (err error) {
+		v, err = u.in.Host.Call(u.ctx, name, args)
+		return err
+	})
+	return v, err
+}
+
+// guarded remembers what the host panics with: it has to get around the engine to Run's caller.
+func (u *run) guarded(call func() error) error {
 	returned := false
 	defer func() {
 		if !returned {
@@ -199,9 +210,9 @@ func (u *run) callHost(name string, args []Value) (Value, error) {
 			panic(u.panicked)
 		}
 	}()
-	v, err := u.in.Host.Call(u.ctx, name, args)
+	err := call()
 	returned = true
-	return v, err
+	return err
 }
 
 // throwHostError throws err in the script, or past it if the script has no business with it.

@@ -1,7 +1,7 @@
 // The prelude makes a runtime fit for scripts, once, before any of them: it gives them the functions of the house, guards
 // built-ins that could run for long without looking at the limits, and freezes everything that one run could leave behind
 // for the next. Its parameters are functions of the host; scripts never see these.
-(function (nativeID, nativeHost, nativeOutput, nativeNow, nativeRandom, nativeRaw, nativeClass, nativeVisit, elementsMax, textWorkMax, textEasyMax) {
+(function (nativeID, nativeHost, nativeOutput, nativeNow, nativeRandom, nativeRaw, nativeClass, nativeVisit, nativeEmit, elementsMax, textWorkMax, textEasyMax) {
   'use strict';
   const { apply, construct, ownKeys, getPrototypeOf, defineProperty, getOwnPropertyDescriptor } = Reflect;
   const { freeze, create } = Object;
@@ -192,6 +192,8 @@
     return isArray(what) ? what.map((one) => nativeHost('noTracking.load', one, ...args)) : nativeHost('noTracking.load', what, ...args);
   } });
   onDocument(['attachmentContent', 'lastModified', 'counter', 'counterRaw', 'incrementCounter', 'deleteCounter']);
+  // What wraps the script of an ETL task makes its functions of these two.
+  house({ $host: nativeHost, $emit: nativeEmit });
   plain(['put', 'del', 'cmpxchg', 'include']);
   // Formats are those that .NET clients write: N2, F1, D5, P0, 0.00 for numbers, yyyy-MM-dd HH:mm for dates, which are taken in UTC.
   const names = (text) => text.split(' ');

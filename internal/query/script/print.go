@@ -22,6 +22,11 @@ type printer struct {
 // *ResultError, and what getters of the script throw.
 func (u *run) print(v lib.TJSValue, nulls bool) ([]byte, error) {
 	p := printer{u: u, nulls: nulls}
+	return p.whole(v)
+}
+
+// whole is print with the printer's memory.
+func (p *printer) whole(v lib.TJSValue) ([]byte, error) {
 	ok, err := p.value(v, jsondoc.Value{}, false)
 	if err != nil || !ok {
 		return nil, err

@@ -32,6 +32,7 @@ type runtime struct {
 	visit  lib.TJSValue              // nativeVisit, as a function of the engine
 
 	run     *run    // the run that goes on, or nil
+	emitted []byte  // memory for the text that an Emitter gets
 	lazies  []lazy  // memory of run.objects, for the next run
 	objects uintptr // how many lazy objects earlier runs had: numbers go on, so that what a function kept of them is known to be old
 }
@@ -154,6 +155,9 @@ func (r *runtime) space(n int) uintptr {
 
 // shrink gives large scratch memory back.
 func (r *runtime) shrink() {
+	if cap(r.emitted) > 1<<20 {
+		r.emitted = nil
+	}
 	if r.scratchBytes > 1<<20 {
 		libc.Xfree(r.tls, r.scratch)
 		r.scratch, r.scratchBytes = 0, 0

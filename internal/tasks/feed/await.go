@@ -26,7 +26,7 @@ func (alone) CopiedByAll() int64 { return math.MaxInt64 }
 
 // Await returns when Read may have more, or Position has something better to say. Writes to other collections do not wake it. Errors: that of ctx, *database.ClosedError, storage's.
 func (c *Cursor) Await(ctx context.Context) error {
-	written := c.db.Written(c.source.Collection)
+	written := c.db.Written(c.source.bell())
 	if more, err := c.hasMore(); more || err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (c *Cursor) Await(ctx context.Context) error {
 		c.accept(copied)
 		if len(c.offered) == 0 {
 			changed = nil
-			if len(c.beyond) > 0 && !c.lookedAgain && relayed == nil {
+			if (len(c.beyond) > 0 || c.parts.isBehind()) && !c.lookedAgain && relayed == nil {
 				relayed = time.After(relayedAfter)
 			}
 		}
@@ -54,6 +54,13 @@ func (c *Cursor) Await(ctx context.Context) error {
 			c.changed, c.lookedAgain = true, true
 			c.mu.Unlock()
 		case <-written:
+			if c.source.isPicky() {
+				written = c.db.Written("")
+				if more, err := c.hasMore(); more || err != nil {
+					return err
+				}
+				continue
+			}
 		case <-c.better:
 		case <-c.db.Closing():
 			return &database.ClosedError{Name: c.db.Name()}
@@ -68,12 +75,9 @@ func (c *Cursor) hasMore() (more bool, err error) {
 	c.mu.Lock()
 	at, isRewound := c.at, c.at < c.upto
 	c.mu.Unlock()
-	err = c.db.View(func(tx *storage.ReadTx) error {
-		for _, err := range c.source.steps(tx, c.db.Store(), at) {
-			more = true
-			return err
-		}
-		return nil
+	err = c.db.View(func(tx *storage.ReadTx) (err error) {
+		more, err = c.source.hasAfter(tx, c.db.Store(), at)
+		return err
 	})
 	return more || isRewound, err
 }

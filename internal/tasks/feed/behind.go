@@ -80,9 +80,9 @@ func writersIn(tx storage.Tx, store *bundle.Store) (vector, error) {
 }
 
 // isFinal tells whether a step stays handled whoever takes over, so that a bookmark may pass it. read is the etag of this replica in the position.
-func (p *position) isFinal(s Source, step *docstore.Step, with *parser, read int64) (bool, error) {
+func (p *position) isFinal(s Source, step *step, with *parser, read int64) (bool, error) {
 	v, waits, err := p.waits(s, step, with)
-	if err != nil || waits && step.Etag > read {
+	if err != nil || waits && step.etag > read {
 		return false, err
 	}
 	return v.vector == nil || v.local || covered(p.cuts, v) || !docstore.Contains(p.reach, v.vector), nil

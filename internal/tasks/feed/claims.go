@@ -48,6 +48,9 @@ func (c *Cursor) Position() (string, error) {
 	if err := c.surveyIfDue(); err != nil {
 		return "", err
 	}
+	if err := c.markPartsIfIdle(); err != nil {
+		return "", err
+	}
 	copied, live, _ := c.replicas.Copied()
 	tag, id := c.db.Store().Owner()
 	c.mu.Lock()
@@ -56,7 +59,7 @@ func (c *Cursor) Position() (string, error) {
 	front := c.front()
 	c.accept(copied)
 	c.prune(front)
-	p := position{epoch: c.taken.epoch, since: c.taken.since, cuts: slices.Clone(c.cuts)}
+	p := position{epoch: c.taken.epoch, since: c.taken.since, cuts: slices.Clone(c.cuts), parts: c.parts.accept(front)}
 	beyond := make([]vector, len(c.beyond))
 	p.reach = slices.Clone(c.unlisted)
 	for i := range c.beyond {
@@ -71,7 +74,7 @@ func (c *Cursor) Position() (string, error) {
 	}
 	replaced := func(e changevector.Entry) bool { return e.Tag == tag }
 	p.read = withoutZeros(slices.DeleteFunc(slices.Clone(c.taken.read), replaced).With(tag, front, id))
-	return encode(p, beyond), nil
+	return encodeWithin(c.source.positionBytes(), p, beyond), nil
 }
 
 // surveyIfDue makes a survey if rows were closed. A long one goes on in the background: until it ends, what is done is listed row by row.

@@ -37,6 +37,7 @@ type Cursor struct {
 	closed   int       // how many of them are not open
 	newest   int64     // etag of the last row that is closed
 	memory   vector    // for their vectors
+	parts    partClaims
 	claims
 }
 
@@ -70,6 +71,9 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 	c := &Cursor{db: db, source: source, replicas: replicas}
 	var writers vector
 	if err := db.View(func(tx *storage.ReadTx) error {
+		if err := p.takeOverParts(tx, db.Store(), source); err != nil {
+			return err
+		}
 		bookmark, read, err := p.resume(tx, db.Store(), source)
 		if c.upto = max(bookmark, read); err == nil {
 			writers, err = writersIn(tx, db.Store())
@@ -86,6 +90,7 @@ func Open(db *database.DB, source Source, text string, replicas Replicas) (*Curs
 	}
 	c.taken, c.at = p, c.upto
 	c.claims = claims{cuts: slices.Clone(p.cuts), inherited: len(p.cuts), unlisted: slices.Clone(p.reach), writers: changevector.Merge(writers, p.reach), changed: true, live: true, better: make(chan struct{}, 1)}
+	c.parts.handled = p.parts
 	for _, cut := range p.cuts {
 		c.limiter.top = changevector.Merge(c.limiter.top, cut.done)
 	}
@@ -138,17 +143,17 @@ func (c *Cursor) read(tx storage.Tx, yield func(*Row, error) bool) error {
 		if err != nil {
 			return err
 		}
-		if waits && c.opens(step.Etag, v, rewinds) {
+		if waits && c.opens(step.etag, v, rewinds) {
 			if !yield(&row, nil) {
 				return nil
 			}
 		} else if passed++; passed == visitRows {
-			c.pass(step.Etag, rewinds, false)
+			c.pass(step.etag, rewinds, false)
 			return nil
 		}
 	}
 	c.pass(last, rewinds, true)
-	return nil
+	return c.markParts(tx, last)
 }
 
 // opens moves on to a row that the position has not handled, and tells whether it is to be yielded.
@@ -162,6 +167,9 @@ func (c *Cursor) opens(etag int64, v version, rewinds int) bool {
 	if c.at = etag; etag <= c.upto {
 		i, ok := c.find(etag)
 		return ok && c.rows[i].state == open
+	}
+	if v.part {
+		c.parts.reach, v.vector = raise(c.parts.reach, v.vector), nil
 	}
 	if len(v.vector) > cap(c.memory)-len(c.memory) {
 		c.memory = make(vector, 0, max(len(v.vector), min(2*cap(c.memory), 256)))
@@ -256,6 +264,9 @@ func (c *Cursor) closeRow(i int, as rowState) {
 	if c.rows[i].state == open {
 		c.rows[i].state, c.changed, c.lookedAgain = as, true, false
 		c.closed, c.newest = c.closed+1, max(c.newest, c.rows[i].etag)
+		if c.rows[i].part && as == dropped {
+			c.parts.marks = nil // what stands for the row is in a later snapshot
+		}
 	}
 }
 
@@ -298,17 +309,18 @@ func (c *Cursor) GetVersion(tx storage.Tx, id, changeVector string) (Row, bool, 
 
 func (c *Cursor) get(tx storage.Tx, id string, etag int64, changeVector string) (row Row, ok bool, err error) {
 	store := c.db.Store()
-	var step docstore.Step
+	var found step
 	var previous *docstore.Document
 	if c.source.Revisions {
 		previous = new(docstore.Document)
-		step, ok, err = store.RevisionStep(tx, id, etag, changeVector)
+		found, ok, err = c.source.revisionStep(tx, store, id, etag, changeVector)
 	} else {
-		step, ok, err = store.StepOf(tx, c.source.Collection, id)
+		found, ok, err = c.source.stepOf(tx, store, id)
 	}
-	if err != nil || !ok || !c.source.has(&step) {
+	if err != nil || !ok || !c.source.has(&found) {
 		return row, false, err
 	}
-	err = c.source.decode(tx, store, &step, &row, previous)
+	err = c.source.decode(tx, store, &found, &row, previous)
+	row.Again = true
 	return row, err == nil, err
 }

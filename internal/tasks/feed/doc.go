@@ -1,7 +1,7 @@
-// Package feed reads the changes of a collection for a task that moves between the replicas of a database, and says how far that has come in a position that any of them can take over.
+// Package feed reads the changes of collections for a task that moves between the replicas of a database, and says how far that has come in a position that any of them can take over.
 //
 // Start at Open and Cursor.Read (cursor.go); position.go says what a position promises, and survey.go why a cursor may promise it. A Follower keeps the other replicas ready to take over, and
-// holds tombstones back. docs/format/position.md has the encoding, and docs/adr/0078-positions-that-move.md the argument.
+// holds tombstones back. steps.go merges collections, and parts.go has counters and time series. docs/format/position.md has the encoding, and docs/adr/0078-positions-that-move.md the argument.
 //
 // It knows nothing of queries, workers or the cluster's log: the caller saves the position.
 //

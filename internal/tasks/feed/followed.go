@@ -25,7 +25,9 @@ type followed struct {
 	overdue  bool
 }
 
-func (t *followed) wantsTombstones() bool { return t.task.Source.Deletes && !t.task.Source.Revisions }
+func (t *followed) wantsTombstones() bool {
+	return (t.task.Source.Deletes || t.task.Source.hasParts()) && !t.task.Source.Revisions
+}
 
 // take follows the task as it is now.
 func (t *followed) take(ctx context.Context, task Task) (err error) {
@@ -93,10 +95,10 @@ func (t *followed) visit(tx storage.Tx) (more bool, err error) {
 		if isFinal, err := t.position.isFinal(source, step, &t.parser, read); err != nil {
 			return false, err
 		} else if !isFinal {
-			t.at = step.Etag - 1
+			t.at = step.etag - 1
 			return false, nil
 		}
-		t.at = step.Etag
+		t.at = step.etag
 		t.passed++
 		if rows++; rows == visitRows {
 			return true, nil

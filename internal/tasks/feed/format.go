@@ -11,7 +11,7 @@ import (
 
 // A position is base64 of this. Numbers are varints; docs/format/position.md says the same.
 //
-//	version   1 byte, 1
+//	version   1 byte: 1, or 2 with parts
 //	epoch     8 bytes
 //	since     ticks + 1; 0: none
 //	replicas  length and text of a change vector with all replicas that are named below
@@ -19,34 +19,40 @@ import (
 //	reach     likewise
 //	cuts      their number, then for each: 1 if it covers departures, else 0; done as such a set; owed
 //	beyond    a set
+//	parts     a set of one vector
 //
 // A set is the number of its groups. A group has the vectors with the same replicas: their number, the index of each, the number of vectors, and then the signed differences of each
 // vector's etags from those before. After the first, differences that are all 0 are followed by how often the last ones repeat.
-const formatVersion = 1
+const (
+	formatVersion   = 1
+	formatWithParts = 2
+)
 
 var textEncoding = base64.RawURLEncoding.Strict()
 
 // encode returns the text of a position, with as much of beyond, from its beginning, as fits. p.beyond is not used.
-func encode(p position, beyond []vector) string {
+func encode(p position, beyond []vector) string { return encodeWithin(PositionBytesMax, p, beyond) }
+
+func encodeWithin(bytesMax int, p position, beyond []vector) string {
 	for {
 		p.beyond = versionsOf(slices.Clone(beyond))
 		data, ok := p.append(nil)
 		switch {
-		case ok && textEncoding.EncodedLen(len(data)) <= PositionBytesMax:
+		case ok && textEncoding.EncodedLen(len(data)) <= bytesMax:
 			return textEncoding.EncodeToString(data)
 		case len(beyond) > 0:
 			beyond = beyond[:len(beyond)*2/3]
 		case len(p.cuts) > 0:
 			p.cuts = p.cuts[1:]
 		default:
-			p.read, p.reach = nil, nil
+			p.read, p.reach, p.parts = nil, nil, nil
 		}
 	}
 }
 
 // append is false if decode would refuse so many entries.
 func (p *position) append(dst []byte) (_ []byte, ok bool) {
-	sets := []versions{setOf(p.read), setOf(p.reach), p.beyond}
+	sets := []versions{setOf(p.read), setOf(p.reach), p.beyond, setOf(p.parts)}
 	for _, c := range p.cuts {
 		sets = append(sets, setOf(c.done), c.owed)
 	}
@@ -65,7 +71,11 @@ func (p *position) append(dst []byte) (_ []byte, ok bool) {
 	for i := range replicas {
 		replicas[i].Etag = 0
 	}
-	dst = binary.BigEndian.AppendUint64(append(dst, formatVersion), p.epoch)
+	version := byte(formatVersion)
+	if len(p.parts) > 0 {
+		version = formatWithParts
+	}
+	dst = binary.BigEndian.AppendUint64(append(dst, version), p.epoch)
 	since := uint64(0)
 	if !p.since.IsZero() {
 		since = uint64(docrow.TicksOf(p.since)) + 1
@@ -80,7 +90,10 @@ func (p *position) append(dst []byte) (_ []byte, ok bool) {
 		}
 		dst = appendSet(appendSet(dst, setOf(c.done), replicas), c.owed, replicas)
 	}
-	return appendSet(dst, p.beyond, replicas), true
+	if dst = appendSet(dst, p.beyond, replicas); version == formatWithParts {
+		dst = appendSet(dst, setOf(p.parts), replicas)
+	}
+	return dst, true
 }
 
 func setOf(v vector) versions {
@@ -157,7 +170,7 @@ func decode(text string) (p position, err error) {
 	if err != nil || len(data) < 9 {
 		return p, &PositionError{Why: "it is not base64, or too short"}
 	}
-	if data[0] != formatVersion {
+	if data[0] != formatVersion && data[0] != formatWithParts {
 		return p, &PositionError{Why: "it has a format that this version does not know"}
 	}
 	d := decoder{data: data[9:], entries: entriesMax}
@@ -173,7 +186,11 @@ func decode(text string) (p position, err error) {
 	for range d.number(cutsMax) {
 		p.cuts = append(p.cuts, cut{departures: d.number(1) == 1, done: d.vector(), owed: d.set()})
 	}
-	if p.beyond = d.set(); d.failed || len(d.data) > 0 {
+	if p.beyond = d.set(); data[0] == formatWithParts {
+		p.parts = d.vector()
+		d.failed = d.failed || len(p.parts) == 0
+	}
+	if d.failed || len(d.data) > 0 {
 		return position{}, &PositionError{Why: "it is damaged"}
 	}
 	return p, nil

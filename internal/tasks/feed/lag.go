@@ -43,12 +43,12 @@ func LagOf(db *database.DB, source Source, text string) (lag Lag, err error) {
 				}
 				continue
 			}
-			if lag.Documents++; lag.Oldest.IsZero() {
-				lag.Oldest = step.Time()
+			if lag.Documents++; lag.Oldest.IsZero() && step.part == nil {
+				lag.Oldest = step.doc.Time()
 			}
 			if lag.Documents == lagRows {
-				rest, err := store.CountSteps(tx, source.Collection, source.Deletes, source.Revisions, step.Etag, lagDocumentsMax)
-				lag.Documents, lag.AtLeast = lag.Documents+rest, source.Collection != "" && rest >= lagDocumentsMax
+				rest, err := source.count(tx, store, step.etag)
+				lag.Documents, lag.AtLeast = lag.Documents+rest, !source.isAll() && rest >= lagDocumentsMax || source.hasParts()
 				return err
 			}
 		}

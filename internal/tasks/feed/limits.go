@@ -6,6 +6,8 @@ import "time"
 const (
 	// PositionBytesMax bounds the text of a position, which goes through the cluster's log with the rest of a task's progress.
 	PositionBytesMax = 48 << 10
+	// positionBytesMin is the least to which a source can bound it.
+	positionBytesMin = 512
 	// beyondMax is how many handled versions are listed that no cut covers, and beyondAloneMax how many while no other replica is live: the list would only grow.
 	beyondMax      = 32 << 10
 	beyondAloneMax = 1 << 10
@@ -42,6 +44,10 @@ const (
 	followEvery = time.Second
 	// bookmarkRows is after how many handled rows a bookmark is written.
 	bookmarkRows = 1024
+	// mergeRowsMax is how many steps of one collection are read ahead, where a source has several.
+	mergeRowsMax = 256
+	// glanceRows is how many rows of others Await passes over before it has Read do that.
+	glanceRows = 256
 	// namesMax is how many replicas a parser remembers.
 	namesMax = 64
 )

@@ -21,6 +21,7 @@ type position struct {
 	cuts   []cut     // the oldest first
 	beyond versions  // handled, and covered by no cut
 	reach  vector    // contains all such versions, also those for which beyond has no room; see behind.go
+	parts  vector    // contains writes to counters and time series that are all handled; see parts.go
 }
 
 // cut is what one replica has found in one snapshot: each version inside done, but for those in owed, was handled, or was replaced by one that a second replica has.
@@ -37,6 +38,7 @@ type version struct {
 	vector    vector
 	departure bool // the vector is that of the document in its new collection, which may have changed since
 	local     bool // other replicas do not have it under this vector, so no cut covers it
+	part      bool // it is of counters or a time series, and local
 }
 
 // versionOf returns a version that is valid until p is used again.
@@ -65,11 +67,18 @@ func covered(cuts []cut, v version) bool {
 }
 
 // waits tells whether a step of a source is still to be handled.
-func (p *position) waits(s Source, step *docstore.Step, with *parser) (v version, ok bool, err error) {
-	if !s.has(step) || !p.since.IsZero() && step.Vector() != nil && step.Time().Before(p.since) {
+func (p *position) waits(s Source, step *step, with *parser) (v version, ok bool, err error) {
+	if !s.has(step) {
 		return v, false, nil
 	}
-	if v, err = versionOf(step, with); err != nil {
+	if step.part != nil {
+		parsed, err := with.parse(step.part.VectorText())
+		return version{vector: parsed, local: true, part: true}, len(parsed) == 0 || !docstore.Contains(p.parts, parsed), err
+	}
+	if !p.since.IsZero() && step.doc.Vector() != nil && step.doc.Time().Before(p.since) {
+		return v, false, nil
+	}
+	if v, err = versionOf(step.doc, with); err != nil {
 		return v, false, err
 	}
 	return v, !covered(p.cuts, v) && (len(p.beyond) == 0 || !p.beyond.has(v.vector)), nil
@@ -83,7 +92,7 @@ func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmar
 	}
 	tag, id := store.Owner()
 	isAhead := func(v vector) bool { return v.Etag(tag, id) > last }
-	if isAhead(p.read) || isAhead(p.reach) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.done) }) {
+	if isAhead(p.read) || isAhead(p.reach) || isAhead(p.parts) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.done) }) {
 		*p = position{since: p.since} // older files were put back, and etags are given a second time
 	}
 	if read = p.read.Etag(tag, id); planted.Is(planted.ForeignEtag) && len(p.read) > 0 {

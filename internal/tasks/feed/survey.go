@@ -169,8 +169,8 @@ func (c *Cursor) lookAhead(tx storage.Tx, w *waiting, upto, last int64) (bool, e
 		if err != nil {
 			return false, err
 		}
-		if a.upto = step.Etag; waits {
-			a.add(step.Etag, v)
+		if a.upto = step.etag; waits {
+			a.add(step.etag, v)
 		}
 		if rows++; rows == visitRows {
 			return false, nil
@@ -197,14 +197,14 @@ func (c *Cursor) oweConflicts(tx storage.Tx, w *waiting) (bool, error) {
 			return false, err
 		}
 		var merged vector
-		isHere := c.source.Collection == ""
+		isHere := c.source.isAll()
 		for i := range versions {
 			v, err := changevector.Parse(versions[i].ChangeVector)
 			if err != nil {
 				return false, err
 			}
 			merged = changevector.Merge(merged, v)
-			isHere = isHere || slices.Equal(docstore.Folded(versions[i].Collection), docstore.Folded(c.source.Collection))
+			isHere = isHere || c.source.names(versions[i].Collection)
 		}
 		if isHere && len(merged) > 0 {
 			w.owed = append(w.owed, merged)

@@ -24,7 +24,8 @@ type Change struct {
 	Replaces bool
 	Rows     []Row
 
-	// Counters and Series have changed without their document. Such a change has no rows, replaces nothing, and is for the document with the same ID.
+	// Counters and Series have changed without their document. Such a change replaces nothing, and is for the document with the same ID. It has that document as a row
+	// if the destination may lack it. A batch may have many such changes of one document, besides the document's own.
 	Counters []Counter
 	Series   []Series
 }
@@ -84,6 +85,8 @@ type Series struct {
 	Name    string
 	Deleted []Range
 	Entries []Entry
+	// Missed is for a destination that lacks the series. It returns all its entries, unless they are yet to come as changes. It may be nil.
+	Missed func() ([]Entry, error)
 }
 
 // Range is the time from From to To, both included.

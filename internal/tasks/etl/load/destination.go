@@ -96,6 +96,8 @@ type Options struct {
 	Task string
 	// Source names the database and the task for people, the same on each node: /databases/Shop/etl/orders.
 	Source string
+	// SourceID is the database ID of the replica that the task reads, by which a destination can tell that it is the source. It may be empty.
+	SourceID string
 
 	Node
 }

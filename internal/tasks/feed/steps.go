@@ -1,0 +1,173 @@
+package feed
+
+import (
+	"iter"
+
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// step is a row before it is decoded.
+type step struct {
+	etag       int64
+	doc        *docstore.Step // of a part: that of its document; nil if there is none
+	collection string         // in whose feed it is
+	part       *bundle.Change
+}
+
+// steps yields the steps after an etag, also those that has refuses. The step is used again for the next one.
+func (s Source) steps(tx storage.Tx, store *bundle.Store, after int64) iter.Seq2[*step, error] {
+	if len(s.Collections) <= 1 && !s.hasParts() {
+		return s.stepsIn(tx, store, s.bell(), after)
+	}
+	return func(yield func(*step, error) bool) {
+		var lanes []*lane
+		for _, name := range s.followed() {
+			lanes = append(lanes, &lane{after: after, open: func(after int64) iter.Seq2[*step, error] { return s.stepsIn(tx, store, name, after) }})
+		}
+		if s.hasParts() {
+			lanes = append(lanes, &lane{after: after, open: func(after int64) iter.Seq2[*step, error] { return s.partSteps(tx, store, after) }})
+		}
+		if err := s.merge(lanes, yield); err != nil {
+			yield(nil, err)
+		}
+	}
+}
+
+func (s Source) stepsIn(tx storage.Tx, store *bundle.Store, collection string, after int64) iter.Seq2[*step, error] {
+	return func(yield func(*step, error) bool) {
+		next := step{collection: collection}
+		each := func(doc *docstore.Step, err error) bool {
+			if err != nil {
+				return yield(nil, err)
+			}
+			next.etag, next.doc = doc.Etag, doc
+			return yield(&next, nil)
+		}
+		if s.Revisions {
+			store.RevisionSteps(tx, collection, after)(each)
+		} else {
+			store.Steps(tx, collection, s.Deletes, after)(each)
+		}
+	}
+}
+
+// merge yields the steps of all lanes by etag. One write can be a step in two collections, as it has left one of them: that is yielded once.
+func (s Source) merge(lanes []*lane, yield func(*step, error) bool) error {
+	for last := int64(-1); ; {
+		var first *lane
+		for _, l := range lanes {
+			if err := l.fill(); err != nil {
+				return err
+			}
+			if l.at < len(l.next) && (first == nil || l.etag() < first.etag() || l.etag() == first.etag() && s.has(l.head())) {
+				first = l
+			}
+		}
+		if first == nil {
+			return nil
+		}
+		next := first.head()
+		if first.at++; next.etag != last && !yield(next, nil) {
+			return nil
+		}
+		last = next.etag
+	}
+}
+
+// lane is a sequence of steps that is read ahead in pieces, which grow.
+type lane struct {
+	open  func(after int64) iter.Seq2[*step, error]
+	after int64 // etag of the last one of next
+	next  []keptStep
+	at    int // in next
+	ended bool
+}
+
+// keptStep is a step with what it points to.
+type keptStep struct {
+	step
+	ownDoc  docstore.Step
+	ownPart bundle.Change
+}
+
+func (l *lane) etag() int64 { return l.next[l.at].etag }
+
+func (l *lane) head() *step {
+	k := &l.next[l.at]
+	if k.doc != nil {
+		k.doc = &k.ownDoc
+	}
+	if k.part != nil {
+		k.part = &k.ownPart
+	}
+	return &k.step
+}
+
+func (l *lane) fill() error {
+	if l.at < len(l.next) || l.ended {
+		return nil
+	}
+	most := min(max(2, 4*len(l.next)), mergeRowsMax)
+	l.next, l.at = l.next[:0], 0
+	for next, err := range l.open(l.after) {
+		if err != nil {
+			return err
+		}
+		k := keptStep{step: *next}
+		if next.doc != nil {
+			k.ownDoc = *next.doc
+		}
+		if next.part != nil {
+			k.ownPart = *next.part
+		}
+		if l.next, l.after = append(l.next, k), next.etag; len(l.next) == most {
+			return nil
+		}
+	}
+	l.ended = true
+	return nil
+}
+
+// hasAfter tells whether Read would find anything after an etag.
+func (s Source) hasAfter(tx storage.Tx, store *bundle.Store, after int64) (bool, error) {
+	passed := 0
+	for next, err := range s.steps(tx, store, after) {
+		if passed++; err != nil || !s.isPicky() && !s.hasParts() || s.has(next) || passed == glanceRows {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// stepOf returns the last step of a document in the collections.
+func (s Source) stepOf(tx storage.Tx, store *bundle.Store, id string) (last step, found bool, err error) {
+	for _, name := range s.followed() {
+		doc, ok, err := store.StepOf(tx, name, id)
+		if err != nil {
+			return last, false, err
+		}
+		if next := (step{etag: doc.Etag, doc: &doc, collection: name}); ok && s.has(&next) && (!found || next.etag > last.etag) {
+			last, found = next, true
+		}
+	}
+	return last, found, nil
+}
+
+func (s Source) revisionStep(tx storage.Tx, store *bundle.Store, id string, etag int64, changeVector string) (step, bool, error) {
+	doc, ok, err := store.RevisionStep(tx, id, etag, changeVector)
+	return step{etag: doc.Etag, doc: &doc}, ok, err
+}
+
+// count counts documents and deletes after an etag, up to about lagDocumentsMax in each collection.
+func (s Source) count(tx storage.Tx, store *bundle.Store, after int64) (total int64, err error) {
+	for _, name := range s.followed() {
+		n, err := store.CountSteps(tx, name, s.Deletes, s.Revisions, after, lagDocumentsMax)
+		if err != nil {
+			return 0, err
+		}
+		total += n
+	}
+	return total, nil
+}
