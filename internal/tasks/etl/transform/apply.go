@@ -1,0 +1,169 @@
+package transform
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// Result is what a row has become, in memory of its own.
+type Result struct {
+	Change load.Change
+	Output []string // of console.log and output
+	Skip   bool     // there is nothing to send
+	Bytes  int      // about how many will be sent, attachments included
+}
+
+// run is the work on one row.
+type run struct {
+	t   *Transformer
+	ctx context.Context //nolint:containedctx // a run is one call of Apply
+	db  *database.DB
+	tx  storage.Tx
+	row *feed.Row
+
+	out       Result
+	isAsking  bool     // a behavior function runs
+	computed  []string // targets, numbered on from those of the Transformer
+	loaded    []loaded
+	bodyBytes int
+	entries   int // that the script has loaded
+
+	scratch
+}
+
+// scratch is the memory of a run that the next one uses again.
+type scratch struct {
+	parser jsondoc.Parser
+	parsed []byte
+	text   []byte
+	rows   []load.Row
+}
+
+// Apply makes a change of a row that was read in tx. The error is an *Error if the document is at fault; the Result has Output then, and says which document it is.
+func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx, row *feed.Row) (Result, error) {
+	r, _ := t.runs.Get().(*run)
+	if r == nil {
+		r = new(run)
+	}
+	r.t, r.ctx, r.db, r.tx, r.row = t, ctx, db, tx, row
+	change := load.Change{ID: row.ID, Collection: row.Collection, ChangeVector: row.ChangeVector, LastModified: row.LastModified, Deleted: row.Deleted, Revision: t.transform.Revisions}
+	r.out.Change = change
+	var err error
+	switch {
+	case row.Deleted:
+		err = r.delete()
+	case row.Part != nil:
+		err = r.part()
+	default:
+		err = r.document()
+	}
+	out := r.out
+	if out.Bytes += len(row.ID) + len(row.ChangeVector) + r.bodyBytes; err != nil {
+		out = Result{Change: change, Output: out.Output}
+	}
+	if clear(r.rows); cap(r.parsed)+cap(r.text) <= keptBytesMax && cap(r.rows) <= 1024 {
+		r.rows = r.rows[:0]
+		*r = run{scratch: r.scratch}
+		t.runs.Put(r)
+	}
+	return out, err
+}
+
+// ApplyDocument is Apply for a document that is not stored: JSON with its ID and collection in @metadata. Without those it is of the transform's first collection. It is
+// skipped if the transform does not read its collection.
+func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx storage.Tx, text []byte, deleted bool) (Result, error) {
+	doc, err := jsondoc.Parse(text)
+	if err != nil {
+		return Result{}, failf("the document is not JSON: %v", err)
+	}
+	if doc.Root().Kind() != jsondoc.Object {
+		return Result{}, failf("a document is a JSON object")
+	}
+	metadata, _ := doc.Root().Field(docrow.MetadataName)
+	id, _ := metadata.Field("@id")
+	collection, _ := metadata.Field(docrow.CollectionName)
+	row := feed.Row{Deleted: deleted}
+	row.ID, row.Collection, row.ChangeVector, row.LastModified = id.Str(), collection.Str(), "A:1-AAAAAAAAAAAAAAAAAAAAAA", time.Now().UTC()
+	if row.Collection == "" {
+		row.Collection = append(slices.Clip(t.transform.Collections), docrow.EmptyCollection)[0]
+	}
+	if row.ID == "" {
+		row.ID = strings.ToLower(strings.TrimPrefix(row.Collection, "@")) + "/test"
+	}
+	if !t.Reads(row.Collection) {
+		return Result{Change: load.Change{ID: row.ID, Collection: row.Collection}, Skip: true}, nil
+	}
+	if !deleted {
+		if row.Data, err = asStored(doc, row.Collection); err != nil {
+			return Result{}, failf("the metadata of the document: %v", err)
+		}
+	}
+	return t.Apply(ctx, db, tx, &row)
+}
+
+// asStored returns a document without what the server adds to its metadata.
+func asStored(doc jsondoc.Doc, collection string) (_ jsondoc.Doc, err error) {
+	for _, name := range []string{"@id", "@change-vector", "@last-modified", "@flags", "@attachments", "@counters", "@timeseries"} {
+		if doc, err = jsondoc.Remove(doc, []string{docrow.MetadataName, name}); err != nil {
+			return nil, err
+		}
+	}
+	return jsondoc.Set(doc, []string{docrow.MetadataName, docrow.CollectionName}, jsondoc.AppendString(nil, collection))
+}
+
+func (r *run) delete() (err error) {
+	if r.t.sendsDeletes() {
+		r.out.Change.Replaces, err = r.wantsDelete()
+	}
+	r.out.Skip = !r.out.Change.Replaces
+	return err
+}
+
+func (r *run) document() (err error) {
+	change := &r.out.Change
+	if r.t.sendsDeletes() && r.t.def.EtlType != connection.Queue {
+		if change.Replaces, err = r.wantsDelete(); err != nil {
+			return err
+		}
+	}
+	if err := r.load(); err != nil {
+		return err
+	}
+	if r.t.isRaven() {
+		err = r.addParts()
+	}
+	change.Rows, r.out.Skip = slices.Clone(r.rows), len(r.rows) == 0 && !change.Replaces
+	return err
+}
+
+// load fills rows.
+func (r *run) load() error {
+	if r.t.program == nil {
+		return r.addRow(r.row.Collection, r.row.Data)
+	}
+	_, err := r.script(script.Input{})
+	return err
+}
+
+// script runs the program on the document, and returns what that returns.
+func (r *run) script(in script.Input) ([]byte, error) {
+	in.Document, in.ID, in.Host, in.Limits, in.Background = r.row.Data, r.row.ID, r, scriptLimits, true
+	in.Nulls, in.Seed = r.t.def.EtlType == connection.SQL || r.t.def.EtlType == connection.Olap, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)
+	result, err := r.t.engine.Run(r.ctx, r.t.program, in)
+	if err != nil {
+		result.Output, err = r.t.failure(err)
+	}
+	r.out.Output = append(r.out.Output, result.Output...)
+	return result.Returned, err
+}

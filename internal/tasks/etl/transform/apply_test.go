@@ -1,0 +1,107 @@
+package transform_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+)
+
+func TestApply_Rows(t *testing.T) {
+	s := newSource(t)
+	s.put("companies/1", "Companies", `"Name":"Acme"`)
+	s.put("Orders/1", "Orders", `"Company":"companies/1","Big":12345678901234567890.10,"Price":1.50,"Lines":[{"n":1},{"n":2}]`)
+	const members = `"Company":"companies/1","Big":12345678901234567890.10,"Price":1.50,"Lines":[{"n":1},{"n":2}]`
+	f := func(def definition.Definition, source, want string) {
+		t.Helper()
+		s.task(def, ofOrders(source)).want(want)
+	}
+	f(raven, "", `=Orders/1 Orders{`+members+`,"@metadata":{"@collection":"Orders"}}`)
+	f(sql, "", `=Orders/1 Orders{`+members+`}`)
+	f(kafka, "loadToOrders(this)", `+Orders/1 Orders{`+members+`}`)
+	f(sql, "loadToOrders({id: id(this), big: this.Big, none: this.No.Such, company: load(this.Company).Name, of: getMetadata(this)['@collection']})",
+		`=Orders/1 Orders{"id":"Orders/1","big":12345678901234567890.10,"none":null,"company":"Acme","of":"Orders"}`)
+	f(sql, "const row = {}; for (const l of this.Lines) { row.n = l.n; loadToLines(row) }", `=Orders/1 Lines{"n":1} Lines{"n":2}`)
+	f(sql, "if (this.Price > 2) loadToOrders(this)", `=Orders/1`)
+	f(sql, "loadToOrders({a: varchar(this.Company), b: nvarchar(null, 9), c: [varchar('x')]})", `=Orders/1 Orders{"a":"companies/1","b":null,"c":["x"]} map[a:{varchar 50} b:{nvarchar 9}]`)
+	f(elastic, "loadTo('orders-' + this.Lines.length, {a: undefined})", `=Orders/1 orders-2{}`)
+	f(olap, "loadToA(partitionBy(['year', 2026], ['at', $customPartitionValue], ['x', this.No]), {}); loadToB(noPartition(), {}); loadToC(partitionBy(new Date(0)), {})",
+		`+Orders/1 A{} [{year 2026} {at eu} {x __HIVE_DEFAULT_PARTITION__}] B{} C{} [{_partition 1970-01-01-00-00}]`)
+	f(rabbit, "loadToA({}, 'key', {Id: id(this), Type: 't', Time: new Date(0)}); loadToB({}, {PartitionKey: 7})", `+Orders/1 A{} key Orders/1|t||1970 B{} ||7|1`)
+
+	const failed = "*transform.Error "
+	f(sql, "loadToOrders({});\nif (this.Lines[0].n) throw new RangeError('no')", failed+"script, line 2, column 42: RangeError: no")
+	f(sql, "\n\nloadToOrders(this.Lines)", failed+"script, line 3, column 13: loadTo() takes an object, not an array")
+	f(sql, "loadTo(this.Company, {})", failed+`script, line 1, column 7: SqlTables has no "companies/1": add it there`)
+	f(sql, "loadToOrders({}); for (;;);", failed+"script stopped: over the limit on steps of 1000000 steps")
+	f(kafka, "loadToA({}, 'key')", failed+"script, line 1, column 8: only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
+	f(kafka, "loadToA({}, {Key: 1})", failed+`script, line 1, column 8: a message has no attribute "Key": there are Id, Type, Source, PartitionKey, DataSchema, Subject, Time`)
+	f(raven, "loadToOrders({}); loadToorders({})", failed+"script, line 1, column 31: the document is loaded to its own collection orders twice, and both would have its ID: load the others to another collection")
+
+	k := s.task(sql, ofOrders("console.log('at', this.Lines[0]); loadToOrders()"))
+	if k.want(failed + "script, line 1, column 47: loadTo() takes an object, not undefined"); !slices.Equal(k.last.Output, []string{`at {"n":1}`}) {
+		t.Errorf("the output is %q", k.last.Output)
+	}
+}
+
+func TestApply_Deletes(t *testing.T) {
+	s := newSource(t)
+	both := definition.Transform{Collections: []string{"Orders", "Quotes", "orders"}, Script: `loadToOrders({});
+		function deleteDocumentsBehavior(id, collection, deleted) { return collection === 'Quotes' && deleted }
+		function deleteDocumentsOfOrdersBehavior(id, deleted) { return id !== 'kept' }`}
+	k, messages, all := s.task(sql, both), s.task(kafka, ofOrders("")), s.task(elastic, definition.Transform{ApplyToAllDocuments: true})
+	s.put("o", "Orders", `"a":1`)
+	s.put("kept", "Orders", `"a":1`)
+	s.put("q", "Quotes", `"a":1`)
+	s.put("own", "@etl", `"a":1`)
+	k.want("=o Orders{}", "+kept Orders{}", "+q Orders{}")
+	all.want(`=o Orders{"a":1}`, `=kept Orders{"a":1}`, `=q Quotes{"a":1}`)
+	for _, id := range []string{"o", "kept", "q"} {
+		s.do(&database.Delete{ID: id})
+	}
+	k.want("-o", "-q")
+	messages.want()
+	s.put("q", "Orders", `"a":2`)
+	k.want("=q Orders{}")
+}
+
+func TestApply_Revisions(t *testing.T) {
+	s := newSource(t)
+	s.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	s.put("o", "Orders", `"a":1`)
+	s.put("o", "Orders", `"a":2`)
+	s.do(&database.Delete{ID: "o"})
+	revisions := ofOrders("loadToOrders({a: this.a})")
+	revisions.Revisions = true
+	s.task(sql, revisions).want(`+o Orders{"a":1}`, `+o Orders{"a":2}`)
+	s.task(raven, revisions).want(`=o Orders{"a":1}`, `=o Orders{"a":2}`, "-o")
+}
+
+func TestApplyDocument(t *testing.T) {
+	s := newSource(t)
+	k := s.task(sql, ofOrders("loadToOrders({a: this.a, id: getMetadata(this)['@id'], file: loadAttachment('x')})"))
+	f := func(text string, deleted bool, want string) {
+		t.Helper()
+		must(t, s.View(func(tx *storage.ReadTx) error {
+			result, err := k.ApplyDocument(t.Context(), s.DB, tx, []byte(text), deleted)
+			got := describe(&result.Change)
+			if err != nil {
+				got = err.Error()
+			} else if result.Skip {
+				got = "skipped"
+			}
+			if got != want {
+				t.Errorf("%s: got %s, want %s", text, got, want)
+			}
+			return nil
+		}))
+	}
+	f(`{"a":1}`, false, `=orders/test Orders{"a":1,"id":"orders/test","file":null}`)
+	f(`{"a":1,"@metadata":{"@id":"o","@collection":"orders"}}`, false, `=o Orders{"a":1,"id":"o","file":null}`)
+	f(`{"@metadata":{"@id":"o"}}`, true, "-o")
+	f(`{"@metadata":{"@collection":"Users"}}`, false, "skipped")
+	f(`[]`, false, "a document is a JSON object")
+}

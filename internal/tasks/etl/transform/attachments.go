@@ -1,0 +1,61 @@
+package transform
+
+import (
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// attachments returns those of the row.
+func (r *run) attachments() (all []load.Attachment, err error) {
+	if r.row.Extensions.Attachments == nil {
+		return nil, nil
+	}
+	stored, err := attachment.ParseList(r.row.Extensions.Attachments)
+	db := r.db
+	for _, a := range stored {
+		open := func() (io.ReadCloser, error) { return openContent(db, a.Hash) }
+		all = append(all, load.Attachment{Name: a.Name, ContentType: a.ContentType, Hash: a.Hash.String(), Size: a.Length, Open: open})
+	}
+	return all, err
+}
+
+// attachment is nil if the row has none of that name.
+func (r *run) attachment(name string) (*load.Attachment, error) {
+	all, err := r.attachments()
+	for i := range all {
+		if strings.EqualFold(all[i].Name, name) {
+			return &all[i], err
+		}
+	}
+	return nil, err
+}
+
+func openContent(db *database.DB, hash blob.Hash) (io.ReadCloser, error) {
+	c, err := db.OpenContent(hash)
+	if _, isGone := errors.AsType[*blob.MissingError](err); isGone {
+		return nil, load.ErrChanged
+	} else if err != nil {
+		return nil, err
+	}
+	return &content{Content: c}, nil
+}
+
+// content is one that may be closed twice.
+type content struct {
+	*database.Content
+	isClosed bool
+}
+
+func (c *content) Close() error {
+	if !c.isClosed {
+		c.isClosed = true
+		c.Content.Close()
+	}
+	return nil
+}

@@ -1,0 +1,164 @@
+package transform
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/spelling"
+	"github.com/rookerydb/rookery/internal/query/javascript"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
+var (
+	addFunctions  = []string{"addAttachment", "addCounter", "addTimeSeries"}
+	readFunctions = []string{
+		"getAttachments", "hasAttachment", "loadAttachment", "getCounters", "hasCounter", "loadCounter", "getTimeSeries", "hasTimeSeries", "loadTimeSeries",
+	}
+	// typeFunctions are those that only one type of ETL has.
+	typeFunctions = map[string]connection.Type{
+		"varchar": connection.SQL, "nvarchar": connection.SQL, "partitionBy": connection.Olap, "noPartition": connection.Olap, "$customPartitionValue": connection.Olap,
+		"addAttachment": connection.Raven, "addCounter": connection.Raven, "addTimeSeries": connection.Raven,
+	}
+	// patchFunctions are in every runtime, and the host of a transform refuses them.
+	patchFunctions = strings.Fields("put del cmpxchg include incrementCounter deleteCounter counterRaw timeseries attachments attachmentContent")
+	// beforeBrackets are the words of the language that look like calls.
+	beforeBrackets = strings.Fields("if for while switch catch function return typeof void delete throw new in of instanceof do else case await yield async super import with default extends")
+)
+
+// refuse returns the error for a place in the script.
+func (t *Transformer) refuse(at javascript.Token, format string, args ...any) error {
+	before := t.transform.Script[:at.Off]
+	column := utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:]) + 1
+	return &script.ParseError{Line: strings.Count(before, "\n") + 1, Col: column, Msg: fmt.Sprintf(format, args...), Source: t.transform.Script}
+}
+
+func didYouMean(word string, candidates ...string) string {
+	if meant := spelling.Meant(word, candidates...); meant != "" {
+		return "; did you mean " + meant + "?"
+	}
+	return ""
+}
+
+// checkFunctions refuses calls of what is not there.
+func (t *Transformer) checkFunctions(found *scan) error {
+	for _, name := range slices.Sorted(maps.Keys(typeFunctions)) {
+		isCalled := slices.ContainsFunc(found.calls, func(c javascript.Token) bool { return c.Text == name }) || name[0] == '$' || slices.Contains(addFunctions, name) && !found.own[name]
+		if of := typeFunctions[name]; found.mentions(name) && isCalled && of != t.def.EtlType && (!found.own[name] || name[0] == '$') {
+			return t.refuse(found.first[name], "%s belongs to ETL of the type %s, and this task is of the type %s", name, of, t.def.EtlType)
+		}
+	}
+	known, err := t.globals()
+	if err != nil {
+		return err
+	}
+	known = slices.Concat(readFunctions, []string{loadPrefix, "varchar", "nvarchar", "partitionBy", "noPartition"}, known)
+	for _, call := range found.calls {
+		name := call.Text
+		switch {
+		case found.own[name] || strings.HasPrefix(name, loadPrefix) || slices.Contains(beforeBrackets, name):
+		case slices.Contains(patchFunctions, name):
+			return t.refuse(call, "%s() belongs to patches: an ETL script reads its document, and sends by loadTo", name)
+		case slices.Contains(addFunctions, name):
+			return t.refuse(call, "%s() is a method of what loadTo returns: loadToOrders(this).%[1]s(...)", name)
+		case !slices.Contains(known, name):
+			if n := len(loadPrefix); len(name) > n && spelling.Distance(name[:n], loadPrefix) <= 1 {
+				known = append(known, loadPrefix+name[n:])
+			}
+			for _, f := range found.functions {
+				known = append(known, f.Text)
+			}
+			return t.refuse(call, "there is no function %s%s", name, didYouMean(name, known...))
+		}
+	}
+	return nil
+}
+
+// globals returns the names that all scripts have.
+func (t *Transformer) globals() (names []string, err error) {
+	p, err := t.engine.Compile("Object.getOwnPropertyNames(globalThis)", script.Expression)
+	if err != nil {
+		return nil, err
+	}
+	result, err := t.engine.Run(context.Background(), p, script.Input{Limits: scriptLimits})
+	if err != nil {
+		return nil, err
+	}
+	return names, json.Unmarshal(result.Returned, &names)
+}
+
+// takeTargets notes where the script loads to.
+func (t *Transformer) takeTargets(found *scan) error {
+	if t.anyTarget = found.computed != nil; t.anyTarget && t.isRaven() {
+		return t.refuse(*found.computed, "the collection must be written out, as in loadTo('Orders', ...): the task has to know where to delete what a document has made")
+	}
+	if len(found.targets) == 0 && !t.anyTarget {
+		return t.refuse(javascript.Token{}, "the script never calls loadTo, so nothing would be sent: add a call such as %s, or leave the script empty to send documents as they are", t.example())
+	}
+	for _, target := range found.targets {
+		if err := t.checkTarget(target.name); err != nil {
+			return t.refuse(target.at, "%v", err)
+		}
+		if !slices.Contains(t.targets, target.name) {
+			t.targets = append(t.targets, target.name)
+		}
+	}
+	return nil
+}
+
+func (t *Transformer) example() string {
+	name := "Orders"
+	if declared, _ := t.declared(); len(declared) > 0 {
+		name = declared[0]
+	} else if len(t.transform.Collections) > 0 {
+		name = t.transform.Collections[0]
+	}
+	return "loadTo('" + name + "', this)"
+}
+
+// declared returns the targets that the definition lists, and its member for them. That is empty if any name will do.
+func (t *Transformer) declared() (names []string, member string) {
+	switch {
+	case t.def.EtlType == connection.SQL:
+		for _, table := range t.def.Tables {
+			names = append(names, table.TableName)
+		}
+		return names, "SqlTables"
+	case t.def.EtlType == connection.ElasticSearch && len(t.def.ElasticIndexes) > 0:
+		for _, index := range t.def.ElasticIndexes {
+			names = append(names, index.IndexName)
+		}
+		return names, "ElasticIndexes"
+	}
+	return nil, ""
+}
+
+// checkTarget refuses a name that the destination cannot have. The error is an *Error.
+func (t *Transformer) checkTarget(name string) error {
+	isDefaultExchange := t.def.EtlType == connection.Queue && t.def.BrokerType == connection.RabbitMQ
+	switch {
+	case name == "" && !isDefaultExchange:
+		return failf("the name of the target is empty")
+	case len(name) > targetBytesMax || strings.ContainsFunc(name, unicode.IsControl):
+		return failf("the name of a target has at most %d bytes, and no control characters", targetBytesMax)
+	}
+	names, member := t.declared()
+	isIt := func(declared string) bool { // a table may have its schema before it, and quotes
+		short := strings.Trim(declared[strings.LastIndexByte(declared, '.')+1:], "\"`[]")
+		return strings.EqualFold(declared, name) || t.def.EtlType == connection.SQL && strings.EqualFold(short, name)
+	}
+	if member == "" || slices.ContainsFunc(names, isIt) {
+		return nil
+	}
+	hint := didYouMean(name, names...)
+	if hint == "" {
+		hint = ": add it there"
+	}
+	return failf("%s has no %q%s", member, name, hint)
+}

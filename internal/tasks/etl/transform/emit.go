@@ -1,0 +1,168 @@
+package transform
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// What functions.js emits about the row before. Other numbers are targets.
+const (
+	emitPartitions = -1
+	emitRoutingKey = -2
+	emitAttributes = -3
+)
+
+// nullPartition is what readers of partitioned folders take for null.
+const nullPartition = "__HIVE_DEFAULT_PARTITION__"
+
+// Emit implements script.Emitter.
+func (r *run) Emit(number int, text []byte) (err error) {
+	if r.isAsking {
+		return failf("a behavior function cannot call loadTo")
+	}
+	if text == nil {
+		return failf("loadTo() takes an object, not undefined")
+	}
+	if r.parsed, err = r.parser.Append(r.parsed[:0], text); err != nil {
+		return failf("loadTo(): %v", err)
+	}
+	doc, known := jsondoc.Doc(r.parsed), len(r.t.targets)
+	switch {
+	case number >= 0 && number < known:
+		return r.addRow(r.t.targets[number], doc)
+	case number >= known && number-known < len(r.computed):
+		return r.addRow(r.computed[number-known], doc)
+	case len(r.rows) == 0:
+	case number == emitPartitions:
+		return setPartitions(&r.rows[len(r.rows)-1], doc.Root())
+	case number == emitRoutingKey && r.t.def.BrokerType != connection.RabbitMQ:
+		return failf("only RabbitMQ has routing keys: give {PartitionKey: ...} to choose a partition")
+	case number == emitRoutingKey:
+		r.rows[len(r.rows)-1].RoutingKey = doc.Root().Str()
+		return nil
+	case number == emitAttributes:
+		return setAttributes(&r.rows[len(r.rows)-1].Attributes, doc.Root())
+	}
+	return failf("$emit() is not for scripts")
+}
+
+// addRow adds a copy of a body.
+func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
+	if kind := body.Root().Kind(); kind != jsondoc.Object {
+		return failf("loadTo() takes an object, not %s", withArticle(kind))
+	}
+	if len(r.rows) == rowsMax {
+		return failf("a document can become at most %d rows", rowsMax)
+	}
+	if r.t.isRaven() && strings.EqualFold(target, r.row.Collection) && r.ownRow() != nil {
+		return failf("the document is loaded to its own collection %s twice, and both would have its ID: load the others to another collection", target)
+	}
+	row := load.Row{Target: target}
+	_, hasMetadata := body.Root().Field(docrow.MetadataName)
+	if hasMarks := r.t.hasMarks && bytes.Contains(body.Text(), []byte(marker)); hasMarks || hasMetadata && !r.t.isRaven() {
+		if r.text, err = r.rewrite(r.text[:0], body.Root(), &row, hasMarks); err != nil {
+			return err
+		}
+		if r.parsed, err = r.parser.Append(r.parsed[:0], r.text); err != nil {
+			return failf("loadTo(): %v", err)
+		}
+		body = r.parsed
+	}
+	if r.bodyBytes += len(body.Text()); r.bodyBytes > rowBytesMax && r.t.program != nil {
+		return failf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
+	}
+	row.Body = slices.Clone(body)
+	r.rows = append(r.rows, row)
+	return nil
+}
+
+// ownRow returns the row that keeps the ID of the document, or nil.
+func (r *run) ownRow() *load.Row {
+	for i := range r.rows {
+		if strings.EqualFold(r.rows[i].Target, r.row.Collection) {
+			return &r.rows[i]
+		}
+	}
+	return nil
+}
+
+func withArticle(kind jsondoc.Kind) string {
+	switch kind {
+	case jsondoc.Null:
+		return "null"
+	case jsondoc.Array, jsondoc.Object:
+		return "an " + kind.String()
+	default:
+		return "a " + kind.String()
+	}
+}
+
+// scalarText returns a string, a number or a Boolean as a text.
+func scalarText(v jsondoc.Value) (text string, ok bool) {
+	switch v.Kind() {
+	case jsondoc.String:
+		return v.Str(), true
+	case jsondoc.Number, jsondoc.Bool:
+		return string(v.Raw()), true
+	default:
+		return "", false
+	}
+}
+
+func setPartitions(row *load.Row, levels jsondoc.Value) error {
+	for level := range levels.Items() {
+		if level.Len() != 2 {
+			return failf("a partition is a name and a value")
+		}
+		p := load.Partition{Name: level.At(0).Str(), Value: nullPartition}
+		if text, ok := scalarText(level.At(1)); ok {
+			p.Value = text
+		} else if !level.At(1).IsNull() {
+			return failf("the partition %q takes a string, a number or a date, not %s", p.Name, withArticle(level.At(1).Kind()))
+		}
+		row.Partitions = append(row.Partitions, p)
+	}
+	return nil
+}
+
+var attributeNames = []string{"Id", "Type", "Source", "PartitionKey", "DataSchema", "Subject", "Time"}
+
+func setAttributes(a *load.Attributes, given jsondoc.Value) (err error) {
+	if given.Kind() != jsondoc.Object {
+		return failf("the attributes of a message are an object, not %s", withArticle(given.Kind()))
+	}
+	texts := []*string{&a.ID, &a.Type, &a.Source, &a.PartitionKey, &a.DataSchema, &a.Subject}
+	for name, v := range given.Fields() {
+		text, isScalar := scalarText(v)
+		switch i := slices.IndexFunc(attributeNames, func(known string) bool { return strings.EqualFold(known, name) }); {
+		case i < 0:
+			return failf("a message has no attribute %q: there are %s", name, strings.Join(attributeNames, ", "))
+		case v.IsNull():
+		case i == len(texts):
+			if a.Time, err = timeOf(v); err != nil {
+				return err
+			}
+		case !isScalar:
+			return failf("the attribute %s takes a string, not %s", name, withArticle(v.Kind()))
+		default:
+			*texts[i] = text
+		}
+	}
+	return nil
+}
+
+func timeOf(v jsondoc.Value) (time.Time, error) {
+	at, err := instant.ParseDate(v.Str())
+	if err != nil {
+		return at, failf("%.100s is not a time: give a Date, or a string such as 2026-01-31T12:00:00Z", v.Raw())
+	}
+	return at, nil
+}

@@ -1,0 +1,161 @@
+package transform_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/transform"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+var engine = script.New(script.Options{})
+
+func TestMain(m *testing.M) {
+	code := m.Run()
+	engine.Close()
+	os.Exit(code)
+}
+
+var (
+	raven   = definition.Definition{EtlType: connection.Raven}
+	sql     = definition.Definition{EtlType: connection.SQL, Tables: []definition.Table{{TableName: "Orders"}, {TableName: "sales.Lines"}}}
+	olap    = definition.Definition{EtlType: connection.Olap, CustomPartitionValue: "eu"}
+	elastic = definition.Definition{EtlType: connection.ElasticSearch}
+	kafka   = definition.Definition{EtlType: connection.Queue, BrokerType: connection.Kafka}
+	rabbit  = definition.Definition{EtlType: connection.Queue, BrokerType: connection.RabbitMQ}
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func ofOrders(source string) definition.Transform {
+	return definition.Transform{Name: "t", Collections: []string{"Orders"}, Script: source}
+}
+
+type source struct {
+	*database.DB
+	t testing.TB
+}
+
+func newSource(t testing.TB) source {
+	t.Helper()
+	db, err := database.Open(database.Options{
+		Name: "db", Dir: "db", FS: memfs.New(), NodeTag: "A", DatabaseID: "replica000000000000001", Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+		Storage: database.StorageOptions{ManualFlush: true, JournalBytesMin: 64 << 10, JournalBytesMax: 1 << 20},
+	})
+	must(t, err)
+	t.Cleanup(func() { db.Close() })
+	return source{db, t}
+}
+
+func (s source) do(cmd database.Command) {
+	s.t.Helper()
+	must(s.t, s.Do(context.Background(), cmd))
+}
+
+// put stores a document, of which members is the text without braces.
+func (s source) put(id, collection, members string) {
+	s.t.Helper()
+	doc, err := jsondoc.Parse(fmt.Appendf(nil, `{%s,"@metadata":{"@collection":%q}}`, members, collection))
+	must(s.t, err)
+	s.do(&database.Put{In: docstore.Put{ID: id, Data: doc}})
+}
+
+// task is a transform with its cursor.
+type task struct {
+	*transform.Transformer
+	s      source
+	cursor *feed.Cursor
+	last   transform.Result
+}
+
+func (s source) task(def definition.Definition, t definition.Transform) *task {
+	s.t.Helper()
+	compiled, err := transform.Compile(engine, def, t)
+	must(s.t, err)
+	cursor, err := feed.Open(s.DB, compiled.Source(), "", nil)
+	must(s.t, err)
+	s.t.Cleanup(cursor.Close)
+	return &task{Transformer: compiled, s: s, cursor: cursor}
+}
+
+// want compares what the rows since the last call become, a line for each.
+func (k *task) want(lines ...string) {
+	t := k.s.t
+	t.Helper()
+	var got []string
+	must(t, k.s.View(func(tx *storage.ReadTx) error {
+		for row, err := range k.cursor.Read(tx) {
+			must(t, err)
+			if k.last, err = k.Apply(context.Background(), k.s.DB, tx, row); err != nil {
+				got = append(got, fmt.Sprintf("%T %v", err, err))
+			} else if !k.last.Skip {
+				got = append(got, describe(&k.last.Change))
+			}
+			k.cursor.Done(row.Etag)
+		}
+		return nil
+	}))
+	if got, want := strings.Join(got, "\n"), strings.Join(lines, "\n"); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+// describe begins with - for a delete, = for a change that replaces, and + for others.
+func describe(c *load.Change) string {
+	text := map[[2]bool]string{{true, true}: "-", {false, true}: "=", {false, false}: "+"}[[2]bool{c.Deleted, c.Replaces}] + c.ID
+	for _, row := range c.Rows {
+		text += fmt.Sprintf(" %s%s", row.Target, row.Body.Text())
+		for name, a := range row.Blobs {
+			text += fmt.Sprintf(" blob %s=%s", name, a.Name)
+		}
+		for _, extra := range []any{row.Types, row.Partitions, row.RoutingKey} {
+			if shown := fmt.Sprint(extra); !strings.HasSuffix(shown, "[]") && shown != "" {
+				text += " " + shown
+			}
+		}
+		if a := row.Attributes; a != (load.Attributes{}) {
+			text += fmt.Sprintf(" %s|%s|%s|%d", a.ID, a.Type, a.PartitionKey, a.Time.Year())
+		}
+		for _, a := range row.Attachments {
+			text += fmt.Sprintf(" file %s:%d", a.Name, a.Size)
+		}
+		text += describeParts(row.Counters, row.Series)
+	}
+	return text + describeParts(c.Counters, c.Series)
+}
+
+func describeParts(counters []load.Counter, series []load.Series) (text string) {
+	for _, c := range counters {
+		text += " " + map[bool]string{false: fmt.Sprintf("%s=%d", c.Name, c.Value), true: "no " + c.Name}[c.Deleted]
+	}
+	for _, s := range series {
+		text += " " + s.Name + "("
+		if len(s.Deleted) > 0 {
+			text += "cleared"
+		}
+		for _, e := range s.Entries {
+			text += fmt.Sprint(e.Values)
+		}
+		text += ")"
+	}
+	return text
+}

@@ -1,0 +1,210 @@
+package transform
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// call is a call with its arguments.
+type call struct {
+	name string
+	args []script.Value
+}
+
+// arg is null for what is missing.
+func (c call) arg(i int) jsondoc.Value {
+	if i >= len(c.args) || c.args[i].Doc == nil {
+		return jsondoc.Value{}
+	}
+	return c.args[i].Doc.Root()
+}
+
+func (c call) text(i int) (string, error) {
+	if v := c.arg(i); v.Kind() != jsondoc.String {
+		return "", failf("%s() takes a name, not %s", c.name, withArticle(v.Kind()))
+	}
+	return c.arg(i).Str(), nil
+}
+
+func value(text []byte) (script.Value, error) {
+	doc, err := jsondoc.Parse(text)
+	return script.Value{Doc: doc}, err
+}
+
+func number(n int64) (script.Value, error) { return value(strconv.AppendInt(nil, n, 10)) }
+
+var nullDoc, _ = jsondoc.Parse([]byte("null"))
+
+// null is that, unless there is an error.
+func null(err error) (script.Value, error) { return script.Value{Doc: nullDoc}, err }
+
+// Call implements script.Host.
+func (r *run) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
+	c := call{name, args}
+	switch name {
+	case "load", "noTracking.load", "getMetadata", "lastModified", "counter":
+		return r.ofDocument(c)
+	case "target":
+		return r.target(c.arg(0).Str())
+	case "lastRow":
+		return number(int64(len(r.rows) - 1))
+	case "getAttachments":
+		return list(r.row.Extensions.Attachments)
+	case "getCounters":
+		return list(r.row.Extensions.Counters)
+	case "getTimeSeries":
+		return list(r.row.Extensions.TimeSeries)
+	case "hasAttachment", "loadAttachment", "hasCounter", "loadCounter", "hasTimeSeries", "loadTimeSeries":
+		return r.ofPart(c)
+	case "addAttachment", "addCounter", "addTimeSeries":
+		return script.Value{}, r.add(c)
+	}
+	return script.Value{}, &script.NotOfferedError{Name: name}
+}
+
+// list returns a list of the metadata. Where a revision has an object in its place, it returns the names.
+func list(text []byte) (script.Value, error) {
+	if len(text) == 0 {
+		return value([]byte("[]"))
+	}
+	v, err := value(text)
+	if err != nil || text[0] == '[' {
+		return v, err
+	}
+	names := []byte{'['}
+	for name := range v.Doc.Root().Fields() {
+		if len(names) > 1 {
+			names = append(names, ',')
+		}
+		names = jsondoc.AppendString(names, name)
+	}
+	return value(append(names, ']'))
+}
+
+// target returns the number of a name that the script has computed.
+func (r *run) target(name string) (script.Value, error) {
+	i := slices.Index(r.computed, name)
+	if i < 0 {
+		if !r.t.anyTarget {
+			return null(failf("the target %q is not written out in the script", name))
+		}
+		if err := r.t.checkTarget(name); err != nil {
+			return null(err)
+		}
+		i, r.computed = len(r.computed), append(r.computed, name)
+	}
+	return number(int64(len(r.t.targets) + i))
+}
+
+// ofDocument answers the functions that take any document. The row's own is as the row has it, but for load.
+func (r *run) ofDocument(c call) (_ script.Value, err error) {
+	id, store := c.arg(0).Str(), r.db.Store()
+	doc, ok, isLoad := r.row.Document, !r.row.Deleted, strings.HasSuffix(c.name, "load")
+	if id == "" {
+		return null(nil)
+	}
+	if isLoad || !store.SameID(id, doc.ID) {
+		doc, ok, err = store.Get(r.tx, id)
+	}
+	switch {
+	case err != nil || !ok:
+		return null(err)
+	case isLoad:
+		return script.Value{Doc: doc.Data, ID: doc.ID}, nil
+	case c.name == "lastModified":
+		return number(doc.LastModified.UnixMilli())
+	case c.name == "counter":
+		found, ok, err := store.Counter(r.tx, id, c.arg(1).Str())
+		if err != nil || !ok {
+			return null(err)
+		}
+		return number(found.Total)
+	}
+	return metadataOf(&doc)
+}
+
+func metadataOf(doc *docstore.Document) (script.Value, error) {
+	all, err := jsondoc.Parse(doc.AppendNamedMetadata(nil))
+	metadata, _ := all.Root().Field(docrow.MetadataName)
+	return script.Value{Doc: metadata.Doc()}, err
+}
+
+// ofPart answers the functions that take the name of an attachment, a counter or a time series.
+func (r *run) ofPart(c call) (script.Value, error) {
+	name, err := c.text(0)
+	if err != nil {
+		return null(err)
+	}
+	var l loaded
+	switch c.name {
+	case "hasAttachment", "loadAttachment":
+		l.attachment, err = r.attachment(name)
+	case "hasCounter", "loadCounter":
+		l.counter, err = r.counter(name)
+	case "hasTimeSeries":
+		l.series, err = r.series(name, span{from: 1})
+	default:
+		var within span
+		if within, err = spanOf(c.arg(1), c.arg(2)); err == nil {
+			l.series, err = r.series(name, within)
+		}
+	}
+	switch {
+	case err != nil:
+		return null(err)
+	case strings.HasPrefix(c.name, "has"):
+		return value(strconv.AppendBool(nil, l != loaded{}))
+	case l == loaded{}:
+		return null(nil)
+	case l.counter != nil && !r.t.isRaven():
+		return number(l.counter.Value)
+	case l.series != nil && !r.t.isRaven():
+		return value(appendEntries(nil, l.series.Entries))
+	}
+	return r.mark(l)
+}
+
+// add gives a row what was loaded. Its arguments are the number of the row, maybe another name, and what was loaded or null.
+func (r *run) add(c call) (err error) {
+	i, ok := c.arg(0).Int64()
+	if !ok || i < 0 || i >= int64(len(r.rows)) || len(c.args) < 2 || len(c.args) > 3 {
+		return failf("%s() takes what load%s() returns, and before that another name if you like", c.name, c.name[len("add"):])
+	}
+	row, given, name := &r.rows[i], c.arg(len(c.args)-1), ""
+	if len(c.args) == 3 {
+		if name, err = c.text(1); err != nil {
+			return err
+		}
+	}
+	rename := func(own *string) {
+		if name != "" {
+			*own = name
+		}
+	}
+	switch l := r.loadedOf(given); {
+	case given.IsNull():
+	case c.name == "addAttachment" && l.attachment != nil:
+		row.Attachments = append(row.Attachments, *l.attachment)
+		rename(&row.Attachments[len(row.Attachments)-1].Name)
+	case c.name == "addCounter" && l.counter != nil:
+		row.Counters = append(row.Counters, *l.counter)
+		rename(&row.Counters[len(row.Counters)-1].Name)
+	case c.name == "addTimeSeries" && l.series != nil:
+		added := *l.series
+		if rename(&added.Name); r.out.Change.Replaces && !slices.ContainsFunc(row.Series, func(s load.Series) bool { return strings.EqualFold(s.Name, added.Name) }) {
+			added.Deleted = []load.Range{always.times()}
+		}
+		row.Series = append(row.Series, added)
+	default:
+		return failf("%s() takes what load%s() returns", c.name, c.name[len("add"):])
+	}
+	return nil
+}

@@ -1,0 +1,146 @@
+package transform
+
+import (
+	"bytes"
+	"encoding/base64"
+	"io"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// loaded is what loadAttachment, loadCounter or loadTimeSeries has found: one of the three. The script holds an object whose marker has its number.
+type loaded struct {
+	attachment *load.Attachment
+	counter    *load.Counter
+	series     *load.Series
+}
+
+// mark returns what stands for something in the script.
+func (r *run) mark(l loaded) (script.Value, error) {
+	r.loaded = append(r.loaded, l)
+	return value(append(strconv.AppendInt([]byte(`{"`+marker+`":`), int64(len(r.loaded)-1), 10), '}'))
+}
+
+// loadedOf is zero if v stands for nothing.
+func (r *run) loadedOf(v jsondoc.Value) loaded {
+	mark, _ := v.Field(marker)
+	if i, ok := mark.Int64(); ok && i >= 0 && i < int64(len(r.loaded)) {
+		return r.loaded[i]
+	}
+	return loaded{}
+}
+
+// rewrite appends a body as the destination gets it. Metadata is only for databases of documents.
+func (r *run) rewrite(dst []byte, body jsondoc.Value, row *load.Row, hasMarks bool) (_ []byte, err error) {
+	if _, ok := body.Field(marker); ok {
+		return dst, failf("loadTo() takes an object with members: write {Name: ...} around this")
+	}
+	dst = append(dst, '{')
+	start := len(dst)
+	for i := range body.Len() {
+		name, v := body.Entry(i)
+		if !r.t.isRaven() && string(name.Raw()) == `"`+docrow.MetadataName+`"` {
+			continue
+		}
+		if len(dst) > start {
+			dst = append(dst, ',')
+		}
+		if dst = append(append(dst, name.Raw()...), ':'); !hasMarks {
+			dst = v.AppendJSON(dst)
+		} else if dst, err = r.appendColumn(dst, name, v, row); err != nil {
+			return dst, err
+		}
+	}
+	return append(dst, '}'), nil
+}
+
+// appendColumn appends a member of a body, and notes in the row what JSON cannot say of it.
+func (r *run) appendColumn(dst []byte, name, v jsondoc.Value, row *load.Row) ([]byte, error) {
+	mark, _ := v.Field(marker)
+	hasBlobs := r.t.def.EtlType == connection.SQL || r.t.def.EtlType == connection.Olap
+	if a := r.loadedOf(v).attachment; a != nil && hasBlobs {
+		if row.Blobs == nil {
+			row.Blobs = map[string]load.Attachment{}
+		}
+		row.Blobs[name.Str()] = *a
+		r.out.Bytes += int(a.Size)
+		return append(dst, "null"...), nil
+	}
+	if kind := mark.Str(); kind == "varchar" || kind == "nvarchar" {
+		given, _ := v.Field("Size")
+		size, ok := given.Int64()
+		if !ok || size == 0 || size < -1 || size > 1<<30 {
+			return dst, failf("the size of %s() for %s is a whole number above 0, or -1 for no limit", kind, name.Raw())
+		}
+		if row.Types == nil {
+			row.Types = map[string]load.ColumnType{}
+		}
+		row.Types[name.Str()] = load.ColumnType{Name: kind, Size: int(size)}
+	}
+	return r.appendResolved(dst, v)
+}
+
+// appendResolved appends a value, with what its marked objects stand for.
+func (r *run) appendResolved(dst []byte, v jsondoc.Value) (_ []byte, err error) {
+	if v.Len() == 0 || !bytes.Contains(v.Raw(), []byte(marker)) {
+		return v.AppendJSON(dst), nil
+	}
+	if _, ok := v.Field(marker); ok {
+		return r.appendMarked(dst, v)
+	}
+	raw := v.Raw()
+	dst = append(dst, raw[0])
+	for i := range v.Len() {
+		name, item := v.Entry(i)
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		if v.Kind() == jsondoc.Object {
+			dst = append(append(dst, name.Raw()...), ':')
+		}
+		if dst, err = r.appendResolved(dst, item); err != nil {
+			return dst, err
+		}
+	}
+	return append(dst, raw[len(raw)-1]), nil
+}
+
+func (r *run) appendMarked(dst []byte, v jsondoc.Value) ([]byte, error) {
+	if len(dst) > rowBytesMax {
+		return dst, failf("a document can become at most %d MiB of JSON", rowBytesMax>>20)
+	}
+	switch l := r.loadedOf(v); {
+	case l.attachment != nil:
+		return appendBase64(dst, l.attachment)
+	case l.counter != nil:
+		return strconv.AppendInt(dst, l.counter.Value, 10), nil
+	case l.series != nil:
+		return appendEntries(dst, l.series.Entries), nil
+	}
+	inner, ok := v.Field("Value")
+	if !ok {
+		return append(dst, "null"...), nil
+	}
+	return r.appendResolved(dst, inner)
+}
+
+func appendBase64(dst []byte, a *load.Attachment) ([]byte, error) {
+	if int64(len(dst))+a.Size/3*4 > rowBytesMax {
+		return dst, failf("the attachment %q has %d bytes, and a document can become at most %d MiB of JSON", a.Name, a.Size, rowBytesMax>>20)
+	}
+	content, err := a.Open()
+	if err != nil {
+		return dst, err
+	}
+	defer content.Close() //nolint:errcheck // it was only read
+	data := make([]byte, a.Size)
+	if _, err := io.ReadFull(content, data); err != nil {
+		return dst, err
+	}
+	return append(base64.StdEncoding.AppendEncode(append(dst, '"'), data), '"'), nil
+}

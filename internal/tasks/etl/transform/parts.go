@@ -1,0 +1,234 @@
+package transform
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// entryBytes is about what an entry of a time series, or a counter, takes as JSON.
+const entryBytes = 64
+
+// addParts gives the row that keeps the ID what goes with it unasked, or by a behavior function.
+func (r *run) addParts() (err error) {
+	if own := r.ownRow(); own != nil && r.row.Extensions.Flags() != 0 {
+		if r.t.program == nil {
+			own.Attachments, err = r.attachments()
+		}
+		if err == nil && !r.t.transform.Revisions {
+			err = r.addCounters(own)
+		}
+		if err == nil && !r.t.transform.Revisions {
+			err = r.addSeries(own)
+		}
+	}
+	for i := range r.rows {
+		for _, a := range r.rows[i].Attachments {
+			r.out.Bytes += int(a.Size)
+		}
+		r.count(r.rows[i].Counters, r.rows[i].Series)
+	}
+	return err
+}
+
+func (r *run) count(counters []load.Counter, series []load.Series) {
+	r.out.Bytes += entryBytes * len(counters)
+	for i := range series {
+		r.out.Bytes += entryBytes * (1 + len(series[i].Entries))
+	}
+}
+
+// addCounters adds all values: changes that came before the document was there, or while the script left it out, were not sent.
+func (r *run) addCounters(own *load.Row) error {
+	for c, err := range r.db.Store().Counters(r.tx, r.row.ID) {
+		isWanted := false
+		if err == nil {
+			isWanted, err = r.wantsCounter(c.Name)
+		}
+		if err != nil {
+			return err
+		}
+		if isWanted {
+			own.Counters = append(own.Counters, load.Counter{Name: c.Name, Value: c.Total})
+		}
+	}
+	return nil
+}
+
+// addSeries names the series, for a destination that lacks one. They are sent whole only in the place of a change that has failed.
+func (r *run) addSeries(own *load.Row) error {
+	for record, err := range r.db.Store().SeriesOf(r.tx, r.row.ID) {
+		if err != nil {
+			return err
+		}
+		wanted, ok, err := r.wantedOfSeries(record.Name)
+		if err != nil {
+			return err
+		}
+		if !ok {
+			continue
+		}
+		s := load.Series{Name: record.Name, Missed: missed(r.db, r.row.ID, record.Name, wanted, r.row.Etag)}
+		if r.row.Again {
+			s.Deleted, s.Missed = []load.Range{wanted.times()}, nil
+			if s.Entries, err = entries(r.tx, r.db.Store(), r.row.ID, s.Name, wanted); err != nil {
+				return err
+			}
+		}
+		own.Series = append(own.Series, s)
+	}
+	return nil
+}
+
+// part makes a change of counters or a time series that have changed without their document.
+func (r *run) part() error {
+	change, part := &r.out.Change, r.row.Part
+	r.out.Skip = true
+	if r.t.program != nil && !slices.ContainsFunc(r.t.targets, func(name string) bool { return strings.EqualFold(name, r.row.Collection) }) {
+		return nil
+	}
+	for i := range part.Counters {
+		c := &part.Counters[i]
+		if isWanted, err := r.wantsCounter(c.Name); err != nil {
+			return err
+		} else if isWanted {
+			change.Counters = append(change.Counters, load.Counter{Name: c.Name, Value: c.Total, Deleted: !c.Parts.Live()})
+		}
+	}
+	if part.Series != "" {
+		if err := r.changedSeries(); err != nil {
+			return err
+		}
+	}
+	if len(change.Counters)+len(change.Series) == 0 {
+		return nil
+	}
+	if part.Early {
+		err := r.load()
+		own := r.ownRow()
+		if err != nil || own == nil {
+			return err
+		}
+		change.Rows = []load.Row{{Target: own.Target, Body: own.Body}}
+	}
+	r.out.Skip = false
+	r.count(change.Counters, change.Series)
+	return nil
+}
+
+func (r *run) changedSeries() error {
+	part, store := r.row.Part, r.db.Store()
+	s := load.Series{Name: part.Series}
+	if _, record, ok, err := store.Series(r.tx, r.row.ID, s.Name); err != nil {
+		return err
+	} else if ok {
+		s.Name = record.Name
+	}
+	wanted, ok, err := r.wantedOfSeries(s.Name)
+	changed := span{max(wanted.from, part.From), min(wanted.to, part.To)}
+	if err != nil || !ok || changed.from > changed.to {
+		return err
+	}
+	if part.Cleared {
+		s.Deleted = []load.Range{changed.times()}
+	}
+	s.Entries, err = entries(r.tx, store, r.row.ID, s.Name, changed)
+	s.Missed = missed(r.db, r.row.ID, s.Name, wanted, r.row.Etag)
+	r.out.Change.Series = []load.Series{s}
+	return err
+}
+
+// missed returns a load.Series.Missed for a row with an etag.
+func missed(db *database.DB, id, name string, wanted span, etag int64) func() ([]load.Entry, error) {
+	return func() (all []load.Entry, err error) {
+		err = db.View(func(tx *storage.ReadTx) error {
+			isPassed, err := db.Store().SeriesWrittenBefore(tx, id, name, etag)
+			if isPassed {
+				all, err = entries(tx, db.Store(), id, name, wanted)
+			}
+			return err
+		})
+		return all, err
+	}
+}
+
+func (s span) times() load.Range { return load.Range{From: s.from.Time(), To: s.to.Time()} }
+
+// counter is nil if the row has none of that name. A revision has the value that it has kept.
+func (r *run) counter(name string) (*load.Counter, error) {
+	if kept := r.row.Extensions.Counters; len(kept) == 0 {
+		return nil, nil
+	} else if kept[0] == '{' {
+		values, err := jsondoc.Parse(kept)
+		for each, v := range values.Root().Fields() {
+			if total, _ := v.Int64(); strings.EqualFold(each, name) {
+				return &load.Counter{Name: each, Value: total}, nil
+			}
+		}
+		return nil, err
+	}
+	c, ok, err := r.db.Store().Counter(r.tx, r.row.ID, name)
+	if err != nil || !ok {
+		return nil, err
+	}
+	return &load.Counter{Name: c.Name, Value: c.Total}, nil
+}
+
+// series is nil if the row has none of that name.
+func (r *run) series(name string, within span) (*load.Series, error) {
+	_, record, ok, err := r.db.Store().Series(r.tx, r.row.ID, name)
+	if err != nil || !ok {
+		return nil, err
+	}
+	s := &load.Series{Name: record.Name}
+	s.Entries, err = entries(r.tx, r.db.Store(), r.row.ID, name, within)
+	if r.entries += len(s.Entries); err == nil && r.entries > entriesMax {
+		return nil, failf("a script can load at most %d entries of time series for a document", entriesMax)
+	}
+	return s, err
+}
+
+// entries reads a series. Those of an incremental one are its sums.
+func entries(tx storage.Tx, store *bundle.Store, id, name string, within span) (all []load.Entry, err error) {
+	view, _, ok, err := store.Series(tx, id, name)
+	if err != nil || !ok || within.from > within.to {
+		return nil, err
+	}
+	add := func(e timeseries.Entry, failure error) bool {
+		if err = failure; err == nil && len(all) == entriesMax {
+			err = failf("the time series %q has more than %d entries to send at once: choose a range of time", name, entriesMax)
+		}
+		all = append(all, load.Entry{At: e.At.Time(), Tag: e.Tag, Values: slices.Clone(e.Values)})
+		return err == nil
+	}
+	if timeseries.KindOf(name) == timeseries.Plain {
+		view.Range(within.from, within.to)(add)
+	} else {
+		view.Sums(within.from, within.to)(func(s timeseries.Sum, err error) bool { return add(timeseries.Entry{At: s.At, Values: s.Values}, err) })
+	}
+	return all, err
+}
+
+// appendEntries appends an array of entries as clients read them.
+func appendEntries(dst []byte, all []load.Entry) []byte {
+	dst = append(dst, '[')
+	for i, e := range all {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = jsondoc.AppendString(append(dst, `{"Timestamp":`...), timeseries.InstantOf(e.At).String())
+		if dst = append(dst, `,"Tag":`...); e.Tag == "" {
+			dst = append(dst, "null"...)
+		} else {
+			dst = jsondoc.AppendString(dst, e.Tag)
+		}
+		dst = append(bundle.AppendSeriesValues(append(dst, `,"Values":`...), e.Values), '}')
+	}
+	return append(dst, ']')
+}

@@ -1,0 +1,109 @@
+package transform
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/javascript"
+)
+
+const loadPrefix = "loadTo"
+
+// scan is what the tokens of a script tell. They have no scopes: a name that is defined anywhere counts as the script's own everywhere.
+type scan struct {
+	first     map[string]javascript.Token // where each name stands first, members too
+	uses      map[string]int              // how often it stands there
+	own       map[string]bool             // names that stand elsewhere than before the arguments of a call, so the script may define them
+	calls     []javascript.Token          // of functions, not of methods
+	loaders   []string                    // such as loadToOrders
+	targets   []target
+	computed  *javascript.Token  // a loadTo whose target is not a literal
+	functions []javascript.Token // names of those that the script declares outside of all brackets
+	behaviors []javascript.Token // those of them that the task calls
+}
+
+// target is a name after loadTo.
+type target struct {
+	name string
+	at   javascript.Token
+}
+
+func scanOf(source string) *scan {
+	s := &scan{first: map[string]javascript.Token{}, uses: map[string]int{}, own: map[string]bool{}}
+	tokens := javascript.Tokens(source)
+	at := func(i int) (t javascript.Token) {
+		if i >= 0 && i < len(tokens) {
+			t = tokens[i]
+		}
+		return t
+	}
+	closers, depths := brackets(tokens)
+	declared := map[string]bool{}
+	var loads []int
+	for i, t := range tokens {
+		if t.Kind != javascript.Name {
+			continue
+		}
+		if s.uses[t.Text]++; s.uses[t.Text] == 1 {
+			s.first[t.Text] = t
+		}
+		before := at(i - 1)
+		switch {
+		case before.Is(".") || before.Is("?."):
+			continue
+		case slices.Contains([]string{"function", "const", "let", "var", "class"}, before.Text):
+			s.own[t.Text], declared[t.Text] = true, true
+			if before.Text == "function" && depths[i] == 0 {
+				s.functions = append(s.functions, t)
+			}
+		case at(i+1).Is("(") && !at(closers[i+1]+1).Is("{"): // else it is a method that is being defined
+			s.calls = append(s.calls, t)
+		default:
+			s.own[t.Text] = true
+		}
+		isKey := at(i+1).Is(":") && (before.Is("{") || before.Is(","))
+		if strings.HasPrefix(t.Text, loadPrefix) && !isKey {
+			loads = append(loads, i)
+		}
+	}
+	for _, i := range loads {
+		if !declared[tokens[i].Text] {
+			s.addLoad(tokens[i], at(i+1), at(i+2), at(i+3))
+		}
+	}
+	return s
+}
+
+// brackets returns, for each token, the one that closes it if it is a bracket, and how many are open before it.
+func brackets(tokens []javascript.Token) (closers, depths []int) {
+	closers, depths = make([]int, len(tokens)), make([]int, len(tokens))
+	var open []int
+	for i, t := range tokens {
+		switch depths[i] = len(open); {
+		case t.Is("(") || t.Is("[") || t.Is("{"):
+			open = append(open, i)
+		case (t.Is(")") || t.Is("]") || t.Is("}")) && len(open) > 0:
+			closers[open[len(open)-1]], open = i, open[:len(open)-1]
+		}
+	}
+	return closers, depths
+}
+
+// addLoad notes a name that begins with loadTo, and is followed by three tokens.
+func (s *scan) addLoad(t, open, argument, after javascript.Token) {
+	isQuoted := argument.Kind == javascript.String || argument.Kind == javascript.Template && argument.EndsValue
+	switch {
+	case t.Text != loadPrefix:
+		if !slices.Contains(s.loaders, t.Text) {
+			s.loaders, s.targets = append(s.loaders, t.Text), append(s.targets, target{t.Text[len(loadPrefix):], t})
+		}
+	case open.Is("(") && isQuoted && after.Is(",") && !strings.Contains(argument.Text, `\`):
+		s.targets = append(s.targets, target{argument.Text[1 : len(argument.Text)-1], argument})
+	case s.computed == nil:
+		s.computed = &t
+	}
+}
+
+func (s *scan) mentions(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return s.uses[name] > 0 })
+}
