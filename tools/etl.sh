@@ -38,3 +38,13 @@ link postgresql initdb postgres
 
 command -v mariadbd >/dev/null || debian mariadb-server
 link mariadb-server mariadb-install-db mariadbd
+
+# OpenSearch stands in for Elasticsearch, and DuckDB reads Parquet files. OpenSearch is linked as the folder that also has its Java.
+if [ ! -x "$dir/conda/bin/duckdb" ]; then
+	if ! command -v micromamba >/dev/null; then
+		echo "the tests of ETL need OpenSearch and DuckDB from conda-forge: install micromamba" >&2
+		exit 1
+	fi
+	micromamba create --quiet --yes --prefix "$dir/conda" --override-channels --channel conda-forge opensearch=3.5.0 duckdb-cli >/dev/null
+fi
+ln -sf "$dir/conda/bin/duckdb" "$dir/duckdb"

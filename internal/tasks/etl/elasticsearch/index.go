@@ -60,7 +60,9 @@ func (d *destination) prepare(ctx context.Context, x index) (string, error) {
 
 // findField returns the ID property or its subfield, whichever is a keyword. It is empty if the index has no such property yet.
 func (d *destination) findField(ctx context.Context, x index) (string, error) {
-	var told struct{ Fields map[string]map[string]struct{} }
+	var told struct {
+		Fields map[string]map[string]struct{}
+	}
 	subfield := x.idProperty + ".keyword"
 	if err := d.client.do(ctx, http.MethodGet, x.path("/_field_caps?fields="+url.QueryEscape(x.idProperty+","+subfield)), nil, &told); err != nil {
 		return "", err

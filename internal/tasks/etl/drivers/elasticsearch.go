@@ -1,0 +1,8 @@
+package drivers
+
+import (
+	"github.com/rookerydb/rookery/internal/tasks/etl/elasticsearch"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+func (build) elasticsearch() load.Driver { return elasticsearch.New }

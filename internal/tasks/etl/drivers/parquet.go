@@ -1,0 +1,10 @@
+//go:build !slim && !noparquet
+
+package drivers
+
+import (
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/parquet"
+)
+
+func (build) parquet() load.Driver { return parquet.New }

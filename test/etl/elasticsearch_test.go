@@ -1,0 +1,176 @@
+package etl_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/elasticsearch"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+var openSearch = &outside.Server{
+	Name: "opensearch",
+	// It refuses root, and its user may not be able to look into the checkout: so it gets a copy.
+	Prepare: func(t *testing.T, dir string) {
+		t.Helper()
+		conda := filepath.Join(os.Getenv("ROOKERY_ETL"), "conda")
+		runToEnd(t, exec.Command("cp", "-R", conda+"/libexec/opensearch", dir+"/server"))
+		runToEnd(t, exec.Command("cp", "-RL", conda+"/lib/jvm", dir+"/jvm"))
+		must(t, os.WriteFile(dir+"/server/config/jvm.options", []byte("-Xms512m\n-Xmx512m\n-XX:TieredStopAtLevel=1\n--add-modules=jdk.incubator.vector\n-javaagent:agent/opensearch-agent.jar\n"), 0o644))
+		for _, folder := range []string{"plugins", "logs", "extensions"} {
+			must(t, os.MkdirAll(dir+"/server/"+folder, 0o755))
+		}
+		must(t, filepath.WalkDir(dir+"/server", func(path string, e fs.DirEntry, err error) error {
+			if err == nil && e.IsDir() {
+				err = os.Chmod(path, 0o777)
+			}
+			return err
+		}))
+	},
+	Command: func(t *testing.T, dir, port string) *exec.Cmd {
+		t.Helper()
+		cmd := exec.Command(dir+"/server/bin/opensearch", "-Ediscovery.type=single-node", "-Enetwork.host=127.0.0.1", "-Ehttp.port="+port, "-Etransport.port=0",
+			"-Ecluster.routing.allocation.disk.threshold_enabled=false")
+		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "OPENSEARCH_JAVA_HOME=" + dir + "/jvm", "OPENSEARCH_TMPDIR=" + dir}
+		return outside.Unprivileged(t, dir, cmd)
+	},
+}
+
+// searchIndex is an index of its own for a test, behind a proxy.
+type searchIndex struct {
+	t     *testing.T
+	name  string
+	proxy *outside.Proxy
+}
+
+func newSearchIndex(t *testing.T) searchIndex {
+	t.Helper()
+	needServers(t)
+	x := searchIndex{t, newName(), outside.NewProxy(t, openSearch.Address(t))}
+	outside.Await(t, "OpenSearch", func() error { return x.ask("GET", "/_cluster/health?wait_for_status=yellow", "", nil) })
+	return x
+}
+
+func (x searchIndex) ask(method, path, body string, into any) error {
+	request, _ := http.NewRequestWithContext(x.t.Context(), method, "http://"+x.proxy.Server+path, strings.NewReader(body))
+	request.Header.Set("Content-Type", "application/json")
+	response, err := (&http.Client{Transport: outside.OnlyHere().Transport(nil)}).Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close() //nolint:errcheck // it was only read
+	if response.StatusCode != http.StatusOK {
+		return errors.New(response.Status)
+	}
+	return json.NewDecoder(response.Body).Decode(&into)
+}
+
+// owner returns a destination that has begun.
+func (x searchIndex) owner() load.Destination {
+	x.t.Helper()
+	o := load.Options{Targets: []string{x.name}, Node: testNode()}
+	o.Connection.Nodes, o.Transform.Script = []string{"http://" + x.proxy.Address}, "loadTo…"
+	d, err := elasticsearch.New(o)
+	must(x.t, err)
+	x.t.Cleanup(d.Close)
+	_, err = d.Begin(x.t.Context(), 1)
+	must(x.t, err)
+	return d
+}
+
+func (x searchIndex) change(id string, totals ...string) load.Change {
+	c := load.Change{ID: id, Replaces: true, Deleted: len(totals) == 0}
+	for _, total := range totals {
+		c.Rows = append(c.Rows, rowOf(x.t, x.name, `{"Total":`+total+`}`))
+	}
+	return c
+}
+
+func (x searchIndex) has(want string) error {
+	var found struct {
+		Hits struct {
+			Hits []struct {
+				Source struct{ DocumentID, Total any } `json:"_source"`
+			}
+		}
+	}
+	if err := errors.Join(x.ask("POST", "/"+x.name+"/_refresh", "", nil), x.ask("GET", "/"+x.name+"/_search?size=100", "", &found)); err != nil {
+		return err
+	}
+	var got []string
+	for _, hit := range found.Hits.Hits {
+		got = append(got, fmt.Sprint(hit.Source.DocumentID, "=", hit.Source.Total))
+	}
+	if slices.Sort(got); strings.Join(got, " ") != want {
+		return fmt.Errorf("the index has %q, want %q", got, want)
+	}
+	return nil
+}
+
+func TestElasticsearch_ReplacesAndRepeats(t *testing.T) {
+	for name, mapping := range map[string]string{"new": "", "without the field": `{}`, "with a text field": `{"mappings":{"properties":{"DocumentId":{"type":"text","fields":{"keyword":{"type":"keyword"}}}}}}`} {
+		t.Run(name, func(t *testing.T) {
+			x := newSearchIndex(t)
+			if mapping != "" {
+				must(t, x.ask("PUT", "/"+x.name, mapping, nil))
+			}
+			d := x.owner()
+			if report := d.Check(t.Context()); !strings.HasPrefix(report.Server, "OpenSearch") || report.Missing != nil {
+				t.Errorf("got %+v, want a server that lacks nothing", report)
+			}
+			must(t, send(t, d, load.Checkpoint{}, x.change("Orders/1", "1", "2", "3"), x.change("orders/2", "4", "5"), x.change("orders/1 2", "6")))
+			for range 2 {
+				must(t, send(t, d, load.Checkpoint{}, x.change("ORDERS/1", "7", "8"), x.change("orders/2")))
+				must(t, x.has("orders/1 2=6 orders/1=7 orders/1=8"))
+			}
+		})
+	}
+}
+
+func TestElasticsearch_FormerOwnerChangesNothing(t *testing.T) {
+	x := newSearchIndex(t)
+	former, owner := x.owner(), x.owner()
+	must(t, send(t, owner, load.Checkpoint{}, x.change("orders/1", "1", "2")))
+	for _, late := range []load.Change{x.change("orders/1", "0"), x.change("orders/1")} {
+		if err := send(t, former, load.Checkpoint{}, late); !strings.Contains(fmt.Sprint(err), "has a newer version") {
+			t.Errorf("got %v, want a conflict", err)
+		}
+	}
+	must(t, x.has("orders/1=1 orders/1=2"))
+}
+
+func TestElasticsearch_RefusesOneDocument(t *testing.T) {
+	x := newSearchIndex(t)
+	d := x.owner()
+	must(t, send(t, d, load.Checkpoint{}, x.change("orders/1", "1"), x.change("orders/2", "2", "3")))
+	err := send(t, d, load.Checkpoint{}, x.change("orders/1", `"much"`), x.change("orders/2", "4"))
+	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !refused.Loaded || len(refused.Changes) != 1 || !strings.Contains(fmt.Sprint(refused.Changes[0]), "[Total]") {
+		t.Errorf("got %v, want the first document refused for its Total", err)
+	}
+	must(t, x.has("orders/1=1 orders/2=4"))
+}
+
+func TestElasticsearch_GoesOnAfterLostResponseAndOutage(t *testing.T) {
+	x := newSearchIndex(t)
+	d := x.owner()
+	must(t, send(t, d, load.Checkpoint{}, x.change("orders/1", "1", "2")))
+	for _, fail := range []func(){func() { x.proxy.Next(outside.Cut{After: "external_gte"}) }, func() { x.proxy.SetDown(true); d.Close() }} {
+		fail()
+		if err := send(t, d, load.Checkpoint{}, x.change("orders/1", "3")); err == nil || errors.As(err, new(*load.RefusedError)) {
+			t.Fatalf("got %v, want an error that makes the task wait", err)
+		}
+	}
+	x.proxy.SetDown(false)
+	_, err := d.Begin(t.Context(), 1)
+	must(t, errors.Join(err, send(t, d, load.Checkpoint{}, x.change("orders/1", "3")), x.has("orders/1=3")))
+}
