@@ -35,6 +35,10 @@ var commandsAccess = map[string]commandAccess{
 	"version": usesNothing,
 	"man":     usesFiles,
 
+	"definitions export": callsAPI("GET /databases/{db}/admin/definitions", access.AdminDatabase),
+	"definitions diff":   callsAPI("POST /databases/{db}/admin/definitions", access.AdminDatabase),
+	"definitions apply":  callsAPI("POST /databases/{db}/admin/definitions", access.AdminDatabase),
+
 	"help":                  usesNothing,
 	"completion bash":       usesNothing,
 	"completion fish":       usesNothing,

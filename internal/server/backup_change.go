@@ -28,6 +28,7 @@ func (ref BackupRef) selects(b state.Backup) bool {
 type BackupChange struct {
 	RequestID  string
 	ByOperator bool // else the caller administers only the database
+	CheckOnly  bool // nothing is proposed
 }
 
 // ChangedBackup is the outcome of a change.
@@ -105,6 +106,9 @@ func assignmentOf(task definition.Task) state.Assignment {
 }
 
 func (s *Server) proposeBackup(ctx context.Context, by BackupChange, id uint64, cmd state.Command) (ChangedBackup, error) {
+	if by.CheckOnly {
+		return ChangedBackup{}, nil
+	}
 	result, err := s.Propose(ctx, by.RequestID, cmd)
 	if err != nil {
 		return ChangedBackup{}, err

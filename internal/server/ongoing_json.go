@@ -126,6 +126,16 @@ func OngoingJSON(d *state.Database, t state.OngoingTask) json.RawMessage {
 	return state.MustMarshal(m)
 }
 
+// OngoingAsStored returns what OngoingJSON would after c was put: the check of a kind may complete a definition. One that it refuses comes back as it is.
+func (s *Server) OngoingAsStored(d *state.Database, c OngoingChange) json.RawMessage {
+	cmd, err := s.prepareOngoing(d, c)
+	if err != nil {
+		kind, _ := state.FindOngoingKind(c.Kind)
+		cmd.Task = state.OngoingTask{Kind: c.Kind, Name: c.Name, Definition: c.Definition, ConnectionString: state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString}}
+	}
+	return OngoingJSON(d, cmd.Task)
+}
+
 func (m members) setCommon(t state.OngoingTask, paused bool, to state.Assignment) {
 	m.set("TaskId", t.ID)
 	m.set("Name", t.Name)

@@ -195,10 +195,15 @@ func (e *subscriptionEdit) update(ctx context.Context, old state.Subscription, c
 
 // check refuses a definition that cannot run. Like all checks here, it comes before the proposal, which may raise the version of a node that is alone.
 func (e *subscriptionEdit) check(def state.Subscription) error {
+	return CheckSubscription(e.unit.db, def)
+}
+
+// CheckSubscription refuses a definition that cannot run on a database.
+func CheckSubscription(db *database.DB, def state.Subscription) error {
 	if err := cmp.Or(def.Check(), webhook.Check(def.Webhook)); err != nil {
 		return err
 	}
-	scripts, _ := e.unit.db.Scripts()
+	scripts, _ := db.Scripts()
 	_, err := query.NewMatcher(def.Query, query.MatcherOptions{OrderBy: def.OrderBy, Scripts: scripts})
 	return blameSubscription(err)
 }

@@ -66,6 +66,7 @@ func follow(t *testing.T, s *server, path string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	dir := t.TempDir() // for the files that the commands make
 	places := strings.NewReplacer("http://127.0.0.1:8080", s.url, "bin/rookery", binary)
 	shown := strings.NewReplacer(s.url, "http://127.0.0.1:8080", binary, "bin/rookery")
 	now := fenced.ReplaceAllStringFunc(string(text), func(block string) string {
@@ -73,7 +74,9 @@ func follow(t *testing.T, s *server, path string) {
 		commands, want := places.Replace(parts[1]), parts[2]
 		ctx, cancel := context.WithTimeout(t.Context(), blockTime)
 		defer cancel()
-		out, err := exec.CommandContext(ctx, "bash", "-eu", "-c", "U="+s.url+"\n"+commands).CombinedOutput()
+		shell := exec.CommandContext(ctx, "bash", "-eu", "-c", "U="+s.url+"\n"+commands)
+		shell.Dir = dir
+		out, err := shell.CombinedOutput()
 		if err != nil {
 			t.Errorf("%s\n%v\n%s", commands, err, out)
 		}

@@ -32,6 +32,7 @@ func descriptions() []openapi.Group {
 		{Name: "Tasks", Routes: append(describeTasks(), describeOngoingTasks()...)},
 		{Name: "Subscriptions", Routes: append(describeSubscriptions(), describeWorkers()...)},
 		{Name: "Backups", Routes: describeBackups()},
+		{Name: "Definitions", Routes: describeDefinitions()},
 		{Name: "Database diagnostics", Routes: describeInside()},
 		{Name: "Server-wide database management", Routes: describeDatabases()},
 		{Name: "Operations", Routes: describeOperations()},

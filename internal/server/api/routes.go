@@ -183,6 +183,8 @@ func routes() []route {
 		{"GET", "/databases/{db}/healthcheck", mayRead, (*handler).getHealth},
 		{"GET", "/databases/{db}/info/tcp", mayRead, (*handler).getInfoTCP},
 		{"GET", "/databases/{db}/admin/record", mayAdmin, (*handler).getOwnRecord},
+		{"GET", "/databases/{db}/admin/definitions", mayAdmin, (*handler).getDefinitions},
+		{"POST", "/databases/{db}/admin/definitions", mayAdmin, (*handler).postDefinitions}, // each definition needs what its own route does
 		{"GET", "/databases/{db}/admin/configuration/settings", mayAdmin, (*handler).getDatabaseSettings},
 		{"PUT", "/databases/{db}/admin/configuration/settings", mayAdmin, (*handler).putSettings},
 		{"GET", "/databases/{db}/configuration/client", mayRead, (*handler).getClientConfiguration},

@@ -1,0 +1,118 @@
+package deploy_test
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/tasks/deploy"
+)
+
+// tasks is a kind in memory, whose Key is a secret.
+func tasks(stored map[string]string) []*deploy.Kind {
+	masked := func(text []byte) []byte {
+		return regexp.MustCompile(`"Key": ?"[^"]*"`).ReplaceAll(text, []byte(`"Key":"***"`))
+	}
+	return []*deploy.Kind{{
+		Name: "Task", Folder: "tasks", Local: []string{"TaskId", "Disabled"}, Initial: []string{"Disabled"}, Terse: true,
+		List: func() (list []deploy.Stored, _ error) {
+			for name, text := range stored {
+				list = append(list, deploy.Stored{Name: name, Text: masked([]byte(text))})
+			}
+			return list, nil
+		},
+		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) { return masked(text), nil },
+		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
+			if c.Wanted["Script"] == "wrong" {
+				return errors.New("the script is wrong")
+			}
+			return nil
+		},
+		Apply: func(c *deploy.Change) error {
+			if c.Old != nil {
+				delete(stored, c.Old.Name)
+			}
+			if c.Action != deploy.Delete {
+				stored[fmt.Sprint(c.Wanted["Name"])] = strings.Join(strings.Fields(string(c.Text())), "")
+			}
+			return nil
+		},
+	}}
+}
+
+func planOf(t *testing.T, stored map[string]string, prune bool, pairs ...string) (plan deploy.Plan, told []string) {
+	t.Helper()
+	var files []deploy.File
+	for i := 0; i < len(pairs); i += 2 {
+		files = append(files, deploy.File{File: pairs[i], Definition: []byte(pairs[i+1])})
+	}
+	plan, err := deploy.NewPlan(tasks(stored), files, prune)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range plan {
+		told = append(told, strings.TrimSpace(fmt.Sprint(c.Action, " ", c.File, " ", c.Note)))
+	}
+	return plan, told
+}
+
+func TestExport_LeavesOutSecretsAndWhatIsLocal(t *testing.T) {
+	files, err := deploy.Export(tasks(map[string]string{
+		"a/b": `{"TaskId":7,"Disabled":true,"Big":12345678901234567890,"Name":"a/b","Off":false,"To":{"Key":"s3cret","Off":false,"Port":null},"List":[]}`,
+		"a_b": `{}`, "../NUL": `{}`, "NUL": `{}`,
+	}))
+	var got []string
+	for _, f := range files {
+		got = append(got, f.File+" "+string(f.Definition))
+	}
+	want := []string{
+		"tasks/___NUL.json {}\n", "tasks/NUL_.json {}\n",
+		"tasks/a_b-c14cddc0.json {\n  \"Name\": \"a/b\",\n  \"Big\": 12345678901234567890,\n  \"To\": {\n    \"Off\": false\n  }\n}\n", "tasks/a_b.json {}\n",
+	}
+	if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		t.Error(diff, err)
+	}
+}
+
+func TestPlan_AppliesOnceAndKeepsWhatIsLocal(t *testing.T) {
+	stored := map[string]string{"Old": `{"Name":"Old"}`, "Same": `{"Name":"Same","TaskId":3}`, "Orders": `{"Name":"Orders","TaskId":7,"Disabled":true,"Script":"a\nb\nc","To":{"Key":"s3cret"}}`}
+	files := []string{
+		"tasks/same.json", `{"Name":"same","Off":false,"Disabled":true}`, "Tasks/new.json", `{"Name":"New","TaskId":7,"Disabled":true,"Key":"***"}`,
+		"tasks/any name.json", `{"Name":"Orders","Disabled":false,"Script":"a\nB\nc","To":{}}`,
+	}
+	kept, told := planOf(t, stored, false, files...)
+	if diff := cmp.Diff([]string{"Create Tasks/new.json", "Update tasks/any name.json", "Keep tasks/Old.json"}, told); diff != "" {
+		t.Fatal(diff)
+	}
+	if !strings.Contains(kept[1].Diff, "\n     a\n-    b\n+    B\n     c\n") {
+		t.Errorf("the diff does not show the line that changes:\n%s", kept[1].Diff)
+	}
+	pruned, _ := planOf(t, stored, true, files...)
+	if err := pruned.Apply(); err != nil || pruned.ID() == kept.ID() {
+		t.Fatal(err, pruned.ID())
+	}
+	want := map[string]string{"New": `{"Name":"New","Disabled":true}`, "Same": `{"Name":"Same","TaskId":3}`, "Orders": `{"Name":"Orders","Disabled":true,"Script":"a\nB\nc","TaskId":7,"To":{"Key":"***"}}`}
+	if diff := cmp.Diff(want, stored); diff != "" {
+		t.Error(diff)
+	}
+	if _, told := planOf(t, stored, true, files...); told != nil {
+		t.Errorf("the second plan has %q", told)
+	}
+}
+
+func TestPlan_NamesEachWrongFile(t *testing.T) {
+	plan, told := planOf(t, nil, false, "task/a.json", `{}`, "tasks/b.json", `[]`, "tasks/c.json", `{}`, "tasks/d.json", `{"Name":"d","Script":"wrong"}`, "tasks/e.json", `{"Name":"D"}`,
+		"tasks/f.json", `{"Name":"f","To":{"Key":"s3cret"}}`)
+	want := []string{
+		"Refused task/a.json it is in none of the folders tasks", "Refused tasks/b.json a definition is a JSON object", "Refused tasks/c.json it has no Name",
+		"Refused tasks/d.json the script is wrong", "Refused tasks/e.json tasks/d.json has the same name",
+		"Refused tasks/f.json To.Key is a secret, which does not belong in a file: remove it, and set it in each environment",
+	}
+	if diff := cmp.Diff(want, told); diff != "" || !plan.IsRefused() || plan[5].Diff != "" {
+		t.Error(diff, plan[5].Diff)
+	}
+}

@@ -1,0 +1,161 @@
+package deploy
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// Object is a definition, or a part of one. Its numbers keep their text.
+type Object = map[string]any
+
+func parse(text []byte) (o Object, err error) {
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if decoder.Decode(&o) != nil || o == nil {
+		return nil, errors.New("a definition is a JSON object")
+	}
+	return o, nil
+}
+
+// portable returns what of a definition is the same in all environments.
+func (k *Kind) portable(text []byte) (Object, error) {
+	o, err := parse(text)
+	if err != nil {
+		return nil, err
+	}
+	strip(o)
+	maps.DeleteFunc(o, func(name string, v any) bool {
+		usual, hasDefault := k.Defaults[name]
+		return slices.Contains(k.Local, name) || k.Terse && isZero(v) || hasDefault && v == usual
+	})
+	return o, nil
+}
+
+// strip removes the members that are null, and those that stand for a secret.
+func strip(v any) {
+	switch v := v.(type) {
+	case Object:
+		for name, member := range v {
+			if strip(member); member == nil || member == hidden.Mask {
+				delete(v, name)
+			}
+		}
+	case []any:
+		for _, item := range v {
+			strip(item)
+		}
+	}
+}
+
+func isZero(v any) bool {
+	switch v := v.(type) {
+	case Object:
+		return len(v) == 0
+	case []any:
+		return len(v) == 0
+	}
+	return v == false || v == "" || v == json.Number("0")
+}
+
+// secretIn returns the path of a member of given that has a mask in normal; empty if there is none.
+func secretIn(given, normal Object) string {
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		for other, v := range normal {
+			if !strings.EqualFold(name, other) { // as routes read them
+				continue
+			}
+			if text, ok := given[name].(string); ok && v == hidden.Mask && text != hidden.Mask {
+				return name
+			}
+			inner, _ := given[name].(Object)
+			if normal, ok := v.(Object); ok {
+				if path := secretIn(inner, normal); path != "" {
+					return name + "." + path
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// checkKnown refuses a member that the kind would drop: the file would seem to be applied, and do nothing.
+func checkKnown(given, normal Object) error {
+	known := slices.Sorted(maps.Keys(normal))
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if !isZero(given[name]) && !slices.ContainsFunc(known, func(other string) bool { return strings.EqualFold(name, other) }) {
+			return fmt.Errorf("the property %q is unknown: there are %s", name, strings.Join(known, ", "))
+		}
+	}
+	return nil
+}
+
+// keepMasks gives o the masks of old where it says nothing, so that an update keeps the secrets.
+func keepMasks(o, old Object) {
+	for name, v := range old {
+		if inner, ok := o[name].(Object); ok {
+			before, _ := v.(Object)
+			keepMasks(inner, before)
+		} else if v == hidden.Mask && o[name] == nil {
+			o[name] = v
+		}
+	}
+}
+
+// shown prints a definition, always alike. With byLines each line of a script gets its own, which is for a diff and no JSON.
+func (k *Kind) shown(o Object, byLines bool) string {
+	if o == nil {
+		return ""
+	}
+	if k.Hide != nil {
+		o, _ = parse(marshal(o))
+		k.Hide(o)
+	}
+	return string(appendValue(nil, o, "\n", byLines)) + "\n"
+}
+
+func marshal(v any) []byte { return appendValue(nil, v, "\n", false) }
+
+func appendValue(dst []byte, v any, indent string, byLines bool) []byte {
+	inner := indent + "  "
+	switch v := v.(type) {
+	case Object:
+		names := slices.Sorted(maps.Keys(v))
+		if i := slices.Index(names, "Name"); i > 0 {
+			names = slices.Insert(slices.Delete(names, i, i+1), 0, "Name")
+		}
+		dst = append(dst, '{')
+		for _, name := range names {
+			dst = append(appendValue(append(jsondoc.AppendString(append(dst, inner...), name), ": "...), v[name], inner, byLines), ',')
+		}
+		return closed(dst, indent, '}')
+	case []any:
+		dst = append(dst, '[')
+		for _, item := range v {
+			dst = append(appendValue(append(dst, inner...), item, inner, byLines), ',')
+		}
+		return closed(dst, indent, ']')
+	case string:
+		if byLines && strings.Contains(v, "\n") {
+			return append(dst, `"""`+inner+strings.NewReplacer("\n", inner, "\r", `\r`).Replace(v)+indent+`"""`...)
+		}
+		return jsondoc.AppendString(dst, v)
+	}
+	text, _ := json.Marshal(v) // a number, true, false or null
+	return append(dst, text...)
+}
+
+// closed ends a list, whose last item has a comma too many.
+func closed(dst []byte, indent string, bracket byte) []byte {
+	if last := len(dst) - 1; dst[last] == ',' {
+		dst = append(dst[:last], indent...)
+	}
+	return append(dst, bracket)
+}
