@@ -1,0 +1,10 @@
+//go:build !slim && !nomysql
+
+package drivers
+
+import (
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/mysql"
+)
+
+func (build) mysql() load.Driver { return mysql.New }

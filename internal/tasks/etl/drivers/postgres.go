@@ -1,0 +1,10 @@
+//go:build !slim && !nopostgres
+
+package drivers
+
+import (
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/postgres"
+)
+
+func (build) postgres() load.Driver { return postgres.New }

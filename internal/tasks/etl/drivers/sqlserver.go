@@ -1,0 +1,10 @@
+//go:build !slim && !nosqlserver
+
+package drivers
+
+import (
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/sqlserver"
+)
+
+func (build) sqlserver() load.Driver { return sqlserver.New }

@@ -1,0 +1,160 @@
+package mysql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
+)
+
+const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128) CHARACTER SET ascii COLLATE ascii_bin PRIMARY KEY, " +
+	"term bigint NOT NULL, batch bigint NOT NULL, position mediumtext CHARACTER SET utf8mb4 NOT NULL) ENGINE = InnoDB"
+
+// setup has the server refuse what it would cut or replace, and drop an owner that froze with the lock on its position.
+const setup = "SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ZERO_DATE,NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION', " +
+	"SESSION time_zone = '+00:00', SESSION wait_timeout = 40, SESSION autocommit = 1"
+
+// New implements load.Driver.
+func New(o load.Options) (load.Destination, error) {
+	settings, err := syntax.Parse(o)
+	if err != nil {
+		return nil, err
+	}
+	placeholder := func(int) string { return "?" }
+	return sql.New(&sql.Dialect{
+		Quotes: "``", Placeholder: placeholder,
+		Delete: deleteRows, IDsMax: 500,
+		Insert:  func(s *sql.Statement) string { return s.InsertValues(placeholder) },
+		RowsMax: 1000, ParametersMax: 16384,
+		Begin: "START TRANSACTION", Commit: "COMMIT", Rollback: "ROLLBACK",
+		CreatePosition:    createPosition,
+		TryCreatePosition: "PREPARE rookery_check FROM '" + createPosition + "'", // which checks privileges; CREATE cannot be rolled back
+		AddPosition:       "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES (?, 0, 0, '') ON DUPLICATE KEY UPDATE term = term",
+		NoRows:            "FROM DUAL WHERE 1 = 0",
+		Version: "SELECT CONCAT(IF(VERSION() LIKE '%MariaDB%', 'MariaDB ', 'MySQL '), SUBSTRING_INDEX(VERSION(), '-', 1)), " +
+			"CONCAT(QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', 1)), '@', QUOTE(SUBSTRING_INDEX(CURRENT_USER(), '@', -1)))",
+		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
+			return connect(ctx, o.Policy, settings, address)
+		},
+		Columns: columns, Indexed: indexed, WithoutTransactions: withoutTransactions, Cause: cause,
+	}, settings, o)
+}
+
+// deleteRows finds rows by the index, and compares once more: the usual collations take "café" for "cafe", and those are two documents.
+func deleteRows(t *sql.Table, ids []string) (string, []any) {
+	args := make([]any, 2*len(ids))
+	for i, id := range ids {
+		args[i], args[len(ids)+i] = id, id
+	}
+	list := func(item string) string { return strings.Repeat(item+", ", len(ids)-1) + item }
+	return fmt.Sprintf("DELETE FROM %s WHERE %s IN (%s) AND CAST(LOWER(CONVERT(%[2]s USING utf8mb4)) AS BINARY) IN (%[4]s)", t.Quoted, t.QuotedID, list("?"), list("LOWER(?)")), args
+}
+
+func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
+	session, config := &sql.Standard{Policy: policy, Advice: "raise max_allowed_packet"}, driver.NewConfig()
+	config.Net, config.Addr, config.DialFunc = "tcp", address.String(), session.DialContext
+	config.User, config.Passwd, config.DBName = s.User, s.Password, s.Database
+	config.TLS, config.AllowFallbackToPlaintext = s.TLSConfig(address.Host), s.TLS == sql.Prefer
+	config.ClientFoundRows, config.MaxAllowedPacket, config.Logger = true, 0, &driver.NopLogger{} // 0: as the server says
+	connector, err := driver.NewConnector(config)
+	if err != nil {
+		return nil, err
+	}
+	if err := session.Open(ctx, connector, setup); err != nil {
+		return nil, err
+	}
+	rows, err := session.Query(ctx, "SELECT @@max_allowed_packet")
+	if err != nil {
+		session.Close()
+		return nil, err
+	}
+	for _, row := range rows {
+		packet, _ := strconv.Atoi(row[0])
+		session.ValueBytesMax = packet - 1024 // the server ends the connection for more
+	}
+	return session, nil
+}
+
+var kinds = map[string]sql.Kind{
+	"bit": sql.Integer, "tinyint": sql.Integer, "smallint": sql.Integer, "mediumint": sql.Integer, "int": sql.Integer, "bigint": sql.Integer, "decimal": sql.Decimal,
+	"date": sql.Date, "datetime": sql.Timestamp, "timestamp": sql.Timestamp,
+	"binary": sql.Binary, "varbinary": sql.Binary, "tinyblob": sql.Binary, "blob": sql.Binary, "mediumblob": sql.Binary, "longblob": sql.Binary,
+}
+
+func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
+	rows, err := s.Query(ctx, "SHOW COLUMNS FROM "+t.Quoted)
+	if n := number(err); n == 1146 || n == 1049 || cause(err) == sql.Denied { // no such table, no such database
+		return nil, nil
+	}
+	for _, row := range rows {
+		if len(row) < 2 {
+			break
+		}
+		declared, _, _ := strings.Cut(row[1], " ") // such as datetime(6), or bigint unsigned
+		name, size, _ := strings.Cut(declared, "(")
+		digits, _ := strconv.Atoi(strings.TrimSuffix(size, ")"))
+		all = append(all, sql.Column{Name: row[0], Kind: kinds[name], Digits: digits})
+	}
+	return all, err
+}
+
+// named is the condition for a table in information_schema.
+func named(t *sql.Table) (string, []any) {
+	if len(t.Parts) == 1 {
+		return "t.table_schema = DATABASE() AND t.table_name = ?", []any{t.Parts[0]}
+	}
+	return "t.table_schema = ? AND t.table_name = ?", []any{t.Parts[0], t.Parts[1]}
+}
+
+func indexed(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
+	condition, args := named(t)
+	rows, err := s.Query(ctx, "SELECT 1 FROM information_schema.statistics t WHERE "+condition+" AND t.seq_in_index = 1 AND t.column_name = ? "+
+		"UNION ALL SELECT 1 FROM information_schema.tables t WHERE "+condition+" AND t.table_type = 'VIEW'", slices.Concat(args, []any{t.IDColumn}, args)...)
+	return len(rows) > 0, err
+}
+
+func withoutTransactions(ctx context.Context, s sql.Session, t *sql.Table) (string, error) {
+	condition, args := named(t)
+	rows, err := s.Query(ctx, "SELECT t.engine FROM information_schema.tables t JOIN information_schema.engines e ON e.engine = t.engine WHERE "+condition+
+		" AND e.transactions <> 'YES'", args...)
+	if len(rows) == 0 {
+		return "", err
+	}
+	return rows[0][0], err
+}
+
+func number(err error) uint16 {
+	if e, ok := errors.AsType[*driver.MySQLError](err); ok {
+		return e.Number
+	}
+	return 0
+}
+
+// cause goes by the SQLSTATE, and by the number where that says nothing.
+func cause(err error) sql.Cause {
+	e, ok := errors.AsType[*driver.MySQLError](err)
+	if !ok {
+		return sql.Unavailable
+	}
+	switch e.Number {
+	case 1044, 1142, 1143:
+		return sql.Denied
+	case 1118, 1265, 1300, 1364, 1366, 1369, 1411, // a row too large, truncated, not in the character set, no default, a wrong value, a check option
+		1526, 1644, 1906, 3105, 3819, 3854, 3988: // no partition, SIGNAL in a trigger, a generated column, a check constraint, not convertible
+		return sql.BadRow
+	case 1267, 1270, 1271: // an ID that the character set of its column lacks
+		return sql.BadRow
+	}
+	if class := string(e.SQLState[:2]); class == "22" || class == "23" {
+		return sql.BadRow
+	}
+	return sql.Unavailable
+}

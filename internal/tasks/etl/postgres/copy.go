@@ -1,0 +1,176 @@
+package postgres
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"io"
+	"regexp"
+	"strconv"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
+)
+
+// chunkBytes is about what the library sends in one message.
+const chunkBytes = 60 << 10
+
+// copyLine reads the context of an error. If the server speaks another language, the task finds the row by halving the batch.
+var copyLine = regexp.MustCompile(`(?m)^COPY [^\n]*?, line (\d+)(?:, column ([^\n]*?): )?`)
+
+// Insert writes lines while the server reads them.
+func (s session) Insert(ctx context.Context, st *sql.Statement, columns []sql.Column) error {
+	from, to := io.Pipe()
+	written := make(chan error, 1)
+	go func() {
+		err := (&lines{w: to}).write(st, columns)
+		to.CloseWithError(err)
+		written <- err
+	}()
+	_, err := s.conn.CopyFrom(ctx, opaque{from}, st.Text)
+	_ = from.Close() // never fails
+	if own := <-written; own != nil && !errors.Is(own, io.ErrClosedPipe) {
+		return own
+	}
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && cause(err) == sql.BadRow {
+		if found := copyLine.FindStringSubmatch(e.Where); found != nil {
+			if line, _ := strconv.Atoi(found[1]); line >= 1 && line <= len(st.Rows) {
+				return &sql.RowError{Row: line - 1, Err: explain(err)}
+			}
+		}
+	}
+	return explain(err)
+}
+
+// opaque keeps the text of an error from the server, to which the library would send it.
+type opaque struct{ io.Reader }
+
+func (o opaque) Read(b []byte) (int, error) {
+	n, err := o.Reader.Read(b)
+	if err != nil && err != io.EOF { //nolint:errorlint // an attachment that ends early wraps it
+		err = errors.New("the sender has given up")
+	}
+	return n, err
+}
+
+// lines writes the text format of COPY.
+type lines struct {
+	w            io.Writer
+	buf, scratch []byte
+}
+
+func (l *lines) write(s *sql.Statement, columns []sql.Column) error {
+	for row := range s.Rows {
+		l.buf = appendEscaped(l.buf, s.Rows[row].ID)
+		for i := 1; i < len(columns); i++ {
+			l.buf = append(l.buf, '\t')
+			if err := l.value(row, columns[i], s.Value(row, i)); err != nil {
+				return err
+			}
+		}
+		l.buf = append(l.buf, '\n')
+		if err := l.flush(chunkBytes); err != nil {
+			return err
+		}
+	}
+	return l.flush(1)
+}
+
+func (l *lines) flush(atLeast int) error {
+	if len(l.buf) < atLeast {
+		return nil
+	}
+	_, err := l.w.Write(l.buf)
+	l.buf = l.buf[:0]
+	return err
+}
+
+// Write takes the content of a bytea.
+func (l *lines) Write(b []byte) (int, error) {
+	l.buf = hex.AppendEncode(l.buf, b)
+	return len(b), l.flush(chunkBytes)
+}
+
+func (l *lines) value(row int, c sql.Column, v sql.Value) (err error) {
+	switch {
+	case v.Blob != nil:
+		l.buf = append(l.buf, `\\x`...)
+		return c.WriteBlob(l, row, v.Blob)
+	case v.IsNull():
+		l.buf = append(l.buf, `\N`...)
+		return nil
+	case c.Kind == sql.Array && v.Kind() == jsondoc.Array:
+		l.scratch = appendArray(l.scratch[:0], v.Value)
+	default:
+		if l.scratch, err = c.Append(l.scratch[:0], v.Value); err != nil {
+			return &sql.RowError{Row: row, Err: err}
+		}
+	}
+	if c.Kind == sql.Binary {
+		l.buf = hex.AppendEncode(append(l.buf, `\\x`...), l.scratch)
+	} else {
+		l.buf = appendEscaped(l.buf, l.scratch)
+	}
+	return nil
+}
+
+// escapes has the letter for each byte that means something to COPY. The server refuses a NUL, and would otherwise end the text there.
+var escapes = [256]byte{'\\': '\\', '\t': 't', '\n': 'n', '\r': 'r', 0: '0'}
+
+func appendEscaped[T string | []byte](dst []byte, text T) []byte {
+	start := 0
+	for i := range len(text) {
+		if letter := escapes[text[i]]; letter != 0 {
+			dst, start = append(append(dst, text[start:i]...), '\\', letter), i+1
+			if letter == '0' {
+				dst = append(dst, "00"...) // or digits that follow would be a part of it
+			}
+		}
+	}
+	return append(dst, text[start:]...)
+}
+
+// appendArray writes the text of an array type. Objects in it are JSON.
+func appendArray(dst []byte, array jsondoc.Value) []byte {
+	dst = append(dst, '{')
+	for i := range array.Len() {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		switch v := array.At(i); v.Kind() {
+		case jsondoc.Null:
+			dst = append(dst, "NULL"...)
+		case jsondoc.Array:
+			dst = appendArray(dst, v)
+		case jsondoc.String:
+			dst = appendElement(dst, v.Bytes(nil))
+		default:
+			dst = appendElement(dst, v.Raw())
+		}
+	}
+	return append(dst, '}')
+}
+
+func appendList(dst []byte, texts []string) []byte {
+	dst = append(dst, '{')
+	for i, text := range texts {
+		if i > 0 {
+			dst = append(dst, ',')
+		}
+		dst = appendElement(dst, text)
+	}
+	return append(dst, '}')
+}
+
+func appendElement[T string | []byte](dst []byte, text T) []byte {
+	dst = append(dst, '"')
+	for i := range len(text) {
+		if text[i] == '"' || text[i] == '\\' {
+			dst = append(dst, '\\')
+		}
+		dst = append(dst, text[i])
+	}
+	return append(dst, '"')
+}

@@ -1,0 +1,105 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
+)
+
+const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128) PRIMARY KEY, term bigint NOT NULL, batch bigint NOT NULL, position text NOT NULL)"
+
+// begin sets all for the transaction alone, so that it works through a pooler.
+//
+// A table that is being filled has no statistics yet, and the planner would read all of it for each delete. Where no index is left to it, it takes the scan for so
+// costly that it would compile it. A commit that is not flushed could be lost after the cluster has noted its position.
+const begin = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '60s';
+SELECT set_config('synchronous_commit', 'local', true) WHERE current_setting('synchronous_commit') = 'off'`
+
+// New implements load.Driver.
+func New(o load.Options) (load.Destination, error) {
+	settings, err := syntax.Parse(o)
+	if err != nil {
+		return nil, err
+	}
+	return sql.New(&sql.Dialect{
+		Quotes: `""`, CaseSensitive: true, NoNUL: true,
+		Placeholder: func(n int) string { return "$" + strconv.Itoa(n) },
+		Delete: func(t *sql.Table, ids []string) (string, []any) {
+			return fmt.Sprintf("DELETE FROM %s WHERE %s = ANY($1)", t.Quoted, t.QuotedID), []any{ids} // the list takes the column's type, such as citext
+		},
+		IDsMax: 16384,
+		Insert: func(s *sql.Statement) string { return "COPY " + s.Into() + " FROM STDIN" },
+		Begin:  begin, Commit: "COMMIT", Rollback: "ROLLBACK",
+		CreatePosition: createPosition, TryCreatePosition: createPosition,
+		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES ($1, 0, 0, '') ON CONFLICT DO NOTHING",
+		// No timeout ends a COPY whose client is silent. xmax is the transaction that is changing a row.
+		Evict:   "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a, " + sql.PositionTable + " p WHERE a.backend_xid = p.xmax AND p.task = $1 AND p.term <= $2",
+		NoRows:  "WHERE false",
+		Version: "SELECT 'PostgreSQL ' || split_part(current_setting('server_version'), ' ', 1), quote_ident(current_user)",
+		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
+			return connect(ctx, o.Policy, settings, address)
+		},
+		Columns: columns, Indexed: indexed, Cause: cause,
+	}, settings, o)
+}
+
+// kinds are by the names of types.
+var kinds = map[string]sql.Kind{
+	"int2": sql.Integer, "int4": sql.Integer, "int8": sql.Integer, "numeric": sql.Decimal, "date": sql.Date, "timestamp": sql.Timestamp, "bytea": sql.Binary,
+}
+
+func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
+	rows, err := s.Query(ctx, `SELECT a.attname, coalesce(b.typname, t.typname), t.typcategory, a.atttypmod
+FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype
+WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`, t.Quoted)
+	if cause(err) == sql.Denied { // the use of the schema
+		return nil, nil
+	}
+	for _, row := range rows {
+		c := sql.Column{Name: row[0], Kind: kinds[row[1]], Digits: 6}
+		if row[2] == "A" {
+			c.Kind = sql.Array
+		}
+		if digits, _ := strconv.Atoi(row[3]); c.Kind == sql.Timestamp && digits >= 0 {
+			c.Digits = digits
+		}
+		all = append(all, c)
+	}
+	return all, err
+}
+
+func indexed(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
+	rows, err := s.Query(ctx, `SELECT 1 FROM pg_catalog.pg_class c WHERE c.oid = to_regclass($1) AND (c.relkind NOT IN ('r', 'p') OR EXISTS (
+SELECT FROM pg_catalog.pg_index i JOIN pg_catalog.pg_attribute a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0]
+WHERE i.indrelid = c.oid AND i.indisvalid AND i.indpred IS NULL AND a.attname = $2))`, t.Quoted, t.IDColumn)
+	return len(rows) > 0, err
+}
+
+// cause goes by Appendix A of PostgreSQL's manual.
+func cause(err error) sql.Cause {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok || len(e.Code) != 5 {
+		return sql.Unavailable
+	}
+	switch e.Code {
+	case "42501", "3F000": // the latter: no schema on the search path may be used
+		return sql.Denied
+	case "54000", "54001", "42P10", "428C9": // too large for an index, nested too deeply, a value for a generated column
+		return sql.BadRow
+	case "42601": // types such as tsvector and hstore call a bad value a syntax error
+		if copyLine.MatchString(e.Where) {
+			return sql.BadRow
+		}
+	}
+	switch e.Code[:2] {
+	case "22", "23", "44", "P0": // data, constraints, check options, and what triggers raise
+		return sql.BadRow
+	}
+	return sql.Unavailable
+}

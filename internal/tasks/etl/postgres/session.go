@@ -1,0 +1,130 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
+)
+
+// blank leaves nothing to the node's environment: the library only takes a configuration that it has parsed, and fills what that lacks from PG* variables and files.
+const blank = `host=host port=5432 user=user password=password dbname=database connect_timeout=0 target_session_attrs=any require_auth=''
+sslmode=disable sslrootcert='' sslcert='' sslkey='' sslcertmode=disable sslnegotiation=postgres channel_binding=prefer min_protocol_version=3.0 max_protocol_version=3.0`
+
+const (
+	// messageBytesMax bounds what a server can make the node allocate. The longest answer is a position, or an error that quotes a value.
+	messageBytesMax = 2 * sql.RowBytesMax
+	closeTimeout    = time.Second
+)
+
+type session struct{ conn *pgconn.PgConn }
+
+func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
+	config, err := pgconn.ParseConfig(blank)
+	if err != nil {
+		return nil, errors.New("the node's environment has a PGSERVICE that cannot be read: unset it")
+	}
+	config.Host, config.Port, config.Database, config.User, config.Password = address.Host, address.Port, s.Database, s.User, s.Password
+	config.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil } // the policy does that
+	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return policy.Dial(ctx, "tcp", address.String())
+	}
+	config.TLSConfig, config.Fallbacks, config.MaxProtocolMessageBodyLen = s.TLSConfig(address.Host), nil, messageBytesMax
+	if s.TLS == sql.Prefer {
+		config.Fallbacks = []*pgconn.FallbackConfig{{Host: address.Host, Port: address.Port}}
+	}
+	if len(s.Hosts) > 1 {
+		config.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+	}
+	config.ChannelBinding = s.Others[channelBinding]
+	config.RuntimeParams = map[string]string{"client_encoding": "UTF8", "TimeZone": "UTC", "application_name": s.Application}
+	for _, name := range []sql.Key{searchPath, timeZone, options} {
+		if value := s.Others[name]; value != "" {
+			config.RuntimeParams[string(name)] = value
+		}
+	}
+	conn, err := pgconn.ConnectConfig(ctx, config)
+	if err != nil {
+		return nil, lastAttempt(err)
+	}
+	return session{conn}, nil
+}
+
+// lastAttempt leaves out that a server has no TLS, if it was asked without as well.
+func lastAttempt(err error) error {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return e
+	}
+	if all, ok := errors.Unwrap(err).(interface{ Unwrap() []error }); ok {
+		attempts := all.Unwrap()
+		if err = attempts[len(attempts)-1]; errors.Unwrap(err) != nil {
+			return errors.Unwrap(err) // without the address, which the caller adds
+		}
+	}
+	return err
+}
+
+func (s session) Close() {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	_ = s.conn.Close(ctx) // the socket is closed in any case
+}
+
+func (s session) Exec(ctx context.Context, text string, args ...any) (int64, error) {
+	if len(args) == 0 {
+		return 0, explain(s.conn.Exec(ctx, text).Close()) // it may be several statements
+	}
+	tag, err := s.conn.ExecParams(ctx, text, parameters(args), nil, nil, nil).Close()
+	return tag.RowsAffected(), explain(err)
+}
+
+func (s session) Query(ctx context.Context, text string, args ...any) (rows [][]string, _ error) {
+	result := s.conn.ExecParams(ctx, text, parameters(args), nil, nil, nil).Read()
+	for _, values := range result.Rows {
+		row := make([]string, len(values))
+		for i, value := range values {
+			row[i] = string(value)
+		}
+		rows = append(rows, row)
+	}
+	return rows, result.Err
+}
+
+func parameters(args []any) [][]byte {
+	texts := make([][]byte, len(args))
+	for i, arg := range args {
+		switch arg := arg.(type) {
+		case string:
+			texts[i] = append([]byte{}, arg...) // nil would be NULL
+		case int64:
+			texts[i] = strconv.AppendInt(nil, arg, 10)
+		case []string:
+			texts[i] = appendList(nil, arg)
+		default:
+			panic(fmt.Sprintf("BUG: a parameter of type %T", arg))
+		}
+	}
+	return texts
+}
+
+// explain adds what the server tells besides its message, such as the column or the key.
+func explain(err error) error {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
+		return err
+	}
+	if found := copyLine.FindStringSubmatch(e.Where); found != nil && found[2] != "" {
+		err = fmt.Errorf("column %q: %w", found[2], err)
+	}
+	if e.Detail != "" {
+		err = fmt.Errorf("%w: %.200s", err, e.Detail)
+	}
+	return err
+}

@@ -1,0 +1,45 @@
+package postgres
+
+import (
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
+)
+
+// The first three are also the names of the server's settings.
+const (
+	searchPath     sql.Key = "search_path"
+	timeZone       sql.Key = "TimeZone"
+	options        sql.Key = "options"
+	channelBinding sql.Key = "Channel Binding"
+)
+
+// syntax is that of Npgsql, and of libpq's URLs.
+var syntax = sql.Syntax{
+	Example: "Host=db.example.com;Port=5432;Database=dw;Username=etl;Password=...",
+	Schemes: []string{"postgresql", "postgres"},
+	Port:    5432,
+	Keys: map[sql.Key]string{
+		searchPath: "searchpath", timeZone: "timezone", options: "options", channelBinding: "channelbinding",
+		sql.SSLMode: "sslmode", sql.Authority: "rootcertificate sslrootcert",
+		sql.File: "passfile service servicefile sslcertificate sslcert sslkey sslpassword sslcrl",
+		sql.Ignored: `trustservercertificate clientencoding encoding includeerrordetail includeerrordetails logparameters connectionpruninginterval tcpkeepalive
+			tcpkeepalivetime tcpkeepaliveinterval readbuffersize writebuffersize socketreceivebuffersize socketsendbuffersize maxautoprepare autoprepareminusages
+			noresetonclose multiplexing targetsessionattributes targetsessionattrs loadbalancehosts hostrecheckseconds servercompatibilitymode loadtablecomposites`,
+		sql.Foreign: "checkcertificaterevocation",
+	},
+	Finish: func(s *sql.Settings, _ *load.Options) (err error) {
+		s.Others[channelBinding], err = sql.Choose(s, channelBinding, "Disable, Prefer or Require", map[string]string{
+			"": "prefer", "disable": "disable", "prefer": "prefer", "require": "require",
+		})
+		if err != nil {
+			return err
+		}
+		s.TLS, err = sql.Choose(s, sql.SSLMode, "Disable, Prefer, Require, VerifyCA or VerifyFull", map[string]sql.TLSMode{
+			"": sql.Prefer, "disable": sql.Disable, "allow": sql.Prefer, "prefer": sql.Prefer, "require": sql.Require, "verifyca": sql.VerifyCA, "verifyfull": sql.VerifyFull,
+		})
+		if s.TLS == sql.Require && s.Others[sql.Authority] != "" {
+			s.TLS = sql.VerifyCA // as libpq
+		}
+		return err
+	},
+}

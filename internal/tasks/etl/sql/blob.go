@@ -1,0 +1,24 @@
+package sql
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// WriteBlob writes the content of an attachment that is meant for c, in the row with this index.
+func (c Column) WriteBlob(w io.Writer, row int, blob *load.Attachment) error {
+	if c.Kind != Binary {
+		return &RowError{row, fmt.Errorf("column %q cannot take the attachment %q: it needs a binary type", c.Name, blob.Name)}
+	}
+	content, err := blob.Open()
+	if err == nil {
+		defer content.Close()
+		_, err = io.CopyN(w, content, blob.Size)
+	}
+	if err != nil {
+		return fmt.Errorf("send the attachment %q: %w", blob.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,129 @@
+package sql
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// Check implements load.Destination. It tries statements that match no row, as only the server knows what roles and policies add up to.
+func (d *destination) Check(ctx context.Context) load.Report {
+	c := checker{destination: &destination{dialect: d.dialect, catalog: d.catalog, keepCase: d.keepCase, settings: d.settings}} // with a session of its own
+	defer c.Close()
+	if err := c.run(ctx); err != nil && c.report.Reachable {
+		c.report.Missing = append(c.report.Missing, "The check could not finish: "+err.Error())
+	} else if err != nil {
+		c.report.Error = err.Error()
+	}
+	c.report.Note = strings.TrimSpace(strings.Join(c.notes, " "))
+	return c.report
+}
+
+type checker struct {
+	*destination
+	account string
+	report  load.Report
+	notes   []string
+}
+
+func (c *checker) run(ctx context.Context) error {
+	if err := c.connect(ctx); err != nil {
+		return err
+	}
+	rows, err := c.session.Query(ctx, c.dialect.Version)
+	if err != nil || len(rows) != 1 || len(rows[0]) != 2 {
+		return fmt.Errorf("ask for the version: %w", cmp.Or(err, errors.New("the answer has another form")))
+	}
+	c.report.Reachable, c.report.Server, c.account = true, rows[0][0], rows[0][1]
+	positioned, err := c.positionTable(ctx)
+	if err != nil {
+		return err
+	}
+	var note string
+	if c.report.Guarantee, note, err = c.guarantee(ctx, positioned); err != nil {
+		return err
+	}
+	c.notes = append(c.notes, note)
+	for _, t := range c.catalog.used {
+		if err := c.table(ctx, t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// positionTable tells whether the task will have one.
+func (c *checker) positionTable(ctx context.Context) (bool, error) {
+	has, err := c.hasPositions(ctx)
+	if err != nil {
+		return false, err
+	}
+	if !has {
+		return c.may(ctx, c.dialect.TryCreatePosition)
+	}
+	return true, c.needs(ctx, c.dialect.positions(), []privilege{
+		{"SELECT", "SELECT term, position FROM " + PositionTable + " WHERE 1 = 0"},
+		{"INSERT", "INSERT INTO " + PositionTable + " (task, term, batch, position) SELECT '', 0, 0, '' " + c.dialect.NoRows},
+		{"UPDATE", "UPDATE " + PositionTable + " SET term = 0, batch = 0, position = '' WHERE 1 = 0"},
+	})
+}
+
+func (c *checker) table(ctx context.Context, t *Table) error {
+	_, err := c.describe(ctx, t)
+	if missing, ok := errors.AsType[*missingError](err); ok {
+		c.report.Missing = append(c.report.Missing, strings.ToUpper(missing.sentence[:1])+missing.sentence[1:])
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	needed := []privilege{{"INSERT", fmt.Sprintf("INSERT INTO %s (%s) SELECT NULL %s", t.Quoted, t.QuotedID, c.dialect.NoRows)}}
+	if t.InsertOnly {
+		return c.needs(ctx, t, needed)
+	}
+	needed = append(needed,
+		privilege{"DELETE", fmt.Sprintf("DELETE FROM %s WHERE 1 = 0", t.Quoted)},
+		privilege{"SELECT", fmt.Sprintf("SELECT %s FROM %s WHERE 1 = 0", t.QuotedID, t.Quoted)}) // the condition of a delete reads it
+	if err := c.needs(ctx, t, needed); err != nil {
+		return err
+	}
+	indexed, err := c.dialect.Indexed(ctx, c.session, t)
+	if err == nil && !indexed {
+		c.notes = append(c.notes, fmt.Sprintf("Each batch scans the table %s, as its ID column has no index: CREATE INDEX %s ON %[1]s (%[3]s);",
+			t.Quoted, c.dialect.Quote(t.Parts[len(t.Parts)-1]+"_document"), t.QuotedID))
+	}
+	return err
+}
+
+type privilege struct{ name, statement string }
+
+func (c *checker) needs(ctx context.Context, t *Table, privileges []privilege) error {
+	for _, p := range privileges {
+		may, err := c.may(ctx, p.statement)
+		if err != nil {
+			return fmt.Errorf("try %s on %s: %w", p.name, t.Quoted, err)
+		}
+		if !may {
+			c.report.Missing = append(c.report.Missing, fmt.Sprintf("The account lacks the %s privilege on %s: GRANT %[1]s ON %[2]s TO %[3]s;", p.name, t.Quoted, c.account))
+		}
+	}
+	return nil
+}
+
+var errTried = errors.New("tried")
+
+// may runs a statement, and rolls it back.
+func (c *checker) may(ctx context.Context, statement string) (bool, error) {
+	err := c.transact(ctx, func() error {
+		_, err := c.session.Exec(ctx, statement)
+		return cmp.Or(err, errTried)
+	})
+	if cause := c.dialect.Cause(err); cause != Unavailable || errors.Is(err, errTried) {
+		return cause != Denied, nil
+	}
+	return false, err
+}

@@ -1,0 +1,119 @@
+package sql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+type destination struct {
+	dialect  *Dialect
+	catalog  *catalog
+	keepCase bool // of the names of members
+	task     string
+	settings *Settings
+
+	// Render uses none of these.
+	session    Session // nil: not connected
+	positioned bool    // Begin has found or made PositionTable
+}
+
+// New returns a destination for the server that settings lead to.
+func New(dialect *Dialect, settings *Settings, o load.Options) (load.Destination, error) {
+	c, err := newCatalog(dialect, &o)
+	if err != nil {
+		return nil, err
+	}
+	if seconds := o.Definition.CommandTimeout; seconds != nil {
+		settings.CommandTimeout = time.Duration(*seconds) * time.Second
+	}
+	return &destination{dialect: dialect, catalog: c, keepCase: o.Definition.QuoteTables, task: o.Task, settings: settings}, nil
+}
+
+// Close implements load.Destination.
+func (d *destination) Close() {
+	if d.session != nil {
+		d.session.Close()
+		d.session = nil
+	}
+}
+
+// connect opens a new session with the first host that answers.
+func (d *destination) connect(ctx context.Context) error {
+	d.Close()
+	var errs []error
+	for _, address := range d.settings.Hosts {
+		within, cancel := context.WithTimeout(ctx, d.settings.ConnectTimeout)
+		s, err := d.dialect.Connect(within, address)
+		if err != nil && within.Err() != nil && ctx.Err() == nil {
+			err = fmt.Errorf("no answer within %v", d.settings.ConnectTimeout)
+		}
+		if cancel(); err == nil {
+			d.session = timed{s, d.settings.CommandTimeout}
+			return nil
+		}
+		errs = append(errs, fmt.Errorf("connect to %s: %w", address, err))
+	}
+	return errors.Join(errs...)
+}
+
+// transact commits what work does, unless that fails.
+func (d *destination) transact(ctx context.Context, work func() error) error {
+	_, err := d.session.Exec(ctx, d.dialect.Begin)
+	if err == nil {
+		err = work()
+	}
+	if err == nil {
+		_, err = d.session.Exec(ctx, d.dialect.Commit)
+	}
+	if err != nil {
+		within, cancel := context.WithTimeout(ctx, rollbackTimeout)
+		defer cancel()
+		if _, err := d.session.Exec(within, d.dialect.Rollback); err != nil {
+			d.session.Close() // which rolls back too, and fails all that follows
+		}
+	}
+	return err
+}
+
+// timed gives each statement of a session its time.
+type timed struct {
+	Session
+	limit time.Duration // 0: none
+}
+
+func (t timed) within(ctx context.Context, run func(context.Context) error) error {
+	if t.limit == 0 {
+		return run(ctx)
+	}
+	limited, cancel := context.WithTimeout(ctx, t.limit)
+	defer cancel()
+	err := run(limited)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		return &load.BusyError{Err: fmt.Errorf("no answer within the CommandTimeout of %v: look for locks, and for an index on the ID column", t.limit)}
+	}
+	return err
+}
+
+func (t timed) Exec(ctx context.Context, text string, args ...any) (n int64, _ error) {
+	err := t.within(ctx, func(ctx context.Context) (err error) {
+		n, err = t.Session.Exec(ctx, text, args...)
+		return err
+	})
+	return n, err
+}
+
+func (t timed) Query(ctx context.Context, text string, args ...any) (rows [][]string, _ error) {
+	err := t.within(ctx, func(ctx context.Context) (err error) {
+		rows, err = t.Session.Query(ctx, text, args...)
+		return err
+	})
+	return rows, err
+}
+
+func (t timed) Insert(ctx context.Context, s *Statement, columns []Column) error {
+	return t.within(ctx, func(ctx context.Context) error { return t.Session.Insert(ctx, s, columns) })
+}

@@ -1,0 +1,67 @@
+package sql
+
+import (
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/spelling"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// InvalidError reports a mistake in a definition or a connection string.
+type InvalidError struct{ Message string }
+
+// Kind implements the fault package's contract.
+func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *InvalidError) Error() string { return e.Message }
+
+// Invalidf returns an *InvalidError.
+func Invalidf(format string, args ...any) error { return &InvalidError{fmt.Sprintf(format, args...)} }
+
+// Cause is whose fault an error of the server is.
+type Cause int
+
+// The causes.
+const (
+	Unavailable Cause = iota // all that may pass, or that an operator has to repair
+	BadRow                   // what a document holds
+	Denied                   // a missing privilege
+)
+
+// RowError is a failure of one row of a statement.
+type RowError struct {
+	Row int // the index in Statement.Rows
+	Err error
+}
+
+func (e *RowError) Error() string { return e.Err.Error() }
+
+func (e *RowError) Unwrap() error { return e.Err }
+
+// refusals collects the first reason for each change.
+type refusals struct{ load.RefusedError }
+
+func (r *refusals) add(change int, err error) {
+	if r.Changes == nil {
+		r.Changes, r.Err = map[int]error{}, err
+	}
+	if r.Changes[change] == nil {
+		r.Changes[change] = err
+	}
+}
+
+func (r *refusals) orNil() error {
+	if r.Err == nil {
+		return nil
+	}
+	return &r.RefusedError
+}
+
+// hint suggests one of names, or else returns otherwise.
+func hint(name string, names []string, otherwise string) string {
+	if meant := spelling.Meant(name, names...); meant != "" {
+		return fmt.Sprintf(": did you mean %q?", meant)
+	}
+	return otherwise
+}

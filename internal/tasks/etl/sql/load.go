@@ -1,0 +1,147 @@
+package sql
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// Load implements load.Destination.
+func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
+	if d.session == nil {
+		return errors.New("not connected to the destination")
+	}
+	statements, _ := r.(rendered)
+	if len(statements) == 0 && !d.positioned {
+		return nil
+	}
+	// Servers and firewalls drop idle connections, which is no failure of the task.
+	if _, err := d.session.Exec(ctx, "SELECT 1"); err != nil {
+		if _, busy := errors.AsType[*load.BusyError](err); busy {
+			return err
+		}
+		if err := d.connect(ctx); err != nil {
+			return err
+		}
+	}
+	columns, err := d.match(ctx, statements)
+	if err != nil {
+		return err
+	}
+	var failed *Statement
+	err = d.transact(ctx, func() error {
+		err := d.advance(ctx, at)
+		for i := 0; err == nil && i < len(statements); i++ {
+			if failed = statements[i]; failed.Rows == nil {
+				_, err = d.session.Exec(ctx, failed.Text, failed.args...)
+			} else {
+				err = d.session.Insert(ctx, failed, columns[i])
+			}
+		}
+		if err == nil {
+			failed = nil
+		}
+		return err
+	})
+	return d.blame(err, failed)
+}
+
+// blame turns what is the fault of documents into a refusal. s has failed, or else the fence or the commit.
+func (d *destination) blame(err error, s *Statement) error {
+	if _, own := errors.AsType[*ownError](err); own || err == nil || errors.Is(err, load.ErrFenced) {
+		return err
+	}
+	switch {
+	case s == nil:
+		err = fmt.Errorf("commit: %w", err) // deferred constraints fail here
+	case s.Rows == nil:
+		err = fmt.Errorf("delete from %s: %w", s.Table.Declared, err)
+	default:
+		err = fmt.Errorf("insert into %s: %w", s.Table.Declared, err)
+	}
+	if row, ok := errors.AsType[*RowError](err); ok && s != nil {
+		return &load.RefusedError{Changes: map[int]error{s.Rows[row.Row].change: err}, Err: err}
+	}
+	if d.dialect.Cause(err) == BadRow {
+		return &load.RefusedError{Err: err}
+	}
+	return err
+}
+
+// description is the columns of a table.
+type description struct {
+	byKey map[string]Column
+	names []string
+}
+
+// missingError says what has to be added to the database.
+type missingError struct{ sentence string }
+
+func (e *missingError) Error() string { return e.sentence }
+
+func (d *destination) describe(ctx context.Context, t *Table) (*description, error) {
+	columns, err := d.dialect.Columns(ctx, d.session, t)
+	if err != nil {
+		return nil, fmt.Errorf("describe the table %s: %w", t.Quoted, err)
+	}
+	if len(columns) == 0 {
+		return nil, &missingError{fmt.Sprintf("the table %s does not exist, or the account cannot see it: create it with a column %s for the document ID%s",
+			t.Quoted, t.QuotedID, d.caseHint(t.Quoted))}
+	}
+	found := &description{byKey: map[string]Column{}}
+	for _, c := range columns {
+		found.byKey[d.dialect.key(c.Name)], found.names = c, append(found.names, c.Name)
+	}
+	if _, ok := found.byKey[d.dialect.key(t.IDColumn)]; !ok {
+		return nil, &missingError{fmt.Sprintf("the table %s has no column %s for the document ID%s",
+			t.Quoted, t.QuotedID, hint(t.IDColumn, found.names, ": add it, or correct DocumentIdColumn"))}
+	}
+	return found, nil
+}
+
+func (d *destination) caseHint(name string) string {
+	if !d.keepCase || d.dialect.fold(name) == name {
+		return ""
+	}
+	return " (if its name is in lower case, set QuoteTables to false)"
+}
+
+// match returns the columns of each insert, and refuses all documents with a column that their table lacks. It asks anew for each batch, as tables get altered.
+func (d *destination) match(ctx context.Context, statements []*Statement) (_ [][]Column, err error) {
+	all, described := make([][]Column, len(statements)), map[*Table]*description{}
+	var refused refusals
+	for i, s := range statements {
+		if s.Rows == nil {
+			continue
+		}
+		if described[s.Table] == nil {
+			if described[s.Table], err = d.describe(ctx, s.Table); err != nil {
+				return nil, err
+			}
+		}
+		if all[i], err = d.columnsOf(s, described[s.Table]); err != nil {
+			for _, row := range s.Rows {
+				refused.add(row.change, err)
+			}
+		}
+	}
+	return all, refused.orNil()
+}
+
+func (d *destination) columnsOf(s *Statement, table *description) ([]Column, error) {
+	columns := make([]Column, len(s.Columns))
+	for i, name := range s.Columns {
+		var ok bool
+		if columns[i], ok = table.byKey[d.dialect.key(name)]; ok {
+			continue
+		}
+		advice := hint(name, table.names, ": add it, or leave it out in the script")
+		if _, lower := table.byKey[d.dialect.fold(name)]; lower {
+			advice += d.caseHint(name)
+		}
+		return nil, fmt.Errorf("the table %s has no column %q%s", s.Table.Quoted, name, advice)
+	}
+	return columns, nil
+}

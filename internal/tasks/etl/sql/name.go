@@ -1,0 +1,165 @@
+package sql
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// Table is one of those that a task declares.
+type Table struct {
+	Declared   string   // its name in the definition
+	Parts      []string // of its name as the server has it; the last is the table's own
+	IDColumn   string   // likewise
+	InsertOnly bool
+
+	Quoted, QuotedID string // for statements
+}
+
+// Quote returns a name as a part of a statement.
+func (d *Dialect) Quote(name string) string {
+	end := d.Quotes[1:]
+	return d.Quotes[:1] + strings.ReplaceAll(name, end, end+end) + end
+}
+
+// fold returns what a name without quotes stands for. It is quoted even so, which lets a column be called "order".
+func (d *Dialect) fold(name string) string {
+	if !d.CaseSensitive {
+		return name
+	}
+	return strings.Map(func(r rune) rune {
+		if r >= utf8.RuneSelf {
+			return r // as PostgreSQL does in UTF-8
+		}
+		return unicode.ToLower(r)
+	}, name)
+}
+
+// key is equal for two names of the same column.
+func (d *Dialect) key(column string) string {
+	if d.CaseSensitive {
+		return column
+	}
+	return strings.ToLower(column)
+}
+
+func validName(name string) bool {
+	return name != "" && len(name) <= nameBytesMax && utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
+}
+
+// split reads a name such as sales.Orders or "my.schema"."Orders".
+func (d *Dialect) split(name string, keepCase bool) (parts []string, ok bool) {
+	for rest := name; ; {
+		var part string
+		if quoted, is := strings.CutPrefix(rest, d.Quotes[:1]); is {
+			if part, rest, ok = cutQuoted(quoted, d.Quotes[1:]); !ok {
+				return nil, false
+			}
+		} else {
+			end := strings.IndexByte(rest+".", '.')
+			if part, rest = rest[:end], rest[end:]; !keepCase {
+				part = d.fold(part)
+			}
+		}
+		if parts = append(parts, part); !validName(part) || rest != "" && rest[0] != '.' {
+			return nil, false
+		}
+		if rest == "" {
+			return parts, true
+		}
+		rest = rest[1:]
+	}
+}
+
+// cutQuoted reads up to the closing quote, which stands for itself where it is doubled.
+func cutQuoted(text, quote string) (inside, rest string, ok bool) {
+	for {
+		before, after, found := strings.Cut(text, quote)
+		if inside += before; !found || !strings.HasPrefix(after, quote) {
+			return inside, after, found
+		}
+		inside, text = inside+quote, after[1:]
+	}
+}
+
+func (d *Dialect) table(t definition.Table, keepCase bool) (*Table, error) {
+	parts, ok := d.split(t.TableName, keepCase)
+	if !ok || len(parts) > 2 {
+		return nil, Invalidf("SqlTables: %q is not the name of a table: use table or schema.table, with %s around a part that has a dot", t.TableName, d.Quotes)
+	}
+	id, ok := d.split(t.DocumentIDColumn, keepCase)
+	if !ok || len(id) > 1 {
+		return nil, Invalidf("SqlTables: %q is not the name of a column: put %s around one that has a dot", t.DocumentIDColumn, d.Quotes)
+	}
+	quoted := make([]string, len(parts))
+	for i, part := range parts {
+		quoted[i] = d.Quote(part)
+	}
+	return &Table{
+		Declared: t.TableName, Parts: parts, IDColumn: id[0], InsertOnly: t.InsertOnlyMode, Quoted: strings.Join(quoted, "."), QuotedID: d.Quote(id[0]),
+	}, nil
+}
+
+// catalog has the tables of a task. It never changes.
+type catalog struct {
+	declared []*Table
+	byTarget map[string]*Table // in lower case; nil for a name that tables of two schemas have
+	used     []*Table          // by this transform, in the order of the definition
+}
+
+func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
+	c := &catalog{byTarget: map[string]*Table{}}
+	for _, declared := range o.Definition.Tables {
+		t, err := d.table(declared, o.Definition.QuoteTables)
+		if err != nil {
+			return nil, err
+		}
+		short := strings.ToLower(t.Parts[len(t.Parts)-1])
+		if _, taken := c.byTarget[short]; taken {
+			c.byTarget[short] = nil
+		} else {
+			c.byTarget[short] = t
+		}
+		c.declared = append(c.declared, t)
+	}
+	for _, t := range c.declared {
+		c.byTarget[strings.ToLower(t.Declared)] = t
+	}
+	targets, all := o.Targets, o.AnyTarget
+	if strings.TrimSpace(o.Transform.Script) == "" && len(o.Transform.Collections) > 0 {
+		targets, all = o.Transform.Collections, false // or it would delete what other transforms have made of the same documents
+	}
+	named := map[*Table]bool{}
+	for _, target := range targets {
+		t, err := c.find(target)
+		if err != nil {
+			return nil, err
+		}
+		named[t] = true
+	}
+	for _, t := range c.declared {
+		if all || named[t] {
+			c.used = append(c.used, t)
+		}
+	}
+	return c, nil
+}
+
+// find returns the table that a script means.
+func (c *catalog) find(target string) (*Table, error) {
+	t, known := c.byTarget[strings.ToLower(target)]
+	switch {
+	case t != nil:
+		return t, nil
+	case known:
+		return nil, Invalidf("SqlTables has %.100q in several schemas: name one, as in loadTo('schema.table', row)", target)
+	}
+	var names []string
+	for _, t := range c.declared {
+		names = append(names, t.Declared)
+	}
+	return nil, Invalidf("the table %.100q is not in SqlTables%s", target, hint(target, names, ": add it there"))
+}

@@ -1,0 +1,160 @@
+package sql
+
+import (
+	"bytes"
+	"context"
+	stdsql "database/sql"
+	"database/sql/driver"
+	"fmt"
+	"net"
+	"strconv"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+)
+
+// Standard is a Session over a driver of database/sql. Its Insert runs Statement.InsertValues.
+type Standard struct {
+	Policy outgoing.Policy
+	// ValueBytesMax is what the server takes for one parameter, if it has a limit, which Advice tells how to raise.
+	ValueBytesMax int
+	Advice        string
+
+	db   *stdsql.DB
+	conn *stdsql.Conn
+
+	socketsMu sync.Mutex
+	sockets   []net.Conn
+	closed    bool
+}
+
+// DialContext makes the connections of the driver.
+func (s *Standard) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	socket, err := s.Policy.Dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	s.socketsMu.Lock()
+	defer s.socketsMu.Unlock()
+	if s.closed {
+		_ = socket.Close() // nothing was sent
+		return nil, net.ErrClosed
+	}
+	s.sockets = append(s.sockets, socket)
+	return socket, nil
+}
+
+// hangUp ends what waits for the server. Not every step of every driver heeds a context.
+func (s *Standard) hangUp() {
+	s.socketsMu.Lock()
+	defer s.socketsMu.Unlock()
+	for _, socket := range s.sockets {
+		_ = socket.Close() // the driver may have been faster
+	}
+	s.sockets, s.closed = nil, true
+}
+
+// Open connects, and runs the statement that sets the session up.
+func (s *Standard) Open(ctx context.Context, connector driver.Connector, setup string) (err error) {
+	defer context.AfterFunc(ctx, s.hangUp)()
+	s.db = stdsql.OpenDB(connector)
+	if s.conn, err = s.db.Conn(ctx); err == nil {
+		_, err = s.conn.ExecContext(ctx, setup)
+	}
+	if err != nil {
+		s.Close()
+	}
+	return err
+}
+
+// Close implements Session.
+func (s *Standard) Close() {
+	if s.conn != nil {
+		_ = s.conn.Close() // it is of no use either way
+	}
+	_ = s.db.Close() // likewise
+	s.hangUp()
+}
+
+// Exec implements Session.
+func (s *Standard) Exec(ctx context.Context, text string, args ...any) (int64, error) {
+	defer context.AfterFunc(ctx, s.hangUp)()
+	result, err := s.conn.ExecContext(ctx, text, args...)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+// Query implements Session.
+func (s *Standard) Query(ctx context.Context, text string, args ...any) (all [][]string, _ error) {
+	defer context.AfterFunc(ctx, s.hangUp)()
+	rows, err := s.conn.QueryContext(ctx, text, args...)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	names, err := rows.Columns()
+	if err != nil {
+		return nil, err
+	}
+	values, into := make([]stdsql.NullString, len(names)), make([]any, len(names))
+	for i := range values {
+		into[i] = &values[i]
+	}
+	for rows.Next() {
+		if err := rows.Scan(into...); err != nil {
+			return nil, err
+		}
+		row := make([]string, len(names))
+		for i, v := range values {
+			row[i] = v.String
+		}
+		all = append(all, row)
+	}
+	return all, rows.Err()
+}
+
+// Insert implements Session.
+func (s *Standard) Insert(ctx context.Context, st *Statement, columns []Column) error {
+	args := make([]any, 0, len(st.Rows)*len(columns))
+	for row := range st.Rows {
+		args = append(args, st.Rows[row].ID)
+		for i := 1; i < len(columns); i++ {
+			if v := st.Value(row, i); !v.IsNull() {
+				arg, err := s.argument(row, columns[i], v)
+				if err != nil {
+					return err
+				}
+				args = append(args, arg)
+			}
+		}
+	}
+	_, err := s.Exec(ctx, st.Text, args...)
+	return err
+}
+
+// argument goes by the column's type, not the value's: SQL Server would convert all rows of a statement to the type of one.
+func (s *Standard) argument(row int, c Column, v Value) (_ any, err error) {
+	var text []byte
+	if v.Blob != nil {
+		content := bytes.NewBuffer(make([]byte, 0, v.Blob.Size+bytes.MinRead))
+		if err := c.WriteBlob(content, row, v.Blob); err != nil {
+			return nil, err
+		}
+		text = content.Bytes()
+	} else if text, err = c.Append([]byte{}, v.Value); err != nil {
+		return nil, &RowError{row, err}
+	}
+	switch {
+	case s.ValueBytesMax > 0 && len(text) > s.ValueBytesMax:
+		return nil, &RowError{row, fmt.Errorf("column %q: the value has %d bytes, and the server takes %d: %s", c.Name, len(text), s.ValueBytesMax, s.Advice)}
+	case c.Kind == Binary:
+		return text, nil
+	case c.Kind == Integer: // a BIT of MySQL would take the bytes of a text
+		if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+			return n, nil
+		}
+	}
+	return string(text), nil
+}

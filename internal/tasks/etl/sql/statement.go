@@ -1,0 +1,110 @@
+package sql
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// Statement deletes rows of a table, or inserts rows that have the same columns.
+type Statement struct {
+	Table *Table
+	Text  string
+
+	args []any // of a delete
+
+	Columns []string // of an insert; the first is the ID column
+	Rows    []Row
+	quoted  string // the list of Columns
+	members []int  // where each of Columns but the first is in the body of a row
+}
+
+// Row is a row with the document that has made it.
+type Row struct {
+	ID     string
+	change int
+	row    *load.Row
+}
+
+// Value is what a row has for a column other than the first.
+type Value struct {
+	jsondoc.Value
+	Blob *load.Attachment // in the place of the JSON value
+}
+
+// Value returns what a row has for Columns[column], from 1.
+func (s *Statement) Value(row, column int) Value {
+	r := s.Rows[row].row
+	name, v := r.Body.Root().Entry(s.members[column-1])
+	if len(r.Blobs) > 0 {
+		if blob, ok := r.Blobs[name.Str()]; ok {
+			return Value{Blob: &blob}
+		}
+	}
+	return Value{Value: v}
+}
+
+// IsNull reports whether the column gets NULL.
+func (v Value) IsNull() bool { return v.Blob == nil && v.Value.IsNull() }
+
+// Into returns the table with its list of columns.
+func (s *Statement) Into() string { return s.Table.Quoted + " (" + s.quoted + ")" }
+
+// InsertValues returns a multi-row INSERT. A null is no parameter: that would need a type, and no type fits all columns of SQL Server.
+func (s *Statement) InsertValues(placeholder func(n int) string) string {
+	var b strings.Builder
+	b.WriteString("INSERT INTO " + s.Into() + " VALUES ")
+	n := 0
+	for row := range s.Rows {
+		if row > 0 {
+			b.WriteString(", ")
+		}
+		n++
+		b.WriteString("(" + placeholder(n))
+		for column := 1; column < len(s.Columns); column++ {
+			b.WriteString(", ")
+			if s.Value(row, column).IsNull() {
+				b.WriteString("NULL")
+			} else {
+				n++
+				b.WriteString(placeholder(n))
+			}
+		}
+		b.WriteByte(')')
+	}
+	return b.String()
+}
+
+type rendered []*Statement
+
+// Steps implements load.Rendered.
+func (r rendered) Steps() []load.Step {
+	steps := make([]load.Step, len(r))
+	for i, s := range r {
+		action, _, _ := strings.Cut(s.Text, " ")
+		steps[i] = load.Step{Action: action, Target: s.Table.Declared, Text: s.Text, Columns: s.Columns}
+		for _, arg := range s.args {
+			text, _ := json.Marshal(arg) // a text, or a list of them
+			steps[i].Parameters = append(steps[i].Parameters, text)
+		}
+		for row := range s.Rows {
+			steps[i].Rows = append(steps[i].Rows, s.shown(row))
+		}
+	}
+	return steps
+}
+
+func (s *Statement) shown(row int) []json.RawMessage {
+	values := []json.RawMessage{jsondoc.AppendString(nil, s.Rows[row].ID)}
+	for column := 1; column < len(s.Columns); column++ {
+		if v := s.Value(row, column); v.Blob != nil {
+			values = append(values, jsondoc.AppendString(nil, fmt.Sprintf("<attachment %s, %d bytes>", v.Blob.Name, v.Blob.Size)))
+		} else {
+			values = append(values, v.AppendJSON(nil))
+		}
+	}
+	return values
+}

@@ -1,0 +1,155 @@
+package sqlserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	mssql "github.com/microsoft/go-mssqldb"
+	"github.com/microsoft/go-mssqldb/msdsn"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
+)
+
+const createPosition = "CREATE TABLE " + sql.PositionTable + " (task nvarchar(128) COLLATE Latin1_General_BIN2 NOT NULL PRIMARY KEY, " +
+	"term bigint NOT NULL, batch bigint NOT NULL, position nvarchar(max) NOT NULL)"
+
+// setup has the server count rows for the fence, refuse what it would cut, and roll back at the first error.
+const setup = "SET NOCOUNT OFF; SET ANSI_WARNINGS ON; SET XACT_ABORT ON; SET IMPLICIT_TRANSACTIONS OFF; SET TEXTSIZE 2147483647"
+
+func placeholder(n int) string { return "@p" + strconv.Itoa(n) }
+
+// New implements load.Driver.
+func New(o load.Options) (load.Destination, error) {
+	settings, err := syntax.Parse(o)
+	if err != nil {
+		return nil, err
+	}
+	return sql.New(&sql.Dialect{
+		Quotes: "[]", Placeholder: placeholder,
+		Delete: func(t *sql.Table, ids []string) (string, []any) {
+			return deleteRows(t, ids, o.Definition.ForceQueryRecompile)
+		},
+		IDsMax: 1000,
+		Insert: func(s *sql.Statement) string { return s.InsertValues(placeholder) },
+		// The server's limits are 1,000 rows and 2,100 parameters, of which sp_executesql takes two.
+		RowsMax: 1000, ParametersMax: 2000,
+		Begin: "BEGIN TRANSACTION", Commit: "COMMIT TRANSACTION", Rollback: "IF @@TRANCOUNT > 0 ROLLBACK TRANSACTION",
+		CreatePosition: createPosition, TryCreatePosition: createPosition,
+		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) SELECT @p1, 0, 0, N'' " +
+			"WHERE NOT EXISTS (SELECT 1 FROM " + sql.PositionTable + " WITH (UPDLOCK, HOLDLOCK) WHERE task = @p1)",
+		NoRows:  "WHERE 1 = 0",
+		Version: "SELECT N'SQL Server ' + CONVERT(nvarchar(128), SERVERPROPERTY('ProductVersion')), QUOTENAME(USER_NAME())",
+		Connect: func(ctx context.Context, address sql.Address) (sql.Session, error) {
+			return connect(ctx, o.Policy, settings, address)
+		},
+		Columns: columns, Indexed: indexed, Cause: cause,
+	}, settings, o)
+}
+
+func deleteRows(t *sql.Table, ids []string, recompile bool) (string, []any) {
+	names, args := make([]string, len(ids)), make([]any, len(ids))
+	for i, id := range ids {
+		names[i], args[i] = placeholder(i+1), id
+	}
+	text := fmt.Sprintf("DELETE FROM %s WHERE %s IN (%s)", t.Quoted, t.QuotedID, strings.Join(names, ", "))
+	if recompile {
+		text += " OPTION (RECOMPILE)"
+	}
+	return text, args
+}
+
+// dialer has a HostName, which tells the library to leave the lookup of names to it.
+type dialer struct {
+	*sql.Standard
+	host string
+}
+
+func (d dialer) HostName() string { return d.host }
+
+func connect(ctx context.Context, policy outgoing.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
+	config := msdsn.Config{
+		Host: address.Host, Port: uint64(address.Port), Instance: address.Instance, Protocols: []string{"tcp"}, BrowserMessage: msdsn.BrowserAllInstances,
+		Database: s.Database, User: s.User, Password: s.Password, AppName: s.Application, DisableRetry: true, DialTimeout: -1, PacketSize: 16383,
+		TLSConfig: s.TLSConfig(address.Host), HostInCertificateProvided: s.ServerName != "", Encryption: msdsn.EncryptionRequired,
+	}
+	switch {
+	case s.Others[encrypt] == strict:
+		config.Encryption = msdsn.EncryptionStrict
+	case s.TLS == sql.Disable:
+		config.Encryption = msdsn.EncryptionDisabled
+	case s.TLS == sql.Prefer:
+		config.Encryption = msdsn.EncryptionOff // the login only, unless the server insists
+	}
+	session, connector := &sql.Standard{Policy: policy}, mssql.NewConnectorConfig(config)
+	connector.Dialer = dialer{session, address.Host}
+	if err := session.Open(ctx, connector, setup); err != nil {
+		return nil, err
+	}
+	return session, nil
+}
+
+var kinds = map[string]sql.Kind{
+	"bit": sql.Integer, "tinyint": sql.Integer, "smallint": sql.Integer, "int": sql.Integer, "bigint": sql.Integer,
+	"decimal": sql.Decimal, "numeric": sql.Decimal, "money": sql.Decimal, "smallmoney": sql.Decimal,
+	"date": sql.Date, "datetime": sql.Timestamp, "datetime2": sql.Timestamp, "smalldatetime": sql.Timestamp,
+	"binary": sql.Binary, "varbinary": sql.Binary, "image": sql.Binary,
+}
+
+func columns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
+	rows, err := s.Query(ctx, "SELECT name, TYPE_NAME(system_type_id), scale FROM sys.columns WHERE object_id = OBJECT_ID(@p1) ORDER BY column_id", t.Quoted)
+	for _, row := range rows {
+		if len(row) < 3 {
+			break
+		}
+		digits, _ := strconv.Atoi(row[2])
+		if row[1] == "datetime" {
+			digits = 3
+		}
+		all = append(all, sql.Column{Name: row[0], Kind: kinds[row[1]], Digits: digits})
+	}
+	return all, err
+}
+
+func indexed(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
+	rows, err := s.Query(ctx, "SELECT 1 WHERE OBJECTPROPERTY(OBJECT_ID(@p1), 'IsView') = 1 OR EXISTS (SELECT 1 FROM sys.index_columns "+
+		"WHERE object_id = OBJECT_ID(@p1) AND key_ordinal = 1 AND COL_NAME(object_id, column_id) = @p2)", t.Quoted, t.IDColumn)
+	return len(rows) > 0, err
+}
+
+// The numbers of errors, as in sys.messages.
+var (
+	denied  = []int32{229, 230, 262, 2760}
+	badRows = []int32{
+		206, 220, 232, 235, 241, 242, 244, 245, 248, 257, 293, 295, 296, 8114, 8115, 8169, 13609, // conversions and overflows
+		233, 515, // null
+		271, 273, 544, // a value for a computed, timestamp or identity column
+		511, 1946, 2628, 8152, // too long
+		547, 550, 2601, 2627, // constraints
+		3609, // a trigger has rolled back
+	}
+)
+
+// firstUserError is where the numbers of THROW and RAISERROR begin.
+const firstUserError = 50000
+
+func cause(err error) sql.Cause {
+	e, ok := errors.AsType[mssql.Error](err)
+	if !ok {
+		return sql.Unavailable
+	}
+	for _, one := range append([]mssql.Error{e}, e.All...) {
+		switch {
+		case slices.Contains(denied, one.Number):
+			return sql.Denied
+		case slices.Contains(badRows, one.Number), one.Number >= firstUserError, one.Number >= 9400 && one.Number < 9500: // the last are of XML
+			return sql.BadRow
+		}
+	}
+	return sql.Unavailable
+}

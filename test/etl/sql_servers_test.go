@@ -1,0 +1,301 @@
+package etl_test
+
+import (
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	stdsql "database/sql"
+	"encoding/pem"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	mysqldriver "github.com/go-sql-driver/mysql"
+	"github.com/google/go-cmp/cmp"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/mysql"
+	"github.com/rookerydb/rookery/internal/tasks/etl/postgres"
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+const sqlPassword = "not a; real 'secret"
+
+// sqlServer is PostgreSQL or MariaDB.
+type sqlServer struct {
+	*outside.Server
+	driver        load.Driver
+	factory       string
+	plain, commit string // the SSL Mode without TLS; a commit on the wire
+	// admin connects with all rights. Its function runs statements, and returns the rows of the last with "|" between their values.
+	admin           func(t *testing.T, address, database string) func(text string) ([]string, error)
+	system, account string // the database that is always there; the statement that makes the account %s with the password %s
+}
+
+var (
+	postgresServer = &sqlServer{
+		Server: &outside.Server{Name: "PostgreSQL", Prepare: postgresPrepare, Command: postgresCommand, Signal: os.Interrupt},
+		driver: postgres.New, factory: "Npgsql", plain: "Disable", commit: "COMMIT\x00",
+		admin: postgresAdmin, system: "postgres", account: "CREATE USER %s PASSWORD '%s'",
+	}
+	mariaServer = &sqlServer{
+		Server: &outside.Server{Name: "MariaDB", Prepare: mariaPrepare, Command: mariaCommand},
+		driver: mysql.New, factory: "MySqlConnector.MySqlConnectorFactory", plain: "None", commit: "COMMIT",
+		admin: mariaAdmin, system: "mysql", account: "CREATE USER %s IDENTIFIED BY '%s'",
+	}
+)
+
+// sqlIdentity is the certificate of both servers, for 127.0.0.1, and its key.
+var sqlIdentity = sync.OnceValues(newSQLIdentity)
+
+func newSQLIdentity() (certificate, key string) {
+	private, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	c := &x509.Certificate{NotAfter: time.Now().Add(24 * time.Hour), IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, IsCA: true, BasicConstraintsValid: true}
+	c.Subject.CommonName = "test"
+	signed, _ := x509.CreateCertificate(rand.Reader, c, c, &private.PublicKey, private)
+	plain, _ := x509.MarshalPKCS8PrivateKey(private)
+	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: signed})), string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: plain}))
+}
+
+// sqlWrite writes a file that belongs to the server's user.
+func sqlWrite(t *testing.T, dir, name, text string) {
+	t.Helper()
+	cmd := exec.Command("sh", "-c", `umask 077; cat >"$0"`, name)
+	cmd.Stdin = strings.NewReader(text)
+	runToEnd(t, outside.Unprivileged(t, dir, cmd))
+}
+
+func postgresPrepare(t *testing.T, dir string) {
+	t.Helper()
+	runToEnd(t, outside.Unprivileged(t, dir, program(t, "initdb", nil, "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync", "-A", "trust")))
+	certificate, key := sqlIdentity()
+	sqlWrite(t, dir, "data/server.crt", certificate)
+	sqlWrite(t, dir, "data/server.key", key)
+	sqlWrite(t, dir, "data/pg_hba.conf", "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n")
+}
+
+func postgresCommand(t *testing.T, dir, port string) *exec.Cmd {
+	t.Helper()
+	return outside.Unprivileged(t, dir, program(t, "postgres", nil, "-D", "data", "-h", "127.0.0.1", "-p", port, "-k", "", "-F", "-l", "-c", "TimeZone=Asia/Tokyo"))
+}
+
+func postgresAdmin(t *testing.T, address, database string) func(string) ([]string, error) {
+	t.Helper()
+	config, err := pgconn.ParseConfig("postgres://postgres@" + address + "/" + database + "?sslmode=disable&timezone=UTC")
+	must(t, err)
+	config.DialFunc = outside.OnlyHere().Dial
+	var conn *pgconn.PgConn
+	outside.Await(t, "PostgreSQL is ready", func() (err error) {
+		conn, err = pgconn.ConnectConfig(t.Context(), config)
+		return err
+	})
+	t.Cleanup(func() { conn.Close(context.Background()) }) //nolint:usetesting // that of the test has ended
+	return func(text string) (rows []string, _ error) {
+		results, err := conn.Exec(t.Context(), text).ReadAll()
+		if err != nil {
+			return nil, err
+		}
+		for _, values := range results[len(results)-1].Rows {
+			rows = append(rows, sqlLine(values))
+		}
+		return rows, nil
+	}
+}
+
+func sqlLine(values [][]byte) string {
+	texts := make([]string, len(values))
+	for i, v := range values {
+		if texts[i] = string(v); v == nil {
+			texts[i] = "NULL"
+		}
+	}
+	return strings.Join(texts, "|")
+}
+
+func mariaPrepare(t *testing.T, dir string) {
+	t.Helper()
+	runToEnd(t, outside.Unprivileged(t, dir, program(t, "mariadb-install-db", nil, "--no-defaults", "--datadir="+dir+"/data", "--auth-root-authentication-method=normal", "--skip-test-db")))
+	certificate, key := sqlIdentity()
+	sqlWrite(t, dir, "server.crt", certificate)
+	sqlWrite(t, dir, "server.key", key)
+}
+
+// The server is as lax as it can be, which a task has to undo.
+func mariaCommand(t *testing.T, dir, port string) *exec.Cmd {
+	t.Helper()
+	return outside.Unprivileged(t, dir, program(t, "mariadbd", nil, "--no-defaults", "--datadir="+dir+"/data", "--bind-address=127.0.0.1", "--port="+port,
+		"--socket="+dir+"/socket", "--skip-name-resolve", "--ssl-cert="+dir+"/server.crt", "--ssl-key="+dir+"/server.key", "--character-set-server=utf8mb4",
+		"--innodb-flush-log-at-trx-commit=0", "--max-allowed-packet=4M", "--max-connect-errors=100000", "--sql-mode=NO_BACKSLASH_ESCAPES", "--default-time-zone=+09:00"))
+}
+
+func mariaAdmin(t *testing.T, address, database string) func(string) ([]string, error) {
+	t.Helper()
+	config := mysqldriver.NewConfig()
+	config.User, config.Addr, config.DBName, config.MultiStatements, config.DialFunc = "root", address, database, true, outside.OnlyHere().Dial
+	config.Params = map[string]string{"time_zone": "'+00:00'"}
+	connector, err := mysqldriver.NewConnector(config)
+	must(t, err)
+	db := stdsql.OpenDB(connector)
+	db.SetMaxOpenConns(1)
+	t.Cleanup(func() { db.Close() })
+	outside.Await(t, "MariaDB is ready", func() error { return db.PingContext(t.Context()) })
+	return func(text string) (all []string, _ error) {
+		if !strings.HasPrefix(text, "SELECT") {
+			_, err := db.ExecContext(t.Context(), text)
+			return nil, err
+		}
+		rows, err := db.QueryContext(t.Context(), text)
+		if err != nil {
+			return nil, err
+		}
+		defer rows.Close()
+		names, _ := rows.Columns()
+		values, into := make([][]byte, len(names)), make([]any, len(names))
+		for i := range values {
+			into[i] = &values[i]
+		}
+		for rows.Next() {
+			if err := rows.Scan(into...); err != nil {
+				return nil, err
+			}
+			all = append(all, sqlLine(values))
+		}
+		return all, rows.Err()
+	}
+}
+
+// sqlDatabase is a new database, with an account of the same name that reaches it through a proxy.
+type sqlDatabase struct {
+	*sqlServer
+	t     *testing.T
+	name  string
+	proxy *outside.Proxy
+	query func(text string) ([]string, error)
+}
+
+// newDatabase has an account without rights.
+func (s *sqlServer) newDatabase(t *testing.T) *sqlDatabase {
+	t.Helper()
+	needServers(t)
+	db := &sqlDatabase{sqlServer: s, t: t, name: newName(), proxy: outside.NewProxy(t, s.Address(t)), query: s.admin(t, s.Address(t), s.system)}
+	db.run("CREATE DATABASE " + db.name)
+	db.run(fmt.Sprintf(s.account, db.name, strings.ReplaceAll(sqlPassword, "'", "''")))
+	db.query = s.admin(t, s.Address(t), db.name)
+	return db
+}
+
+// withTables has an account that may do all.
+func (s *sqlServer) withTables(t *testing.T, schema string) *sqlDatabase {
+	t.Helper()
+	db := s.newDatabase(t)
+	db.run(schema)
+	db.run(db.either("GRANT ALL ON SCHEMA public TO NAME; GRANT ALL ON ALL TABLES IN SCHEMA public TO NAME; GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO NAME", "GRANT ALL ON NAME.* TO NAME"))
+	return db
+}
+
+func eachSQLServer(t *testing.T, test func(t *testing.T, s *sqlServer)) {
+	t.Helper()
+	for _, s := range []*sqlServer{postgresServer, mariaServer} {
+		t.Run(s.Name, func(t *testing.T) {
+			t.Parallel()
+			test(t, s)
+		})
+	}
+}
+
+func (s *sqlServer) either(forPostgres, forMaria string) string {
+	if s == postgresServer {
+		return forPostgres
+	}
+	return forMaria
+}
+
+// run puts the name of the database and the account in the place of NAME.
+func (db *sqlDatabase) run(text string) []string {
+	db.t.Helper()
+	rows, err := db.query(strings.ReplaceAll(text, "NAME", db.name))
+	if err != nil {
+		db.t.Fatalf("%s: %v", text, err)
+	}
+	return rows
+}
+
+func (db *sqlDatabase) want(query string, want ...string) {
+	db.t.Helper()
+	if diff := cmp.Diff(db.run(query), want); diff != "" {
+		db.t.Fatalf("%s (-got +want):\n%s", query, diff)
+	}
+}
+
+func (db *sqlDatabase) connectionString() string {
+	host, port, _ := net.SplitHostPort(db.proxy.Address)
+	return fmt.Sprintf("Host=%s;Port=%s;Database=%s;Username=%[3]s;Password=%s;SSL Mode=%s", host, port, db.name, connection.Quote(sqlPassword), db.plain)
+}
+
+// options declares tables with the ID column "id". Those that begin with "log" are insert-only.
+func (db *sqlDatabase) options(tables ...string) load.Options {
+	o := load.Options{Task: "task", AnyTarget: true, Node: testNode()}
+	o.Connection.SQLSettings = connection.SQLSettings{ConnectionString: db.connectionString(), FactoryName: db.factory}
+	for _, name := range tables {
+		o.Definition.Tables = append(o.Definition.Tables, definition.Table{TableName: name, DocumentIDColumn: "id", InsertOnlyMode: strings.HasPrefix(name, "log")})
+	}
+	return o
+}
+
+func (db *sqlDatabase) open(o load.Options) load.Destination {
+	db.t.Helper()
+	d, err := db.driver(o)
+	must(db.t, err)
+	db.t.Cleanup(d.Close)
+	return d
+}
+
+// sqlOwner is an owner of the task, which counts its batches.
+type sqlOwner struct {
+	load.Destination
+	t      *testing.T
+	at     load.Checkpoint
+	resume load.Resume
+}
+
+func (db *sqlDatabase) owner(term uint64, o load.Options) *sqlOwner {
+	db.t.Helper()
+	owner := &sqlOwner{Destination: db.open(o), t: db.t, at: load.Checkpoint{Term: term}}
+	owner.begin()
+	return owner
+}
+
+func (o *sqlOwner) begin() (position string) {
+	o.t.Helper()
+	var err error
+	o.resume, err = o.Begin(o.t.Context(), o.at.Term)
+	must(o.t, err)
+	return o.resume.Position
+}
+
+func (o *sqlOwner) send(position string, changes ...load.Change) error {
+	o.t.Helper()
+	o.at.Number, o.at.Position = o.at.Number+1, position
+	return send(o.t, o, o.at, changes...)
+}
+
+// sqlChange takes rows such as `orders {"total":1}`.
+func sqlChange(t *testing.T, id string, rows ...string) load.Change {
+	t.Helper()
+	c := load.Change{ID: id, Replaces: true}
+	for _, row := range rows {
+		target, body, _ := strings.Cut(row, " ")
+		c.Rows = append(c.Rows, rowOf(t, target, body))
+	}
+	return c
+}

@@ -1,0 +1,308 @@
+package etl_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+const sqlShop = `CREATE TABLE orders (id varchar(100) PRIMARY KEY, total int NOT NULL DEFAULT 7 CHECK (total >= 0), note varchar(5));
+CREATE TABLE items (id varchar(100), product varchar(20) NOT NULL, FOREIGN KEY (id) REFERENCES orders (id));
+CREATE TABLE log (n serial, id varchar(100), total int)`
+
+func sqlOrder(t *testing.T, id string, total int) load.Change {
+	t.Helper()
+	return sqlChange(t, id, `Items {"Product":"tea"}`, fmt.Sprintf(`Orders {"Total":%d}`, total), fmt.Sprintf(`Log {"Total":%d}`, total))
+}
+
+func (s *sqlServer) shop(t *testing.T) (*sqlDatabase, load.Options) {
+	t.Helper()
+	db := s.withTables(t, sqlShop)
+	return db, db.options("orders", "items", "log")
+}
+
+func sqlWantWait(t *testing.T, err error, text string) {
+	t.Helper()
+	if _, refused := errors.AsType[*load.RefusedError](err); err == nil || refused || errors.Is(err, load.ErrFenced) || !strings.Contains(err.Error(), text) {
+		t.Fatalf("got %T %v, want an error that makes the task wait, with %q", err, err, text)
+	}
+}
+
+func TestSQL_ReplacesRows(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db, o := s.shop(t)
+		a := db.owner(1, o)
+		if a.resume != (load.Resume{Guarantee: load.ExactlyOnce}) {
+			t.Errorf("a new task begins with %+v", a.resume)
+		}
+		must(t, a.send("1", sqlOrder(t, "o/1", 1), sqlOrder(t, "o/2", 2), sqlChange(t, `o/'3"\`, `Orders {"Note":null}`)))
+		db.want("SELECT * FROM orders ORDER BY total", "o/1|1|NULL", "o/2|2|NULL", `o/'3"\|7|NULL`)
+		must(t, a.send("2", sqlChange(t, "o/1", `Orders {"Total":5}`), sqlChange(t, `o/'3"\`)))
+		db.want("SELECT id, total FROM orders ORDER BY id", "o/1|5", "o/2|2")
+		db.want("SELECT id FROM items", "o/2")
+
+		revisions := []load.Change{sqlOrder(t, "o/2", 10), sqlOrder(t, "o/2", 11), sqlOrder(t, "o/2", 12)}
+		revisions[1].Rows[2] = rowOf(t, "log", "{}")
+		for i := range revisions {
+			revisions[i].Revision = true
+		}
+		must(t, a.send("3", revisions...))
+		db.want("SELECT total FROM orders ORDER BY id", "5", "12")
+		db.want("SELECT total FROM log ORDER BY n", "1", "2", "10", "NULL", "12")
+
+		var many []load.Change
+		for i := range 20_000 {
+			many = append(many, sqlChange(t, fmt.Sprint("many/", i), `Orders {"Total":1}`))
+		}
+		must(t, errors.Join(a.send("4", many...), a.send("5", many...), a.send("é 😀")))
+		db.want("SELECT count(*) FROM orders", "20002")
+		if got := db.owner(2, o).resume.Position; got != "é 😀" {
+			t.Errorf("the next owner gets the position %q", got)
+		}
+	})
+}
+
+func TestSQL_ShutsOutFormerOwners(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db, o := s.shop(t)
+		a := db.owner(1, o)
+		must(t, a.send("1", sqlOrder(t, "o/1", 1)))
+		sqlWantWait(t, send(t, a, a.at, sqlOrder(t, "o/1", 1)), "rookery_position") // the same batch again
+		must(t, db.owner(2, o).send("2", sqlOrder(t, "o/1", 2)))
+		if err := a.send("old", sqlOrder(t, "o/1", 1)); !errors.Is(err, load.ErrFenced) {
+			t.Errorf("the former owner loads: %v", err)
+		}
+		if _, err := a.Begin(t.Context(), 1); !errors.Is(err, load.ErrFenced) {
+			t.Errorf("the former owner begins: %v", err)
+		}
+		db.want("SELECT total FROM log ORDER BY n", "1", "2")
+		db.want("SELECT term, position FROM rookery_position", "2|2")
+	})
+}
+
+// The owner freezes inside its transaction, while it reads an attachment.
+func TestSQL_TakesOverFromAFrozenOwner(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db := s.withTables(t, "CREATE TABLE log (id text, file "+s.either("bytea", "blob")+")")
+		a, frozen, thawed, done := db.owner(1, db.options("log")), make(chan struct{}), make(chan struct{}), make(chan error)
+		c := sqlChange(t, "old", `log {"file":null}`)
+		c.Rows[0].Blobs = map[string]load.Attachment{"file": {Open: func() (io.ReadCloser, error) {
+			close(frozen)
+			<-thawed
+			return io.NopCloser(strings.NewReader("")), nil
+		}}}
+		go func() { done <- a.send("old", c) }()
+		<-frozen
+		b := db.open(db.options("log"))
+		outside.Await(t, "the new owner begins", func() error {
+			_, err := b.Begin(t.Context(), 2)
+			return err
+		})
+		close(thawed)
+		sqlWantWait(t, <-done, "")
+		db.want("SELECT id FROM log")
+	})
+}
+
+func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db, o := s.shop(t)
+		a := db.owner(1, o)
+		db.proxy.Next(outside.Cut{})
+		must(t, a.send("0", sqlOrder(t, "o/1", 0)))
+		turns, _ := db.proxy.Next(outside.Cut{After: s.commit})
+		sqlWantWait(t, a.send("1", sqlOrder(t, "o/1", 1)), "commit")
+		if got := a.begin(); got != "1" {
+			t.Fatalf("after a commit whose answer was lost, the position is %q", got)
+		}
+		want := []string{"0", "1"}
+		for turn := range turns {
+			position, change := fmt.Sprint(2+turn), sqlOrder(t, "o/1", 2+turn)
+			db.proxy.Next(outside.Cut{Turn: turn + 1})
+			if err := a.send(position, change); err != nil {
+				sqlWantWait(t, err, "")
+				if db.proxy.Next(outside.Cut{}); a.begin() != position {
+					must(t, a.send(position, change))
+				}
+			}
+			want = append(want, position)
+		}
+		db.want("SELECT total FROM log ORDER BY n", want...)
+	})
+}
+
+func TestSQL_WaitsForWhatIsNoDocumentsFault(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db, o := s.shop(t)
+		a, order := db.owner(1, o), sqlOrder(t, "o/1", 1)
+		db.proxy.SetDown(true)
+		db.proxy.SetDown(false)
+		must(t, a.send("1")) // an idle connection was dropped
+		db.proxy.SetDown(true)
+		sqlWantWait(t, a.send("2", order), "connect to 127.0.0.1")
+		db.proxy.SetDown(false)
+
+		f := func(breaks, repairs, text string) {
+			t.Helper()
+			a.begin()
+			db.run(breaks)
+			sqlWantWait(t, a.send("2", order), text)
+			db.run(repairs)
+		}
+		f("ALTER TABLE log RENAME TO gone", "ALTER TABLE gone RENAME TO log", "does not exist")
+		f("ALTER TABLE log RENAME COLUMN id TO doc", "ALTER TABLE log RENAME COLUMN doc TO id", "for the document ID")
+		if s == postgresServer { // MariaDB notices it with the next connection
+			f("REVOKE INSERT ON log FROM NAME", "GRANT INSERT ON log TO NAME", "permission denied")
+		}
+		o.Definition.CommandTimeout = new(1)
+		hasty := db.open(o)
+		outside.Await(t, "the task begins", func() error {
+			_, err := hasty.Begin(t.Context(), 1)
+			return err
+		})
+		db.run(s.either("BEGIN; LOCK TABLE log", "LOCK TABLES log WRITE"))
+		if err := send(t, hasty, load.Checkpoint{Term: 1, Number: 1}, order); !errors.As(err, new(*load.BusyError)) {
+			t.Errorf("behind a lock: %v", err)
+		}
+		db.run(s.either("ROLLBACK", "UNLOCK TABLES"))
+		if a.begin() != "1" {
+			t.Errorf("the position has moved to %q", a.resume.Position)
+		}
+		must(t, a.send("2", order))
+		db.want("SELECT total FROM log", "1")
+	})
+}
+
+func TestSQL_RefusesDocuments(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db, o := s.shop(t)
+		a := db.owner(1, o)
+		// named says whether the error tells the document.
+		f := func(named bool, text string, rows ...string) {
+			t.Helper()
+			err := a.send("bad", sqlChange(t, "o/1", `Orders {"Total":1,"Note":"a\nb"}`), sqlChange(t, "o/2", rows...), sqlOrder(t, "o/3", 3))
+			refused, ok := errors.AsType[*load.RefusedError](err)
+			if !ok || !strings.Contains(err.Error(), text) || refused.Loaded {
+				t.Fatalf("%s: got %v, want a refusal with %q", rows, err, text)
+			}
+			if got := slices.Collect(maps.Keys(refused.Changes)); (named || got != nil) && !slices.Equal(got, []int{1}) {
+				t.Errorf("%s: the changes %v are refused", rows, got)
+			}
+		}
+		byLine := s == postgresServer
+		f(byLine, "too long", `Orders {"Total":1,"Note":"more than five"}`)
+		f(byLine, "too long", `Orders {"Total":1,"Note":"x\nCOPY orders, line 1"}`)
+		f(byLine, "null", `Orders {"Total":null,"Note":""}`)
+		f(byLine, "total", `Orders {"Total":"many"}`)
+		f(byLine, "total", `Orders {"Total":"12 eggs"}`)
+		f(byLine, "range", `Orders {"Total":1e12}`)
+		f(byLine, "total", `Orders {"Total":-1}`)
+		f(byLine, "uplicate", `Orders {}`, `Orders {}`)
+		f(byLine, "product", `Orders {}`, `Items {}`)
+		f(false, "foreign key", `Items {"Product":"tea"}`)
+		f(true, "takes integers", `Orders {"Total":1.5}`)
+		f(true, `did you mean "total"?`, `Orders {"Totl":1}`)
+		f(true, "has no column", "Orders {\"x\\\"`) VALUES (1); DROP TABLE log; --\":1}")
+		db.want("SELECT count(*) FROM orders", "0")
+		db.want("SELECT position FROM rookery_position", "")
+		must(t, a.send("good", sqlOrder(t, "o/1", 1)))
+	})
+}
+
+func TestSQL_WritesValuesWithoutLoss(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db := s.withTables(t, "CREATE TABLE v (id text)")
+		a := db.owner(1, db.options("v"))
+		f := func(typ, value, want string) {
+			t.Helper()
+			db.run("ALTER TABLE v ADD c " + typ)
+			must(t, a.send("", sqlChange(t, "1", `v {"c":`+value+`}`)))
+			db.want("SELECT c FROM v", want)
+			db.run("ALTER TABLE v DROP c")
+		}
+		f("text", `"tab\t line\r\n \\N \\. 'é' 😀"`, "tab\t line\r\n \\N \\. 'é' 😀")
+		f("text", `""`, "")
+		f("text", `null`, "NULL")
+		f("text", `true`, "true")
+		f("text", `"2024-02-29T23:30:00.1234567Z"`, "2024-02-29T23:30:00.1234567Z")
+		f("json", `{"a":[1,"\\\n"]}`, `{"a":[1,"\\\n"]}`)
+		f("json", `[1,2]`, `[1,2]`)
+		f("bigint", `9223372036854775807`, "9223372036854775807")
+		f("int", `5.0`, "5")
+		f("decimal(40,10)", `123456789012345678901234567890.0123456789`, "123456789012345678901234567890.0123456789")
+		f("decimal(30,0)", `-1.5e21`, "-1500000000000000000000")
+		f("double precision", `0.1`, "0.1")
+		f("boolean", `true`, s.either("t", "1"))
+		f("date", `"2024-02-29T23:30:00.0000000-05:00"`, "2024-02-29")
+		f("time", `"10:30:00"`, "10:30:00")
+		plain, zoned := s.either("timestamp", "datetime(6)"), s.either("timestamptz", "timestamp(6)")
+		f(plain, `"2024-02-29T23:30:00.1234561-05:00"`, "2024-03-01 04:30:00.123456")
+		f(plain, `"9999-12-31T23:59:59.9999999"`, "9999-12-31 23:59:59.999999")
+		f(zoned, `"2024-02-29T23:30:00.1234561"`, "2024-02-29 23:30:00.123456"+s.either("+00", ""))
+		f(s.either("bytea", "blob"), `"a\\b"`, s.either(`\x615c62`, `a\b`))
+		if s == postgresServer {
+			f("text[]", `["a,b","\"\\",null,"NULL"]`, `{"a,b","\"\\",NULL,"NULL"}`)
+			f("int[][]", `[[1,2],[3,4]]`, `{{1,2},{3,4}}`)
+			f("jsonb[]", `[{"a":1}]`, `{"{\"a\": 1}"}`)
+		} else {
+			f("text", `"a\u0000b"`, "a\x00b")
+			f("bit(1)", `true`, "\x01")
+			f("bigint unsigned", `18446744073709551615`, "18446744073709551615")
+		}
+	})
+}
+
+func TestSQL_SendsAttachments(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db := s.withTables(t, "CREATE TABLE files (id text, content "+s.either("bytea", "longblob")+")")
+		a := db.owner(1, db.options("files"))
+		f := func(content string, gone error) error {
+			c := sqlChange(t, "1", `files {"content":null}`)
+			c.Rows[0].Blobs = map[string]load.Attachment{"content": {Size: int64(len(content)), Open: func() (io.ReadCloser, error) {
+				return io.NopCloser(strings.NewReader(content)), gone
+			}}}
+			return a.send("", c)
+		}
+		must(t, f("", nil))
+		db.want("SELECT length(content) FROM files", "0")
+		must(t, f(strings.Repeat("\x00\xff\\\n", 750_000), nil))
+		if err := f("x", load.ErrChanged); !errors.Is(err, load.ErrChanged) {
+			t.Errorf("an attachment that is gone: %v", err)
+		}
+		db.want("SELECT md5(content) FROM files", db.run(s.either("SELECT md5(decode(repeat('00ff5c0a', 750000), 'hex'))", "SELECT md5(repeat(x'00ff5c0a', 750000))"))...)
+		if err := f(strings.Repeat("x", 5<<20), nil); (s == mariaServer) != errors.As(err, new(*load.RefusedError)) {
+			t.Errorf("more than max_allowed_packet: %v", err)
+		}
+	})
+}
+
+func TestSQL_ComparesIDsAsDocumentsDo(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db := s.withTables(t, s.either("CREATE EXTENSION citext; CREATE TABLE v (id citext, n int)", "CREATE TABLE v (id varchar(99), n int, KEY (id))"))
+		a := db.owner(1, db.options("v"))
+		for n, id := range []string{"users/Ann", "café", "😀", "USERS/ann", "cafe", "😎"} {
+			must(t, a.send("", sqlChange(t, id, fmt.Sprintf(`v {"n":%d}`, n))))
+		}
+		db.want("SELECT id FROM v ORDER BY n", "café", "😀", "USERS/ann", "cafe", "😎")
+	})
+}
+
+func TestSQL_KeepsQuotedNames(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db := s.withTables(t, s.either(
+			`CREATE SCHEMA NAME AUTHORIZATION NAME; CREATE TABLE NAME."Or ders" (id text, "Select" int, "a""?" int); ALTER TABLE NAME."Or ders" OWNER TO NAME`,
+			"CREATE TABLE `Or ders` (id text, `Select` int, `a\"?` int)"))
+		o := db.options(db.name + ".Or ders")
+		o.Definition.QuoteTables = true
+		c := load.Change{ID: "1", Replaces: true, Rows: []load.Row{rowOf(t, "or ders", `{"Select":1,"a\"?":2}`)}}
+		must(t, db.owner(1, o).send("", c))
+		db.want("SELECT * FROM NAME."+s.either(`"Or ders"`, "`Or ders`"), "1|1|2")
+	})
+}
