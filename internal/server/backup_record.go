@@ -2,7 +2,6 @@ package server
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"slices"
 
@@ -39,8 +38,8 @@ func shownTask(b state.Backup, paused bool, to state.Assignment) definition.Task
 	return t
 }
 
-// WithShownBackups returns d with its backup tasks in its record.
-func WithShownBackups(d *state.Database) *state.Database {
+// withShownBackups returns d with its backup tasks in its record.
+func withShownBackups(d *state.Database) *state.Database {
 	if len(d.Backups) == 0 {
 		return d
 	}
@@ -52,20 +51,17 @@ func WithShownBackups(d *state.Database) *state.Database {
 	return d.WithField(state.RecordBackups, state.MustMarshal(append(list, kept...)))
 }
 
-// withoutShownBackups undoes WithShownBackups for a record that is put back. A task that was changed in it is refused: ignoring that would look like a success.
-func (s *Server) withoutShownBackups(ctx context.Context, database string, record json.RawMessage) (json.RawMessage, error) {
-	doc, err := jsondoc.Parse(record)
-	if err != nil || doc.Root().Kind() != jsondoc.Object {
-		return record, nil // the cluster says what is wrong
-	}
-	member, ok := doc.Root().Field(state.RecordBackups)
-	if !ok || member.Kind() != jsondoc.Array || member.Len() == 0 {
-		return record, nil
-	}
-	d, ok := s.caughtUp(ctx).Database(database)
-	if !ok {
-		return record, nil
-	}
+// withoutShownBackups undoes withShownBackups for a record that is put back. A task that was changed in it is refused: ignoring that would look like a success.
+func withoutShownBackups(d *state.Database, record json.RawMessage) (json.RawMessage, error) {
+	return mapMembers(record, func(name string, value jsondoc.Value) ([]byte, error) {
+		if name != state.RecordBackups || value.Kind() != jsondoc.Array {
+			return value.Raw(), nil
+		}
+		return onlyKeptBackups(d, value)
+	})
+}
+
+func onlyKeptBackups(d *state.Database, member jsondoc.Value) ([]byte, error) {
 	kept := []json.RawMessage{}
 	for item := range member.Items() {
 		task, _ := definition.Parse(item.Raw())
@@ -78,15 +74,7 @@ func (s *Server) withoutShownBackups(ctx context.Context, database string, recor
 			return nil, &state.BackupConflictError{Name: b.Name, Why: "differs from the one in this record: read the record again, and change backup tasks with POST /databases/{db}/admin/periodic-backup"}
 		}
 	}
-	out := []byte{'{'}
-	for name, value := range doc.Root().Fields() {
-		text := value.Raw()
-		if name == state.RecordBackups {
-			text = state.MustMarshal(kept)
-		}
-		out = append(append(append(jsondoc.AppendString(out, name), ':'), text...), ',')
-	}
-	return append(out[:len(out)-1], '}'), nil
+	return state.MustMarshal(kept), nil
 }
 
 // isSameTask compares only what every client sends back as it has read it: those with typed records drop the properties that they do not know.

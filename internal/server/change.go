@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -41,7 +42,10 @@ func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state
 	if err := s.checkRoom(cmd.Name); err != nil {
 		return cluster.Result{}, err
 	}
-	result, err := s.Propose(ctx, requestID, cmd)
+	result, err := s.putRecord(ctx, &state.Database{Name: cmd.Name}, cmd.Record, func(record json.RawMessage) (cluster.Result, error) {
+		cmd.Record = record
+		return s.Propose(ctx, requestID, cmd)
+	})
 	if err != nil {
 		return result, err
 	}
@@ -82,10 +86,17 @@ func holds(decided *state.State, name, tag string) bool {
 
 // UpdateDatabase replaces a database's record.
 func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state.UpdateDatabase) (result cluster.Result, err error) {
-	if cmd.Record, err = s.withoutShownBackups(ctx, cmd.Name, cmd.Record); err != nil {
+	d, ok := s.caughtUp(ctx).Database(cmd.Name)
+	if !ok {
+		d = &state.Database{Name: cmd.Name} // the cluster says that it is missing
+	}
+	if cmd.Record, err = withoutShownBackups(d, cmd.Record); err != nil {
 		return result, err
 	}
-	return s.Propose(ctx, requestID, cmd)
+	return s.putRecord(ctx, d, cmd.Record, func(record json.RawMessage) (cluster.Result, error) {
+		cmd.Record = record
+		return s.Propose(ctx, requestID, cmd)
+	})
 }
 
 // DeleteDatabases begins to delete databases, and waits up to wait (0: Cluster.OperationTimeoutInSec) until all nodes that

@@ -24,7 +24,7 @@ func (s *Server) Connection(d *state.Database, name state.ConnectionName) (conne
 	if err != nil {
 		return connection.String{}, err
 	}
-	if err := s.checkConnection(c, stored.ByOperator || s.security == nil); err != nil { // the settings of this node may differ, and a restore brings strings that nobody has looked at
+	if err := s.checkConnection(c, stored.ByOperator || s.security == nil); err != nil { // the settings of this node may differ
 		return connection.String{}, fmt.Errorf("an operator has to save the connection string %q: %w", c.Name, err)
 	}
 	return c, nil
@@ -41,17 +41,15 @@ func (s *Server) connectionSecrets(d *state.Database, stored state.ConnectionStr
 	return secrets, nil
 }
 
-// lacksConnection says why a task cannot connect before somebody has put its connection string. It opens no secret.
+// lacksConnection says why a task that comes from a backup or an export cannot connect yet.
 func lacksConnection(d *state.Database, t state.OngoingTask) error {
-	stored, ok := d.ConnectionString(t.ConnectionString)
-	if !ok {
+	if _, ok := d.ConnectionString(t.ConnectionString); !ok {
 		return d.MissingConnection(t.ConnectionString)
 	}
-	if len(stored.Secrets) > 0 {
-		return nil
+	if len(t.Secrets) == 0 && t.Kind == state.SinkKind && membersOf(t.Definition)["CertificateWithPrivateKey"] != nil {
+		return &state.OngoingConflictError{Name: t.Name, Why: "lacks its certificate, because backups and exports do not contain secrets: put the task again with it"}
 	}
-	_, err := ShownConnection(d, stored).Join(nil)
-	return err
+	return nil
 }
 
 // nodeFor returns what this node gives to a string that Connection has returned.

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/hidden"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
@@ -48,6 +50,20 @@ func (ref OngoingRef) Find(d *state.Database) (state.OngoingTask, error) {
 		}
 	}
 	return state.OngoingTask{}, &state.OngoingMissingError{TaskName: state.TaskName{Kind: ref.Kind, Name: ref.Name}, ID: ref.ID}
+}
+
+// unknownTaskError reports a change of a task that does not exist. It is not NotFound, which official clients take for an empty result.
+type unknownTaskError struct{ error }
+
+func (e unknownTaskError) Kind() fault.Kind { return fault.Invalid }
+
+func (e unknownTaskError) Unwrap() error { return e.error }
+
+func asUnknown(err error) error {
+	if _, ok := errors.AsType[*state.OngoingMissingError](err); ok {
+		return unknownTaskError{err}
+	}
+	return err
 }
 
 // ChangedOngoing is the outcome of a change.
@@ -166,7 +182,7 @@ func (c *OngoingChange) replaced(d *state.Database, kind state.OngoingKind) (old
 	if old.ServerWide {
 		return old, &state.OngoingConflictError{Name: old.Name, Why: state.IsServerWide}
 	}
-	return old, err
+	return old, asUnknown(err)
 }
 
 func (c *OngoingChange) assignment() state.Assignment {
@@ -228,7 +244,7 @@ func (s *Server) OngoingSecrets(d *state.Database, t state.OngoingTask) (map[str
 func (s *Server) SwitchOngoingTask(ctx context.Context, requestID, database string, ref OngoingRef, disable bool) (ChangedOngoing, error) {
 	d, t, err := s.FindOngoingTask(ctx, database, ref)
 	if err != nil {
-		return ChangedOngoing{}, err
+		return ChangedOngoing{}, asUnknown(err)
 	}
 	result, err := s.Propose(ctx, requestID, state.ChangeTask{Name: d.Name, DatabaseID: d.ID, Task: t.Task(), Paused: &disable})
 	return ChangedOngoing{ID: t.ID, Index: result.Index, Name: t.Name}, err
@@ -241,7 +257,7 @@ func (s *Server) DeleteOngoingTask(ctx context.Context, requestID, database stri
 		return changedOngoing(ref.ID, before.Index, before.Outcomes), nil
 	}
 	if err != nil {
-		return ChangedOngoing{}, err
+		return ChangedOngoing{}, asUnknown(err)
 	}
 	result, err := s.Propose(ctx, requestID, state.DeleteOngoingTask{Name: d.Name, DatabaseID: d.ID, Key: t.Key})
 	return changedOngoing(t.ID, result.Index, result.Outcomes), err

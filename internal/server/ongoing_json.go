@@ -45,8 +45,6 @@ func (m members) take(name string, value any) error {
 
 func (m members) set(name string, value any) { m[name] = state.MustMarshal(value) }
 
-func (m members) lacks(name string) bool { return m[name] == nil || string(m[name]) == "null" }
-
 func parseMembers(text []byte) (members, error) {
 	var m members
 	err := json.Unmarshal(text, &m)
@@ -134,6 +132,15 @@ func (s *Server) OngoingAsStored(d *state.Database, c OngoingChange) json.RawMes
 		cmd.Task = state.OngoingTask{Kind: c.Kind, Name: c.Name, Definition: c.Definition, ConnectionString: state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString}}
 	}
 	return OngoingJSON(d, cmd.Task)
+}
+
+// PastOngoingJSON returns an earlier definition of a task, without what says whether and where it runs.
+func PastOngoingJSON(p state.PastDefinition) json.RawMessage {
+	m := membersOf(p.Definition)
+	if m.set("Name", p.Name); p.ConnectionString != "" {
+		m.set("ConnectionStringName", p.ConnectionString)
+	}
+	return state.MustMarshal(m)
 }
 
 func (m members) setCommon(t state.OngoingTask, paused bool, to state.Assignment) {

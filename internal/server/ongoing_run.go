@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -29,7 +30,7 @@ func (o ongoing) run(ctx context.Context, hold *job.Task) error {
 		return run(ctx, o, hold)
 	}
 	to, _, err := o.connect()
-	if err != nil {
+	if err = cmp.Or(err, lacksConnection(o.d, o.def)); err != nil {
 		return err
 	}
 	return to.Redact(run(ctx, o, hold))

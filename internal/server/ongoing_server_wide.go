@@ -37,7 +37,7 @@ func findReplication(now *state.State, ref OngoingRef) (state.ServerWideReplicat
 			return r, nil
 		}
 	}
-	return state.ServerWideReplication{}, &state.OngoingMissingError{TaskName: state.TaskName{Kind: "server-wide replication", Name: ref.Name}, ID: ref.ID}
+	return state.ServerWideReplication{}, asUnknown(&state.OngoingMissingError{TaskName: state.TaskName{Kind: "server-wide replication", Name: ref.Name}, ID: ref.ID})
 }
 
 // PutServerWideReplication creates an external replication for all databases, or replaces the one with the TaskId, or else with the name. text is as official clients send it,

@@ -162,6 +162,9 @@ func (r *restoration) finish(ctx context.Context) error {
 		if b, ok := record.Backup(t.Task.Name); ok && b.ServerWide && b.Task() == t.Task.TaskName { // this cluster's rule for all its databases, not a task of the original
 			continue
 		}
+		if o, _ := record.OngoingByName(t.Task.Name); o.ServerWide && o.Task() == t.Task.TaskName {
+			continue
+		}
 		if !t.Task.Paused {
 			cmd.Pause, r.result.TasksOff = append(cmd.Pause, t.Task.TaskName), append(r.result.TasksOff, t.Task.Name)
 		}

@@ -182,7 +182,7 @@ func (d *Database) MissingConnection(name ConnectionName) *ConnectionMissingErro
 	missing := &ConnectionMissingError{ConnectionName: name}
 	_, missing.IsKept = d.withoutKeptConnection(name)
 	for _, c := range d.ConnectionStrings {
-		if c.Type == name.Type && !c.ServerWide {
+		if (c.Type == name.Type || name.Type == "") && !c.ServerWide {
 			missing.Others = append(missing.Others, c.Name)
 		} else if strings.EqualFold(c.Name, name.Name) {
 			missing.OtherType = c.Type
@@ -193,17 +193,20 @@ func (d *Database) MissingConnection(name ConnectionName) *ConnectionMissingErro
 
 // ConnectionMissingError reports a connection string that a database does not have.
 type ConnectionMissingError struct {
-	ConnectionName
-	Others    []string // of that type
-	OtherType string   // of one with that name
-	IsKept    bool     // the record only keeps one with that name
+	ConnectionName          // the type may be empty
+	Others         []string // of that type
+	OtherType      string   // of one with that name
+	IsKept         bool     // the record only keeps one with that name
 }
 
-// Kind implements the fault package's contract.
-func (e *ConnectionMissingError) Kind() fault.Kind { return fault.NotFound }
+// Kind is not NotFound, which official clients take for an empty result: a task that names no string would seem to be stored.
+func (e *ConnectionMissingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ConnectionMissingError) Error() string {
-	text := fmt.Sprintf("no connection string %q of type %s", e.Name, e.Type)
+	text := fmt.Sprintf("no connection string %q", e.Name)
+	if e.Type != "" {
+		text += " of type " + e.Type
+	}
 	switch {
 	case e.IsKept:
 		return text + "; the one in the database record is only stored there: put it as a connection string to use it"

@@ -90,7 +90,7 @@ func (r *reply) databaseRecord(db *state.Database) {
 	if indexes != nil {
 		indexes = index.ShownMembers(indexes)
 	}
-	r.body = server.WithShownBackups(db).AppendRecord(r.body, indexes)
+	r.body = server.WithShownTasks(db).AppendRecord(r.body, indexes)
 }
 
 // getOwnRecord answers with the record of the database in the path.

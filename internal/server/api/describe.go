@@ -29,6 +29,7 @@ func descriptions() []openapi.Group {
 		{Name: "Export and import", Routes: describeTransfer()},
 		{Name: "Restore", Routes: describeRestore()},
 		{Name: "Database management", Routes: describeDatabase()},
+		{Name: "Connection strings", Routes: describeConnectionStrings()},
 		{Name: "Tasks", Routes: append(describeTasks(), describeOngoingTasks()...)},
 		{Name: "Subscriptions", Routes: append(describeSubscriptions(), describeWorkers()...)},
 		{Name: "Backups", Routes: describeBackups()},

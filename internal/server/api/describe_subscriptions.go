@@ -53,21 +53,21 @@ func describeSubscriptions() []openapi.Route {
 }
 
 func describeOngoingTasks() []openapi.Route {
-	kind, name := openapi.Param{"type!", "string", "Subscription or Backup"}, openapi.Param{"taskName", "string", "the name of the task"}
+	kind, name := openapi.Param{"type!", "string", taskTypesWanted}, openapi.Param{"taskName", "string", "the name of the task"}
 	key := openapi.Param{"key", "string", "its ID, in place of the name"}
 	changed := []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}"}
 	return []openapi.Route{
 		{
-			At: "GET /databases/{db}/tasks", Does: "Lists the subscriptions and backup tasks as ongoing tasks, for RavenDB clients.",
+			At: "GET /databases/{db}/tasks", Does: "Lists subscriptions, backups, ETL, queue sinks and external replication as ongoing tasks, for RavenDB clients.",
 			Gives: []string{"200 {OngoingTasks: OngoingTask[], OngoingTasksList: OngoingTask[], SubscriptionsCount: int, PullReplications: any[]}"},
 		},
-		{At: "GET /databases/{db}/task", Does: "Returns a subscription or backup task as an ongoing task.", Query: []openapi.Param{kind, name, key}, Gives: []string{"200 OngoingTask", "404 Failure"}},
+		{At: "GET /databases/{db}/task", Does: "Returns an ongoing task with its definition.", Query: []openapi.Param{kind, name, key}, Gives: []string{"200 OngoingTask", "404 Failure"}},
 		{
-			At: "POST /databases/{db}/admin/tasks/state", Does: "Disables or enables a subscription or backup task.",
+			At: "POST /databases/{db}/admin/tasks/state", Does: "Disables or enables an ongoing task.",
 			Query: []openapi.Param{kind, name, key, {"disable!", "bool", "false enables it"}, requestID}, Gives: changed,
 		},
 		{
-			At: "DELETE /databases/{db}/admin/tasks", Does: "Deletes a subscription or backup task. Backups stay.",
+			At: "DELETE /databases/{db}/admin/tasks", Does: "Deletes an ongoing task. Backups, and what it has sent, stay.",
 			Query: []openapi.Param{kind, name, {"id", "string", "its ID, in place of the name"}, requestID}, Gives: changed,
 		},
 	}
@@ -97,8 +97,8 @@ func subscriptionTypes() []openapi.Type {
 			Errors: {At: time, Node: string, Id: string, Message: string}[]}`,
 		},
 		{
-			Name: "OngoingTask", Means: "A subscription also has all properties of SubscriptionState, and a backup task its last and next backups.",
-			Is: `{TaskId: int, TaskType: 'Subscription' | 'Backup', TaskName: string, TaskState: 'Enabled' | 'Disabled', TaskConnectionStatus: 'None' | 'Active' | 'NotActive' | 'NotOnThisNode',
+			Name: "OngoingTask", Means: "A subscription also has all properties of SubscriptionState, a backup task its last and next backups, and all others their definition in `Configuration`.",
+			Is: `{TaskId: int, TaskType: string, TaskName: string, TaskState: 'Enabled' | 'Disabled' | 'PartiallyEnabled', TaskConnectionStatus: 'None' | 'Active' | 'NotActive' | 'Reconnect' | 'NotOnThisNode',
 			ResponsibleNode: {NodeTag: string | null, NodeUrl: string | null, ResponsibleNode: string | null}, Error: string | null, ...}`,
 		},
 	}

@@ -18,5 +18,9 @@ func describeTasks() []openapi.Route {
 			At: "POST /databases/{db}/admin/tasks/assign", Does: "Sets or removes the preferred node of a task.",
 			Query: []openapi.Param{name, {"node", "string", "tag of the preferred node; without it, any member"}, {"pin", "bool", "never run the task on another node"}, requestID}, Gives: changed,
 		},
+		{
+			At: "GET /databases/{db}/admin/tasks/history", Does: "Lists the last definitions of an ETL, queue sink or replication task, newest first.",
+			Query: []openapi.Param{{"name!", "string", "the name of the task"}}, Gives: []string{"200 {Results: {Etag: int, At: time, Definition: object}[]}", "404 Failure"},
+		},
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // types are those that several routes share, or that would make a long line.
 func types() []openapi.Type {
-	return append(slices.Concat(indexTypes(), subscriptionTypes(), restoreTypes()), []openapi.Type{
+	return append(slices.Concat(indexTypes(), subscriptionTypes(), connectionTypes(), restoreTypes()), []openapi.Type{
 		{Name: "Failure", Means: "An error. The last segment of Type identifies the kind of error.", Is: `{Url: string, Type: string, Message: string, Error: string,
 			type: string, title: string, status: int, detail: string,
 			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object}`},
@@ -119,7 +119,10 @@ func types() []openapi.Type {
 		{Name: "Task", Means: "Background work that one node does for all replicas of a database.", Is: `{Database: string, Name: string, Kind: string, Key: int,
 			State: 'Active' | 'Failing' | 'Starting' | 'Moving' | 'Paused' | 'Stopped', Owner: string | null, Why: string, Holder: string | null, Term: int,
 			PreferredNode: string | null, Pinned: bool, Paused: bool, Position: string | null, Seekable: bool, Processed: int, LastProgress: time | null,
-			Lag: {Items: int, More: bool, Since: time | null} | null, LastError: {At: time, Node: string, Message: string} | null}`},
+			Lag: {Items: int, More: bool, Since: time | null} | null, LastError: {At: time, Node: string, Message: string} | null,
+			TaskId?: int, ConnectionString?: string | null, Target?: {Driver: string | null, Location: string} | null,
+			Details?: {Status: 'Running' | 'Idle' | 'Retrying' | 'Paused', Reason: string | null, NextTry: time | null, Guarantee: string | null, Note: string | null,
+			DeadLetters: int | null, HeldTombstones: int | null}}`},
 		{Name: "StorageReport", Is: `{Results: {Name: string, Type: string, Report: {
 			DataFile: {AllocatedSpaceInBytes: int, UsedSpaceInBytes: int, FreeSpaceInBytes: int, PreallocatedSpaceInBytes: int, BeyondFileInBytes: int, BitmapBytes: int, ReservedBytes: int},
 			Journals: {Name: string, AllocatedSpaceInBytes: int}[], TempFiles: {Name: string, AllocatedSpaceInBytes: int}[], Structures: object[],

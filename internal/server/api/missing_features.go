@@ -14,7 +14,6 @@ var missingFeatures = map[string]string{
 	"{db}/admin/ai":                          "AI agents",
 	"{db}/ai":                                "AI agents",
 	"{db}/admin/attachments/remote":          "remote attachments",
-	"{db}/admin/connection-strings":          "connection strings",
 	"{db}/admin/etl":                         "ETL",
 	"{db}/etl":                               "ETL",
 	"{db}/admin/queue-sink":                  "queue sinks",

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"encoding/json"
 	"strconv"
 	"strings"
 
@@ -8,11 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 )
 
-// The routes for what official clients call ongoing tasks. Of their types, this version has subscriptions and backups.
+// The routes for what official clients call ongoing tasks. Subscriptions and backups are among them, besides those that the cluster's state calls so.
 
 // otherTaskTypes are the types that clients know besides.
-var otherTaskTypes = strings.Fields(`Replication RavenEtl SqlEtl OlapEtl ElasticSearchEtl QueueEtl SnowflakeEtl PullReplicationAsHub PullReplicationAsSink QueueSink
-	EmbeddingsGeneration GenAi`)
+var otherTaskTypes = []string{"SnowflakeEtl", "EmbeddingsGeneration", "GenAi"}
+
+const taskTypesWanted = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, Replication, PullReplicationAsHub or PullReplicationAsSink"
 
 // ongoingTask is a subscription in the form of these routes.
 type ongoingTask struct {
@@ -33,9 +35,9 @@ type responsibleNode struct {
 func (r *request) taskRef(idParam string) (ref server.SubscriptionRef, err error) {
 	switch kind := r.params.get("type"); {
 	case containsFold(otherTaskTypes, kind):
-		return ref, &missingFeatureError{feature: "ongoing tasks other than subscriptions and backups", method: r.method, path: r.path + " with type=" + kind}
-	case !strings.EqualFold(kind, state.SubscriptionKind) && !r.isAboutBackup():
-		return ref, &invalidError{what: "parameter type", value: kind, want: state.SubscriptionKind + " or " + state.BackupKind}
+		return ref, &missingFeatureError{feature: "tasks of the type " + kind, method: r.method, path: r.path + " with type=" + kind}
+	case !strings.EqualFold(kind, state.SubscriptionKind) && !r.isAboutBackup() && !r.isAboutOngoing():
+		return ref, &invalidError{what: "parameter type", value: kind, want: taskTypesWanted}
 	}
 	text := r.params.get(idParam)
 	ref.Name = r.params.get("taskName")
@@ -50,6 +52,16 @@ func (r *request) taskRef(idParam string) (ref server.SubscriptionRef, err error
 
 func (r *request) isAboutBackup() bool {
 	return strings.EqualFold(r.params.get("type"), state.BackupKind)
+}
+
+func (r *request) isAboutOngoing() bool {
+	_, ok := state.FindOngoingKind(r.params.get("type"))
+	return ok
+}
+
+func (r *request) ongoingRef(ref server.SubscriptionRef) server.OngoingRef {
+	kind, _ := state.FindOngoingKind(r.params.get("type"))
+	return server.OngoingRef{Kind: kind.Name, ID: ref.ID, Name: ref.Name}
 }
 
 func backupRef(ref server.SubscriptionRef) server.BackupRef {
@@ -75,6 +87,13 @@ func (h *handler) getOngoingTask(r *request) error {
 	}
 	if r.isAboutBackup() {
 		return h.getOngoingBackup(r, backupRef(ref))
+	}
+	if r.isAboutOngoing() {
+		d, def, err := h.server.FindOngoingTask(r.http.Context(), r.dbName, r.ongoingRef(ref))
+		if err != nil {
+			return err
+		}
+		return r.json(h.ongoingInfo(d, def))
 	}
 	tasks, err := h.ongoingTasks(r, ref)
 	if is[*state.SubscriptionMissingError](err) {
@@ -102,11 +121,17 @@ func (h *handler) getOngoingTasks(r *request) error {
 	for _, t := range backups.Tasks {
 		tasks = append(tasks, h.ongoingBackup(backups.Record, t))
 	}
+	hubs := []json.RawMessage{}
+	for _, def := range backups.Record.Ongoing {
+		if tasks = append(tasks, h.ongoingInfo(backups.Record, def)); def.Kind == state.HubKind {
+			hubs = append(hubs, server.OngoingJSON(backups.Record, def))
+		}
+	}
 	return r.json(struct {
 		OngoingTasks, OngoingTasksList []any // clients of different versions read one or the other
 		SubscriptionsCount             int
-		PullReplications               []string
-	}{tasks, tasks, len(subscriptions), []string{}})
+		PullReplications               []json.RawMessage
+	}{tasks, tasks, len(subscriptions), hubs})
 }
 
 func (h *handler) ongoingTasks(r *request, ref server.SubscriptionRef) ([]ongoingTask, error) {
@@ -160,6 +185,13 @@ func (h *handler) switchOngoingTask(r *request) error {
 		}
 		return h.tellChangedTask(r, done.ID, done.Index)
 	}
+	if r.isAboutOngoing() {
+		done, err := h.server.SwitchOngoingTask(r.http.Context(), r.raftRequestID(), r.dbName, r.ongoingRef(ref), disable)
+		if err != nil {
+			return err
+		}
+		return h.tellChangedTask(r, done.ID, done.Index)
+	}
 	if ref.ID != 0 {
 		ref.Name = "" // it would be a new name
 	}
@@ -190,6 +222,13 @@ func (h *handler) deleteOngoingTask(r *request) error {
 		}
 		return h.tellChangedTask(r, done.ID, done.Index)
 	}
+	if r.isAboutOngoing() {
+		done, err := h.server.DeleteOngoingTask(r.http.Context(), r.raftRequestID(), r.dbName, r.ongoingRef(ref))
+		if err != nil {
+			return err
+		}
+		return h.tellChangedTask(r, done.ID, done.Index)
+	}
 	done, err := h.server.DeleteSubscription(r.http.Context(), r.raftRequestID(), r.dbName, ref, func(state.Subscription) error { return nil })
 	if err != nil {
 		return err
@@ -203,6 +242,8 @@ func (h *handler) tellChangedTask(r *request, id, index uint64) error {
 		if def, ok := d.SubscriptionByID(id); ok {
 			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
 		} else if def, ok := d.BackupByID(id); ok {
+			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
+		} else if def, err := (server.OngoingRef{ID: id}).Find(d); err == nil {
 			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
 		}
 	}

@@ -139,6 +139,11 @@ func routes() []route {
 		{"POST", "/databases/{db}/admin/tasks/resume", mayAdmin, (*handler).resumeTask},
 		{"POST", "/databases/{db}/admin/tasks/restart", mayAdmin, (*handler).restartTask},
 		{"POST", "/databases/{db}/admin/tasks/assign", mayAdmin, (*handler).assignTask},
+		{"GET", "/databases/{db}/admin/tasks/history", mayAdmin, (*handler).getTaskHistory},
+		{"PUT", "/databases/{db}/admin/connection-strings", mayAdmin, (*handler).putConnectionString}, // a folder, a file or the certificate of the server needs more
+		{"GET", "/databases/{db}/admin/connection-strings", mayAdmin, (*handler).getConnectionStrings},
+		{"DELETE", "/databases/{db}/admin/connection-strings", mayAdmin, (*handler).deleteConnectionString},
+		{"POST", "/databases/{db}/admin/connection-strings/test", mayAdmin, (*handler).testConnectionString},
 		{"GET", "/databases/{db}/tasks", mayRead, (*handler).getOngoingTasks},
 		{"GET", "/databases/{db}/task", mayRead, (*handler).getOngoingTask},
 		{"POST", "/databases/{db}/admin/tasks/state", mayAdmin, (*handler).switchOngoingTask},

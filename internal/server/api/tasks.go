@@ -28,6 +28,7 @@ type taskFigures struct {
 	LastProgress         *time.Time
 	Lag                  *taskLag
 	LastError            *job.Failure
+	*ongoingFigures
 }
 
 type taskLag struct {
@@ -36,10 +37,10 @@ type taskLag struct {
 	Since *time.Time
 }
 
-func figuresOfTask(database string, s job.TaskStatus) taskFigures {
+func (h *handler) figuresOfTask(d *state.Database, s job.TaskStatus) taskFigures {
 	t, p := s.Task, s.Progress
 	told := taskFigures{
-		Database: database, Name: t.Name, Kind: t.Kind, Key: t.Key(), State: s.State, Owner: optional(s.Owner.Tag), Why: s.Owner.Why, Holder: optional(t.Holder), Term: t.Term,
+		Database: d.Name, Name: t.Name, Kind: t.Kind, Key: t.Key(), State: s.State, Owner: optional(s.Owner.Tag), Why: s.Owner.Why, Holder: optional(t.Holder), Term: t.Term,
 		PreferredNode: optional(t.Mentor), Pinned: t.Pinned, Paused: t.Paused, Position: optional(s.ShownPosition()), Seekable: s.Seekable, Processed: p.Processed, LastProgress: moment(p.At),
 	}
 	if s.Lag != nil {
@@ -47,6 +48,13 @@ func figuresOfTask(database string, s job.TaskStatus) taskFigures {
 	}
 	if p.LastError.Message != "" {
 		told.LastError = &p.LastError
+	}
+	if t.IsOngoing() {
+		told.Position = nil // unless its kind can show it
+	}
+	if def, _ := d.OngoingByName(t.Name); def.Task() == t.TaskName {
+		ongoing := h.server.DescribeOngoing(d, def, s)
+		told.ongoingFigures, told.Position, told.Seekable = figuresOfOngoing(ongoing), optional(ongoing.Position), ongoing.Status.Seekable
 	}
 	return told
 }
@@ -71,7 +79,7 @@ func (h *handler) listTasks(r *request, now *state.State, databases ...*state.Da
 	tasks := []taskFigures{}
 	for _, d := range databases {
 		for _, s := range h.server.Tasks(now, d) {
-			tasks = append(tasks, figuresOfTask(d.Name, s))
+			tasks = append(tasks, h.figuresOfTask(d, s))
 		}
 	}
 	hasLeader, _ := h.server.Cluster().HasLeader()
@@ -120,8 +128,12 @@ func (h *handler) changeTask(r *request, change server.TaskChange) error {
 	if err != nil {
 		return err
 	}
+	d, err := h.server.Cluster().State().Find(r.dbName)
+	if err != nil {
+		return err
+	}
 	return r.json(struct {
 		RaftCommandIndex uint64
 		Task             taskFigures
-	}{result.Index, figuresOfTask(r.db.Name(), task)})
+	}{result.Index, h.figuresOfTask(d, task)})
 }

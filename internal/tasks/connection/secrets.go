@@ -27,11 +27,11 @@ func (c String) Split() (String, Secrets) {
 	}), secrets
 }
 
-// Join undoes Split. A secret that is not there is an *InvalidError: a restored string has none.
+// Join undoes Split. A secret that is not there is an *InvalidError.
 func (c String) Join(secrets Secrets) (whole String, err error) {
 	whole = c.mapSecrets(func(property, _ string) string {
 		if secrets[property] == "" {
-			err = cmp.Or(err, Invalidf("%s of %q is not stored, because backups and exports do not contain secrets: put the connection string again", property, c.Name))
+			err = cmp.Or(err, Invalidf("%s of %q is not stored: put the connection string again", property, c.Name))
 		}
 		return secrets[property]
 	})
