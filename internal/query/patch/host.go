@@ -24,7 +24,6 @@ type host struct {
 	values  Values
 	plan    *Plan
 	written map[string]int // place in plan.writes of the last write of a document, by its folded id
-	made    int            // ids that were made for new documents
 	now     time.Time
 }
 
@@ -170,10 +169,10 @@ func (h *host) put(c call) (script.Value, error) {
 		return script.Value{}, &ArgumentError{c.name, "the document must be an object"}
 	}
 	if id == "" || id[len(id)-1] == '/' {
-		if id, err = h.store.FreeID(h.tx, id, h.made); err != nil {
+		if id, err = h.store.FreeID(h.tx, id, h.plan.made); err != nil {
 			return script.Value{}, err
 		}
-		h.made++
+		h.plan.made++
 		h.plan.reads = append(h.plan.reads, read{id: id}) // another may get it first
 	}
 	if id[len(id)-1] == '|' {

@@ -34,6 +34,7 @@ type Plan struct {
 	own     *Write  // of the patched document; done first, so that what belongs to a new one finds it
 	writes  []Write // the others, in their order
 	size    int
+	made    int // ids that were made for new documents
 
 	original docstore.Document // as it was read, without what lies in pages once the plan is made
 	outcome  Outcome
@@ -71,6 +72,21 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, turn
 		p.finish(DocumentDoesNotExist, exists)
 	}
 	return p, err
+}
+
+// PlanScript says what a script does that has no document of its own. It finds input as this, and what it does to that is lost. Errors are those of Plan.
+func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request, input jsondoc.Doc, turn *Turn) (*Plan, error) {
+	started := time.Now()
+	p := &Plan{request: request, original: docstore.Document{Data: input}, made: turn.made}
+	_, err := r.script(ctx, tx, p, &request.Change, turn)
+	turn.Left -= time.Since(started)
+	if err != nil {
+		return nil, err
+	}
+	if !turn.Urgent { // in the writer, the etag has moved on by the next script
+		turn.made = p.made
+	}
+	return p, nil
 }
 
 // change plans what c does to the document.
@@ -122,7 +138,7 @@ func (r *Runner) script(ctx context.Context, tx storage.Tx, p *Plan, c *Change, 
 	now := r.Now()
 	h := &host{tx: tx, store: r.Store, turn: turn, values: p.request.Values, plan: p, now: now}
 	result, err := r.Engine.Run(ctx, program, script.Input{
-		Document: p.original.Data, ID: p.request.ID, Args: c.Args, Host: h, Limits: limits, Urgent: turn.Urgent,
+		Document: p.original.Data, ID: p.request.ID, Args: c.Args, Host: h, Limits: limits, Urgent: turn.Urgent, Background: turn.Background,
 		Now: now, Seed: uint64(now.UnixNano()),
 	})
 	if err != nil {

@@ -14,7 +14,10 @@ import (
 type Turn struct {
 	Left   time.Duration // for all of their scripts
 	Urgent bool          // others wait meanwhile; see script.Input
+	// Background says that no request waits; see script.Input.
+	Background bool
 
+	made  int                    // ids that PlanScript has made for new documents
 	early map[string]jsondoc.Doc // what earlier commands will leave, by folded id; nil: no document
 }
 
