@@ -56,7 +56,7 @@ func Open(o Options) (*Node, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	pipe := node.NewPipe()
-	running, err := node.Start(node.Options{Config: settings, Logger: log, Version: release.Version(), URL: url, Listeners: []net.Listener{pipe}, OpenTarget: remote.Connect, Drivers: drivers.All()})
+	running, err := node.Start(node.Options{Config: settings, Logger: log, Version: release.Version(), URL: url, Listeners: []net.Listener{pipe}, OpenTarget: remote.Connect, Drivers: drivers.All(), Consumers: drivers.Consumers()})
 	if err != nil {
 		return nil, fmt.Errorf("open node: %w", err)
 	}

@@ -47,7 +47,7 @@ func startNodeOn(cfg config.Config, logs *logbook.Book, stop func(), rig func(*n
 	options := node.Options{
 		Config: cfg, Logger: log, Logs: logs, Version: version, URL: url, Listeners: listeners, Machine: lookAtMachine(cfg, log),
 		Studio: studio.Handler(), ListenNodes: func(last string) (net.Listener, string, error) { return listenNodes(cfg, last) },
-		Stop: stop, Hosts: certificateHosts(cfg), OpenTarget: remote.Connect, Drivers: drivers.All(),
+		Stop: stop, Hosts: certificateHosts(cfg), OpenTarget: remote.Connect, Drivers: drivers.All(), Consumers: drivers.Consumers(),
 	}
 	if rig != nil {
 		rig(&options)

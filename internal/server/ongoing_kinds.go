@@ -16,7 +16,7 @@ func kindOf(kind string) ongoingKind {
 		return ongoingKind{}
 
 	case state.QueueSinkKind:
-		return ongoingKind{}
+		return queueSinkKind()
 
 	case state.ReplicationKind:
 		return ongoingKind{}

@@ -33,6 +33,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
@@ -61,6 +62,8 @@ type Options struct {
 	OpenTarget target.Connector
 	// Drivers lead to the systems that connection strings name. A task that needs one that is missing says so.
 	Drivers load.Drivers
+	// Consumers do the same for queue sinks.
+	Consumers consume.Drivers
 	// Decided, if there is one, gets each decision of the cluster as this node applies it. It must not wait.
 	Decided func(cluster.Decision)
 	// Sizes are zero in a running server. Small ones let files change, and snapshots be taken, in a short run.
@@ -107,6 +110,7 @@ type Server struct {
 	pacer      *replication.Pacer
 	targets    target.Options
 	drivers    load.Drivers
+	consumers  consume.Drivers
 
 	backupTurns    chan struct{}                   // holds one element for each backup or drill that runs
 	backupProblems atomic.Pointer[[]peers.Problem] // of the backup tasks that this node holds
@@ -141,7 +145,7 @@ func Open(o Options) (*Server, error) {
 		layout: layout{root: o.Config.DataDir}, machine: o.Machine, profile: profileOf(o), sizes: o.Sizes, loads: make(chan struct{}, o.Config.ConcurrentLoads),
 		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), moments: tail.New[Moment](momentsMax),
 	}
-	s.news, s.drivers = make(chan struct{}, 1), o.Drivers
+	s.news, s.drivers, s.consumers = make(chan struct{}, 1), o.Drivers, o.Consumers
 	s.targets, s.backupTurns = s.targetOptions(o), make(chan struct{}, max(1, o.Config.Backup.ConcurrentMax))
 	s.batches = subscription.NewBudget(s.profile.DeliveryBytes)
 	if o.Config.RunInMemory {

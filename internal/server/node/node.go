@@ -26,6 +26,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/tlsport"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
 const (
@@ -53,6 +54,7 @@ type Options struct {
 	FS          vfs.FS            // nil: the real one
 	OpenTarget  target.Connector  // leads to backup targets on other machines; nil: only folders can be used
 	Drivers     load.Drivers      // lead to the systems that connection strings name
+	Consumers   consume.Drivers   // lead to the brokers of queue sinks
 	// Stop has the process call Node.Stop and end, when a client asks for that. Nil: it goes on.
 	Stop func()
 	Now  func() time.Time // nil: time.Now
@@ -87,7 +89,7 @@ func Start(o Options) (*Node, error) {
 		o.FS = vfs.OS()
 	}
 	s, err := server.Open(server.Options{
-		Network: o.Network, Hosts: o.Hosts, OpenTarget: o.OpenTarget, Drivers: o.Drivers,
+		Network: o.Network, Hosts: o.Hosts, OpenTarget: o.OpenTarget, Drivers: o.Drivers, Consumers: o.Consumers,
 		Config: o.Config, FS: o.FS, Now: o.Now, Rand: NewRand(), Logger: o.Logger, Version: o.Version, URL: o.URL, Machine: o.Machine,
 	})
 	if err != nil {

@@ -1,0 +1,148 @@
+package cloudevent
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// The types of events, unless a script sets another. Consumers that were written for RavenDB filter by the first.
+const (
+	PutType    = "ravendb.etl.put"
+	DeleteType = "ravendb.etl.delete"
+)
+
+// ContentType is that of all bodies.
+const ContentType = "application/json"
+
+// Event is one message.
+type Event struct {
+	Change     int // index in the batch
+	Target     string
+	RoutingKey string
+	Body       []byte
+	Delete     bool // Body only names the document
+	load.Attributes
+}
+
+// Maker makes the events of one transform.
+type Maker struct {
+	source  string
+	suffix  string             // tells the IDs of this transform from those of the task's others
+	deletes []definition.Queue // that get deletes
+	plain   bool               // there is no script: a document goes to the queue of its collection
+}
+
+// NewMaker returns the maker for a destination. The error is an *InvalidError.
+func NewMaker(o load.Options) (*Maker, error) {
+	m := &Maker{source: o.Source, plain: strings.TrimSpace(o.Transform.Script) == ""}
+	if all := o.Definition.Transforms; len(all) > 0 && all[0].Name != o.Transform.Name {
+		m.suffix = "/" + url.PathEscape(o.Transform.Name)
+	}
+	for i, q := range o.Definition.Queues {
+		if q.SendDeletes && q.DeleteProcessedDocuments {
+			return nil, Invalidf("Queues[%d]: use either SendDeletes or DeleteProcessedDocuments: with both, a delete would follow each message", i)
+		}
+		if at := slices.IndexFunc(o.Targets, func(name string) bool { return strings.EqualFold(name, q.Name) }); at >= 0 {
+			q.Name = o.Targets[at] // brokers tell upper from lower case, and definitions do not
+		} else if !o.AnyTarget {
+			continue
+		}
+		if q.SendDeletes {
+			m.deletes = append(m.deletes, q)
+		}
+	}
+	return m, nil
+}
+
+// Events returns the events of a batch in their order; the same batch gives the same ones. check says what a broker has against one. The error is a *load.RefusedError.
+func (m *Maker) Events(b *load.Batch, check func(*Event) error) ([]Event, error) {
+	events, refused := make([]Event, 0, len(b.Changes)), Refusals{}
+	for i := range b.Changes {
+		c, first := &b.Changes[i], len(events)
+		for _, row := range c.Rows {
+			events = append(events, Event{Target: row.Target, RoutingKey: row.RoutingKey, Body: row.Body.Text(), Attributes: row.Attributes})
+		}
+		if c.Deleted {
+			events = m.appendDeletes(events, c)
+		}
+		for n := range events[first:] {
+			e := &events[first+n]
+			e.Change = i
+			m.complete(e, c, n)
+			if err := cmp.Or(e.checkSize(), check(e)); err != nil {
+				refused[i] = err
+			}
+		}
+	}
+	return events, refused.Err(false)
+}
+
+func (m *Maker) appendDeletes(events []Event, c *load.Change) []Event {
+	for _, q := range m.deletes {
+		if m.plain {
+			if !strings.EqualFold(q.Name, c.Collection) {
+				continue
+			}
+			q.Name = c.Collection
+		}
+		body := jsondoc.AppendString([]byte(`{"Id":`), c.ID)
+		body = append(jsondoc.AppendString(append(body, `,"Collection":`...), c.Collection), '}')
+		events = append(events, Event{Target: q.Name, RoutingKey: q.DeleteRoutingKey, Body: body, Delete: true, Attributes: load.Attributes{Type: DeleteType}})
+	}
+	return events
+}
+
+// complete fills in what the script has not set, for the nth event of a change.
+func (m *Maker) complete(e *Event, c *load.Change, nth int) {
+	id := c.ChangeVector + m.suffix
+	if nth > 0 {
+		id += "#" + strconv.Itoa(nth)
+	}
+	e.ID, e.Type, e.Source, e.PartitionKey = cmp.Or(e.ID, id), cmp.Or(e.Type, PutType), cmp.Or(e.Source, m.source), cmp.Or(e.PartitionKey, c.ID)
+	if e.Time.IsZero() {
+		e.Time = c.LastModified
+	}
+}
+
+func (e *Event) checkSize() error {
+	if n := len(e.ID) + len(e.Type) + len(e.Source) + len(e.PartitionKey) + len(e.DataSchema) + len(e.Subject); n > attributesBytesMax {
+		return fmt.Errorf("the attributes of the message have %d bytes, and the limit is %d: move long values into its body", n, attributesBytesMax)
+	}
+	return nil
+}
+
+// Header is an attribute as it is sent.
+type Header struct{ Name, Value string }
+
+// Headers returns the attributes that e has, each with a prefix before its name.
+func (e *Event) Headers(prefix string) []Header {
+	at := ""
+	if !e.Time.IsZero() {
+		at = e.Time.UTC().Format(time.RFC3339Nano)
+	}
+	headers := make([]Header, 0, 8)
+	for _, h := range [...]Header{
+		{"specversion", "1.0"},
+		{"id", e.ID},
+		{"source", e.Source},
+		{"type", e.Type},
+		{"time", at},
+		{"partitionkey", e.PartitionKey},
+		{"dataschema", e.DataSchema},
+		{"subject", e.Subject},
+	} {
+		if h.Value != "" {
+			headers = append(headers, Header{prefix + h.Name, h.Value})
+		}
+	}
+	return headers
+}

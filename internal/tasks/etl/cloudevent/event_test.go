@@ -1,0 +1,55 @@
+package cloudevent_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+func TestEvents(t *testing.T) {
+	body, _ := jsondoc.Parse([]byte(`{}`))
+	batch := &load.Batch{Changes: []load.Change{
+		{ID: "orders/1", ChangeVector: "A:1", Rows: []load.Row{{Target: "a", Body: body}, {Target: "a", Body: body}, {Target: "b", Body: body, Attributes: load.Attributes{ID: "own", PartitionKey: "k"}}}},
+		{ID: "orders/2", Collection: "Orders", ChangeVector: "A:2", Deleted: true, Replaces: true},
+	}}
+	f := func(o load.Options, want ...string) {
+		t.Helper()
+		m, err := cloudevent.NewMaker(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		events, err := m.Events(batch, func(*cloudevent.Event) error { return nil })
+		var got []string
+		for _, e := range events {
+			got = append(got, fmt.Sprint(e.Target, " ", e.ID, " ", e.PartitionKey, " ", strings.TrimPrefix(e.Type, "ravendb.etl.")))
+		}
+		if diff := cmp.Diff(want, got); diff != "" || err != nil {
+			t.Errorf("%v (-want +got):\n%s", err, diff)
+		}
+	}
+	puts := []string{"a A:1 orders/1 put", "a A:1#1 orders/1 put", "b own k put"}
+	first, second := definition.Transform{Name: "first", Script: "1"}, definition.Transform{Name: "2 nd", Script: "1"}
+	def := definition.Definition{Transforms: []definition.Transform{first, second}}
+	f(load.Options{Definition: def, Transform: first}, puts...)
+	f(load.Options{Definition: def, Transform: second}, "a A:1/2%20nd orders/1 put", "a A:1/2%20nd#1 orders/1 put", "b own k put")
+
+	// Deletes go to the queues that want them, of those that the script can name.
+	def.Queues = []definition.Queue{{Name: "A", SendDeletes: true}, {Name: "b"}, {Name: "orders", SendDeletes: true}}
+	f(load.Options{Definition: def, Transform: first, Targets: []string{"a", "b"}}, append(puts, "a A:2 orders/2 delete")...)
+	f(load.Options{Definition: def, Transform: definition.Transform{Name: "first"}, AnyTarget: true}, append(puts, "Orders A:2 orders/2 delete")...)
+
+	m, _ := cloudevent.NewMaker(load.Options{})
+	batch.Changes[0].Rows[1].Attributes.Subject = strings.Repeat("x", 1<<16)
+	_, err := m.Events(batch, func(*cloudevent.Event) error { return nil })
+	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 1 || refused.Changes[0] == nil {
+		t.Errorf("long attributes: %v", err)
+	}
+}

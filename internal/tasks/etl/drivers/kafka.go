@@ -1,0 +1,13 @@
+//go:build !slim && !nokafka
+
+package drivers
+
+import (
+	"github.com/rookerydb/rookery/internal/tasks/etl/kafka"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+func (build) kafka() load.Driver { return kafka.NewDestination }
+
+func (build) kafkaConsumer() consume.Driver { return kafka.NewConsumer }

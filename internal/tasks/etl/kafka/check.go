@@ -1,0 +1,62 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// Check implements load.Destination. It begins no transaction, which would end the producer of the running task.
+func (d *destination) Check(ctx context.Context) load.Report {
+	client, err := d.client()
+	if err != nil {
+		return load.Report{Error: err.Error()}
+	}
+	defer client.Close()
+	cluster, err := describe(ctx, client, d.o.Targets)
+	if err != nil {
+		return load.Report{Error: err.Error()}
+	}
+	report := load.Report{Reachable: true, Server: fmt.Sprintf("Kafka, brokers: %d", len(cluster.Brokers)), Guarantee: load.AtLeastOnce}
+	for i := range cluster.Topics {
+		if missing := d.missingFor(&cluster.Topics[i]); missing != "" {
+			report.Missing = append(report.Missing, missing)
+		}
+	}
+	if len(d.o.Definition.Transforms) > 0 && !d.mayTransact(ctx, client) {
+		report.Missing = append(report.Missing, fmt.Sprintf("The account may not use the transactional ID %q: grant it Write and Describe.", d.transactionalID()))
+	}
+	return report
+}
+
+func (d *destination) missingFor(t *kmsg.MetadataResponseTopic) string {
+	told := t.AuthorizedOperations > 0 // older brokers do not tell
+	switch err := kerr.ErrorForCode(t.ErrorCode); {
+	case errors.Is(err, kerr.UnknownTopicOrPartition) && d.createsTopics():
+		return fmt.Sprintf("Topic %q does not exist: create it, unless the brokers have auto.create.topics.enable.", nameOf(t))
+	case errors.Is(err, kerr.UnknownTopicOrPartition):
+		return fmt.Sprintf("Topic %q does not exist: create it.", nameOf(t))
+	case errors.Is(err, kerr.TopicAuthorizationFailed), err == nil && told && t.AuthorizedOperations&(1<<kmsg.ACLOperationWrite) == 0:
+		return fmt.Sprintf("The account may not write to topic %q: grant it Write and Describe.", nameOf(t))
+	}
+	return ""
+}
+
+// mayTransact is false if the brokers refuse to say who coordinates the transactional ID.
+func (d *destination) mayTransact(ctx context.Context, client *kgo.Client) bool {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	request := kmsg.NewPtrFindCoordinatorRequest()
+	request.CoordinatorKey, request.CoordinatorType = d.transactionalID(), 1 // of transactions
+	response, err := request.RequestWith(ctx, client)
+	if err == nil {
+		err = kerr.ErrorForCode(response.ErrorCode)
+	}
+	return !errors.Is(err, kerr.TransactionalIDAuthorizationFailed)
+}

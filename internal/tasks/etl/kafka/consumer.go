@@ -1,0 +1,134 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// consumer reads all partitions of its topics from the offsets that the sink has stored.
+type consumer struct {
+	*settings
+	o consume.Options
+
+	reader   *kgo.Client
+	topics   map[string]*topic
+	markers  []consume.Message // where partitions without a stored offset begin; not yet returned
+	lookedAt time.Time
+	warned   bool // of a commit that has failed
+}
+
+// topic is how far the consumer has come in one.
+type topic struct {
+	log        string
+	partitions map[int32]*partition
+}
+
+type partition struct {
+	next, end int64 // the first offset that was not returned; the one behind the last that the broker is known to have
+	committed int64 // to the group
+}
+
+// NewConsumer is the consume.Driver for Kafka.
+func NewConsumer(o consume.Options) (consume.Consumer, error) {
+	s, err := readSettings(o.Connection.Kafka, o.Node)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range o.Queues {
+		if err := checkTopic(name); err != nil {
+			return nil, err
+		}
+	}
+	return &consumer{settings: s, o: o}, nil
+}
+
+func (c *consumer) readsCommitted() bool { return c.chosen["isolation.level"] != "read_uncommitted" }
+
+// Open implements consume.Consumer.
+func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) (err error) {
+	isolation := kgo.ReadUncommitted()
+	if c.readsCommitted() {
+		isolation = kgo.ReadCommitted()
+	}
+	c.reader, err = c.client(
+		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.FetchMaxBytes(int32(c.number("fetch.max.bytes", fetchBytesDefault))), kgo.FetchMaxPartitionBytes(int32(c.number("max.partition.fetch.bytes", 1<<20))),
+		kgo.MetadataMinAge(250*time.Millisecond),
+	)
+	if err != nil {
+		return err
+	}
+	c.topics, c.markers = map[string]*topic{}, nil
+	return c.look(ctx, stored)
+}
+
+// Receive implements consume.Consumer.
+func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
+	if time.Since(c.lookedAt) >= lookEvery {
+		if err := c.look(ctx, nil); err != nil {
+			return consume.Batch{}, err
+		}
+	}
+	if n := min(len(c.markers), consume.BatchMax); n > 0 {
+		markers := c.markers[:n]
+		c.markers = c.markers[n:]
+		return consume.Batch{Messages: markers, Backlog: c.backlog()}, nil
+	}
+	patience, cancel := context.WithDeadline(ctx, c.lookedAt.Add(lookEvery))
+	defer cancel()
+	fetches := c.reader.PollRecords(patience, consume.BatchMax)
+	for _, failed := range fetches.Errors() {
+		if !errors.Is(failed.Err, patience.Err()) {
+			return consume.Batch{}, cmp.Or(ctx.Err(), topicError(failed.Topic, "Read", failed.Err))
+		}
+	}
+	var b consume.Batch
+	fetches.EachPartition(func(f kgo.FetchTopicPartition) {
+		for _, r := range f.Records {
+			t := c.topics[r.Topic]
+			p := t.partitions[r.Partition]
+			p.next, p.end = r.Offset+1, f.HighWatermark
+			b.Messages = append(b.Messages, messageOf(r, t.log))
+		}
+	})
+	b.Backlog = c.backlog()
+	return b, ctx.Err()
+}
+
+func (c *consumer) backlog() (n int64) {
+	for _, t := range c.topics {
+		for _, p := range t.partitions {
+			n += max(p.end-p.next, 0)
+		}
+	}
+	return n
+}
+
+func messageOf(r *kgo.Record, log string) consume.Message {
+	m := consume.Message{Queue: r.Topic, Place: &consume.Place{Log: log, Partition: r.Partition, Offset: r.Offset}, Marker: r.Attrs.IsControl()}
+	if m.Marker {
+		return m
+	}
+	m.Key, m.Headers, m.Time, m.Body, m.Tombstone = string(r.Key), headersOf(r), r.Timestamp, r.Value, r.Value == nil
+	if m.ID = m.Headers[headerPrefix+"id"]; m.ID != "" {
+		m.Source = m.Headers[headerPrefix+"source"]
+	} else {
+		m.ID = m.Headers["message-id"]
+	}
+	m.IdentifyStructured(m.Headers["content-type"])
+	return m
+}
+
+// Close implements consume.Consumer.
+func (c *consumer) Close() {
+	if c.reader != nil {
+		c.reader.Close()
+		c.reader = nil
+	}
+}

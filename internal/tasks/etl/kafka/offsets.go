@@ -1,0 +1,237 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// place names a partition.
+type place struct {
+	topic     string
+	partition int32
+}
+
+// The times by which ListOffsets asks for the ends of a partition.
+const (
+	latest   = -1
+	earliest = -2
+)
+
+// look begins to read the partitions that are new to the consumer. stored is nil after the first time.
+func (c *consumer) look(ctx context.Context, stored map[string]consume.Offsets) error {
+	cluster, err := describe(ctx, c.reader, c.o.Queues)
+	if err != nil {
+		return err
+	}
+	c.lookedAt = time.Now()
+	var added []place
+	unread := map[string]bool{} // topics of which nothing is stored
+	for i := range cluster.Topics {
+		described := &cluster.Topics[i]
+		name, log := nameOf(described), logOf(cluster, described)
+		if err := kerr.ErrorForCode(described.ErrorCode); err != nil {
+			return topicError(name, "Read", err)
+		}
+		t := c.topics[name]
+		if t == nil {
+			t = &topic{log: log, partitions: map[int32]*partition{}}
+			c.topics[name], unread[name] = t, stored[name].Log == ""
+		}
+		if t.log != log {
+			return fmt.Errorf("topic %q was deleted and created again: the sink reads it from its beginning", name)
+		}
+		for _, p := range described.Partitions {
+			if t.partitions[p.Partition] == nil {
+				added = append(added, place{name, p.Partition})
+			}
+		}
+	}
+	if len(added) == 0 {
+		return nil
+	}
+	return c.assign(ctx, added, stored, unread)
+}
+
+// logOf tells a topic from others of its name: by its ID, or where brokers are too old for that by their cluster's.
+func logOf(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) string {
+	switch {
+	case t.TopicID != [16]byte{}:
+		return hex.EncodeToString(t.TopicID[:])
+	case cluster.ClusterID != nil:
+		return "cluster " + *cluster.ClusterID
+	}
+	return "unknown"
+}
+
+// assign decides where partitions begin, and reads them from there. One that is added to a topic later is read whole.
+func (c *consumer) assign(ctx context.Context, places []place, stored map[string]consume.Offsets, unread map[string]bool) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	first, err := c.listOffsets(ctx, places, earliest)
+	if err != nil {
+		return err
+	}
+	end, err := c.listOffsets(ctx, places, latest)
+	if err != nil {
+		return err
+	}
+	ofGroup, err := c.groupOffsets(ctx, slices.DeleteFunc(slices.Clone(places), func(at place) bool { return !unread[at.topic] || stored[at.topic].Start != consume.Configured }))
+	if err != nil {
+		return err
+	}
+	from := map[string]map[int32]kgo.Offset{}
+	for _, at := range places {
+		t := c.topics[at.topic]
+		next, isStored := stored[at.topic].Next[at.partition]
+		if isStored = isStored && stored[at.topic].Log == t.log; !isStored {
+			var inGroup bool
+			if next, inGroup = ofGroup[at]; !inGroup && unread[at.topic] && c.skipsBacklog(stored[at.topic].Start) {
+				next = end[at]
+			}
+			next = min(max(next, first[at]), end[at])
+			c.markers = append(c.markers, consume.Message{Queue: at.topic, Marker: true, Place: &consume.Place{Log: t.log, Partition: at.partition, Offset: next - 1}})
+		}
+		if next > end[at] {
+			return fmt.Errorf("partition %d of topic %q ends at offset %d, but the sink has stored it up to %d, so Kafka has lost records: restart the task from beginning or latest", at.partition, at.topic, end[at], next)
+		}
+		if next < first[at] {
+			c.node.Logger.Warn("records deleted by Kafka before the sink read them", "topic", at.topic, "partition", at.partition, "count", first[at]-next)
+			next = first[at]
+		}
+		if from[at.topic] == nil {
+			from[at.topic] = map[int32]kgo.Offset{}
+		}
+		from[at.topic][at.partition], t.partitions[at.partition] = kgo.NewOffset().At(next), &partition{next: next, end: end[at], committed: -1}
+	}
+	c.reader.AddConsumePartitions(from)
+	return nil
+}
+
+func (c *consumer) skipsBacklog(start consume.Start) bool {
+	if start != consume.Configured {
+		return start == consume.Latest
+	}
+	return slices.Contains([]string{"latest", "largest", "end"}, c.chosen["auto.offset.reset"])
+}
+
+func (c *consumer) listOffsets(ctx context.Context, places []place, when int64) (map[place]int64, error) {
+	request := kmsg.NewPtrListOffsetsRequest()
+	for _, at := range places {
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != at.topic {
+			request.Topics = append(request.Topics, kmsg.ListOffsetsRequestTopic{Topic: at.topic})
+		}
+		p, t := kmsg.NewListOffsetsRequestTopicPartition(), &request.Topics[len(request.Topics)-1]
+		p.Partition, p.Timestamp = at.partition, when
+		t.Partitions = append(t.Partitions, p)
+	}
+	response, err := request.RequestWith(ctx, c.reader)
+	if err != nil {
+		return nil, fmt.Errorf("list offsets: %w", err)
+	}
+	offsets := map[place]int64{}
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+				return nil, topicError(t.Topic, "Read", err)
+			}
+			offsets[place{t.Topic, p.Partition}] = p.Offset
+		}
+	}
+	return offsets, nil
+}
+
+// groupOffsets returns where the group of the connection string stands, so that a sink can take over from another consumer. The default group is never asked: a sink of the same
+// name in another cluster commits there, too.
+func (c *consumer) groupOffsets(ctx context.Context, places []place) (map[place]int64, error) {
+	offsets := map[place]int64{}
+	if len(places) == 0 || c.chosen["group.id"] == "" {
+		return offsets, nil
+	}
+	request := kmsg.NewPtrOffsetFetchRequest()
+	request.Group = c.group()
+	for _, at := range places {
+		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != at.topic {
+			request.Topics = append(request.Topics, kmsg.OffsetFetchRequestTopic{Topic: at.topic})
+		}
+		t := &request.Topics[len(request.Topics)-1]
+		t.Partitions = append(t.Partitions, at.partition)
+	}
+	response, err := request.RequestWith(ctx, c.reader)
+	if err == nil && response.ErrorCode != kerr.GroupIDNotFound.Code {
+		err = kerr.ErrorForCode(response.ErrorCode)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the offsets of group %q: %w", c.group(), err)
+	}
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			if p.ErrorCode == 0 && p.Offset >= 0 {
+				offsets[place{t.Topic, p.Partition}] = p.Offset
+			}
+		}
+	}
+	return offsets, nil
+}
+
+func (c *consumer) group() string { return cmp.Or(c.chosen["group.id"], c.o.Name) }
+
+// Acknowledge implements consume.Consumer. The sink does not depend on the group's offsets, so a commit that fails stops nothing.
+func (c *consumer) Acknowledge(ctx context.Context) error {
+	err := c.commit(ctx)
+	if err != nil && !c.warned && ctx.Err() == nil {
+		c.node.Logger.Warn("offsets not committed to the consumer group", "group", c.group(), "err", c.o.Connection.Redact(err))
+	}
+	c.warned = err != nil
+	return ctx.Err()
+}
+
+func (c *consumer) commit(ctx context.Context) error {
+	request := kmsg.NewPtrOffsetCommitRequest() // without a generation, as from a consumer outside the group
+	request.Group = c.group()
+	for name, t := range c.topics {
+		moved := kmsg.OffsetCommitRequestTopic{Topic: name}
+		for number, p := range t.partitions {
+			if p.next != p.committed {
+				offset := kmsg.NewOffsetCommitRequestTopicPartition()
+				offset.Partition, offset.Offset = number, p.next
+				moved.Partitions = append(moved.Partitions, offset)
+			}
+		}
+		if len(moved.Partitions) > 0 {
+			request.Topics = append(request.Topics, moved)
+		}
+	}
+	if len(request.Topics) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, commitTimeout)
+	defer cancel()
+	response, err := request.RequestWith(ctx, c.reader)
+	if err != nil {
+		return err
+	}
+	for _, t := range response.Topics {
+		for _, p := range t.Partitions {
+			err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	for _, t := range c.topics {
+		for _, p := range t.partitions {
+			p.committed = p.next
+		}
+	}
+	return nil
+}

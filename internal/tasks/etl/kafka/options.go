@@ -1,0 +1,133 @@
+package kafka
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/spelling"
+	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
+)
+
+// option is what one of the ConnectionOptions may be: one of some words, a number in a range, or else any text.
+type option struct {
+	words    []string
+	from, to int
+}
+
+var (
+	boolean      = option{words: []string{"true", "false"}}
+	size         = option{from: bytesMin, to: bytesMax}
+	milliseconds = option{from: 1000, to: 900_000}
+)
+
+// options are all that are supported. A connection string serves producers and consumers, and each passes over the options of the other.
+var options = map[string]option{
+	"client.id":           {},
+	"security.protocol":   {words: []string{"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"}},
+	"sasl.mechanism":      {words: []string{"plain", "scram-sha-256", "scram-sha-512"}},
+	"sasl.username":       {},
+	"sasl.password":       {},
+	"ssl.ca.pem":          {},
+	"ssl.certificate.pem": {},
+	"ssl.key.pem":         {},
+
+	"enable.ssl.certificate.verification":   {words: []string{"true"}},
+	"ssl.endpoint.identification.algorithm": {words: []string{"https"}},
+
+	"acks":                     {words: []string{"all", "-1"}},
+	"enable.idempotence":       {words: []string{"true"}},
+	"allow.auto.create.topics": boolean,
+	"compression.type":         {words: []string{"none", "gzip", "snappy", "lz4", "zstd"}},
+	"partitioner":              {words: []string{"murmur2_random", "consistent_random"}},
+	"message.max.bytes":        size,
+	"linger.ms":                {to: 1000},
+	"transaction.timeout.ms":   milliseconds,
+	"transactional.id":         {},
+
+	"group.id":                  {},
+	"auto.offset.reset":         {words: []string{"earliest", "smallest", "beginning", "latest", "largest", "end"}},
+	"enable.auto.commit":        {words: []string{"false"}},
+	"isolation.level":           {words: []string{"read_committed", "read_uncommitted"}},
+	"fetch.max.bytes":           size,
+	"max.partition.fetch.bytes": size,
+}
+
+// aliases are the other names that librdkafka has for options.
+var aliases = map[string]string{
+	"sasl.mechanisms":         "sasl.mechanism",
+	"compression.codec":       "compression.type",
+	"request.required.acks":   "acks",
+	"queue.buffering.max.ms":  "linger.ms",
+	"fetch.message.max.bytes": "max.partition.fetch.bytes",
+}
+
+// hints say what to do in the place of an option.
+var hints = map[string]string{
+	"bootstrap.servers":        "set BootstrapServers instead",
+	"ssl.ca.location":          "it names a file of the node: put the text of the file into ssl.ca.pem",
+	"ssl.certificate.location": "it names a file of the node: put the text of the file into ssl.certificate.pem",
+	"ssl.key.location":         "it names a file of the node: put the text of the file into ssl.key.pem",
+	"ssl.keystore.location":    "it names a file of the node: use ssl.certificate.pem and ssl.key.pem",
+	"ssl.key.password":         "put the key into ssl.key.pem without encryption: it is stored as a secret",
+	"sasl.jaas.config":         "use sasl.username and sasl.password",
+}
+
+// chosen are checked options by their main names. Words are in lower case.
+type chosen map[string]string
+
+// choose checks options. Its errors quote no value, as any may be a secret.
+func choose(given map[string]string) (chosen, error) {
+	c := chosen{}
+	for _, spelled := range slices.Sorted(maps.Keys(given)) {
+		name, value := strings.ToLower(spelled), given[spelled]
+		if main, ok := aliases[name]; ok {
+			name = main
+		}
+		o, ok := options[name]
+		if !ok {
+			return nil, cloudevent.Invalidf("ConnectionOptions: %.80q is not supported: %s", spelled, hint(name))
+		}
+		if _, twice := c[name]; twice {
+			return nil, cloudevent.Invalidf("ConnectionOptions: %s is set twice", name)
+		}
+		if o.words != nil {
+			plain := strings.NewReplacer("_", "", "-", "") // Confluent's clients spell SaslSsl and ScramSha256
+			at := slices.IndexFunc(o.words, func(w string) bool {
+				return strings.EqualFold(w, value) || w[0] != '-' && strings.EqualFold(plain.Replace(w), value)
+			})
+			if at < 0 {
+				return nil, cloudevent.Invalidf("ConnectionOptions: %s must be %s", name, strings.Join(o.words, " or "))
+			}
+			value = o.words[at]
+		}
+		if n, err := strconv.Atoi(value); o.to > 0 && (err != nil || n < o.from || n > o.to) {
+			return nil, cloudevent.Invalidf("ConnectionOptions: %s must be a number from %d to %d", name, o.from, o.to)
+		}
+		c[name] = value
+	}
+	return c, nil
+}
+
+func hint(name string) string {
+	if text, ok := hints[name]; ok {
+		return text
+	}
+	if strings.HasSuffix(name, ".location") || strings.HasSuffix(name, ".paths") || strings.HasSuffix(name, ".keytab") {
+		return "it names a file of the node, which a connection string may not read"
+	}
+	names := slices.Sorted(maps.Keys(options))
+	if near := spelling.Nearest(name, 2, names...); near != "" {
+		return "did you mean " + near + "?"
+	}
+	return "remove it; the options are " + strings.Join(names, ", ")
+}
+
+// number returns an option that is one.
+func (c chosen) number(name string, otherwise int) int {
+	if n, err := strconv.Atoi(c[name]); err == nil {
+		return n
+	}
+	return otherwise
+}

@@ -1,0 +1,148 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// settings are a connection string that has been checked.
+type settings struct {
+	chosen
+	node  load.Node
+	seeds []string
+	tls   *tls.Config    // nil: plain text
+	sasl  sasl.Mechanism // nil: no login
+}
+
+func readSettings(k *connection.KafkaSettings, node load.Node) (s *settings, err error) {
+	if k == nil {
+		k = &connection.KafkaSettings{}
+	}
+	s = &settings{node: node}
+	if s.seeds, err = seedsOf(k.BootstrapServers); err != nil {
+		return nil, err
+	}
+	if s.chosen, err = choose(k.ConnectionOptions); err != nil {
+		return nil, err
+	}
+	return s, cmp.Or(s.readTLS(k.UseRavenCertificate), s.readSASL())
+}
+
+func seedsOf(servers string) ([]string, error) {
+	seeds := strings.FieldsFunc(servers, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
+	for i, seed := range seeds {
+		if !strings.Contains(seed, ":") {
+			seeds[i] += ":9092"
+		}
+		host, port, err := net.SplitHostPort(seeds[i])
+		if _, badPort := strconv.ParseUint(port, 10, 16); err != nil || badPort != nil || host == "" || strings.ContainsAny(host, "/@") {
+			return nil, cloudevent.Invalidf("BootstrapServers: server %d is not host:port; the protocol and the login belong in ConnectionOptions", i+1)
+		}
+	}
+	if len(seeds) == 0 {
+		return nil, cloudevent.Invalidf(`KafkaConnectionSettings.BootstrapServers: name at least one broker, such as "kafka.example.com:9092"`)
+	}
+	return seeds, nil
+}
+
+func (s *settings) readTLS(ownCertificate bool) error {
+	authority, certificate, key := s.chosen["ssl.ca.pem"], s.chosen["ssl.certificate.pem"], s.chosen["ssl.key.pem"]
+	if protocol := s.chosen["security.protocol"]; !strings.HasSuffix(protocol, "ssl") && (protocol != "" || !ownCertificate) {
+		switch {
+		case ownCertificate || authority+certificate+key != "":
+			return cloudevent.Invalidf("ConnectionOptions: certificates need security.protocol SSL or SASL_SSL")
+		case s.node.RequireTLS:
+			return cloudevent.Invalidf("the database is encrypted, and this connection is not: set security.protocol to SSL or SASL_SSL, or AllowEtlOnNonEncryptedChannel in the task")
+		}
+		return nil
+	}
+	s.tls = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: s.node.RootCAs}
+	if authority != "" {
+		if s.tls.RootCAs = x509.NewCertPool(); !s.tls.RootCAs.AppendCertsFromPEM([]byte(authority)) {
+			return cloudevent.Invalidf("ConnectionOptions: ssl.ca.pem has no certificate: it takes the text from -----BEGIN CERTIFICATE----- on")
+		}
+	}
+	switch {
+	case ownCertificate && certificate+key != "":
+		return cloudevent.Invalidf("use either UseRavenCertificate or ssl.certificate.pem")
+	case ownCertificate:
+		s.tls.GetClientCertificate = s.ownCertificate
+	case certificate+key != "":
+		pair, err := tls.X509KeyPair([]byte(certificate), []byte(key))
+		if err != nil {
+			return cloudevent.Invalidf("ConnectionOptions: ssl.certificate.pem and ssl.key.pem must be a certificate and its unencrypted key")
+		}
+		s.tls.Certificates = []tls.Certificate{pair}
+	}
+	return nil
+}
+
+func (s *settings) ownCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	if s.node.Certificate != nil {
+		if own := s.node.Certificate(); own != nil {
+			return own, nil
+		}
+	}
+	return nil, errors.New("UseRavenCertificate needs a secured server, and a connection string that an operator has put: or use ssl.certificate.pem and ssl.key.pem")
+}
+
+func (s *settings) readSASL() error {
+	mechanism, user, password := s.chosen["sasl.mechanism"], s.chosen["sasl.username"], s.chosen["sasl.password"]
+	switch wanted := strings.HasPrefix(s.chosen["security.protocol"], "sasl"); {
+	case !wanted && mechanism+user+password != "":
+		return cloudevent.Invalidf("ConnectionOptions: a login needs security.protocol SASL_SSL or SASL_PLAINTEXT")
+	case !wanted:
+	case mechanism == "" || user == "" || password == "":
+		return cloudevent.Invalidf("ConnectionOptions: SASL needs sasl.mechanism, sasl.username and sasl.password")
+	case mechanism == "plain":
+		s.sasl = plain.Auth{User: user, Pass: password}.AsMechanism()
+	case mechanism == "scram-sha-256":
+		s.sasl = scram.Auth{User: user, Pass: password}.AsSha256Mechanism()
+	default:
+		s.sasl = scram.Auth{User: user, Pass: password}.AsSha512Mechanism()
+	}
+	return nil
+}
+
+// client makes a client, which connects when it is first used.
+func (s *settings) client(more ...kgo.Opt) (*kgo.Client, error) {
+	all := []kgo.Opt{kgo.SeedBrokers(s.seeds...), kgo.Dialer(s.dial), kgo.ClientID(cmp.Or(s.chosen["client.id"], "rookery")), kgo.DisableClientMetrics(), kgo.RequestRetries(3)}
+	if s.sasl != nil {
+		all = append(all, kgo.SASL(s.sasl))
+	}
+	return kgo.NewClient(append(all, more...)...)
+}
+
+// dial makes every connection, also to the brokers that other brokers name.
+func (s *settings) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	conn, err := s.node.Policy.Dial(ctx, network, address)
+	if err != nil || s.tls == nil {
+		return conn, err
+	}
+	config := s.tls.Clone()
+	config.ServerName, _, _ = net.SplitHostPort(address) // Dial has checked it
+	secured := tls.Client(conn, config)
+	if err := secured.HandshakeContext(ctx); err != nil {
+		_ = conn.Close() // it has failed already
+		return nil, err
+	}
+	return secured, nil
+}

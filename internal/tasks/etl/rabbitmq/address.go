@@ -1,0 +1,64 @@
+package rabbitmq
+
+import (
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// address is a connection string that has been checked.
+type address struct {
+	amqp.URI
+	node      load.Node
+	heartbeat time.Duration
+	external  bool // the node logs in by its certificate
+}
+
+// readAddress quotes nothing of the URL in its errors but the names of parameters, as a password that is not escaped can be anywhere in it.
+func readAddress(settings *connection.RabbitMQSettings, node load.Node) (*address, error) {
+	if settings == nil {
+		settings = &connection.RabbitMQSettings{}
+	}
+	uri, err := amqp.ParseURI(settings.ConnectionString)
+	parsed, unparsed := url.Parse(settings.ConnectionString)
+	if err != nil || unparsed != nil || parsed.Hostname() == "" {
+		return nil, cloudevent.Invalidf("RabbitMqConnectionSettings.ConnectionString: write amqp://user:password@host:5672/vhost, or amqps:// for TLS, and percent-encode special characters")
+	}
+	if node.RequireTLS && uri.Scheme != "amqps" {
+		return nil, cloudevent.Invalidf("the database is encrypted, and this connection is not: use amqps://, or set AllowEtlOnNonEncryptedChannel in the task")
+	}
+	a, query := &address{URI: uri, node: node, heartbeat: heartbeatDefault}, parsed.Query()
+	for _, name := range slices.Sorted(maps.Keys(query)) {
+		switch value := query.Get(name); name {
+		case "heartbeat":
+			seconds, _ := strconv.Atoi(value) // ParseURI has checked it
+			a.heartbeat = time.Duration(seconds) * time.Second
+		case "auth_mechanism":
+			if a.external = strings.EqualFold(value, "external"); a.external && uri.Scheme != "amqps" || !a.external && !strings.EqualFold(value, "plain") {
+				return nil, cloudevent.Invalidf("ConnectionString: auth_mechanism must be plain, or external with amqps://")
+			}
+		case "server_name_indication", "connection_timeout", "channel_max":
+		case "cacertfile", "certfile", "keyfile":
+			return nil, cloudevent.Invalidf("ConnectionString: %s names a file of the node, which a connection string may not read: add the broker's authority to those that the node's system trusts", name)
+		default:
+			return nil, cloudevent.Invalidf("ConnectionString: the parameter %.40q is not supported: there are heartbeat, connection_timeout, channel_max, auth_mechanism and server_name_indication", name)
+		}
+	}
+	return a, nil
+}
+
+func checkName(what, name string) error {
+	if len(name) > nameBytesMax {
+		return cloudevent.Invalidf("the %s %.40q… has %d bytes, and RabbitMQ takes %d", what, name, len(name), nameBytesMax)
+	}
+	return nil
+}

@@ -1,0 +1,56 @@
+package rabbitmq_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/rabbitmq"
+)
+
+func destinationAt(url string, requireTLS bool) (load.Destination, error) {
+	o := load.Options{Node: load.Node{RequireTLS: requireTLS}}
+	o.Connection.RabbitMQ = &connection.RabbitMQSettings{ConnectionString: url}
+	return rabbitmq.NewDestination(o)
+}
+
+func TestNewDestination_ChecksTheURL(t *testing.T) {
+	f := func(url string, requireTLS bool, want string) {
+		t.Helper()
+		_, err := destinationAt(url, requireTLS)
+		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
+			t.Errorf("%s: got %s, want %s", url, got, want)
+		}
+	}
+	f("amqps://u:hunter2@mq/shop?heartbeat=5", true, "<nil>")
+	f("amqp://u:hunter2@mq/", true, "use amqps://")
+	f("amqp://u:hunter2/x@mq/", false, "percent-encode")
+	f("amqp:///", false, "write amqp://")
+	f("amqps://mq/?cacertfile=ca.pem", false, "names a file of the node")
+	f("amqp://mq/?heartbeet=5", false, `"heartbeet" is not supported`)
+	f("amqp://mq/?auth_mechanism=external", false, "external with amqps://")
+}
+
+func TestRender_KeepsToTheLimitsOfAMQP(t *testing.T) {
+	d, _ := destinationAt("amqp://mq/", false)
+	body, _ := jsondoc.Parse([]byte(`{}`))
+	long := strings.Repeat("x", 256)
+	put := func(exchange, key string) load.Change {
+		return load.Change{ID: "o/1", ChangeVector: long, Rows: []load.Row{{Target: exchange, RoutingKey: key, Body: body}}}
+	}
+	r, err := d.Render(&load.Batch{Changes: []load.Change{put("e", "k")}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if h := r.Steps()[0].Headers; h["cloudEvents_id"] != long || len(h["message-id"]) != 64 || h["routing-key"] != "k" {
+		t.Errorf("got the headers %v", h)
+	}
+	_, err = d.Render(&load.Batch{Changes: []load.Change{put("", "q"), put("", ""), put(long, ""), put("e", long)}})
+	if refused, ok := errors.AsType[*load.RefusedError](err); !ok || len(refused.Changes) != 3 || refused.Changes[0] != nil {
+		t.Errorf("got %v, want all but the first refused", err)
+	}
+}

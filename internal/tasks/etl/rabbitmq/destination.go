@@ -1,0 +1,171 @@
+package rabbitmq
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+
+	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// destination publishes persistent messages, and waits for their confirms.
+type destination struct {
+	*address
+	o     load.Options
+	maker *cloudevent.Maker
+
+	session  *session // nil before Begin, and after a failure
+	channel  *amqp.Channel
+	returned chan amqp.Return // capacity: unconfirmedMax, as the library must not wait for a reader
+	closed   chan *amqp.Error
+	declared map[route]error // nil: it is there
+}
+
+// NewDestination is the load.Driver for RabbitMQ.
+func NewDestination(o load.Options) (load.Destination, error) {
+	a, err := readAddress(o.Connection.RabbitMQ, o.Node)
+	if err != nil {
+		return nil, err
+	}
+	for _, exchange := range o.Targets {
+		if err := checkName("exchange", exchange); err != nil {
+			return nil, err
+		}
+	}
+	maker, err := cloudevent.NewMaker(o)
+	if err != nil {
+		return nil, err
+	}
+	return &destination{address: a, o: o, maker: maker}, nil
+}
+
+// Begin implements load.Destination. RabbitMQ has nothing that would shut out an earlier owner.
+func (d *destination) Begin(ctx context.Context, _ uint64) (_ load.Resume, err error) {
+	d.Close()
+	if d.session, err = d.connect(ctx, d.o.Source); err != nil {
+		return load.Resume{}, err
+	}
+	err = d.session.within(ctx, requestTimeout, func() (err error) {
+		if d.channel, err = d.session.conn.Channel(); err != nil {
+			return err
+		}
+		d.returned, d.closed = d.channel.NotifyReturn(make(chan amqp.Return, unconfirmedMax)), d.channel.NotifyClose(make(chan *amqp.Error, 1))
+		return d.channel.Confirm(false)
+	})
+	if err != nil {
+		d.Close()
+		return load.Resume{}, fmt.Errorf("open a channel: %w", err)
+	}
+	d.declared = map[route]error{}
+	return load.Resume{Guarantee: load.AtLeastOnce}, nil
+}
+
+// Load implements load.Destination.
+func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
+	events, _ := r.(rendered)
+	if len(events) == 0 {
+		return nil
+	}
+	if d.session == nil || d.channel.IsClosed() {
+		if _, err := d.Begin(ctx, at.Term); err != nil {
+			return err
+		}
+	}
+	if err := d.declareAll(ctx, events); err != nil {
+		d.Close()
+		return err
+	}
+	unroutable := cloudevent.Refusals{}
+	for some := range slices.Chunk(events, unconfirmedMax) {
+		if err := d.session.within(ctx, confirmTimeout, func() error { return d.publish(some) }); err != nil {
+			d.Close()
+			return d.explain(err, events)
+		}
+		d.noteReturned(some, unroutable)
+	}
+	if len(unroutable) > 0 {
+		clear(d.declared) // a queue may have been deleted
+	}
+	return unroutable.Err(true)
+}
+
+var errRejected = errors.New("a message was rejected by RabbitMQ: a queue is at its length limit, or unavailable")
+
+// publish returns when the broker has confirmed all events.
+func (d *destination) publish(events rendered) (err error) {
+	confirms := make([]*amqp.DeferredConfirmation, len(events))
+	for i := range events {
+		e := &events[i]
+		const mandatory = true // one that reaches no queue comes back
+		if confirms[i], err = d.channel.PublishWithDeferredConfirm(e.Target, e.RoutingKey, mandatory, false, publishingOf(e)); err != nil {
+			return reasonOf(d.closed, err)
+		}
+	}
+	for _, confirm := range confirms {
+		if !confirm.Wait() {
+			err = errRejected
+		}
+	}
+	if err != nil && d.channel.IsClosed() {
+		return reasonOf(d.closed, amqp.ErrClosed)
+	}
+	return err
+}
+
+// noteReturned notes the events that have reached no queue. A message comes back before its confirm.
+func (d *destination) noteReturned(events rendered, unroutable cloudevent.Refusals) {
+	if len(d.returned) == 0 {
+		return
+	}
+	back := map[[3]string]bool{}
+	for len(d.returned) > 0 {
+		r := <-d.returned
+		back[[3]string{r.Exchange, r.RoutingKey, r.MessageId}] = true
+	}
+	for i := range events {
+		if e := &events[i]; back[[3]string{e.Target, e.RoutingKey, messageID(e)}] {
+			unroutable[e.Change] = fmt.Errorf("exchange %q has no queue for the routing key %q: bind one, and retry the dead letter", e.Target, e.RoutingKey)
+		}
+	}
+}
+
+var sizeLimit = regexp.MustCompile(`message size \d+ is larger than (?:configured )?max size (\d+)`)
+
+// explain says whose fault it is that publishing has failed.
+func (d *destination) explain(err error, events rendered) error {
+	switch {
+	case errors.Is(err, errRejected):
+		return &load.BusyError{Err: err}
+	case errors.Is(err, errSilent):
+		return &load.BusyError{Err: fmt.Errorf("%w: it blocks publishers while it is low on memory or disk", err)}
+	case !isCode(err, amqp.PreconditionFailed):
+		return fmt.Errorf("publish: %w", err)
+	}
+	refused := cloudevent.Refusals{}
+	if told := sizeLimit.FindStringSubmatch(err.Error()); told != nil {
+		most, _ := strconv.Atoi(told[1]) // digits
+		for i := range events {
+			if err := checkSize(&events[i], most); err != nil {
+				refused[events[i].Change] = err
+			}
+		}
+	}
+	if len(refused) == 0 {
+		return &load.RefusedError{Err: err}
+	}
+	return refused.Err(false)
+}
+
+// Close implements load.Destination.
+func (d *destination) Close() {
+	if d.session != nil {
+		d.session.close()
+		d.session = nil
+	}
+}

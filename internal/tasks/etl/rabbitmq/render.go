@@ -1,0 +1,72 @@
+package rabbitmq
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+
+	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// headerPrefix stands before the attributes of a CloudEvent, as its binding for AMQP says. Older producers write olderPrefix.
+const (
+	headerPrefix = "cloudEvents_"
+	olderPrefix  = "cloudEvents:"
+)
+
+// rendered is a batch as events. Their targets are exchanges; the empty one routes to the queue that the routing key names.
+type rendered []cloudevent.Event
+
+// Render implements load.Destination.
+func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
+	events, err := d.maker.Events(b, func(e *cloudevent.Event) error {
+		if e.Target == "" && e.RoutingKey == "" {
+			return cloudevent.Invalidf("the default exchange needs the name of a queue as the routing key: loadTo('', message, 'orders')")
+		}
+		return cmp.Or(checkName("exchange", e.Target), checkName("routing key", e.RoutingKey), checkSize(e, messageBytesMax))
+	})
+	if err != nil {
+		return nil, err
+	}
+	return rendered(events), nil
+}
+
+func checkSize(e *cloudevent.Event, most int) error {
+	if len(e.Body) > most {
+		return fmt.Errorf("the message has %d bytes, and RabbitMQ takes %d: send less, or raise its max_message_size", len(e.Body), most)
+	}
+	return nil
+}
+
+// messageID is the ID of the event, or its hash where AMQP has no room for it.
+func messageID(e *cloudevent.Event) string {
+	if len(e.ID) <= nameBytesMax {
+		return e.ID
+	}
+	sum := sha256.Sum256([]byte(e.ID))
+	return hex.EncodeToString(sum[:])
+}
+
+func publishingOf(e *cloudevent.Event) amqp.Publishing {
+	p := amqp.Publishing{Headers: amqp.Table{}, ContentType: cloudevent.ContentType, DeliveryMode: amqp.Persistent, MessageId: messageID(e), Body: e.Body}
+	for _, h := range e.Headers(headerPrefix) {
+		p.Headers[h.Name] = h.Value
+	}
+	return p
+}
+
+// Steps implements load.Rendered. The routing key and the properties of a message stand among its headers.
+func (events rendered) Steps() []load.Step {
+	steps := make([]load.Step, len(events))
+	for i := range events {
+		p := publishingOf(&events[i])
+		headers := textsOf(p.Headers)
+		headers["routing-key"], headers["message-id"], headers["content-type"], headers["delivery-mode"] = events[i].RoutingKey, p.MessageId, p.ContentType, "persistent"
+		steps[i] = load.Step{Action: "publish", Target: events[i].Target, Text: string(p.Body), Headers: headers}
+	}
+	return steps
+}

@@ -1,0 +1,109 @@
+package rabbitmq
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"time"
+
+	amqp "github.com/rabbitmq/amqp091-go"
+)
+
+// session is one connection to the broker.
+type session struct {
+	socket net.Conn
+	conn   *amqp.Connection
+}
+
+// connect logs in. name is what operators see of the connection.
+func (a *address) connect(ctx context.Context, name string) (*session, error) {
+	config := amqp.Config{
+		SASL: []amqp.Authentication{a.PlainAuth()}, Vhost: a.Vhost, Heartbeat: a.heartbeat, ChannelMax: a.ChannelMax, FrameSize: 128 << 10, Locale: "en_US",
+		Properties: amqp.Table{"product": "Rookery", "connection_name": name},
+	}
+	secure := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: a.node.RootCAs, ServerName: cmp.Or(a.ServerName, a.Host)}
+	if a.external {
+		if a.node.Certificate == nil || a.node.Certificate() == nil {
+			return nil, errors.New("auth_mechanism=external needs a secured server, and a connection string that an operator has put")
+		}
+		config.SASL, secure.Certificates = []amqp.Authentication{&amqp.ExternalAuth{}}, []tls.Certificate{*a.node.Certificate()}
+	}
+	timeout := requestTimeout
+	if a.ConnectionTimeout > 0 {
+		timeout = min(time.Duration(a.ConnectionTimeout)*time.Millisecond, confirmTimeout)
+	}
+	dialing, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	socket, err := a.node.Policy.Dial(dialing, "tcp", net.JoinHostPort(a.Host, strconv.Itoa(a.Port)))
+	if err != nil {
+		return nil, fmt.Errorf("connect to RabbitMQ: %w", err)
+	}
+	s := &session{socket: socket}
+	err = s.within(ctx, timeout, func() (err error) {
+		stream := socket
+		if a.Scheme == "amqps" {
+			secured := tls.Client(socket, secure)
+			if err := secured.HandshakeContext(ctx); err != nil {
+				return err
+			}
+			stream = secured
+		}
+		s.conn, err = amqp.Open(stream, config)
+		return err
+	})
+	if err != nil {
+		_ = socket.Close() // it has failed already
+		return nil, fmt.Errorf("connect to RabbitMQ: %w", err)
+	}
+	return s, nil
+}
+
+var errSilent = errors.New("no answer from RabbitMQ")
+
+// within breaks the connection if work is not done in time, as the library heeds no context.
+func (s *session) within(ctx context.Context, timeout time.Duration, work func() error) error {
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	stop := context.AfterFunc(limited, func() { _ = s.socket.Close() }) // the error is the context's
+	if err := work(); stop() {
+		return err
+	}
+	return cmp.Or(ctx.Err(), fmt.Errorf("%w within %s", errSilent, timeout))
+}
+
+// aside does something on a channel of its own, since the broker closes a channel on which it refuses something.
+func (s *session) aside(do func(ch *amqp.Channel) error) error {
+	ch, err := s.conn.Channel()
+	if err != nil {
+		return err
+	}
+	defer ch.Close() //nolint:errcheck // all on it has been answered
+	return do(ch)
+}
+
+func (s *session) close() {
+	_ = s.within(context.Background(), closeTimeout, s.conn.Close) // the broker notices either way
+	_ = s.socket.Close()
+}
+
+// isCode tells whether err is the broker's, with a reply code.
+func isCode(err error, code int) bool {
+	e, ok := errors.AsType[*amqp.Error](err)
+	return ok && e.Code == code
+}
+
+// reasonOf returns why a channel has ended, from what NotifyClose was given, or else err.
+func reasonOf(closed <-chan *amqp.Error, err error) error {
+	select {
+	case why := <-closed:
+		if why != nil {
+			return why
+		}
+	case <-time.After(closeTimeout): // the library marks a channel as closed before it tells why
+	}
+	return err
+}

@@ -1,0 +1,186 @@
+package queuesink
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// item is a message on its way into the database.
+type item struct {
+	message *consume.Message
+	program *program
+	retried *deadletter.Entry // from which it has come; nil: from the broker
+
+	plan    *patch.Plan // nil: there is none yet, or the script has failed
+	failure error
+	final   bool // the failure stands, whatever the database holds by then
+	refused bool // it is that of a write
+}
+
+// commit is the command that stores items in their order, and notes that in the sink's books. It ends early rather than keep other writers waiting.
+type commit struct {
+	*sink
+	items []item
+
+	tally
+	refusedAt int // the item whose write has failed the command; else -1
+	etag      int64
+
+	topics map[string]*offsets
+	turn   patch.Turn
+}
+
+// tally says what became of items.
+type tally struct {
+	done       int    // from the first on
+	duplicates int    // of those
+	failed     []bool // for each of the others that is a message
+}
+
+var errLate = errors.New("the time for scripts in the writer is over")
+
+// Run implements database.Command.
+func (c *commit) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	c.tally, c.refusedAt, c.topics, c.turn = tally{}, -1, map[string]*offsets{}, patch.Turn{Left: urgentTimeMax, Urgent: true}
+	for ; c.done < len(c.items); c.done++ {
+		if err := c.take(tx, store, &c.items[c.done]); errors.Is(err, errLate) {
+			break
+		} else if err != nil {
+			return err
+		}
+	}
+	for _, o := range c.topics {
+		if len(o.Next) == 0 {
+			continue
+		}
+		if err := c.books.putOffsets(tx, store, o); err != nil {
+			return err
+		}
+	}
+	c.etag, err = store.LastEtag(tx)
+	return err
+}
+
+// take stores an item unless that was done before: by its offset, its ID, or another retry.
+func (c *commit) take(tx *storage.WriteTx, store *bundle.Store, it *item) error {
+	if it.retried != nil {
+		now, waits, err := c.letters.Get(tx, it.retried.Key())
+		if err != nil || !waits || now.Dead {
+			return err
+		}
+		return c.apply(tx, store, it)
+	}
+	place := it.message.Place
+	if place == nil {
+		return c.apply(tx, store, it)
+	}
+	o, err := c.offsetsOf(tx, store, it.message)
+	if err != nil {
+		return err
+	}
+	if next, ok := o.Next[place.Partition]; ok && place.Offset < next { // an earlier owner's batch has arrived since this one began
+		return nil
+	}
+	if !it.message.Marker {
+		if err := c.apply(tx, store, it); err != nil {
+			return err
+		}
+	}
+	o.Next[place.Partition] = place.Offset + 1
+	return nil
+}
+
+func (c *commit) offsetsOf(tx storage.Tx, store *bundle.Store, m *consume.Message) (*offsets, error) {
+	if o := c.topics[m.Queue]; o != nil {
+		return o, nil
+	}
+	o, err := c.books.offsets(tx, store, m.Queue)
+	if o.Log != m.Place.Log || o.Next == nil || !c.restart.follows(o.Restart) {
+		o = offsets{Topic: m.Queue, Log: m.Place.Log, Restart: string(c.restart), Next: map[int32]int64{}}
+	}
+	c.topics[m.Queue] = &o
+	return &o, err
+}
+
+// apply does what the script does with a message, or writes its dead letter. The ID of one that fails is not remembered: its producer may send it again.
+func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error {
+	receiptID, seen, err := c.isDuplicate(tx, it.message)
+	if err == nil && !seen {
+		err = c.settle(tx, store, it)
+	}
+	if err != nil {
+		return err
+	}
+	record := deadletter.Record{Task: c.Key}
+	switch {
+	case seen:
+		c.duplicates++
+	case it.failure != nil:
+		letter, err := it.letter(c.Now())
+		if err != nil {
+			return err
+		}
+		c.failed, record.Put = append(c.failed, true), []deadletter.Entry{letter}
+		return record.Run(tx, store)
+	default:
+		if _, err := it.plan.Apply(tx, store); err != nil {
+			c.refusedAt = c.done
+			return err
+		}
+		if c.failed = append(c.failed, false); receiptID != "" {
+			if err := putOwn(tx, store, receiptID, receipt); err != nil {
+				return err
+			}
+		}
+	}
+	if it.retried != nil {
+		record.Remove = []deadletter.Key{it.retried.Key()}
+	}
+	return record.Run(tx, store)
+}
+
+// settle leaves an item with a plan that holds, or with a failure on what is there now.
+func (c *commit) settle(tx *storage.WriteTx, store *bundle.Store, it *item) error {
+	if it.final {
+		return nil
+	}
+	if it.plan != nil {
+		if holds, err := it.plan.Holds(tx, store); holds || err != nil {
+			return err
+		}
+	}
+	if c.turn.Left <= 0 {
+		return errLate
+	}
+	plan, err := it.program.plan(context.Background(), tx, it.message, &c.turn)
+	if limit, ok := errors.AsType[*script.LimitError](err); ok && limit.Limit == script.Time {
+		return errLate
+	}
+	if err != nil && !isOfMessage(err) {
+		return err
+	}
+	it.plan, it.failure = plan, err
+	return nil
+}
+
+// SizeBytes implements database.Command.
+func (c *commit) SizeBytes() (n int) {
+	for i := range c.items {
+		n += c.items[i].sizeBytes()
+	}
+	return n
+}
+
+func (it *item) sizeBytes() int {
+	if it.plan != nil {
+		return it.plan.SizeBytes()
+	}
+	return 2 * len(it.message.Body) // in a dead letter
+}

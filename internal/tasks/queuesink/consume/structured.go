@@ -1,0 +1,22 @@
+package consume
+
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// IdentifyStructured takes the ID and the source from the body, if the content type says that it is a CloudEvent in structured mode.
+func (m *Message) IdentifyStructured(contentType string) {
+	if !strings.HasPrefix(strings.ToLower(contentType), "application/cloudevents+json") {
+		return
+	}
+	event, err := jsondoc.Parse(m.Body)
+	if err != nil {
+		return // the sink tells of that
+	}
+	if id, _ := event.Root().Field("id"); id.Kind() == jsondoc.String {
+		source, _ := event.Root().Field("source")
+		m.ID, m.Source = id.Str(), source.Str()
+	}
+}

@@ -1,0 +1,134 @@
+package queuesink
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/query/script"
+	backup "github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
+// Definition says what a sink reads, and what it makes of that.
+type Definition struct {
+	Name                 string
+	BrokerType           connection.Broker
+	ConnectionStringName string
+	// AllowEtlOnNonEncryptedChannel lets an encrypted database read over a connection without TLS. It has the name that it has in ETL.
+	AllowEtlOnNonEncryptedChannel bool
+	// DeduplicationWindow is for how long a message with the ID of an earlier one is dropped. Nil: WindowDefault; 0: never.
+	DeduplicationWindow *backup.Span
+	Scripts             []Script
+}
+
+// Script is JavaScript with the queues or topics whose messages it gets as this.
+type Script struct {
+	Name     string
+	Queues   []string
+	Script   string
+	Disabled bool
+	// Tombstones has it run for records of Kafka without a value, too. Otherwise they become dead letters.
+	Tombstones bool
+}
+
+// DefinitionError reports a mistake in a definition.
+type DefinitionError struct{ Member, Why string }
+
+// Kind implements the fault package's contract.
+func (e *DefinitionError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *DefinitionError) Error() string { return e.Member + ": " + e.Why }
+
+func refuse(member, format string, args ...any) error {
+	return &DefinitionError{Member: member, Why: fmt.Sprintf(format, args...)}
+}
+
+// Parse reads a definition as clients put it, and names the scripts that have no name. The error is a *DefinitionError.
+func Parse(text []byte) (d Definition, err error) {
+	if err := json.Unmarshal(text, &d); err != nil {
+		return Definition{}, refuse("queue sink", "%s", strings.TrimPrefix(err.Error(), "json: "))
+	}
+	for i := range d.Scripts {
+		if d.Scripts[i].Name == "" {
+			d.Scripts[i].Name = fmt.Sprintf("Script #%d", i+1)
+		}
+	}
+	return d, nil
+}
+
+// Window returns for how long the IDs of messages are remembered.
+func (d *Definition) Window() time.Duration {
+	if d.DeduplicationWindow == nil {
+		return WindowDefault
+	}
+	return d.DeduplicationWindow.Duration()
+}
+
+// Check returns a *DefinitionError for the first mistake in d.
+func (d *Definition) Check(engine *script.Engine) error {
+	switch {
+	case len(d.Scripts) == 0:
+		return refuse("Scripts", `add at least one, such as {"Queues":["orders"],"Script":"put('orders/' + this.Id, this)"}`)
+	case len(d.Scripts) > ScriptsMax:
+		return refuse("Scripts", "there are %d, and the limit is %d", len(d.Scripts), ScriptsMax)
+	case d.Window() > WindowMax:
+		return refuse("DeduplicationWindow", "the limit is %s", backup.Span(WindowMax))
+	}
+	var queues []string
+	for i, s := range d.Scripts {
+		at := fmt.Sprintf("Scripts[%d]", i)
+		if err := s.check(at, engine); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(d.Scripts[:i], func(other Script) bool { return strings.EqualFold(other.Name, s.Name) }) {
+			return refuse(at+".Name", "%q is there twice; names are case-insensitive", s.Name)
+		}
+		for _, queue := range s.Queues {
+			if s.Disabled {
+				break
+			}
+			if slices.Contains(queues, queue) {
+				return refuse(at+".Queues", "%q is read twice, but each message goes to one script: merge the scripts", queue)
+			}
+			queues = append(queues, queue)
+		}
+	}
+	return nil
+}
+
+func (s *Script) check(at string, engine *script.Engine) error {
+	isNoName := func(name string) bool {
+		return strings.TrimSpace(name) == "" || len(name) > nameBytesMax || strings.ContainsFunc(name, unicode.IsControl)
+	}
+	switch {
+	case isNoName(s.Name):
+		return refuse(at+".Name", "use 1 to %d bytes without control characters", nameBytesMax)
+	case len(s.Queues) == 0 || len(s.Queues) > QueuesMax:
+		return refuse(at+".Queues", "name 1 to %d queues or topics", QueuesMax)
+	case slices.ContainsFunc(s.Queues, isNoName):
+		return refuse(at+".Queues", "each name needs 1 to %d bytes without control characters", nameBytesMax)
+	case strings.TrimSpace(s.Script) == "":
+		return refuse(at+".Script", `it is empty, so messages would be dropped: write one, such as "put('orders/' + this.Id, this)"`)
+	}
+	if _, err := engine.Compile(s.Script, script.PatchBody); err != nil {
+		return refuse(at+".Script", "%v", err)
+	}
+	return nil
+}
+
+// scriptFor returns the script that reads a queue, or else the one with a name; nil if there is neither, or it is disabled.
+func (d *Definition) scriptFor(queue, name string) *Script {
+	at := slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && slices.Contains(s.Queues, queue) })
+	if at < 0 {
+		at = slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && strings.EqualFold(s.Name, name) })
+	}
+	if at < 0 {
+		return nil
+	}
+	return &d.Scripts[at]
+}

@@ -1,0 +1,8 @@
+// Package queuesink turns the messages of a broker into documents, by script.
+//
+// Start at Run (run.go), the pass of a sink's task. A Definition (definition.go) has scripts, and each reads its queues through a consume.Consumer. writer.go plans what the scripts do with
+// a batch, and commit.go is the command that writes it, together with the offsets and the IDs of the messages (books.go). A message that fails becomes a dead letter, which holds all of
+// it (letter.go, retry.go). Try runs a script without writing. See docs/adr/0100-message-brokers.md.
+//
+// Run has a goroutine for each script, one for retries, and one that removes old IDs (expire.go). They end before it returns. They share only the status (status.go), which has one lock.
+package queuesink

@@ -1,0 +1,57 @@
+package queuesink
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// expire forgets the IDs of messages that are older than the sink's window. It does not while the broker is absent, which may hold messages that were stored and not acknowledged.
+func (s *sink) expire(ctx context.Context, works func(backlog int64)) error {
+	for after, wasFailing := int64(0), false; ; {
+		select {
+		case <-time.After(expireEvery):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		works(0)
+		isFailing := StatusOf(s.Task.Position()).Reason != ""
+		for more := !isFailing && !wasFailing; more; {
+			var batch database.Batch
+			err := s.DB.View(func(tx *storage.ReadTx) (err error) {
+				batch.Commands, after, more, err = s.expired(tx, after)
+				return err
+			})
+			if err == nil && len(batch.Commands) > 0 {
+				if err = s.Task.Confirm(ctx); err == nil {
+					err = s.DB.Do(ctx, &batch)
+				}
+			}
+			if err != nil {
+				return err
+			}
+		}
+		wasFailing = isFailing
+	}
+}
+
+// expired returns deletes for the oldest IDs after an etag, and the etag from which to go on. IDs lie in the order in which they were written or have arrived.
+func (s *sink) expired(tx storage.Tx, after int64) (deletes []database.Command, next int64, more bool, err error) {
+	before, looked := s.Now().Add(-s.Definition.Window()), 0
+	for d, err := range s.DB.Store().InCollection(tx, Collection, after) {
+		if looked++; err != nil || len(deletes) == expireMax || looked > expireLookMax {
+			return deletes, after, true, err
+		}
+		if strings.HasPrefix(d.ID, string(s.books)) && !strings.HasPrefix(d.ID, s.books.offsetsPrefix()) {
+			if d.LastModified.After(before) {
+				break
+			}
+			deletes = append(deletes, &database.Delete{ID: d.ID})
+		}
+		after = d.Etag
+	}
+	return deletes, after, false, nil
+}

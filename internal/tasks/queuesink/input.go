@@ -1,0 +1,117 @@
+package queuesink
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"regexp"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// program is a script, ready for messages.
+type program struct {
+	*Script
+	runner *patch.Runner
+	values patch.Values
+
+	setsMetadata bool // it writes this['@metadata'][...], as scripts for RavenDB do, and so expects that object
+	readsMessage bool
+}
+
+var metadataMember = regexp.MustCompile("\\[\\s*['\"`]@metadata")
+
+func (o *Options) program(s *Script) *program {
+	engine, limits := o.DB.Scripts()
+	return &program{
+		Script: s, runner: &patch.Runner{Engine: engine, Store: o.DB.Store(), Limits: limits, Now: o.Now}, values: o.Values,
+		setsMetadata: metadataMember.MatchString(s.Script), readsMessage: strings.Contains(s.Script, "$message") || strings.Contains(s.Script, "arg"),
+	}
+}
+
+// MessageError reports a message that no script can be run for.
+type MessageError struct{ Why string }
+
+// Kind implements the fault package's contract.
+func (e *MessageError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *MessageError) Error() string { return e.Why }
+
+// plan says what the script does with a message.
+func (p *program) plan(ctx context.Context, tx storage.Tx, m *consume.Message, turn *patch.Turn) (*patch.Plan, error) {
+	this, err := p.this(m)
+	if err != nil {
+		return nil, err
+	}
+	request := &patch.Request{Change: patch.Change{Script: p.Script.Script}, Values: p.values}
+	if p.readsMessage {
+		if request.Change.Args, err = argsOf(m); err != nil {
+			return nil, err
+		}
+	}
+	return p.runner.PlanScript(ctx, tx, request, this, turn)
+}
+
+func (p *program) this(m *consume.Message) (jsondoc.Doc, error) {
+	body := m.Body
+	if m.Tombstone {
+		if !p.Tombstones {
+			return nil, &MessageError{`the record is a tombstone: set "Tombstones": true for the script, and have it look at $message.Tombstone`}
+		}
+		body = []byte("{}")
+	}
+	this, err := jsondoc.Parse(body)
+	if err != nil {
+		return nil, &MessageError{"the message is not JSON: " + err.Error()}
+	}
+	switch root := this.Root(); {
+	case root.Kind() != jsondoc.Object && root.Kind() != jsondoc.Array:
+		return nil, &MessageError{"the message is neither a JSON object nor an array"}
+	case root.Kind() == jsondoc.Object && p.setsMetadata:
+		if _, has := root.Field("@metadata"); !has {
+			return jsondoc.Set(this, []string{"@metadata"}, []byte("{}"))
+		}
+	}
+	return this, nil
+}
+
+// argsOf returns the arguments in which a script finds $message.
+func argsOf(m *consume.Message) (jsondoc.Doc, error) {
+	told := map[string]any{"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil, "Tombstone": m.Tombstone}
+	if m.ID != "" {
+		told["Id"] = m.ID
+	}
+	if m.Key != "" {
+		told["Key"] = m.Key
+	}
+	if m.Headers != nil {
+		told["Headers"] = m.Headers
+	}
+	if !m.Time.IsZero() {
+		told["Time"] = string(instant.Append(nil, m.Time))
+	}
+	if m.Place != nil {
+		told["Partition"], told["Offset"] = m.Place.Partition, m.Place.Offset
+	}
+	text, err := json.Marshal(map[string]any{"message": told})
+	if err != nil {
+		return nil, err
+	}
+	return jsondoc.Parse(text)
+}
+
+// isOfMessage tells an error that a message or its script has caused from one of the node, for which no message is blamed.
+func isOfMessage(err error) bool {
+	if _, limit := errors.AsType[*script.LimitError](err); limit {
+		return true
+	}
+	kind := fault.Of(err)
+	return kind == fault.Invalid || kind == fault.NotFound || kind == fault.Conflict || kind == fault.TooLarge
+}

@@ -1,0 +1,59 @@
+package queuesink
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// The steps at which a message fails.
+const (
+	stepParse  = "Parse"
+	stepScript = "Script"
+	stepWrite  = "Write"
+)
+
+// letterID names the dead letter of a message: the same if the message comes again, and never that of another.
+func letterID(m *consume.Message) string {
+	switch {
+	case m.Place != nil:
+		return fmt.Sprintf("%s/%d/%d-%s", m.Queue, m.Place.Partition, m.Place.Offset, hash(m.Queue, m.Place.Log)[:6])
+	case m.ID != "":
+		return m.Queue + "/" + hash(m.Queue, m.Source, m.ID, string(m.Body))[:20]
+	}
+	return m.Queue + "/" + strings.ToLower(rand.Text()[:20])
+}
+
+// letter returns the dead letter for an item that has failed. It holds the whole message, of which the broker keeps no copy.
+func (it *item) letter(now time.Time) (deadletter.Entry, error) {
+	e := deadletter.Entry{Script: it.program.Name, Tries: 1}
+	if it.retried != nil {
+		e = *it.retried
+		e.Tries++
+	} else {
+		origin, err := json.Marshal(it.message)
+		if err != nil {
+			return e, err
+		}
+		body := it.message.Body
+		e.ID, e.Origin, e.Input = letterID(it.message), string(origin), string(body[:min(len(body), inputBytesMax)])
+	}
+	e.Dead, e.FailedAt, e.Error, e.Step, e.Line = true, now, it.failure.Error(), stepScript, 0
+	if thrown, ok := errors.AsType[*script.ScriptError](it.failure); ok {
+		e.Line = thrown.Line
+	}
+	if _, ok := errors.AsType[*MessageError](it.failure); ok {
+		e.Step = stepParse
+	}
+	if it.refused {
+		e.Step = stepWrite
+	}
+	return e, nil
+}

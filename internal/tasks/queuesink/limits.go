@@ -1,0 +1,49 @@
+package queuesink
+
+import "time"
+
+const (
+	// ScriptsMax bounds the scripts of a sink, each of which has a connection; QueuesMax the queues of a script.
+	ScriptsMax = 16
+	QueuesMax  = 64
+	// nameBytesMax bounds the name of a script or a queue.
+	nameBytesMax = 255
+
+	// MessageBytesMax bounds a message, as what a script can pass to put() is bounded. A larger one pauses the task, because a dead letter would have to hold it.
+	MessageBytesMax = 16 << 20
+	// inputBytesMax bounds the part of its message that a dead letter shows.
+	inputBytesMax = 64 << 10
+
+	// WindowDefault is for how long the ID of a message is remembered, and WindowMax the most that a definition may ask for. An ID takes about 400 bytes.
+	WindowDefault = 24 * time.Hour
+	WindowMax     = 30 * 24 * time.Hour
+	// expireEvery is the time between two removals of old IDs. The first waits as long, so that a sink that was off gets its unacknowledged messages first.
+	expireEvery = time.Minute
+	// expireMax bounds the IDs that one transaction removes, and expireLookMax those that one snapshot is held for.
+	expireMax     = 512
+	expireLookMax = 8192
+
+	// transactionBytesMax and planTimeMax end a transaction before the end of its batch.
+	transactionBytesMax = 16 << 20
+	planTimeMax         = time.Second
+	// urgentTimeMax bounds the scripts that run again in the writer, while all others wait.
+	urgentTimeMax = 50 * time.Millisecond
+	// scriptTimeMax bounds one script ahead of the writer, whatever the settings allow.
+	scriptTimeMax = 30 * time.Second
+	// attemptsMax is how often a message is planned in vain before it becomes a dead letter.
+	attemptsMax = 8
+
+	// failuresWindow and failuresMax pause a task: more than so many of the last so many messages of a script have failed.
+	failuresWindow = 500
+	failuresMax    = 450
+
+	// backoffMin and backoffMax bound the pause after a failure, which doubles.
+	backoffMin = time.Second
+	backoffMax = time.Minute
+	// catchUpMax bounds how long a new owner waits for the last writes of the one before, which may be lost with it.
+	catchUpMax = 30 * time.Second
+	// copiesWaitMax bounds the wait for the further replicas once one has a batch. Any of them may be the next owner.
+	copiesWaitMax = 250 * time.Millisecond
+	// reasonBytesMax bounds the error in the status.
+	reasonBytesMax = 1024
+)

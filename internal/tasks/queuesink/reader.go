@@ -1,0 +1,123 @@
+package queuesink
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// reader is one script at work.
+type reader struct {
+	*sink
+	program *program
+
+	recent   [failuresWindow]bool // whether each of the last messages has failed, in a ring
+	count    int                  // of all messages
+	failures int                  // in recent
+	stalled  int64                // an etag that a further replica did not get in time
+}
+
+// read connects, and stores one batch after the other until something fails.
+func (r *reader) read(ctx context.Context, works func(backlog int64)) error {
+	consumer, err := r.Consumer(r.program.Queues)
+	if err != nil {
+		return err
+	}
+	defer consumer.Close()
+	stored, err := r.storedOffsets()
+	if err != nil {
+		return err
+	}
+	if err := consumer.Open(ctx, stored); err != nil {
+		return err
+	}
+	for {
+		b, err := consumer.Receive(ctx)
+		if err == nil && len(b.Messages) > 0 {
+			err = r.take(ctx, consumer, b.Messages)
+		}
+		if err != nil {
+			return err
+		}
+		works(b.Backlog)
+	}
+}
+
+func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
+	stored := map[string]consume.Offsets{}
+	return stored, r.DB.View(func(tx *storage.ReadTx) error {
+		for _, queue := range r.program.Queues {
+			switch o, err := r.books.offsets(tx, r.DB.Store(), queue); {
+			case err != nil:
+				return err
+			case o.Log == "":
+			case r.restart.follows(o.Restart):
+				stored[queue] = consume.Offsets{Log: o.Log, Next: o.Next}
+			default:
+				stored[queue] = consume.Offsets{Start: r.restart.start()}
+			}
+		}
+		return nil
+	})
+}
+
+// take stores messages, and acknowledges them once they would survive the loss of this node.
+func (r *reader) take(ctx context.Context, consumer consume.Consumer, messages []consume.Message) error {
+	items := make([]item, len(messages))
+	for i := range messages {
+		m := &messages[i]
+		if len(m.Body) > MessageBytesMax {
+			return pauseError{fmt.Errorf("message %s has %d bytes, and the limit is %d: remove it at the broker, then resume the task", letterID(m), len(m.Body), MessageBytesMax)}
+		}
+		items[i] = item{message: m, program: r.program}
+	}
+	outcome, etag, err := r.store(ctx, items)
+	if err == nil {
+		err = r.awaitCopies(ctx, etag)
+	}
+	if err == nil {
+		err = consumer.Acknowledge(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	for _, failed := range outcome.failed {
+		slot := &r.recent[r.count%failuresWindow]
+		if *slot {
+			r.failures--
+		}
+		if *slot, r.count = failed, r.count+1; failed {
+			r.failures++
+		}
+	}
+	if r.failures > failuresMax {
+		return pauseError{fmt.Errorf("%d of the last %d messages have failed: look at the dead letters, correct the script, then resume the task", r.failures, min(r.count, failuresWindow))}
+	}
+	return nil
+}
+
+// awaitCopies returns when another replica has the writes up to an etag, or none is live. Unlike a task that reads the database, a sink has nothing to repeat from once it has
+// acknowledged, so it does not give up on a slow one. The further ones get a moment.
+func (r *reader) awaitCopies(ctx context.Context, etag int64) error {
+	var patience <-chan time.Time
+	for r.Replicas != nil {
+		copied, live, changed := r.Replicas.Copied()
+		if byAll := r.Replicas.CopiedByAll(); !live || copied >= etag && (byAll >= etag || byAll < r.stalled) {
+			break
+		}
+		if copied >= etag && patience == nil {
+			patience = time.After(copiesWaitMax)
+		}
+		select {
+		case <-changed:
+		case <-patience:
+			r.stalled, patience = etag, nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}

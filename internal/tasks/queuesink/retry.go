@@ -1,0 +1,53 @@
+package queuesink
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// retry runs the scripts, as they are now, for the dead letters that somebody wants tried again. It needs no broker.
+func (s *sink) retry(ctx context.Context, works func(backlog int64)) error {
+	for after := int64(0); ; {
+		var items []item
+		err := s.DB.View(func(tx *storage.ReadTx) (err error) {
+			bytes := 0
+			for e, err := range s.letters.Since(tx, after) {
+				if err != nil || len(items) == consume.BatchMax || bytes >= transactionBytesMax {
+					return err
+				}
+				if after = e.Etag; !e.Dead {
+					items, bytes = append(items, s.itemOf(&e)), bytes+len(e.Origin)
+				}
+			}
+			after, err = s.DB.Store().LastEtag(tx)
+			return err
+		})
+		if err == nil {
+			_, _, err = s.store(ctx, items)
+		}
+		if err == nil {
+			works(0)
+			err = s.letters.Await(ctx, after)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (s *sink) itemOf(e *deadletter.Entry) item {
+	it := item{message: &consume.Message{}, program: &program{Script: &Script{}}, retried: e}
+	if json.Unmarshal([]byte(e.Origin), it.message) != nil {
+		it.failure, it.final = &MessageError{"the dead letter was changed, and holds no message any more: discard it"}, true
+	} else if script := s.Definition.scriptFor(it.message.Queue, e.Script); script != nil {
+		it.program = s.program(script)
+	} else {
+		it.failure, it.final = fmt.Errorf("no enabled script reads %q", it.message.Queue), true
+	}
+	return it
+}

@@ -1,0 +1,121 @@
+package queuesink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// Options say what a sink works with. Try needs DB, Values and Now only.
+type Options struct {
+	DB         *database.DB
+	Values     patch.Values // for cmpxchg(); nil offers none
+	Now        func() time.Time
+	Key        uint64 // of the task, for good
+	Definition Definition
+	Task       Task
+	Replicas   feed.Replicas // nil: there are none
+	// Consumer makes one for the queues of a script, without connecting.
+	Consumer func(queues []string) (consume.Consumer, error)
+	// Redact takes the secrets of the connection string out of an error.
+	Redact func(error) error
+	Logger *slog.Logger
+}
+
+// Task is what a sink needs of a *job.Task.
+type Task interface {
+	Confirm(ctx context.Context) error
+	Position() string
+	Advance(position string)
+	Count(n int64)
+	Report(err error)
+	Pause(ctx context.Context, why error) error
+}
+
+// sink is one pass.
+type sink struct {
+	Options
+	books   books
+	letters deadletter.List
+	restart Restart
+	status  *status
+}
+
+// pauseError is a failure that waiting does not end.
+type pauseError struct{ error }
+
+// Run stores messages until ctx ends, or until it pauses the task. It waits for a broker that is absent.
+func Run(ctx context.Context, o Options) error {
+	s := &sink{Options: o, books: booksOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatus(o.Task)}
+	s.restart = s.status.now.Restart
+	s.catchUp(ctx)
+	working, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var all sync.WaitGroup
+	start := func(name string, work func(ctx context.Context, works func(backlog int64)) error) {
+		all.Go(func() { stop(s.persist(working, name, work)) })
+	}
+	for i := range o.Definition.Scripts {
+		if script := &o.Definition.Scripts[i]; !script.Disabled {
+			r := &reader{sink: s, program: o.program(script)}
+			start(fmt.Sprintf("script %q", script.Name), r.read)
+		}
+	}
+	start("retry dead letters", s.retry)
+	start("remove old message IDs", s.expire)
+	all.Wait()
+	if pause, ok := errors.AsType[pauseError](context.Cause(working)); ok {
+		return o.Task.Pause(ctx, pause.error)
+	}
+	return ctx.Err()
+}
+
+// catchUp waits for what the owner before has stored: without that, its messages would be applied again.
+func (s *sink) catchUp(ctx context.Context) {
+	written, err := changevector.Parse(s.status.now.Written)
+	if err != nil || len(written) == 0 {
+		return
+	}
+	patience, cancel := context.WithTimeout(ctx, catchUpMax)
+	defer cancel()
+	if err := s.DB.AwaitKnown(patience, written); err != nil && ctx.Err() == nil {
+		s.Logger.Warn("queue sink goes on without the last writes of its previous owner", "err", err)
+		s.status.change(func() { s.status.now.Written = "" })
+	}
+}
+
+// persist does work, and again after each failure, until ctx ends or the task has to pause. work calls works whenever it has come forward.
+func (s *sink) persist(ctx context.Context, name string, work func(ctx context.Context, works func(backlog int64)) error) error {
+	for pause := backoffMin; ; pause = min(2*pause, backoffMax) {
+		err := work(ctx, func(backlog int64) {
+			pause = backoffMin
+			s.status.works(name, backlog)
+		})
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		_, isFinal := errors.AsType[pauseError](err)
+		if err = fmt.Errorf("%s: %w", name, s.Redact(err)); isFinal {
+			return pauseError{err}
+		}
+		if pause == backoffMin {
+			s.Logger.Warn("queue sink failed", "err", err)
+		}
+		s.status.fails(name, err, s.Now().Add(pause))
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,132 @@
+package queuesink
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	backup "github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// Status is what a sink keeps as the position of its task, so that all nodes tell the same. How far it has read is in the database.
+type Status struct {
+	Restart    Restart   `json:",omitempty"`
+	Written    string    `json:",omitempty"` // a change vector: the next owner waits for the writes up to there
+	Backlog    int64     `json:",omitempty"` // about how many messages wait at the broker
+	Duplicates int64     `json:",omitempty"` // messages that were dropped for their IDs
+	Reason     string    `json:",omitempty"` // why a script waits for its next try
+	NextTry    time.Time `json:",omitzero"`
+}
+
+// StatusOf reads the position of a sink's task.
+func StatusOf(position string) (s Status) {
+	_ = json.Unmarshal([]byte(position), &s) // a new task has none
+	return s
+}
+
+func (s Status) position() string {
+	text, _ := json.Marshal(s) // texts, numbers and a time of ours
+	return string(text)
+}
+
+// Restart tells one restart of a task from all others, and says from where it was. Empty: there was none.
+type Restart string
+
+// RestartAt returns the position with which a sink disregards its stored offsets.
+func RestartAt(start consume.Start, now time.Time) string {
+	return Status{Restart: Restart(string(start) + "@" + strconv.FormatInt(now.UnixNano(), 10))}.position()
+}
+
+// follows tells whether offsets count that were stored after a restart. A restored task knows of none, and takes those of its database.
+func (r Restart) follows(stored string) bool { return r == "" || string(r) == stored }
+
+func (r Restart) start() consume.Start {
+	start, _, _ := strings.Cut(string(r), "@")
+	return consume.Start(start)
+}
+
+// status is the Status at work.
+type status struct {
+	task Task
+
+	mu       sync.Mutex // guards what follows; held while the task is told, so that it is told in order
+	now      Status
+	backlogs map[string]int64   // by script
+	troubles map[string]trouble // by what has failed
+}
+
+type trouble struct {
+	err     error
+	nextTry time.Time
+}
+
+func newStatus(task Task) *status {
+	return &status{task: task, now: StatusOf(task.Position()), backlogs: map[string]int64{}, troubles: map[string]trouble{}}
+}
+
+// stored notes a commit.
+func (s *status) stored(c *commit) {
+	tag, id := c.DB.Store().Owner()
+	s.change(func() {
+		s.now.Written = changevector.Vector{{Tag: tag, Etag: c.etag, DatabaseID: id}}.String()
+		s.now.Duplicates += int64(c.duplicates)
+		if n := len(c.failed) + c.duplicates; n > 0 {
+			s.task.Count(int64(n))
+		}
+	})
+}
+
+// works notes that a script has had an answer of its broker, and has stored it.
+func (s *status) works(name string, backlog int64) {
+	s.change(func() {
+		delete(s.troubles, name)
+		s.backlogs[name] = backlog
+	})
+}
+
+func (s *status) fails(name string, err error, nextTry time.Time) {
+	s.change(func() { s.troubles[name] = trouble{err, nextTry.UTC()} })
+}
+
+func (s *status) change(do func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	do()
+	s.now.Backlog, s.now.Reason, s.now.NextTry = 0, "", time.Time{}
+	for _, n := range s.backlogs {
+		s.now.Backlog += n
+	}
+	var failure error
+	if len(s.troubles) > 0 {
+		first := s.troubles[slices.Min(slices.Collect(maps.Keys(s.troubles)))]
+		text := first.err.Error()
+		s.now.Reason, s.now.NextTry = strings.ToValidUTF8(text[:min(len(text), reasonBytesMax)], ""), first.nextTry
+		failure = errors.New(s.now.Reason)
+	}
+	s.task.Advance(s.now.position())
+	s.task.Report(failure)
+}
+
+// Guarantee says how often a message takes effect, with a note for operators.
+func (d *Definition) Guarantee(s Status) (_ load.Guarantee, note string) {
+	if s.Duplicates > 0 {
+		note = fmt.Sprintf("Duplicate messages dropped: %d.", s.Duplicates)
+	}
+	switch {
+	case d.BrokerType == connection.Kafka:
+		return load.ExactlyOnce, note
+	case d.Window() == 0:
+		return load.AtLeastOnce, note
+	}
+	return load.AtLeastOnce, strings.TrimSpace("A message with an ID is applied once within " + backup.Span(d.Window()).String() + ". " + note)
+}

@@ -1,0 +1,82 @@
+package queuesink
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// Trial is what a script would do with a message.
+type Trial struct {
+	Commands []Command
+	Output   []string // lines of console.log
+	Error    *Failure
+}
+
+// Command is one write.
+type Command struct {
+	Type     string            // PUT or DELETE; for what belongs to a document, the function that the script has called
+	ID       string            `json:"Id"`
+	Document json.RawMessage   `json:",omitempty"`
+	Args     []json.RawMessage `json:",omitempty"` // of that function, behind the document
+}
+
+// Failure is why a message would become a dead letter.
+type Failure struct {
+	Message      string
+	Line, Column int
+}
+
+// Try runs a script for a message on a snapshot, and writes nothing.
+func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (Trial, error) {
+	t := Trial{Commands: []Command{}, Output: []string{}}
+	var plan *patch.Plan
+	err := o.DB.View(func(tx *storage.ReadTx) (err error) {
+		plan, err = o.program(s).plan(ctx, tx, m, &patch.Turn{Left: scriptTimeMax})
+		return err
+	})
+	if err != nil {
+		if !isOfMessage(err) {
+			return t, fmt.Errorf("run script %q: %w", s.Name, err)
+		}
+		t.Error = &Failure{Message: err.Error()}
+		if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
+			t.Error.Line, t.Error.Column, t.Output = thrown.Line, thrown.Col, append(t.Output, thrown.Output...)
+		}
+		return t, nil
+	}
+	outcome := plan.Outcome()
+	t.Output = append(t.Output, outcome.Output...)
+	var puts []*patch.Write // they have the IDs that the server completes
+	for w := range plan.Writes() {
+		if w.Data != nil {
+			puts = append(puts, w)
+		}
+	}
+	for _, a := range outcome.Actions {
+		c := Command{Type: a.Name}
+		if len(a.Args) > 0 && a.Args[0] != nil {
+			c.ID = a.Args[0].Root().Str()
+		}
+		switch {
+		case a.Name == "put" && len(puts) > 0:
+			c, puts = Command{Type: "PUT", ID: puts[0].ID, Document: puts[0].Data.Text()}, puts[1:]
+		case a.Name == "del":
+			c.Type = "DELETE"
+		default:
+			for _, arg := range a.Args[min(1, len(a.Args)):] {
+				if c.Args = append(c.Args, nil); arg != nil {
+					c.Args[len(c.Args)-1] = arg.Text()
+				}
+			}
+		}
+		t.Commands = append(t.Commands, c)
+	}
+	return t, nil
+}

@@ -1,0 +1,254 @@
+package queuesink_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database/databasetest"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+const (
+	taskKey  = 7
+	counting = `const c = load('count') ?? { N: 0 }; put('count', { N: c.N + this.By })`
+)
+
+// world is a database, a task, a broker with the queue "q", and another replica, in virtual time.
+type world struct {
+	t       *testing.T
+	db      *databasetest.DB
+	options queuesink.Options
+	stop    func()
+
+	mu          sync.Mutex // guards what follows
+	changed     chan struct{}
+	log         string // empty: the broker has no offsets
+	messages    []consume.Message
+	next, acked int
+	opens       int
+	down        error
+	losesAcks   bool
+	copied      int64
+	position    string
+	failure     error
+	paused      error
+	onConfirm   func() error
+}
+
+func run(t *testing.T, source string, test func(w *world)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		engine := script.New(script.Options{})
+		defer engine.Close()
+		w := &world{t: t, db: databasetest.OpenWith(t, time.Now(), engine), changed: make(chan struct{}), copied: 1 << 60, stop: func() {}}
+		defer w.db.MustClose()
+		w.options = queuesink.Options{
+			DB: w.db.DB, Now: time.Now, Key: taskKey, Task: w, Replicas: w, Logger: slog.New(slog.DiscardHandler),
+			Definition: queuesink.Definition{Scripts: []queuesink.Script{{Name: "s", Queues: []string{"q"}, Script: source}}},
+			Consumer:   func([]string) (consume.Consumer, error) { return w, nil },
+			Redact:     func(err error) error { return errors.New(strings.ReplaceAll(err.Error(), "hunter2", "***")) },
+		}
+		defer func() { w.stop() }()
+		test(w)
+	})
+}
+
+// start ends the pass that runs, begins another, and waits until that has nothing to do.
+func (w *world) start() {
+	w.stop()
+	ctx, cancel := context.WithCancel(w.t.Context())
+	var pass sync.WaitGroup
+	pass.Go(func() { _ = queuesink.Run(ctx, w.options) })
+	w.stop = func() { cancel(); pass.Wait() }
+	synctest.Wait()
+}
+
+// set changes the world, and waits until the sink has answered that.
+func (w *world) set(change func()) {
+	w.locked(func() {
+		change()
+		close(w.changed)
+		w.changed = make(chan struct{})
+	})
+	synctest.Wait()
+}
+
+func (w *world) locked(do func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	do()
+}
+
+func (w *world) pass(d time.Duration) {
+	w.db.SetNow(time.Now().Add(d))
+	<-time.After(d)
+	synctest.Wait()
+}
+
+// send takes each message as "body" or "id=body".
+func (w *world) send(texts ...string) {
+	w.set(func() {
+		for _, text := range texts {
+			m := consume.Message{Queue: "q", Body: []byte(text)}
+			if id, body, ok := strings.Cut(text, "="); ok {
+				m.ID, m.Body = id, []byte(body)
+			}
+			w.messages = append(w.messages, m)
+		}
+	})
+}
+
+func (w *world) want(id, want string) {
+	w.t.Helper()
+	got := ""
+	w.db.MustView(func(tx *storage.ReadTx) error {
+		d, ok, err := w.db.Store().Get(tx, id)
+		if ok {
+			got = string(d.Data.Text())
+		}
+		return err
+	})
+	if got != want {
+		w.t.Fatalf("%s is %s, want %s", id, got, want)
+	}
+}
+
+func (w *world) wantAcked(want int) {
+	w.t.Helper()
+	var got int
+	if w.locked(func() { got = w.acked }); got != want {
+		w.t.Fatalf("%d messages are acknowledged, want %d", got, want)
+	}
+}
+
+func (w *world) count(prefix string) (n int) {
+	w.db.MustView(func(tx *storage.ReadTx) error {
+		for range w.db.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: prefix}) {
+			n++
+		}
+		return nil
+	})
+	return n
+}
+
+func (w *world) list() deadletter.List { return deadletter.List{DB: w.db.DB, Task: taskKey} }
+
+// letters returns the dead letters by their input.
+func (w *world) letters() map[string]deadletter.Entry {
+	all := map[string]deadletter.Entry{}
+	w.db.MustView(func(tx *storage.ReadTx) error {
+		for e, err := range w.list().All(tx, deadletter.AnyState) {
+			if err != nil {
+				return err
+			}
+			all[e.Input] = e
+		}
+		return nil
+	})
+	return all
+}
+
+func (w *world) status() queuesink.Status { return queuesink.StatusOf(w.Position()) }
+
+func repeat(n int, format string) (texts []string) {
+	for i := range n {
+		texts = append(texts, fmt.Sprintf(format, i))
+	}
+	return texts
+}
+
+// The broker.
+
+func (w *world) Open(_ context.Context, stored map[string]consume.Offsets) (err error) {
+	w.locked(func() {
+		w.opens, w.next, err = w.opens+1, w.acked, w.down
+		if o := stored["q"]; w.log != "" {
+			if w.next = 0; o.Log == w.log {
+				w.next = int(o.Next[0])
+			}
+		}
+	})
+	return err
+}
+
+func (w *world) Receive(ctx context.Context) (b consume.Batch, err error) {
+	for {
+		var changed chan struct{}
+		w.locked(func() {
+			for changed, err = w.changed, w.down; w.next < len(w.messages) && len(b.Messages) < consume.BatchMax; w.next++ {
+				m := w.messages[w.next]
+				if w.log != "" {
+					m.Place = &consume.Place{Log: w.log, Offset: int64(w.next)}
+				}
+				b.Messages = append(b.Messages, m)
+			}
+		})
+		if len(b.Messages) > 0 || err != nil {
+			return b, err
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return b, ctx.Err()
+		}
+	}
+}
+
+func (w *world) Acknowledge(context.Context) error {
+	w.locked(func() {
+		if !w.losesAcks {
+			w.acked = w.next
+		}
+	})
+	return nil
+}
+
+func (w *world) Close() {}
+
+// The other replica.
+
+func (w *world) Copied() (etag int64, live bool, changed <-chan struct{}) {
+	w.locked(func() { etag, changed = w.copied, w.changed })
+	return etag, etag >= 0, changed
+}
+
+func (w *world) CopiedByAll() int64 {
+	etag, _, _ := w.Copied()
+	return etag
+}
+
+// The task.
+
+func (w *world) Confirm(context.Context) error {
+	var do func() error
+	if w.locked(func() { do = w.onConfirm }); do != nil {
+		return do()
+	}
+	return nil
+}
+
+func (w *world) Position() (position string) {
+	w.locked(func() { position = w.position })
+	return position
+}
+
+func (w *world) Advance(position string) { w.locked(func() { w.position = position }) }
+func (w *world) Count(int64)             {}
+func (w *world) Report(err error)        { w.locked(func() { w.failure = err }) }
+
+func (w *world) Pause(_ context.Context, why error) error {
+	w.locked(func() { w.paused = why })
+	return why
+}

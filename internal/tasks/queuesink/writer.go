@@ -1,0 +1,95 @@
+package queuesink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+var errContended = fmt.Errorf("other writes keep changing what the script reads, and it takes over %s, so it cannot run while they wait: make it faster", urgentTimeMax)
+
+// store commits items: in one transaction, unless they are large or slow, or a write is refused. It returns the database's last etag by then.
+func (s *sink) store(ctx context.Context, items []item) (all tally, etag int64, err error) {
+	for most, attempts := len(items), 0; len(items) > 0; {
+		n, err := s.planAhead(ctx, items[:min(most, len(items))])
+		if err == nil {
+			err = s.Task.Confirm(ctx)
+		}
+		if err != nil {
+			return all, 0, err
+		}
+		cmd := commit{sink: s, items: items[:n], refusedAt: -1}
+		if err := s.DB.Do(ctx, &cmd); err != nil {
+			if cmd.refusedAt < 0 || !isOfMessage(err) {
+				return all, 0, err
+			}
+			it := &items[cmd.refusedAt]
+			it.plan, it.failure, it.final, it.refused, most = nil, err, true, true, cmd.refusedAt+1 // ending there, no message is written in vain again and again
+			continue
+		}
+		s.status.stored(&cmd)
+		all.failed, etag, items, most = append(all.failed, cmd.failed...), cmd.etag, items[cmd.done:], 2*cmd.done+1
+		if attempts++; cmd.done > 0 {
+			attempts = 0
+		} else if attempts == attemptsMax {
+			items[0].plan, items[0].failure, items[0].final = nil, errContended, true
+		}
+	}
+	return all, etag, nil
+}
+
+// planAhead runs the scripts of items on snapshots, each on what those before it will leave, and returns for how many there is room in a transaction.
+func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
+	turn, began, bytes := patch.Turn{Background: true}, time.Now(), 0
+	planned := map[string]bool{} // by the IDs of their receipts
+	for ; n < len(items) && (n == 0 || bytes < transactionBytesMax && time.Since(began) < planTimeMax); n++ {
+		it := &items[n]
+		if it.message.Marker || it.final {
+			continue
+		}
+		it.plan, it.failure, turn.Left = nil, nil, scriptTimeMax
+		err := s.DB.View(func(tx *storage.ReadTx) error {
+			receiptID, seen, err := s.isDuplicate(tx, it.message)
+			if err != nil || seen || planned[receiptID] {
+				return err
+			}
+			if it.plan, err = it.program.plan(ctx, tx, it.message, &turn); err == nil && receiptID != "" {
+				planned[receiptID] = true
+			}
+			return err
+		})
+		switch {
+		case ctx.Err() != nil:
+			return 0, ctx.Err()
+		case err != nil && !isOfMessage(err):
+			return 0, err
+		case err != nil: // what the first has read is no guess; the others may owe a throw to writes that were not seen ahead
+			_, thrown := errors.AsType[*script.ScriptError](err)
+			it.failure, it.final = err, n == 0 || !thrown
+		case it.plan != nil:
+			for w := range it.plan.Writes() {
+				if w.OfDocument() {
+					turn.Writes(w.ID, w.Data)
+				}
+			}
+		}
+		bytes += it.sizeBytes()
+	}
+	return n, nil
+}
+
+// isDuplicate tells whether a message with the ID of m is stored. receiptID is empty if that is not asked of m.
+func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string, seen bool, err error) {
+	if m.ID == "" || s.Definition.Window() == 0 {
+		return "", false, nil
+	}
+	receiptID = s.books.receiptID(m)
+	_, seen, err = s.DB.Store().Get(tx, receiptID)
+	return receiptID, seen, err
+}
