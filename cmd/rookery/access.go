@@ -129,6 +129,16 @@ var commandsAccess = map[string]commandAccess{
 	"backup server-wide disable":  callsAPI("POST /admin/configuration/server-wide/state", access.Operate),
 	"backup server-wide delete":   callsAPI("DELETE /admin/configuration/server-wide/task", access.Operate),
 
+	"replication add":        callsAPI("POST /databases/{db}/admin/tasks/external-replication", access.AdminDatabase),
+	"replication list":       callsAPI("GET /databases/{db}/tasks/status", access.ReadDatabase),
+	"replication delete":     callsAPI("DELETE /databases/{db}/admin/tasks", access.AdminDatabase),
+	"replication hub create": callsAPI("PUT /databases/{db}/admin/tasks/pull-replication/hub", access.AdminDatabase),
+	"replication hub sinks":  callsAPI("GET /databases/{db}/tasks/pull-replication/hub", access.ReadDatabase),
+	"replication hub grant":  callsAPI("PUT /databases/{db}/admin/tasks/pull-replication/hub/access", access.AdminDatabase),
+	"replication hub access": callsAPI("GET /databases/{db}/admin/tasks/pull-replication/hub/access", access.AdminDatabase),
+	"replication hub revoke": callsAPI("DELETE /databases/{db}/admin/tasks/pull-replication/hub/access", access.AdminDatabase),
+	"replication sink add":   callsAPI("POST /databases/{db}/admin/tasks/sink-pull-replication", access.AdminDatabase),
+
 	"task resume-restored": callsAPI("POST /databases/{db}/admin/restore/resume-tasks", access.AdminDatabase),
 
 	"task list":     callsAPI("GET /admin/cluster/tasks", access.Operate),

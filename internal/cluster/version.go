@@ -13,7 +13,11 @@ import (
 // checkVersion refuses a command that nodes of older builds would stop at. A node that is alone has nobody to wait for, and raises the version instead: no further
 // than it must, to keep the way back to older builds.
 func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
-	needs := state.VersionFor(cmd)
+	return c.RequireVersion(ctx, cmd.Type(), state.VersionFor(cmd))
+}
+
+// RequireVersion is checkVersion for anything that older builds cannot take part in. The error may be a *state.VersionError, which names what.
+func (c *Cluster) RequireVersion(ctx context.Context, what string, needs int) error {
 	if needs <= c.State().ClusterVersion() {
 		return nil
 	}
@@ -21,7 +25,7 @@ func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
 		return err
 	}
 	if found := c.State().ClusterVersion(); found < needs {
-		return &state.VersionError{Command: cmd.Type(), Needs: needs, Found: found}
+		return &state.VersionError{Command: what, Needs: needs, Found: found}
 	}
 	return nil
 }

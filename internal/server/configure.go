@@ -13,6 +13,7 @@ func (u *unit) follow(s *Server, decided *state.State, record *state.Database) {
 	if old := u.latest.Swap(record); old == nil || old.Etag != record.Etag || old.SubscriptionsEtag != record.SubscriptionsEtag || code != decided.CodeEtag {
 		u.configure(s)
 	}
+	u.external.follow(decided, record, s.NodeTag())
 	u.ringValues()
 }
 

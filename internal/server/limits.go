@@ -81,6 +81,14 @@ const (
 	// trialWait is how long the test of a backup target may take, and trialTimes how many due times of a schedule it shows.
 	trialWait  = 20 * time.Second
 	trialTimes = 5
+	// externalSessionsMax bounds the connections of one database on one node with other clusters.
+	externalSessionsMax = 2000
+	// sessionCheckEvery is how long such a connection may outlive the credentials that it came with.
+	sessionCheckEvery = time.Second
+	// linkPauseMin and linkPauseMax bound the pause between two attempts to connect. It starts small again after a connection that has lasted linkSettledAfter.
+	linkPauseMin     = 200 * time.Millisecond
+	linkPauseMax     = 30 * time.Second
+	linkSettledAfter = 5 * time.Second
 	// infoBytesMax bounds what another node says of itself.
 	infoBytesMax = 64 << 10
 )

@@ -19,13 +19,13 @@ func kindOf(kind string) ongoingKind {
 		return queueSinkKind()
 
 	case state.ReplicationKind:
-		return ongoingKind{}
+		return externalKind()
 
 	case state.HubKind:
-		return ongoingKind{}
+		return hubKind()
 
 	case state.SinkKind:
-		return ongoingKind{}
+		return sinkKind()
 	}
 	return ongoingKind{}
 }

@@ -19,6 +19,7 @@ func (s *Server) services() map[string]transport.Service {
 		workersService:             {Run: s.answerOfWorkers},
 		workerPortService:          {Run: s.sendWorkerPort},
 		backupService:              {Run: s.answerOfBackups},
+		sinksService:               {Run: s.answerOfSinks},
 		keyService:                 {Run: s.sendKey},
 	}
 }
@@ -73,6 +74,7 @@ func (s *Server) copyOf(ctx context.Context, name, id string) (*unit, error) {
 
 // link replicates the open database with the nodes that a record names.
 func (u *unit) link(s *Server, record *state.Database) {
+	u.links.SetLinks(externalLinks(record))
 	var leaving []string
 	for _, l := range record.Topology.Leaving {
 		leaving = append(leaving, l.Tag)

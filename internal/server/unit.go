@@ -51,6 +51,7 @@ type unit struct {
 
 	handing atomic.Pointer[openCopy] // while a copy that is being deleted hands over
 
+	external externalSessions
 	failures failureCounters
 	history  history
 
@@ -161,6 +162,7 @@ func (u *unit) closeOpen() (err error) {
 	u.closing.Do(func() {
 		defer close(u.closed)
 		if u.db != nil {
+			u.external.close()
 			u.links.Close()
 			u.feeds.Close()
 			u.hub.Close()

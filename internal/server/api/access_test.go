@@ -79,7 +79,7 @@ func (n *node) overTLS(h http.Handler, sign func(*http.Request), method, path, b
 
 // leastPermission does not come from the table of routes, so it catches a route that asks for too little.
 func leastPermission(method, route string) string {
-	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session")
+	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session /replication/connect")
 	postedReads := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /analyzers/test /attachments /attachments/bulk /smuggler/export")
 	administration := []string{
 		"DELETE /indexes", "RESET /indexes", "POST /indexes/set-lock", "POST /indexes/set-priority", "POST /smuggler/import", "POST /revisions/revert",

@@ -227,13 +227,9 @@ func (h *handler) putServerWideBackup(r *request) error {
 	return r.changedBackup(done)
 }
 
-// checkServerWideType refuses the kinds of server-wide tasks that clients know besides.
 func (r *request) checkServerWideType() error {
-	switch kind := r.params.get("type"); {
-	case containsFold(otherTaskTypes, kind):
-		return &missingFeatureError{feature: "server-wide tasks other than backups", method: r.method, path: r.path + " with type=" + kind}
-	case kind != "" && !strings.EqualFold(kind, state.BackupKind):
-		return &invalidError{what: "parameter type", value: kind, want: state.BackupKind}
+	if kind := r.params.get("type"); kind != "" && !r.isAboutBackup() && !r.isAboutReplication() {
+		return &invalidError{what: "parameter type", value: kind, want: state.BackupKind + " or " + state.ReplicationKind}
 	}
 	return nil
 }
@@ -243,7 +239,7 @@ func (r *request) serverWideName() (string, error) {
 	if err := r.checkServerWideType(); err != nil || name != "" {
 		return name, err
 	}
-	return "", &invalidError{what: "parameter name", want: "the name of a server-wide backup task"}
+	return "", &invalidError{what: "parameter name", want: "the name of a server-wide task"}
 }
 
 func (h *handler) getServerWideBackups(r *request) error {

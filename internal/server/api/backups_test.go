@@ -141,5 +141,5 @@ func TestBackups_ServerWide(t *testing.T) {
 	text, _ := json.Marshal(def)
 	n.want(http.StatusOK, "PUT", wide+"backup", string(text)).wantMember(t, id, "TaskId")
 	n.wantNoTasks(getBackups)
-	n.want(http.StatusNotImplemented, "GET", wide+"tasks?type=Replication", "")
+	n.want(http.StatusBadRequest, "GET", wide+"tasks?type=RavenEtl", "")
 }

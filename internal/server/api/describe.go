@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/server/openapi"
@@ -32,6 +33,7 @@ func descriptions() []openapi.Group {
 		{Name: "Connection strings", Routes: describeConnectionStrings()},
 		{Name: "Tasks", Routes: append(describeTasks(), describeOngoingTasks()...)},
 		{Name: "Subscriptions", Routes: append(describeSubscriptions(), describeWorkers()...)},
+		{Name: "Replication between clusters", Routes: describeReplication()},
 		{Name: "Backups", Routes: describeBackups()},
 		{Name: "Definitions", Routes: describeDefinitions()},
 		{Name: "Database diagnostics", Routes: describeInside()},
@@ -49,7 +51,7 @@ func descriptions() []openapi.Group {
 // surface puts the descriptions beside what the table of routes says. A description without a route, or the reverse, is an error.
 func surface(list []route, version string) (*openapi.Surface, error) {
 	s := &openapi.Surface{
-		Title: "Rookery", Version: version, Types: append(types(), backupTypes()...), Headers: requestHeaders(), Groups: descriptions(), Failure: "Failure",
+		Title: "Rookery", Version: version, Types: slices.Concat(types(), backupTypes(), replicationTypes()), Headers: requestHeaders(), Groups: descriptions(), Failure: "Failure",
 		Summary: "A distributed JSON document database. Paths and parameter names are case-insensitive.",
 	}
 	needs := make(map[string]string, len(list))

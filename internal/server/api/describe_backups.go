@@ -4,7 +4,7 @@ import "github.com/rookerydb/rookery/internal/server/openapi"
 
 func describeBackups() []openapi.Route {
 	task, database := openapi.Param{"taskId!", "int", "the ID of the backup task"}, openapi.Param{"name!", "string", "the name of the database"}
-	kind, name := openapi.Param{"type", "string", "Backup"}, openapi.Param{"name!", "string", "the name of the server-wide task"}
+	kind, name := openapi.Param{"type", "string", "Backup (the default) or Replication"}, openapi.Param{"name!", "string", "the name of the server-wide task"}
 	const changed = "{Name: string, TaskId: int, RaftCommandIndex: int}"
 	defined, started := []string{"BackupDefinition"}, []string{"200 {ResponsibleNode: string, OperationNodeTag: string, OperationId: int}"}
 	return []openapi.Route{
@@ -51,15 +51,15 @@ func describeBackups() []openapi.Route {
 		},
 		{At: "POST /admin/backups/test", Does: "Tests a server-wide definition.", Takes: defined, Gives: []string{"200 BackupTest"}},
 		{
-			At: "GET /admin/configuration/server-wide/tasks", Does: "Lists the server-wide backup tasks.",
-			Query: []openapi.Param{kind, {"name", "string", "only the task with this name"}}, Gives: []string{"200 {Results: BackupDefinition[]}"},
+			At: "GET /admin/configuration/server-wide/tasks", Does: "Lists the server-wide backup tasks or external replications.",
+			Query: []openapi.Param{kind, {"name", "string", "only the task with this name"}}, Gives: []string{"200 {Results: BackupDefinition[] | ServerWideReplication[]}"},
 		},
 		{
-			At: "POST /admin/configuration/server-wide/state", Does: "Disables or enables a server-wide backup task.",
+			At: "POST /admin/configuration/server-wide/state", Does: "Disables or enables a server-wide task.",
 			Query: []openapi.Param{kind, name, {"disable!", "bool", "false enables it"}, requestID}, Gives: []string{"204"},
 		},
 		{
-			At: "DELETE /admin/configuration/server-wide/task", Does: "Deletes a server-wide backup task. Its backups stay.",
+			At: "DELETE /admin/configuration/server-wide/task", Does: "Deletes a server-wide task. Its backups and documents stay.",
 			Query: []openapi.Param{kind, name, requestID}, Gives: []string{"200 " + changed},
 		},
 		{At: "DELETE /admin/configuration/server-wide/backup", Does: "Does the same, for older clients.", Query: []openapi.Param{name, requestID}, Gives: []string{"200 " + changed}},

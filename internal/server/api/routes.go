@@ -163,9 +163,20 @@ func routes() []route {
 		{"POST", "/admin/backups/test", isOperator, (*handler).tryBackup},
 		{"PUT", "/admin/configuration/server-wide/backup", isOperator, (*handler).putServerWideBackup},
 		{"DELETE", "/admin/configuration/server-wide/backup", isOperator, (*handler).deleteServerWideBackup},
-		{"DELETE", "/admin/configuration/server-wide/task", isOperator, (*handler).deleteServerWideBackup},
-		{"GET", "/admin/configuration/server-wide/tasks", isOperator, (*handler).getServerWideBackups},
-		{"POST", "/admin/configuration/server-wide/state", isOperator, (*handler).switchServerWideBackup},
+		{"DELETE", "/admin/configuration/server-wide/task", isOperator, (*handler).deleteServerWideTask},
+		{"GET", "/admin/configuration/server-wide/tasks", isOperator, (*handler).getServerWideTasks},
+		{"POST", "/admin/configuration/server-wide/state", isOperator, (*handler).switchServerWideTask},
+
+		{"PUT", "/admin/configuration/server-wide/external-replication", isOperator, (*handler).putServerWideReplication},
+		{"POST", "/databases/{db}/admin/tasks/external-replication", mayAdmin, (*handler).putExternalReplication},
+		{"PUT", "/databases/{db}/admin/tasks/pull-replication/hub", mayAdmin, (*handler).putHub},
+		{"GET", "/databases/{db}/tasks/pull-replication/hub", mayRead, (*handler).getHub},
+		{"GET", "/databases/{db}/admin/tasks/pull-replication/hub/access", mayAdmin, (*handler).getHubAccesses},
+		{"PUT", "/databases/{db}/admin/tasks/pull-replication/hub/access", mayAdmin, (*handler).putHubAccess},
+		{"DELETE", "/databases/{db}/admin/tasks/pull-replication/hub/access", mayAdmin, (*handler).deleteHubAccess},
+		{"POST", "/databases/{db}/admin/pull-replication/generate-certificate", mayAdmin, (*handler).generateSinkCertificate},
+		{"POST", "/databases/{db}/admin/tasks/sink-pull-replication", mayAdmin, (*handler).putSink},
+		{"GET", "/replication/connect", anyone, (*handler).connectReplication}, // it authorizes by itself
 
 		{"PUT", "/databases/{db}/subscriptions", mayWrite, (*handler).putSubscription}, // a webhook needs mayAdmin, here and in the next two
 		{"POST", "/databases/{db}/subscriptions/update", mayWrite, (*handler).updateSubscription},

@@ -116,7 +116,6 @@ func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
 	f("POST", "/databases/db1/admin/etl/raven/test", "ETL")
 	f("DELETE", "/databases/db1/admin/tasks?id=1&type=GenAi", "tasks of the type GenAi")
 	f("GET", "/databases/db1/task?key=1&type=GenAi", "tasks of the type GenAi")
-	f("POST", "/databases/db1/admin/tasks/external-replication", "external replication")
 	n.want(http.StatusBadRequest, "GET", "/databases/db1/etlx", "").wantError(t, "RouteNotFoundException", "")
 	for _, path := range api.MissingFeaturePaths() {
 		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {

@@ -65,11 +65,16 @@ func (p *Pair) SignSuccessor(next *x509.Certificate) (*x509.Certificate, error) 
 
 // NewStranger returns what a node shows before it has joined a cluster: a new key, in a certificate that it has signed itself.
 func NewStranger(now time.Time) (*Pair, error) {
+	return NewSelfSigned("Rookery node that is joining", now, now.Add(NodeLifetime))
+}
+
+// NewSelfSigned returns a new key in a certificate that no authority vouches for.
+func NewSelfSigned(name string, now, until time.Time) (*Pair, error) {
 	key, err := NewKey()
 	if err != nil {
 		return nil, err
 	}
-	template := &x509.Certificate{Subject: pkix.Name{CommonName: "Rookery node that is joining"}, NotBefore: now.Add(-backdating), NotAfter: now.Add(NodeLifetime)}
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: name}, NotBefore: now.Add(-backdating), NotAfter: until}
 	leaf, err := (&Pair{Key: key, Leaf: template}).Sign(template, key.Public())
 	return &Pair{Key: key, Leaf: leaf}, err
 }

@@ -34,6 +34,10 @@ const (
 	retiredMax = 32
 	// renewAllTimeout is how long an immediate rotation waits for nodes that do not answer.
 	renewAllTimeout = 5 * time.Second
+	// hubAccessesMax bounds the certificates of sinks in one database, so that its administrator cannot use up those of the cluster.
+	hubAccessesMax = 5000
+	// hubAccessBytesMax bounds one of them with its paths: each snapshot of the cluster's state has them all.
+	hubAccessBytesMax = 16 << 10
 	// issuerHintBytesMax bounds the names of issuers in a handshake. With more, none are sent: TLS allows 64 KiB, and some clients take less.
 	issuerHintBytesMax = 12 << 10
 )

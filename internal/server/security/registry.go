@@ -103,10 +103,14 @@ func (r *Registry) find(thumbprint string) (key string, found row[Client], err e
 }
 
 func (r *Registry) check(name string, g access.Grant) error {
+	return cmp.Or(checkName(name), g.Validate(), r.mayManage(g))
+}
+
+func checkName(name string) error {
 	if n := utf8.RuneCountInString(name); n == 0 || n > nameLengthMax || strings.ContainsFunc(name, unicode.IsControl) {
 		return &RequestError{fmt.Sprintf("a certificate needs a name of 1 to %d printable characters", nameLengthMax)}
 	}
-	return cmp.Or(g.Validate(), r.mayManage(g))
+	return nil
 }
 
 func (r *Registry) mayManage(g access.Grant) error {

@@ -60,7 +60,8 @@ type Service struct {
 	trust      atomic.Pointer[trust]
 	clusterKey atomic.Pointer[secret.Sealed]
 
-	clients table[Client] // by fingerprint
+	clients table[Client]    // by fingerprint
+	sinks   table[HubAccess] // by Hub.recordOf
 	issuers atomic.Pointer[issuerHints]
 	running running
 	serving serving
@@ -73,7 +74,7 @@ type Service struct {
 func Open(ctx context.Context, o Options) (*Service, error) {
 	s := &Service{o: o}
 	s.authorities.kind, s.admissions.kind, s.tokens.kind = authorityKind, "admission", "join token"
-	s.clients.kind = "certificate"
+	s.clients.kind, s.sinks.kind = "certificate", HubAccessKind
 	s.keys.init()
 	for _, step := range []func(context.Context) error{s.openServing, s.openNode, s.startServing} {
 		if err := step(ctx); err != nil {

@@ -1,0 +1,41 @@
+package definition_test
+
+import (
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+)
+
+func TestGrant_IsWhatAllAllow(t *testing.T) {
+	const down, up, both = definition.HubToSink, definition.SinkToHub, definition.HubToSink | definition.SinkToHub
+	f := func(hub definition.Hub, registered definition.Paths, wanted, want definition.Mode) {
+		t.Helper()
+		if got, err := hub.Grant(hub.RightsOf(registered), wanted); got != want || (err != nil) != (want == 0) {
+			t.Errorf("%+v with %+v grants %s (%v), want %s", hub, registered, got, err, want)
+		}
+	}
+	none, reads := definition.Paths{}, definition.Paths{HubToSink: []string{"a/*"}}
+	f(definition.Hub{Mode: both}, none, both, both)
+	f(definition.Hub{Mode: both}, none, up, up)
+	f(definition.Hub{Mode: down}, none, both, down)
+	f(definition.Hub{Mode: down}, none, up, 0)
+	f(definition.Hub{Mode: both, WithFiltering: true}, reads, both, down)
+	f(definition.Hub{Mode: both}, reads, both, down)                  // a hub that stops filtering widens nothing
+	f(definition.Hub{Mode: both, WithFiltering: true}, none, both, 0) // and one that begins to serves nobody without paths
+}
+
+func FuzzParse(f *testing.F) {
+	f.Add(`{"HubName":"h","Mode":"HubToSink, SinkToHub","DelayReplicationFor":"1.00:00:00","AllowedHubToSinkPaths":["a/*"]}`)
+	f.Add(`{"Mode":3,"DelayReplicationFor":{}}`)
+	f.Fuzz(func(t *testing.T, text string) {
+		_, err1 := definition.ParseExternal([]byte(text))
+		_, err2 := definition.ParseHub([]byte(text))
+		_, err3 := definition.ParseSink([]byte(text))
+		for _, err := range []error{err1, err2, err3} {
+			if err != nil && fault.Of(err) != fault.Invalid {
+				t.Errorf("%v is not of the kind Invalid", err)
+			}
+		}
+	})
+}

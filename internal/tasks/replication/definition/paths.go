@@ -1,0 +1,36 @@
+package definition
+
+import (
+	"cmp"
+
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+// Paths select documents by their IDs, in any case: each is a whole ID, or a prefix with * after it.
+type Paths struct {
+	HubToSink []string `json:"AllowedHubToSinkPaths"`
+	SinkToHub []string `json:"AllowedSinkToHubPaths"`
+}
+
+// Directions returns those that have paths.
+func (p Paths) Directions() (m Mode) {
+	if len(p.HubToSink) > 0 {
+		m |= HubToSink
+	}
+	if len(p.SinkToHub) > 0 {
+		m |= SinkToHub
+	}
+	return m
+}
+
+// Check refuses paths that do not mean what their author thinks. The error is an *InvalidError.
+func (p Paths) Check() error {
+	return cmp.Or(checkPaths("AllowedHubToSinkPaths", p.HubToSink), checkPaths("AllowedSinkToHubPaths", p.SinkToHub))
+}
+
+func checkPaths(member string, list []string) error {
+	if _, err := replication.ParsePaths(list); err != nil {
+		return invalid("%s: %v", member, err)
+	}
+	return nil
+}

@@ -1,0 +1,91 @@
+package dial
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/remote"
+)
+
+// UnreachableError reports why no address has led to a database.
+type UnreachableError struct {
+	Database string
+	Reasons  []string // of the addresses in the connection string, each with its address
+	Others   []string // of those that the other cluster has told
+}
+
+// Kind implements the fault package's contract.
+func (e *UnreachableError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *UnreachableError) Error() string {
+	text := fmt.Sprintf("cannot connect to database %q: %s", e.Database, strings.Join(e.Reasons, "; "))
+	if len(e.Others) > 0 {
+		text += "; its other nodes: " + strings.Join(e.Others, "; ")
+	}
+	return text
+}
+
+func (e *UnreachableError) add(address string, configured bool, err error) {
+	if op, ok := errors.AsType[*net.OpError](err); ok { // without the local port, which differs each time
+		err = op.Err
+	}
+	if reason := address + ": " + err.Error(); configured {
+		e.Reasons = append(e.Reasons, reason)
+	} else {
+		e.Others = append(e.Others, reason)
+	}
+}
+
+// elsewhereError is the answer of a node that names others.
+type elsewhereError struct{ Answer }
+
+func (e *elsewhereError) Error() string { return e.Why }
+
+// attempts returns what to try after the node at an address has answered so.
+func (e *elsewhereError) attempts(from string) (list []attempt) {
+	if e.Otherwise {
+		if len(e.URLs) > 0 {
+			list = append(list, attempt{url: e.URLs[0]})
+		}
+		return append(list, attempt{url: from, here: true})
+	}
+	for _, address := range e.URLs {
+		list = append(list, attempt{url: address})
+	}
+	return list
+}
+
+var (
+	errRavenDB = errors.New("the server is RavenDB, whose replication protocol is private: use an ETL task to send documents there")
+	errOlder   = errors.New("the server is a release of Rookery without replication between clusters: upgrade it, or use an ETL task")
+)
+
+// explain asks a server that has refused what it is, as that may be the reason.
+func (d *Dialer) explain(ctx context.Context, address string, refusal *remote.RefusedError, otherwise error) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/build/version", nil)
+	if err != nil {
+		return otherwise
+	}
+	resp, err := d.anonymous.RoundTrip(req)
+	if err != nil {
+		return otherwise
+	}
+	defer func() { _ = resp.Body.Close() }()
+	var version struct{ Product, FullVersion string }
+	switch err := json.NewDecoder(io.LimitReader(resp.Body, versionBytesMax)).Decode(&version); {
+	case err != nil || version.FullVersion == "":
+		return otherwise
+	case version.Product != "Rookery":
+		return errRavenDB
+	case strings.HasSuffix(refusal.Type, ".RouteNotFoundException"):
+		return errOlder
+	}
+	return otherwise
+}
