@@ -29,7 +29,7 @@ type visit struct {
 func (d *dispatcher) fill(ctx context.Context, ask request) (f *flight, gotOn bool, err error) {
 	budget := d.hub.o.Budget
 	v := &visit{dispatcher: d, items: items{buffer: budget.buffer()}, began: time.Now(), bytesMax: budget.grant()}
-	defer budget.add(-v.bytesMax)
+	defer budget.Add(-v.bytesMax)
 	db := d.hub.o.DB
 	d.visitedAt, d.listWritten, d.sourceWritten = d.hub.o.Now(), db.Written(deadletter.Collection), db.Written(d.matcher.Collection())
 	var in query.BatchIncludes

@@ -176,7 +176,7 @@ func (w *Worker) end(why error) {
 
 // hold sets how much of the budget is with the worker.
 func (w *Worker) hold(bytes int) {
-	w.run.hub.o.Budget.add(bytes - w.heldBytes)
+	w.run.hub.o.Budget.Add(bytes - w.heldBytes)
 	w.heldBytes = bytes
 }
 
