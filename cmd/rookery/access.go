@@ -148,6 +148,18 @@ var commandsAccess = map[string]commandAccess{
 	"task assign":   callsAPI("POST /databases/{db}/admin/tasks/assign", access.AdminDatabase),
 	"task unassign": callsAPI("POST /databases/{db}/admin/tasks/assign", access.AdminDatabase),
 
+	"etl put":          callsAPI("PUT /databases/{db}/admin/etl", access.AdminDatabase),
+	"etl list":         callsAPI("GET /databases/{db}/etl/stats", access.ReadDatabase),
+	"etl show":         callsAPI("GET /databases/{db}/task", access.ReadDatabase),
+	"etl test":         callsAPI("POST /databases/{db}/admin/etl/test", access.AdminDatabase),
+	"etl check":        callsAPI("POST /databases/{db}/admin/etl/check", access.AdminDatabase),
+	"etl status":       callsAPI("GET /databases/{db}/etl/stats", access.ReadDatabase),
+	"etl reset":        callsAPI("RESET /databases/{db}/admin/etl", access.AdminDatabase),
+	"etl dead-letters": callsAPI("GET /databases/{db}/etl/dead-letters", access.ReadDatabase),
+	"etl retry":        callsAPI("POST /databases/{db}/admin/etl/dead-letters/retry", access.AdminDatabase),
+	"etl discard":      callsAPI("POST /databases/{db}/admin/etl/dead-letters/discard", access.AdminDatabase),
+	"etl delete":       callsAPI("DELETE /databases/{db}/admin/tasks", access.AdminDatabase),
+
 	"subscribe":                 callsAPI("PUT /databases/{db}/subscriptions", access.WriteDatabase),
 	"subscription list":         callsAPI("GET /databases/{db}/subscriptions/status", access.ReadDatabase),
 	"subscription show":         callsAPI("GET /databases/{db}/subscriptions/status", access.ReadDatabase),

@@ -33,8 +33,8 @@ func newSubscriptionCommand() *cobra.Command {
 		newSubscriptionSwitchCommand("enable", "Enable a disabled subscription", false),
 		newSubscriptionSwitchCommand("disable", "Disable a subscription: end its workers and keep its position", true),
 		newSubscriptionDropCommand(), newDeadLettersCommand(),
-		onDeadLetters("retry", "Deliver dead letters again", "Dead letters to deliver again"),
-		onDeadLetters("discard", "Remove dead letters; their documents stay", "Dead letters discarded"),
+		onDeadLettersOf("/subscriptions", "subscription", "retry", "Deliver dead letters again", "Dead letters to deliver again"),
+		onDeadLettersOf("/subscriptions", "subscription", "discard", "Remove dead letters; their documents stay", "Dead letters discarded"),
 	)
 	return cmd
 }

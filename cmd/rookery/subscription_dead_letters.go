@@ -46,8 +46,8 @@ func newDeadLettersCommand() *cobra.Command {
 	return withOutput(cmd)
 }
 
-// onDeadLetters returns a command that changes some dead letters, or all.
-func onDeadLetters(verb, short, did string) *cobra.Command {
+// onDeadLettersOf returns a command that changes some dead letters, or all. Their routes are below path, and they belong to an owner such as a subscription.
+func onDeadLettersOf(path, owner, verb, short, did string) *cobra.Command {
 	var all bool
 	cmd := onDatabase(verb+" URL/DATABASE NAME [ID...]", short, cobra.MinimumNArgs(2), func(cmd *cobra.Command, db remoteDatabase, args []string) error {
 		which := map[string]any{"Ids": args[1:]}
@@ -57,9 +57,9 @@ func onDeadLetters(verb, short, did string) *cobra.Command {
 			which = map[string]any{"All": true}
 		}
 		var got struct{ Count int64 }
-		err := db.exchange(cmd.Context(), http.MethodPost, "/subscriptions/dead-letters/"+verb, url.Values{"name": args[:1]}, which, &got)
+		err := db.exchange(cmd.Context(), http.MethodPost, path+"/dead-letters/"+verb, url.Values{"name": args[:1]}, which, &got)
 		return said(cmd, err, "%s: %d.", did, got.Count)
 	})
-	cmd.Flags().BoolVar(&all, "all", false, "all dead letters of the subscription")
+	cmd.Flags().BoolVar(&all, "all", false, "all dead letters of the "+owner)
 	return cmd
 }

@@ -2,13 +2,14 @@ package server
 
 import (
 	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
 // subscriptionConsumers stands before the name of a subscription among those for whom tombstones stay.
 const subscriptionConsumers = "subscriptions/"
 
-// newFollower follows the saved positions of the subscriptions on the replica that the unit has opened, whichever nodes own them.
+// newFollower follows the saved positions of the subscriptions and ETL tasks on the replica that the unit has opened, whichever nodes own them.
 func (u *unit) newFollower(s *Server) *feed.Follower {
 	var sources map[string]feed.Source // by query, as of the last call
 	tasks := func() (list []feed.Task, changed <-chan struct{}, ok bool) {
@@ -30,9 +31,9 @@ func (u *unit) newFollower(s *Server) *feed.Follower {
 			}
 			sources[def.Query] = source
 			source.Deletes = def.Deletes
-			list = append(list, feed.Task{Name: def.Name, Source: source, Position: positions[i]})
+			list = append(list, feed.Task{Name: subscriptionConsumers + def.Name, Source: source, Position: positions[i]})
 		}
-		return list, changed, true
+		return append(list, u.followedETL(d)...), changed, true
 	}
-	return feed.NewFollower(feed.FollowerOptions{DB: u.db, Logger: s.log, Prefix: subscriptionConsumers, Tasks: tasks, HeldTombstonesMax: s.config.HeldTombstonesMax})
+	return feed.NewFollower(feed.FollowerOptions{DB: u.db, Logger: s.log, Prefixes: []string{subscriptionConsumers, etl.ConsumerPrefix}, Tasks: tasks, HeldTombstonesMax: s.config.HeldTombstonesMax})
 }

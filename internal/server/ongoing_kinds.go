@@ -13,7 +13,7 @@ import (
 func kindOf(kind string) ongoingKind {
 	switch kind {
 	case state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind:
-		return ongoingKind{}
+		return etlKind()
 
 	case state.QueueSinkKind:
 		return queueSinkKind()

@@ -88,6 +88,7 @@ type Server struct {
 	layout    layout
 	profile   memory.Profile
 	batches   *subscription.Budget // shared by the hubs of all databases
+	etlBudget *memory.Budget       // likewise by their ETL tasks
 	sizes     Sizes
 	machine   *memory.Machine
 	memory    memory.Board
@@ -148,6 +149,7 @@ func Open(o Options) (*Server, error) {
 	s.news, s.drivers, s.consumers = make(chan struct{}, 1), o.Drivers, o.Consumers
 	s.targets, s.backupTurns = s.targetOptions(o), make(chan struct{}, max(1, o.Config.Backup.ConcurrentMax))
 	s.batches = subscription.NewBudget(s.profile.DeliveryBytes)
+	s.etlBudget = memory.NewBudget(s.profile.DeliveryBytes)
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashes())
 	}

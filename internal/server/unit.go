@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/job"
@@ -38,6 +39,7 @@ type unit struct {
 	backups *schedule.Set
 	hub     *subscription.Hub
 	feeds   *feed.Follower
+	etl     *etl.Runner
 	links   *replication.Set
 	err     error // why callers do not get a database; never nil when db is
 
@@ -206,6 +208,7 @@ func (u *unit) open(ctx context.Context, s *Server) {
 		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return u.mentoring(s, tag) },
 	})
 	u.hub = u.newHub(s)
+	u.etl = u.newETL(s)
 	u.backups = u.newBackups(s)
 	u.jobs = u.newJobs(s)
 	u.feeds = u.newFollower(s)

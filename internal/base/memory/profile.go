@@ -10,7 +10,7 @@ type Profile struct {
 	TxPageBytesMax    int64 // pages that a transaction holds where files are not mapped
 	PulseBytes        int64 // read by a long read before it goes on in a new snapshot
 	BatchBytesMax     int64 // documents in one merged transaction
-	DeliveryBytes     int64 // batches that are with the workers of subscriptions, of all databases together
+	DeliveryBytes     int64 // batches that are with the workers of subscriptions, of all databases together; ETL tasks have as much again
 	LowBytes          int64 // available memory below which memory is low
 }
 

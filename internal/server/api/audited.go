@@ -26,7 +26,7 @@ var alsoAudited = []string{
 
 // The parameters, and members of a body, that say what a request is about. Nothing else gets into the log, as it may be a secret.
 var (
-	targetParams  = strings.Fields("name thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId connectionString disable taskId duration")
+	targetParams  = strings.Fields("name configurationName transformationName thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId connectionString disable taskId duration")
 	targetMembers = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames Thumbprint Id Account SecurityClearance Permissions Role Mode All Into Collection Preview OnlyMissing TaskId ConnectionStringName ExcludedDatabases")
 )
 

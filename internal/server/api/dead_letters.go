@@ -61,23 +61,23 @@ func (r *reply) deadLetter(e *deadletter.Entry) {
 }
 
 func (h *handler) retryDeadLetters(r *request) error {
-	return h.changeDeadLetters(r, func(l deadletter.List, s deadletter.Selection) (int, error) {
+	return r.changeDeadLetters(h.deadLetters, func(l deadletter.List, s deadletter.Selection) (int, error) {
 		return l.Retry(r.http.Context(), s, h.now())
 	})
 }
 
 func (h *handler) discardDeadLetters(r *request) error {
-	return h.changeDeadLetters(r, func(l deadletter.List, s deadletter.Selection) (int, error) {
+	return r.changeDeadLetters(h.deadLetters, func(l deadletter.List, s deadletter.Selection) (int, error) {
 		return l.Discard(r.http.Context(), s)
 	})
 }
 
-func (h *handler) changeDeadLetters(r *request, change func(deadletter.List, deadletter.Selection) (int, error)) error {
+func (r *request) changeDeadLetters(find func(*request) (deadletter.List, error), change func(deadletter.List, deadletter.Selection) (int, error)) error {
 	selection, err := r.readSelection()
 	if err != nil {
 		return err
 	}
-	list, err := h.deadLetters(r)
+	list, err := find(r)
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,7 @@ func descriptions() []openapi.Group {
 		{Name: "Tasks", Routes: append(describeTasks(), describeOngoingTasks()...)},
 		{Name: "Subscriptions", Routes: append(describeSubscriptions(), describeWorkers()...)},
 		{Name: "Replication between clusters", Routes: describeReplication()},
+		{Name: "ETL", Routes: describeETL()},
 		{Name: "Backups", Routes: describeBackups()},
 		{Name: "Definitions", Routes: describeDefinitions()},
 		{Name: "Database diagnostics", Routes: describeInside()},
@@ -51,7 +52,7 @@ func descriptions() []openapi.Group {
 // surface puts the descriptions beside what the table of routes says. A description without a route, or the reverse, is an error.
 func surface(list []route, version string) (*openapi.Surface, error) {
 	s := &openapi.Surface{
-		Title: "Rookery", Version: version, Types: slices.Concat(types(), backupTypes(), replicationTypes()), Headers: requestHeaders(), Groups: descriptions(), Failure: "Failure",
+		Title: "Rookery", Version: version, Types: slices.Concat(types(), backupTypes(), replicationTypes(), etlTypes()), Headers: requestHeaders(), Groups: descriptions(), Failure: "Failure",
 		Summary: "A distributed JSON document database. Paths and parameter names are case-insensitive.",
 	}
 	needs := make(map[string]string, len(list))

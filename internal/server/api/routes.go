@@ -196,6 +196,15 @@ func routes() []route {
 		{"POST", "/databases/{db}/subscriptions/dead-letters/retry", mayWrite, (*handler).retryDeadLetters},
 		{"POST", "/databases/{db}/subscriptions/dead-letters/discard", mayWrite, (*handler).discardDeadLetters},
 
+		{"PUT", "/databases/{db}/admin/etl", mayAdmin, (*handler).putETL},
+		{"RESET", "/databases/{db}/admin/etl", mayAdmin, (*handler).resetETL},
+		{"POST", "/databases/{db}/admin/etl/test", mayAdmin, (*handler).tryETL},
+		{"POST", "/databases/{db}/admin/etl/check", mayAdmin, (*handler).checkETL},
+		{"GET", "/databases/{db}/etl/stats", mayRead, (*handler).getETLStats},
+		{"GET", "/databases/{db}/etl/dead-letters", mayRead, (*handler).getETLDeadLetters},
+		{"POST", "/databases/{db}/admin/etl/dead-letters/retry", mayAdmin, (*handler).retryETLDeadLetters},
+		{"POST", "/databases/{db}/admin/etl/dead-letters/discard", mayAdmin, (*handler).discardETLDeadLetters},
+
 		{"GET", "/databases/{db}/healthcheck", mayRead, (*handler).getHealth},
 		{"GET", "/databases/{db}/info/tcp", mayRead, (*handler).getInfoTCP},
 		{"GET", "/databases/{db}/admin/record", mayAdmin, (*handler).getOwnRecord},

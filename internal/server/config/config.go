@@ -31,6 +31,7 @@ type Config struct {
 	Production           bool
 	Audit                Audit
 	Backup               Backup
+	ETL                  ETL
 	Certificates         Certificates
 	SecretsDir           string // empty: secrets are only in the cluster's store
 	Outgoing             outgoing.Policy

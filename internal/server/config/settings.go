@@ -9,7 +9,7 @@ import (
 // settings is the table: every setting this server knows. Start reading here. Those that act come first.
 func settings() []Setting {
 	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(), observerSettings(), logSettings(),
-		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(), auditSettings(), backupSettings(), licenceSettings(), acceptedSettings())
+		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(), auditSettings(), backupSettings(), etlSettings(), licenceSettings(), acceptedSettings())
 }
 
 func serverSettings() []Setting {

@@ -85,9 +85,12 @@ func (c *Cursor) hasMore() (more bool, err error) {
 // AwaitCopy returns when another replica has the rows that are closed, and the other live ones have it, too, or have had a moment for it. So what a consumer is told is confirmed does not
 // die with this node, and the next owner has it. It does not wait if no other replica is live, and only once for one that is connected and does not answer: nothing is missed without
 // it. The error is that of ctx.
-func (c *Cursor) AwaitCopy(ctx context.Context) error {
+func (c *Cursor) AwaitCopy(ctx context.Context) error { return c.AwaitCopyOf(ctx, 0) }
+
+// AwaitCopyOf is AwaitCopy also for the open rows up to an etag.
+func (c *Cursor) AwaitCopyOf(ctx context.Context, etag int64) error {
 	c.mu.Lock()
-	last := c.newest
+	last := max(c.newest, etag)
 	c.mu.Unlock()
 	if err := c.awaitCopies(ctx, last, false, copyWaitMax, &c.stalled[0]); err != nil {
 		return err

@@ -51,6 +51,15 @@ func (c *Cursor) Position() (string, error) {
 	if err := c.markPartsIfIdle(); err != nil {
 		return "", err
 	}
+	return c.position(nil, c.source.positionBytes()), nil
+}
+
+// PositionAfter returns a position that holds once some open rows are done, for a consumer that commits it together with them. They stay open. The etags are in ascending order,
+// and the text is bounded by PositionBytesMax alone.
+func (c *Cursor) PositionAfter(etags []int64) string { return c.position(etags, PositionBytesMax) }
+
+// position lists the rows with some etags as handled, besides those that are.
+func (c *Cursor) position(etags []int64, bytesMax int) string {
 	copied, live, _ := c.replicas.Copied()
 	tag, id := c.db.Store().Owner()
 	c.mu.Lock()
@@ -67,6 +76,13 @@ func (c *Cursor) Position() (string, error) {
 			p.reach = raise(p.reach, beyond[i])
 		}
 	}
+	if len(etags) > 0 {
+		var listed []vector
+		listed, front = c.without(etags)
+		for _, v := range listed {
+			beyond, p.reach = append(beyond, v), raise(p.reach, v)
+		}
+	}
 	p.reach = withoutZeros(only(p.reach, c.writers))
 	c.mu.Unlock()
 	if planted.Is(planted.ForgetBeyond) {
@@ -74,7 +90,26 @@ func (c *Cursor) Position() (string, error) {
 	}
 	replaced := func(e changevector.Entry) bool { return e.Tag == tag }
 	p.read = withoutZeros(slices.DeleteFunc(slices.Clone(c.taken.read), replaced).With(tag, front, id))
-	return encodeWithin(c.source.positionBytes(), p, beyond), nil
+	return encodeWithin(bytesMax, p, beyond)
+}
+
+// without returns the vectors of the open rows with some etags, and the etag up to which no other row is open.
+func (c *Cursor) without(etags []int64) (vectors []vector, front int64) {
+	front = c.upto
+	for i := range c.rows {
+		r := &c.rows[i]
+		for len(etags) > 0 && etags[0] < r.etag {
+			etags = etags[1:]
+		}
+		switch {
+		case r.state != open:
+		case len(etags) == 0 || etags[0] != r.etag:
+			front = min(front, r.etag-1)
+		case len(r.vector) > 0:
+			vectors = append(vectors, r.vector)
+		}
+	}
+	return vectors, front
 }
 
 // surveyIfDue makes a survey if rows were closed. A long one goes on in the background: until it ends, what is done is listed row by row.

@@ -9,7 +9,7 @@ import (
 
 // FollowOnce does what a Follower does for one task until it has nothing left to do, and leaves a bookmark however short the way was.
 func FollowOnce(ctx context.Context, db *database.DB, task Task) error {
-	f := &Follower{o: FollowerOptions{DB: db, Logger: slog.New(slog.DiscardHandler), Prefix: "tasks/", HeldTombstonesMax: 1 << 40}, stop: func() {}}
+	f := &Follower{o: FollowerOptions{DB: db, Logger: slog.New(slog.DiscardHandler), Prefixes: []string{"tasks/"}, HeldTombstonesMax: 1 << 40}, stop: func() {}}
 	defer f.Close()
 	for more := true; more; {
 		var err error

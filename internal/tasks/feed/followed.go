@@ -44,7 +44,7 @@ func (t *followed) take(ctx context.Context, task Task) (err error) {
 }
 
 func (t *followed) register(ctx context.Context) (err error) {
-	t.consumer, err = t.o.DB.Follow(ctx, t.o.Prefix+t.task.Name)
+	t.consumer, err = t.o.DB.Follow(ctx, t.task.Name)
 	return err
 }
 
@@ -113,7 +113,7 @@ func (t *followed) visit(tx storage.Tx) (more bool, err error) {
 func (t *followed) hold(ctx context.Context) error {
 	if t.at < t.consumer.Position() { // it was restarted, and consumers never go back
 		t.release()
-		if err := t.o.DB.Unfollow(ctx, t.o.Prefix+t.task.Name); err != nil {
+		if err := t.o.DB.Unfollow(ctx, t.task.Name); err != nil {
 			return err
 		}
 		if err := t.register(ctx); err != nil {
@@ -140,6 +140,11 @@ func (t *followed) hold(ctx context.Context) error {
 	}
 	if overdue && !t.overdue {
 		t.o.Logger.Warn("a task is too far behind for tombstones to stay, and may miss deletes", "db", t.o.DB.Name(), "task", t.task.Name, "tombstones", held)
+		if t.position.epoch != 0 { // else it has sent nothing that a delete could be about
+			if err := t.o.DB.Do(ctx, setBookmarks{overdueMark(t.key): 1}); err != nil {
+				return err
+			}
+		}
 	}
 	t.overdue = overdue
 	t.consumer.Stand(why)

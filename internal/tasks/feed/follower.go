@@ -16,7 +16,7 @@ import (
 
 // Task is a task as the cluster has last saved it.
 type Task struct {
-	Name     string
+	Name     string // among the consumers of the database
 	Source   Source
 	Position string
 }
@@ -25,8 +25,8 @@ type Task struct {
 type FollowerOptions struct {
 	DB     *database.DB
 	Logger *slog.Logger
-	// Prefix stands before a task's name among the consumers of the database, such as subscriptions/.
-	Prefix string
+	// Prefixes are those of the names of tasks, such as subscriptions/. Other consumers are left alone.
+	Prefixes []string
 	// Tasks returns all tasks, and a channel that is closed when their positions may be different. It is false if that is not known now.
 	Tasks func() (tasks []Task, changed <-chan struct{}, ok bool)
 	// HeldTombstonesMax is how many tombstones stay for a task. Beyond that they go, and it may miss those deletes.
@@ -147,14 +147,15 @@ func (f *Follower) tidy(ctx context.Context, marks setBookmarks) error {
 			if err != nil {
 				return err
 			}
-			if name, ok := strings.CutPrefix(c.Name, f.o.Prefix); ok && (f.tasks[name] == nil || !f.tasks[name].wantsTombstones()) {
+			isTask := slices.ContainsFunc(f.o.Prefixes, func(prefix string) bool { return strings.HasPrefix(c.Name, prefix) })
+			if t := f.tasks[c.Name]; isTask && (t == nil || !t.wantsTombstones()) {
 				gone = append(gone, c.Name)
 			}
 		}
 		keys, err := f.o.DB.Store().Bookmarks(tx)
 		used := map[bundle.BookmarkKey]bool{}
 		for _, t := range f.tasks {
-			used[t.key] = true
+			used[t.key], used[overdueMark(t.key)] = true, true
 		}
 		for _, key := range slices.DeleteFunc(keys, func(key bundle.BookmarkKey) bool { return used[key] }) {
 			marks[key] = 0

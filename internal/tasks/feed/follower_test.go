@@ -22,7 +22,7 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 		tasks.Store(&[]feed.Task{})
 		start := func() *feed.Follower {
 			return feed.NewFollower(feed.FollowerOptions{
-				DB: b.DB, Logger: slog.New(slog.DiscardHandler), Prefix: "tasks/", HeldTombstonesMax: 4,
+				DB: b.DB, Logger: slog.New(slog.DiscardHandler), Prefixes: []string{"tasks/"}, HeldTombstonesMax: 4,
 				Tasks: func() ([]feed.Task, <-chan struct{}, bool) { return *tasks.Load(), nil, true },
 			})
 		}
@@ -55,13 +55,13 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 			g.sync()
 		}
 
-		follow(feed.Task{Name: "d", Source: withDeletes}, feed.Task{Name: "plain", Source: items})
+		follow(feed.Task{Name: "tasks/d", Source: withDeletes}, feed.Task{Name: "tasks/plain", Source: items})
 		synctest.Wait()
 		remove("1", "2", "3")
 		want("tasks/d 3 false", 3)
 		c := a.cursor(withDeletes, "")
 		c.take(1)
-		follow(feed.Task{Name: "d", Source: withDeletes, Position: c.position()})
+		follow(feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()})
 		want("tasks/d 2 false", 2)
 		b.cursor(withDeletes, c.position()).want("-2", "-3")
 
@@ -70,7 +70,10 @@ func TestFollower_HoldsTombstones(t *testing.T) {
 		f = start()
 		remove("4", "5", "6")
 		want("tasks/d 0 true", 0) // beyond the limit
-		follow(feed.Task{Name: "d", Source: withDeletes})
+		if held, err := feed.HeldFor(b.DB, feed.Task{Name: "tasks/d", Source: withDeletes, Position: c.position()}); !held.MayMissDeletes {
+			t.Errorf("got %+v, %v after the tombstones have gone", held, err)
+		}
+		follow(feed.Task{Name: "tasks/d", Source: withDeletes})
 		remove("7")
 		want("tasks/d 1 false", 1)
 

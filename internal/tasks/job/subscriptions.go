@@ -52,15 +52,19 @@ func longPass(run func(ctx context.Context) error) Plan {
 	return Plan{Pass: pass, Next: func() time.Duration { return pause }}
 }
 
-// seekSubscription takes the points of feed.Start, and the short words of operators.
 func seekSubscription(o Options, from string) (string, error) {
+	return feed.Start(o.DB, FeedPoint(from))
+}
+
+// FeedPoint returns the point of feed.Start for the short words of operators, and any other as it is.
+func FeedPoint(from string) string {
 	switch strings.ToLower(from) {
 	case Beginning:
-		from = ""
+		return ""
 	case "now", "last":
-		from = "LastDocument"
+		return feed.LastDocument
 	}
-	return feed.Start(o.DB, from)
+	return from
 }
 
 // StartSubscription returns p with a point as its position, as the commands for subscriptions take it. Errors are those of feed.Start.

@@ -47,9 +47,6 @@ func TestParse_FillsInNames(t *testing.T) {
 	if err != nil || d.Transforms[0].Name != "Script #1" || !d.QuoteTables {
 		t.Fatalf("got %+v, %v", d, err)
 	}
-	if got := d.FreeName(func(name string) bool { return name == "ETL to dw" }); got != "ETL to dw #2" {
-		t.Errorf("got the name %q", got)
-	}
 }
 
 func FuzzParse(f *testing.F) {

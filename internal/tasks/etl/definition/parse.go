@@ -65,16 +65,6 @@ func wordFor(t reflect.Type) string {
 	return cmp.Or(words[t.Kind()], "an object")
 }
 
-// FreeName returns a name for a task that was put without one. taken tells those that the database has.
-func (d *Definition) FreeName(taken func(name string) bool) string {
-	base := "ETL to " + strings.ToValidUTF8(d.ConnectionStringName[:min(len(d.ConnectionStringName), NameBytesMax/2)], "")
-	name := base
-	for n := 2; taken(name); n++ {
-		name = fmt.Sprintf("%s #%d", base, n)
-	}
-	return name
-}
-
 // Schedule returns the cron expression by which the task runs, in UTC. It is empty for one that follows each change.
 func (d *Definition) Schedule() string {
 	if d.EtlType != connection.Olap {

@@ -1,0 +1,76 @@
+package etl
+
+import (
+	"context"
+
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// Report is what a destination says of itself for one transform.
+type Report struct {
+	Transform string
+	load.Report
+}
+
+// Check asks the destination of each transform whether it answers, and has what the task needs. Errors are those of transform.Compile and of the driver.
+func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err error) {
+	pipes, err := r.o.origin().pipes(&task, "")
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range pipes {
+		if len(reports) > 0 && !reports[0].Reachable { // it is the same for all, and may take long to find out
+			reports = append(reports, Report{Transform: p.name, Report: reports[0].Report})
+			continue
+		}
+		l, err := p.open()
+		if err != nil {
+			return nil, task.Connection.Redact(err)
+		}
+		report, err := l.check(ctx)
+		if l.close(); err != nil {
+			report = load.Report{Error: err.Error()}
+		}
+		report.Error, report.Note, report.Missing = task.Connection.RedactText(report.Error), task.Connection.RedactText(report.Note), append([]string{}, report.Missing...)
+		for i, text := range report.Missing {
+			report.Missing[i] = task.Connection.RedactText(text)
+		}
+		reports = append(reports, Report{Transform: p.name, Report: report})
+	}
+	return reports, nil
+}
+
+// Validate returns what is wrong with the scripts of a task, or with their targets for its destination. It does not connect. What is wrong with the connection string
+// alone is left for the task to tell: that may be mended apart from it, and differs between environments. Driver may be nil.
+func Validate(scripts *script.Engine, database string, task Task) error {
+	pipes, err := origin{scripts: scripts, name: database}.pipes(&task, "")
+	if err != nil || task.Driver == nil {
+		return err
+	}
+	bare, err := task.Driver(load.Options{Connection: task.Connection, Node: task.Node})
+	if err != nil {
+		return nil //nolint:nilerr // see above
+	}
+	bare.Close()
+	for _, p := range pipes {
+		l, err := p.open()
+		if err != nil {
+			return task.Connection.Redact(err)
+		}
+		l.close()
+	}
+	return nil
+}
+
+func (o origin) pipes(task *Task, name string) (pipes []*pipe, err error) {
+	transforms, err := task.Definition.Select(name)
+	for _, t := range transforms {
+		p, err := o.newPipe(task, t)
+		if err != nil {
+			return nil, err
+		}
+		pipes = append(pipes, p)
+	}
+	return pipes, err
+}

@@ -1,0 +1,117 @@
+package etl
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+)
+
+// keyOf returns that of the dead letter which an item has, or would get.
+func (s *session) keyOf(it *item) deadletter.Key {
+	switch {
+	case it.retry != "":
+		return it.letter
+	case s.pipe.target.Transform.Revisions:
+		return deadletter.Key{ID: it.change.ID, Revision: it.change.ChangeVector, Script: s.pipe.name}
+	}
+	return deadletter.Key{ID: it.change.ID, Script: s.pipe.name}
+}
+
+// clearOutdated removes the dead letters of the documents that the feed has brought again. That comes before the load, after which nobody may come by again: the row is sent, or gets a new letter.
+func (s *session) clearOutdated(ctx context.Context, b *batch) error {
+	var keys []deadletter.Key
+	err := s.o.DB.View(func(tx *storage.ReadTx) error {
+		if isEmpty, err := s.letters.IsEmpty(tx); isEmpty || err != nil {
+			return err
+		}
+		for i := range b.items {
+			it := &b.items[i]
+			if it.retry != "" {
+				continue
+			}
+			letter, ok, err := s.letters.Get(tx, s.keyOf(it))
+			if err != nil {
+				return err
+			}
+			if it.hadLetter = ok; ok && it.failure == nil && !it.partial && !isOlder(it.change.ChangeVector, letter.ChangeVector) {
+				keys = append(keys, letter.Key())
+			}
+		}
+		return nil
+	})
+	for some := range slices.Chunk(keys, writesMax) {
+		if err == nil {
+			err = s.write(ctx, &deadletter.Record{Task: s.task.Key, Remove: some})
+		}
+	}
+	return err
+}
+
+// record gives the items that have failed a dead letter, and removes those of retries that have not.
+func (s *session) record(ctx context.Context, b *batch, items []*item) error {
+	items = slices.DeleteFunc(slices.Clone(items), func(it *item) bool { return it.failure == nil && it.retry == "" })
+	for some := range slices.Chunk(items, writesMax) {
+		record := deadletter.Record{Task: s.task.Key}
+		if err := s.o.DB.View(func(tx *storage.ReadTx) error {
+			for _, it := range some {
+				if it.failure == nil {
+					record.Remove = append(record.Remove, it.letter)
+					continue
+				}
+				letter, err := s.letterFor(tx, it)
+				if err != nil {
+					return err
+				}
+				if record.Put = append(record.Put, letter); it.retry == "" && !it.hadLetter {
+					b.hasNewLetters, s.room = true, s.room-1
+				}
+				s.lastFailure = letter.Error
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+		if err := s.write(ctx, &record); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// letterFor looks the document up again, so that batches need not keep a copy of each. One that has changed since has no input: its new state is about to replace the letter.
+func (s *session) letterFor(tx storage.Tx, it *item) (deadletter.Entry, error) {
+	c := &it.change
+	letter := deadletter.Entry{
+		ID: c.ID, ChangeVector: c.ChangeVector, Revision: s.keyOf(it).Revision != "", Deleted: c.Deleted, Origin: c.Collection, Script: s.pipe.name,
+		Step: it.failure.step, Error: it.failure.message, Line: it.failure.line, Tries: 1, FailedAt: s.o.Now().UTC(), Dead: true,
+	}
+	row, ok, err := s.cursor.GetVersion(tx, c.ID, c.ChangeVector)
+	if it.partial {
+		letter.ChangeVector = row.ChangeVector // a retry sends the whole document
+	}
+	if ok && !row.Deleted && row.ChangeVector == letter.ChangeVector {
+		if letter.Input = string(row.Data.Root().Raw()); len(letter.Input) > InputBytesMax {
+			letter.Input = strings.ToValidUTF8(letter.Input[:InputBytesMax], "") + "…"
+		}
+	}
+	return letter, err
+}
+
+// write changes the source database, unless this node has lost the task.
+func (s *session) write(ctx context.Context, cmd database.Command) error {
+	if err := s.hold.Confirm(ctx); err != nil {
+		return err
+	}
+	if err := s.o.DB.Do(ctx, cmd); err != nil {
+		return fmt.Errorf("write to the source database: %w", err)
+	}
+	if s.cursor == nil {
+		return nil
+	}
+	return s.cursor.NoteWrite()
+}

@@ -1,0 +1,92 @@
+package etl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// link is a destination that cannot keep its caller, or end the process: drivers are built on libraries that we do not control.
+type link struct {
+	destination load.Destination
+	calls       sync.WaitGroup
+}
+
+func (p *pipe) open() (*link, error) {
+	destination, err := p.task.Driver(p.target)
+	if err != nil {
+		return nil, err
+	}
+	return &link{destination: destination}, nil
+}
+
+func (l *link) begin(ctx context.Context, term uint64) (load.Resume, error) {
+	return call(ctx, l, beginTimeout, func(ctx context.Context) (load.Resume, error) { return l.destination.Begin(ctx, term) })
+}
+
+func (l *link) check(ctx context.Context) (load.Report, error) {
+	return call(ctx, l, checkTimeout, func(ctx context.Context) (load.Report, error) { return l.destination.Check(ctx), nil })
+}
+
+func (l *link) render(ctx context.Context, b *load.Batch) (load.Rendered, error) {
+	return call(ctx, l, fileTimeout, func(context.Context) (load.Rendered, error) { return l.destination.Render(b) })
+}
+
+func (l *link) load(ctx context.Context, timeout time.Duration, r load.Rendered, at load.Checkpoint) error {
+	_, err := call(ctx, l, timeout, func(ctx context.Context) (struct{}, error) { return struct{}{}, l.destination.Load(ctx, r, at) })
+	return err
+}
+
+// close ends the connections once the last call has returned, and waits for that only a moment.
+func (l *link) close() {
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		defer func() { _ = recover() }() // nothing depends on it any more
+		l.calls.Wait()
+		l.destination.Close()
+	}()
+	select {
+	case <-closed:
+	case <-time.After(grace):
+	}
+}
+
+// call returns soon after ctx or the timeout, even if f does not.
+func call[T any](ctx context.Context, l *link, timeout time.Duration, f func(context.Context) (T, error)) (T, error) {
+	type outcome struct {
+		value T
+		err   error
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	done := make(chan outcome, 1)
+	l.calls.Go(func() {
+		var o outcome
+		defer func() {
+			if cause := recover(); cause != nil {
+				o.err = fmt.Errorf("BUG: the driver of the destination panicked: %v", cause)
+			}
+			done <- o
+		}()
+		o.value, o.err = f(ctx)
+	})
+	var o outcome
+	select {
+	case o = <-done:
+	case <-ctx.Done():
+		select {
+		case o = <-done:
+		case <-time.After(grace):
+			o.err = ctx.Err()
+		}
+	}
+	if o.err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		o.err = fmt.Errorf("the destination has not answered within %v", timeout)
+	}
+	return o.value, o.err
+}

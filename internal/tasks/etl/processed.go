@@ -1,0 +1,58 @@
+package etl
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// deleteProcessed deletes the documents that were sent to a queue with DeleteProcessedDocuments.
+func (s *session) deleteProcessed(ctx context.Context, items []*item) error {
+	queues := s.task.Definition.Queues
+	if len(queues) == 0 {
+		return nil
+	}
+	deletes := func(row load.Row) bool {
+		return slices.ContainsFunc(queues, func(q definition.Queue) bool {
+			return q.DeleteProcessedDocuments && strings.EqualFold(q.Name, row.Target)
+		})
+	}
+	var sent deleteSent
+	for _, it := range items {
+		if c := &it.change; !c.Deleted && slices.ContainsFunc(c.Rows, deletes) {
+			sent = append(sent, c)
+		}
+	}
+	for some := range slices.Chunk(sent, writesMax) {
+		if err := s.write(ctx, some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteSent is the command that deletes documents unless they have changed: then the feed brings them again.
+type deleteSent []*load.Change
+
+// Run implements database.Command.
+func (c deleteSent) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	for _, sent := range c {
+		d, ok, err := store.Get(tx, sent.ID)
+		if err == nil && ok && d.ChangeVector == sent.ChangeVector {
+			_, _, err = store.Delete(tx, sent.ID, docstore.Any())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SizeBytes implements database.Command.
+func (c deleteSent) SizeBytes() int { return len(c) * itemBytes }

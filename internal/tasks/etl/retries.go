@@ -1,0 +1,185 @@
+package etl
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// retries are the dead letters that somebody wants sent again. A retry sends its document as it is now, and only once the feed has passed that state: else the feed sends it, which removes the letter, too.
+type retries struct {
+	due, later []deadletter.Key
+	lookAt     time.Time       // when later becomes due; by the monotonic clock
+	seenTo     int64           // letters up to this etag are known
+	written    <-chan struct{} // closed by the first commit to dead letters after that
+	lookedLast bool            // a scheduled run has had its last look at later
+}
+
+// findRetries reads all that there are, and returns the last etag of the database.
+func (r *reader) findRetries() (int64, error) {
+	err := r.look(func(tx *storage.ReadTx) entries { return r.letters.All(tx, deadletter.Retrying) })
+	return r.seenTo, err
+}
+
+func (r *reader) look(in func(*storage.ReadTx) entries) error {
+	r.written = r.o.DB.Written(deadletter.Collection)
+	return r.o.DB.View(func(tx *storage.ReadTx) (err error) {
+		for e, err := range in(tx) {
+			if err != nil {
+				return err
+			}
+			if !e.Dead {
+				r.due = append(r.due, e.Key())
+			}
+		}
+		r.seenTo, err = r.o.DB.Store().LastEtag(tx)
+		return err
+	})
+}
+
+// awaitRetries tells whether some are due. Then it has waited for the loader, so that no document is on its way twice.
+func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
+	select {
+	case <-r.written:
+		err = r.look(func(tx *storage.ReadTx) entries { return r.letters.Since(tx, r.seenTo) })
+	default:
+	}
+	if len(r.due) == 0 && !time.Now().Before(r.lookAt) {
+		r.due, r.later = r.later, nil
+	}
+	if err != nil || len(r.due) == 0 || r.last == nil {
+		return false, err // the first batch is of the feed, which tells how far that has passed
+	}
+	select {
+	case <-r.last:
+		return true, nil
+	case <-ctx.Done():
+		return false, ctx.Err()
+	}
+}
+
+// hasRetriesForRun tells whether a scheduled run that is through the feed should go on.
+func (r *reader) hasRetriesForRun() bool {
+	if !r.lookedLast {
+		r.due, r.later, r.lookedLast = append(r.due, r.later...), nil, true
+	}
+	return len(r.due) > 0
+}
+
+// awaitLetters returns when retries may be due.
+func (r *reader) awaitLetters(ctx context.Context) {
+	if len(r.due) > 0 {
+		return
+	}
+	var again <-chan time.Time
+	if len(r.later) > 0 {
+		again = time.After(time.Until(r.lookAt))
+	}
+	select {
+	case <-r.written:
+	case <-again:
+	case <-ctx.Done():
+	}
+}
+
+func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) error {
+	has := map[string]bool{}
+	wantsMore := func() bool {
+		return len(r.due) > 0 && len(b.items) < min(retriesMax, r.pace.get()) && b.memory() < bytesMax
+	}
+	for wantsMore() {
+		began := time.Now()
+		if err := r.o.DB.View(func(tx *storage.ReadTx) error {
+			for wantsMore() && time.Since(began) < visitMax {
+				key := r.due[0]
+				r.due = r.due[1:]
+				name := string(docstore.Folded(key.ID)) + "\x00" + key.Revision
+				if has[name] {
+					continue
+				}
+				has[name] = true
+				if err := r.addRetry(ctx, tx, b, key); err != nil {
+					return err
+				}
+			}
+			return ctx.Err()
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key deadletter.Key) error {
+	letter, ok, err := r.letters.Get(tx, key)
+	if err != nil || !ok || letter.Dead {
+		return err
+	}
+	row, ok, err := r.cursor.GetVersion(tx, letter.ID, letter.ChangeVector)
+	switch {
+	case err != nil:
+		return err
+	case ok && (row.Etag > r.passed || isOlder(row.ChangeVector, letter.ChangeVector)): // the feed or another replica brings it
+		r.later, r.lookAt = append(r.later, key), time.Now().Add(retriesRest)
+		return nil
+	case !ok: // its tombstone may have gone
+		row = feed.Row{Deleted: true}
+		row.ID, row.Collection, row.ChangeVector, row.LastModified = letter.ID, letter.Origin, letter.ChangeVector, letter.FailedAt
+	}
+	it := item{skip: true}
+	if ok || letter.Deleted && !letter.Revision {
+		if it, err = r.itemOf(ctx, tx, &row); err != nil {
+			return err
+		}
+	}
+	it.retry, it.letter = fingerprint(&letter), key
+	b.add(it)
+	return nil
+}
+
+// removeRetried removes the dead letters that the last batch at the destination has sent, in case that its sender did not live to.
+func (s *session) removeRetried(ctx context.Context, fingerprints []string) error {
+	if len(fingerprints) == 0 {
+		return nil
+	}
+	record := deadletter.Record{Task: s.task.Key}
+	err := s.o.DB.View(func(tx *storage.ReadTx) error {
+		for e, err := range s.letters.All(tx, deadletter.Retrying) {
+			if err != nil {
+				return err
+			}
+			if slices.Contains(fingerprints, fingerprint(&e)) {
+				record.Remove = append(record.Remove, e.Key())
+			}
+		}
+		return nil
+	})
+	if err != nil || len(record.Remove) == 0 {
+		return err
+	}
+	return s.write(ctx, &record)
+}
+
+// fingerprint tells one request to retry a letter from all others, on each replica alike.
+func fingerprint(e *deadletter.Entry) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %d", e.ID, e.ChangeVector, e.NextTry.UnixMicro()))
+	return base64.RawURLEncoding.EncodeToString(sum[:9])
+}
+
+func isOlder(a, b string) bool {
+	x, errA := changevector.Parse(a)
+	y, errB := changevector.Parse(b)
+	return errA == nil && errB == nil && changevector.Compare(x, y) == changevector.Before
+}
+
+type entries = iter.Seq2[deadletter.Entry, error]

@@ -1,0 +1,162 @@
+package etl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+)
+
+// Runner runs the ETL tasks of one open database. Its methods may be called by any number of goroutines, but Run only once at a time for each task.
+type Runner struct {
+	o Options
+
+	mu       sync.Mutex          // guards what follows, and what traces hold
+	outlines map[uint64]*outline // by task
+	traces   map[traceKey]*trace
+}
+
+type traceKey struct {
+	task      uint64
+	transform string // in lower case
+}
+
+// trace is what this process remembers of a transform from one pass to the next.
+type trace struct {
+	term, number uint64 // of the last load: a changed definition begins another pass, but no other term
+	size         int
+	batches      []BatchStats
+	counter      deadletter.Counter
+}
+
+// BatchStats tells of a batch that is done.
+type BatchStats struct {
+	Start                          time.Time
+	Documents, Rows, Bytes, Failed int
+	Transform, Load                time.Duration
+}
+
+// New returns a runner. It starts nothing, and needs no closing.
+func New(o Options) *Runner {
+	o.Settings = o.Settings.withDefaults()
+	return &Runner{o: o, outlines: map[uint64]*outline{}, traces: map[traceKey]*trace{}}
+}
+
+// Run is the one long pass of a task. It returns when ctx ends, when it has paused the task, or if a script cannot be compiled or the cluster does not answer. It waits for destinations that fail.
+func (r *Runner) Run(ctx context.Context, task Task, hold Hold) error {
+	p := &pass{Runner: r, task: &task, hold: hold}
+	workers, err := p.begin(ctx)
+	if err != nil {
+		return err
+	}
+	working, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var all sync.WaitGroup
+	for _, w := range workers {
+		all.Go(func() { stop(w.run(working)) })
+	}
+	<-working.Done()
+	all.Wait()
+	sick, ok := errors.AsType[*sickError](context.Cause(working))
+	if !ok {
+		return nil
+	}
+	p.change(sick.transform, func(s *Standing) {
+		s.Paused, s.NextTry, s.LastError = true, time.Time{}, Failure{At: r.o.Now().UTC(), Message: message(sick.Error())}
+	})
+	r.o.Note(Event{Text: fmt.Sprintf("ETL task %s paused itself: %s", task.Definition.Name, sick.why)})
+	return hold.Pause(ctx, sick)
+}
+
+// Forget drops what the runner remembers of tasks that were deleted.
+func (r *Runner) Forget(exists func(task uint64) bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.outlines, func(task uint64, _ *outline) bool { return !exists(task) })
+	maps.DeleteFunc(r.traces, func(key traceKey, _ *trace) bool { return !exists(key.task) })
+}
+
+func (r *Runner) withTrace(task uint64, transform string, do func(*trace)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	key := traceKey{task, strings.ToLower(transform)}
+	if r.traces[key] == nil {
+		r.traces[key] = &trace{}
+	}
+	do(r.traces[key])
+}
+
+// pass is a task for as long as this node holds it and its definition stays.
+type pass struct {
+	*Runner
+	task *Task
+	hold Hold
+	term uint64
+
+	mu       sync.Mutex // guards progress, and is held while that goes to the hold
+	progress Progress   // in the order of the definition
+}
+
+// begin compiles the scripts, and saves an epoch for each transform: a destination must not get one that the next owner does not know.
+func (p *pass) begin(ctx context.Context) (workers []*worker, err error) {
+	if p.term, err = p.hold.Term(ctx); err != nil {
+		return nil, err
+	}
+	saved := ReadProgress(p.hold.Position())
+	for _, t := range p.task.Definition.Transforms {
+		s := saved.Of(t.Name)
+		if s.Name = t.Name; s.Epoch == "" {
+			s.Epoch = newEpoch()
+		}
+		if t.Disabled {
+			s.NextTry = time.Time{}
+		} else {
+			pipe, err := p.o.origin().newPipe(p.task, t)
+			if err != nil {
+				return nil, err
+			}
+			workers = append(workers, newWorker(p, pipe, s))
+		}
+		p.progress = append(p.progress, s)
+	}
+	p.hold.Advance(p.progress.String())
+	p.hold.Report(p.failure())
+	return workers, p.hold.Save(ctx)
+}
+
+func (p *pass) standing(name string) Standing {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.progress.Of(name)
+}
+
+// change gives the hold another standing of a transform, which that saves in its own time.
+func (p *pass) change(name string, to func(*Standing)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := &p.progress[p.progress.index(name)]
+	before := *s
+	if to(s); *s == before {
+		return
+	}
+	p.hold.Advance(p.progress.String())
+	if s.Processed > before.Processed {
+		p.hold.Count(s.Processed - before.Processed)
+	}
+	p.hold.Report(p.failure())
+}
+
+// failure returns the error of the first transform that waits after one.
+func (p *pass) failure() error {
+	for _, s := range p.progress {
+		if !s.NextTry.IsZero() {
+			return fmt.Errorf("transform %s: %s", s.Name, s.LastError.Message)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,125 @@
+package etl
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// session is a worker with a connection and a cursor. Any failure ends it, and the next one starts from a saved position: so a destination that is away holds neither batches nor snapshots.
+type session struct {
+	*worker
+	link   *link
+	cursor *feed.Cursor
+
+	// Of the loader.
+	sequence    uint64 // of the Mark
+	counter     deadletter.Counter
+	room        int // for dead letters, at least
+	lastFailure string
+}
+
+// work holds one session. It returns nil only at the end of a scheduled run.
+func (w *worker) work(ctx context.Context) (err error) {
+	s := &session{worker: w}
+	if err := w.hold.Confirm(ctx); err != nil {
+		return err
+	}
+	if err := w.retryAfterPause(ctx); err != nil {
+		return err
+	}
+	if s.link, err = w.pipe.open(); err != nil {
+		return err
+	}
+	defer s.link.close()
+	position, err := s.resume(ctx)
+	if err != nil {
+		return err
+	}
+	source := w.pipe.transformer.Source()
+	source.PositionBytes = s.positionBytesMax()
+	if s.cursor, err = feed.Open(w.o.DB, source, position, w.o.Replicas); err != nil {
+		return err
+	}
+	defer s.cursor.Close()
+	return s.flow(ctx)
+}
+
+// retryAfterPause sends the documents again for which the transform has paused the task: whoever resumes it has mended their cause.
+func (w *worker) retryAfterPause(ctx context.Context) error {
+	if !w.standing(w.pipe.name).Paused {
+		return nil
+	}
+	if _, err := w.letters.Retry(ctx, deadletter.Selection{All: true}, w.o.Now()); err != nil {
+		return fmt.Errorf("retry dead letters: %w", err)
+	}
+	w.change(w.pipe.name, func(s *Standing) { s.Paused = false })
+	return nil
+}
+
+// resume connects, and returns the position to go on from.
+func (s *session) resume(ctx context.Context) (position string, err error) {
+	found, err := s.link.begin(ctx, s.term)
+	if err != nil {
+		return "", err
+	}
+	mark := s.standing(s.pipe.name).Mark
+	if kept, ok := newerCheckpoint(found.Position, mark); ok {
+		if err := s.removeRetried(ctx, kept.Retried); err != nil {
+			return "", err
+		}
+		mark = kept.Mark
+	}
+	s.change(s.pipe.name, func(to *Standing) {
+		to.Guarantee, to.Note = found.Guarantee, message(s.task.Connection.RedactText(found.Note))
+		if len(mark.Position) <= s.positionBytesMax() {
+			to.Mark = mark
+		} else { // the first step of the cursor brings one that fits
+			to.Processed = mark.Processed
+		}
+	})
+	s.sequence = mark.Sequence
+	return mark.Position, nil
+}
+
+func (s *session) positionBytesMax() int {
+	return positionsBytesMax / len(s.task.Definition.Transforms)
+}
+
+// flow has the reader prepare each batch while the one before is loaded.
+func (s *session) flow(ctx context.Context) (err error) {
+	flowing, stop := context.WithCancel(ctx)
+	batches := make(chan *batch)
+	var readErr error
+	go func() {
+		defer close(batches)
+		readErr = (&reader{session: s}).run(flowing, batches)
+	}()
+	defer stop()
+	for b := range batches {
+		if err == nil {
+			if err = s.deliver(flowing, b); err != nil {
+				stop()
+			}
+		}
+		s.release(b)
+	}
+	if err != nil {
+		return err
+	}
+	return readErr
+}
+
+// advance gives the task the position as it is, after so many more documents. It also gets better without any, when rows were passed over or another replica has caught up.
+func (s *session) advance(documents int) error {
+	position, err := s.cursor.Position()
+	if err != nil {
+		return err
+	}
+	s.change(s.pipe.name, func(to *Standing) {
+		to.Position, to.Sequence, to.Processed = position, s.sequence, to.Processed+int64(documents)
+	})
+	return nil
+}

@@ -1,0 +1,148 @@
+package etl
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// State sums up how a transform stands.
+type State string
+
+// The states.
+const (
+	Running  State = "Running"
+	Idle     State = "Idle"     // it has nothing to do, or waits for its schedule
+	Retrying State = "Retrying" // it waits after a failure
+	Paused   State = "Paused"
+)
+
+// Status is how a transform stands, by the task's progress and this replica.
+type Status struct {
+	Standing // NextTry is also that of a scheduled run
+
+	State          State
+	Reason         string // why it does not run
+	Lag            feed.Lag
+	DeadLetters    int
+	HeldTombstones int64
+
+	// Of the batches that this node has sent.
+	BatchSize int
+	Batches   []BatchStats // the last ones, oldest first
+}
+
+const missedDeletes = "The task was more deletes behind than Replication.MaxHeldTombstones, so the destination may keep rows of deleted documents. Empty it, and reset the task."
+
+// Status returns that of each transform of a task at a position. It reads for some milliseconds for each.
+func (r *Runner) Status(t state.OngoingTask, position string, paused bool) ([]Status, error) {
+	o, err := r.outlineOf(t)
+	if err != nil {
+		return nil, err
+	}
+	list := statusOf(o.definition, ReadProgress(position), paused, r.o.Now())
+	for i := range list {
+		s := &list[i]
+		if err := r.measure(t, o.sources[i], s); err != nil {
+			return nil, err
+		}
+		if s.State == Running && s.Lag.Documents == 0 {
+			s.State = Idle
+		}
+	}
+	return list, nil
+}
+
+// SavedStatus is Status for a node without a replica, which has no figures.
+func SavedStatus(t state.OngoingTask, position string, paused bool, now time.Time) ([]Status, error) {
+	d, err := DefinitionOf(t)
+	return statusOf(d, ReadProgress(position), paused, now), err
+}
+
+func statusOf(d definition.Definition, progress Progress, paused bool, now time.Time) []Status {
+	list := make([]Status, len(d.Transforms))
+	for i, each := range d.Transforms {
+		s := &list[i]
+		s.Standing = progress.Of(each.Name)
+		s.Name, s.State = each.Name, Running
+		switch next := NextRun(d.Schedule(), s.Standing); {
+		case paused && s.Paused:
+			s.State, s.Reason, s.NextTry = Paused, s.LastError.Message, time.Time{}
+		case each.Disabled:
+			s.State, s.Reason, s.NextTry = Paused, "the transform is disabled", time.Time{}
+		case paused:
+			s.State, s.NextTry = Paused, time.Time{}
+		case !s.NextTry.IsZero():
+			s.State, s.Reason = Retrying, s.LastError.Message
+		case next.After(now):
+			s.State, s.NextTry = Idle, next
+		}
+	}
+	return list
+}
+
+// measure adds what this replica can tell.
+func (r *Runner) measure(t state.OngoingTask, source feed.Source, s *Status) (err error) {
+	var counter *deadletter.Counter
+	r.withTrace(t.Key, s.Name, func(t *trace) { s.BatchSize, s.Batches, counter = t.size, slices.Clone(t.batches), &t.counter })
+	counts, err := counter.Count(deadletter.List{DB: r.o.DB, Task: t.Key, Script: s.Name})
+	if s.DeadLetters = counts.Dead + counts.Retrying; err != nil {
+		return err
+	}
+	if s.Lag, err = feed.LagOf(r.o.DB, source, s.Position); err != nil {
+		return err
+	}
+	held, err := feed.HeldFor(r.o.DB, feed.Task{Name: consumerName(t.Name, s.Name), Source: source, Position: s.Position})
+	if s.HeldTombstones = held.Tombstones; held.MayMissDeletes {
+		s.Note = strings.TrimSpace(missedDeletes + " " + s.Note)
+	}
+	return err
+}
+
+// Sum returns the status of a task: that of the transform that needs attention most, with the figures of all. The tombstones that they hold are the same ones.
+func Sum(transforms []Status) (sum Status) {
+	rank := func(s Status) int {
+		if s.State == Paused && s.Paused {
+			return 4
+		}
+		return slices.Index([]State{Paused, Idle, Running, Retrying}, s.State)
+	}
+	if len(transforms) == 0 {
+		return sum
+	}
+	worst := slices.MaxFunc(transforms, func(a, b Status) int { return cmp.Compare(rank(a), rank(b)) })
+	sum.State, sum.Reason, sum.NextTry = worst.State, worst.Reason, worst.NextTry
+	for _, s := range transforms {
+		sum.Guarantee, sum.Note = cmp.Or(sum.Guarantee, s.Guarantee), cmp.Or(sum.Note, s.Note)
+		sum.DeadLetters, sum.HeldTombstones = sum.DeadLetters+s.DeadLetters, max(sum.HeldTombstones, s.HeldTombstones)
+	}
+	return sum
+}
+
+// Lag returns what the transforms of a task that are enabled have yet to do at a position.
+func (r *Runner) Lag(t state.OngoingTask, position string) (sum feed.Lag, err error) {
+	o, err := r.outlineOf(t)
+	if err != nil {
+		return sum, err
+	}
+	progress := ReadProgress(position)
+	for i, each := range o.definition.Transforms {
+		if each.Disabled {
+			continue
+		}
+		lag, err := feed.LagOf(r.o.DB, o.sources[i], progress.Of(each.Name).Position)
+		if err != nil {
+			return sum, err
+		}
+		if sum.Documents, sum.AtLeast = sum.Documents+lag.Documents, sum.AtLeast || lag.AtLeast; sum.Oldest.IsZero() || lag.Documents > 0 && lag.Oldest.Before(sum.Oldest) {
+			sum.Oldest = lag.Oldest
+		}
+	}
+	return sum, nil
+}
