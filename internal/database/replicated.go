@@ -23,9 +23,30 @@ type Replicated struct {
 	// Known is what the source has, as far as this copy has it with this batch; Settled is what all copies have.
 	Known, Settled changevector.Vector
 
+	// Foreign, in place of Items, is what a database outside the group has sent. Its batches need not follow on each other, and it tells nothing of what is known or settled.
+	Foreign *Foreign
+
 	Out           changevector.Vector // what this copy has afterwards
 	Repeated      int                 // items that were here already
 	RepeatedBytes int
+}
+
+// Foreign is a batch from outside the group. See bundle.Store.Receive.
+type Foreign struct {
+	Arrivals []bundle.Arrival
+	Vouched  []string
+}
+
+// Changes returns the items, wherever they come from.
+func (c *Replicated) Changes() []bundle.Item {
+	if c.Foreign == nil {
+		return c.Items
+	}
+	items := make([]bundle.Item, len(c.Foreign.Arrivals))
+	for i := range items {
+		items[i] = c.Foreign.Arrivals[i].Item
+	}
+	return items
 }
 
 // Run implements Command.
@@ -34,7 +55,7 @@ func (c *Replicated) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil {
 		return err
 	}
-	if at != c.From {
+	if at != c.From && c.Foreign == nil {
 		return &PositionError{Source: c.Source, Expected: at, Got: c.From}
 	}
 	if err := store.Settle(tx, c.Settled); err != nil {
@@ -60,13 +81,18 @@ func (c *Replicated) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 func (c *Replicated) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
-	held, missing, err := store.HoldContents(tx, c.Items, c.Contents)
+	held, missing, err := store.HoldContents(tx, c.Changes(), c.Contents)
 	if err != nil {
 		return err
 	}
 	for _, a := range missing {
 		if !c.Lost[a.Hash] {
 			return &blob.MissingError{Hash: a.Hash}
+		}
+	}
+	if c.Foreign != nil {
+		if err := store.Receive(tx, c.Foreign.Arrivals, c.Foreign.Vouched); err != nil {
+			return err
 		}
 	}
 	before, err := store.LastEtag(tx)
@@ -95,6 +121,9 @@ func (c *Replicated) apply(tx *storage.WriteTx, store *bundle.Store, settled cha
 func (c *Replicated) SizeBytes() (n int) {
 	for i := range c.Items {
 		n += sizeOf(&c.Items[i])
+	}
+	for i := 0; c.Foreign != nil && i < len(c.Foreign.Arrivals); i++ {
+		n += sizeOf(&c.Foreign.Arrivals[i].Item)
 	}
 	return n
 }

@@ -266,6 +266,6 @@ func HasWritesOf(db *database.DB, text string) bool {
 	if db.View(func(tx *storage.ReadTx) (err error) { known, err = db.Store().Known(tx); return err }) != nil {
 		return false // the caller finds that out with its next write
 	}
-	order := changevector.Compare(position, known)
+	order := changevector.Compare(position.Local(), known)
 	return order == changevector.Equal || order == changevector.Before
 }

@@ -77,12 +77,15 @@ func (c *Conn) put(kind byte, body []byte) error {
 }
 
 // Receive waits for the next message. Its bytes are valid until the next call. After an error the connection is of no use.
-func (c *Conn) Receive() (kind byte, body []byte, err error) {
+func (c *Conn) Receive() (kind byte, body []byte, err error) { return c.ReceiveUpto(MessageBytesMax) }
+
+// ReceiveUpto is Receive for a message of at most so many bytes. A longer one is not read: *MessageTooLargeError.
+func (c *Conn) ReceiveUpto(bytesMax int) (kind byte, body []byte, err error) {
 	for {
 		if cap(c.buf) > bufferBytes {
 			c.buf = nil // one large message does not keep its memory
 		}
-		kind, c.buf, err = readMessage(c.r, c.buf[:0], MessageBytesMax)
+		kind, c.buf, err = readMessage(c.r, c.buf[:0], bytesMax)
 		if err != nil || kind != kindPing {
 			return kind, c.buf, err
 		}

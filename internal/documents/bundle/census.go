@@ -21,7 +21,7 @@ func (s *Store) TakeCensus(tx *storage.WriteTx, c *Census, settled changevector.
 		return 0, err
 	}
 	for _, d := range outdated {
-		item := Item{Kind: Tombstones, ID: d.ID, ChangeVector: settled.String(), Ticks: docrow.TicksOf(d.LastModified) + 1, Collection: d.Collection}
+		item := Item{Kind: Tombstones, ID: d.ID, ChangeVector: changevector.Merge(settled, d.Vector).String(), Ticks: docrow.TicksOf(d.LastModified) + 1, Collection: d.Collection}
 		if err := s.Apply(tx, &item, nil); err != nil {
 			return 0, err
 		}

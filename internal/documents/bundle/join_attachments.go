@@ -9,7 +9,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -22,6 +21,9 @@ type attachedTo struct {
 // joinAttachments returns what a document has after two versions of it met that do not know of each other. An attachment stays unless the other version knows it and does not have it: then it was
 // deleted there. So nothing is lost that somebody attached while somebody else wrote the document, and all copies come to the same in whatever order versions meet.
 func joinAttachments(a, b attachedTo) []Attachment {
+	if a.knows.HasCrossed() || b.knows.HasCrossed() {
+		a, b = a.asVersions(), b.asVersions()
+	}
 	joined := a.without(b)
 	for _, theirs := range b.without(a) {
 		if !slices.ContainsFunc(joined, func(mine Attachment) bool { return mine.ChangeVector == theirs.ChangeVector }) {
@@ -29,6 +31,15 @@ func joinAttachments(a, b attachedTo) []Attachment {
 		}
 	}
 	return nameJoined(joined)
+}
+
+// asVersions returns a with change vectors that are the same in all groups.
+func (a attachedTo) asVersions() attachedTo {
+	a.list, a.knows = slices.Clone(a.list), a.knows.Version()
+	for i := range a.list {
+		a.list[i].ChangeVector = versionOf(a.list[i].ChangeVector)
+	}
+	return a
 }
 
 // knownToLiving merges the change vectors of a document, or of its versions that are no deletions. A deletion in conflict takes no attachments away: it may still be overruled.
@@ -53,7 +64,8 @@ func (s *Store) knownToLiving(tx storage.Tx, id string) (changevector.Vector, er
 func (a attachedTo) without(other attachedTo) (left []Attachment) {
 	for _, mine := range a.list {
 		vector, err := changevector.Parse(mine.ChangeVector)
-		known := err == nil && docstore.Contains(other.knows, vector)
+		order := changevector.Compare(vector, other.knows)
+		known := err == nil && (order == changevector.Before || order == changevector.Equal)
 		if !known || slices.ContainsFunc(other.list, func(theirs Attachment) bool { return theirs.ChangeVector == mine.ChangeVector }) {
 			left = append(left, mine)
 		}

@@ -38,5 +38,5 @@ func (c *Change) VectorText() []byte {
 	}
 }
 
-// DocumentID returns the id of a change of the kind Documents.
-func (c *Change) DocumentID() string { return string(c.Row.Field(docrow.FieldID)) }
+// DocumentID returns the id of the document that a change of one of the External kinds belongs to. Counters and time series have it in lower case.
+func (c *Change) DocumentID() string { return ownerOf(c.Kind, &c.Row) }

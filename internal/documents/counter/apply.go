@@ -92,7 +92,7 @@ func (m *merging) merge(list []entry, vector []byte) (written bool, err error) {
 		return false, err
 	}
 	merged, changed := m.mergeEntries(list)
-	if !changed && bytes.Equal(w.version.vector, w.old.vector) {
+	if !changed && (bytes.Equal(w.version.vector, w.old.vector) || changevector.IsReceived(vector)) { // each arrival has a new vector, and would go back and forth
 		return false, nil
 	}
 	for _, e := range merged {

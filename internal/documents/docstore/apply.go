@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
-	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -30,6 +29,7 @@ type Incoming struct {
 	Attachments  []byte      // the list of what is attached to this version; nil: nothing is
 	Joined       []byte      // the list of what was attached to the document just now, if one is there afterwards
 	InConflict   bool        // it is one of several versions there, so it is kept beside a concurrent one here
+	Arrives      bool        // it comes from outside the group, and its entry of this copy is new
 }
 
 // Verdict says what became of an Incoming.
@@ -59,6 +59,9 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 	case p.adds:
 		return w.addVersionOf(in)
 	case p.verdict == Taken:
+		if p.vector != nil { // of two that were received apart, others may have but one
+			vector, w.isJoined = p.vector, !in.Arrives
+		}
 		w.vector = vector.AppendText(w.vector[:0])
 		w.at = in.At
 	default:
@@ -135,7 +138,16 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 		return p
 	}
 	taken := plan{verdict: Taken, theirs: true, deleted: in.Data == nil}
-	order := changevector.Compare(vector, p.previous)
+	if in.Arrives && w.judgeArrival(vector, p.previous) {
+		return plan{}
+	}
+	order, isApart := changevector.CompareStates(vector, p.previous)
+	if in.Arrives && changevector.CompareVersions(vector, p.previous) == changevector.Equal {
+		order = changevector.After // what the versions of a conflict became elsewhere
+	}
+	if order == changevector.After && (isApart || in.Arrives) {
+		taken.vector = mergeStates(vector, p.previous)
+	}
 	switch {
 	case w.conflicted && order != changevector.After && order != changevector.Equal:
 		if !w.compareVersions(vector).conflicts {
@@ -144,8 +156,8 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 		return plan{verdict: Joined, adds: true, previous: p.previous}
 	case w.conflicted:
 		return taken
-	case !w.exists && (!w.wasDeleted || Contains(settled, p.previous)): // others may have forgotten the tombstone
-		if known, err := w.store.isKnown(w.tx, w.state.etag, vector); known || err != nil {
+	case !w.exists && (!w.wasDeleted || !in.Arrives && Contains(settled, p.previous)): // others may have forgotten the tombstone
+		if known, err := w.store.isKnown(w.tx, w.state.etag, vector); known && !in.Arrives || err != nil {
 			w.err = err
 			return plan{} // it was here, and was deleted
 		}
@@ -163,12 +175,13 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 
 // compare decides between in and what is here, which do not know of each other.
 func (w *write) compare(in Incoming, vector changevector.Vector, p plan) plan {
-	p.verdict, p.vector = Joined, changevector.Merge(vector, p.previous)
+	p.verdict, p.vector = Joined, mergeStates(vector, p.previous)
+	mine, theirs := decisionsIn(p.previous, vector)
 	p.mine = rank{
-		decision: decisionIn(p.previous), ticks: int64(binary.BigEndian.Uint64(w.oldTicks[:])), deleted: w.wasDeleted, body: w.oldBody, collection: w.oldCollectionKey, hiLo: hiLoOf(w.id, w.oldBody),
+		decision: mine, ticks: int64(binary.BigEndian.Uint64(w.oldTicks[:])), deleted: w.wasDeleted, body: w.oldBody, collection: w.oldCollectionKey, hiLo: hiLoOf(w.id, w.oldBody),
 	}
 	p.others = rank{
-		decision: decisionIn(vector), ticks: ticksOf(in.At), deleted: in.Data == nil, body: in.Data, collection: append(appendFolded(nil, w.given.name()), 0), hiLo: hiLoOf(w.id, in.Data),
+		decision: theirs, ticks: ticksOf(in.At), deleted: in.Data == nil, body: in.Data, collection: append(appendFolded(nil, w.given.name()), 0), hiLo: hiLoOf(w.id, in.Data),
 	}
 	if in.Data == nil {
 		p.others.collection = collectionKey(in.Collection)
@@ -181,9 +194,9 @@ func (w *write) compare(in Incoming, vector changevector.Vector, p plan) plan {
 	return p
 }
 
-// Contains tells whether known has all that is in v.
+// Contains tells whether known has all changes of this group that are in v.
 func Contains(known, v changevector.Vector) bool {
-	order := changevector.Compare(v, known)
+	order := changevector.Compare(v.Local(), known)
 	return order == changevector.Before || order == changevector.Equal
 }
 
@@ -301,7 +314,7 @@ func decisionIn(v changevector.Vector) (index int64) {
 
 // hiLoOf returns the highest number that a document about numbers has given out; 0 for others.
 func hiLoOf(id string, body jsondoc.Doc) int64 {
-	if body == nil || len(id) < len(hiLoPrefix) || !strings.EqualFold(id[:len(hiLoPrefix)], hiLoPrefix) {
+	if body == nil || !IsHiLo(id) {
 		return 0
 	}
 	value, _ := body.Root().Field(hiLoMax)

@@ -40,6 +40,7 @@ func (s *Store) IDs(tx storage.Tx, after string, most int) (ids []string, more b
 type Outdated struct {
 	ID, Collection string
 	LastModified   time.Time
+	Vector         changevector.Vector
 }
 
 // Outdated returns the documents with ids behind after, up to upto (empty: the last one), of which all is settled and which are not among ids, the sorted ones that there are.
@@ -60,7 +61,7 @@ func (s *Store) Outdated(tx storage.Tx, after, upto string, ids []string, settle
 			return nil, err
 		}
 		if Contains(settled, vector) {
-			list = append(list, Outdated{ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)), LastModified: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))})
+			list = append(list, Outdated{Vector: vector, ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)), LastModified: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))})
 		}
 	}
 	return list, nil

@@ -101,7 +101,8 @@ func (w *write) compareVersions(given changevector.Vector) (at standing) {
 	if w.exists || w.wasDeleted {
 		own, err := changevector.Parse(string(w.previous))
 		w.err = err
-		return standing{conflicts: err == nil && changevector.Compare(given, own) == changevector.Conflict}
+		order, _ := changevector.CompareStates(given, own)
+		return standing{conflicts: err == nil && order == changevector.Conflict}
 	}
 	for row, err := range w.versions() {
 		var there changevector.Vector
@@ -112,7 +113,7 @@ func (w *write) compareVersions(given changevector.Vector) (at standing) {
 			w.err = err
 			return standing{}
 		}
-		switch changevector.Compare(given, there) {
+		switch order, _ := changevector.CompareStates(given, there); order {
 		case changevector.Conflict:
 			at.conflicts = true
 		case changevector.After:

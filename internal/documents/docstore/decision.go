@@ -24,8 +24,8 @@ type Decision struct {
 // The tags of a decision's entries in change vectors. DecisionTag goes with the index. OrderTag tells documents of one decision from each
 // other, as revisions are found by their change vector; it grows with the index too, and the first document does without.
 const (
-	DecisionTag = "RAFT"
-	OrderTag    = "TRXN"
+	DecisionTag = changevector.DecisionTag
+	OrderTag    = changevector.OrderTag
 )
 
 // appendDecided appends the change vector of a decided write over previous (empty: none).

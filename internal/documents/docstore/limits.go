@@ -23,6 +23,9 @@ const (
 	// conflictRevisionsKept is how many revisions a document keeps of its conflicts when nothing is configured. Age plays no part: a storm of conflicts would fill the disk within it.
 	conflictRevisionsKept = 1024
 
+	// keptVectorBytesMax is the longest change vector that an index of revisions surely takes.
+	keptVectorBytesMax = 2000
+
 	// namesMax bounds the names of collections kept in memory. Further ones are made anew for each document read.
 	namesMax = 1024
 	// scratchBytesMax is how much memory a store keeps from one write to the next. What huge documents need is given back.

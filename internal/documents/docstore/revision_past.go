@@ -3,6 +3,7 @@ package docstore
 import (
 	"bytes"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -64,6 +65,9 @@ func (s *Store) isSaved(tx storage.Tx, usual, vector []byte) (bool, error) {
 
 // isKept tells whether there is a revision of the document with a change vector, or somebody has removed it.
 func (w *write) isKept(vector []byte, ticks int64) (kept bool) {
+	if len(vector) > keptVectorBytesMax && changevector.IsReceived(vector) {
+		return true // it cannot be, and that must not stop replication
+	}
 	if _, kept, w.err = w.store.savedAs(w.tx, w.key, vector); !kept && w.err == nil {
 		kept, w.err = w.store.isRemoved(w.tx, w.key, vector, ticks)
 	}
@@ -79,6 +83,9 @@ func (s *Store) savedAs(tx storage.Tx, id, vector []byte) (found *table.Row, ok 
 		if bytes.Equal(row.Field(fieldVector), vector) && bytes.Equal(bytes.TrimSuffix(row.Field(fieldKey), []byte{0}), id) {
 			return &row, true, nil
 		}
+	}
+	if s.external.Load() || changevector.IsReceived(vector) {
+		return s.savedVersion(tx, id, vector)
 	}
 	return nil, false, nil
 }

@@ -50,14 +50,14 @@ func decodeGone(field []byte) (g gone, err error) {
 
 // has tells whether a revision is one of those that are gone.
 func (g *gone) has(vector []byte, ticks int64) (bool, error) {
-	if bytes.Equal(vector, g.revision) {
+	if isSameVersion(vector, g.revision) {
 		return true, nil
 	}
 	if ticks >= g.before {
 		return false, nil
 	}
 	v, err := changevector.Parse(string(vector))
-	return err == nil && Contains(g.known, v), err
+	return err == nil && hasWrites(g.known, v), err
 }
 
 // removedKey is where the removal of a revision stands.
@@ -91,7 +91,7 @@ const present = math.MaxInt64
 
 // noteRemoved leaves the row of a revision that is removed here.
 func (w *write) noteRemoved(revision *table.Row) {
-	if w.err != nil || !w.tellsRemoved || !w.store.grouped.Load() && !w.store.tracing {
+	if w.err != nil || !w.tellsRemoved || !w.store.isShared() && !w.store.tracing {
 		return
 	}
 	if w.gone == nil {
@@ -268,7 +268,7 @@ func (s *Store) isPast(tx storage.Tx, removed *table.Row) (bool, error) {
 		return false, err
 	}
 	doc, ok, err := s.documents.Get(tx, id)
-	return err == nil && (!ok || !bytes.Equal(doc.Field(fieldVector), g.revision)), err
+	return err == nil && (!ok || !isSameVersion(doc.Field(fieldVector), g.revision)), err
 }
 
 // removals checks the rows of removed revisions.

@@ -43,7 +43,7 @@ func (w *write) planRevision() {
 
 // hasPast tells whether a document that is made anew has revisions of before. Only where there are other copies: there it would say so as soon as one of them came again.
 func (w *write) hasPast() bool {
-	if w.exists || w.err != nil || !w.store.grouped.Load() {
+	if w.exists || w.err != nil || !w.store.isShared() {
 		return false
 	}
 	n, err := w.store.RevisionCount(w.tx, w.id)
@@ -256,7 +256,7 @@ func (w *write) oldestRevision() (oldest table.Row, found bool, err error) {
 		if !found || cmp.Or(bytes.Compare(row.Field(fieldTime), oldest.Field(fieldTime)), bytes.Compare(row.Field(fieldVector), oldest.Field(fieldVector))) < 0 {
 			oldest, found = row, true
 		}
-		if !w.store.grouped.Load() {
+		if !w.store.isShared() {
 			break
 		}
 	}

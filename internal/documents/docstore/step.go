@@ -242,7 +242,7 @@ func (s *Store) PreviousRevision(tx storage.Tx, r *Document) (Document, bool, er
 		if err != nil {
 			return Document{}, false, err
 		}
-		if changevector.Compare(before, vector) == changevector.Before {
+		if changevector.CompareVersions(before, vector) == changevector.Before {
 			d, err := s.decodeDocument(tx, &row, "")
 			return d, err == nil, err
 		}

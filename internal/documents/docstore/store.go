@@ -48,6 +48,7 @@ type Store struct {
 	compression     *compression.Service // nil: no dictionaries
 	packing         atomic.Pointer[CompressionPolicy]
 	grouped         atomic.Bool // see SetGrouped
+	external        atomic.Bool // see SetExternal
 	begins          bool        // see BeginCommand, of the one writer
 	touched         touched
 	session         *compression.Session // that compressed last, of the one writer; nil: none
@@ -69,7 +70,7 @@ func New(o Options) *Store {
 }
 
 // BeginCommand says that what is written from now on belongs together. Other copies see it at once (docrow.Begins).
-func (s *Store) BeginCommand() { s.begins = s.grouped.Load() }
+func (s *Store) BeginCommand() { s.begins = s.isShared() }
 
 // mark returns the flag of the first row that a command writes, and no flag for the others.
 func (s *Store) mark() Flags {

@@ -126,7 +126,7 @@ func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved 
 	before := w.state.etag
 	w.saveBefore(true)
 	if saved = w.state.etag > before; saved {
-		if w.store.grouped.Load() { // other copies purge when the revision reaches them
+		if w.store.isShared() { // other copies purge when the revision reaches them
 			w.at = s.now()
 			w.purgeJoined()
 		}

@@ -220,7 +220,7 @@ func (w *write) stampVector() {
 // later returns the time of a write now. Where other copies write as well, it is after that of the version before, whatever the clock says: of versions that do not know of each other
 // the last one wins, and must win everywhere.
 func (w *write) later(now time.Time) time.Time {
-	if !w.store.grouped.Load() || !w.exists && !w.wasDeleted {
+	if !w.store.isShared() || !w.exists && !w.wasDeleted {
 		return now
 	}
 	return timeOf(max(ticksOf(now), int64(binary.BigEndian.Uint64(w.oldTicks[:]))+1))

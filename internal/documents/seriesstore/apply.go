@@ -56,6 +56,9 @@ func (s *Store) Take(tx *storage.WriteTx, r *table.Row, collection string) (Outc
 			return out, err
 		}
 	}
+	if !out.Changed && changevector.IsReceived(vector) {
+		return out, nil // each arrival has a new vector, and would go back and forth
+	}
 	covered, err := s.cover(tx, at, first, last, vector)
 	out.Changed = out.Changed || covered
 	return out, err
@@ -115,7 +118,7 @@ func (s *Store) Bury(tx *storage.WriteTx, r *table.Row, collection string) (Outc
 	for i := range graves {
 		if known := &graves[i]; known.has(&g) {
 			merged, err := changevector.AppendMerged(nil, known.vector, g.vector)
-			if err != nil || bytes.Equal(merged, known.vector) {
+			if err != nil || bytes.Equal(merged, known.vector) || changevector.IsReceived(g.vector) {
 				return Outcome{Name: name}, err
 			}
 			g = grave{span: known.span, round: known.round, vector: merged}

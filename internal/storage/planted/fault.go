@@ -131,3 +131,15 @@ const (
 	ResumeBlind     Fault = "resume-blind"     // a resumed snapshot does not copy again what has changed since it was interrupted
 	KeepTimeline    Fault = "keep-timeline"    // a database that went back continues its timeline
 )
+
+// Those of replication between groups. The tests of tasks/replication find them.
+const (
+	Echo             Fault = "echo"               // a change goes back to the group that it came from
+	ReceiveUnmarked  Fault = "receive-unmarked"   // what comes from outside gets no entry of the replica that receives it
+	ReviveOwn        Fault = "revive-own"         // a document that was deleted and forgotten is taken back from outside
+	RankOwnDecisions Fault = "rank-own-decisions" // each group lets its own cluster-wide transactions win
+	TrustForeign     Fault = "trust-foreign"      // another group may claim writes of this one
+	ConfirmUncopied  Fault = "confirm-uncopied"   // a destination confirms what only one of its replicas has
+	HoldOnSender     Fault = "hold-on-sender"     // the other replicas count as far as their feeds have come, not as the sender has them
+	TrustHash        Fault = "trust-hash"         // who names the hash of a content gets it attached
+)

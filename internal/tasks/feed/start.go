@@ -71,6 +71,7 @@ func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 
 func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) error {
 	done, err := changevector.Parse(from)
+	done = done.Local()
 	if err != nil {
 		if tag, _, ok := strings.Cut(from, ":"); !ok || len(tag) > changevector.TagBytesMax {
 			err = nil

@@ -203,7 +203,7 @@ func (c *Cursor) oweConflicts(tx storage.Tx, w *waiting) (bool, error) {
 			if err != nil {
 				return false, err
 			}
-			merged = changevector.Merge(merged, v)
+			merged = changevector.Merge(merged, v.Local())
 			isHere = isHere || c.source.names(versions[i].Collection)
 		}
 		if isHere && len(merged) > 0 {

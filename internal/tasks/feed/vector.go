@@ -17,13 +17,13 @@ type parser struct {
 	parsed vector
 }
 
-// parse returns a vector that is valid until the next call.
+// parse returns a vector that is valid until the next call. Writes of other groups are left out: what they have sent has an entry of the replica that received it.
 func (p *parser) parse(text []byte) (vector, error) {
 	if p.parseKnown(text) {
 		return p.parsed, nil
 	}
 	v, err := changevector.Parse(string(text))
-	if err == nil && len(p.names)+len(v) <= namesMax {
+	if v = v.Local(); err == nil && len(p.names)+len(v) <= namesMax {
 		p.names = changevector.Merge(p.names, v)
 	}
 	return v, err

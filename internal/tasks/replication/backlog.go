@@ -3,8 +3,6 @@ package replication
 import (
 	"slices"
 	"time"
-
-	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // Behind is what another copy lacks of this one.
@@ -73,14 +71,11 @@ func compareMark(m mark, etag int64) int { return int(min(1, max(-1, m.etag-etag
 // Measure notes how far the database is: States compares the other copies with that. Call it each second or so.
 func (s *Set) Measure() error {
 	db := s.o.DB
-	var last int64
-	err := db.View(func(tx *storage.ReadTx) (err error) {
-		last, err = db.Store().LastEtag(tx)
-		return err
-	})
+	last, err := lastEtagOf(db)
 	if err != nil {
 		return err
 	}
+	confirmed := s.outside.slowest(last)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.backlog.marks == nil {
@@ -93,7 +88,6 @@ func (s *Set) Measure() error {
 	if newest := s.backlog.marks[len(s.backlog.marks)-1]; last > newest.etag {
 		s.backlog.note(s.o.Now(), last, db.Batches().Bytes)
 	}
-	confirmed := last
 	for _, l := range s.links {
 		if l.leaves {
 			continue

@@ -1,10 +1,10 @@
 package replication
 
 import (
-	"context"
-	"errors"
-	"net"
+	"maps"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // Link is a task under which the database exchanges changes with databases outside its group.
@@ -72,16 +72,65 @@ type Volume struct {
 
 // SetLinks says which links the database has. Call it on every node that has a replica, when the database opens and whenever its tasks change: each holds tombstones
 // for the destinations, and learns from the others how far these are. What was kept for other links goes.
-func (s *Set) SetLinks(links []Link) {}
-
-// Exchange runs a session with a database outside the group until the connection fails or ctx ends, and closes conn. Both sides call it, whichever has dialed, on any
-// member of their groups. The caller has authenticated the other side, and sees to it that the connection of an encrypted database is encrypted.
-//
-// Progress is kept in the databases: the caller stores nothing, and two sessions at once do no harm. The error is never nil. It is a *RefusedError if one side has
-// refused the other or what it has sent.
-func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) error {
-	return errors.Join(errors.ErrUnsupported, conn.Close())
+func (s *Set) SetLinks(links []Link) {
+	if len(links) > 0 {
+		s.o.DB.Store().SetExternal(true)
+	}
+	o := &s.outside
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	named := make(map[string]Link, len(links))
+	for _, l := range links {
+		named[l.Name] = l
+	}
+	if o.links == nil || !maps.Equal(o.links, named) {
+		o.links = named
+		o.keep()
+	}
 }
 
 // Peers returns the databases that a link has met, or with the empty name those that send without a link here. A link that sends and is no hub always has one.
-func (s *Set) Peers(link string) []PeerStatus { return nil }
+func (s *Set) Peers(link string) (list []PeerStatus) {
+	_ = s.Measure() // if the database is closing, the figures are those of before
+	o, own := &s.outside, s.o.DB.ID()
+	var gets []int // those in list that get changes
+	o.mu.Lock()
+	l := o.links[link]
+	for i, p := range o.peersOf(link) {
+		list = append(list, PeerStatus{
+			Peer: p.Peer, Address: p.address, Database: p.Database, DatabaseID: p.DatabaseID, Node: p.node,
+			Connected: p.sessions > 0, Since: p.since, Sends: p.sends, Receives: p.receives, Err: p.err, Sent: p.sent, Received: p.received, LastReceived: p.lastReceived,
+			LastAcknowledged: p.Acknowledged, Acknowledged: max(p.stored, p.position(own)), Overdue: p.isOverdue, MissedDeletes: p.MissedDeletes,
+		})
+		if !p.isOverdue {
+			list[i].HeldTombstones = p.held
+		}
+		if len(p.Streams) > 0 && l.Sends {
+			gets = append(gets, i)
+		}
+	}
+	o.mu.Unlock()
+	if len(list) == 0 && l.Sends && !l.Many {
+		list, gets = []PeerStatus{s.unmet()}, []int{0}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, i := range gets {
+		if len(s.backlog.marks) > 0 {
+			list[i].Behind = s.backlog.after(list[i].Acknowledged, s.o.Now())
+		}
+	}
+	return list
+}
+
+// unmet returns the status of a destination that has never been reached.
+func (s *Set) unmet() (status PeerStatus) {
+	_ = s.o.DB.View(func(tx *storage.ReadTx) (err error) { // likewise
+		status.HeldTombstones, err = s.o.DB.Store().CountTraces(tx, 0)
+		return err
+	})
+	if status.HeldTombstones > s.o.HeldTombstonesMax {
+		status.HeldTombstones, status.Overdue = 0, true
+	}
+	return status
+}

@@ -1,6 +1,13 @@
 package replication
 
-import "github.com/rookerydb/rookery/internal/base/fault"
+import (
+	"errors"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+// errHungUp stands for the end of a connection in the status.
+var errHungUp = errors.New("the other side has closed the connection")
 
 // RefusedError reports that one side of a session between groups does not accept the other, or what it has sent. Trying again at once rarely helps.
 type RefusedError struct {

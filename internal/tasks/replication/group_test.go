@@ -54,6 +54,8 @@ type group struct {
 	network   clustertest.Network
 	copies    []*copyOf
 	heldMax   int64
+	base      int // of the IDs, which tells it from other groups
+	links     []replication.Link
 	mentoring func(from, to string) replication.Mentoring             // nil: all are members
 	tap       func(number int, n transport.Network) transport.Network // nil: nobody listens
 	configure func(*docstore.Store)                                   // what all copies are told when they open; nil: nothing
@@ -61,7 +63,12 @@ type group struct {
 
 func newGroup(t *testing.T, n int, configure func(*docstore.Store)) *group {
 	t.Helper()
-	g := &group{t: t, configure: configure, heldMax: 1e6}
+	return (&group{t: t, configure: configure, heldMax: 1e6}).open(n)
+}
+
+// open starts so many copies.
+func (g *group) open(n int) *group {
+	g.t.Helper()
 	for i := range n {
 		c := &copyOf{tag: string(rune('A' + i)), number: i, fs: memfs.New()}
 		g.copies = append(g.copies, c)
@@ -77,7 +84,7 @@ func (g *group) start(c *copyOf) {
 	g.t.Helper()
 	var err error
 	c.db, err = database.Open(database.Options{
-		Name: "db", Dir: "db", FS: c.fs, NodeTag: c.tag, DatabaseID: replicaID(c.number), GroupID: replicaID(100), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(c.number))),
+		Name: "db", Dir: "db", FS: c.fs, NodeTag: c.tag, DatabaseID: replicaID(g.base + c.number), GroupID: replicaID(g.base + 100), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(c.number))),
 		Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {
@@ -136,10 +143,11 @@ func (g *group) start(c *copyOf) {
 	var others []replication.Member
 	for _, other := range g.copies {
 		if other != c {
-			others = append(others, replication.Member{Tag: other.tag, Replica: replicaID(other.number)})
+			others = append(others, replication.Member{Tag: other.tag, Replica: replicaID(g.base + other.number)})
 		}
 	}
 	set.Follow(others)
+	set.SetLinks(g.links)
 }
 
 func (g *group) stop(c *copyOf) {

@@ -50,4 +50,41 @@ const (
 const (
 	// PathsMax is how many paths a list may have.
 	PathsMax = 256
+	// peersMax is how many databases a link remembers. Beyond that, the one that has been away longest gets everything again when it returns.
+	peersMax = 4096
+	// streamsMax is for how many lists of paths a destination's progress is kept.
+	streamsMax = 4
+
+	// externalSilence ends a connection on which nothing moves. There are three signs of life in that time.
+	externalSilence = 30 * time.Second
+	// refusalLinger is how long the other side has to read why it is refused.
+	refusalLinger = 2 * time.Second
+	// aheadPatience is how long a batch waits for a write of another replica that it contains.
+	aheadPatience = 3 * relayDelay
+	// progressEvery is how often progress is stored and told to the other replicas, if there is any; seenEvery, if there is none.
+	progressEvery = time.Second
+	seenEvery     = time.Minute
+
+	// controlBytesMax bounds each message but a batch, foreignHeaderBytesMax the header of that, refusalBytesMax what is kept of a refusal, and nameBytesMax each name in a hello.
+	controlBytesMax       = 2 << 20
+	foreignHeaderBytesMax = 1 << 10
+	refusalBytesMax       = 1 << 10
+	nameBytesMax          = 256
+	// escapedBytes is how many bytes one may take in JSON.
+	escapedBytes = 6
+	// answersMax is more than a receiver says before the sender has to listen.
+	answersMax = 8
+	// wantedMax is how many contents are asked for at once, and provenMax how many a session remembers to have got.
+	wantedMax = 4096
+	provenMax = 64 << 10
+	// recordsBytesMax is about how much a batch within the group tells of destinations.
+	recordsBytesMax = 256 << 10
+
+	// momentsEvery is how often a sender notes how far it is. It keeps momentsMax such moments, which are further apart under a long delay.
+	momentsEvery = 250 * time.Millisecond
+	momentsMax   = 2048
+	// commandSpan is more than lies between the times of rows of one transaction, as a delay sees them.
+	commandSpan = 2 * time.Second
+	// lookAheadRows is how many documents are looked at to tell the age of counters and time series.
+	lookAheadRows = 1024
 )

@@ -158,7 +158,8 @@ type session struct {
 	failed   chan error // capacity 1
 	underway int        // batches without an answer
 	theirs   changevector.Vector
-	has      []byte // the answer to the last offer
+	has      []byte          // the answer to the last offer
+	news     <-chan struct{} // closed when there is more to tell of destinations
 }
 
 // ack says that a batch is durable on the other side.
@@ -197,7 +198,7 @@ func (l *link) send(ctx context.Context, feed *database.Consumer) error {
 	l.confirm(theirs)
 	s := &session{
 		link: l, conn: wire, feed: feed, theirs: theirs, answered: make(chan ack, underwayMax), failed: make(chan error, 1), taken: l.set.o.Now(),
-		reader: reader{db: db, now: l.set.o.Now, at: there.Position, sent: there.Position, ripe: there.Position.Relayed, mark: there.Position.Relayed},
+		reader: reader{db: db, outside: &l.set.outside, now: l.set.o.Now, at: there.Position, sent: there.Position, ripe: there.Position.Relayed, mark: there.Position.Relayed},
 	}
 	s.reader.early = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.offers = there.Feed, there.Partial
@@ -253,6 +254,7 @@ func (s *session) run(ctx context.Context) error {
 			}
 			continue
 		}
+		s.news = s.set.outside.nextNews()
 		b, ok, err := s.reader.next(s.theirs)
 		if err != nil {
 			return err
@@ -330,6 +332,8 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 		return err
 	case <-written:
 	case <-due:
+	case <-s.news:
+		s.news = nil
 	case <-s.set.claimed(): // there may be more that all know
 	case <-ctx.Done():
 		return ctx.Err()

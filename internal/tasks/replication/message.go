@@ -60,6 +60,8 @@ type header struct {
 	Known    string `json:",omitempty"` // change vector of what the other side has with this batch
 	Settled  string `json:",omitempty"` // and of what all copies have
 	Complete bool   `json:",omitempty"` // with this batch, the other side has all that the source had when it connected, whoever wrote it
+
+	Destinations []json.RawMessage `json:",omitempty"` // what is new of databases outside the group
 }
 
 // batch is a run of changes.
@@ -94,6 +96,9 @@ func decodeBatch(src []byte) (h header, items []bundle.Item, err error) {
 	}
 	src = src[used+int(n):]
 	for len(src) > 0 {
+		if len(items) == transactionItemsMax {
+			return h, nil, &bundle.ItemError{Why: "a batch with too many changes"}
+		}
 		var item bundle.Item
 		if item, src, err = bundle.DecodeItem(src); err != nil {
 			return h, nil, err

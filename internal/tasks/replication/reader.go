@@ -2,6 +2,7 @@ package replication
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"time"
 
@@ -31,6 +32,9 @@ type reader struct {
 	known, settled string // as told last
 
 	early bool // the other side would end the connection at a receipt or a removed revision; it has no use for them
+
+	outside *outside
+	told    int64 // of its records
 
 	first    int64 // the last etag at the first look
 	complete bool  // all changes up to first were sent
@@ -98,7 +102,9 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 		return r.tell(tx, &b, last, own, all)
 	})
 	b.To = r.at
-	if ok = err == nil && (b.Items > 0 || b.Known != "" || b.Settled != "" || b.Complete != r.complete); ok {
+	b.Destinations, r.told = r.outside.since(r.told)
+	isAwaited := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.outside.sendsAny() // the other side may be the one that sends, see externalReader
+	if ok = err == nil && (isAwaited || b.Items > 0 || b.Known != "" || b.Settled != "" || b.Complete != r.complete); ok {
 		r.sent, r.complete = b.To, b.Complete
 	}
 	return b, ok, err
@@ -134,11 +140,11 @@ func (r *reader) ripensIn() (wait time.Duration, ok bool) {
 	return max(0, r.markedAt.Add(relayDelay).Sub(r.now())), r.at.Relayed < r.mark || r.mark < r.at.Own
 }
 
-// isOwn tells whether a change has a write of this copy that the other one lacks. Each copy writes the documents of cluster-wide transactions itself, and nothing tells
+// isOwn tells whether a change has a write of this copy that the other one lacks, or something that this copy has received from outside. Each copy writes the documents of cluster-wide transactions itself, and nothing tells
 // whether the other one has done so.
 func (r *reader) isOwn(v, theirs changevector.Vector) bool {
 	tag, id := r.db.Store().Owner()
-	return v.Etag(tag, id) > theirs.Etag(tag, id) || isDecided(v)
+	return v.Etag(tag, id) > theirs.Etag(tag, id) || v.Etag(changevector.ReceivedTag, id) > theirs.Etag(changevector.ReceivedTag, id) || isDecided(v)
 }
 
 // isDecided tells whether only cluster-wide transactions have written what has this vector.
@@ -148,8 +154,27 @@ func isDecided(v changevector.Vector) bool {
 
 // collect adds what wanted takes of the changes after *at and up to an etag, and moves *at on. It is false when the batch is full.
 func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(changevector.Vector) bool) (ended bool, err error) {
-	store, rows := r.db.Store(), 0
-	for c, err := range store.Feed(tx, *at, bundle.Replicated) {
+	store := r.db.Store()
+	return walk(store.Feed(tx, *at, bundle.Replicated), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
+		v, err := changevector.Parse(string(c.VectorText()))
+		if err != nil {
+			return item, false, err
+		}
+		if !wanted(v) && (!c.IsLate() || at == &r.at.Own) || r.hasOffered(c.Etag) || c.Etag <= r.stale && (c.IsLate() || isDecided(v)) {
+			return item, false, nil
+		}
+		if r.early && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {
+			return item, false, nil
+		}
+		return store.ItemOf(tx, *c)
+	})
+}
+
+// walk adds what pick makes of the changes up to an etag, and moves *at past each. It is false when the batch is full.
+func walk(changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int64, pick func(*bundle.Change) (bundle.Item, bool, error)) (ended bool, err error) {
+	var c bundle.Change // one for all, as pick makes it escape
+	rows := 0
+	for c, err = range changes {
 		if err != nil {
 			return false, err
 		}
@@ -159,22 +184,11 @@ func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wa
 		if rows++; b.isFull(c.BeginsCommand(), rows) {
 			return false, nil
 		}
-		*at = c.Etag
-		v, err := changevector.Parse(string(c.VectorText()))
+		item, ok, err := pick(&c)
 		if err != nil {
 			return false, err
 		}
-		if !wanted(v) && (!c.IsLate() || at == &r.at.Own) || r.hasOffered(c.Etag) || c.Etag <= r.stale && (c.IsLate() || isDecided(v)) {
-			continue
-		}
-		if r.early && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {
-			continue
-		}
-		item, ok, err := store.ItemOf(tx, c)
-		if err != nil {
-			return false, err
-		}
-		if ok {
+		if *at = c.Etag; ok {
 			b.items = bundle.AppendItem(b.items, &item)
 			b.Items++
 		}
@@ -218,7 +232,10 @@ func (r *reader) tell(tx *storage.ReadTx, b *batch, last int64, own, all bool) e
 	}
 	if !all {
 		tag, id := r.db.Store().Owner()
-		known = changevector.Vector{}.With(tag, last, id)
+		received := known.Etag(changevector.ReceivedTag, id)
+		if known = (changevector.Vector{}).With(tag, last, id); received > 0 {
+			known = known.With(changevector.ReceivedTag, received, id)
+		}
 	}
 	if text := known.String(); text != r.known && (all || b.Items > 0) {
 		r.known, b.Known = text, text

@@ -137,6 +137,9 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	if err != nil {
 		return ack{}, err
 	}
+	if err := r.set.outside.hear(h.Destinations); err != nil {
+		return ack{}, err
+	}
 	known, err := parse(h.Known)
 	if err != nil {
 		return ack{}, err
@@ -157,6 +160,9 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 		break
 	}
 	r.set.countTraffic(cmd)
+	if cmd.Out.HasCrossed() {
+		r.set.o.DB.Store().SetExternal(true)
+	}
 	r.set.turn.stored(r, h.Complete)
 	if h.Complete {
 		r.set.o.Filled(Member{Tag: r.source.Tag, Replica: r.source.Replica})
@@ -173,21 +179,8 @@ func (r *receiver) store(ctx context.Context, cmd *database.Replicated) error {
 	if err != nil {
 		return err
 	}
-	cmd.Lost, cmd.Contents = lost, func(h blob.Hash) (bundle.Content, bool) {
-		if c := contents[h]; c != nil {
-			return *c, true
-		}
-		return bundle.Content{}, false
-	}
-	for pause := retryFirst; ; pause = min(2*pause, retryLast) {
-		err := r.write(ctx, cmd)
-		if _, full := errors.AsType[*storage.DiskFullError](err); !full {
-			return err
-		}
-		if !rest(ctx, pause) {
-			return ctx.Err()
-		}
-	}
+	cmd.Lost, cmd.Contents = lost, contentsIn(contents)
+	return whileFull(ctx, func() error { return r.write(ctx, cmd) })
 }
 
 // write stores a batch whose contents are here, unless which documents there are was told meanwhile.
@@ -262,28 +255,12 @@ func (r *receiver) fetchOne(ctx context.Context, uploads *database.Uploads, h bl
 	}
 	conn := r.set.wrap(clear, asking, answering, wanted.Nonce)
 	defer conn.wipe()
-	upload := uploads.Begin()
-	for {
-		kind, body, err := conn.Receive()
-		switch {
-		case err != nil:
-			return c, false, err
-		case kind == goneKind, kind == refuseKind && conn.opens == nil:
-			return c, false, nil
-		case kind == pieceKind:
-			if err := upload.Write(ctx, body); err != nil {
-				return c, false, err
-			}
-		case kind == endKind:
-			c, err = upload.Finish(ctx)
-			if err == nil && c.Hash != h {
-				err = &bundle.ItemError{Why: "the content of an attachment that has another hash"}
-			}
-			return c, err == nil, err
-		default:
-			return c, false, &bundle.ItemError{Why: "a message of another kind"}
+	return takeContent(ctx, uploads, h, func() (kind byte, body []byte, err error) {
+		if kind, body, err = conn.Receive(); kind == refuseKind && conn.opens == nil {
+			kind = goneKind
 		}
-	}
+		return kind, body, err
+	})
 }
 
 // ReadWanted reads which content another node asks for.
@@ -319,25 +296,12 @@ func (s *Set) SendContent(clear *transport.Conn, db *database.DB, w Wanted) erro
 		return err
 	}
 	defer content.Close()
-	piece := make([]byte, contentPieceBytes)
-	for {
-		n, err := content.Read(piece)
-		if n > 0 {
-			if err := conn.Send(pieceKind, piece[:n]); err != nil {
-				return err
-			}
-		}
-		if n == len(piece) && s.isFeeding(clear.Peer.Tag) {
+	err = sendPieces(content, conn.Send, func(n int) {
+		if n == contentPieceBytes && s.isFeeding(clear.Peer.Tag) {
 			s.o.Pacer.wait(s.ctx)
 		}
-		if n == 0 || err != nil {
-			if failed := content.Err(); failed != nil {
-				return failed
-			}
-			break
-		}
-	}
-	if err := conn.Send(endKind, nil); err != nil {
+	})
+	if err != nil {
 		return err
 	}
 	_, _, _ = conn.Receive() // the other side closes when it has all

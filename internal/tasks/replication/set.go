@@ -50,6 +50,7 @@ type Member struct {
 type Set struct {
 	catchUp catchUp
 	turn    mentorTurn
+	outside outside
 	o       Options
 	ctx     context.Context //nolint:containedctx // of the links, which Close ends
 	end     context.CancelFunc
@@ -76,7 +77,32 @@ type Set struct {
 func New(o Options) *Set {
 	s := &Set{o: o, links: map[string]*link{}, ending: map[string]chan struct{}{}, claims: map[string]changevector.Vector{}, sources: map[string]int{}, bell: make(chan struct{}), census: newTurns()}
 	s.ctx, s.end = context.WithCancel(context.Background())
+	s.outside.set, s.outside.wake = s, make(chan struct{}, 1)
+	_ = o.DB.View(func(tx *storage.ReadTx) error { // what cannot be read here shows with the first batch
+		known, err := o.DB.Store().Known(tx)
+		o.DB.Store().SetExternal(known.HasCrossed())
+		return err
+	})
 	return s
+}
+
+// replicas returns the IDs of all copies that the group has now, this one first.
+func (s *Set) replicas() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	ids := []string{s.o.DB.ID()}
+	for _, m := range s.members {
+		ids = append(ids, m.Replica)
+	}
+	return ids
+}
+
+func lastEtagOf(db *database.DB) (last int64, err error) {
+	err = db.View(func(tx *storage.ReadTx) (err error) {
+		last, err = db.Store().LastEtag(tx)
+		return err
+	})
+	return last, err
 }
 
 // Follow replicates with these members from now on, and with no others. Those that leave get nothing, but may still hand over what only they have: tombstones
@@ -169,7 +195,10 @@ func (s *Set) isFeeding(tag string) bool {
 
 // Close ends all links, and waits for them.
 func (s *Set) Close() {
-	s.end()
+	s.outside.mu.Lock()
+	s.end() // no keeper starts after this
+	s.outside.mu.Unlock()
+	s.outside.keeping.Wait()
 	s.mu.Lock()
 	running := slices.Collect(maps.Values(s.ending))
 	for _, l := range s.links {

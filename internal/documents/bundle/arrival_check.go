@@ -1,0 +1,226 @@
+package bundle
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
+	"github.com/rookerydb/rookery/internal/storage/table/row"
+)
+
+// Arrival is an item from outside the group that has passed Inspect.
+type Arrival struct {
+	Item
+	Owner string // the id of its document, in any case
+
+	vector changevector.Vector // the version, and its holders
+	writes changevector.Vector // all that it speaks of, anywhere
+}
+
+// foreignFlags are those that another group may set.
+const foreignFlags = docrow.HasRevisions | docrow.Revision | docrow.DeleteRevision | docrow.HasExtensions | docrow.Conflicted | docrow.Resolved | docrow.FromClusterTransaction |
+	docrow.Reverted | docrow.First | docrow.Forced
+
+// ticksMax leaves room for the times of later writes.
+var ticksMax = docrow.TicksOf(time.Date(9000, time.January, 1, 0, 0, 0, 0, time.UTC))
+
+// Inspect checks an item from outside the group, as far as that needs no database. Nothing in it is taken on trust. With keepsDeleted, what would delete is left out. It is false when
+// nothing is to be stored.
+func Inspect(item Item, keepsDeleted bool) (a Arrival, ok bool, err error) {
+	a = Arrival{Item: item, Owner: item.ID}
+	if External&(1<<item.Kind) == 0 {
+		return a, false, &ItemError{Why: "its kind does not leave a cluster"}
+	}
+	if a.vector, err = a.parse(item.ChangeVector); err != nil {
+		return a, false, err
+	}
+	if item.Kind.isPart() {
+		ok, err = a.inspectPart(keepsDeleted)
+	} else {
+		ok, err = a.inspectDocument(keepsDeleted)
+	}
+	if err == nil {
+		err = docstore.CheckID(a.Owner)
+	}
+	return a, ok && err == nil && (a.Kind == Documents || !docstore.IsHiLo(a.Owner)), err
+}
+
+// parse reads a vector of the item, and notes its writes.
+func (a *Arrival) parse(text string) (changevector.Vector, error) {
+	v, err := changevector.Parse(text)
+	if err != nil || len(v) > ForeignEntriesMax || slices.ContainsFunc(v, changevector.Entry.IsLocal) {
+		return nil, &ItemError{Why: "it has no change vector that may come from another cluster"}
+	}
+	version := v.Version()
+	if slices.ContainsFunc(version, func(e changevector.Entry) bool { return e.Etag >= foreignEtagMax }) {
+		return nil, &ItemError{Why: "its change vector has an etag that no database reaches"}
+	}
+	a.writes = changevector.Merge(a.writes, version)
+	return v, nil
+}
+
+// settleVector keeps of the holders those that have this very state.
+func (a *Arrival) settleVector(r *row.Row) error {
+	version := a.vector.Version()
+	if len(version) == 0 {
+		return &ItemError{Why: "its change vector has no write"}
+	}
+	a.vector = changevector.Merge(version, holdersIn(a.vector, fingerprintOf(version, a.Kind, r)))
+	return nil
+}
+
+func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
+	if a.Kind == Conflicts { // whether it is one here is for this database to say
+		if a.Kind, a.Flags = Documents, a.Flags&^docrow.Conflicted; a.Data == nil {
+			a.Kind = Tombstones
+		}
+	}
+	hasBody := a.Kind == Documents || a.Kind == Revisions
+	switch {
+	case hasBody != (a.Data != nil):
+		return false, &ItemError{Why: "its body does not go with its kind"}
+	case a.Ticks < 0 || a.Ticks > ticksMax:
+		return false, &ItemError{Why: "its time is out of range"}
+	case len(a.Collection) > docstore.CollectionBytesMax || strings.ContainsRune(a.Collection, 0) || !utf8.ValidString(a.Collection):
+		return false, &ItemError{Why: "its collection has no valid name"}
+	}
+	if err := errors.Join(a.settleVector(nil), a.inspectAttachments(), a.inspectRow()); err != nil {
+		return false, err
+	}
+	if a.Kind != Revisions {
+		a.Flags &= foreignFlags &^ (docrow.Revision | docrow.DeleteRevision | docrow.First | docrow.Forced)
+	}
+	if !hasBody {
+		a.Collection = cmp.Or(a.Collection, docrow.EmptyCollection)
+		return !keepsDeleted && !docstore.IsBookkeeping(a.Collection), nil
+	}
+	if err := docstore.CheckPut(a.ID, a.Data); err != nil {
+		return false, err
+	}
+	metadata, _ := a.Data.Root().Field("@metadata")
+	if collection, _ := metadata.Field(docrow.CollectionName); collection.Kind() == jsondoc.String && docstore.IsBookkeeping(collection.Str()) {
+		return false, nil
+	}
+	if keepsDeleted {
+		a.Data, err = docstore.WithoutSchedules(a.Data)
+	}
+	return !keepsDeleted || a.Kind != Revisions || a.Flags&docrow.DeleteRevision == 0, err
+}
+
+func (a *Arrival) inspectAttachments() error {
+	names := map[string]bool{}
+	for i := range a.Attachments {
+		v, err := a.parse(a.Attachments[i].ChangeVector)
+		if err != nil {
+			return err
+		}
+		a.Attachments[i].ChangeVector = v.Version().String()
+		name := string(foldID(a.Attachments[i].Name))
+		if names[name] {
+			return &ItemError{Why: "two of its attachments have one name"}
+		}
+		names[name] = true
+	}
+	return nil
+}
+
+// inspectRow checks what the kind has in Row.
+func (a *Arrival) inspectRow() (err error) {
+	switch a.Kind {
+	case Documents:
+		if !isList(a.Row, jsondoc.Array, jsondoc.String) {
+			return &ItemError{Why: "its time series are no list of names"}
+		}
+	case Revisions:
+		_, lists, ok := docrow.DecodeFlags(a.Row)
+		if !ok || !isList(lists.Counters, jsondoc.Object, jsondoc.Number) && !isList(lists.Counters, jsondoc.Array, jsondoc.String) || !isJSON(lists.TimeSeries) {
+			return &ItemError{Why: "a revision whose lists cannot be read"}
+		}
+		a.Flags = docrow.AllFlags(a.Row) & foreignFlags &^ docrow.HasExtensions
+		a.Row = docrow.AppendFlags(nil, a.Flags, lists)
+	case RemovedRevisions:
+		if a.Row, err = docstore.ForeignGone(a.Row); err != nil || len(a.Row) > 4*ForeignVectorBytesMax || a.Row[0] == 0 {
+			return &ItemError{Why: "it does not say which revision was removed"}
+		}
+	default:
+	}
+	return nil
+}
+
+func isJSON(text []byte) bool {
+	_, err := jsondoc.Parse(text)
+	return len(text) == 0 || err == nil
+}
+
+// isList tells whether a text is empty, or JSON of a kind. An array must have only items of another.
+func isList(text []byte, kind, items jsondoc.Kind) bool {
+	list, err := jsondoc.Parse(text)
+	if err != nil || list.Root().Kind() != kind {
+		return len(text) == 0
+	}
+	for item := range list.Root().Items() {
+		if item.Kind() != items {
+			return false
+		}
+	}
+	return true
+}
+
+func (a *Arrival) inspectPart(keepsDeleted bool) (ok bool, err error) {
+	problem := map[Kind]func(*row.Row) string{Counters: countrow.Problem, TimeSeries: seriesrow.SegmentProblem, DeletedRanges: seriesrow.DeletedProblem}[a.Kind]
+	r, err := openRow("counters or time series", a.Row, problem)
+	if err != nil {
+		return false, &ItemError{Why: err.Error()}
+	}
+	a.Owner, a.Attachments, a.Data = ownerOf(a.Kind, &r), nil, nil
+	if !bytes.Equal(foldID(a.Owner), []byte(a.Owner)) {
+		return false, &ItemError{Why: "the id of its document is not in lower case"}
+	}
+	if a.Kind == TimeSeries && a.ID != "" {
+		if _, name, _ := seriesrow.SplitPlace(r.Field(seriesrow.FieldPlace)); a.ID != a.Owner || string(foldID(a.Collection)) != name {
+			return false, &ItemError{Why: "it names another time series than its row"}
+		}
+	}
+	if err := a.settleVector(&r); err != nil || a.Kind != Counters {
+		return a.Kind == TimeSeries || !keepsDeleted, err
+	}
+	return a.inspectCounters(&r, keepsDeleted)
+}
+
+// inspectCounters notes the writes in a group of counters. With keepsDeleted it leaves out those that were deleted.
+func (a *Arrival) inspectCounters(r *row.Row, keepsDeleted bool) (ok bool, err error) {
+	var group, living countrow.Group
+	group.Decode(r.Field(countrow.FieldCounters), "") // countrow.Problem has read it all
+	for rest := group.Entries; len(rest) > 0; {
+		var e countrow.Entry
+		e, rest, _ = countrow.NextEntry(rest)
+		parts, _ := group.DecodeParts(e.Parts)
+		for _, p := range parts {
+			tag, id, _ := strings.Cut(p.Copy, "-")
+			if v, err := changevector.Parse(fmt.Sprintf("%s:%d-%s", tag, p.Last, id)); err == nil { // else it is no replica's, as after an import
+				a.writes = changevector.Merge(a.writes, v.Version())
+			}
+		}
+		if len(a.writes) > ForeignEntriesMax {
+			return false, &ItemError{Why: "its counters were written by too many replicas"}
+		}
+		if parts.Live() {
+			living.Entries = living.AppendEntry(living.Entries, string(e.Name), parts)
+		}
+	}
+	if keepsDeleted {
+		a.Row = row.Append(nil, r.Kind(), r.Field(countrow.FieldDocument), r.Field(countrow.FieldFirst), r.Field(countrow.FieldEtag), r.Field(countrow.FieldVector), countrow.AppendGroup(nil, &living))
+	}
+	return !keepsDeleted || len(living.Entries) > 0, nil
+}

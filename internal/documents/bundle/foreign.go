@@ -1,0 +1,152 @@
+package bundle
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/planted"
+	"github.com/rookerydb/rookery/internal/storage/table/row"
+)
+
+// Between groups a change travels under its version, with the groups that are known to hold it (changevector.HolderTag). This file has the way out; arrival.go the way in.
+
+// External are the kinds that leave a group.
+const External = Replicated &^ (1 << Receipts)
+
+// ownerOf returns the id of the document that a row belongs to, in any case.
+func ownerOf(kind Kind, r *row.Row) string {
+	switch kind {
+	case Counters:
+		return string(bytes.TrimSuffix(r.Field(countrow.FieldDocument), []byte{0}))
+	case TimeSeries, DeletedRanges:
+		id, _, _ := seriesrow.SplitPlace(r.Field(seriesrow.FieldPlace))
+		return id
+	default:
+		return string(r.Field(docrow.FieldID))
+	}
+}
+
+// Ticks returns when a change was made. Rows of counters and time series do not tell.
+func (c *Change) Ticks() (ticks int64, ok bool) {
+	if c.Kind.isPart() {
+		return 0, false
+	}
+	return int64(binary.BigEndian.Uint64(c.Row.Field(docrow.FieldTime))), true
+}
+
+// Deletes tells whether a change takes a document away, or some of its past.
+func (c *Change) Deletes() bool {
+	switch c.Kind {
+	case Revisions:
+		return docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.DeleteRevision)
+	case Conflicts:
+		return len(c.Row.Field(docrow.FieldData)) == 0
+	default:
+		return c.Kind == Tombstones || c.Kind == DeletedRanges || c.Kind == RemovedRevisions
+	}
+}
+
+// StaysInCluster tells whether a change is of something that tasks or indexes of this cluster have made.
+func (c *Change) StaysInCluster() bool {
+	if c.Kind.isPart() {
+		return false
+	}
+	return docstore.IsBookkeeping(string(c.Row.Field(docrow.FieldCollection))) || docrow.Is(c.Row.Field(docrow.FieldFlags), docrow.FromIndex)
+}
+
+// ContentsOf returns the contents that are attached to a document.
+func (s *Store) ContentsOf(tx storage.Tx, id string) (map[blob.Hash]bool, error) {
+	hashes := map[blob.Hash]bool{}
+	for a, err := range s.attachments.Of(tx, foldID(id)) {
+		if err != nil {
+			return nil, err
+		}
+		hashes[a.Hash] = true
+	}
+	return hashes, nil
+}
+
+// isPart tells whether rows of a kind travel as they are stored, and are merged.
+func (k Kind) isPart() bool { return k == Counters || k == TimeSeries || k == DeletedRanges }
+
+// fingerprintOf returns that of a version. r counts only for parts.
+func fingerprintOf(version changevector.Vector, kind Kind, r *row.Row) int64 {
+	switch kind {
+	case Counters:
+		return changevector.Fingerprint(version, r.Field(countrow.FieldCounters))
+	case TimeSeries:
+		return changevector.Fingerprint(version, r.Field(seriesrow.FieldKey), r.Field(seriesrow.FieldData))
+	case DeletedRanges:
+		return changevector.Fingerprint(version, r.Field(seriesrow.FieldFrom), r.Field(seriesrow.FieldTo))
+	default:
+		return changevector.Fingerprint(version)
+	}
+}
+
+// holdersIn returns the entries of v that name holders of what has a fingerprint.
+func holdersIn(v changevector.Vector, fingerprint int64) changevector.Vector {
+	holders := slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return e.Tag != changevector.HolderTag || e.Etag != fingerprint })
+	return holders[:min(len(holders), holdersMax)]
+}
+
+// withVector returns a row of a part with another change vector.
+func withVector(kind Kind, r *row.Row, vector string) []byte {
+	fields := make([][]byte, r.Fields())
+	for i := range fields {
+		fields[i] = r.Field(i)
+	}
+	switch kind {
+	case Counters:
+		fields[countrow.FieldVector] = []byte(vector)
+	case TimeSeries:
+		fields[seriesrow.FieldVector] = []byte(vector)
+	default:
+		fields[seriesrow.FieldDeletedVector] = []byte(vector)
+	}
+	return row.Append(nil, r.Kind(), fields...)
+}
+
+// Outgoing is ItemOf for a database outside the group. from and to name the two groups as holders. It is false for what stays in the cluster, and for what the other group has.
+func (s *Store) Outgoing(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
+	stored, err := changevector.Parse(string(c.VectorText()))
+	if err != nil {
+		return item, false, err
+	}
+	version := stored.Version()
+	fingerprint := fingerprintOf(version, c.Kind, &c.Row)
+	holders := holdersIn(stored, fingerprint)
+	if c.Kind == Revisions && c.IsLate() || planted.Is(planted.Echo) {
+		holders = nil // who has a state need not have kept it
+	}
+	isHeld := slices.ContainsFunc(holders, func(e changevector.Entry) bool { return e.DatabaseID == to })
+	if isHeld || len(version) == 0 || docstore.IsHiLo(c.DocumentID()) && c.Kind != Documents {
+		return item, false, nil
+	}
+	if item, ok, err = s.ItemOf(tx, c); err != nil || !ok || !c.Kind.isPart() && docstore.IsBookkeeping(item.Collection) {
+		return item, false, err
+	}
+	item.ChangeVector = changevector.Merge(version, holders).With(changevector.HolderTag, fingerprint, from).String()
+	if c.Kind.isPart() {
+		item.Row = withVector(c.Kind, &c.Row, item.ChangeVector)
+	} else if c.Kind == RemovedRevisions {
+		item.Row, err = docstore.ForeignGone(item.Row)
+	}
+	for i := range item.Attachments {
+		item.Attachments[i].ChangeVector = versionOf(item.Attachments[i].ChangeVector)
+	}
+	return item, err == nil, err
+}
+
+// versionOf returns the version of a change vector, as text. What is no vector has none.
+func versionOf(text string) string {
+	v, _ := changevector.Parse(text)
+	return v.Version().String()
+}

@@ -1,0 +1,77 @@
+package replication
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// sendPieces sends a content, and its end. sent hears of each piece.
+func sendPieces(content *database.Content, send func(kind byte, body []byte) error, sent func(bytes int)) error {
+	piece := make([]byte, contentPieceBytes)
+	for {
+		n, err := content.Read(piece)
+		if n > 0 {
+			if err := send(pieceKind, piece[:n]); err != nil {
+				return err
+			}
+			sent(n)
+		}
+		if n == 0 || err != nil {
+			if failed := content.Err(); failed != nil {
+				return failed
+			}
+			return send(endKind, nil)
+		}
+	}
+}
+
+// takeContent stores what sendPieces sends; false when the content is gone at the sender.
+func takeContent(ctx context.Context, uploads *database.Uploads, h blob.Hash, receive func() (kind byte, body []byte, err error)) (c bundle.Content, ok bool, err error) {
+	upload := uploads.Begin()
+	for {
+		kind, body, err := receive()
+		switch {
+		case err != nil || kind == goneKind:
+			return c, false, err
+		case kind == pieceKind:
+			if err := upload.Write(ctx, body); err != nil {
+				return c, false, err
+			}
+		case kind == endKind:
+			c, err = upload.Finish(ctx)
+			if err == nil && c.Hash != h {
+				err = &bundle.ItemError{Why: "the content of an attachment that has another hash"}
+			}
+			return c, err == nil, err
+		default:
+			return c, false, &bundle.ItemError{Why: "a message of another kind"}
+		}
+	}
+}
+
+func contentsIn(contents map[blob.Hash]*bundle.Content) bundle.Contents {
+	return func(h blob.Hash) (bundle.Content, bool) {
+		if c := contents[h]; c != nil {
+			return *c, true
+		}
+		return bundle.Content{}, false
+	}
+}
+
+// whileFull repeats a write until the disk has room for it.
+func whileFull(ctx context.Context, write func() error) error {
+	for pause := retryFirst; ; pause = min(2*pause, retryLast) {
+		err := write()
+		if _, full := errors.AsType[*storage.DiskFullError](err); !full {
+			return err
+		}
+		if !rest(ctx, pause) {
+			return ctx.Err()
+		}
+	}
+}

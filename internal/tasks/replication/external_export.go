@@ -1,0 +1,203 @@
+package replication
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/documents/blob"
+)
+
+// exporter is the half of an exchange that sends.
+type exporter struct {
+	*exchange
+	reader   externalReader
+	heard    answer               // last
+	asked    int                  // batches and offers that were sent
+	sent     int64                // where the last batch ended
+	contents []map[blob.Hash]bool // of those without an answer: nothing else may be asked for
+}
+
+func newExporter(x *exchange) *exporter { return &exporter{exchange: x} }
+
+func (e *exporter) run(ctx context.Context) error {
+	select {
+	case e.heard = <-e.answers:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if err := e.begin(); err != nil {
+		return err
+	}
+	defer e.count(func(p *peer) { p.waiting = e.reader.waiting })
+	for {
+		pause, err := e.step(ctx)
+		if err != nil {
+			return err
+		}
+		if err := e.await(ctx, pause); err != nil {
+			return err
+		}
+	}
+}
+
+// begin finds out where to go on: where the group knows the other side to be, or where the replica there says that it is.
+func (e *exporter) begin() error {
+	db := e.set.o.DB
+	at, earlier := e.set.outside.resume(e.peer, e.out.Paths)
+	last, err := lastEtagOf(db)
+	if err != nil {
+		return err
+	}
+	if e.heard.Answered != 0 || e.heard.Stored < 0 || e.heard.Stored > last { // older files were put back here
+		e.heard = answer{}
+	}
+	if e.heard.Safe = min(e.heard.Safe, e.heard.Stored); e.heard.Stored > at {
+		at, e.sent = e.heard.Stored, e.heard.Stored
+	}
+	e.reader = externalReader{
+		set: e.set, flow: *e.out, delay: e.o.Delay, earlier: earlier, at: min(at, last), from: digest(db.GroupID()), to: digest(e.theirs.GroupID),
+	}
+	if !e.heard.IsEmpty && last-at > offerMax { // it may have much of that: from another sender, or from a backup
+		e.reader.offersUpto = last
+	}
+	e.count(func(p *peer) { e.reader.waiting, p.waiting = p.waiting, nil })
+	return nil
+}
+
+// step sends what there is, and returns how long nothing more will be unless something happens.
+func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
+	r := &e.reader
+	defer e.noteProgress()
+	if e.asked-e.heard.Answered >= underwayMax {
+		return progressEvery, nil
+	}
+	if r.needsOffer() {
+		return 0, e.offer(ctx)
+	}
+	b, err := r.next()
+	if err != nil || b.Items == 0 {
+		return r.pause, err
+	}
+	text := appendBatch(nil, &b)
+	e.asked, e.sent, e.contents = e.asked+1, r.at, append(e.contents, r.contents)
+	e.count(func(p *peer) { p.sent.Rows, p.sent.Bytes = p.sent.Rows+int64(b.Items), p.sent.Bytes+int64(len(text)) })
+	return 0, e.conn.Send(batchKind, text)
+}
+
+// noteProgress tells the group how far the other side is. What was passed over counts when all before it does.
+func (e *exporter) noteProgress() {
+	stored, safe := e.heard.Stored, e.heard.Safe
+	if stored >= e.sent {
+		stored = e.reader.at
+	}
+	if safe >= e.sent {
+		safe = e.reader.at
+	}
+	copied, _, _ := e.set.Copied()
+	e.set.outside.advance(e.peer, e.out.Paths, stored, e.reader.reached(safe, copied))
+}
+
+// await takes the answers that have come. With a pause it first waits for one, or for a write.
+func (e *exporter) await(ctx context.Context, pause time.Duration) error {
+	if pause > 0 {
+		waiting, cancel := context.WithTimeout(ctx, pause)
+		ended := make(chan struct{})
+		go func() {
+			defer close(ended)
+			if e.reader.isAtEnd {
+				_, _ = e.set.o.DB.Await(waiting, e.reader.at) // also its end is a reason to look
+			} else {
+				<-waiting.Done()
+			}
+		}()
+		var a answer
+		var ok bool
+		select {
+		case a, ok = <-e.answers:
+		case <-ended:
+		}
+		cancel()
+		if <-ended; ok {
+			if err := e.take(a); err != nil {
+				return err
+			}
+		}
+	}
+	for len(e.answers) > 0 {
+		if err := e.take(<-e.answers); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// take notes an answer, and sends the contents that it asks for.
+func (e *exporter) take(a answer) error {
+	if a.Answered < e.heard.Answered || a.Answered > e.asked {
+		return refused("an answer is about no batch that was sent")
+	}
+	if a.Answered > e.heard.Answered {
+		e.set.outside.acknowledged(e.peer)
+	}
+	e.contents = slices.Delete(e.contents, 0, a.Answered-e.heard.Answered)
+	e.heard.Answered, e.heard.Stored, e.heard.Safe = a.Answered, min(a.Stored, e.sent), min(a.Safe, e.sent)
+	if a.Has != nil {
+		e.heard.Has = a.Has
+	}
+	for _, name := range a.Wants {
+		h, ok := blob.ParseHash(name)
+		if !ok || len(e.contents) == 0 || !e.contents[0][h] {
+			return refused("a content was asked for that belongs to no document that was sent")
+		}
+		if err := e.sendContent(h); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e *exporter) sendContent(h blob.Hash) error {
+	content, err := e.set.o.DB.OpenContent(h)
+	if _, gone := errors.AsType[*blob.MissingError](err); gone {
+		return e.conn.Send(goneKind, nil)
+	}
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	e.count(func(p *peer) { p.sent.Contents++ })
+	return sendPieces(content, e.conn.Send, func(n int) { e.count(func(p *peer) { p.sent.ContentBytes += int64(n) }) })
+}
+
+// offer asks which of the next documents the other side has, so that they are neither read nor sent.
+func (e *exporter) offer(ctx context.Context) error {
+	o, etags, err := e.reader.preview()
+	if err != nil || len(etags) == 0 {
+		return err
+	}
+	e.asked, e.contents, e.heard.Has = e.asked+1, append(e.contents, nil), nil
+	if err := e.say(offerKind, o); err != nil {
+		return err
+	}
+	for e.heard.Answered < e.asked {
+		select {
+		case a := <-e.answers:
+			if err := e.take(a); err != nil {
+				return err
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	if len(e.heard.Has) != len(etags) {
+		return refused("an answer is about other documents")
+	}
+	for i, has := range e.heard.Has {
+		if has != 0 {
+			e.reader.had = append(e.reader.had, etags[i])
+		}
+	}
+	return nil
+}

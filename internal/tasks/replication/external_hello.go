@@ -1,0 +1,120 @@
+package replication
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"unicode"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+)
+
+// The versions of the protocol between groups that this build speaks.
+const (
+	protocolOldest = 1
+	protocolNewest = 1
+)
+
+// hello is what each side says first, without waiting for the other.
+type hello struct {
+	Oldest, Newest    int
+	Database, GroupID string
+	Replica, Tag      string
+	Link              string     `json:",omitempty"`
+	Send, Receive     *allowance `json:",omitempty"`
+}
+
+// allowance is a Flow as it travels.
+type allowance struct {
+	Paths            []string
+	PreventDeletions bool `json:",omitempty"`
+}
+
+func allowanceOf(f *Flow) *allowance {
+	if f == nil {
+		return nil
+	}
+	return &allowance{Paths: f.Paths.List(), PreventDeletions: f.PreventDeletions}
+}
+
+func (s *Set) helloOf(o *Session) hello {
+	db := s.o.DB
+	return hello{
+		Oldest: protocolOldest, Newest: protocolNewest, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: s.o.Tag, Link: o.Link,
+		Send: allowanceOf(o.Send), Receive: allowanceOf(o.Receive),
+	}
+}
+
+// terms are what two sides have agreed on.
+type terms struct {
+	theirs  hello
+	out, in *Flow // nil: nothing travels that way
+}
+
+// agree reads the hello of the other side. Errors are *RefusedError.
+func agree(mine *hello, o *Session, text []byte) (t terms, err error) {
+	h := &t.theirs
+	if json.Unmarshal(text, h) != nil {
+		return t, refused("the other side does not speak Rookery's replication protocol")
+	}
+	if h.Newest < protocolOldest || h.Oldest > protocolNewest {
+		return t, refused("one side speaks versions %d to %d of the replication protocol, the other %d to %d: update the older cluster", protocolOldest, protocolNewest, h.Oldest, h.Newest)
+	}
+	for _, name := range [...]string{h.Database, h.GroupID, h.Replica, h.Tag, h.Link} {
+		if len(name) > nameBytesMax || name != printable(name) || h.GroupID == "" || h.Replica == "" {
+			return t, refused("the other side does not say who it is")
+		}
+	}
+	if h.GroupID == mine.GroupID || h.Replica == mine.Replica {
+		return t, refused("both sides are the same database, or one runs on a copy of the other's files: name another database, or restore a backup instead of copying files")
+	}
+	if t.out, err = bothAllow(o.Send, h.Receive); err != nil {
+		return t, err
+	}
+	if t.in, err = bothAllow(o.Receive, h.Send); err != nil {
+		return t, err
+	}
+	if t.out != nil {
+		t.out.PreventDeletions = h.Receive.PreventDeletions
+	} else if t.in == nil {
+		return t, refused("the two sides allow no common direction: check the modes of both tasks")
+	}
+	return t, nil
+}
+
+func bothAllow(mine *Flow, theirs *allowance) (*Flow, error) {
+	if mine == nil || theirs == nil {
+		return nil, nil //nolint:nilnil // no flow is no failure
+	}
+	if len(theirs.Paths) > 2*PathsMax { // it may be what two lists allow
+		return nil, refused("one side has more than %d paths", 2*PathsMax)
+	}
+	paths, err := parsePaths(theirs.Paths)
+	if err != nil {
+		return nil, refused("%v", err)
+	}
+	return &Flow{Paths: mine.Paths.And(paths), PreventDeletions: mine.PreventDeletions}, nil
+}
+
+// digest makes a name of some texts that has the form of a database's ID.
+func digest(parts ...string) string {
+	text, _ := json.Marshal(parts) // texts have a text
+	sum := sha256.Sum256(text)
+	return base64.RawStdEncoding.EncodeToString(sum[:16])[:changevector.DatabaseIDBytes]
+}
+
+func refused(format string, args ...any) error {
+	return &RefusedError{Why: fmt.Sprintf(format, args...)}
+}
+
+// printable makes a text of the other side fit for logs.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, text[:min(len(text), refusalBytesMax)])
+}

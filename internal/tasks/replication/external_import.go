@@ -1,0 +1,282 @@
+package replication
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/planted"
+)
+
+// importer is the half of an exchange that receives.
+type importer struct {
+	*exchange
+	source   string // under which this replica notes how far it has come in the feed of the other one
+	said     answer
+	uncopied []uncopied // the oldest, so that one gets through under load, and the newest
+
+	// isGuarded is set when this side limits the paths of the other, which then has to prove what it says.
+	isGuarded bool
+	proven    map[blob.Hash]bool // contents that it has sent
+}
+
+// uncopied is a place in the sender's feed that is safe when another replica has what was written here up to an etag.
+type uncopied struct{ stored, needs int64 }
+
+func newImporter(x *exchange) *importer {
+	names := append([]string{x.set.o.DB.GroupID(), x.peer.Key, x.theirs.Replica}, x.in.Paths.List()...)
+	return &importer{
+		exchange: x, source: externalPrefix + digest(names...), proven: map[blob.Hash]bool{},
+		isGuarded: x.o.Receive.Paths.limited || x.o.Send != nil && x.o.Send.Paths.limited,
+	}
+}
+
+func (m *importer) run(ctx context.Context) error {
+	db := m.set.o.DB
+	err := db.View(func(tx *storage.ReadTx) error {
+		at, err := db.Store().PositionOf(tx, m.source)
+		if err != nil {
+			return err
+		}
+		ids, _, err := db.Store().IDs(tx, "", 1)
+		m.said.Stored, m.said.IsEmpty = at.Own, len(ids) == 0
+		return err
+	})
+	for isNews := true; err == nil; {
+		if isNews {
+			if err := m.noteStored(); err != nil {
+				return err
+			}
+		}
+		copied, _, changed := m.set.Copied()
+		if m.noteCopied(copied) || isNews {
+			if err := m.say(ackKind, m.said); err != nil {
+				return err
+			}
+			m.said.IsEmpty, m.said.Has = false, nil
+		}
+		if isNews = false; len(m.uncopied) == 0 {
+			changed = nil
+		}
+		select {
+		case next := <-m.work:
+			if next.kind == offerKind {
+				err = m.answerOffer(next.body, copied)
+			} else {
+				err = m.take(ctx, next.body)
+			}
+			m.said.Answered, isNews = m.said.Answered+1, true
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return err
+}
+
+func (m *importer) noteStored() error {
+	return m.set.o.DB.View(func(tx *storage.ReadTx) error {
+		last, err := m.set.o.DB.Store().LastEtag(tx)
+		m.uncopied = append(m.uncopied[:min(len(m.uncopied), 1)], uncopied{m.said.Stored, last})
+		return err
+	})
+}
+
+// noteCopied reports whether more is safe now. Until then the sender must be able to repeat it: this replica may be lost.
+func (m *importer) noteCopied(copied int64) (isNews bool) {
+	for len(m.uncopied) > 0 && (m.uncopied[0].needs <= copied || planted.Is(planted.ConfirmUncopied)) {
+		m.said.Safe, m.uncopied, isNews = m.uncopied[0].stored, m.uncopied[1:], true
+	}
+	return isNews
+}
+
+// decodeForeign reads a batch from outside. Errors are *RefusedError.
+func decodeForeign(body []byte, allowed *Flow) (to int64, rows int, list []bundle.Arrival, err error) {
+	if n, _ := binary.Uvarint(body); n > foreignHeaderBytesMax {
+		return 0, 0, nil, refused("the header of a batch is too long")
+	}
+	h, items, err := decodeBatch(body)
+	if err != nil {
+		return 0, 0, nil, refused("%v", err)
+	}
+	if h.To.Own <= 0 {
+		return 0, 0, nil, refused("a batch does not say where it ends")
+	}
+	for i := range items {
+		a, ok, err := bundle.Inspect(items[i], allowed.PreventDeletions)
+		if err != nil {
+			return 0, 0, nil, refused("change of %q: %v", printable(a.Owner), err)
+		}
+		if !allowed.Paths.Allows(a.Owner) {
+			return 0, 0, nil, refused("%q is outside the allowed paths", a.Owner)
+		}
+		if ok {
+			list = append(list, a)
+		}
+	}
+	return h.To.Own, len(items), list, nil
+}
+
+// take stores a batch.
+func (m *importer) take(ctx context.Context, body []byte) error {
+	to, rows, list, err := decodeForeign(body, m.in)
+	if err != nil {
+		return err
+	}
+	cmd := &database.Replicated{Source: m.source, To: bundle.Position{Own: to}, Foreign: &database.Foreign{Arrivals: list}}
+	if m.isGuarded {
+		cmd.Foreign.Vouched = m.set.replicas()
+	}
+	for {
+		err = m.store(ctx, cmd)
+		if _, gone := errors.AsType[*blob.MissingError](err); !gone { // else an attachment was deleted here since fetch has seen its content
+			break
+		}
+	}
+	if kind := fault.Of(err); kind == fault.Invalid || kind == fault.TooLarge {
+		return refused("%v", err)
+	}
+	if err != nil {
+		return err
+	}
+	m.said.Stored = to
+	m.count(func(p *peer) {
+		p.received.Rows, p.received.Bytes, p.lastReceived = p.received.Rows+int64(rows), p.received.Bytes+int64(len(body)), m.set.o.Now()
+	})
+	return nil
+}
+
+func (m *importer) store(ctx context.Context, cmd *database.Replicated) error {
+	uploads := m.set.o.DB.NewUploads()
+	defer uploads.Close()
+	contents, err := m.fetch(ctx, uploads, cmd.Foreign.Arrivals)
+	if err != nil {
+		return err
+	}
+	cmd.Contents = contentsIn(contents)
+	for waited := time.Duration(0); ; waited += retryFirst {
+		err := whileFull(ctx, func() error { return m.set.o.DB.Do(ctx, cmd) })
+		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || waited >= aheadPatience || !rest(ctx, retryFirst) {
+			return err // else a write of another replica was quicker on its way around
+		}
+	}
+}
+
+// fetch gets the contents that are not here. Attachments whose contents are gone at the sender are left out: their documents have changed since, and come again.
+func (m *importer) fetch(ctx context.Context, uploads *database.Uploads, list []bundle.Arrival) (map[blob.Hash]*bundle.Content, error) {
+	wanted, err := m.lacking(list)
+	if err != nil {
+		return nil, err
+	}
+	contents, gone := map[blob.Hash]*bundle.Content{}, map[blob.Hash]bool{}
+	for some := range slices.Chunk(wanted, wantedMax) {
+		wish := m.said
+		for _, a := range some {
+			wish.Wants = append(wish.Wants, a.Hash.String())
+		}
+		m.awaited.Add(int64(len(some)))
+		if err := m.say(ackKind, wish); err != nil {
+			return nil, err
+		}
+		for _, a := range some {
+			c, ok, err := m.fetchOne(ctx, uploads, a)
+			if err != nil {
+				return nil, err
+			}
+			if gone[a.Hash] = !ok; ok {
+				contents[a.Hash] = &c
+			}
+		}
+	}
+	for i := range list {
+		list[i].Attachments = slices.DeleteFunc(list[i].Attachments, func(a bundle.Attachment) bool { return gone[a.Hash] })
+	}
+	return contents, uploads.Settle(ctx, slices.Collect(maps.Values(contents)))
+}
+
+// lacking returns one attachment for each content that has to be sent. Knowing a hash must not get a guarded side a content of documents that it may not see.
+func (m *importer) lacking(list []bundle.Arrival) (wanted []bundle.Attachment, err error) {
+	store, listed := m.set.o.DB.Store(), map[blob.Hash]bool{}
+	return wanted, m.set.o.DB.View(func(tx *storage.ReadTx) error {
+		for i := range list {
+			var attached map[blob.Hash]bool
+			for _, a := range list[i].Attachments {
+				here, err := store.HasContent(tx, a.Hash)
+				if err == nil && here && m.isGuarded && !m.proven[a.Hash] && !planted.Is(planted.TrustHash) {
+					if attached == nil {
+						attached, err = store.ContentsOf(tx, list[i].Owner)
+					}
+					here = attached[a.Hash]
+				}
+				if err != nil {
+					return err
+				}
+				if !here && !listed[a.Hash] {
+					wanted, listed[a.Hash] = append(wanted, a), true
+				}
+			}
+		}
+		return nil
+	})
+}
+
+func (m *importer) fetchOne(ctx context.Context, uploads *database.Uploads, a bundle.Attachment) (c bundle.Content, ok bool, err error) {
+	left := a.Length
+	c, ok, err = takeContent(ctx, uploads, a.Hash, func() (byte, []byte, error) {
+		select {
+		case next := <-m.pieces:
+			if left -= int64(len(next.body)); left < 0 {
+				return 0, nil, refused("the content of an attachment is longer than it was said to be")
+			}
+			return next.kind, next.body, nil
+		case <-ctx.Done():
+			return 0, nil, ctx.Err()
+		}
+	})
+	if !ok {
+		return c, false, err
+	}
+	if len(m.proven) == provenMax {
+		clear(m.proven)
+	}
+	m.proven[a.Hash] = true
+	m.count(func(p *peer) {
+		p.received.Contents, p.received.ContentBytes = p.received.Contents+1, p.received.ContentBytes+c.Length
+	})
+	return c, true, nil
+}
+
+// answerOffer says which of some documents are here, and on a second replica.
+func (m *importer) answerOffer(body []byte, copied int64) error {
+	var o offer
+	if json.Unmarshal(body, &o) != nil || len(o.IDs) != len(o.Vectors) || len(o.IDs) == 0 || len(o.IDs) > offerMax {
+		return refused("an offer cannot be read")
+	}
+	m.said.Has = make([]byte, len(o.IDs))
+	return m.set.o.DB.View(func(tx *storage.ReadTx) error {
+		for i, id := range o.IDs {
+			version, err := changevector.Parse(o.Vectors[i])
+			if err != nil || !m.in.Paths.Allows(id) {
+				return refused("%q may not be offered", printable(id))
+			}
+			d, ok, err := m.set.o.DB.Store().Get(tx, id)
+			if err != nil || !ok || d.Etag > copied {
+				continue // it is sent then, and whatever is wrong shows there
+			}
+			if here, err := changevector.Parse(d.ChangeVector); err == nil && changevector.CompareVersions(version, here) == changevector.Equal {
+				m.said.Has[i] = 1
+			}
+		}
+		return nil
+	})
+}

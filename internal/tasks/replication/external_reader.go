@@ -1,0 +1,271 @@
+package replication
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/planted"
+)
+
+// externalReader reads the change feed for a database outside the group: all that the paths allow, whoever wrote it, in one pass.
+//
+// Etags mean nothing on other replicas. But each replica knows how far it has come in their feeds, so when the destination has all that this one had at some moment, it has
+// theirs up to there: that is where any of them goes on.
+type externalReader struct {
+	set      *Set
+	flow     Flow
+	delay    time.Duration
+	from, to string    // the groups, as holders
+	earlier  []covered // what was sent under other paths
+	at       int64
+
+	waiting []moment // that at has not come to, the oldest first
+	passed  []moment // that it has
+	notedAt time.Time
+
+	offersUpto, offered int64   // see exporter.offer
+	had                 []int64 // etags of documents that the other side has, ascending
+
+	// Of the last batch:
+	contents map[blob.Hash]bool
+	isAtEnd  bool          // of the feed
+	pause    time.Duration // until there may be more without a write
+}
+
+// covered says that the destination has what some paths allow, up to an etag.
+type covered struct {
+	paths Paths
+	upto  int64
+}
+
+// moment says how far this replica was at some time.
+type moment struct {
+	at     time.Time
+	etag   int64
+	others map[string]int64 // in the feed of each other one
+	// needs is the last etag when the reader passed it. Rows of the moment may have been replaced up to there, and others may skip theirs only when a second replica has those.
+	needs int64
+}
+
+// errUnripe ends a batch at a change that is too young.
+var errUnripe = errors.New("the change is delayed")
+
+// next returns the next batch, which may be empty.
+func (r *externalReader) next() (b batch, err error) {
+	store := r.set.o.DB.Store()
+	r.contents, r.pause, b.rowsMax = nil, progressEvery, batchItemsMax*skippedPerItem
+	err = r.set.o.DB.View(func(tx *storage.ReadTx) error {
+		last, err := store.LastEtag(tx)
+		if err == nil {
+			err = r.note(tx, last)
+		}
+		if err != nil {
+			return err
+		}
+		upto := last
+		if r.at < r.offersUpto {
+			upto = r.offered
+		}
+		ended, err := r.collect(tx, &b, upto)
+		if r.isAtEnd = ended && upto == last; errors.Is(err, errUnripe) {
+			err = nil
+		} else if !r.isAtEnd {
+			r.pause = 0
+		}
+		r.pass(last)
+		return err
+	})
+	b.To.Own, r.isAtEnd = r.at, r.isAtEnd && b.Items == 0
+	return b, err
+}
+
+func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ended bool, err error) {
+	store, now := r.set.o.DB.Store(), r.set.o.Now()
+	var command struct { // the one that the row at hand may belong to
+		before       int64
+		items, bytes int
+		made         time.Time
+	}
+	ages := ages{reader: r, tx: tx, now: now}
+	ended, err = walk(store.Feed(tx, r.at, bundle.External), b, &r.at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
+		if r.delay > 0 {
+			made, err := ages.of(c)
+			if err != nil {
+				return item, false, err
+			}
+			if c.BeginsCommand() {
+				command.before, command.items, command.bytes, command.made = c.Etag-1, b.Items, len(b.items), made
+			}
+			if wait := made.Add(r.delay).Sub(now); wait > 0 {
+				if r.pause = min(r.pause, wait); made.Sub(command.made) < commandSpan { // it goes as a whole
+					r.at, b.Items, b.items = command.before, command.items, b.items[:command.bytes]
+				}
+				return item, false, errUnripe
+			}
+		}
+		if !r.wants(c) {
+			return item, false, nil
+		}
+		if item, ok, err = store.Outgoing(tx, *c, r.from, r.to); ok && len(item.Attachments) > 0 {
+			r.allowContents(&item)
+		}
+		return item, ok, err
+	})
+	return ended, err
+}
+
+func (r *externalReader) allowContents(item *bundle.Item) {
+	if r.contents == nil {
+		r.contents = map[blob.Hash]bool{}
+	}
+	for _, a := range item.Attachments {
+		r.contents[a.Hash] = true
+	}
+}
+
+func (r *externalReader) wants(c *bundle.Change) bool {
+	id := c.DocumentID()
+	if _, had := slices.BinarySearch(r.had, c.Etag); had || !r.flow.Paths.Allows(id) || r.flow.PreventDeletions && c.Deletes() {
+		return false
+	}
+	return !slices.ContainsFunc(r.earlier, func(e covered) bool { return c.Etag <= e.upto && e.paths.Allows(id) })
+}
+
+// note adds the present moment, now and then.
+func (r *externalReader) note(tx *storage.ReadTx, last int64) error {
+	now := r.set.o.Now()
+	if now.Sub(r.notedAt) < max(momentsEvery, r.delay/(momentsMax/2)) {
+		return nil
+	}
+	m := moment{at: now, etag: last, others: map[string]int64{}}
+	for _, replica := range r.set.replicas()[1:] {
+		at, err := r.set.o.DB.Store().PositionOf(tx, replica)
+		if err != nil {
+			return err
+		}
+		if m.others[replica] = min(at.Own, at.Relayed); planted.Is(planted.HoldOnSender) {
+			m.others[replica] = last
+		}
+	}
+	if n := len(r.waiting); n > 0 && r.waiting[n-1].etag == last {
+		r.waiting[n-1].others = m.others
+		return nil
+	}
+	r.notedAt, r.waiting = now, append(r.waiting[:min(len(r.waiting), momentsMax-1)], m)
+	return nil
+}
+
+// pass notes which moments have been read, in a snapshot that ends at last.
+func (r *externalReader) pass(last int64) {
+	for len(r.waiting) > 0 && r.waiting[0].etag <= r.at {
+		m := r.waiting[0]
+		if m.etag < last {
+			m.needs = last
+		}
+		r.waiting, r.passed = r.waiting[1:], append(r.passed[:min(len(r.passed), underwayMax)], m)
+	}
+}
+
+// reached returns how far the destination is in the feed of each replica, when it has this one's up to an etag.
+func (r *externalReader) reached(safe, copied int64) map[string]int64 {
+	upto := map[string]int64{}
+	for len(r.passed) > 0 && r.passed[0].etag <= safe && r.passed[0].needs <= copied {
+		upto, r.passed = r.passed[0].others, r.passed[1:]
+	}
+	upto[r.set.o.DB.ID()] = safe
+	return upto
+}
+
+func (r *externalReader) needsOffer() bool { return r.at < r.offersUpto && r.at >= r.offered }
+
+// preview returns the next offer, and the etags of its documents.
+func (r *externalReader) preview() (o offer, etags []int64, err error) {
+	r.had, r.offered = r.had[:0], r.offersUpto
+	rows, bytes := 0, 0
+	err = r.set.o.DB.View(func(tx *storage.ReadTx) error {
+		for c, err := range r.set.o.DB.Store().Feed(tx, r.at, bundle.KindsOf(bundle.Documents)) {
+			if err != nil || c.Etag > r.offersUpto {
+				return err
+			}
+			v, err := changevector.Parse(string(c.VectorText()))
+			if err != nil {
+				return err
+			}
+			if id, version := c.DocumentID(), v.Version().String(); r.wants(&c) && !c.StaysInCluster() {
+				o.IDs, o.Vectors, etags = append(o.IDs, id), append(o.Vectors, version), append(etags, c.Etag)
+				bytes += escapedBytes*len(id) + len(version) + escapedBytes
+			}
+			if rows++; rows == offerMax || bytes > controlBytesMax/2 {
+				r.offered = c.Etag
+				break
+			}
+		}
+		return nil
+	})
+	return o, etags, err
+}
+
+// ages tells when the rows of one snapshot were made, in their order.
+type ages struct {
+	reader *externalReader
+	tx     *storage.ReadTx
+	now    time.Time
+
+	nextEtag int64 // of the next document that was written on this node, as far as it has looked
+	nextMade time.Time
+}
+
+// of returns the time of the last modification, or when the row was first seen here if that is earlier: a clock that is ahead must not hold up all that follows. Counters and time series
+// have no such time, but are older than the document after them.
+func (a *ages) of(c *bundle.Change) (time.Time, error) {
+	made := a.now
+	waiting := a.reader.waiting
+	if i, _ := slices.BinarySearchFunc(waiting, c.Etag, func(m moment, etag int64) int { return cmp.Compare(m.etag, etag) }); i < len(waiting) {
+		made = waiting[i].at
+	}
+	if ticks, ok := c.Ticks(); ok {
+		return earlier(made, docrow.TimeOf(ticks)), nil
+	}
+	if c.Etag > a.nextEtag {
+		if err := a.lookAhead(c.Etag); err != nil {
+			return made, err
+		}
+	}
+	return earlier(made, a.nextMade), nil
+}
+
+func (a *ages) lookAhead(after int64) error {
+	a.nextEtag, a.nextMade = math.MaxInt64, a.now
+	rows := 0
+	for c, err := range a.reader.set.o.DB.Store().Feed(a.tx, after, bundle.KindsOf(bundle.Documents, bundle.Tombstones)) {
+		if err != nil {
+			return err
+		}
+		tag, id := a.reader.set.o.DB.Store().Owner()
+		v, err := changevector.Parse(string(c.VectorText()))
+		if ticks, _ := c.Ticks(); err == nil && v.Etag(tag, id) == c.Etag {
+			a.nextEtag, a.nextMade = c.Etag, docrow.TimeOf(ticks)
+			return nil
+		}
+		if rows++; rows == lookAheadRows || err != nil {
+			a.nextEtag = c.Etag
+			return err
+		}
+	}
+	return nil
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}

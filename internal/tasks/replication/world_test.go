@@ -1,0 +1,249 @@
+package replication_test
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/cryptotest"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+// world is some groups, and lines between them, in a bubble.
+type world struct {
+	t      *testing.T
+	groups []*group
+	lines  []*line
+}
+
+func inWorld(t *testing.T, test func(w *world)) {
+	t.Helper()
+	cryptotest.SetGlobalRandom(t, 1)
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{t: t}
+		defer func() {
+			w.cutAll()
+			for _, g := range w.groups {
+				g.close()
+			}
+		}()
+		test(w)
+	})
+}
+
+func (w *world) cutAll() {
+	for _, l := range w.lines {
+		l.cut()
+	}
+}
+
+// add opens a group of n copies, after the options have changed it.
+func (w *world) add(n int, options ...func(*group)) *group {
+	w.t.Helper()
+	g := &group{t: w.t, heldMax: 1e6, base: 1000 * (len(w.groups) + 1)}
+	for _, option := range options {
+		option(g)
+	}
+	w.groups = append(w.groups, g.open(n))
+	return g
+}
+
+// line is a task of one group that dials another.
+type line struct {
+	from, to      *group
+	dials, serves replication.Session
+	stop          context.CancelFunc
+	running       sync.WaitGroup
+	errs          [2]error // of the last session, on the side that dials and the other
+}
+
+func flow(t *testing.T, paths ...string) *replication.Flow {
+	t.Helper()
+	if len(paths) == 0 {
+		return &replication.Flow{}
+	}
+	parsed, err := replication.ParsePaths(paths)
+	must(t, err)
+	return &replication.Flow{Paths: parsed}
+}
+
+// replicate makes an external replication, which is not connected yet.
+func (w *world) replicate(from, to *group) *line {
+	l := &line{from: from, to: to, dials: replication.Session{Link: fmt.Sprint(len(w.lines)), Send: flow(w.t)}, serves: replication.Session{Receive: flow(w.t)}}
+	from.link(replication.Link{Name: l.dials.Link, Sends: true})
+	w.lines = append(w.lines, l)
+	return l
+}
+
+// sink makes a sink for both directions, whose paths the hub limits.
+func (w *world) sink(sink, hub *group, paths ...string) *line {
+	l := w.replicate(sink, hub)
+	l.dials.Receive = flow(w.t)
+	l.serves = replication.Session{Link: "hub", Peer: "access", Send: flow(w.t, paths...), Receive: flow(w.t, paths...)}
+	hub.link(replication.Link{Name: "hub", Sends: true, Many: true})
+	return l
+}
+
+func (g *group) link(l replication.Link) {
+	g.links = append(g.links, l)
+	for _, c := range g.copies {
+		c.set.SetLinks(g.links)
+	}
+}
+
+// connect runs a session between two copies, in place of the one before.
+func (l *line) connect(from, to int) *line {
+	l.cut()
+	var ctx context.Context
+	ctx, l.stop = context.WithCancel(l.from.t.Context())
+	a, b := net.Pipe()
+	dialer, server := l.from.copies[from].set, l.to.copies[to].set
+	dials, serves := l.dials, l.serves
+	l.running.Go(func() { l.errs[0] = dialer.Exchange(ctx, a, dials) })
+	l.running.Go(func() { l.errs[1] = server.Exchange(ctx, b, serves) })
+	return l
+}
+
+func (l *line) cut() {
+	if l.stop != nil {
+		l.stop()
+	}
+	l.running.Wait()
+}
+
+// status is what a copy of the side that dials says.
+func (l *line) status(number int) replication.PeerStatus {
+	l.from.t.Helper()
+	peers := l.from.copies[number].set.Peers(l.dials.Link)
+	if len(peers) != 1 {
+		l.from.t.Fatalf("the link has %d peers", len(peers))
+	}
+	return peers[0]
+}
+
+// rows returns how many have crossed the line in each direction.
+func (l *line) rows() (out, back int64) {
+	for i := range l.from.copies {
+		out, back = out+l.status(i).Sent.Rows, back+l.status(i).Received.Rows
+	}
+	return out, back
+}
+
+func (l *line) wantRows(out, back int64) {
+	l.from.t.Helper()
+	if gotOut, gotBack := l.rows(); gotOut != out || gotBack != back {
+		l.from.t.Errorf("line %s has carried %d rows out and %d back, want %d and %d", l.dials.Link, gotOut, gotBack, out, back)
+	}
+}
+
+func pass(d time.Duration) {
+	time.Sleep(d) //nolint:forbidigo // of the bubble
+	synctest.Wait()
+}
+
+func settle() { pass(10 * time.Second) }
+
+var vectors = regexp.MustCompile(`[A-Z]+:\d+-[\w+/]{22}(, [A-Z]+:\d+-[\w+/]{22})*`)
+
+// lines is what a copy has, in the terms of all groups: only of documents that have a prefix, and with their revisions if wanted.
+func (c *copyOf) lines(t *testing.T, prefix string, revisions bool) (lines []string) {
+	t.Helper()
+	owner := ""
+	for line := range strings.Lines(c.text(t)) {
+		if strings.HasPrefix(line, " ") {
+			line = owner + line
+		}
+		owner, _, _ = strings.Cut(line, " ")
+		if !strings.HasPrefix(owner, prefix) || !revisions && strings.Contains(line, " revision ") {
+			continue
+		}
+		lines = append(lines, vectors.ReplaceAllStringFunc(line, func(text string) string {
+			v, err := changevector.Parse(text)
+			must(t, err)
+			return strings.ReplaceAll(v.Version().String(), "00000000000000000", "")
+		}))
+	}
+	slices.Sort(lines)
+	return lines
+}
+
+// wantSame compares all copies of some groups.
+func (w *world) wantSame(prefix string, revisions bool, groups ...*group) []string {
+	w.t.Helper()
+	want := groups[0].copies[0].lines(w.t, prefix, revisions)
+	for _, g := range groups {
+		for _, c := range g.copies {
+			if got := c.lines(w.t, prefix, revisions); !slices.Equal(got, want) {
+				w.t.Fatalf("node A of group %d (-) and %s of %d (+) differ:\n%s", groups[0].base, c.tag, g.base, cmp.Diff(want, got))
+			}
+		}
+	}
+	return want
+}
+
+// wantIDs compares the documents of all copies of a group with a list.
+func (g *group) wantIDs(want ...string) {
+	g.t.Helper()
+	for _, c := range g.copies {
+		must(g.t, c.db.View(func(tx *storage.ReadTx) error {
+			got, _, err := c.db.Store().IDs(tx, "", 100)
+			if !slices.Equal(got, want) {
+				g.t.Errorf("node %s of group %d has %q, want %q", c.tag, g.base, got, want)
+			}
+			return err
+		}))
+	}
+}
+
+func (c *copyOf) document(t *testing.T, id string) (d docstore.Document, body string) {
+	t.Helper()
+	must(t, c.db.View(func(tx *storage.ReadTx) (err error) {
+		var ok bool
+		if d, ok, err = c.db.Store().Get(tx, id); ok {
+			body, d.Data = string(d.Data.Text()), nil
+		}
+		return err
+	}))
+	return d, body
+}
+
+func (c *copyOf) do(t *testing.T, cmd database.Command) {
+	t.Helper()
+	must(t, c.db.Do(t.Context(), cmd))
+}
+
+// clean forgets what may be, and returns how many traces of deletes are left on each copy.
+func (g *group) clean() (left []int64) {
+	g.t.Helper()
+	for _, c := range g.copies {
+		_, err := c.db.CleanTombstones(g.t.Context(), 1<<62)
+		must(g.t, err)
+		must(g.t, c.db.View(func(tx *storage.ReadTx) error {
+			n, err := c.db.Store().CountTombstones(tx, 0)
+			left = append(left, n)
+			return err
+		}))
+	}
+	return left
+}
+
+func (g *group) wantTombstones(want int64) {
+	g.t.Helper()
+	pass(25 * time.Second) // links within the group tell the feed rarely
+	if left := g.clean(); slices.Min(left) != want || slices.Max(left) != want {
+		g.t.Errorf("the copies of group %d keep %v tombstones, want %d", g.base, left, want)
+	}
+}
