@@ -61,11 +61,11 @@ func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 }
 
 func TestSQL_Connects(t *testing.T) {
-	t.Setenv("PGPASSWORD", sqlPassword)
-	t.Setenv("PGOPTIONS", "-c no_such_setting=1")
-	t.Setenv("PGSSLROOTCERT", t.TempDir()+"/none")
 	for _, s := range []*sqlServer{postgresServer, mariaServer} {
 		db := s.withTables(t, "CREATE TABLE v (id text)")
+		t.Setenv("PGPASSWORD", sqlPassword)
+		t.Setenv("PGOPTIONS", "-c no_such_setting=1")
+		t.Setenv("PGSSLROOTCERT", t.TempDir()+"/none")
 		f := func(o load.Options, text, wantError string) {
 			t.Helper()
 			o.Connection.ConnectionString = text

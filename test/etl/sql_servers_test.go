@@ -223,7 +223,7 @@ func (s *sqlServer) either(forPostgres, forMaria string) string {
 // run puts the name of the database and the account in the place of NAME.
 func (db *sqlDatabase) run(text string) []string {
 	db.t.Helper()
-	rows, err := db.query(strings.ReplaceAll(text, "NAME", db.name))
+	rows, err := db.query(strings.ReplaceAll(text, " NAME", " "+db.name))
 	if err != nil {
 		db.t.Fatalf("%s: %v", text, err)
 	}

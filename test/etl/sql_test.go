@@ -148,6 +148,9 @@ func TestSQL_WaitsForWhatIsNoDocumentsFault(t *testing.T) {
 		db.proxy.SetDown(true)
 		sqlWantWait(t, a.send("2", order), "connect to 127.0.0.1")
 		db.proxy.SetDown(false)
+		db.run("UPDATE rookery_position SET position = 'older'")
+		sqlWantWait(t, a.send("2", order), "has changed since the last batch")
+		db.run("UPDATE rookery_position SET position = '1'")
 
 		f := func(breaks, repairs, text string) {
 			t.Helper()

@@ -90,6 +90,8 @@ func cause(err error) sql.Cause {
 	switch e.Code {
 	case "42501", "3F000": // the latter: no schema on the search path may be used
 		return sql.Denied
+	case "2200H": // a sequence has run out
+		return sql.Unavailable
 	case "54000", "54001", "42P10", "428C9": // too large for an index, nested too deeply, a value for a generated column
 		return sql.BadRow
 	case "42601": // types such as tsvector and hstore call a bad value a syntax error

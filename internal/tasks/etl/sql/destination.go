@@ -19,6 +19,7 @@ type destination struct {
 	// Render uses none of these.
 	session    Session // nil: not connected
 	positioned bool    // Begin has found or made PositionTable
+	position   string  // that it should have
 }
 
 // New returns a destination for the server that settings lead to.

@@ -17,14 +17,8 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	if len(statements) == 0 && !d.positioned {
 		return nil
 	}
-	// Servers and firewalls drop idle connections, which is no failure of the task.
-	if _, err := d.session.Exec(ctx, "SELECT 1"); err != nil {
-		if _, busy := errors.AsType[*load.BusyError](err); busy {
-			return err
-		}
-		if err := d.connect(ctx); err != nil {
-			return err
-		}
+	if err := d.revive(ctx); err != nil {
+		return err
 	}
 	columns, err := d.match(ctx, statements)
 	if err != nil {
@@ -45,7 +39,29 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 		}
 		return err
 	})
+	if err == nil {
+		d.position = at.Position
+	}
 	return d.blame(err, failed)
+}
+
+// revive replaces a connection that a server or a firewall has dropped while it was idle, which is no failure of the task.
+func (d *destination) revive(ctx context.Context) error {
+	_, err := d.session.Exec(ctx, "SELECT 1")
+	if _, busy := errors.AsType[*load.BusyError](err); busy || err == nil {
+		return err
+	}
+	if err := d.connect(ctx); err != nil || !d.positioned {
+		return err
+	}
+	position, err := d.stored(ctx, "position")
+	if err == nil && position != d.position { // such as on a standby that lacks the last commits
+		err = fmt.Errorf("the position in %s has changed since the last batch", PositionTable)
+	}
+	if err != nil {
+		d.Close()
+	}
+	return err
 }
 
 // blame turns what is the fault of documents into a refusal. s has failed, or else the fence or the commit.

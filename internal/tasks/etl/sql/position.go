@@ -50,6 +50,7 @@ func (d *destination) Begin(ctx context.Context, term uint64) (resume load.Resum
 	if resume.Position, err = d.claimOrEvict(ctx, term); err != nil && !errors.Is(err, load.ErrFenced) {
 		err = fmt.Errorf("claim the task in %s: %w", PositionTable, err)
 	}
+	d.position = resume.Position
 	return resume, err
 }
 

@@ -1,0 +1,95 @@
+package postgres
+
+import (
+	"flag"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/sql/sqltest"
+)
+
+var update = flag.Bool("update", false, "rewrite the goldens")
+
+const account = "Host=db;Username=u;"
+
+func TestRender_Shop(t *testing.T) { sqltest.WantGolden(t, New, sqltest.Options(account), *update) }
+
+func TestRender_FindsTablesAndRefusesRows(t *testing.T) {
+	var o load.Options
+	f := func(want string, rows ...string) {
+		t.Helper()
+		got := sqltest.Steps(t, New, o, &load.Batch{Changes: []load.Change{sqltest.Change(t, "1", rows...)}})
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("%s: got %q, want %q", rows, got, want)
+		}
+		o = sqltest.Options(account)
+	}
+	o = sqltest.Options(account)
+	f(`the table "Order" is not in SqlTables: did you mean "Orders"?`, `Order {}`)
+	f(`table Orders: column "a": the text has the character U+0000`, `Orders {"a":"\u0000"}`)
+	f(`table Orders: column "a": the text has half of a surrogate pair`, `Orders {"a":"\ud83d"}`)
+	f(`table Orders: the row has the column "a" twice`, `Orders {"a":1,"A":2}`)
+	f(`table Orders: "a\x00" cannot be the name of a column`, `Orders {"a\u0000":1}`)
+	f(`table Orders: "" cannot be the name of a column`, `Orders {"":1}`)
+
+	// A transform deletes from the tables that it can name.
+	o.AnyTarget, o.Targets, o.Transform.Script = false, []string{"orders"}, "loadToorders({})"
+	f(`DELETE FROM "orders"`)
+	o.Transform.Collections = []string{"Orders"}
+	f(`DELETE FROM "orders"`)
+	o.Targets, o.Transform.Script = []string{"Bills"}, "loadToBills({})"
+	f(`the table "Bills" is not in SqlTables: add it there`)
+
+	o.Definition.Tables[1].TableName = `"My.""Sales".Lines`
+	f(`DELETE FROM "My.""Sales"."lines" WHERE`)
+	o.Definition.Tables[1].TableName = `x; DROP TABLE y`
+	f(`DELETE FROM "x; drop table y" WHERE`)
+	o.Definition.Tables[0].TableName = `old.lines`
+	f(`SqlTables has "Lines" in several schemas`, `Lines {}`)
+	for _, name := range []string{`a.b.c`, `a.`, `"a`, `"a"b`} {
+		o.Definition.Tables[0].TableName = name
+		f(`SqlTables: "`)
+	}
+}
+
+func TestSyntax(t *testing.T) {
+	requireTLS := false
+	f := func(text, want string) {
+		t.Helper()
+		o := sqltest.Options(text)
+		o.RequireTLS = requireTLS
+		sqltest.WantSettings(t, &syntax, o, want)
+	}
+	f("Host=db;Port=5433;Database=dw;Username=etl;Password=p;Pooling=true;Search Path=a,b", "[db:5433] dw etl p prefer")
+	f("server=a,b:1,[::1]; User Id=etl; PWD='a;b'; SslMode=VerifyFull;Integrated Security=false", "[a:5432 b:1 [::1]:5432]  etl a;b verify-full")
+	f("postgresql://e%40x:p%2F+@a,b:1/dw?sslmode=verify-ca&connect_timeout=3", "[a:5432 b:1] dw e@x p/+ verify-ca")
+	f("postgres://u:a/secret@db/dw", "percent-encode")
+	f("postgres://u:secret@%2Fvar%2Frun/dw", "sockets")
+	f("Host=/var/run/postgresql;Username=u", "sockets")
+	f("Host=db", "has no Username")
+	f(account+"Port=secret", "from 1 to 65535")
+	f(account+"SSL Mode=secret", "use Disable, Prefer")
+	f(account+"Pasword=secret", `did you mean "password"?`)
+	f(account+"Password=a;secret=b", "after the password")
+	f(account+"Integrated Security=true", "does not log in as itself")
+	f(account+"Root Certificate=/etc/ssl/ca.pem", "cannot name a file")
+	for _, key := range []string{"Passfile", "service", "SSL Key", "sslcert"} {
+		f(account+key+"=x", "cannot use files")
+	}
+	requireTLS = true
+	f(account, "[db:5432]  u  require")
+	f(account+"SSL Mode=Disable", "AllowEtlOnNonEncryptedChannel")
+}
+
+func FuzzSyntax(f *testing.F) {
+	f.Add(account + "Password='a''b';Timeout=3")
+	f.Add("postgres://u:p@[::1]:5,b/d?sslmode=require")
+	f.Fuzz(func(t *testing.T, text string) {
+		s, err := syntax.Parse(sqltest.Options(text))
+		if err != nil && fault.Of(err) != fault.Invalid || err == nil && (s.Hosts[0].Port == 0 || strings.HasPrefix(s.Hosts[0].Host, "/")) {
+			t.Errorf("%q: %+v, %v", text, s, err)
+		}
+	})
+}

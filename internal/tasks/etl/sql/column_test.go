@@ -1,0 +1,56 @@
+package sql_test
+
+import (
+	"math/big"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
+)
+
+func TestColumn_WritesWhatItsTypeReads(t *testing.T) {
+	f := func(c sql.Column, value, want string) {
+		t.Helper()
+		doc, _ := jsondoc.Parse([]byte(value))
+		got, err := c.Append([]byte(">"), doc.Root())
+		if err != nil {
+			got = []byte(">refused")
+		}
+		if string(got) != ">"+want {
+			t.Errorf("%s: got %s, want >%s", value, got, want)
+		}
+	}
+	integer, decimal, seconds, millis := sql.Column{Kind: sql.Integer}, sql.Column{Kind: sql.Decimal}, sql.Column{Kind: sql.Timestamp}, sql.Column{Kind: sql.Timestamp, Digits: 3}
+	f(integer, "12.00", "12")
+	f(integer, "1.25E+2", "125")
+	f(integer, "125e-1", "refused")
+	f(integer, "false", "0")
+	f(decimal, "-1.5e-7", "-0.00000015")
+	f(decimal, "1.50", "1.50")
+	f(decimal, "1e-500", "refused")
+	f(sql.Column{}, "1e21", "1e21")
+	f(seconds, `"2024-12-31T23:59:59.9999999Z"`, "2024-12-31T23:59:59")
+	f(millis, `"2024-12-31T23:00:00.1239-02:00"`, "2025-01-01T01:00:00.123")
+	f(millis, `"infinity"`, "infinity")
+	f(sql.Column{Kind: sql.Date}, `"2024-12-31T23:00:00-02:00"`, "2024-12-31")
+}
+
+func FuzzColumn_KeepsNumbers(f *testing.F) {
+	for _, seed := range []string{"0", "-0.0e0", "0.001e2", "123456789012345678901234567890.5e-40", "7E+30"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		doc, err := jsondoc.Parse([]byte(text))
+		if err != nil || doc.Root().Kind() != jsondoc.Number {
+			return
+		}
+		written, err := sql.Column{Kind: sql.Decimal}.Append(nil, doc.Root())
+		if err != nil {
+			return
+		}
+		want, _ := new(big.Rat).SetString(string(doc.Text()))
+		if got, ok := new(big.Rat).SetString(string(written)); !ok || got.Cmp(want) != 0 {
+			t.Errorf("%s is written as %s", text, written)
+		}
+	})
+}

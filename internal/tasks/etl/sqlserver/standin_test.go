@@ -1,0 +1,127 @@
+package sqlserver
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"unicode/utf16"
+)
+
+// reply is what the stand-in says to a statement.
+type reply struct {
+	count  uint64
+	rows   [][]string
+	number int32 // of an error
+}
+
+var le = binary.LittleEndian
+
+// serve speaks enough of TDS 7.4 ([MS-TDS]) for a login without TLS, batches, and calls of sp_executesql. It runs no SQL: answer gets each statement with its parameters.
+func serve(c net.Conn, answer func(statement string) reply) {
+	defer c.Close()
+	for {
+		var message []byte
+		var header [8]byte // type, status (1: the last packet), length
+		for header[1]&1 == 0 {
+			if _, err := io.ReadFull(c, header[:]); err != nil {
+				return
+			}
+			packet := make([]byte, binary.BigEndian.Uint16(header[2:])-8)
+			if _, err := io.ReadFull(c, packet); err != nil {
+				return
+			}
+			message = append(message, packet...)
+		}
+		var out []byte
+		switch header[0] {
+		case 18: // PRELOGIN: version 16.0, no encryption
+			out = []byte{0, 0, 11, 0, 6, 1, 0, 17, 0, 1, 255, 16, 0, 0, 0, 0, 0, 2}
+		case 16: // LOGIN7
+			out = reply{}.append([]byte{0xad, 12, 0, 1, 0x74, 0, 0, 4, 1, 'x', 0, 16, 0, 0, 0})
+		case 1: // a batch, behind its headers
+			out = answer(decode(message[le.Uint32(message):])).append(nil)
+		case 3: // a call: headers, the number of the procedure, flags, and then the statement, its declarations and its parameters
+			values := parameters(message[le.Uint32(message)+6:])
+			out = answer(values[0] + " <- " + strings.Join(values[2:], " ")).append(nil)
+		}
+		if _, err := c.Write(append(binary.BigEndian.AppendUint16([]byte{4, 1}, uint16(8+len(out))), append([]byte{0, 0, 1, 0}, out...)...)); err != nil {
+			return
+		}
+	}
+}
+
+func parameters(b []byte) (values []string) {
+	take := func(n int) []byte {
+		taken := b[:n]
+		b = b[n:]
+		return taken
+	}
+	for len(b) > 0 {
+		take(2*int(take(1)[0]) + 1) // name and status
+		kind := take(1)[0]
+		if kind == 0x26 { // an integer
+			values = append(values, fmt.Sprint(int64(le.Uint64(take(10)[2:]))))
+			continue
+		}
+		size := le.Uint16(take(2))
+		if kind == 0xe7 {
+			take(5) // the collation of an nvarchar
+		}
+		var content []byte
+		if size != 0xffff {
+			content = take(int(le.Uint16(take(2))))
+		} else {
+			take(8)
+			for n := le.Uint32(take(4)); n > 0; n = le.Uint32(take(4)) {
+				content = append(content, take(int(n))...)
+			}
+		}
+		switch {
+		case kind != 0xe7:
+			values = append(values, fmt.Sprintf("0x%x", content))
+		case len(values) == 0:
+			values = append(values, decode(content))
+		default:
+			values = append(values, "'"+decode(content)+"'")
+		}
+	}
+	return values
+}
+
+func (r reply) append(out []byte) []byte {
+	if len(r.rows) > 0 {
+		out = le.AppendUint16(append(out, 0x81), uint16(len(r.rows[0])))
+		for range r.rows[0] {
+			out = append(out, 0, 0, 0, 0, 0, 0, 0xe7, 0x40, 0x1f, 0, 0, 0, 0, 0, 0) // nvarchar(4000) without a name
+		}
+	}
+	for _, row := range r.rows {
+		out = append(out, 0xd1)
+		for _, value := range row {
+			out = append(le.AppendUint16(out, uint16(len(encode(value)))), encode(value)...)
+		}
+	}
+	status := byte(0x10) // it has a count
+	if r.number != 0 {
+		token := append(le.AppendUint32(nil, uint32(r.number)), 1, 16, 2, 0, 'n', 0, 'o', 0, 0, 0, 1, 0, 0, 0)
+		out, status = append(le.AppendUint16(append(out, 0xaa), uint16(len(token))), token...), 0x02
+	}
+	return le.AppendUint64(append(out, 0xfd, status, 0, 0xc3, 0), r.count)
+}
+
+func encode(text string) (b []byte) {
+	for _, unit := range utf16.Encode([]rune(text)) {
+		b = le.AppendUint16(b, unit)
+	}
+	return b
+}
+
+func decode(b []byte) string {
+	units := make([]uint16, len(b)/2)
+	for i := range units {
+		units[i] = le.Uint16(b[2*i:])
+	}
+	return string(utf16.Decode(units))
+}

@@ -1,0 +1,172 @@
+package etl_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/test/nodes"
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+const sqlScript = `
+if (id(this).startsWith('once/')) loadToLog({Value: this.Value});
+else {
+	loadToOrders({Value: this.Value});
+	for (const v of this.Values) loadToItems({Value: v});
+}`
+
+// Clients put, change and delete documents while the owner of the task is killed twice. Documents "once/" are written once, and go to an insert-only table.
+func TestSQL_SurvivesKilledOwners(t *testing.T) {
+	for _, s := range []*sqlServer{postgresServer, mariaServer} {
+		t.Run(s.Name, func(t *testing.T) {
+			db := s.withTables(t, `CREATE TABLE orders (id varchar(99) PRIMARY KEY, value int CHECK (value >= 0));
+CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES orders (id)); CREATE TABLE log (id varchar(99), value int)`)
+			c := startNodes(t)
+			sqlDefine(t, c, db)
+			stop := sqlWrites(t, c)
+			grows := func() {
+				t.Helper()
+				count := func() int {
+					n, _ := strconv.Atoi(db.run("SELECT count(*) FROM log")[0])
+					return n
+				}
+				before := count()
+				outside.Await(t, "rows arrive", func() error {
+					if n := count(); n < before+200 {
+						return fmt.Errorf("there are %d", n)
+					}
+					return nil
+				})
+			}
+			for range 2 {
+				grows()
+				owner, term := sqlTaskOwner(t, c), db.run("SELECT term FROM rookery_position")
+				c.Kill(owner)
+				outside.Await(t, "another node takes over", func() error {
+					if slices.Equal(db.run("SELECT term FROM rookery_position"), term) {
+						return fmt.Errorf("the term is %s", term)
+					}
+					return nil
+				})
+				grows()
+				c.Restart(owner)
+			}
+			stop()
+			outside.Await(t, "the rows equal the documents", func() error { return sqlCompare(t.Context(), c, db) })
+			t.Logf("%s insert-only rows", db.run("SELECT count(*) FROM log")[0])
+			outside.Await(t, "the refused document is listed", func() error {
+				var list struct{ Results []struct{ ID, Step string } }
+				if err := c.Do(t.Context(), 0, "GET etl/dead-letters?name=dw", nil, &list); err != nil || fmt.Sprint(list.Results) != "[{bad/1 Load}]" {
+					return fmt.Errorf("%v, %w", list, err)
+				}
+				return nil
+			})
+		})
+	}
+}
+
+func sqlOrderPut(id string, value int, values ...int) nodes.Object {
+	return nodes.Put(id, nodes.Object{"Value": value, "Values": append([]int{}, values...), "@metadata": nodes.Object{"@collection": "Orders"}})
+}
+
+func sqlDefine(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
+	t.Helper()
+	c.Until("the connection string is put", func() error { // it needs the newest cluster version
+		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "dw", "Type": "Sql", "FactoryName": db.factory, "ConnectionString": db.connectionString()}, nil)
+	})
+	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/0", 1), sqlOrderPut("bad/1", -1), sqlOrderPut("orders/1", 1)), nil))
+	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{
+		"Name": "dw", "EtlType": "Sql", "ConnectionStringName": "dw", "QuoteTables": false, "SqlTables": db.options("orders", "items", "log").Definition.Tables,
+		"Transforms": []nodes.Object{{"Name": "orders", "Collections": []string{"Orders"}, "Script": sqlScript}},
+	}, nil))
+}
+
+// sqlWrites writes to all nodes in turn, each with documents of its own. A request that fails is not repeated.
+func sqlWrites(t *testing.T, c *nodes.Cluster) (stop func()) {
+	t.Helper()
+	seed := rand.Uint64()
+	t.Logf("seed %d", seed)
+	ctx, cancel := context.WithCancel(t.Context())
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		random, ticks := rand.New(rand.NewPCG(seed, 0)), time.Tick(10*time.Millisecond)
+		for i := 0; ctx.Err() == nil; i++ {
+			<-ticks
+			node := i % nodes.Count
+			id := fmt.Sprintf("orders/%d-%d", node, random.IntN(50))
+			change := sqlOrderPut(id, i, random.Perm(random.IntN(4))...)
+			if random.IntN(5) == 0 {
+				change = nodes.Object{"Type": "DELETE", "Id": id}
+			}
+			_ = c.Do(t.Context(), node, "POST bulk_docs", nodes.Batch(change, sqlOrderPut(fmt.Sprint("once/a", i), i), sqlOrderPut(fmt.Sprint("once/b", i), i)), nil)
+		}
+	})
+	stop = func() {
+		cancel()
+		writer.Wait()
+	}
+	t.Cleanup(stop)
+	return stop
+}
+
+func sqlTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
+	t.Helper()
+	c.Until("the task has an owner", func() error {
+		var stats struct{ Results []struct{ Owner string } }
+		if err := c.Do(t.Context(), 0, "GET etl/stats?name=dw", nil, &stats); err != nil || len(stats.Results) != 1 || stats.Results[0].Owner == "" {
+			return fmt.Errorf("%v, %w", stats, err)
+		}
+		owner = int(stats.Results[0].Owner[0] - 'A')
+		return nil
+	})
+	return owner
+}
+
+// sqlCompare runs the script by hand on the documents of each node.
+func sqlCompare(ctx context.Context, c *nodes.Cluster, db *sqlDatabase) error {
+	got := db.run("SELECT 'orders', id, value FROM orders UNION ALL SELECT 'items', id, value FROM items UNION ALL SELECT 'log', id, value FROM log")
+	slices.Sort(got)
+	for node := range nodes.Count {
+		var all struct {
+			Results []struct {
+				Value    int
+				Values   []int
+				Metadata struct {
+					ID string `json:"@id"`
+				} `json:"@metadata"`
+			}
+		}
+		if err := c.Do(ctx, node, "POST queries", nodes.Object{"Query": "from Orders"}, &all); err != nil {
+			return err
+		}
+		var want []string
+		for _, d := range all.Results {
+			row := func(table string, value int) {
+				want = append(want, fmt.Sprintf("%s|%s|%d", table, d.Metadata.ID, value))
+			}
+			if strings.HasPrefix(d.Metadata.ID, "once/") {
+				row("log", d.Value)
+			} else if d.Value >= 0 {
+				row("orders", d.Value)
+			}
+			for _, v := range d.Values {
+				row("items", v)
+			}
+		}
+		if slices.Sort(want); !slices.Equal(got, want) {
+			i := 0
+			for i < min(len(got), len(want)) && got[i] == want[i] {
+				i++
+			}
+			return fmt.Errorf("%d rows, and node %s wants %d; they part at %q and %q", len(got), nodes.Tag(node), len(want), got[i:min(i+3, len(got))], want[i:min(i+3, len(want))])
+		}
+	}
+	return nil
+}
