@@ -374,6 +374,7 @@ bench-smoke: build ## that the benchmarks run; their figures say little
 	bin/rookery-bench cluster -short -dir bin -bin bin/rookery
 	bin/rookery-bench subscriptions -short -dir bin -bin bin/rookery
 	bin/rookery-bench backups -short -dir bin -bin bin/rookery
+	bin/rookery-bench etl -short -dir bin -bin bin/rookery
 	bin/rookery-bench tls -short -dir bin -bin bin/rookery
 	bin/rookery-bench growth -short -from 1000 -to 10000 -dir bin -bin bin/rookery
 
@@ -396,6 +397,10 @@ bench-subscriptions: build peers ## subscriptions beside a change stream of Mong
 .PHONY: bench-backups
 bench-backups: build peers ## backups and restores beside a copy of the data file, pg_dump and pg_restore, ROUNDS times; two minutes a round
 	bin/peers compare -kind backups -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
+
+.PHONY: bench-etl
+bench-etl: build peers ## ETL to PostgreSQL beside COPY, to a second server beside a bulk insert, and its cost to clients, ROUNDS times; 90 seconds a round
+	bin/peers compare -kind etl -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-regress
 bench-regress: build peers ## Rookery and its peers, compared with the last run in bench/history.tsv

@@ -45,7 +45,7 @@ func compare(args []string) error {
 	config := workload.Flags(flags)
 	bench := flags.String("bench", "bin/rookery-bench", "the rookery-bench program")
 	server := flags.String("rookery", "bin/rookery", "the rookery program")
-	kind := flags.String("kind", "", "engine, http, text, cluster, subscriptions or backups; all when empty")
+	kind := flags.String("kind", "", "engine, http, text, cluster, subscriptions, backups or etl; all when empty")
 	history := flags.String("history", "", "file with the medians of earlier runs; a ratio that is worse than its last one is an error")
 	tolerance := flags.Float64("tolerance", 0.3, "share by which a ratio may be worse than its last one")
 	record := flags.String("record", "", "add this run to the history, as one of this commit")
@@ -80,6 +80,8 @@ func compare(args []string) error {
 		{"subscriptions", "mongodb", []string{self, "change-stream"}, []string{workload.ReadRaw, workload.ReadDecoded}},
 		{"backups", "rookery", []string{*bench, "backups", "-bin", *server}, nil},
 		{"backups", "postgres", []string{self, "pg-dump"}, []string{workload.BackupLogical, workload.RestoreLogical, workload.SizeLogical}},
+		{"etl", "rookery", []string{*bench, "etl", "-bin", *server}, workload.ETLToRookery()},
+		{"etl", "postgres", []string{self, "etl", "-bin", *server}, workload.ETLToPostgres()},
 	}, func(s subject) bool {
 		return *kind != "" && s.kind != *kind || len(config.Only) > 0 && s.only(config.Only) == ""
 	})

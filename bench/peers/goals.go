@@ -112,6 +112,13 @@ var goals = []goal{
 	{label: "B2", kind: "backups", name: workload.RestoreLogical, peer: "postgres", atLeast: 2},
 	{label: "B3", kind: "backups", name: workload.BackupP99During, other: workload.BackupP99Alone, atMost: 1.2},
 	{label: "B3", kind: "backups", name: workload.BackupP99Log, other: workload.BackupP99Alone, atMost: 1.2},
+	{kind: "etl", name: workload.ETLPostgres, other: workload.ETLCopy},
+	{kind: "etl", name: workload.ETLPostgresJS, other: workload.ETLCopy},
+	{kind: "etl", name: workload.ETLPostgresOld, other: workload.ETLCopy},
+	{kind: "etl", name: workload.ETLRookery, other: workload.ETLBulk},
+	{kind: "etl", name: workload.ETLP99Running, other: workload.ETLP99Alone},
+	{kind: "etl", name: workload.ETLP99CatchUp, other: workload.ETLP99Alone},
+	{kind: "etl", name: workload.ETLP99Absent, other: workload.ETLP99Alone},
 }
 
 // absent are peers that this program cannot run: libraries that would have to be linked from C, and a server that only one goal names.

@@ -3,6 +3,7 @@
 //	peers engine  -subject bbolt|pebble|limit [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers pg-dump|bleve|etcd|mongodb|change-stream [the same]
+//	peers etl     -bin bin/rookery [the same]     from Rookery to PostgreSQL, beside a plain COPY
 //	peers serve   [--durable]     a bare net/http server, started by "rookery-bench http -subject nethttp -bin peers"
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
 //	              [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]     beside the ratios of earlier runs
@@ -51,7 +52,7 @@ func (e *missingError) Error() string { return strings.TrimSpace(e.notes) }
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("say what to do: engine, postgres, pg-dump, bleve, etcd, mongodb, change-stream, serve or compare")
+		return fmt.Errorf("say what to do: engine, postgres, pg-dump, etl, bleve, etcd, mongodb, change-stream, serve or compare")
 	}
 	switch args[0] {
 	case "engine":
@@ -60,6 +61,8 @@ func run(args []string) error {
 		return runPostgres(args[1:])
 	case "pg-dump":
 		return runPgDump(args[1:])
+	case "etl":
+		return runETL(args[1:])
 	case "bleve":
 		return runBleve(args[1:])
 	case "etcd":
@@ -75,7 +78,7 @@ func run(args []string) error {
 	case "compare":
 		return compare(args[1:])
 	}
-	return fmt.Errorf("there is no %q; there are engine, postgres, pg-dump, bleve, etcd, mongodb, change-stream, serve and compare", args[0])
+	return fmt.Errorf("there is no %q; there are engine, postgres, pg-dump, etl, bleve, etcd, mongodb, change-stream, serve and compare", args[0])
 }
 
 func runEngine(args []string) error {

@@ -128,7 +128,7 @@ func databaseWorkloads() []string {
 	}
 }
 
-// IsWorkload tells whether name is a workload on engines, servers ("http"), clusters, subscriptions, backups or texts.
+// IsWorkload tells whether name is a workload on engines, servers ("http"), clusters, subscriptions, backups, ETL or texts.
 func IsWorkload(kind, name string) bool {
 	switch kind {
 	case "engine":
@@ -141,6 +141,8 @@ func IsWorkload(kind, name string) bool {
 		return slices.Contains(subscriptionWorkloads(), name)
 	case "backups":
 		return slices.Contains(backupWorkloads(), name)
+	case "etl":
+		return slices.Contains(etlWorkloads(), name)
 	case "text":
 		return slices.Contains(textWorkloads(), name)
 	}

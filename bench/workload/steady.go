@@ -18,6 +18,8 @@ type steadyClients struct {
 	conns []Conn
 	count uint64
 	steps atomic.Uint64
+
+	onlyPuts bool
 }
 
 // serve lets the clients work for a span, and adds how long they waited to times.
@@ -26,7 +28,7 @@ func (c *steadyClients) serve(span time.Duration, times *latencies) error {
 		return func() error {
 			step := c.steps.Add(1)
 			order := mix(step)%c.count + 1
-			if step%steadyPutEvery != 0 {
+			if !c.onlyPuts && step%steadyPutEvery != 0 {
 				return c.conns[g].Get(order)
 			}
 			return c.conns[g].Batch(order, 1)

@@ -6,6 +6,7 @@
 //	rookery-bench tls    [the same]
 //	rookery-bench subscriptions [the same]
 //	rookery-bench backups [the same]
+//	rookery-bench etl    [the same]
 //	rookery-bench growth [the same] [-from 100000] [-to 10000000]
 //
 // growth asks the same of a database that grows, and says how much of each rate is left at the end.
@@ -30,6 +31,7 @@ const usage = `usage: rookery-bench engine [flags]   measure the storage engine 
        rookery-bench catch-up [flags] measure what filling a new replica costs the clients of its mentor
        rookery-bench subscriptions [flags] measure latency and throughput of workers
        rookery-bench backups [flags]  measure backups and restores, and what they cost clients
+       rookery-bench etl [flags]      measure ETL to a second server, and what it costs clients
        rookery-bench tls [flags]      measure a secured server with TLS and without
        rookery-bench growth [flags]   measure a server whose database grows, to ten million documents
 
@@ -63,12 +65,14 @@ func run(args []string) error {
 		return runServer("subscriptions", workload.RunSubscriptions, args[1:])
 	case "backups":
 		return runServer("backups", workload.RunServerBackups, args[1:])
+	case "etl":
+		return runServer("etl", workload.RunETL, args[1:])
 	case "tls":
 		return runServer("tls", workload.RunTLS, args[1:])
 	case "growth":
 		return runGrowth(args[1:])
 	}
-	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, catch-up, subscriptions, backups, tls and growth", args[0])
+	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, catch-up, subscriptions, backups, etl, tls and growth", args[0])
 }
 
 func runEngine(args []string) error {

@@ -1,0 +1,96 @@
+package workload
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+)
+
+// Warehouse is a PostgreSQL server.
+type Warehouse interface {
+	// ConnectionString is as Npgsql takes it.
+	ConnectionString() string
+	// Run returns how many rows the last of the statements has.
+	Run(statements string) (rows int, err error)
+	Copy(statement string, lines []byte) error
+	Close() error
+}
+
+// emptyOrders has a column for each member of an order.
+const emptyOrders = `drop table if exists orders;
+create table orders (id text primary key, no text, company text, employee text, orderedat timestamp, freight numeric, lines jsonb, note text)`
+
+// RunETLToWarehouse measures ETL from s.Bin to the server that open makes in a new folder for each round.
+func RunETLToWarehouse(c *Config, subject string, s Server, open func(dir string) (Warehouse, error)) ([]Result, error) {
+	return runETL(c, subject, s, ETLToPostgres(), func(r *etlRound) error {
+		w, err := open(r.dir)
+		if err != nil {
+			return err
+		}
+		return errors.Join(r.toWarehouse(w), w.Close())
+	})
+}
+
+func (r *etlRound) toWarehouse(w Warehouse) error {
+	lines, err := r.copyLines()
+	if err != nil {
+		return err
+	}
+	remove := func() error { return nil }
+	task := func(script string) func() error {
+		return func() (err error) {
+			remove, err = r.define("Sql", fmt.Sprintf(`"FactoryName":"Npgsql","ConnectionString":%q`, w.ConnectionString()), script,
+				`,"QuoteTables":false,"SqlTables":[{"TableName":"orders","DocumentIdColumn":"id"}]`)
+			if err != nil {
+				return err
+			}
+			return Until("PostgreSQL has the last order", func() bool {
+				rows, _ := w.Run(fmt.Sprintf("select from orders where id = 'orders/%d'", r.count))
+				return rows == 1
+			})
+		}
+	}
+	copyAll := func() error { return w.Copy("copy orders from stdin", lines) }
+	for _, m := range []struct {
+		name string
+		work func() error
+	}{{ETLCopy, copyAll}, {ETLPostgres, task("")}, {ETLPostgresJS, task(etlScript)}, {ETLPostgresOld, task("")}} {
+		if !r.config.wants(m.name) {
+			continue
+		}
+		_, err := w.Run(emptyOrders)
+		if err == nil && m.name == ETLPostgresOld { // all but the last, which tells of the end
+			err = copyAll()
+			_, failed := w.Run(fmt.Sprintf("delete from orders where id = 'orders/%d'", r.count))
+			err = errors.Join(err, failed)
+		}
+		if _, failed := w.Run("checkpoint"); errors.Join(err, failed) != nil {
+			return errors.Join(err, failed)
+		}
+		if err := r.rate(m.name, m.work); err != nil {
+			return err
+		}
+		if rows, err := w.Run(fmt.Sprintf("select from orders having count(*) = %d", r.count)); err != nil || rows != 1 {
+			return errors.Join(fmt.Errorf("%s: not all orders have a row", m.name), err)
+		}
+		if err := remove(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// copyLines returns what a task makes of the orders. They have nothing that COPY would want escaped.
+func (r *etlRound) copyLines() (lines []byte, _ error) {
+	for i := range r.count {
+		var o struct {
+			No, Company, Employee, OrderedAt, Note string
+			Freight, Lines                         json.RawMessage
+		}
+		if err := json.Unmarshal(r.source.orders(nil, i+1), &o); err != nil {
+			return nil, err
+		}
+		lines = fmt.Appendf(lines, "orders/%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", i+1, o.No, o.Company, o.Employee, o.OrderedAt, o.Freight, o.Lines, o.Note)
+	}
+	return lines, nil
+}
