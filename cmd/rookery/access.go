@@ -139,6 +139,12 @@ var commandsAccess = map[string]commandAccess{
 	"replication hub revoke": callsAPI("DELETE /databases/{db}/admin/tasks/pull-replication/hub/access", access.AdminDatabase),
 	"replication sink add":   callsAPI("POST /databases/{db}/admin/tasks/sink-pull-replication", access.AdminDatabase),
 
+	"connection-string list":   callsAPI("GET /databases/{db}/admin/connection-strings", access.AdminDatabase),
+	"connection-string show":   callsAPI("GET /databases/{db}/admin/connection-strings", access.AdminDatabase),
+	"connection-string put":    callsAPI("PUT /databases/{db}/admin/connection-strings", access.AdminDatabase),
+	"connection-string delete": callsAPI("DELETE /databases/{db}/admin/connection-strings", access.AdminDatabase),
+	"connection-string test":   callsAPI("POST /databases/{db}/admin/connection-strings/test", access.AdminDatabase),
+
 	"task resume-restored": callsAPI("POST /databases/{db}/admin/restore/resume-tasks", access.AdminDatabase),
 
 	"task list":     callsAPI("GET /admin/cluster/tasks", access.Operate),
@@ -146,6 +152,8 @@ var commandsAccess = map[string]commandAccess{
 	"task resume":   callsAPI("POST /databases/{db}/admin/tasks/resume", access.AdminDatabase),
 	"task restart":  callsAPI("POST /databases/{db}/admin/tasks/restart", access.AdminDatabase),
 	"task assign":   callsAPI("POST /databases/{db}/admin/tasks/assign", access.AdminDatabase),
+	"task delete":   callsAPI("DELETE /databases/{db}/admin/tasks", access.AdminDatabase),
+	"task history":  callsAPI("GET /databases/{db}/admin/tasks/history", access.AdminDatabase),
 	"task unassign": callsAPI("POST /databases/{db}/admin/tasks/assign", access.AdminDatabase),
 
 	"etl put":          callsAPI("PUT /databases/{db}/admin/etl", access.AdminDatabase),

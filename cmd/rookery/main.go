@@ -91,7 +91,7 @@ The exit code is 0 for success, 1 if the work failed, and 2 for a mistake in the
 	addGroup(root, "Administration", remoteCommands(
 		newDatabaseCommand(), newIndexCommand(), newDefinitionsCommand(), newSettingsCommand(), newBackupCommand(), newRestoreCommand(), newSubscriptionCommand(), newETLCommand(), newTaskCommand(),
 		newReplicationCommand(),
-		newClusterCommand(), newMaintenanceCommand(),
+		newConnectionStringCommand(), newClusterCommand(), newMaintenanceCommand(),
 	)...)
 	addGroup(root, "Monitoring", remoteCommands(newHealthcheckCommand(), newLogsCommand(), newOperationCommand(), newDebugPackageCommand())...)
 	addGroup(root, "Security", remoteCommands(newCertCommand(), newAPIKeyCommand(), newSecretCommand(), newAuditCommand())...)

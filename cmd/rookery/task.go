@@ -15,7 +15,7 @@ import (
 func newTaskCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "task",
-		Short: "List, pause, restart and move background tasks",
+		Short: "List, pause, restart, move and delete background tasks",
 		Example: `  rookery database expiration http://127.0.0.1:8080/Northwind --enable
   rookery task list http://127.0.0.1:8080
   rookery task pause http://127.0.0.1:8080/Northwind Expiration
@@ -29,7 +29,7 @@ func newTaskCommand() *cobra.Command {
 	assign := onTask("assign URL/DATABASE TASK NODE", "Set the preferred node of a task", "assign", "assigned", 3)
 	assign.Flags().Bool("pin", false, "never run the task on another node")
 	cmd.AddCommand(
-		newTaskListCommand(), restart, assign, newResumeRestoredCommand(),
+		newTaskListCommand(), restart, assign, newResumeRestoredCommand(), newTaskDeleteCommand(), newTaskHistoryCommand(),
 		onTask("pause URL/DATABASE TASK", "Pause a task", "pause", "paused", 2),
 		onTask("resume URL/DATABASE TASK", "Resume a paused task", "resume", "resumed", 2),
 		onTask("unassign URL/DATABASE TASK", "Remove the preferred node of a task", "assign", "unassigned", 2),
@@ -46,6 +46,11 @@ type remoteTask struct {
 		More  bool
 	}
 	LastError struct{ Message string }
+
+	Kind    string
+	TaskID  uint64 // of ETL, queue sinks and replication, like the rest
+	Target  struct{ Location string }
+	Details struct{ Reason string }
 }
 
 // row returns the columns of the table.
@@ -59,8 +64,8 @@ func (t *remoteTask) row() any {
 	return struct {
 		Database, Task, State, Owner, Why, Position string
 		Processed                                   int64
-		Lag, LastError                              string
-	}{t.Database, t.Name, t.State, t.Owner, t.Why, t.Position, t.Processed, lag, t.LastError.Message}
+		Lag, LastError, Kind, Target                string
+	}{t.Database, t.Name, t.State, t.Owner, t.Why, t.Position, t.Processed, lag, cmp.Or(t.Details.Reason, t.LastError.Message), t.Kind, t.Target.Location}
 }
 
 func newTaskListCommand() *cobra.Command {
@@ -85,7 +90,7 @@ func newTaskListCommand() *cobra.Command {
 				fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has no leader: this list may be out of date.\n", got.NodeTag)
 			}
 			if len(got.Tasks) == 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), "No tasks. Create a subscription, or configure expiration, refresh, time series policies or conflict resolution to get one.")
+				fmt.Fprintln(cmd.ErrOrStderr(), "No tasks. Create a subscription, a backup or an ETL task, or configure expiration, refresh, time series policies or conflict resolution to get one.")
 			}
 			return showResults(cmd, got.Tasks, (*remoteTask).row, "table")
 		},

@@ -32,6 +32,15 @@ var everyOption = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "from Ord
 
 var everyBackupMember = state.Backup{ID: 7, Etag: 8, Name: "b", CreatedAt: noon, ServerWide: true, ByOperator: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s")}
 
+var everyConnectionMember = state.ConnectionString{
+	ConnectionName: state.ConnectionName{Type: "Sql", Name: "dw"}, Etag: 8, ByOperator: true, ServerWide: true, Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"),
+}
+
+var everyOngoingMember = state.OngoingTask{
+	Key: 7, ID: 8, Etag: 9, Kind: state.SQLEtlKind, Name: "e", CreatedAt: noon, ConnectionString: everyConnectionMember.ConnectionName, ServerWide: true,
+	Definition: json.RawMessage(`{"x":"<"}`), Secrets: []byte("s"), History: []state.PastDefinition{{Etag: 7, At: noon, Name: "d", ConnectionString: "dw", Definition: json.RawMessage(`{}`)}},
+}
+
 // allCommands has every command with no member zero.
 var allCommands = []state.Command{
 	state.CreateDatabase{Name: "a", Record: json.RawMessage(`{"x":"<"}`), ReplicationFactor: 1, Encrypted: true, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3},
@@ -53,6 +62,14 @@ var allCommands = []state.Command{
 	state.DeleteBackup{Name: "a", DatabaseID: id1, ID: 7},
 	state.PutServerWideBackup{Backup: state.ServerWideBackup{Backup: everyBackupMember, Paused: true, Assign: state.Assignment{Mentor: "A"}, Excluded: []string{"a"}}},
 	state.DeleteServerWideBackup{ID: 7},
+	state.PutOngoingTask{Name: "a", DatabaseID: id1, Task: everyOngoingMember, Paused: new(true), Assign: &state.Assignment{Mentor: "A"}, Copied: true, Progress: []byte("p")},
+	state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: 7},
+	state.PutConnectionString{Name: "a", DatabaseID: id1, String: everyConnectionMember},
+	state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: everyConnectionMember.ConnectionName},
+	state.PutServerWideReplication{Replication: state.ServerWideReplication{
+		Task: everyOngoingMember, To: everyConnectionMember, Paused: true, Assign: state.Assignment{Mentor: "A"}, Excluded: []string{"a"},
+	}},
+	state.DeleteServerWideReplication{Key: 7},
 	values.PutCompareExchange{Name: "a", Key: "k", Index: 7, Value: json.RawMessage(`{"Object":1.50}`), Expires: noon},
 	values.DeleteCompareExchange{Name: "a", Key: "k", Index: 7},
 	values.ExpireCompareExchange{Name: "a"},
@@ -128,7 +145,7 @@ func TestDecodeProposal_Refuses(t *testing.T) {
 	proposal(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable) // by a newer version, which says so
 	proposal(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
 	proposal(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
-	proposal(`{"Type":"SetDisabled","Version":5,"Command":{}}`, fault.Unavailable)
+	proposal(`{"Type":"SetDisabled","Version":6,"Command":{}}`, fault.Unavailable)
 }
 
 // entryOf is p as the log hands it over.

@@ -15,9 +15,10 @@ import (
 
 // notRun has a part of each example that this test cannot run, and why.
 var notRun = map[string]string{
-	"s3://":                "needs S3; test/targets has it",
-	"cert acme":            "needs a certificate authority; the Pebble tests run it",
-	"operation kill-query": "needs the ID of a query that is running; TestOperation_CancelsAndKills runs it",
+	"s3://":                  "needs S3; test/targets has it",
+	"connection-string test": "needs PostgreSQL; TestConnectionString_PutsAndTests runs it",
+	"cert acme":              "needs a certificate authority; the Pebble tests run it",
+	"operation kill-query":   "needs the ID of a query that is running; TestOperation_CancelsAndKills runs it",
 }
 
 // endless finds the examples that run until they are interrupted.
@@ -32,6 +33,7 @@ var before = map[string]string{
 	"restore":              `rookery backup create $D $PWD/backups`,
 	"task resume-restored": `rookery backup create $D $PWD/backups; rookery restore $D-copy $PWD/backups`,
 	"inspect io":           `curl -sf "$U/databases/Northwind/debug/io-metrics?format=file" > io-metrics.ndjson`,
+	"connection-string":    `export DW_PASSWORD=x`,
 	"secret":               `echo '{}' > credentials.json; export ORDERS_PASSWORD=x`,
 	"audit":                `until rookery audit verify $U | grep -qv "without an anchor"; do sleep 1; done; mkdir copy-of-a; cp -r data/audit copy-of-a/`,
 	"cluster token":        `rookery cluster token create $U; ID=$(rookery cluster token list $U | awk 'NR == 2 { print $1 }')`,

@@ -129,6 +129,7 @@ func administer(c *client) error {
 	c.about = " " + cmd.Type()
 	_, err := c.l.Cluster().Propose(c.ctx, cluster.Proposal{Command: cmd})
 	administerBackups(c)
+	administerOngoing(c)
 	return c.live(err)
 }
 

@@ -22,8 +22,8 @@ func TestDecodeState_Refuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	f(``, fault.Corrupt)
-	f(`{"Version":8}`, fault.Unavailable)
-	f(`{"Version":8,"Index":"1-7","Nodes":{}}`, fault.Unavailable) // members may have other types then
+	f(`{"Version":9}`, fault.Unavailable)
+	f(`{"Version":9,"Index":"1-7","Nodes":{}}`, fault.Unavailable) // members may have other types then
 	f(`{"Version":1}`, fault.Corrupt)
 	f(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"a"}]}`, fault.Corrupt)
 	f(`{"Version":1,"ClusterID":"c","Nodes":[{"Tag":"B"},{"Tag":"A"}]}`, fault.Corrupt)

@@ -18,6 +18,8 @@ type PutOngoingTask struct {
 	Assign *Assignment `json:",omitempty"`
 	// Copied says that it comes from a backup or an export. Its connection string may be missing then.
 	Copied bool `json:",omitempty"`
+	// Progress is as ChangeTask.Restart.
+	Progress []byte `json:",omitempty"`
 }
 
 // DeleteOngoingTask removes an ongoing task with its progress. Errors: *DatabaseMissingError, *OngoingMissingError, *OngoingConflictError.
@@ -52,7 +54,7 @@ func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, 
 	}
 	kind, _ := FindOngoingKind(t.Kind)
 	d = d.withoutKept(kind.Member, t.Name).changed(e)
-	if err := d.changeTask(e, d.setOngoing(e, t), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign}); err != nil {
+	if err := d.changeTask(e, d.setOngoing(e, t), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign, Restart: cmd.Progress}); err != nil {
 		return nil, nil, err
 	}
 	return s.with(d), done(t.Name), nil

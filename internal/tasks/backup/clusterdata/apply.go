@@ -46,7 +46,7 @@ func (d *Data) Apply(ctx context.Context, into Into) (notes []string, err error)
 	if err != nil {
 		return nil, err
 	}
-	a := &applier{Data: d, Into: into, name: record.Name, id: record.ID}
+	a := &applier{Data: d, Into: into, name: record.Name, id: record.ID, numbers: map[uint64]uint64{}}
 	for _, step := range [...]struct {
 		what string
 		do   func(context.Context) error
@@ -58,6 +58,8 @@ func (d *Data) Apply(ctx context.Context, into Into) (notes []string, err error)
 		{"database record", a.record},
 		{"server-wide analyzers and sorters", a.code},
 		{"subscriptions", a.subscriptions},
+		{"ETL, queue sinks and replication", a.ongoing},
+		{"dead letters", func(ctx context.Context) error { return deadletter.Renumber(ctx, a.DB, a.numbers) }},
 		{"tasks", a.tasks},
 		{"lock mode", a.lock},
 	} {
@@ -73,6 +75,7 @@ type applier struct {
 	Into
 	name, id string
 	notes    []string
+	numbers  map[uint64]uint64 // the new ID of each subscription, and the new Key of each ongoing task, by its old one
 }
 
 func (a *applier) note(format string, args ...any) {
@@ -202,7 +205,6 @@ func (a *applier) code(ctx context.Context) error {
 
 // subscriptions go on where they were: positions are made of change vectors, which every restore keeps.
 func (a *applier) subscriptions(ctx context.Context) error {
-	numbers := map[uint64]uint64{}
 	for _, e := range a.of(subscriptionKind) {
 		def, err := decode[state.Subscription](&e)
 		if err != nil {
@@ -225,9 +227,39 @@ func (a *applier) subscriptions(ctx context.Context) error {
 		if !ok {
 			return &state.SubscriptionMissingError{Name: def.Name}
 		}
-		numbers[old] = made.ID
+		a.numbers[old] = made.ID
 	}
-	return deadletter.Renumber(ctx, a.DB, numbers)
+	return nil
+}
+
+// ongoing tasks go on where they were, like subscriptions, once they have their connection strings.
+func (a *applier) ongoing(ctx context.Context) error {
+	for _, e := range a.of(ongoingKind) {
+		old, err := decode[ongoingTask](&e)
+		if err != nil {
+			return err
+		}
+		def := state.OngoingTask{Kind: old.Kind, Name: e.Key, ConnectionString: old.ConnectionString, Definition: old.Definition}
+		progress, err := a.seal(def.Task(), a.get(ongoingProgressKind, e.Key))
+		if err != nil {
+			return err
+		}
+		if err := a.Cluster.Propose(ctx, state.PutOngoingTask{Name: a.name, DatabaseID: a.id, Task: def, Paused: &old.Paused, Progress: progress, Copied: true}); err != nil {
+			return err
+		}
+		record, err := a.Cluster.Record()
+		if err != nil {
+			return err
+		}
+		made, ok := record.OngoingByName(def.Name)
+		if !ok {
+			return &state.OngoingMissingError{TaskName: def.Task()}
+		}
+		if a.numbers[old.Key] = made.Key; def.ConnectionString.Name != "" {
+			a.note("Task %q needs the connection string %q of type %s, which backups do not contain: create it before you resume the task.", def.Name, def.ConnectionString.Name, def.ConnectionString.Type)
+		}
+	}
+	return nil
 }
 
 func (a *applier) seal(task state.TaskName, progress []byte) ([]byte, error) {

@@ -123,7 +123,7 @@ func (s *Source) smallEntries(now *state.State, d *state.Database, v *values.Vie
 		}
 	}
 	for _, t := range d.Tasks {
-		if t.Paused && t.Kind != state.BackupKind {
+		if t.Paused && t.Kind != state.BackupKind && !t.IsOngoing() {
 			list = append(list, entryOf(pausedKind, t.Kind+"/"+t.Name, t.TaskName))
 		}
 	}
@@ -142,11 +142,32 @@ func (s *Source) smallEntries(now *state.State, d *state.Database, v *values.Vie
 			list = append(list, entry{Kind: backupKind, Key: b.Name, Value: bytes.TrimSpace(b.Definition)})
 		}
 	}
+	if list, err = s.appendOngoing(list, d); err != nil {
+		return nil, err
+	}
 	for identity, err := range v.Identities() {
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, entryOf(identityKind, identity.Name, identity.Last))
+	}
+	return list, nil
+}
+
+func (s *Source) appendOngoing(list []entry, d *state.Database) ([]entry, error) {
+	for _, def := range d.Ongoing {
+		if def.ServerWide {
+			continue
+		}
+		task := d.Task(def.Task())
+		progress, err := s.progressOf(task)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, entryOf(ongoingKind, def.Name, ongoingTask{Key: def.Key, Kind: def.Kind, Paused: task.Paused, ConnectionString: def.ConnectionString, Definition: def.Definition}))
+		if len(progress) > 0 {
+			list = append(list, entry{Kind: ongoingProgressKind, Key: def.Name, Value: progress})
+		}
 	}
 	return list, nil
 }
@@ -162,7 +183,7 @@ func (s *Source) progressOf(t state.Task) ([]byte, error) {
 		text, ok = keys.OpenValue(nil, text, t.SealedFor())
 	}
 	if !ok || !json.Valid(text) {
-		return nil, fmt.Errorf("the position of subscription %q cannot be read with the key of this replica", t.Name)
+		return nil, fmt.Errorf("the position of task %q cannot be read with the key of this replica", t.Name)
 	}
 	return bytes.TrimSpace(text), nil
 }

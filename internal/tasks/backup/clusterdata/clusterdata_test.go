@@ -163,8 +163,9 @@ func TestRecord_EachMemberIsCarriedOrLeftOutOnPurpose(t *testing.T) {
 			}
 		}
 	}
-	f(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups rest", "Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore")
+	f(reflect.TypeFor[state.Database](), "LockMode Settings Client Tasks Subscriptions Backups Ongoing rest", "ConnectionStrings Name ID Etag Disabled Deletion Encrypted Topology SubscriptionsEtag BackupsEtag Restore")
 	f(reflect.TypeFor[state.Task](), "TaskName Paused Progress", "Mentor Pinned Home Term Holder Sequence")
+	f(reflect.TypeFor[state.OngoingTask](), "Key Kind Name ConnectionString Definition", "ID Etag CreatedAt ServerWide Secrets History")
 	f(reflect.TypeFor[state.Backup](), "Name Definition", "ID Etag CreatedAt ServerWide ByOperator Secrets")
 }
 
@@ -251,6 +252,33 @@ func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
 	if got := backuptest.Digest(t, db); len(got) != len(names) {
 		t.Errorf("left are %v", got)
 	}
+}
+
+func TestApply_RestoresOngoingTasksWithoutConnectionStrings(t *testing.T) {
+	s, db := newShop(t), openCopy(t)
+	s.Encrypted = true
+	id, dw := recordOf(t, s.Cluster, "shop").ID, state.ConnectionName{Type: "Sql", Name: "dw"}
+	s.propose(state.PutConnectionString{Name: "shop", DatabaseID: id, String: state.ConnectionString{ConnectionName: dw, Definition: json.RawMessage(`{"Host":"hunter"}`)}})
+	def := state.OngoingTask{Kind: state.SQLEtlKind, Name: "etl", ConnectionString: dw, Definition: json.RawMessage(`{"a":1}`), Secrets: []byte("hunter")}
+	key := backuptest.Propose(t, s.Cluster, state.PutOngoingTask{Name: "shop", DatabaseID: id, Task: def, Paused: new(true), Progress: []byte(`{"Position":"p"}`)}).Index
+	must(t, db.Do(t.Context(), &deadletter.Record{Task: key, Put: []deadletter.Entry{{ID: "users/1", Error: "bad", Dead: true}}}))
+	if file := s.capture(); strings.Contains(file, "hunter") || strings.Contains(file, "aHVudGVy") {
+		t.Errorf("the backup has credentials:\n%s", file)
+	}
+	c, notes := s.restore(clusterdata.Into{DB: db})
+	d := recordOf(t, c, "copy")
+	got, _ := d.OngoingByName("etl")
+	if task := d.Task(got.Task()); string(got.Definition) != `{"a":1}` || got.ConnectionString != dw || !task.Paused || string(task.Progress) != `{"Position":"p"}` ||
+		!strings.Contains(fmt.Sprint(notes), `needs the connection string "dw"`) {
+		t.Errorf("got %+v with %+v and notes %q", got, task, notes)
+	}
+	must(t, db.View(func(tx *storage.ReadTx) error {
+		e, _, err := deadletter.List{DB: db, Task: got.Key}.Get(tx, deadletter.Key{ID: "users/1"})
+		if e.Error != "bad" {
+			t.Errorf("its dead letter is %+v", e)
+		}
+		return err
+	}))
 }
 
 func TestRead_FindsDamage(t *testing.T) {

@@ -26,16 +26,18 @@ const (
 	endKind  kind = "End"  // last: its key is the sum of all before
 	goneKind kind = "Gone" // its key is the name of an entry that is no more
 
-	memberKind       kind = "Record"       // a member of the record
-	omittedKind      kind = "Omitted"      // one that may have credentials, and is not there
-	codeKind         kind = "Code"         // the server-wide analyzers, or sorters
-	pausedKind       kind = "Paused"       // a state.TaskName
-	subscriptionKind kind = "Subscription" // a state.Subscription
-	progressKind     kind = "Progress"     // of a subscription, as its task has saved it
-	backupKind       kind = "Backup"       // a definition without secrets
-	identityKind     kind = "Identity"     // the last number
-	valueKind        kind = "Value"        // an exchange
-	transactionKind  kind = "Transaction"  // a values.PendingTransaction
+	memberKind          kind = "Record"          // a member of the record
+	omittedKind         kind = "Omitted"         // one that may have credentials, and is not there
+	codeKind            kind = "Code"            // the server-wide analyzers, or sorters
+	pausedKind          kind = "Paused"          // a state.TaskName
+	subscriptionKind    kind = "Subscription"    // a state.Subscription
+	progressKind        kind = "Progress"        // of a subscription, as its task has saved it
+	backupKind          kind = "Backup"          // a definition without secrets
+	ongoingKind         kind = "Ongoing"         // an ongoingTask
+	ongoingProgressKind kind = "OngoingProgress" // apart from that, since it changes more often
+	identityKind        kind = "Identity"        // the last number
+	valueKind           kind = "Value"           // an exchange
+	transactionKind     kind = "Transaction"     // a values.PendingTransaction
 )
 
 // entry is a line of a capture.
@@ -53,6 +55,15 @@ type head struct {
 	DecisionID string // of its cluster-wide transactions
 	Index      uint64 // of the cluster's log
 	Base       string `json:",omitempty"` // the sum of the capture before; empty when this one is whole
+}
+
+// ongoingTask is an ETL, queue sink or replication task without its secrets. No backup has its connection string: a restored copy must not write where the original does before somebody says so.
+type ongoingTask struct {
+	Key              uint64
+	Kind             string
+	Paused           bool                 `json:",omitempty"`
+	ConnectionString state.ConnectionName `json:",omitzero"`
+	Definition       json.RawMessage
 }
 
 // exchange is a compare-exchange value.

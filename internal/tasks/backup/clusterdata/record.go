@@ -14,7 +14,7 @@ import (
 var carried = slices.Concat(indexMembers, []string{
 	"LockMode", "Settings", "Client", "Studio", "ConflictSolverConfig", "DocumentsCompression", "Sorters", "Analyzers",
 	"Revisions", "RevisionsForConflicts", "TimeSeries", "Expiration", "Refresh",
-	"ExternalReplications", "HubPullReplications", "RavenEtls", "SqlEtls", "OlapEtls", "ElasticSearchEtls", "QueueEtls",
+	"ExternalReplications", "HubPullReplications", "RavenEtls", "SqlEtls", "OlapEtls", "ElasticSearchEtls", "QueueEtls", "QueueSinks",
 })
 
 var indexMembers = []string{"Indexes", "AutoIndexes", "IndexesHistory"}

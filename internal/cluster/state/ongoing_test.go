@@ -1,0 +1,191 @@
+package state_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+var dw = state.ConnectionName{Type: "Sql", Name: "dw"}
+
+func putString(name state.ConnectionName, definition string) state.PutConnectionString {
+	return state.PutConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionString{ConnectionName: name, Definition: json.RawMessage(definition)}}
+}
+
+func putOngoing(t state.OngoingTask) state.PutOngoingTask {
+	return state.PutOngoingTask{Name: "a", DatabaseID: id1, Task: t}
+}
+
+func etlNamed(name string) state.OngoingTask {
+	return state.OngoingTask{Kind: state.SQLEtlKind, Name: name, ConnectionString: dw, Definition: json.RawMessage(`{}`)}
+}
+
+func beginOngoing(t *testing.T, record string) *story {
+	t.Helper()
+	s := &story{t: t, state: begin(t)}
+	s.mustApply(state.RaiseVersion{To: state.OngoingVersion})
+	s.create("a", record)
+	return s
+}
+
+// wantOngoing compares the tasks and connection strings of a database, as a snapshot has them.
+func (s *story) wantOngoing(database, want string) {
+	s.t.Helper()
+	again, err := state.DecodeState(state.AppendState(nil, s.state))
+	if err != nil || !bytes.Equal(state.AppendState(nil, again), state.AppendState(nil, s.state)) || len(again.ServerWideReplications) != len(s.state.ServerWideReplications) {
+		s.t.Fatalf("the state does not survive a snapshot: %v", err)
+	}
+	d, _ := again.Database(database)
+	var list []string
+	for _, t := range d.Ongoing {
+		list = append(list, t.Name)
+	}
+	for _, c := range d.ConnectionStrings {
+		list = append(list, c.Type+":"+c.Name)
+	}
+	if got := strings.Join(list, "; "); got != want || len(d.Tasks) != len(d.Ongoing) {
+		s.t.Errorf("%s has %q and %d tasks, want %q", database, got, len(d.Tasks), want)
+	}
+}
+
+func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
+	s := beginOngoing(t, `{"SqlEtls":[{"Name":"Old"},{"Name":"other"}]}`)
+	wantRefused[*state.ConnectionMissingError](t, s.apply(putOngoing(etlNamed("old"))), fault.Invalid)
+	s.mustApply(putString(dw, `{}`))
+	key := s.applyAs("r1", putOngoing(etlNamed("old"))).Index
+	if again := s.applyAs("r1", putOngoing(etlNamed("old"))); again.Err != nil || again.Index != key {
+		t.Errorf("the repeated request gave %+v", again)
+	}
+	if got := string(s.database("a").Field("SqlEtls")); got != `[{"Name":"other"}]` {
+		t.Errorf("the record keeps %s", got)
+	}
+	hub := state.OngoingTask{Kind: state.HubKind, Name: "OLD", Definition: json.RawMessage(`{}`)}
+	wantRefused[*state.OngoingConflictError](t, s.apply(putOngoing(hub)), fault.Conflict)
+	wantRefused[*state.InvalidCommandError](t, s.apply(putOngoing(etlNamed(state.ServerWideReplicationPrefix+"x"))), fault.Invalid)
+
+	etl := s.database("a").Ongoing[0]
+	term := s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: etl.Task(), After: key}}}).Index
+	s.mustApply(state.SaveTasks{Name: "a", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{{Task: etl.Task(), Term: term, Sequence: 1, Progress: []byte("p")}}})
+	old := etl.Task()
+	etl.Name = "new"
+	id := s.mustApply(putOngoing(etl)).Index
+	wantRefused[*state.OngoingConflictError](t, s.apply(putOngoing(etl)), fault.Conflict)
+	d := s.database("a")
+	if got, task := d.Ongoing[0], d.Task(etl.Task()); got.Key != key || got.ID != id || string(task.Progress) != "p" || task.Holder != "" {
+		t.Errorf("the renamed task is %+v with %+v", got, task)
+	}
+	if !bytes.Equal(old.SealedFor(), etl.Task().SealedFor()) {
+		t.Error("sealed progress does not survive the new name")
+	}
+	s.mustApply(state.ClaimTasks{Name: "a", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: old}}})
+	wantRefused[*state.OngoingMissingError](t, s.apply(state.ChangeTask{Name: "a", DatabaseID: id1, Task: old, Paused: new(true)}), fault.NotFound)
+	s.mustApply(state.UpdateDatabase{Name: "a", Record: json.RawMessage(`{}`)})
+	s.wantOngoing("a", "new; Sql:dw")
+
+	wantRefused[*state.ConnectionConflictError](t, s.apply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: dw}), fault.Conflict)
+	s.mustApply(state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: key})
+	s.mustApply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionName{Type: "Sql", Name: "DW"}})
+	s.wantOngoing("a", "")
+}
+
+func TestOngoing_StartsAgainOnlyAfterAChange(t *testing.T) {
+	s := beginOngoing(t, `{}`)
+	to := state.ConnectionName{Type: "Raven", Name: "b"}
+	s.mustApply(putString(to, `{}`))
+	id := s.mustApply(putOngoing(state.OngoingTask{Kind: state.ReplicationKind, Name: "r", ConnectionString: to, Definition: json.RawMessage(`{}`)})).Index
+	want := func(etag uint64) {
+		t.Helper()
+		if d := s.database("a"); d.OngoingEtag(d.Ongoing[0]) != etag || d.Ongoing[0].ID != id {
+			t.Errorf("got etag %d and ID %d, want %d and %d", d.OngoingEtag(d.Ongoing[0]), d.Ongoing[0].ID, etag, id)
+		}
+	}
+	s.mustApply(putOngoing(s.database("a").Ongoing[0]))
+	s.mustApply(putString(to, `{}`))
+	want(id)
+	stale := putString(to, `{"x":2}`)
+	stale.String.Etag = s.database("a").ConnectionStrings[0].Etag
+	want(s.mustApply(putString(to, `{"x":1}`)).Index)
+	wantRefused[*state.ConnectionConflictError](t, s.apply(stale), fault.Conflict) // its secrets were those for another host
+}
+
+func TestOngoing_KeepsAShortHistory(t *testing.T) {
+	s := beginOngoing(t, `{}`)
+	s.mustApply(putString(dw, `{}`))
+	etl := etlNamed("e")
+	f := func(want string, definitions ...string) {
+		t.Helper()
+		for _, text := range definitions {
+			etl.Definition = json.RawMessage(fmt.Sprintf(`{"v":%q}`, text))
+			s.mustApply(putOngoing(etl))
+			etl = s.database("a").Ongoing[0]
+		}
+		got := ""
+		for _, p := range etl.Definitions() {
+			got += string(p.Definition[6])
+		}
+		if got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	f("21", "1", "2", "2")
+	f("65432", "3", "4", "5", "6")
+	f("98", strings.Repeat("7", 100<<10), strings.Repeat("8", 100<<10), "9")
+}
+
+func TestConnectionString_MissingSaysWhatThereIs(t *testing.T) {
+	s := beginOngoing(t, `{"SqlConnectionStrings":{"kept":{}}}`)
+	s.mustApply(putString(state.ConnectionName{Type: "Sql", Name: "dw-test"}, `{}`))
+	s.mustApply(putString(state.ConnectionName{Type: "Queue", Name: "q"}, `{}`))
+	for name, want := range map[string]string{"dw": `no connection string "dw" of type Sql; there is "dw-test"`, "q": "has the type Queue", "kept": "only stored there"} {
+		if err := s.database("a").MissingConnection(state.ConnectionName{Type: "Sql", Name: name}); !strings.Contains(err.Error(), want) {
+			t.Errorf("got %q, want %q", err, want)
+		}
+	}
+	s.mustApply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionName{Type: "Sql", Name: "kept"}})
+	if got := string(s.database("a").Field("SqlConnectionStrings")); got != `{}` {
+		t.Errorf("the record keeps %s", got)
+	}
+}
+
+func TestServerWideReplication_ReachesAllButExcluded(t *testing.T) {
+	s := beginOngoing(t, `{}`)
+	both := func(name string) string {
+		return state.ServerWideReplicationPrefix + name + "; Raven:" + state.ServerWideConnectionPrefix + name
+	}
+	r := state.ServerWideReplication{
+		Task: state.OngoingTask{Name: "dr", Definition: json.RawMessage(`{}`)}, To: state.ConnectionString{Definition: json.RawMessage(`{}`)}, Paused: true, Excluded: []string{"C"},
+	}
+	key := s.mustApply(state.PutServerWideReplication{Replication: r}).Index
+	s.create("b", `{}`)
+	s.create("c", `{}`)
+	s.wantOngoing("a", both("dr"))
+	s.wantOngoing("b", both("dr"))
+	s.wantOngoing("c", "")
+
+	copied := s.database("a").Ongoing[0]
+	own := state.OngoingTask{Kind: state.RavenEtlKind, Name: "mine", ConnectionString: copied.ConnectionString, Definition: json.RawMessage(`{}`)}
+	for _, cmd := range []state.Command{
+		putOngoing(copied), putOngoing(own), putString(copied.ConnectionString, `{}`),
+		state.DeleteOngoingTask{Name: "a", DatabaseID: id1, Key: key},
+		state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: copied.ConnectionString},
+		state.ChangeTask{Name: "a", DatabaseID: id1, Task: copied.Task(), Paused: new(false)},
+	} {
+		if err := s.apply(cmd).Err; fault.Of(err) != fault.Conflict {
+			t.Errorf("%s of one database: got %v", cmd.Type(), err)
+		}
+	}
+
+	r = s.state.ServerWideReplications[0]
+	r.Task.Name, r.Excluded = "renamed", []string{"b"}
+	s.mustApply(state.PutServerWideReplication{Replication: r})
+	s.wantOngoing("a", both("renamed"))
+	s.wantOngoing("b", "")
+	s.wantOngoing("c", both("renamed"))
+	s.mustApply(state.DeleteServerWideReplication{Key: key})
+	s.wantOngoing("a", "")
+}

@@ -1,0 +1,214 @@
+package connection_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+func parse(t *testing.T, text string) connection.String {
+	t.Helper()
+	c, err := connection.ParseAs([]byte(text), "", "n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func sql(factory, text string) string {
+	quoted, _ := json.Marshal(text)
+	return `{"Type":"Sql","FactoryName":"` + factory + `","ConnectionString":` + string(quoted) + `}`
+}
+
+func rabbit(url string) string {
+	return `{"Type":"Queue","BrokerType":"rabbitmq","RabbitMqConnectionSettings":{"ConnectionString":"` + url + `"}}`
+}
+
+func kafka(servers, options string) string {
+	return `{"Type":"Queue","BrokerType":"Kafka","KafkaConnectionSettings":{"BootstrapServers":"` + servers + `","ConnectionOptions":{` + options + `}}}`
+}
+
+func TestPairs(t *testing.T) {
+	f := func(text, want string) {
+		t.Helper()
+		pairs, err := connection.Pairs(text)
+		got := ""
+		for _, p := range pairs {
+			got += p.Name() + "<" + p.Value + ">"
+		}
+		if err != nil {
+			got = err.Error()
+		}
+		if err == nil && got != want || !strings.Contains(got, want) || err != nil && strings.Contains(got, "hunter") {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+	f(` Host = db ;; User ID=a b;Empty=;Last=x=y`, "host<db>userid<a b>empty<>last<x=y>")
+	f(`A='x;''y"' ; B=" z""";C=it's`, `a<x;'y">b< z">c<it's>`)
+	f(`Password=a;hunter2`, "no key=value at byte 12")
+	f(`Password='hunter2`, "quote at byte 10")
+	f(`Password='a'hunter2`, "semicolon at byte 13")
+}
+
+// Each has the secret hunter2 wherever one can stand.
+var withSecrets = []struct{ text, driver, location string }{
+	{sql("Npgsql", `Host=db;Database=dw;Password='a;hunter2';SSL Password=hunter2;PWD=hunter2;pwd=hunter2b`), load.PostgreSQL, "db:5432/dw"},
+	{sql("MySql.Data.MySqlClient", `Server=::1;Port=3307;Uid=u;Pwd=hunter2`), load.MySQL, "[::1]:3307"},
+	{sql("Microsoft.Data.SqlClient", `Data Source=tcp:db,1433;Initial Catalog=dw;Access Token=hunter2`), load.SQLServer, "tcp:db,1433/dw"},
+	{sql("Npgsql", `postgres://u:hunter2/#@x@db:5433/dw?sslpassword=hunter2`), load.PostgreSQL, "postgres://db:5433/dw"},
+	{sql("Npgsql", `postgres://db/dw?password=a@hunter2`), load.PostgreSQL, ""},
+	{sql("Npgsql", `host=db password=hunter2`), load.PostgreSQL, ""},
+	{sql("MySqlConnector.MySqlConnectorFactory", `u:hunter2@tcp(db)/dw?tls=true`), load.MySQL, ""},
+	{sql("Oracle.ManagedDataAccess.Client", `scott/hunter2@db`), "", ""},
+	{rabbit("amqps://u:hunter2@mq/vhost"), load.RabbitMQ, "amqps://mq/vhost"},
+	{rabbit("u:hunter2@mq"), load.RabbitMQ, "mq"},
+	{kafka("k:9092", `"sasl.password":"hunter2","ssl.key.pem":"hunter2","sasl.oauthbearer.client.secret":"hunter2","x":"-----BEGIN PRIVATE KEY hunter2"`), load.Kafka, "k:9092"},
+	{`{"Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://b/"],"ApiKey":"hunter2","Certificate":"hunter2"}`, load.Rookery, "https://b/databases/b"},
+	{`{"Type":"Olap","S3Settings":{"BucketName":"b","AwsSecretKey":"hunter2"},"FtpSettings":{"Password":"hunter2"}}`, load.Parquet, "s3://b"},
+	{`{"Type":"ElasticSearch","Nodes":["https://u:hunter2@es"],"Authentication":{"ApiKey":{"ApiKey":"hunter2","EncodedApiKey":"hunter2"},"Basic":{"Password":"hunter2"},
+		"Certificate":{"CertificatesBase64":["hunter2"]}}}`, load.Elasticsearch, "https://es"},
+}
+
+func TestString_ShowsNoSecretAndLosesNone(t *testing.T) {
+	for _, one := range withSecrets {
+		c := parse(t, one.text)
+		before := string(c.JSON())
+		shown, secrets := c.Split()
+		shown = parse(t, string(shown.JSON()))
+		if all := fmt.Sprintf("%s %v %+v %s", shown.JSON(), c, &c, c.RedactText(fmt.Sprint(secrets))); strings.Contains(all, "hunter2") {
+			t.Errorf("%s shows %s", one.text, all)
+		}
+		driver, _ := c.Driver()
+		if err := errors.Join(c.Validate(), shown.Validate()); err != nil || driver != one.driver || strings.Trim(c.Location(), "*") != one.location {
+			t.Errorf("%s: got %q at %q, and %v", one.text, driver, c.Location(), err)
+		}
+		joined, err := shown.Join(secrets)
+		putBack, err2 := shown.WithSecretsOf(shown, secrets)
+		if string(joined.JSON()) != before || string(putBack.JSON()) != before || string(c.JSON()) != before {
+			t.Errorf("%s comes back as %s (%v) and %s (%v)", before, joined.JSON(), err, putBack.JSON(), err2)
+		}
+		if _, err := shown.WithSecretsOf(connection.String{}, nil); fault.Of(err) != fault.Invalid {
+			t.Errorf("%s without stored secrets: got %v", shown.JSON(), err)
+		}
+	}
+}
+
+func TestString_KeepsASecretOnlyForTheSameRecipient(t *testing.T) {
+	f := func(text, from, to string, keeps bool) {
+		t.Helper()
+		old, secrets := parse(t, text).Split()
+		c, err := parse(t, strings.Replace(string(old.JSON()), from, to, 1)).WithSecretsOf(old, secrets)
+		if (err == nil) != keeps || keeps != strings.Contains(string(c.JSON()), "hunter2") {
+			t.Errorf("%s to %s: got %s and %v", from, to, c.JSON(), err)
+		}
+	}
+	pg := sql("Npgsql", "Host=db;Database=dw;SSL Mode=VerifyFull;Password=hunter2")
+	f(pg, "Database=dw", "Database=other;Timeout=3", true)
+	f(pg, "***", "'***'", true)
+	f(pg, "Host=db", "Host=other", false)
+	f(pg, "***", "***;Server=other", false)
+	f(pg, "***", "***;Port=1", false)
+	f(pg, "VerifyFull", "Disable", false)
+	f(pg, "Password", "Pwd", false)
+	f(pg, "Npgsql", "MySql.Data.MySqlClient", false)
+	f(rabbit("amqps://u:hunter2@mq/"), "@mq", "@other", false)
+	f(rabbit("amqps://u:hunter2@mq/"), "amqps", "amqp", false)
+	k := kafka("k:9092", `"sasl.password":"hunter2"`)
+	f(k, `"sasl.`, `"linger.ms":"5","sasl.`, true)
+	f(k, `"sasl.`, `"bootstrap.servers":"other","sasl.`, false)
+	f(k, "k:9092", "other:9092", false)
+	raven := `{"Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://b"],"ApiKey":"hunter2"}`
+	f(raven, `"https://b"`, `"https://b","https://other"`, false)
+	f(raven, `"ApiKey"`, `"Authority":"mine","ApiKey"`, false)
+	f(`{"Type":"ElasticSearch","Nodes":["https://es"],"Authentication":{"Basic":{"Password":"hunter2"}}}`, "//es", "//other", false)
+	f(`{"Type":"Olap","S3Settings":{"AwsSecretKey":"hunter2"}}`, `"CustomServerUrl":""`, `"CustomServerUrl":"https://other"`, false)
+}
+
+func TestString_RefusesWithAHint(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"Type":"Ai"}`:                                  "use Raven, Sql",
+		`{"Type":"Sql","ConnectionString":7}`:            "ConnectionString cannot be this number",
+		`{"Type":"Sql","ConnectionString":hunter2}`:      "not valid JSON at byte",
+		`{"Type":"Queue","BrokerType":"AmazonSqs"}`:      "supports Kafka and RabbitMq",
+		sql("", "Host=db"):                               "FactoryName is missing",
+		sql("Npgsql", "Password=a;hunter2"):              "at byte 12",
+		sql("Oracle.ManagedDataAccess.Client", "Host=x"): "can store but not connect",
+		`{"Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://u:hunter2@b"]}`: "has credentials",
+	} {
+		c, err := connection.ParseAs([]byte(text), "", "n")
+		if err == nil {
+			err = c.Validate()
+		}
+		if err == nil {
+			_, err = c.Driver()
+		}
+		if fault.Of(err) != fault.Invalid || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func TestString_Privileges(t *testing.T) {
+	for text, want := range map[string]int{
+		sql("Npgsql", "Host=db;Password=/x"):                                                    0,
+		sql("Npgsql", "Host=db,/run/postgresql;Root Certificate=ca.pem;Passfile=p"):             3,
+		sql("Npgsql", "postgres://db/dw?sslkey=k"):                                              1,
+		rabbit("amqps://mq/?keyfile=k"):                                                         1,
+		kafka("k", `"ssl.ca.pem":"x","ssl.key.location":"k"`):                                   1,
+		`{"Type":"Queue","KafkaConnectionSettings":{"UseRavenCertificate":true}}`:               1,
+		`{"Type":"Olap","LocalSettings":{"FolderPath":"/x"},"S3Settings":{"SecretName":"key"}}`: 2,
+	} {
+		if got := parse(t, text).Privileges(); len(got) != want {
+			t.Errorf("%s: got %v, want %d", text, got, want)
+		}
+	}
+}
+
+func TestString_Redact(t *testing.T) {
+	f := func(text, message, want string) {
+		t.Helper()
+		err := parse(t, text).Redact(fmt.Errorf("%s: %w", message, io.EOF))
+		if err.Error() != want+": EOF" || !errors.Is(err, io.EOF) {
+			t.Errorf("got %q, want %q", err, want)
+		}
+	}
+	f(sql("Npgsql", `Password='it''s a/b'`), `bad it's a/b, it%27s+a%2Fb`, "bad ***, ***")
+	f(rabbit("amqp://u:p%40ssword@mq"), "p@ssword and p%40ssword", "*** and ***")
+	f(sql("Npgsql", "Password=a"), `password "a" failed`, `password "***" failed`)
+	f(`{"Type":"ElasticSearch","Authentication":{"Basic":{"Username":"u","Password":"hunter2"}}}`, "Basic dTpodW50ZXIy", "Basic ***")
+}
+
+func FuzzPairs(f *testing.F) {
+	f.Add(`Host=db; Password='a;''b' ;x=`)
+	f.Fuzz(func(t *testing.T, text string) {
+		_, _ = connection.Pairs(text)
+		if pairs, err := connection.Pairs("k=" + connection.Quote(text) + ";next=1"); err != nil || len(pairs) != 2 || pairs[0].Value != text {
+			t.Errorf("%q comes back as %+v and %v", text, pairs, err)
+		}
+	})
+}
+
+// What is stored comes back whole, whatever its syntax.
+func FuzzSplit(f *testing.F) {
+	for _, one := range withSecrets {
+		f.Add(one.text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		c, err := connection.Parse([]byte(text))
+		if err != nil {
+			return
+		}
+		_, _, _ = c.Validate(), c.Location(), c.Privileges()
+		shown, secrets := c.Split()
+		if whole, err := shown.Join(secrets); err != nil || string(whole.JSON()) != string(c.JSON()) {
+			t.Errorf("%s comes back as %s and %v", c.JSON(), whole.JSON(), err)
+		}
+	})
+}
