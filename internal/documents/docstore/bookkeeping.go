@@ -9,15 +9,17 @@ const (
 	FailedDeliveriesCollection = "@failed-deliveries"
 	// QueueSinksCollection has the offsets of queue sinks, and the IDs of the messages that they have stored.
 	QueueSinksCollection = "@queue-sinks"
+	// EtlCollection has the positions of ETL tasks that write to this database.
+	EtlCollection = "@etl"
 )
 
 // IsBookkeeping tells the collections above. Their documents name a task by an ID that is another task's in another cluster, so only backups take them elsewhere.
 func IsBookkeeping(collection string) bool {
-	return strings.EqualFold(collection, FailedDeliveriesCollection) || strings.EqualFold(collection, QueueSinksCollection)
+	return strings.EqualFold(collection, FailedDeliveriesCollection) || strings.EqualFold(collection, QueueSinksCollection) || strings.EqualFold(collection, EtlCollection)
 }
 
 func isBookkeeping(collectionKey []byte) bool {
-	return string(collectionKey) == FailedDeliveriesCollection+"\x00" || string(collectionKey) == QueueSinksCollection+"\x00"
+	return string(collectionKey) == FailedDeliveriesCollection+"\x00" || string(collectionKey) == QueueSinksCollection+"\x00" || string(collectionKey) == EtlCollection+"\x00"
 }
 
 // areBookkeeping tells whether both versions are in those collections.

@@ -61,6 +61,9 @@ func (s *Step) IsInSystem() bool {
 	return len(key) > 0 && key[0] == '@' && !s.IsIn(docrow.EmptyCollection)
 }
 
+// IsBookkeeping tells whether the row is in a collection in which tasks keep their books.
+func (s *Step) IsBookkeeping() bool { return isBookkeeping(s.field(fieldCollectionKey)) }
+
 func (s *Step) field(i int) []byte {
 	if !s.hasRow {
 		return nil

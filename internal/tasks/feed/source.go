@@ -94,7 +94,7 @@ func (s Source) has(step *step) bool {
 }
 
 func isOfServer(doc *docstore.Step) bool {
-	return doc.IsIn(docstore.HiLoCollection) || doc.IsIn(docstore.FailedDeliveriesCollection) || doc.IsIn(docstore.QueueSinksCollection)
+	return doc.IsIn(docstore.HiLoCollection) || doc.IsBookkeeping()
 }
 
 // decode fills a row. previous is memory for its Previous.

@@ -1,0 +1,208 @@
+package rookery_test
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// The cases share a node, and each has databases of its own.
+func TestDestination(t *testing.T) {
+	n := nodetest.Start(t, t.TempDir())
+	for name, test := range map[string]func(*testing.T, *site){
+		"repeat": testRepeat, "fence": testFence, "refused": testRefused, "lost response": testLostResponse, "moved": testMoved, "check": testCheck,
+		"copy": testCopy, "script": testScript,
+	} {
+		t.Run(name, func(t *testing.T) { test(t, newSite(t, n, 1)) })
+	}
+}
+
+func testRepeat(t *testing.T, s *site) {
+	options := s.options("script", "Orders", "Lines")
+	options.Transform.DocumentIDPostfix = "/eu"
+	o := s.owner(options, 1)
+	if resume := o.begin(); resume != (load.Resume{Guarantee: load.ExactlyOnce}) {
+		t.Errorf("Begin() = %+v", resume)
+	}
+	first := order("o/1", `{"n":1.50,"@metadata":{"@collection":"Old","@id":"x"}}`, "Lines", "Orders", "Lines")
+	first.Rows[1].Counters = []load.Counter{{Name: "likes", Value: 5}}
+	first.Rows[1].Series = []load.Series{{Name: "INC:views", Entries: []load.Entry{{At: time.Unix(1, 0), Values: []float64{2}}}}}
+	for range 2 {
+		must(t, o.send("1", first, order("o/10", `{}`, "Lines")))
+		s.has(`o/1/eu Orders{"n":1.50} likes=5 INC:views[{[2]}]`, `o/1/eu/lines/1 Lines{"n":1.50}`, `o/1/eu/lines/2 Lines{"n":1.50}`, `o/10/eu/lines/1 Lines{}`)
+	}
+	must(t, o.send("2", order("o/1", `{"n":2}`, "Lines")))
+	s.has(`o/1/eu/lines/1 Lines{"n":2}`, `o/10/eu/lines/1 Lines{}`)
+
+	kept := order("o/10", `{"n":3}`, "Lines")
+	kept.Replaces = false
+	for range 2 {
+		must(t, o.send("3", kept, load.Change{ID: "o/1", Collection: "Orders", Deleted: true, Replaces: true}))
+	}
+	if got := s.contents(); !strings.HasPrefix(got, "o/10/eu/lines/1 Lines{}\no/10/eu/lines/1-") || strings.Count(got, "\n") != 1 {
+		t.Errorf("with a version that replaces nothing there is\n%s", got)
+	}
+}
+
+func testFence(t *testing.T, s *site) {
+	old, next := s.owner(s.options("", "Orders"), 1), s.owner(s.options("", "Orders"), 2)
+	old.begin()
+	must(t, old.send("one", order("o", `{"n":1}`, "Orders")))
+	if resume := next.begin(); resume.Position != "one" {
+		t.Errorf("the next owner resumes at %q", resume.Position)
+	}
+	if err := old.send("two", order("o", `{"n":2}`, "Orders")); !errors.Is(err, load.ErrFenced) {
+		t.Errorf("Load() of the old owner = %v", err)
+	}
+	if _, err := old.Begin(t.Context(), 1); !errors.Is(err, load.ErrFenced) {
+		t.Errorf("Begin() of the old owner = %v", err)
+	}
+	s.has(`o Orders{"n":1}`)
+
+	s.want(204, "DELETE", "/docs?id=@etl/task", "")
+	if err := next.send("three"); err == nil || errors.Is(err, load.ErrFenced) || next.begin().Position != "" {
+		t.Errorf("Load() without the position = %v", err)
+	}
+	must(t, next.send("three"))
+}
+
+func testRefused(t *testing.T, s *site) {
+	o := s.owner(s.options("script", "Orders", "Lines"), 1)
+	o.begin()
+	f := func(wrong load.Change, isNamed bool, want string) {
+		t.Helper()
+		err := o.send("moved", order("good", `{}`, "Orders"), wrong)
+		if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !strings.Contains(err.Error(), want) || refused.Changes[0] != nil || isNamed && refused.Changes[1] == nil {
+			t.Errorf("got %#v: %[1]v, want %s", err, want)
+		}
+	}
+	f(order(strings.Repeat("x", 510), `{}`, "Lines"), true, "has 518 bytes, and the limit is 512")
+	nameless, overflow := order("o", `{}`, "Orders"), order("o", `{}`, "Orders")
+	nameless.Rows[0].Attachments = []load.Attachment{{Open: func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader("")), nil }}}
+	f(nameless, true, "Name")
+	overflow.Rows[0].Series = []load.Series{{Name: "s", Entries: []load.Entry{{At: time.Unix(1, 0), Values: make([]float64, 33)}}}}
+	f(overflow, false, "33 values")
+
+	changed := order("o", `{}`, "Orders")
+	changed.Rows[0].Attachments = []load.Attachment{{Name: "a", Open: func() (io.ReadCloser, error) { return nil, load.ErrChanged }}}
+	if err := o.send("moved", changed); !errors.Is(err, load.ErrChanged) {
+		t.Errorf("with a content that is gone: %v", err)
+	}
+	if s.has(); o.begin().Position != "" {
+		t.Error("the position has moved")
+	}
+}
+
+func testLostResponse(t *testing.T, s *site) {
+	p, options := s.proxy(), s.options("", "Orders")
+	options.Connection.URLs = []string{p.url + "/nothing", p.url}
+	o := s.owner(options, 1)
+	o.begin()
+	p.once(func(_ http.ResponseWriter, pass func(http.ResponseWriter)) {
+		pass(httptest.NewRecorder())
+		panic(http.ErrAbortHandler)
+	})
+	if err := o.send("one", order("o", `{}`, "Orders")); err == nil || o.begin().Position != "one" {
+		t.Errorf("after a lost response, and %v, the position is not that of the batch", err)
+	}
+	p.once(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
+		w.Header().Set("Retry-After", "7")
+		w.WriteHeader(http.StatusTooManyRequests)
+	})
+	if busy, ok := errors.AsType[*load.BusyError](o.send("two")); !ok || busy.RetryAfter != 7*time.Second {
+		t.Errorf("429 is %+v", busy)
+	}
+	p.once(func(w http.ResponseWriter, _ func(http.ResponseWriter)) {
+		http.Error(w, "private", http.StatusBadRequest)
+	})
+	err := o.send("two", order("o", `{}`, "Orders"))
+	if _, blamed := errors.AsType[*load.RefusedError](err); blamed || err == nil || strings.Contains(err.Error(), "private") {
+		t.Errorf("400 of a proxy is %v", err)
+	}
+	s.has(`o Orders{}`)
+}
+
+// A large batch is sent without a look, and meets a document in another collection.
+func testMoved(t *testing.T, s *site) {
+	s.commands(`{"Type":"PUT","Id":"o/7","Document":{"@metadata":{"@collection":"Quotes"}}},{"Type":"PUT","Id":"other","Document":{"@metadata":{"@collection":"Quotes"}}}`)
+	o := s.owner(s.options("", "Orders"), 1)
+	o.begin()
+	changes := []load.Change{{ID: "other", Collection: "Orders", Deleted: true, Replaces: true}}
+	for i := range 200 {
+		changes = append(changes, order(fmt.Sprint("o/", i), `{}`, "Orders"))
+	}
+	must(t, o.send("", changes...))
+	if got := s.contents(); !strings.Contains(got, "o/7 Orders") || !strings.Contains(got, "other Quotes") {
+		t.Errorf("there is\n%s", got)
+	}
+}
+
+func testCheck(t *testing.T, s *site) {
+	f := func(change func(*load.Options), want string) {
+		t.Helper()
+		options := s.options("", "Orders")
+		change(&options)
+		if got := fmt.Sprintf("%+v", s.owner(options, 1).Check(t.Context())); !strings.Contains(got, want) {
+			t.Errorf("Check() = %s, want %s", got, want)
+		}
+	}
+	f(func(*load.Options) {}, "{Reachable:true Server:Rookery test Error: Missing:[] Guarantee:ExactlyOnce")
+	f(func(o *load.Options) { o.Connection.Database = "none" }, `Missing:[There is no database "none"`)
+	f(func(o *load.Options) { o.Connection.Certificate = "" }, "Reachable:false")
+	f(func(o *load.Options) { o.Policy.AllowLoopback = false }, "Reachable:false")
+
+	created := s.node.Want(s.node.Admin, 201, "POST", "/admin/api-keys", `{"Name":"reader","Clearance":"ValidUser","Permissions":{"`+s.name+`":"Read"}}`)
+	key, _, _ := strings.Cut(created[strings.Index(created, "rk1-"):], `"`)
+	f(func(o *load.Options) { o.Connection.Certificate, o.Connection.APIKey = "", key }, "Missing:[The key or certificate may not write")
+
+	db, err := s.node.Server.Database(t.Context(), s.name)
+	must(t, err)
+	itself := func(o *load.Options) { o.Source, o.SourceID = "/databases/"+s.name+"/etl/copy", db.ID() }
+	f(itself, "would read what it writes")
+	f(func(o *load.Options) { itself(o); o.Transform.Script, o.Targets = "script", []string{"Lines"} }, "Missing:[]")
+	options := s.options("", "Orders")
+	itself(&options)
+	if _, err := s.owner(options, 1).Begin(t.Context(), 1); err == nil {
+		t.Error("a loop is begun")
+	}
+	if got := s.want(200, "GET", "/stats", ""); !strings.Contains(got, `"LastDatabaseEtag":0`) {
+		t.Errorf("checks have left a trace: %s", got)
+	}
+}
+
+func TestDestination_GoesToAnotherNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts three nodes")
+	}
+	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
+	s := newSite(t, nodes[0], 3)
+	o := s.owner(s.options("", "Orders"), 1)
+	if resume := o.begin(); resume.Guarantee != load.Idempotent {
+		t.Errorf("Begin() = %+v", resume)
+	}
+	must(t, o.send("one", order("o/1", `{}`, "Orders")))
+	topology := s.node.Want(s.node.Admin, 200, "GET", "/topology?name="+s.name, "")
+	for _, n := range nodes {
+		if strings.Contains(topology, `[{"Url":"`+n.URL+`"`) {
+			n.Close()
+		} else {
+			s.node = n
+		}
+	}
+	if err := o.send("two", order("o/2", `{}`, "Orders")); err == nil {
+		t.Fatal("a node that is down has taken a batch")
+	}
+	o.begin()
+	must(t, o.send("two", order("o/2", `{}`, "Orders")))
+	if position := o.begin().Position; position != "two" {
+		t.Errorf("the position is %q", position)
+	}
+}

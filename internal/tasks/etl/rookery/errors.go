@@ -1,0 +1,54 @@
+package rookery
+
+import (
+	"errors"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/remote"
+)
+
+const mismatch = "DocumentCollectionMismatchException"
+
+// isOfType compares the last segment of the type, as official clients do.
+func isOfType(e *remote.RefusedError, names ...string) bool {
+	return slices.Contains(names, e.Type[strings.LastIndexByte(e.Type, '.')+1:])
+}
+
+// isRefusal tells whether a server has answered with one of some types.
+func isRefusal(err error, names ...string) bool {
+	refused, ok := errors.AsType[*remote.RefusedError](err)
+	return ok && isOfType(refused, names...)
+}
+
+func busyOr(e *remote.RefusedError, retryAfter string) error {
+	if e.Status != http.StatusTooManyRequests && e.Status != http.StatusServiceUnavailable || isOfType(e, "DatabaseDoesNotExistException", "DatabaseDisabledException") {
+		return e
+	}
+	seconds, _ := strconv.ParseUint(retryAfter, 10, 16)
+	return &load.BusyError{RetryAfter: time.Duration(seconds) * time.Second, Err: e}
+}
+
+// isOfContent tells whether a batch would fail again for what it holds. RavenDB answers much of that with 500.
+func isOfContent(e *remote.RefusedError) bool {
+	return e.Status == http.StatusRequestEntityTooLarge || e.Status == http.StatusBadRequest && e.Type != "" && !isOfType(e, "RouteNotFoundException") ||
+		isOfType(e, mismatch, "CounterOverflowException", "ArgumentException", "ArgumentOutOfRangeException", "InvalidDataException", "NotSupportedException")
+}
+
+var entryNumber = regexp.MustCompile(`^entry (\d+) of Commands: `)
+
+// refusal names the change if the server names its command. The first command is the position.
+func (c *commands) refusal(e *remote.RefusedError) error {
+	refused := &load.RefusedError{Err: e}
+	if m := entryNumber.FindStringSubmatch(e.Message); m != nil {
+		if n, _ := strconv.Atoi(m[1]); n >= 1 && n <= len(c.list) {
+			refused.Changes = map[int]error{c.list[n-1].change: errors.New(e.Message[len(m[0]):])}
+		}
+	}
+	return refused
+}

@@ -1,0 +1,190 @@
+package rookery_test
+
+import (
+	"cmp"
+	"encoding/json"
+	"encoding/pem"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/rookery"
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// site is a database on a real node.
+type site struct {
+	t    testing.TB
+	node *nodetest.Node
+	name string
+}
+
+var sites atomic.Int64
+
+func newSite(t testing.TB, n *nodetest.Node, replicas int) *site {
+	t.Helper()
+	s := &site{t: t, node: n, name: fmt.Sprint("db", sites.Add(1))}
+	n.Want(n.Admin, 201, "PUT", fmt.Sprintf("/admin/databases?name=%s&replicationFactor=%d", s.name, replicas), `{"DatabaseName":"`+s.name+`"}`)
+	return s
+}
+
+func (s *site) want(status int, method, path, body string) string {
+	s.t.Helper()
+	return s.node.Want(s.node.Admin, status, method, "/databases/"+s.name+path, body)
+}
+
+func (s *site) commands(list string) {
+	s.t.Helper()
+	s.want(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
+}
+
+// options are those of a transform that reads Orders.
+func (s *site) options(source string, targets ...string) load.Options {
+	pair, err := s.node.Admin.PEM()
+	must(s.t, err)
+	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.node.Admin.Issuers[0].Raw})
+	to := connection.RavenSettings{Database: s.name, URLs: []string{s.node.URL}, Certificate: string(pair), Authority: string(authority)}
+	return load.Options{
+		Connection: connection.String{Type: connection.Raven, RavenSettings: to}, Definition: definition.Definition{EtlType: connection.Raven},
+		Transform: definition.Transform{Name: "t", Collections: []string{"Orders"}, Script: source}, Targets: targets,
+		Task: "task", Source: "/databases/Shop/etl/copy", Node: load.Node{Policy: outgoing.Policy{AllowLoopback: true}, Now: time.Now},
+	}
+}
+
+// owner is a destination in one term.
+type owner struct {
+	load.Destination
+	t  testing.TB
+	at load.Checkpoint
+}
+
+func (s *site) owner(o load.Options, term uint64) *owner {
+	s.t.Helper()
+	d, err := rookery.New(o)
+	must(s.t, err)
+	s.t.Cleanup(d.Close)
+	return &owner{Destination: d, t: s.t, at: load.Checkpoint{Term: term}}
+}
+
+func (o *owner) begin() load.Resume {
+	o.t.Helper()
+	resume, err := o.Begin(o.t.Context(), o.at.Term)
+	must(o.t, err)
+	return resume
+}
+
+func (o *owner) send(position string, changes ...load.Change) error {
+	rendered, err := o.Render(&load.Batch{Changes: changes})
+	if err != nil {
+		return err
+	}
+	o.at.Number, o.at.Position = o.at.Number+1, position
+	return o.Load(o.t.Context(), rendered, o.at)
+}
+
+// order is a change with a row for each target.
+func order(id, body string, targets ...string) load.Change {
+	doc, _ := jsondoc.Parse([]byte(body))
+	c := load.Change{ID: id, Collection: "Orders", ChangeVector: body, Replaces: true}
+	for _, target := range targets {
+		c.Rows = append(c.Rows, load.Row{Target: target, Body: doc})
+	}
+	return c
+}
+
+// has compares the documents with all that belongs to them, a line for each.
+func (s *site) has(want ...string) {
+	s.t.Helper()
+	if got, want := s.contents(), strings.Join(want, "\n"); got != want {
+		s.t.Errorf("%s has\n%s\nwant\n%s", s.name, got, want)
+	}
+}
+
+func (s *site) contents() string {
+	s.t.Helper()
+	var all struct{ Results []map[string]json.RawMessage }
+	must(s.t, json.Unmarshal([]byte(s.want(200, "GET", "/docs?pageSize=1000", "")), &all))
+	var lines []string
+	for _, doc := range all.Results {
+		var m struct {
+			ID          string                  `json:"@id"`
+			Collection  string                  `json:"@collection"`
+			Attachments []struct{ Name string } `json:"@attachments"`
+			Counters    []string                `json:"@counters"`
+			Series      []string                `json:"@timeseries"`
+		}
+		if must(s.t, json.Unmarshal(doc["@metadata"], &m)); m.Collection == "@etl" {
+			continue
+		}
+		delete(doc, "@metadata")
+		body, _ := json.Marshal(doc)
+		line, id := fmt.Sprintf("%s %s%s", m.ID, cmp.Or(m.Collection, "-"), body), url.QueryEscape(m.ID)
+		for _, a := range m.Attachments {
+			line += fmt.Sprintf(" %s:%s", a.Name, s.want(200, "GET", "/attachments?id="+id+"&name="+a.Name, ""))
+		}
+		for _, name := range m.Counters {
+			var found struct{ Counters []struct{ TotalValue int64 } }
+			must(s.t, json.Unmarshal([]byte(s.want(200, "GET", "/counters?docId="+id+"&counter="+name, "")), &found))
+			line += fmt.Sprintf(" %s=%d", name, found.Counters[0].TotalValue)
+		}
+		for _, name := range m.Series {
+			var found struct{ Entries []struct{ Values []float64 } }
+			must(s.t, json.Unmarshal([]byte(s.want(200, "GET", "/timeseries?docId="+id+"&name="+name, "")), &found))
+			line += fmt.Sprintf(" %s%v", name, found.Entries)
+		}
+		lines = append(lines, line)
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "\n")
+}
+
+// proxy stands before a site, and treats the next batch as the test says.
+type proxy struct {
+	url  string
+	next atomic.Pointer[func(w http.ResponseWriter, pass func(w http.ResponseWriter))]
+}
+
+func (s *site) proxy() *proxy {
+	to, err := url.Parse(s.node.URL)
+	must(s.t, err)
+	transport := &http.Transport{TLSClientConfig: s.node.TLS(s.node.Admin)}
+	reverse := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) }, Transport: transport}
+	p := &proxy{}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		pass := func(w http.ResponseWriter) { reverse.ServeHTTP(w, r) }
+		if strings.HasSuffix(r.URL.Path, "/bulk_docs") {
+			if treat := p.next.Swap(nil); treat != nil {
+				(*treat)(w, pass)
+				return
+			}
+		}
+		pass(w)
+	}))
+	s.t.Cleanup(server.Close)
+	s.t.Cleanup(transport.CloseIdleConnections)
+	p.url = server.URL
+	return p
+}
+
+func (p *proxy) once(treat func(w http.ResponseWriter, pass func(w http.ResponseWriter))) {
+	p.next.Store(&treat)
+}

@@ -1,0 +1,70 @@
+package rookery
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"net/textproto"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// form is the body of a batch with attachments: the commands, then each content, which is read while it is sent.
+type form struct {
+	reader      *io.PipeReader
+	contentType string
+	written     chan error
+}
+
+func startForm(commands io.Reader, contents []load.Attachment) *form {
+	reader, writer := io.Pipe()
+	buffered := bufio.NewWriterSize(writer, 64<<10)
+	parts := multipart.NewWriter(buffered)
+	f := &form{reader: reader, contentType: parts.FormDataContentType(), written: make(chan error, 1)}
+	go func() {
+		err := writeForm(parts, commands, contents)
+		if err == nil {
+			err = buffered.Flush()
+		}
+		_ = writer.CloseWithError(err) // it never fails
+		f.written <- err
+	}()
+	return f
+}
+
+// end waits for the writer. It returns why a content could not be read.
+func (f *form) end() error {
+	_ = f.reader.Close()
+	if err := <-f.written; !errors.Is(err, io.ErrClosedPipe) {
+		return err
+	}
+	return nil
+}
+
+func writeForm(parts *multipart.Writer, commands io.Reader, contents []load.Attachment) error {
+	if err := writePart(parts, "main", textproto.MIMEHeader{"Content-Type": {"application/json"}}, commands); err != nil {
+		return err
+	}
+	for i := range contents {
+		content, err := contents[i].Open()
+		if err != nil {
+			return err
+		}
+		header := textproto.MIMEHeader{"Content-Type": {"application/octet-stream"}, "Command-Type": {"AttachmentStream"}}
+		if err := errors.Join(writePart(parts, fmt.Sprint("attachment_", i), header, content), content.Close()); err != nil {
+			return err
+		}
+	}
+	return parts.Close()
+}
+
+func writePart(parts *multipart.Writer, name string, header textproto.MIMEHeader, content io.Reader) error {
+	header.Set("Content-Disposition", `form-data; name="`+name+`"`)
+	part, err := parts.CreatePart(header)
+	if err == nil {
+		_, err = io.Copy(part, content)
+	}
+	return err
+}

@@ -1,0 +1,70 @@
+package rookery
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+const noCollection = docrow.EmptyCollection
+
+// naming says which IDs a transform can make. A document that goes to its own collection keeps its ID; others are derived from it.
+type naming struct {
+	keepsAll bool     // in any collection
+	keeps    []string // else the collections in which it can keep IDs
+	derives  []string // what stands between an ID and the number of a derived document, for each collection: /lines/
+}
+
+func namingOf(o *load.Options) naming {
+	n := naming{keepsAll: o.AnyTarget}
+	for _, target := range o.Targets {
+		if o.Transform.ApplyToAllDocuments || hasName(o.Transform.Collections, target) {
+			n.keeps = append(n.keeps, target)
+		}
+		isOther := func(collection string) bool { return !strings.EqualFold(collection, target) }
+		derives := strings.TrimSpace(o.Transform.Script) != "" && (o.Transform.ApplyToAllDocuments || slices.ContainsFunc(o.Transform.Collections, isOther))
+		if derives && !slices.Contains(n.derives, infix(target)) {
+			n.derives = append(n.derives, infix(target))
+		}
+	}
+	return n
+}
+
+func infix(collection string) string { return "/" + fold(collection) + "/" }
+
+func hasName(names []string, name string) bool {
+	return slices.ContainsFunc(names, func(each string) bool { return strings.EqualFold(each, name) })
+}
+
+func (n *naming) mayKeep() bool { return n.keepsAll || len(n.keeps) > 0 }
+
+func (n *naming) keepsIn(collection string) bool { return n.keepsAll || hasName(n.keeps, collection) }
+
+// derivedID returns the ID of a change's so-manyth document in another collection. Where earlier ones stay, those of each version have their own.
+func derivedID(id string, c *load.Change, collection string, number int) string {
+	id += infix(collection) + strconv.Itoa(number)
+	if c.Replaces {
+		return id
+	}
+	version := sha256.Sum256([]byte(c.ChangeVector))
+	return id + "-" + hex.EncodeToString(version[:8])
+}
+
+// idProblem says why a document cannot be put under an ID, or is empty.
+func idProblem(id string) string {
+	switch {
+	case len(id) > idBytesMax:
+		return fmt.Sprintf("has %d bytes, and the limit is %d", len(id), idBytesMax)
+	case strings.HasSuffix(id, "/") || strings.HasSuffix(id, "|"):
+		return "ends with / or |, so the destination would make a new document each time"
+	case docrow.IDProblem(id) != "":
+		return "is refused: " + docrow.IDProblem(id)
+	}
+	return ""
+}

@@ -1,0 +1,128 @@
+package rookery
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/tasks/remote"
+)
+
+var errNoDatabaseServer = errors.New("the response is not that of a database server")
+
+// discover learns the nodes of the database, from the first address that answers: one of the connection string, or a node that it knows already.
+func (d *destination) discover(ctx context.Context) error {
+	var failures []error
+	var tried []string
+	for _, address := range slices.Concat(d.o.Connection.URLs, d.nodes) {
+		if address = strings.TrimRight(address, "/"); slices.Contains(tried, address) {
+			continue
+		}
+		nodes, err := d.topology(ctx, address)
+		if err == nil {
+			d.nodes = nodes
+			return nil
+		}
+		if tried, failures = append(tried, address), append(failures, fmt.Errorf("%s: %w", address, err)); ctx.Err() != nil {
+			break
+		}
+	}
+	return errors.Join(failures...)
+}
+
+// topology returns the members first. All owners of a task take the first node that answers, so that they meet at one position.
+func (d *destination) topology(ctx context.Context, address string) (nodes []string, err error) {
+	var told struct {
+		Nodes []struct{ URL, ServerRole string }
+	}
+	if err := d.ask(ctx, http.MethodGet, address+"/topology?name="+url.QueryEscape(d.o.Connection.Database), nil, &told); err != nil {
+		return nil, err
+	}
+	if len(told.Nodes) == 0 {
+		return nil, errNoDatabaseServer
+	}
+	for _, members := range []bool{true, false} {
+		for _, n := range told.Nodes {
+			u, err := url.Parse(n.URL)
+			isSafe := err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http" && !strings.HasPrefix(strings.ToLower(address), "https:"))
+			if isSafe && (n.ServerRole == "Member") == members && len(nodes) < nodesMax {
+				nodes = append(nodes, u.Scheme+"://"+u.Host+strings.TrimRight(u.EscapedPath(), "/"))
+			}
+		}
+	}
+	if len(told.Nodes) == 1 || len(nodes) == 0 { // the server may not know the address by which it is reached, behind a tunnel or a proxy
+		return d.onlyNode(ctx, address, nodes), nil
+	}
+	return nodes, nil
+}
+
+// onlyNode returns the address that has told the topology, if that has the database.
+func (d *destination) onlyNode(ctx context.Context, address string, nodes []string) []string {
+	if len(nodes) == 0 || nodes[0] == address {
+		return []string{address}
+	}
+	if _, err := d.stats(ctx, address); err == nil {
+		return []string{address}
+	}
+	return nodes
+}
+
+func (d *destination) url(node, path string) string {
+	return node + "/databases/" + url.PathEscape(d.o.Connection.Database) + path
+}
+
+// stats is what a replica says of itself.
+type stats struct {
+	DatabaseID                                                           string `json:"DatabaseId"`
+	CountOfAttachments, CountOfCounterEntries, CountOfTimeSeriesSegments int64
+}
+
+func (d *destination) stats(ctx context.Context, node string) (s stats, err error) {
+	return s, d.ask(ctx, http.MethodGet, d.url(node, "/stats"), nil, &s)
+}
+
+// ask makes a small request, and reads its response into result, which may be nil.
+func (d *destination) ask(ctx context.Context, method, address string, body []byte, result any) error {
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	defer cancel()
+	text, err := d.fetch(ctx, method, address, body)
+	if err == nil && result != nil && json.Unmarshal(text, result) != nil {
+		return errNoDatabaseServer
+	}
+	return err
+}
+
+func (d *destination) fetch(ctx context.Context, method, address string, body []byte) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	resp, err := d.send(req, "application/json")
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close() //nolint:errcheck // it was only read
+	text, err := io.ReadAll(io.LimitReader(resp.Body, responseBytesMax+1))
+	if len(text) > responseBytesMax {
+		return nil, fmt.Errorf("a response of the destination is longer than %d MiB", responseBytesMax>>20)
+	}
+	return text, err
+}
+
+// send returns a response that says success. Others are a *remote.RefusedError, within a *load.BusyError if the server is overloaded.
+func (d *destination) send(req *http.Request, contentType string) (*http.Response, error) {
+	req.Header.Set("Content-Type", contentType)
+	req.Header.Set("Accept-Encoding", "identity")
+	resp, err := d.client.RoundTrip(req)
+	if err != nil || resp.StatusCode/100 == 2 {
+		return resp, err
+	}
+	return nil, busyOr(remote.Refusal(resp), resp.Header.Get("Retry-After"))
+}

@@ -1,0 +1,146 @@
+package rookery
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+var always = load.Range{From: timeseries.InstantMin.Time(), To: timeseries.InstantMax.Time()}
+
+// clear removes what a document has at the destination, and a row has not. A revision says nothing of counters and time series.
+func (r *renderer) clear(id string, c *load.Change, row *load.Row, there *document) {
+	for _, name := range others(there.attachments, row.Attachments, func(a *load.Attachment) string { return a.Name }) {
+		r.begin("AttachmentDELETE", c.Collection, id)
+		r.text = append(jsondoc.AppendString(append(r.text, `,"Name":`...), name), '}')
+		delete(there.attachments, name)
+	}
+	if c.Revision {
+		return
+	}
+	var gone []load.Counter
+	for _, name := range others(there.counters, row.Counters, func(c *load.Counter) string { return c.Name }) {
+		gone = append(gone, load.Counter{Name: name, Deleted: true})
+	}
+	r.counters(id, c.Collection, gone, there)
+	for _, name := range others(there.series, row.Series, func(s *load.Series) string { return s.Name }) {
+		if raw, _, isRollup := timeseries.SplitRollup(name); !isRollup || !slices.ContainsFunc(row.Series, func(s load.Series) bool { return fold(s.Name) == raw }) { // else the destination has made it
+			r.series(id, c.Collection, &load.Series{Name: name, Deleted: []load.Range{always}})
+			delete(there.series, name)
+		}
+	}
+}
+
+// others returns the names that none of a list has, in their order.
+func others[V, T any](names map[string]V, list []T, nameOf func(*T) string) []string {
+	if len(names) == 0 {
+		return nil
+	}
+	left := maps.Clone(names)
+	for i := range list {
+		delete(left, fold(nameOf(&list[i])))
+	}
+	return slices.Sorted(maps.Keys(left))
+}
+
+// attachments puts those that the destination does not have.
+func (r *renderer) attachments(id, collection string, all []load.Attachment, there *document) {
+	for _, a := range all {
+		if there != nil {
+			if there.attachments[fold(a.Name)] == (content{a.Hash, a.ContentType}) && a.Hash != "" {
+				continue
+			}
+			set(&there.attachments, a.Name, content{a.Hash, a.ContentType})
+		}
+		r.begin("AttachmentPUT", collection, id)
+		r.text = jsondoc.AppendString(append(r.text, `,"Name":`...), a.Name)
+		r.text = append(jsondoc.AppendString(append(r.text, `,"ContentType":`...), a.ContentType), '}')
+		r.contents = append(r.contents, a)
+	}
+}
+
+// parts writes counters and time series. A series that the destination lacks is sent whole.
+func (r *renderer) parts(id, collection string, counters []load.Counter, series []load.Series, there *document) error {
+	r.counters(id, collection, counters, there)
+	for _, s := range series {
+		if there != nil && !there.series[fold(s.Name)] {
+			if s.Deleted = nil; s.Missed != nil {
+				all, err := s.Missed()
+				if err != nil {
+					return err
+				}
+				if len(all) > 0 {
+					s.Entries = all
+				}
+			}
+			set(&there.series, s.Name, len(s.Entries) > 0)
+		}
+		r.series(id, collection, &s)
+	}
+	return nil
+}
+
+func (r *renderer) counters(id, collection string, all []load.Counter, there *document) {
+	if len(all) == 0 {
+		return
+	}
+	r.begin("Counters", collection, id)
+	r.text = append(jsondoc.AppendString(append(r.text, `,"FromEtl":true,"Counters":{"DocumentId":`...), id), `,"Operations":[`...)
+	for _, c := range all {
+		r.text = jsondoc.AppendString(append(r.text, `{"CounterName":`...), c.Name)
+		if c.Deleted {
+			r.text = append(r.text, `,"Type":"Delete"},`...)
+		} else {
+			r.text = append(strconv.AppendInt(append(r.text, `,"Type":"Put","Delta":`...), c.Value, 10), "},"...)
+		}
+		if there != nil && c.Deleted {
+			delete(there.counters, fold(c.Name))
+		} else if there != nil {
+			set(&there.counters, c.Name, true)
+		}
+	}
+	r.text = append(r.text[:len(r.text)-1], "]}}"...)
+}
+
+// series writes a change of a time series. An incremental one can only be added to, so its entries are deleted first.
+func (r *renderer) series(id, collection string, s *load.Series) {
+	if len(s.Deleted)+len(s.Entries) == 0 {
+		return
+	}
+	deleted, member := s.Deleted, `],"Appends":[`
+	if timeseries.KindOf(s.Name) != timeseries.Plain && len(s.Entries) > 0 {
+		deleted, member = append(slices.Clip(deleted), load.Range{From: s.Entries[0].At, To: s.Entries[len(s.Entries)-1].At}), `],"Increments":[`
+	}
+	r.begin("TimeSeries", collection, id)
+	text := append(jsondoc.AppendString(append(r.text, `,"TimeSeries":{"Name":`...), s.Name), `,"Deletes":[`...)
+	for i, span := range deleted {
+		text = appendTime(append(comma(text, i), `{"From":`...), span.From)
+		text = append(appendTime(append(text, `,"To":`...), span.To), '}')
+	}
+	text = append(text, member...)
+	for i, e := range s.Entries {
+		if text = appendTime(append(comma(text, i), `{"Timestamp":`...), e.At); e.Tag != "" {
+			text = jsondoc.AppendString(append(text, `,"Tag":`...), e.Tag)
+		}
+		text = append(bundle.AppendSeriesValues(append(text, `,"Values":`...), e.Values), '}')
+	}
+	r.text = append(text, "]}}"...)
+}
+
+// comma appends one before each element but the first.
+func comma(dst []byte, i int) []byte {
+	if i > 0 {
+		return append(dst, ',')
+	}
+	return dst
+}
+
+func appendTime(dst []byte, at time.Time) []byte {
+	return jsondoc.AppendString(dst, timeseries.InstantOf(at).String())
+}

@@ -1,0 +1,111 @@
+package rookery
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/remote"
+)
+
+// position is the document in which the destination keeps how far a transform has come. docs/format/position.md says the same.
+type position struct {
+	Source    string
+	Transform string
+	Term      uint64
+	Batch     uint64
+	Position  string
+	Metadata  struct {
+		Collection   string `json:"@collection"`
+		ChangeVector string `json:"@change-vector,omitempty"`
+	} `json:"@metadata"`
+}
+
+func (d *destination) positionID() string { return docstore.EtlCollection + "/" + d.o.Task }
+
+// readPosition returns the zero position if there is none.
+func (d *destination) readPosition(ctx context.Context, node string) (position, error) {
+	var found struct{ Results []position }
+	err := d.ask(ctx, http.MethodGet, d.url(node, "/docs?id="+url.QueryEscape(d.positionID())), nil, &found)
+	if refused, ok := errors.AsType[*remote.RefusedError](err); ok && refused.Status == http.StatusNotFound || err == nil && len(found.Results) == 0 {
+		return position{}, nil
+	} else if err != nil {
+		return position{}, err
+	}
+	return found.Results[0], nil
+}
+
+// opening returns the beginning of a batch, up to and with the command that puts the position. That fails unless the document has the expected change vector; nil is any.
+func (d *destination) opening(at load.Checkpoint, expected *string) []byte {
+	p := position{Source: d.o.Source, Transform: d.o.Transform.Name, Term: at.Term, Batch: at.Number, Position: at.Position}
+	p.Metadata.Collection = docstore.EtlCollection
+	text, _ := json.Marshal(struct { // of texts and numbers
+		Type         string
+		ID           string `json:"Id"`
+		ChangeVector *string
+		Document     position
+	}{"PUT", d.positionID(), expected, p})
+	return slices.Concat([]byte(`{"Commands":[`), text)
+}
+
+const closing = `]}`
+
+// claim writes the term into the position on a node, so that what earlier owners still send there fails, and returns what was there.
+func (d *destination) claim(ctx context.Context, node string, term uint64) (at position, err error) {
+	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	defer cancel()
+	for range claimsMax {
+		at, err = d.readPosition(ctx, node)
+		expected := &at.Metadata.ChangeVector
+		switch {
+		case isRefusal(err, "DocumentConflictException"): // two nodes were written to, and the database keeps conflicts
+			expected = nil
+		case err != nil:
+			return at, err
+		case at.Term > term:
+			return at, load.ErrFenced
+		}
+		err = d.post(ctx, node, d.opening(load.Checkpoint{Term: term, Position: at.Position}, expected), &commands{})
+		if !isRefusal(err, "ConcurrencyException") {
+			break
+		}
+	}
+	return at, err
+}
+
+// explainConflict returns why the position was not as expected.
+func (d *destination) explainConflict(ctx context.Context, term uint64, conflict error) error {
+	if at, err := d.readPosition(ctx, d.node); err == nil && at.Term > term {
+		return load.ErrFenced
+	}
+	return fmt.Errorf("the document %s at the destination was changed by someone else: %w", d.positionID(), conflict)
+}
+
+// firstVector reads the change vector of the first result of a batch, and nothing after it.
+func firstVector(response io.Reader) (string, error) {
+	decoder := json.NewDecoder(io.LimitReader(response, responseBytesMax))
+	for before := json.Token(nil); ; {
+		token, err := decoder.Token()
+		if err != nil {
+			return "", fmt.Errorf("reading the response of the destination: %w", err)
+		}
+		if before == "Results" && token == json.Delim('[') {
+			break
+		}
+		before = token
+	}
+	var first struct {
+		ChangeVector string `json:"@change-vector"`
+	}
+	if err := decoder.Decode(&first); err != nil || first.ChangeVector == "" {
+		return "", errNoDatabaseServer
+	}
+	return first.ChangeVector, nil
+}

@@ -1,0 +1,220 @@
+package rookery
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// commands implements load.Rendered.
+type commands struct {
+	batch    *load.Batch
+	text     []byte // of all, each with a comma before it
+	list     []command
+	contents []load.Attachment // in the order of their commands
+
+	doubtful []string // IDs whose commands depend on what the destination has
+	plain    []string // IDs of which that is true only if the document there has more than a body, or another collection
+}
+
+// command is one in commands.text.
+type command struct {
+	kind, target string
+	start        int
+	change       int
+}
+
+// Steps implements load.Rendered.
+func (c *commands) Steps() []load.Step {
+	steps := make([]load.Step, len(c.list))
+	for i, cmd := range c.list {
+		end := len(c.text)
+		if i+1 < len(c.list) {
+			end = c.list[i+1].start
+		}
+		steps[i] = load.Step{Action: cmd.kind, Target: cmd.target, Text: string(c.text[cmd.start+len(",") : end])}
+	}
+	return steps
+}
+
+// renderer writes the commands of a batch.
+type renderer struct {
+	*commands
+	d      *destination
+	has    documents // what is known of the destination, as the commands so far leave it; nil: nothing
+	change int
+}
+
+// Render implements load.Destination.
+func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
+	c, err := d.render(b, nil)
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+func (d *destination) render(b *load.Batch, has documents) (*commands, error) {
+	size := 0
+	for i := range b.Changes {
+		for k := range b.Changes[i].Rows {
+			size += len(b.Changes[i].Rows[k].Body.Text()) + len(b.Changes[i].ID) + 96
+		}
+	}
+	r := renderer{commands: &commands{batch: b, text: make([]byte, 0, size), list: make([]command, 0, len(b.Changes))}, d: d, has: has}
+	refused := &load.RefusedError{Changes: map[int]error{}}
+	for r.change = range b.Changes {
+		if err := r.add(&b.Changes[r.change]); err != nil && fault.Of(err) == fault.Invalid {
+			refused.Changes[r.change], refused.Err = err, err
+		} else if err != nil {
+			return nil, err
+		}
+		if len(r.text) > commandBytesMax && len(b.Changes) > 1 {
+			return nil, &load.RefusedError{Err: errors.New("the commands of the batch are too large")}
+		}
+	}
+	if refused.Err != nil {
+		return nil, refused
+	}
+	return r.commands, nil
+}
+
+func (r *renderer) add(c *load.Change) error {
+	id := c.ID + r.d.o.Transform.DocumentIDPostfix
+	if c.Replaces {
+		for _, between := range r.d.ids.derives {
+			if len(id)+len(between) < idBytesMax { // else there are none
+				r.begin("DELETE", strings.Trim(between, "/"), id+between)
+				r.text = append(r.text, `,"IdPrefixed":true}`...)
+			}
+		}
+	}
+	hasOwn, numbers := false, map[string]int{}
+	for i := range c.Rows {
+		var err error
+		if row := &c.Rows[i]; strings.EqualFold(row.Target, c.Collection) {
+			hasOwn, err = true, r.putOwn(id, c, row)
+		} else {
+			numbers[fold(row.Target)]++
+			err = r.put(derivedID(id, c, row.Target, numbers[fold(row.Target)]), row.Target, row, &document{})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if c.Replaces && !hasOwn && r.d.ids.mayKeep() && idProblem(id) == "" {
+		r.deleteOwn(id, c)
+	}
+	if len(c.Counters)+len(c.Series) == 0 || idProblem(id) != "" {
+		return nil
+	}
+	r.doubtful = append(r.doubtful, id)
+	there := r.known(id)
+	if there != nil && !(there.exists && strings.EqualFold(there.collection, c.Collection)) { // the script has left the document out
+		return nil
+	}
+	return r.parts(id, c.Collection, c.Counters, c.Series, there)
+}
+
+// known is nil if the ID was not looked up.
+func (r *renderer) known(id string) *document {
+	if r.has == nil {
+		return nil
+	}
+	return r.has[fold(id)]
+}
+
+// begin writes a command up to its ID.
+func (r *renderer) begin(kind, target, id string) {
+	r.list = append(r.list, command{kind: kind, target: target, start: len(r.text), change: r.change})
+	r.text = jsondoc.AppendString(append(append(append(r.text, `,{"Type":"`...), kind...), `","Id":`...), id)
+}
+
+func (r *renderer) delete(id, collection string, there *document) {
+	r.begin("DELETE", collection, id)
+	if r.text = append(r.text, '}'); there != nil {
+		*there = document{}
+	}
+}
+
+// deleteOwn deletes the document that has kept the ID. One in a collection that the transform does not write is another's.
+func (r *renderer) deleteOwn(id string, c *load.Change) {
+	r.doubtful = append(r.doubtful, id)
+	collection, there := c.Collection, r.known(id)
+	if there != nil && there.exists {
+		collection = there.collection
+	}
+	if r.d.ids.keepsIn(collection) {
+		r.delete(id, collection, there)
+	}
+}
+
+// putOwn puts the document that keeps the ID.
+func (r *renderer) putOwn(id string, c *load.Change, row *load.Row) error {
+	if len(row.Attachments)+len(row.Series) > 0 {
+		r.doubtful = append(r.doubtful, id)
+	} else {
+		r.plain = append(r.plain, id)
+	}
+	there := r.known(id)
+	if there != nil && there.exists && !strings.EqualFold(there.collection, c.Collection) {
+		r.delete(id, there.collection, there)
+	}
+	if there != nil && c.Replaces {
+		r.clear(id, c, row, there)
+	}
+	return r.put(id, c.Collection, row, there)
+}
+
+func (r *renderer) put(id, collection string, row *load.Row, there *document) error {
+	if problem := idProblem(id); problem != "" {
+		return &load.RefusedError{Err: fmt.Errorf("the ID %s at the destination %s", strconv.Quote(id[:min(len(id), 100)]), problem)}
+	}
+	r.begin("PUT", collection, id)
+	if r.text = append(appendDocument(append(r.text, `,"Document":`...), row.Body, collection), '}'); there != nil {
+		there.exists, there.collection = true, collection
+	}
+	r.attachments(id, collection, row.Attachments, there)
+	return r.parts(id, collection, row.Counters, row.Series, there)
+}
+
+// ofServer are the members of metadata that say what a document is at its source.
+var ofServer = []string{`"@collection"`, `"@id"`, `"@change-vector"`, `"@last-modified"`, `"@flags"`, `"@attachments"`, `"@counters"`, `"@timeseries"`}
+
+// appendDocument appends a body with the collection in its metadata.
+func appendDocument(dst []byte, body jsondoc.Doc, collection string) []byte {
+	text := body.Text()
+	metadata, ok := body.Root().Field("@metadata")
+	start, end := metadata.Span()
+	if !ok {
+		start, end = len(text)-1, len(text)-1
+	}
+	if dst = append(dst, text[:start]...); !ok && body.Root().Len() > 0 {
+		dst = append(dst, ',')
+	}
+	if !ok {
+		dst = append(dst, `"@metadata":`...)
+	}
+	dst = append(dst, '{')
+	first := len(dst)
+	if collection != noCollection {
+		dst = jsondoc.AppendString(append(dst, `"@collection":`...), collection)
+	}
+	for i := 0; i < metadata.Len() && metadata.Kind() == jsondoc.Object; i++ {
+		name, v := metadata.Entry(i)
+		if slices.ContainsFunc(ofServer, func(own string) bool { return own == string(name.Raw()) }) {
+			continue
+		}
+		if len(dst) > first {
+			dst = append(dst, ',')
+		}
+		dst = v.AppendJSON(append(append(dst, name.Raw()...), ':'))
+	}
+	return append(append(dst, '}'), text[end:]...)
+}
