@@ -86,10 +86,11 @@ func (u *run) buildNumber(v jsondoc.Value) lib.TJSValue {
 	}
 	f, _ := v.Float64()
 	raw := v.Raw()
-	if len(raw) <= digitsExactMax {
+	if len(raw) > digitsExactMax {
+		u.keepExact(f, string(raw))
+	} else if !u.in.Spelled {
 		return jsFloat(f)
 	}
-	u.keepExact(f, string(raw))
 	u.numbers = append(u.numbers, v)
 	return jsFloatFrom(f, uint32(len(u.numbers)))
 }

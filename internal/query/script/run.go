@@ -30,6 +30,8 @@ type Input struct {
 	Background bool
 	// Nulls says that properties of the returned value that are undefined are null, not left out.
 	Nulls bool
+	// Spelled says that short numbers keep their text when they are moved, too: 1.50 stays that. Long ones always do. It needs a 64-bit system.
+	Spelled bool
 }
 
 // Result is what a run left. All of it is memory of its own.

@@ -40,7 +40,10 @@ func (e *RefusedError) Error() string {
 // Refusal reads and closes the body of a response. It quotes only the errors of database servers, so that a task is no means to read other services.
 func Refusal(resp *http.Response) *RefusedError {
 	defer func() { _ = resp.Body.Close() }()
-	var body struct{ Type, Message string }
+	var body struct {
+		Type, Message string
+		Problem       string `json:"type"` // of RFC 9457, which would else be taken for Type
+	}
 	if json.NewDecoder(io.LimitReader(resp.Body, responseBytesMax)).Decode(&body) != nil || !strings.HasSuffix(body.Type, "Exception") {
 		return &RefusedError{Status: resp.StatusCode}
 	}

@@ -159,7 +159,7 @@ func testCheck(t *testing.T, s *site) {
 	f(func(o *load.Options) { o.Connection.Certificate = "" }, "Reachable:false")
 	f(func(o *load.Options) { o.Policy.AllowLoopback = false }, "Reachable:false")
 
-	created := s.node.Want(s.node.Admin, 201, "POST", "/admin/api-keys", `{"Name":"reader","Clearance":"ValidUser","Permissions":{"`+s.name+`":"Read"}}`)
+	created := s.node.Want(s.node.Admin, 201, "POST", "/admin/api-keys", `{"Account":"etl","Name":"reader","SecurityClearance":"ValidUser","Permissions":{"`+s.name+`":"Read"}}`)
 	key, _, _ := strings.Cut(created[strings.Index(created, "rk1-"):], `"`)
 	f(func(o *load.Options) { o.Connection.Certificate, o.Connection.APIKey = "", key }, "Missing:[The key or certificate may not write")
 

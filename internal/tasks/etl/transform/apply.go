@@ -152,6 +152,9 @@ func (r *run) load() error {
 	if r.t.program == nil {
 		return r.addRow(r.row.Collection, r.row.Data)
 	}
+	if r.t.quick != nil && r.quick() {
+		return nil
+	}
 	_, err := r.script(script.Input{})
 	return err
 }
@@ -159,7 +162,7 @@ func (r *run) load() error {
 // script runs the program on the document, and returns what that returns.
 func (r *run) script(in script.Input) ([]byte, error) {
 	in.Document, in.ID, in.Host, in.Limits, in.Background = r.row.Data, r.row.ID, r, scriptLimits, true
-	in.Nulls, in.Seed = r.t.def.EtlType == connection.SQL || r.t.def.EtlType == connection.Olap, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)
+	in.Nulls, in.Spelled, in.Seed = r.t.hasNulls(), true, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)
 	result, err := r.t.engine.Run(r.ctx, r.t.program, in)
 	if err != nil {
 		result.Output, err = r.t.failure(err)

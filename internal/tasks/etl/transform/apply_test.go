@@ -22,8 +22,8 @@ func TestApply_Rows(t *testing.T) {
 	f(raven, "", `=Orders/1 Orders{`+members+`,"@metadata":{"@collection":"Orders"}}`)
 	f(sql, "", `=Orders/1 Orders{`+members+`}`)
 	f(kafka, "loadToOrders(this)", `+Orders/1 Orders{`+members+`}`)
-	f(sql, "loadToOrders({id: id(this), big: this.Big, none: this.No.Such, company: load(this.Company).Name, of: getMetadata(this)['@collection']})",
-		`=Orders/1 Orders{"id":"Orders/1","big":12345678901234567890.10,"none":null,"company":"Acme","of":"Orders"}`)
+	f(sql, "loadToOrders({id: id(this), big: this.Big, twice: 2 * this.Price, none: this.No.Such, company: load(this.Company).Name, of: getMetadata(this)['@collection']})",
+		`=Orders/1 Orders{"id":"Orders/1","big":12345678901234567890.10,"twice":3,"none":null,"company":"Acme","of":"Orders"}`)
 	f(sql, "const row = {}; for (const l of this.Lines) { row.n = l.n; loadToLines(row) }", `=Orders/1 Lines{"n":1} Lines{"n":2}`)
 	f(sql, "if (this.Price > 2) loadToOrders(this)", `=Orders/1`)
 	f(sql, "loadToOrders({a: varchar(this.Company), b: nvarchar(null, 9), c: [varchar('x')]})", `=Orders/1 Orders{"a":"companies/1","b":null,"c":["x"]} map[a:{varchar 50} b:{nvarchar 9}]`)

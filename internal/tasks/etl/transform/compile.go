@@ -23,6 +23,7 @@ type Transformer struct {
 	transform definition.Transform
 
 	program   *script.Program // nil: documents go as they are
+	quick     []quickLoad     // its statements, if it can do without the engine
 	text      script.Mended
 	targets   []string
 	anyTarget bool
@@ -64,6 +65,7 @@ func (t *Transformer) prepare() error {
 			return err
 		}
 	}
+	t.quick = quickLoads(t.transform.Script)
 	return nil
 }
 

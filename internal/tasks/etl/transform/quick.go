@@ -1,0 +1,161 @@
+package transform
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/javascript"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
+// Many scripts only choose members: loadToOrders({Id: id(this), City: this.ShipTo.City}). Those are carried out on the document's text, without the engine, where that gives the
+// same to the byte. TestApply_QuickIsTheSame holds the two against each other.
+
+// quickLoad is one statement.
+type quickLoad struct {
+	target  string
+	columns []quickColumn // nil: this
+}
+
+type quickColumn struct {
+	name []byte   // as JSON, with the colon
+	path []string // from this; nil: the ID
+}
+
+// inherited are the names that all objects have.
+var inherited = strings.Fields("constructor toString toLocaleString valueOf hasOwnProperty isPrototypeOf propertyIsEnumerable __proto__")
+
+// tokens are the rest of a script.
+type tokens []javascript.Token
+
+// take passes over some tokens if the rest begins with them.
+func (ts *tokens) take(texts ...string) bool {
+	if len(*ts) < len(texts) || !slices.EqualFunc((*ts)[:len(texts)], texts, func(t javascript.Token, text string) bool { return t.Text == text }) {
+		return false
+	}
+	*ts = (*ts)[len(texts):]
+	return true
+}
+
+// word takes a token of a kind that has no escapes, and returns it without quotes.
+func (ts *tokens) word(kind javascript.Kind) (text string, ok bool) {
+	if len(*ts) == 0 || (*ts)[0].Kind != kind || strings.Contains((*ts)[0].Text, `\`) {
+		return "", false
+	}
+	if text, *ts = (*ts)[0].Text, (*ts)[1:]; kind == javascript.String {
+		text = text[1 : len(text)-1]
+	}
+	return text, true
+}
+
+// quickLoads returns the statements of a script that compiles and has only such; nil for others.
+func quickLoads(source string) (loads []quickLoad) {
+	for ts := tokens(javascript.Tokens(source)); len(ts) > 0; ts.take(";") {
+		next, ok := ts.load()
+		if !ok {
+			return nil
+		}
+		loads = append(loads, next)
+	}
+	return loads
+}
+
+func (ts *tokens) load() (l quickLoad, ok bool) {
+	name, _ := ts.word(javascript.Name)
+	if l.target, ok = strings.CutPrefix(name, loadPrefix); !ok || !ts.take("(") {
+		return l, false
+	}
+	if l.target == "" {
+		if l.target, ok = ts.word(javascript.String); !ok || !ts.take(",") {
+			return l, false
+		}
+	}
+	if ts.take("this", ")") {
+		return l, true
+	}
+	for ok = ts.take("{"); ok; ok = ts.take(",") {
+		if len(l.columns) > 0 && ts.take("}", ")") {
+			return l, true
+		}
+		c, ok := ts.column()
+		if !ok || slices.ContainsFunc(l.columns, func(other quickColumn) bool { return slices.Equal(other.name, c.name) }) {
+			return l, false
+		}
+		l.columns = append(l.columns, c)
+	}
+	return l, len(l.columns) > 0 && ts.take("}", ")")
+}
+
+func (ts *tokens) column() (c quickColumn, ok bool) {
+	name, ok := ts.word(javascript.Name)
+	if !ok {
+		name, _ = ts.word(javascript.String)
+	}
+	if name == "" || name[0]-'0' <= 9 || slices.Contains(inherited, name) || !ts.take(":") { // the language puts numbers first
+		return c, false
+	}
+	if c.name = append(jsondoc.AppendString(nil, name), ':'); ts.take("id", "(", "this", ")") {
+		return c, true
+	}
+	for ok = ts.take("this"); ok && (ts.take(".") || ts.take("?.")); {
+		name, ok = ts.word(javascript.Name)
+		ok, c.path = ok && !slices.Contains(inherited, name), append(c.path, name)
+	}
+	return c, ok && len(c.path) > 0
+}
+
+// quick fills rows. It is false, and has added none, where the engine has to do that: also to say where an error is.
+func (r *run) quick() bool {
+	for i := range r.t.quick {
+		l := &r.t.quick[i]
+		body, ok := r.row.Data, true
+		if l.columns != nil {
+			body, ok = r.choose(l.columns)
+		}
+		if !ok || r.addRow(l.target, body) != nil {
+			clear(r.rows)
+			r.rows, r.bodyBytes = r.rows[:0], 0
+			return false
+		}
+	}
+	return true
+}
+
+// choose returns an object in scratch memory.
+func (r *run) choose(columns []quickColumn) (_ jsondoc.Doc, ok bool) {
+	text, root := append(r.text[:0], '{'), r.row.Data.Root()
+	for i := range columns {
+		c := &columns[i]
+		v, exists := root, true
+		for _, name := range c.path {
+			if kind := v.Kind(); kind != jsondoc.Object && kind != jsondoc.Null { // others have members of the language, such as length
+				return nil, false
+			}
+			v, exists = v.Field(name)
+		}
+		if !exists && !r.t.hasNulls() {
+			continue
+		}
+		if len(text) > 1 {
+			text = append(text, ',')
+		}
+		switch text = append(text, c.name...); {
+		case c.path == nil:
+			text = jsondoc.AppendString(text, r.row.ID)
+		case exists:
+			text = v.AppendJSON(text)
+		default:
+			text = append(text, "null"...)
+		}
+	}
+	var err error
+	r.text = append(text, '}')
+	r.parsed, err = r.parser.Append(r.parsed[:0], r.text)
+	return r.parsed, err == nil
+}
+
+// hasNulls tells whether members that are undefined are null, so that all rows of a table have the same columns.
+func (t *Transformer) hasNulls() bool {
+	return t.def.EtlType == connection.SQL || t.def.EtlType == connection.Olap
+}

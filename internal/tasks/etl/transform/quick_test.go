@@ -1,0 +1,51 @@
+package transform_test
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+)
+
+func TestApply_QuickIsTheSame(t *testing.T) {
+	if strconv.IntSize < 64 {
+		t.Skip("the engine spells short numbers anew")
+	}
+	s := newSource(t)
+	values := []string{`null`, `1.50`, `1.0`, `-0`, `1e3`, `3000000000`, `12345678901234567890.10`, `"a\né"`, `"2030-01-02T03:04:05"`, `[1.0,{}]`, `{}`, `{"length":2.0,"b":{"1":1,"0":null}}`, `false`}
+	for i, v := range values {
+		s.put(fmt.Sprint("o/", i), "Orders", `"a":`+v)
+	}
+	for source, isQuick := range map[string]bool{
+		"loadToOrders(this)": true,
+		"loadTo('Orders', {Id: id(this), 'a b': this.a, none: this.none.more,});\nloadToLines({b: this?.a.b}) // done": true,
+		"loadToOrders({n: this.a.length, y: this.a.Year})":                                                             true,
+		"loadToOrders({'@metadata': this.a, b: this.a})":                                                               true,
+		"loadToOrders(this); loadToOrders(this)":                                                                       true,
+		"loadToOrders({a: this.a, a: this.b})":                                                                         false,
+		"loadToOrders({a: this.a, '1': this.a})":                                                                       false,
+		"loadToOrders({a: this.constructor.name})":                                                                     false,
+		"loadToOrders({a: this.a + 1})":                                                                                false,
+		"loadToOrders({a: this.a})\n(1)":                                                                               false,
+	} {
+		for _, def := range []definition.Definition{raven, sql, kafka} {
+			quick, slow := s.task(def, ofOrders(source)), s.task(def, ofOrders(source+"\n;;void 0"))
+			if quick.IsQuick() != isQuick || slow.IsQuick() {
+				t.Fatalf("%s: quick is %t", source, quick.IsQuick())
+			}
+			must(t, s.View(func(tx *storage.ReadTx) error {
+				for row, err := range quick.cursor.Read(tx) {
+					must(t, err)
+					a, errA := quick.Apply(t.Context(), s.DB, tx, row)
+					b, errB := slow.Apply(t.Context(), s.DB, tx, row)
+					if a, b := fmt.Sprint(describe(&a.Change), a.Bytes, errA), fmt.Sprint(describe(&b.Change), b.Bytes, errB); a != b {
+						t.Errorf("%s for %s:\n%s\nand the engine has\n%s", source, def.EtlType, a, b)
+					}
+				}
+				return nil
+			}))
+		}
+	}
+}
