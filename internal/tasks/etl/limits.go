@@ -55,7 +55,7 @@ const (
 // Of the progress, which has to fit state.TaskProgressBytesMax with definition.TransformsMax transforms.
 const (
 	// positionsBytesMax bounds the positions of all transforms together, and messageBytesMax each note and error as JSON.
-	positionsBytesMax = 32 << 10
+	positionsBytesMax = 30 << 10
 	messageBytesMax   = 512
 )
 

@@ -129,7 +129,10 @@ func (d *dryRun) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, er
 			return
 		}
 		defer cursor.Close()
-		for _, id := range d.trial.IDs {
+		for i, id := range d.trial.IDs {
+			if slices.ContainsFunc(d.trial.IDs[:i], func(other string) bool { return strings.EqualFold(other, id) }) {
+				continue // a batch has each document once
+			}
 			if row, ok, err := cursor.Get(tx, id, 0); (ok || err != nil) && !yield(&row, err) {
 				return
 			}
@@ -149,9 +152,6 @@ func (d *dryRun) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, er
 }
 
 func (d *dryRun) add(id string, result transform.Result, err error) error {
-	if slices.ContainsFunc(d.Documents, func(other TrialDocument) bool { return strings.EqualFold(other.ID, id) }) && !d.pipe.target.Transform.Revisions {
-		return nil // a batch has each document once
-	}
 	wrong, failed := errors.AsType[*transform.Error](err)
 	if err != nil && !failed {
 		return err

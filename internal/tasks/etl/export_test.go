@@ -1,0 +1,5 @@
+package etl
+
+const PositionsBytesMax = positionsBytesMax
+
+var Message = message

@@ -1,0 +1,257 @@
+package loadtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// Fault is what becomes of a call of Begin or Load.
+type Fault int
+
+// The faults.
+const (
+	Works      Fault = iota
+	Down             // it fails at once
+	Busy             // it asks for RetryAfter
+	Hangs            // until its context ends
+	Late             // it takes LateBy whatever its context says, and then works
+	LostCommit       // a load is done, and reported as failed
+	Panics
+)
+
+// The times of faults.
+const (
+	RetryAfter = 42 * time.Second
+	LateBy     = 20 * time.Second
+)
+
+// Behavior says what kind of system a Store is. Its functions are called with the store's lock held.
+type Behavior struct {
+	Fenced bool // it keeps positions and terms
+	// Fault is asked for each call, of which only loads have a batch. Nil: all work.
+	Fault func(b *load.Batch) Fault
+	// Refuses tells the changes that it does not take. Names: it says which they are. Partly: it takes the others then.
+	Refuses       func(c *load.Change) bool
+	Names, Partly bool
+}
+
+// Delivery is a change that the store has taken.
+type Delivery struct {
+	load.Change
+	Transform string
+	At        load.Checkpoint
+}
+
+// Store is the system behind any number of destinations. The zero value takes everything, and keeps no positions.
+type Store struct {
+	mu         sync.Mutex // guards what follows
+	behavior   Behavior
+	tasks      map[string]load.Checkpoint
+	deliveries []Delivery
+	sizes      []int
+	begins     int
+	open       int
+	complaints []string
+}
+
+// Behave changes the behavior, or what its functions read.
+func (s *Store) Behave(change func(*Behavior)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change(&s.behavior)
+}
+
+// Record is what a store has seen.
+type Record struct {
+	Deliveries []Delivery
+	Sizes      []int // of the batches of all calls of Load
+	Begins     int
+	Open       int      // destinations that are not closed
+	Complaints []string // about promises that a task has broken
+}
+
+// Record returns all so far.
+func (s *Store) Record() Record {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return Record{Deliveries: slices.Clone(s.deliveries), Sizes: slices.Clone(s.sizes), Begins: s.begins, Open: s.open, Complaints: slices.Clone(s.complaints)}
+}
+
+// Latest returns the last delivery of each document by a transform, by its ID in lower case, unless that is a delete.
+func (r Record) Latest(transform string) map[string]Delivery {
+	latest := map[string]Delivery{}
+	for _, d := range r.Deliveries {
+		if d.Transform == transform {
+			latest[strings.ToLower(d.ID)] = d
+		}
+	}
+	maps.DeleteFunc(latest, func(_ string, d Delivery) bool { return d.Deleted })
+	return latest
+}
+
+// Driver is a load.Driver.
+func (s *Store) Driver(o load.Options) (load.Destination, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.open++
+	return &destination{store: s, o: o}, nil
+}
+
+type destination struct {
+	store *Store
+	o     load.Options
+}
+
+type rendered struct{ load.Batch }
+
+func (r *rendered) Steps() (steps []load.Step) {
+	for _, c := range r.Changes {
+		if c.Deleted {
+			steps = append(steps, load.Step{Action: "DELETE", Text: c.ID})
+		}
+		for _, row := range c.Rows {
+			steps = append(steps, load.Step{Action: "PUT", Target: row.Target, Text: string(row.Body.Root().Raw())})
+		}
+	}
+	return steps
+}
+
+func (d *destination) Check(context.Context) load.Report {
+	return load.Report{Reachable: true, Server: "memory", Guarantee: load.AtLeastOnce}
+}
+
+func (d *destination) Render(b *load.Batch) (load.Rendered, error) { return &rendered{*b}, nil }
+
+func (d *destination) Close() {
+	d.store.mu.Lock()
+	defer d.store.mu.Unlock()
+	d.store.open--
+}
+
+var errDown = errors.New("the destination is down")
+
+// suffer returns the error of a fault that comes before the work.
+func (s *Store) suffer(ctx context.Context, b *load.Batch) (fault Fault, err error) {
+	s.mu.Lock()
+	if b == nil {
+		s.begins++
+	} else {
+		s.sizes = append(s.sizes, len(b.Changes))
+	}
+	if s.behavior.Fault != nil {
+		fault = s.behavior.Fault(b)
+	}
+	s.mu.Unlock()
+	switch fault {
+	case Down:
+		err = errDown
+	case Busy:
+		err = &load.BusyError{RetryAfter: RetryAfter, Err: errors.New("the destination is busy")}
+	case Hangs:
+		<-ctx.Done()
+		err = ctx.Err()
+	case Late:
+		<-time.After(LateBy)
+	case Panics:
+		panic("the driver has a bug")
+	case Works, LostCommit:
+	}
+	return fault, err
+}
+
+func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, error) {
+	s := d.store
+	if _, err := s.suffer(ctx, nil); err != nil {
+		return load.Resume{}, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.tasks == nil {
+		s.tasks = map[string]load.Checkpoint{}
+	}
+	last := s.tasks[d.o.Task]
+	if term > last.Term {
+		s.tasks[d.o.Task] = load.Checkpoint{Term: term, Position: last.Position}
+	}
+	switch {
+	case !s.behavior.Fenced:
+		return load.Resume{Guarantee: load.AtLeastOnce}, nil
+	case term < last.Term:
+		return load.Resume{}, load.ErrFenced
+	}
+	return load.Resume{Position: last.Position, Guarantee: load.ExactlyOnce}, nil
+}
+
+func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpoint) error {
+	s, b := d.store, &r.(*rendered).Batch
+	fault, err := s.suffer(ctx, b)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	last := s.tasks[d.o.Task]
+	if s.behavior.Fenced && (at.Term != last.Term || fault == Late && at.Number <= last.Number) {
+		return load.ErrFenced
+	}
+	s.check(b, last, at, fault)
+	taken, refused := s.refuse(b)
+	for _, c := range taken {
+		s.deliveries = append(s.deliveries, Delivery{Change: c, Transform: d.o.Transform.Name, At: at})
+	}
+	if refused != nil {
+		return refused
+	}
+	if at.Term == last.Term {
+		s.tasks[d.o.Task] = at
+	}
+	if fault == LostCommit {
+		return errDown
+	}
+	return nil
+}
+
+func (s *Store) check(b *load.Batch, last, at load.Checkpoint, fault Fault) {
+	if at.Term == last.Term && at.Number <= last.Number && fault != Late {
+		s.complaints = append(s.complaints, fmt.Sprintf("load %d comes after load %d in term %d", at.Number, last.Number, at.Term))
+	}
+	has := map[string]bool{}
+	for _, c := range b.Changes {
+		if id := strings.ToLower(c.ID); !c.Revision && len(c.Counters)+len(c.Series) == 0 {
+			if has[id] {
+				s.complaints = append(s.complaints, c.ID+" is twice in a batch")
+			}
+			has[id] = true
+		}
+	}
+}
+
+func (s *Store) refuse(b *load.Batch) (taken []load.Change, refused *load.RefusedError) {
+	reasons := map[int]error{}
+	for i := range b.Changes {
+		if c := &b.Changes[i]; s.behavior.Refuses != nil && s.behavior.Refuses(c) {
+			reasons[i] = errors.New("a value is too long")
+		} else {
+			taken = append(taken, *c)
+		}
+	}
+	if len(reasons) == 0 {
+		return taken, nil
+	}
+	refused = &load.RefusedError{Err: errors.New("a value is too long")}
+	if s.behavior.Names {
+		refused.Changes, refused.Loaded = reasons, s.behavior.Partly
+	}
+	if !refused.Loaded {
+		taken = nil
+	}
+	return taken, refused
+}

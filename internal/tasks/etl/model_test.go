@@ -1,0 +1,164 @@
+package etl_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
+)
+
+const modelDocuments = 24
+
+// Under writes, edits, resets, retries, changes of the owner and faults of the destination: each document ends at the destination as it is, or as a dead letter. A fenced
+// destination gets no version twice, and none after a newer one. SEED=… plays one again.
+func TestModel(t *testing.T) {
+	first, count := uint64(1), uint64(100)
+	if testing.Short() {
+		count = 4
+	}
+	if seed, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
+		first, count = seed, 1
+	}
+	for seed := first; seed < first+count && !t.Failed(); seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			inBubble(t, etl.Settings{DocumentsMax: 6, BackoffMax: 4 * time.Second, FailedThreshold: 1}, func(n *node) {
+				m := &model{node: n, rand: rand.New(rand.NewPCG(seed, 1)), fenced: seed%4 != 0}
+				m.run(rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, 3)))
+			})
+		})
+	}
+}
+
+type model struct {
+	*node
+	rand    *rand.Rand
+	fenced  bool
+	version int
+	zombies []func() error
+	mended  bool // the destination takes long values; guarded by the store
+}
+
+func (m *model) run(faults, doubts *rand.Rand) {
+	m.def.Transforms = append(m.def.Transforms, definition.Transform{Name: "plain", Collections: []string{"Orders"}})
+	m.store.Behave(func(b *loadtest.Behavior) {
+		b.Fenced, b.Names = m.fenced, m.rand.IntN(2) == 0
+		b.Partly = !m.fenced && m.rand.IntN(2) == 0
+		b.Refuses = func(c *load.Change) bool { return !m.mended && isLong(c) }
+		b.Fault = func(*load.Batch) loadtest.Fault {
+			kinds := []loadtest.Fault{loadtest.Down, loadtest.Busy, loadtest.Hangs, loadtest.LostCommit, loadtest.LostCommit, loadtest.LostCommit}
+			if i := faults.IntN(40); i < len(kinds) {
+				return kinds[i]
+			} else if i == len(kinds) && m.fenced { // no other can keep a late load out
+				return loadtest.Late
+			}
+			return loadtest.Works
+		}
+	})
+	m.start()
+	for range 100 {
+		m.locked(func() { m.hold.doubts = func() bool { return doubts.IntN(20) == 0 } })
+		m.step()
+	}
+	m.store.Behave(func(b *loadtest.Behavior) { b.Fault = nil })
+	m.locked(func() { m.hold.doubts = nil })
+	for _, stop := range m.zombies {
+		_ = stop()
+	}
+	pass(time.Hour) // ends what hangs
+	m.checkState()
+	if m.fenced {
+		m.checkOnceAndInOrder()
+	}
+}
+
+func (m *model) step() {
+	id := func() string { return fmt.Sprint("orders/", m.rand.IntN(modelDocuments)) }
+	switch act := m.rand.IntN(100); {
+	case act < 35:
+		for range 1 + m.rand.IntN(8) {
+			m.version++
+			m.put(id(), fmt.Sprintf(`"N":%d,"Bad":%t,"Long":%t`, m.version, m.rand.IntN(10) == 0, m.rand.IntN(5) == 0))
+		}
+	case act < 42:
+		m.db.MustDo(&database.Delete{ID: id()})
+	case act < 68:
+		pass(time.Duration(m.rand.IntN(5000)) * time.Millisecond)
+	case act < 73:
+		_ = m.hold.Save(m.t.Context())
+	case act < 81: // the old owner does not know yet
+		if m.zombies, m.stop = append(m.zombies, m.stop), nil; len(m.zombies) > 2 {
+			_, m.zombies = m.zombies[0](), m.zombies[1:]
+		}
+		m.takeOver()
+		m.start()
+	case act < 85:
+		m.edit()
+	case act < 87:
+		m.reset([]string{"", "main", "plain"}[m.rand.IntN(3)], "")
+	case act < 92:
+		m.store.Behave(func(*loadtest.Behavior) { m.mended = !m.mended })
+	default:
+		m.retryAll()
+	}
+}
+
+// edit begins another pass in the same term. A load that was left behind has ended by then, as the transaction of a closed connection has.
+func (m *model) edit() {
+	_ = m.end()
+	pass(loadtest.LateBy)
+	m.def.Transforms = []definition.Transform{m.def.Transforms[1], m.def.Transforms[0]}
+	m.start()
+}
+
+func (m *model) checkState() {
+	record := m.store.Record()
+	m.db.MustView(func(tx *storage.ReadTx) error {
+		for _, transform := range []string{"main", "plain"} {
+			latest := record.Latest(transform)
+			for i := range modelDocuments {
+				id := fmt.Sprint("orders/", i)
+				d, exists, err := m.db.Store().Get(tx, id)
+				m.must(err)
+				letter, failed, err := m.list().Get(tx, deadletter.Key{ID: id, Script: transform})
+				m.must(err)
+				if failed && (!exists || !letter.Dead || letter.ChangeVector != d.ChangeVector) {
+					m.t.Errorf("%s has the outdated letter %+v", id, letter)
+				}
+				if got := latest[id].ChangeVector; !failed && got != d.ChangeVector {
+					m.t.Errorf("%s is at %q, has no dead letter, and the destination of %s has %q", id, d.ChangeVector, transform, got)
+				}
+			}
+		}
+		return nil
+	})
+	if s := m.status(); s.State != etl.Idle {
+		m.t.Errorf("in the end the status is %+v", s)
+	}
+}
+
+func (m *model) checkOnceAndInOrder() {
+	last := map[string]int{}
+	for _, d := range m.store.Record().Deliveries {
+		var mark etl.Mark
+		m.must(json.Unmarshal([]byte(d.At.Position), &mark))
+		var etag int
+		_, err := fmt.Sscanf(d.ChangeVector, "A:%d-", &etag)
+		m.must(err)
+		key := d.Transform + " " + mark.Epoch + " " + d.ID
+		if etag <= last[key] {
+			m.t.Errorf("%s: version %d comes after %d, in load %d of term %d", key, etag, last[key], d.At.Number, d.At.Term)
+		}
+		last[key] = etag
+	}
+}

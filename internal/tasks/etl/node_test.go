@@ -1,0 +1,244 @@
+package etl_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/database/databasetest"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
+)
+
+const (
+	taskKey = 7
+	// picky throws in its second line for some documents.
+	picky = "const n = this.N;\nif (this.Bad) throw new Error('bad order ' + n);\nloadToOrders({N: n, Long: this.Long});"
+)
+
+// node is a runner on a real database, in virtual time. The test plays the cluster.
+type node struct {
+	t      *testing.T
+	db     *databasetest.DB
+	store  *loadtest.Store
+	o      etl.Options
+	runner *etl.Runner
+	def    definition.Definition
+	hold   *hold
+	stop   func() error // of the pass; nil while there is none
+	etag   uint64
+
+	mu     sync.Mutex // guards what follows
+	term   uint64
+	saved  string
+	events []etl.Event
+}
+
+// inBubble runs a test with a task that has the transform "main", and is not started.
+func inBubble(t *testing.T, s etl.Settings, test func(n *node)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		engine := script.New(script.Options{})
+		defer engine.Close()
+		n := &node{t: t, db: databasetest.OpenWith(t, time.Now(), engine), store: &loadtest.Store{}}
+		defer n.db.MustClose()
+		n.o = etl.Options{
+			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBudget(64 << 20), Settings: s, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
+			Note: func(e etl.Event) { n.locked(func() { n.events = append(n.events, e) }) },
+		}
+		n.def = definition.Definition{Name: "sales", EtlType: connection.Queue, Transforms: []definition.Transform{{Name: "main", Collections: []string{"Orders"}, Script: picky}}}
+		n.def.Queues = []definition.Queue{{Name: "Orders", SendDeletes: true}}
+		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = isLong })
+		n.takeOver()
+		defer func() {
+			_ = n.end()
+			pass(loadtest.LateBy)
+			if r := n.store.Record(); len(r.Complaints) > 0 || r.Open != 0 || n.o.Budget.UsedBytes() != 0 {
+				t.Errorf("%d destinations are open, %d bytes are taken; complaints: %q", r.Open, n.o.Budget.UsedBytes(), r.Complaints)
+			}
+		}()
+		test(n)
+	})
+}
+
+func isLong(c *load.Change) bool {
+	return len(c.Rows) > 0 && strings.Contains(string(c.Rows[0].Body.Root().Raw()), `"Long":true`)
+}
+
+// pass lets virtual time pass.
+func pass(d time.Duration) {
+	<-time.After(d)
+	synctest.Wait()
+}
+
+func (n *node) locked(f func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	f()
+}
+
+func (n *node) task() etl.Task {
+	to := connection.String{Name: "dw", Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: "destination"}} // so that this word is a secret
+	return etl.Task{Key: taskKey, Definition: n.def, Connection: to, Driver: n.store.Driver}
+}
+
+// takeOver begins a term in another process, from what was saved.
+func (n *node) takeOver() {
+	n.locked(func() {
+		n.term++
+		n.hold, n.runner = &hold{node: n, term: n.term, position: n.saved}, etl.New(n.o)
+	})
+}
+
+// start begins a pass, after ending the one before.
+func (n *node) start() {
+	_ = n.end()
+	ctx, cancel := context.WithCancel(n.t.Context())
+	ended, runner, task, hold := make(chan error, 1), n.runner, n.task(), n.hold
+	n.locked(func() { hold.paused = nil })
+	go func() { ended <- runner.Run(ctx, task, hold) }()
+	n.stop = func() error {
+		cancel()
+		return <-ended
+	}
+	synctest.Wait()
+}
+
+func (n *node) end() (err error) {
+	if n.stop != nil {
+		err, n.stop = n.stop(), nil
+	}
+	return err
+}
+
+// reset is what the cluster makes of RESET.
+func (n *node) reset(transform, from string) {
+	_ = n.end()
+	transforms, _ := n.def.Select(transform)
+	progress, err := etl.ReadProgress(n.hold.Position()).Restarted(n.db.DB, transforms, from)
+	n.must(err)
+	n.locked(func() { n.saved = progress.String() })
+	n.takeOver()
+	n.start()
+}
+
+func (n *node) must(err error) {
+	n.t.Helper()
+	if err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+func (n *node) put(id, fields string) {
+	n.db.MustPut(id, `{`+fields+`,"@metadata":{"@collection":"Orders"}}`)
+}
+
+// putMany stores orders/from and so on, up to the one before to.
+func (n *node) putMany(from, to int, fields func(i int) string) {
+	var batch database.Batch
+	for i := from; i < to; i++ {
+		data, err := jsondoc.Parse(fmt.Appendf(nil, `{"N":%d%s,"@metadata":{"@collection":"Orders"}}`, i, fields(i)))
+		n.must(err)
+		batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: fmt.Sprint("orders/", i), Data: data}})
+	}
+	n.db.MustDo(&batch)
+}
+
+func good(int) string { return "" }
+func bad(int) string  { return `,"Bad":true` }
+
+func (n *node) list() deadletter.List { return deadletter.List{DB: n.db.DB, Task: taskKey} }
+
+func (n *node) letters() (page []deadletter.Entry) {
+	n.db.MustView(func(tx *storage.ReadTx) (err error) {
+		page, _, err = n.list().Page(tx, deadletter.AnyState, 0, 1<<20)
+		return err
+	})
+	return page
+}
+
+func (n *node) retryAll() {
+	_, err := n.list().Retry(n.t.Context(), deadletter.Selection{All: true}, time.Now())
+	n.must(err)
+}
+
+func (n *node) status() etl.Status {
+	n.etag++
+	task := state.OngoingTask{Key: taskKey, Etag: n.etag, Kind: etl.KindOf(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}
+	list, err := n.runner.Status(task, n.hold.Position(), n.hold.pausedFor() != nil)
+	n.must(err)
+	return list[0]
+}
+
+// want compares how many changes were delivered, and how many dead letters there are, a moment later.
+func (n *node) want(delivered, letters int) {
+	n.t.Helper()
+	pass(3 * time.Second)
+	if d, l := len(n.store.Record().Deliveries), len(n.letters()); d != delivered || l != letters {
+		n.t.Fatalf("%d delivered and %d dead letters, want %d and %d; the status is %+v", d, l, delivered, letters, n.status().Standing)
+	}
+}
+
+// hold is that of one owner. The node's lock guards it.
+type hold struct {
+	node     *node
+	term     uint64
+	position string
+	failing  error
+	paused   error
+	saves    int
+	doubts   func() bool // whether the leader fails to confirm
+}
+
+var errFenced = errors.New("fenced")
+
+func (h *hold) Position() (p string)                 { h.node.locked(func() { p = h.position }); return p }
+func (h *hold) Advance(p string)                     { h.node.locked(func() { h.position = p }) }
+func (h *hold) Report(err error)                     { h.node.locked(func() { h.failing = err }) }
+func (h *hold) Count(int64)                          {}
+func (h *hold) Term(context.Context) (uint64, error) { return h.term, nil }
+func (h *hold) pausedFor() (why error)               { h.node.locked(func() { why = h.paused }); return why }
+
+func (h *hold) Confirm(ctx context.Context) (err error) {
+	h.node.locked(func() {
+		if err = ctx.Err(); h.term != h.node.term || h.doubts != nil && h.doubts() {
+			err = errFenced
+		}
+	})
+	return err
+}
+
+func (h *hold) Save(context.Context) (err error) {
+	h.node.locked(func() {
+		if h.saves++; h.term == h.node.term {
+			h.node.saved = h.position
+		} else {
+			err = errFenced
+		}
+	})
+	return err
+}
+
+func (h *hold) Pause(ctx context.Context, why error) error {
+	if h.Save(ctx) == nil {
+		h.node.locked(func() { h.paused = why })
+	}
+	return why
+}

@@ -1,0 +1,48 @@
+package etl_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+)
+
+func TestTry_ShowsWhatIsSentAndSendsNothing(t *testing.T) {
+	inBubble(t, etl.Settings{}, func(n *node) {
+		n.putMany(0, 5, func(i int) string { return map[int]string{1: `,"Bad":true`}[i] })
+		f := func(trial etl.Trial, want string) {
+			t.Helper()
+			results, err := n.runner.Try(n.t.Context(), n.task(), trial)
+			var got []string
+			if err != nil {
+				got = append(got, fmt.Sprint(fault.Of(err) == fault.NotFound, " ", err))
+			}
+			for _, r := range results {
+				for _, s := range r.Steps {
+					got = append(got, s.Action+" "+s.Text)
+				}
+				for _, d := range r.Documents {
+					if d.Error != nil {
+						got = append(got, fmt.Sprint(d.ID, " fails in line ", d.Error.Line))
+					}
+				}
+			}
+			if text := strings.Join(got, "; "); text != want {
+				t.Errorf("got %s, want %s", text, want)
+			}
+		}
+		f(etl.Trial{}, `PUT {"N":0}; PUT {"N":2}; orders/1 fails in line 2`)
+		f(etl.Trial{IDs: []string{"ORDERS/4", "orders/4"}}, `PUT {"N":4}`)
+		f(etl.Trial{IDs: []string{"orders/4"}, Deleted: true}, `DELETE orders/4`)
+		f(etl.Trial{Documents: []json.RawMessage{[]byte(`{"N":9}`), []byte(`{"N":10}`)}}, `PUT {"N":9}; PUT {"N":10}`)
+		f(etl.Trial{IDs: []string{"orders/9"}}, `true document "orders/9" does not exist in the collections of the task`)
+		f(etl.Trial{Transform: "mian"}, `true transform "mian" does not exist: the task has main`)
+		f(etl.Trial{IDs: make([]string, 101)}, `false a dry run takes at most 100 documents, not 101`)
+		if r := n.store.Record(); r.Begins+len(r.Sizes) > 0 {
+			t.Errorf("it has connected: %+v", r)
+		}
+	})
+}
