@@ -71,10 +71,8 @@ func (e *Entry) State() State {
 	return Retrying
 }
 
-const idPrefix = Collection + "/"
-
 // taskPrefix is how the IDs of a task's entries begin.
-func taskPrefix(task uint64) string { return idPrefix + strconv.FormatUint(task, 10) + "/" }
+func taskPrefix(task uint64) string { return prefixIn(Collection, task) }
 
 // scriptPrefix is how the IDs of the entries of one of a task's scripts begin. Without a script it is taskPrefix.
 func scriptPrefix(task uint64, script string) string {

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Renumber gives the entries of a restored database to the tasks that took the place of theirs, by old and new ID, and removes all others. No task may run meanwhile. It cannot be repeated.
+// Renumber gives the entries and other bookkeeping of a restored database to the tasks that took the place of theirs, by old and new ID, and removes all others. No task may run meanwhile. It cannot be repeated.
 func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
 	if _, err := Sweep(ctx, db, func(task uint64) bool { return tasks[task] == 0 }); err != nil {
 		return err
@@ -33,17 +33,26 @@ func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) err
 
 // move keeps the order of entries. No new ID may be an old one.
 func move(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
+	for _, collection := range bookkeeping {
+		if err := moveIn(ctx, db, collection, tasks); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func moveIn(ctx context.Context, db *database.DB, collection string, tasks map[uint64]uint64) error {
 	for after := int64(0); ; {
 		var batch database.Batch
 		err := db.View(func(tx *storage.ReadTx) error {
-			for d, err := range db.Store().InCollection(tx, Collection, after) {
+			for d, err := range db.Store().InCollection(tx, collection, after) {
 				if err != nil || len(batch.Commands) >= writesMax {
 					return err
 				}
 				after = d.Etag
-				number, rest, _ := strings.Cut(strings.TrimPrefix(string(docstore.Folded(d.ID)), idPrefix), "/")
+				number, rest, _ := strings.Cut(strings.TrimPrefix(string(docstore.Folded(d.ID)), collection+"/"), "/")
 				if old, err := strconv.ParseUint(number, 10, 64); err == nil && tasks[old] != 0 {
-					put := docstore.Put{ID: taskPrefix(tasks[old]) + rest, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator}
+					put := docstore.Put{ID: prefixIn(collection, tasks[old]) + rest, Data: bytes.Clone(d.Data), Separator: docstore.NoSeparator}
 					batch.Commands = append(batch.Commands, &database.Delete{ID: d.ID}, &database.Put{In: put})
 				}
 			}

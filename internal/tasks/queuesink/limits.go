@@ -12,7 +12,7 @@ const (
 	// MessageBytesMax bounds a message, as what a script can pass to put() is bounded. A larger one pauses the task, because a dead letter would have to hold it.
 	MessageBytesMax = 16 << 20
 	// inputBytesMax bounds the part of its message that a dead letter shows.
-	inputBytesMax = 64 << 10
+	inputBytesMax = 8 << 10
 
 	// WindowDefault is for how long the ID of a message is remembered, and WindowMax the most that a definition may ask for. An ID takes about 400 bytes.
 	WindowDefault = 24 * time.Hour

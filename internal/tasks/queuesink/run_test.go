@@ -239,3 +239,38 @@ func TestDefinition_Check(t *testing.T) {
 		f(`{"DeduplicationWindow":"1h","Scripts":[`+one+`]}`, "hh:mm:ss")
 	})
 }
+
+func TestBooks_FollowTheirTask(t *testing.T) {
+	run(t, counting, func(w *world) {
+		w.log = "log"
+		w.send(`a={"By":1}`, `{"By":10}`)
+		w.start()
+		w.stop()
+		if err := deadletter.Renumber(w.t.Context(), w.db.DB, map[uint64]uint64{taskKey: 9}); err != nil { // as a restore does
+			w.t.Fatal(err)
+		}
+		w.options.Key = 9
+		w.start()
+		w.send(`a={"By":1}`, `{"By":100}`)
+		w.want("count", `{"N":111}`)
+		w.stop()
+		if n, err := deadletter.Sweep(w.t.Context(), w.db.DB, func(task uint64) bool { return task == 9 }); n != 2 || err != nil || w.count(queuesink.Collection) != 0 {
+			w.t.Errorf("swept %d, %v", n, err)
+		}
+	})
+}
+
+func TestRun_KeepsTheLargestMessageAndPausesBeyond(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes some 20 MiB")
+	}
+	run(t, counting, func(w *world) {
+		w.start()
+		w.send(strings.Repeat("x", queuesink.MessageBytesMax))
+		w.wantAcked(1)
+		w.send(strings.Repeat("x", queuesink.MessageBytesMax+1))
+		if w.wantAcked(1); w.paused == nil || len(w.letters()) != 1 {
+			w.t.Errorf("paused with %v", w.paused)
+		}
+	})
+}
