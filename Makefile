@@ -265,7 +265,7 @@ targets: $(BUILT) ## backups to MinIO, Azurite and OpenSSH on loopback: object l
 .PHONY: etl
 etl: $(BUILT) ## ETL to real servers on loopback: repeated batches, fences, refused documents, lost commits, outages, and a killed owner
 	tools/etl.sh
-	ROOKERY_ETL=$(CURDIR)/bin/etl ROOKERY_BIN=$(BIN) go test -count=1 -vet=off $(TAGS) -timeout 15m -parallel 4 ./test/etl
+	ROOKERY_ETL=$(CURDIR)/bin/etl ROOKERY_BIN=$(BIN) go test -count=1 -vet=off -tags 'invariants kfake' -timeout 15m -parallel 4 ./test/etl
 
 .PHONY: histories
 histories: ## check what clients of three real nodes see in HISTORY_ROUNDS of kills, pauses and cuts; SEED repeats the faults, PLANTED names a bug to find

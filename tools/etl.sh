@@ -48,3 +48,10 @@ if [ ! -x "$dir/conda/bin/duckdb" ]; then
 	micromamba create --quiet --yes --prefix "$dir/conda" --override-channels --channel conda-forge opensearch=3.5.0 duckdb-cli >/dev/null
 fi
 ln -sf "$dir/conda/bin/duckdb" "$dir/duckdb"
+
+# What Debian has on PATH is a wrapper that runs the system's RabbitMQ node. Kafka's broker runs inside the tests.
+PATH=/usr/lib/rabbitmq/bin:$PATH
+command -v rabbitmq-server >/dev/null || debian rabbitmq-server
+link rabbitmq-server rabbitmq-server epmd
+command -v kcat >/dev/null || debian kcat
+link kcat kcat

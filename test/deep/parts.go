@@ -84,7 +84,7 @@ var parts = []part{
 	},
 	{
 		name: "etl", proves: "ETL keeps its guarantees with real servers, through lost commits, outages and a killed owner",
-		packages: []string{binary, "./test/etl"}, folders: []string{"tools/etl.sh"},
+		packages: []string{binary, "./test/etl"}, folders: []string{"tools/etl.sh", "test/etl"},
 		run: []string{"make", "etl"}, compiles: 2 * time.Minute, // and it installs the servers
 	},
 	{

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
@@ -56,10 +58,13 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 	if c.readsCommitted() {
 		isolation = kgo.ReadCommitted()
 	}
+	versions := kversion.Stable() // later versions of these two name topics by ID only
+	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
+	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
 	c.reader, err = c.client(
 		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchMaxBytes(int32(c.number("fetch.max.bytes", fetchBytesDefault))), kgo.FetchMaxPartitionBytes(int32(c.number("max.partition.fetch.bytes", 1<<20))),
-		kgo.MetadataMinAge(250*time.Millisecond),
+		kgo.MetadataMinAge(250*time.Millisecond), kgo.MaxVersions(versions),
 	)
 	if err != nil {
 		return err

@@ -20,7 +20,6 @@ type address struct {
 	amqp.URI
 	node      load.Node
 	heartbeat time.Duration
-	external  bool // the node logs in by its certificate
 }
 
 // readAddress quotes nothing of the URL in its errors but the names of parameters, as a password that is not escaped can be anywhere in it.
@@ -43,8 +42,8 @@ func readAddress(settings *connection.RabbitMQSettings, node load.Node) (*addres
 			seconds, _ := strconv.Atoi(value) // ParseURI has checked it
 			a.heartbeat = time.Duration(seconds) * time.Second
 		case "auth_mechanism":
-			if a.external = strings.EqualFold(value, "external"); a.external && uri.Scheme != "amqps" || !a.external && !strings.EqualFold(value, "plain") {
-				return nil, cloudevent.Invalidf("ConnectionString: auth_mechanism must be plain, or external with amqps://")
+			if !strings.EqualFold(value, "plain") {
+				return nil, cloudevent.Invalidf("ConnectionString: auth_mechanism must be plain: log in with a user and a password")
 			}
 		case "server_name_indication", "connection_timeout", "channel_max":
 		case "cacertfile", "certfile", "keyfile":

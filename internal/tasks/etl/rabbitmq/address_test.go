@@ -32,7 +32,7 @@ func TestNewDestination_ChecksTheURL(t *testing.T) {
 	f("amqp:///", false, "write amqp://")
 	f("amqps://mq/?cacertfile=ca.pem", false, "names a file of the node")
 	f("amqp://mq/?heartbeet=5", false, `"heartbeet" is not supported`)
-	f("amqp://mq/?auth_mechanism=external", false, "external with amqps://")
+	f("amqp://mq/?auth_mechanism=external", false, "must be plain")
 }
 
 func TestRender_KeepsToTheLimitsOfAMQP(t *testing.T) {

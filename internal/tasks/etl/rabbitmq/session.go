@@ -26,12 +26,6 @@ func (a *address) connect(ctx context.Context, name string) (*session, error) {
 		Properties: amqp.Table{"product": "Rookery", "connection_name": name},
 	}
 	secure := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: a.node.RootCAs, ServerName: cmp.Or(a.ServerName, a.Host)}
-	if a.external {
-		if a.node.Certificate == nil || a.node.Certificate() == nil {
-			return nil, errors.New("auth_mechanism=external needs a secured server, and a connection string that an operator has put")
-		}
-		config.SASL, secure.Certificates = []amqp.Authentication{&amqp.ExternalAuth{}}, []tls.Certificate{*a.node.Certificate()}
-	}
 	timeout := requestTimeout
 	if a.ConnectionTimeout > 0 {
 		timeout = min(time.Duration(a.ConnectionTimeout)*time.Millisecond, confirmTimeout)

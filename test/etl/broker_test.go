@@ -1,0 +1,211 @@
+package etl_test
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+	"github.com/rookerydb/rookery/test/nodes"
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+// brokerChange is version n of orders/n, loaded to a target.
+func brokerChange(t *testing.T, n int, target, body string) load.Change {
+	t.Helper()
+	return load.Change{ID: fmt.Sprint("orders/", n), ChangeVector: fmt.Sprint("A:", n), Rows: []load.Row{rowOf(t, target, body)}}
+}
+
+func brokerBegin(t *testing.T, driver load.Driver, o load.Options) load.Destination {
+	t.Helper()
+	d, err := driver(o)
+	must(t, err)
+	t.Cleanup(d.Close)
+	_, err = d.Begin(t.Context(), 1)
+	must(t, err)
+	return d
+}
+
+// brokerRefused returns the changes that err blames.
+func brokerRefused(t *testing.T, err error, part string) *load.RefusedError {
+	t.Helper()
+	refused, ok := errors.AsType[*load.RefusedError](err)
+	if !ok || !strings.Contains(err.Error(), part) {
+		t.Fatalf("got %v, want a refusal with %q", err, part)
+	}
+	return refused
+}
+
+// brokerUnavailable wants an error after which the task waits, and tries again.
+func brokerUnavailable(t *testing.T, err error, part string) {
+	t.Helper()
+	if _, refused := errors.AsType[*load.RefusedError](err); err == nil || refused || errors.Is(err, load.ErrFenced) || !strings.Contains(err.Error(), part) {
+		t.Fatalf("got %v, want an unavailable destination with %q", err, part)
+	}
+}
+
+func brokerOpen(t *testing.T, driver consume.Driver, o load.Options, stored map[string]consume.Offsets, queues ...string) consume.Consumer {
+	t.Helper()
+	c, err := driver(consume.Options{Connection: o.Connection, Queues: queues, Name: "reader", Node: o.Node})
+	must(t, err)
+	t.Cleanup(c.Close)
+	must(t, c.Open(t.Context(), stored))
+	return c
+}
+
+// brokerReceive returns the messages up to the one with an ID, without markers.
+func brokerReceive(t *testing.T, c consume.Consumer, last string) (all []consume.Message) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), outside.Patience)
+	defer cancel()
+	for len(all) == 0 || all[len(all)-1].ID != last {
+		b, err := c.Receive(ctx)
+		if err != nil {
+			t.Fatalf("after %s: %v", brokerIDs(all), err)
+		}
+		all = append(all, slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Marker })...)
+	}
+	return all
+}
+
+func brokerIDs(messages []consume.Message) string {
+	var ids []string
+	for _, m := range messages {
+		ids = append(ids, m.ID)
+	}
+	return strings.Join(ids, " ")
+}
+
+func brokerWant(t *testing.T, c consume.Consumer, ids string) []consume.Message {
+	t.Helper()
+	got := brokerReceive(t, c, ids[strings.LastIndex(ids, " ")+1:])
+	if brokerIDs(got) != ids {
+		t.Fatalf("got the messages %s, want %s", brokerIDs(got), ids)
+	}
+	return got
+}
+
+// brokerTLS returns the settings of a server on 127.0.0.1, and its certificate.
+func brokerTLS() (*tls.Config, *x509.Certificate) {
+	s := httptest.NewTLSServer(http.NotFoundHandler())
+	defer s.Close()
+	return &tls.Config{Certificates: s.TLS.Certificates, MinVersion: tls.VersionTLS12}, s.Certificate()
+}
+
+// brokerTask is what the tests read of a task's status.
+type brokerTask struct {
+	Name, Owner string
+	Details     struct{ Status, Reason string }
+}
+
+func brokerStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTask, error) {
+	t.Helper()
+	var got struct{ Results []brokerTask }
+	if err := c.Do(t.Context(), node, "GET tasks/status", nil, &got); err != nil {
+		return brokerTask{}, err
+	}
+	if at := slices.IndexFunc(got.Results, func(task brokerTask) bool { return task.Name == name && task.Owner != "" }); at >= 0 {
+		return got.Results[at], nil
+	}
+	return brokerTask{}, fmt.Errorf("no owner of %s in %+v", name, got.Results)
+}
+
+func brokerAwaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int) (value int) {
+	t.Helper()
+	outside.Await(t, fmt.Sprint(id, " is ", atLeast), func() error {
+		docs, err := c.Load(t.Context(), node, id)
+		if err == nil && docs[0].Value < atLeast {
+			status, _ := brokerStatus(t, c, node, "in")
+			return fmt.Errorf("it is %d, and the sink %+v", docs[0].Value, status)
+		}
+		if err == nil {
+			value = docs[0].Value
+		}
+		return err
+	})
+	return value
+}
+
+// brokerCountsThroughKills has a sink count messages while its owner is killed, and then all nodes. publish sends those with the numbers from, and up to to.
+func brokerCountsThroughKills(t *testing.T, connectionString nodes.Object, queue string, publish func(from, to int)) {
+	t.Helper()
+	const round = 6000
+	c := startNodes(t)
+	connectionString["Name"], connectionString["Type"] = "broker", "Queue"
+	must(t, c.Do(t.Context(), 0, "PUT admin/connection-strings", connectionString, nil))
+	script := `for (let i = 0; i < 1000; i++); put('count', { Value: (load('count')?.Value ?? 0) + 1 }); put('last', { Value: this.N })`
+	sink := nodes.Object{"Name": "in", "ConnectionStringName": "broker", "Scripts": []nodes.Object{{"Queues": []string{queue}, "Script": script}}}
+	must(t, c.Do(t.Context(), 0, "PUT admin/queue-sink", sink, nil))
+	for i, killsAll := range []bool{false, true, false} {
+		var owner int
+		c.Until("the sink has an owner", func() error {
+			status, err := brokerStatus(t, c, 0, "in")
+			if err == nil {
+				owner = int(status.Owner[0] - 'A')
+			}
+			return err
+		})
+		publish(i*round+1, (i+1)*round)
+		at := brokerAwaitValue(t, c, owner, "count", i*round+500)
+		for node := range nodes.Count {
+			if killsAll || node == owner {
+				c.Kill(node)
+			}
+		}
+		t.Logf("killed %s (all: %t) after %d of %d messages", nodes.Tag(owner), killsAll, at, (i+1)*round)
+		if !killsAll {
+			brokerAwaitValue(t, c, (owner+1)%nodes.Count, "count", (i+1)*round)
+		}
+		for node := range nodes.Count {
+			if killsAll || node == owner {
+				c.Restart(node)
+			}
+		}
+		brokerAwaitValue(t, c, owner, "count", (i+1)*round)
+	}
+	publish(3*round+1, 3*round+1) // repeats would come before it
+	for node := range nodes.Count {
+		brokerAwaitValue(t, c, node, "last", 3*round+1)
+		if got := brokerAwaitValue(t, c, node, "count", 0); got != 3*round+1 {
+			t.Errorf("node %s has counted %d messages of %d", nodes.Tag(node), got, 3*round+1)
+		}
+	}
+}
+
+// brokerRoundTrip sends documents out by ETL, twice, and has a sink count them as they come in again.
+func brokerRoundTrip(t *testing.T, connectionString nodes.Object, queue string) {
+	t.Helper()
+	c := startNodes(t)
+	connectionString["Name"], connectionString["Type"] = "broker", "Queue"
+	must(t, c.Do(t.Context(), 0, "PUT admin/connection-strings", connectionString, nil))
+	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{
+		"Name": "out", "EtlType": "Queue", "BrokerType": connectionString["BrokerType"], "ConnectionStringName": "broker", "Queues": []nodes.Object{{"Name": queue, "SendDeletes": true}},
+		"Transforms": []nodes.Object{{"Name": "t", "Collections": []string{"Orders"}, "Script": "loadTo('" + queue + "', { N: this.Value })"}},
+	}, nil))
+	script := `if ($message.Tombstone || this.Id) put('deleted', { Value: 1 }); else put('sum', { Value: (load('sum')?.Value ?? 0) + this.N })`
+	must(t, c.Do(t.Context(), 0, "PUT admin/queue-sink", nodes.Object{
+		"Name": "in", "ConnectionStringName": "broker", "Scripts": []nodes.Object{{"Queues": []string{queue}, "Script": script, "Tombstones": true}},
+	}, nil))
+	put := func(value int) {
+		must(t, c.Do(t.Context(), 0, fmt.Sprint("PUT docs?id=orders/", value), nodes.Object{"Value": value, "@metadata": nodes.Object{"@collection": "Orders"}}, nil))
+	}
+	put(1)
+	put(10)
+	brokerAwaitValue(t, c, 0, "sum", 11)
+	must(t, c.Do(t.Context(), 0, "RESET admin/etl?configurationName=out&transformationName=t", nodes.Object{}, nil))
+	put(100)
+	brokerAwaitValue(t, c, 0, "sum", 111)
+	must(t, c.Do(t.Context(), 0, "DELETE docs?id=orders/1", nil, nil))
+	brokerAwaitValue(t, c, 0, "deleted", 1)
+	if got := brokerAwaitValue(t, c, 0, "sum", 0); got != 111 {
+		t.Errorf("the sum is %d, want 111", got)
+	}
+}

@@ -1,0 +1,227 @@
+//go:build kfake
+
+// The broker of these tests is franz-go's, in their process. It is slow to compile, so only "make etl" sets the tag.
+
+package etl_test
+
+import (
+	"context"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
+	"github.com/rookerydb/rookery/internal/tasks/etl/kafka"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+	"github.com/rookerydb/rookery/test/nodes"
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+// kafkaStart runs a broker with the topic "t", which has one partition.
+func kafkaStart(t *testing.T, more ...kfake.Opt) *kfake.Cluster {
+	t.Helper()
+	needServers(t)
+	broker, err := kfake.NewCluster(append(more, kfake.NumBrokers(1), kfake.SeedTopics(1, "t"))...)
+	must(t, err)
+	t.Cleanup(broker.Close)
+	return broker
+}
+
+// kafkaOptions takes ConnectionOptions as name=value.
+func kafkaOptions(broker *kfake.Cluster, options ...string) load.Options {
+	o := load.Options{Node: testNode(), Task: "task", Source: "/databases/db/etl/out", Targets: []string{"t"}, Transform: definition.Transform{Script: "loadTo('t', this)"}}
+	o.Definition.Transforms = []definition.Transform{o.Transform}
+	o.Connection.Kafka = &connection.KafkaSettings{BootstrapServers: broker.ListenAddrs()[0], ConnectionOptions: map[string]string{}}
+	for _, option := range options {
+		name, value, _ := strings.Cut(option, "=")
+		o.Connection.Kafka.ConnectionOptions[name] = value
+	}
+	return o
+}
+
+func kcat(t *testing.T, broker *kfake.Cluster, input string, args ...string) string {
+	t.Helper()
+	cmd := program(t, "kcat", nil, append([]string{"-F", "/dev/null", "-q", "-b", broker.ListenAddrs()[0], "-t", "t"}, args...)...)
+	cmd.Stdin = strings.NewReader(input)
+	output, err := cmd.Output()
+	must(t, err)
+	return string(output)
+}
+
+func TestKafka_SpeaksWithKcat(t *testing.T) {
+	broker := kafkaStart(t)
+	o := kafkaOptions(broker, "compression.type=zstd")
+	o.Definition.Queues = []definition.Queue{{Name: "t", SendDeletes: true}}
+	d := brokerBegin(t, kafka.NewDestination, o)
+	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{"a":1}`), load.Change{ID: "orders/2", ChangeVector: "A:2", Deleted: true, Replaces: true}))
+	const want = `orders/1 {"a":1} ce_specversion=1.0,ce_id=A:1,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.put,ce_partitionkey=orders/1,content-type=application/json
+orders/2 NULL ce_specversion=1.0,ce_id=A:2,ce_source=/databases/db/etl/out,ce_type=ravendb.etl.delete,ce_partitionkey=orders/2
+`
+	if got := kcat(t, broker, "", "-C", "-e", "-Z", "-f", `%k %s %h\n`); got != want {
+		t.Errorf("kcat has read:\n%s", got)
+	}
+	kcat(t, broker, "k:{}\n", "-P", "-K:", "-H", "message-id=own")
+	if got := brokerWant(t, brokerOpen(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:2 own"); !got[1].Tombstone || got[2].Key != "k" {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestKafka_EndsTheOlderProducerButNotForGood(t *testing.T) {
+	o := kafkaOptions(kafkaStart(t))
+	old := brokerBegin(t, kafka.NewDestination, o)
+	must(t, send(t, old, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)))
+	owner := brokerBegin(t, kafka.NewDestination, o)
+	brokerUnavailable(t, send(t, old, load.Checkpoint{}, brokerChange(t, 2, "t", `{}`)), "another producer")
+	if report := old.Check(t.Context()); !report.Reachable { // which ends nobody
+		t.Fatal(report.Error)
+	}
+	must(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`)))
+
+	_, err := old.Begin(t.Context(), 1) // it has not heard yet that it is deposed
+	must(t, err)
+	brokerUnavailable(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`)), "another producer")
+	_, err = owner.Begin(t.Context(), 2)
+	must(t, err)
+	must(t, send(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`), brokerChange(t, 5, "t", `{}`)))
+	brokerWant(t, brokerOpen(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:3 A:4 A:5")
+}
+
+func TestKafka_ShowsNothingOfARefusedBatch(t *testing.T) {
+	broker := kafkaStart(t)
+	must(t, broker.CreateTopic("small", 1, map[string]string{"max.message.bytes": "1000"}))
+	o := kafkaOptions(broker)
+	o.Targets = append(o.Targets, "absent")
+	d := brokerBegin(t, kafka.NewDestination, o)
+	brokerRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`), brokerChange(t, 2, "small", `{"a":"`+strings.Repeat("x", 2000)+`"}`)), "max.message.bytes")
+	if r := brokerRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)), "does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
+		t.Errorf("got %+v", r)
+	}
+	brokerUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 5, "absent", `{}`)), `topic "absent" does not exist`)
+	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 6, "t", `{}`)))
+	brokerWant(t, brokerOpen(t, kafka.NewConsumer, o, nil, "t"), "A:6")
+}
+
+func TestKafka_GoesOnAfterALostCommit(t *testing.T) {
+	broker := kafkaStart(t, kfake.AllowAutoTopicCreation(), kfake.DefaultNumPartitions(1))
+	o := kafkaOptions(broker)
+	d := brokerBegin(t, kafka.NewDestination, o)
+	ctx, cancel := context.WithCancel(t.Context())
+	broker.ControlKey(kmsg.EndTxn.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		cancel()
+		return nil, errors.New("the connection breaks"), true
+	})
+	r, err := d.Render(&load.Batch{Changes: []load.Change{brokerChange(t, 1, "created", `{}`)}})
+	must(t, err)
+	brokerUnavailable(t, d.Load(ctx, r, load.Checkpoint{}), "")
+	must(t, d.Load(t.Context(), r, load.Checkpoint{}))
+	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, "created", `{}`)))
+	brokerWant(t, brokerOpen(t, kafka.NewConsumer, o, nil, "created"), "A:1 A:2")
+}
+
+func TestKafka_TellsOfAnOutage(t *testing.T) {
+	broker := kafkaStart(t)
+	o := kafkaOptions(broker, "transaction.timeout.ms=5000")
+	d, c := brokerBegin(t, kafka.NewDestination, o), brokerOpen(t, kafka.NewConsumer, o, nil, "t")
+	broker.Close()
+	brokerUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`)), "")
+	_, err := d.Begin(t.Context(), 1)
+	brokerUnavailable(t, err, "connect to Kafka")
+	outside.Await(t, "the consumer notices", func() error {
+		if _, err := c.Receive(t.Context()); err == nil {
+			return errors.New("it waits for messages")
+		}
+		return nil
+	})
+}
+
+func TestKafka_ConsumerStartsWhereItShould(t *testing.T) {
+	broker := kafkaStart(t)
+	produce := func(ids ...string) {
+		for _, id := range ids {
+			kcat(t, broker, "{}\n", "-P", "-H", "message-id="+id)
+		}
+	}
+	open := func(stored consume.Offsets, options ...string) consume.Consumer {
+		return brokerOpen(t, kafka.NewConsumer, kafkaOptions(broker, options...), map[string]consume.Offsets{"t": stored}, "t")
+	}
+	produce("a", "b")
+	first := open(consume.Offsets{}, "group.id=g")
+	log := brokerWant(t, first, "a b")[0].Place.Log
+	must(t, first.Acknowledge(t.Context()))
+	latest, restarted := open(consume.Offsets{}, "auto.offset.reset=latest"), open(consume.Offsets{Start: consume.Latest})
+	produce("c")
+	brokerWant(t, latest, "c")
+	brokerWant(t, restarted, "c")
+	brokerWant(t, open(consume.Offsets{}, "group.id=g"), "c")
+	brokerWant(t, open(consume.Offsets{Start: consume.Beginning}, "group.id=g", "auto.offset.reset=latest"), "a b c")
+	brokerWant(t, open(consume.Offsets{Log: log, Next: map[int32]int64{0: 1}}, "group.id=g"), "b c")
+	brokerWant(t, open(consume.Offsets{Log: "another", Next: map[int32]int64{0: 2}}), "a b c")
+
+	beyond := map[string]consume.Offsets{"t": {Log: log, Next: map[int32]int64{0: 9}}}
+	first.Close()
+	brokerUnavailable(t, first.Open(t.Context(), beyond), "has lost records")
+}
+
+func TestKafka_Check(t *testing.T) {
+	settings, certificate := brokerTLS()
+	mayRead := kfake.ACL{Resource: kmsg.ACLResourceTypeTopic, Name: "t", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationRead, Allow: true}
+	broker := kafkaStart(t, kfake.TLS(settings), kfake.EnableSASL(), kfake.EnableACLs(),
+		kfake.Superuser("SCRAM-SHA-512", "all", "hunter2"), kfake.Superuser("SCRAM-SHA-256", "too", "hunter2"), kfake.User("PLAIN", "reader", "hunter2", mayRead))
+	authority := "ssl.ca.pem=" + string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))
+	as := func(mechanism, user string, more ...string) load.Options {
+		return kafkaOptions(broker, append([]string{"security.protocol=SASL_SSL", "sasl.mechanism=" + mechanism, "sasl.username=" + user, "sasl.password=hunter2"}, more...)...)
+	}
+	f := func(o load.Options, want ...string) {
+		t.Helper()
+		d, err := kafka.NewDestination(o)
+		must(t, err)
+		got := fmt.Sprintf("%+v", d.Check(t.Context()))
+		for _, part := range want {
+			if !strings.Contains(got, part) || strings.Contains(got, "hunter") {
+				t.Errorf("got %s, want %s", got, part)
+			}
+		}
+	}
+	f(as("SCRAM-SHA-512", "all", authority), "Reachable:true", "Missing:[]")
+	f(as("SCRAM-SHA-256", "too", authority), "Reachable:true", "Missing:[]")
+	f(as("SCRAM-SHA-512", "all"), "unknown authority")
+	f(as("PLAIN", "reader", authority, "sasl.password=hunter3"), "Reachable:false")
+	f(as("PLAIN", "reader", authority), `may not write to topic "t"`, `transactional ID "rookery-task"`)
+	o := as("SCRAM-SHA-512", "all", authority)
+	o.Targets = []string{"absent"}
+	f(o, `Topic "absent" does not exist`)
+	o.Policy.AllowLoopback = false
+	f(o, "Outgoing.AllowLoopback")
+}
+
+func kafkaString(broker *kfake.Cluster) nodes.Object {
+	return nodes.Object{"BrokerType": "Kafka", "KafkaConnectionSettings": nodes.Object{"BootstrapServers": broker.ListenAddrs()[0]}}
+}
+
+// The messages have no IDs, so it is the offsets that count them once.
+func TestKafka_SinkCountsThroughKills(t *testing.T) {
+	broker := kafkaStart(t)
+	must(t, broker.CreateTopic("three", 3, nil))
+	producer, err := kgo.NewClient(kgo.SeedBrokers(broker.ListenAddrs()...), kgo.Dialer(outside.OnlyHere().Dial), kgo.DefaultProduceTopic("three"))
+	must(t, err)
+	defer producer.Close()
+	brokerCountsThroughKills(t, kafkaString(broker), "three", func(from, to int) {
+		var records []*kgo.Record
+		for n := from; n <= to; n++ {
+			records = append(records, kgo.KeyStringRecord(fmt.Sprint(n), fmt.Sprintf(`{"N":%d}`, n)))
+		}
+		must(t, producer.ProduceSync(t.Context(), records...).FirstErr())
+	})
+}
+
+func TestKafka_RoundTrip(t *testing.T) {
+	brokerRoundTrip(t, kafkaString(kafkaStart(t)), "t")
+}

@@ -1,0 +1,250 @@
+package etl_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/rabbitmq"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+	"github.com/rookerydb/rookery/test/nodes"
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+// rabbitNames is Erlang's name server, which RabbitMQ would otherwise start for good.
+var rabbitNames = outside.Server{Name: "epmd", Command: func(t *testing.T, dir, port string) *exec.Cmd {
+	t.Helper()
+	return outside.Unprivileged(t, dir, program(t, "epmd", nil, "-address", "127.0.0.1", "-port", port))
+}}
+
+var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Command: func(t *testing.T, dir, port string) *exec.Cmd {
+	t.Helper()
+	for name, text := range map[string]string{
+		"inetrc":        "{lookup,[file]}.\n", // or it waits for DNS
+		"rabbitmq.conf": "max_message_size = 100000\nload_definitions = " + filepath.Join(dir, "accounts.json") + "\n",
+		"accounts.json": `{"vhosts":[{"name":"/"}],"users":[{"name":"all","password":"hunter2","tags":""},{"name":"none","password":"hunter2","tags":""}],
+			"permissions":[{"user":"all","vhost":"/","configure":".*","write":".*","read":".*"},{"user":"none","vhost":"/","configure":"^$","write":"^$","read":"^$"}]}`,
+	} {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+	}
+	free := outside.Listen(t)
+	must(t, free.Close())
+	_, between, _ := net.SplitHostPort(free.Addr().String())
+	_, names, _ := net.SplitHostPort(rabbitNames.Address(t))
+	return outside.Unprivileged(t, dir, program(t, "rabbitmq-server", []string{
+		"HOME=" + dir, "ERL_INETRC=" + dir + "/inetrc", "ERL_EPMD_ADDRESS=127.0.0.1", "ERL_EPMD_PORT=" + names, "RABBITMQ_NODENAME=test@localhost",
+		"RABBITMQ_NODE_IP_ADDRESS=127.0.0.1", "RABBITMQ_NODE_PORT=" + port, "RABBITMQ_DIST_PORT=" + between,
+		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+sbwt none -kernel inet_dist_use_interface {127,0,0,1}", "RABBITMQ_CONF_ENV_FILE=" + dir + "/none",
+		"RABBITMQ_CONFIG_FILE=" + dir + "/rabbitmq.conf", "RABBITMQ_MNESIA_BASE=" + dir, "RABBITMQ_LOG_BASE=" + dir, "RABBITMQ_ENABLED_PLUGINS_FILE=" + dir + "/plugins",
+	}))
+}}
+
+// rabbitChannel connects as another client would, and waits for the server.
+func rabbitChannel(t *testing.T) (ch *amqp.Channel, address string) {
+	t.Helper()
+	needServers(t)
+	address = rabbitServer.Address(t)
+	var conn *amqp.Connection
+	outside.Await(t, "RabbitMQ answers", func() (err error) {
+		conn, err = amqp.DialConfig("amqp://all:hunter2@"+address, amqp.Config{Dial: func(network, to string) (net.Conn, error) { return outside.OnlyHere().Dial(t.Context(), network, to) }})
+		return err
+	})
+	t.Cleanup(func() { conn.Close() })
+	ch, err := conn.Channel()
+	must(t, err)
+	return ch, address
+}
+
+func rabbitOptions(url string, targets ...string) load.Options {
+	o := load.Options{Node: testNode(), Task: newName(), Source: "/databases/db/etl/out", Targets: targets}
+	o.Connection.RabbitMQ = &connection.RabbitMQSettings{ConnectionString: url}
+	return o
+}
+
+func rabbitQueue(t *testing.T, ch *amqp.Channel, args amqp.Table) string {
+	t.Helper()
+	q, err := ch.QueueDeclare(newName(), true, false, false, false, args)
+	must(t, err)
+	return q.Name
+}
+
+func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
+	ch, address := rabbitChannel(t)
+	name := newName()
+	o := rabbitOptions("amqp://all:hunter2@"+address, name)
+	d := brokerBegin(t, rabbitmq.NewDestination, o)
+	for range 2 {
+		must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{"a":1}`)))
+	}
+	got, ok, err := ch.Get(name, true)
+	if must(t, err); !ok || string(got.Body) != `{"a":1}` || got.DeliveryMode != amqp.Persistent || got.MessageId != "A:1" || got.Headers["cloudEvents_partitionkey"] != "orders/1" {
+		t.Fatalf("got %+v", got)
+	}
+	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`)))
+
+	// What is not acknowledged comes again.
+	c := brokerOpen(t, rabbitmq.NewConsumer, o, nil, name)
+	brokerWant(t, c, "A:1 A:2")
+	c.Close()
+	must(t, c.Open(t.Context(), nil))
+	if m := brokerWant(t, c, "A:1 A:2")[0]; m.Source != o.Source || m.Headers["content-type"] != "application/json" {
+		t.Errorf("got %+v", m)
+	}
+	must(t, c.Acknowledge(t.Context()))
+	c.Close()
+	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, name, `{}`)))
+	must(t, c.Open(t.Context(), nil))
+	brokerWant(t, c, "A:3")
+
+	_, err = ch.QueueDelete(name, false, false, false)
+	must(t, err)
+	_, err = c.Receive(t.Context())
+	brokerUnavailable(t, err, name)
+	c.Close()
+	brokerUnavailable(t, c.Open(t.Context(), nil), "does not exist")
+}
+
+func TestRabbitMQ_RefusesWhatItCannotDeliver(t *testing.T) {
+	ch, address := rabbitChannel(t)
+	exchange, queue, full := newName(), rabbitQueue(t, ch, nil), rabbitQueue(t, ch, amqp.Table{"x-max-length": 1, "x-overflow": "reject-publish"})
+	must(t, ch.ExchangeDeclare(exchange, "direct", true, false, false, false, nil))
+	must(t, ch.QueueBind(queue, "good", exchange, false, nil))
+	routed := func(n int, exchange, key, body string) load.Change {
+		c := brokerChange(t, n, exchange, body)
+		c.Rows[0].RoutingKey = key
+		return c
+	}
+	o := rabbitOptions("amqp://all:hunter2@"+address, exchange, "absent")
+	o.Definition.SkipAutomaticQueueDeclaration = true
+	d := brokerBegin(t, rabbitmq.NewDestination, o)
+
+	changes := []load.Change{routed(1, exchange, "good", `{}`)}
+	for n := range 2500 { // more than wait for their confirms at once
+		changes = append(changes, routed(100+n, exchange, "bad", `{}`))
+	}
+	if r := brokerRefused(t, send(t, d, load.Checkpoint{}, changes...), `no queue for the routing key "bad"`); !r.Loaded || len(r.Changes) != 2500 || r.Changes[0] != nil {
+		t.Errorf("%d are refused, loaded: %t", len(r.Changes), r.Loaded)
+	}
+	large := `{"a":"` + strings.Repeat("x", 100_000) + `"}`
+	if r := brokerRefused(t, send(t, d, load.Checkpoint{}, routed(2, exchange, "good", large), routed(3, exchange, "good", `{}`)), "takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
+		t.Errorf("got %+v", r)
+	}
+	brokerRefused(t, send(t, d, load.Checkpoint{}, routed(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
+	brokerUnavailable(t, send(t, d, load.Checkpoint{}, routed(5, "absent", "", `{}`)), `exchange "absent" does not exist`)
+	if _, busy := errors.AsType[*load.BusyError](send(t, d, load.Checkpoint{}, routed(6, "", full, `{}`), routed(7, "", full, `{}`))); !busy {
+		t.Error("a full queue is not busy")
+	}
+	must(t, send(t, d, load.Checkpoint{}, routed(8, exchange, "good", `{}`)))
+	brokerWant(t, brokerOpen(t, rabbitmq.NewConsumer, o, nil, queue), "A:1 A:8")
+}
+
+func TestRabbitMQ_GoesOnAfterLostConfirmsAndOutages(t *testing.T) {
+	_, address := rabbitChannel(t)
+	name, proxy := newName(), outside.NewProxy(t, address)
+	d := brokerBegin(t, rabbitmq.NewDestination, rabbitOptions("amqp://all:hunter2@"+proxy.Address, name))
+	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, name, `{}`)))
+	proxy.Next(outside.Cut{After: "lost confirm"})
+	brokerUnavailable(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{"a":"lost confirm"}`)), "")
+	proxy.SetDown(true)
+	_, err := d.Begin(t.Context(), 1)
+	brokerUnavailable(t, err, "connect to RabbitMQ")
+	proxy.SetDown(false)
+	must(t, send(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`), brokerChange(t, 3, name, `{}`)))
+	c := brokerOpen(t, rabbitmq.NewConsumer, rabbitOptions("amqp://all:hunter2@"+address), nil, name)
+	if got := brokerIDs(brokerReceive(t, c, "A:3")); got != "A:1 A:2 A:2 A:3" && got != "A:1 A:2 A:3" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestRabbitMQ_Check(t *testing.T) {
+	ch, address := rabbitChannel(t)
+	name := rabbitQueue(t, ch, nil)
+	must(t, ch.ExchangeDeclare(name, "fanout", true, false, false, false, nil))
+	must(t, ch.QueueBind(name, "", name, false, nil))
+	f := func(o load.Options, want string) {
+		t.Helper()
+		d, err := rabbitmq.NewDestination(o)
+		must(t, err)
+		if got := fmt.Sprintf("%+v", d.Check(t.Context())); !strings.Contains(got, want) || strings.Contains(got, "hunter") {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+	f(rabbitOptions("amqp://all:hunter2@"+address, name, "new", ""), "Error: Missing:[] Guarantee:AtLeastOnce")
+	f(rabbitOptions("amqp://all:hunter3@"+address), "username or password not allowed")
+	f(rabbitOptions("amqp://none:hunter2@"+address, name), "may not publish to exchange")
+	o := rabbitOptions("amqp://all:hunter2@"+address, "new")
+	o.Definition.SkipAutomaticQueueDeclaration = true
+	f(o, `Exchange "new" does not exist`)
+	o.Policy.AllowLoopback = false
+	f(o, "Outgoing.AllowLoopback")
+	if _, ok, err := ch.Get(name, true); ok || err != nil {
+		t.Errorf("the check has left a message: %v", err)
+	}
+
+	c, err := rabbitmq.NewConsumer(consume.Options{Connection: rabbitOptions("amqp://none:hunter2@" + address).Connection, Queues: []string{name}, Node: testNode()})
+	must(t, err)
+	defer c.Close()
+	brokerUnavailable(t, c.Open(t.Context(), nil), "give it the read permission")
+
+	settings, certificate := brokerTLS()
+	secured := tls.NewListener(outside.Listen(t), settings)
+	go rabbitPassOn(t, secured, address)
+	o = rabbitOptions("amqps://all:hunter2@" + secured.Addr().String())
+	f(o, "unknown authority")
+	o.RootCAs = x509.NewCertPool()
+	o.RootCAs.AddCert(certificate)
+	f(o, "Reachable:true Server:RabbitMQ ")
+}
+
+// rabbitPassOn ends TLS in front of the server.
+func rabbitPassOn(t *testing.T, from net.Listener, to string) {
+	t.Helper()
+	for {
+		client, err := from.Accept()
+		if err != nil {
+			return
+		}
+		server, err := outside.OnlyHere().Dial(t.Context(), "tcp", to)
+		if err != nil {
+			return
+		}
+		for _, pair := range [][2]net.Conn{{client, server}, {server, client}} {
+			go func() {
+				_, _ = io.Copy(pair[0], pair[1]) // until either ends
+				pair[0].Close()
+			}()
+		}
+	}
+}
+
+func rabbitString(address string) nodes.Object {
+	return nodes.Object{"BrokerType": "RabbitMq", "RabbitMqConnectionSettings": nodes.Object{"ConnectionString": "amqp://all:hunter2@" + address}}
+}
+
+func TestRabbitMQ_SinkCountsThroughKills(t *testing.T) {
+	ch, address := rabbitChannel(t)
+	queue := rabbitQueue(t, ch, nil)
+	brokerCountsThroughKills(t, rabbitString(address), queue, func(from, to int) {
+		for n := from; n <= to; n++ {
+			must(t, ch.Publish("", queue, false, false, amqp.Publishing{MessageId: fmt.Sprint(n), Body: fmt.Appendf(nil, `{"N":%d}`, n)}))
+		}
+	})
+}
+
+func TestRabbitMQ_RoundTrip(t *testing.T) {
+	ch, address := rabbitChannel(t)
+	brokerRoundTrip(t, rabbitString(address), rabbitQueue(t, ch, nil))
+}
