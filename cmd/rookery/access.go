@@ -168,6 +168,15 @@ var commandsAccess = map[string]commandAccess{
 	"etl discard":      callsAPI("POST /databases/{db}/admin/etl/dead-letters/discard", access.AdminDatabase),
 	"etl delete":       callsAPI("DELETE /databases/{db}/admin/tasks", access.AdminDatabase),
 
+	"queue-sink put":          callsAPI("PUT /databases/{db}/admin/queue-sink", access.AdminDatabase),
+	"queue-sink list":         callsAPI("GET /databases/{db}/tasks/status", access.ReadDatabase),
+	"queue-sink show":         callsAPI("GET /databases/{db}/task", access.ReadDatabase),
+	"queue-sink test":         callsAPI("POST /databases/{db}/admin/queue-sink/test", access.AdminDatabase),
+	"queue-sink dead-letters": callsAPI("GET /databases/{db}/queue-sink/dead-letters", access.ReadDatabase),
+	"queue-sink retry":        callsAPI("POST /databases/{db}/admin/queue-sink/dead-letters/retry", access.AdminDatabase),
+	"queue-sink discard":      callsAPI("POST /databases/{db}/admin/queue-sink/dead-letters/discard", access.AdminDatabase),
+	"queue-sink delete":       callsAPI("DELETE /databases/{db}/admin/tasks", access.AdminDatabase),
+
 	"subscribe":                 callsAPI("PUT /databases/{db}/subscriptions", access.WriteDatabase),
 	"subscription list":         callsAPI("GET /databases/{db}/subscriptions/status", access.ReadDatabase),
 	"subscription show":         callsAPI("GET /databases/{db}/subscriptions/status", access.ReadDatabase),

@@ -89,7 +89,7 @@ The exit code is 0 for success, 1 if the work failed, and 2 for a mistake in the
 		newIdentityCommand(),
 	)...)
 	addGroup(root, "Administration", remoteCommands(
-		newDatabaseCommand(), newIndexCommand(), newDefinitionsCommand(), newSettingsCommand(), newBackupCommand(), newRestoreCommand(), newSubscriptionCommand(), newETLCommand(), newTaskCommand(),
+		newDatabaseCommand(), newIndexCommand(), newDefinitionsCommand(), newSettingsCommand(), newBackupCommand(), newRestoreCommand(), newSubscriptionCommand(), newETLCommand(), newQueueSinkCommand(), newTaskCommand(),
 		newReplicationCommand(),
 		newConnectionStringCommand(), newClusterCommand(), newMaintenanceCommand(),
 	)...)

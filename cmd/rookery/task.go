@@ -25,7 +25,7 @@ func newTaskCommand() *cobra.Command {
   rookery task unassign http://127.0.0.1:8080/Northwind Expiration`,
 	}
 	restart := onTask("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position", "restart", "restarted", 2)
-	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to; for a subscription now, a time or a change vector")
+	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to; for a subscription now, a time or a change vector; for a Kafka sink latest")
 	assign := onTask("assign URL/DATABASE TASK NODE", "Set the preferred node of a task", "assign", "assigned", 3)
 	assign.Flags().Bool("pin", false, "never run the task on another node")
 	cmd.AddCommand(

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -179,17 +180,17 @@ type failureCounters struct {
 	byID map[uint64]*deadletter.Counter
 }
 
-// of returns the counter for a subscription of d.
+// of returns the counter for a subscription or a queue sink of d.
 func (f *failureCounters) of(d *state.Database, id uint64) *deadletter.Counter {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.byID == nil {
 		f.byID = map[uint64]*deadletter.Counter{}
 	}
-	if len(f.byID) > 2*len(d.Subscriptions) { // most are of deleted ones
+	if len(f.byID) > 2*(len(d.Subscriptions)+len(d.Ongoing)) { // most are of deleted ones
 		maps.DeleteFunc(f.byID, func(id uint64, _ *deadletter.Counter) bool {
 			_, ok := d.SubscriptionByID(id)
-			return !ok
+			return !ok && !slices.ContainsFunc(d.Ongoing, func(t state.OngoingTask) bool { return t.Key == id })
 		})
 	}
 	if f.byID[id] == nil {

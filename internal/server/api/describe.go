@@ -35,6 +35,7 @@ func descriptions() []openapi.Group {
 		{Name: "Subscriptions", Routes: append(describeSubscriptions(), describeWorkers()...)},
 		{Name: "Replication between clusters", Routes: describeReplication()},
 		{Name: "ETL", Routes: describeETL()},
+		{Name: "Queue sinks", Routes: describeQueueSinks()},
 		{Name: "Backups", Routes: describeBackups()},
 		{Name: "Definitions", Routes: describeDefinitions()},
 		{Name: "Database diagnostics", Routes: describeInside()},

@@ -11,7 +11,8 @@ func describeDefinitions() []openapi.Route {
 		{
 			At: "POST /databases/{db}/admin/definitions", Does: "Compares files with the definitions of a database, and applies the differences unless one is refused.",
 			Query: []openapi.Param{
-				{"dryRun", "bool", "only compare"}, {"prune", "bool", "delete the definitions that have no file"},
+				{"dryRun", "bool", "only compare"},
+				{"prune", "bool", "delete the definitions that have no file"},
 				{"plan", "string", "the Plan of a dry run: apply nothing if the differences are no longer those"},
 			},
 			Takes: []string{"{Definitions: {Kind?: string, Name?: string, File: string, Definition: any}[]}"},

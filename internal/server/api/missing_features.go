@@ -16,8 +16,6 @@ var missingFeatures = map[string]string{
 	"{db}/admin/attachments/remote":    "remote attachments",
 	"{db}/admin/etl":                   "RavenDB's own tests of ETL tasks",
 	"{db}/etl":                         "the diagnostics of RavenDB's ETL",
-	"{db}/admin/queue-sink":            "queue sinks",
-	"{db}/queue-sink":                  "queue sinks",
 	"{db}/replication":                 "replication conflicts",
 	"{db}/debug/subscriptions":         "the diagnostics of RavenDB's subscriptions",
 	"{db}/admin/data-archival":         "data archival",

@@ -205,6 +205,12 @@ func routes() []route {
 		{"POST", "/databases/{db}/admin/etl/dead-letters/retry", mayAdmin, (*handler).retryETLDeadLetters},
 		{"POST", "/databases/{db}/admin/etl/dead-letters/discard", mayAdmin, (*handler).discardETLDeadLetters},
 
+		{"PUT", "/databases/{db}/admin/queue-sink", mayAdmin, (*handler).putQueueSink},
+		{"POST", "/databases/{db}/admin/queue-sink/test", mayAdmin, (*handler).tryQueueSink},
+		{"GET", "/databases/{db}/queue-sink/dead-letters", mayRead, (*handler).getQueueSinkDeadLetters},
+		{"POST", "/databases/{db}/admin/queue-sink/dead-letters/retry", mayAdmin, (*handler).retryQueueSinkDeadLetters},
+		{"POST", "/databases/{db}/admin/queue-sink/dead-letters/discard", mayAdmin, (*handler).discardQueueSinkDeadLetters},
+
 		{"GET", "/databases/{db}/healthcheck", mayRead, (*handler).getHealth},
 		{"GET", "/databases/{db}/info/tcp", mayRead, (*handler).getInfoTCP},
 		{"GET", "/databases/{db}/admin/record", mayAdmin, (*handler).getOwnRecord},
