@@ -64,7 +64,9 @@ func (d *destination) connect(ctx context.Context) error {
 // transact commits what work does, unless that fails.
 func (d *destination) transact(ctx context.Context, work func() error) error {
 	_, err := d.session.Exec(ctx, d.dialect.Begin)
-	if err == nil {
+	if err != nil {
+		err = &ownError{fmt.Errorf("begin a transaction: %w", err)}
+	} else {
 		err = work()
 	}
 	if err == nil {
