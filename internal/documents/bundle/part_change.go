@@ -39,6 +39,13 @@ func (s *Store) CountersOfChange(c *Change) iter.Seq2[counter.Counter, error] {
 	return s.counters.OfRow(&c.Row)
 }
 
+// StoredSeries is Series, also for a document that is not there: one in conflict keeps its series.
+func (s *Store) StoredSeries(tx storage.Tx, id, name string) (view timeseries.View, spelled string, ok bool, err error) {
+	key := foldedID(id)
+	r, ok, err := s.series.Record(tx, key, name)
+	return s.series.View(tx, key, name), r.Name, ok, err
+}
+
 // SeriesWrittenBefore tells whether a series has a segment that was last written before an etag.
 func (s *Store) SeriesWrittenBefore(tx storage.Tx, id, name string, etag int64) (bool, error) {
 	return s.series.WrittenBefore(tx, foldedID(id), name, etag)

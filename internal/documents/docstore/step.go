@@ -20,9 +20,10 @@ type StepKind uint8
 
 // The kinds.
 const (
-	StepWritten StepKind = iota // the row is the document, or a revision
-	StepDeleted                 // the row is its tombstone
-	StepLeft                    // it is in another collection now. The row is the document or tombstone there; one in conflict has none
+	StepWritten    StepKind = iota // the row is the document, or a revision
+	StepDeleted                    // the row is its tombstone
+	StepLeft                       // it is in another collection now. The row is the document or tombstone there; one in conflict has none
+	StepInConflict                 // the row is one of its versions. Only ConflictStep returns it
 )
 
 // Step is the last change of a document in a collection. It lies in a page.
@@ -179,6 +180,20 @@ func (s *Store) StepOf(tx storage.Tx, collection, id string) (step Step, ok bool
 		}
 	}
 	return step, ok, nil
+}
+
+// ConflictStep returns a step without a body for a document in conflict: that of its first version in a collection, or without one in any.
+func (s *Store) ConflictStep(tx storage.Tx, collection, id string) (step Step, ok bool, err error) {
+	for row, err := range s.conflicts.AscendPrefix(tx, "", append(appendFolded(nil, id), 0)) {
+		if err != nil {
+			return step, false, err
+		}
+		if collection == "" || bytes.Equal(row.Field(fieldCollectionKey), collectionKey(collection)) {
+			err = step.take(StepInConflict, conflictsTable, &row)
+			return step, err == nil, err
+		}
+	}
+	return step, false, nil
 }
 
 // RevisionSteps is Steps of revisions: each is one.

@@ -59,6 +59,8 @@ func TestFormat_IsBounded(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	data, _ := textEncoding.DecodeString(sampleText)
 	f.Add(data)
+	data, _ = textEncoding.DecodeString(encode(position{parts: sample().read}, nil))
+	f.Add(data)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		text := textEncoding.EncodeToString(data)
 		p, err := decode(text)

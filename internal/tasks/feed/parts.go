@@ -44,15 +44,12 @@ func (s Source) partSteps(tx storage.Tx, store *bundle.Store, after int64) iter.
 	}
 	return func(yield func(*step, error) bool) {
 		for change, err := range store.Feed(tx, after, kinds) {
-			next := step{etag: change.Etag, part: &change}
+			var next step
 			if err == nil {
 				id, _ := change.Owner()
-				var doc docstore.Step
-				var ok bool
-				if doc, ok, err = store.StepOf(tx, "", id); ok {
-					next.doc = &doc
-				}
+				next, err = s.ownerStep(tx, store, id)
 			}
+			next.etag, next.part = change.Etag, &change
 			if !yield(&next, err) || err != nil {
 				return
 			}
@@ -60,10 +57,26 @@ func (s Source) partSteps(tx storage.Tx, store *bundle.Store, after int64) iter.
 	}
 }
 
-// decodePart completes the row of a document. That of a deleted one becomes its delete: the change may belong to a successor that has not arrived, and must not meet
-// what is left of this one.
+// ownerStep returns the step of the document that a part belongs to. Its doc is nil if the source has none.
+func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, error) {
+	if found, ok, err := s.stepOf(tx, store, id); err != nil || ok {
+		return found, err
+	}
+	for _, name := range s.followed() {
+		if doc, ok, err := store.ConflictStep(tx, name, id); err != nil || ok {
+			return step{doc: &doc, collection: name}, err
+		}
+	}
+	return step{}, nil
+}
+
+// decodePart completes the row of a document. That of one which is gone becomes its delete: it may come back before that is read, and the consumer must then have nothing of
+// it, or it would not ask for this change. One in conflict has no body.
 func decodePart(store *bundle.Store, step *step, row *Row) (err error) {
 	part := &Part{Early: row.Etag > step.etag, Cleared: step.part.Kind == bundle.DeletedRanges}
+	if step.doc.Kind == docstore.StepInConflict {
+		row.Deleted, part.Early = false, false
+	}
 	if row.Etag = step.etag; row.Deleted {
 		return nil
 	}

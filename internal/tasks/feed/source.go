@@ -56,9 +56,9 @@ func (s Source) names(collection string) bool {
 	return slices.ContainsFunc(s.followed(), func(name string) bool { return bytes.Equal(docstore.Folded(name), folded) })
 }
 
-// holds tells whether the row of a step is in a collection that it follows.
+// holds tells whether the row of a step is in one of Collections.
 func (s Source) holds(doc *docstore.Step) bool {
-	return s.isAll() || slices.ContainsFunc(s.followed(), func(name string) bool { return doc.IsIn(string(docstore.Folded(name))) })
+	return slices.ContainsFunc(s.Collections, func(name string) bool { return doc.IsIn(string(docstore.Folded(name))) })
 }
 
 // bell returns the collection whose writes are waited for.
@@ -85,12 +85,10 @@ func (s Source) has(step *step) bool {
 	switch {
 	case doc == nil, s.isAll() && (isOfServer(doc) || s.NoSystem && doc.IsInSystem()):
 		return false
-	case step.part != nil && !s.holds(doc):
-		return false
 	case doc.Kind == docstore.StepLeft && len(s.Collections) > 1 && s.holds(doc): // its step in the other collection stands for this one
 		return false
 	}
-	return s.Deletes || doc.Kind == docstore.StepWritten
+	return s.Deletes || doc.Kind == docstore.StepWritten || doc.Kind == docstore.StepInConflict
 }
 
 func isOfServer(doc *docstore.Step) bool {

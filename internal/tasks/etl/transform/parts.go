@@ -125,10 +125,10 @@ func (r *run) part() error {
 func (r *run) changedSeries() error {
 	part, store := r.row.Part, r.db.Store()
 	s := load.Series{Name: part.Series}
-	if _, record, ok, err := store.Series(r.tx, r.row.ID, s.Name); err != nil {
+	if _, spelled, ok, err := store.StoredSeries(r.tx, r.row.ID, s.Name); err != nil {
 		return err
 	} else if ok {
-		s.Name = record.Name
+		s.Name = spelled
 	}
 	wanted, ok, err := r.wantedOfSeries(s.Name)
 	changed := span{max(wanted.from, part.From), min(wanted.to, part.To)}
@@ -196,7 +196,7 @@ func (r *run) series(name string, within span) (*load.Series, error) {
 
 // entries reads a series. Those of an incremental one are its sums.
 func entries(tx storage.Tx, store *bundle.Store, id, name string, within span) (all []load.Entry, err error) {
-	view, _, ok, err := store.Series(tx, id, name)
+	view, _, ok, err := store.StoredSeries(tx, id, name)
 	if err != nil || !ok || within.from > within.to {
 		return nil, err
 	}

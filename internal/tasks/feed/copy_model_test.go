@@ -1,0 +1,229 @@
+package feed_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// A consumer keeps a copy of two collections with their counters and time series, as an ETL task does, and commits the position with each batch. Its owner changes among replicas
+// that lag and are lost. In the end the copy has what the database has.
+func TestModel_Copy(t *testing.T) {
+	seeds := *seedsFlag / 3
+	if testing.Short() {
+		seeds = 2
+	}
+	for seed := range seeds {
+		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { newCopyModel(t, seed).run() }) }) {
+			return
+		}
+	}
+}
+
+// copied is a document by its members: "body", the names of counters, and the times of entries.
+type copied map[string]string
+
+type copyModel struct {
+	*model
+	copy map[string]copied
+}
+
+func newCopyModel(t *testing.T, seed uint64) *copyModel {
+	t.Helper()
+	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 1)), docs: []int{2, 8}[seed%2]}
+	m.source = feed.Source{Collections: []string{"items", "Others"}, Deletes: true, Counters: true, TimeSeries: true, PositionBytes: []int{0, 0, 1}[seed%3]}
+	m.cursor = m.replicas[0].cursor(m.source, "")
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Log(strings.Join(m.story, "\n"))
+		}
+	})
+	return &copyModel{model: m, copy: map[string]copied{}}
+}
+
+func (m *copyModel) run() {
+	acts := []func(){m.put, m.put, m.delete, m.count, m.count, m.count, m.measure, m.measure, m.measure, m.deliver, m.deliver, m.deliver, m.follow, m.move}
+	if m.rand.IntN(3) == 0 {
+		acts = append(acts, m.keepConflicts)
+	}
+	acts = append(acts, slices.Repeat([]func(){m.send}, 8)...)
+	for range 40 + m.rand.IntN(200) { // later writes mend what was missed
+		acts[m.rand.IntN(len(acts))]()
+	}
+	m.even()
+	m.deliverSome(all)
+	m.cursor.r.view(func(tx *storage.ReadTx) {
+		for i := range m.docs {
+			id := fmt.Sprint("docs/", i)
+			if _, inConflict, _ := m.cursor.r.Store().ConflictStep(tx, "", id); inConflict {
+				continue
+			}
+			want := copied{}
+			if doc, ok, err := m.cursor.r.Store().Get(tx, id); ok && doc.Collection != "Third" {
+				want["body"] = string(doc.Data.Text())
+				m.setCounters(tx, id, want)
+				m.setEntries(tx, id, want, timeseries.InstantMin, timeseries.InstantMax)
+			} else {
+				must(m.t, err)
+			}
+			if !maps.Equal(m.copy[id], want) && !m.wasNeverHere(tx, id) {
+				m.t.Errorf("the copy of %s is %v, want %v", id, m.copy[id], want)
+			}
+		}
+	})
+	m.sync()
+	m.saved = m.cursor.position()
+	for _, r := range m.replicas {
+		for _, row := range r.cursor(m.source, m.saved).read(all) {
+			if row.Part != nil && !m.fragile && docstore.Contains(r.known(), m.cursor.r.known()) {
+				m.t.Errorf("in the end %s repeats %s %+v", r.tag, row.ID, row.Part)
+			}
+		}
+	}
+}
+
+// wasNeverHere tells whether the owner has a document only in another collection. That it has been in one of the source is known only to the replicas that have had it there.
+func (m *copyModel) wasNeverHere(tx storage.Tx, id string) bool {
+	_, isOfSource, err := m.cursor.Get(tx, id, 0)
+	must(m.t, err)
+	step, _, err := m.cursor.r.Store().StepOf(tx, "", id)
+	must(m.t, err)
+	return !isOfSource && step.IsIn("third")
+}
+
+// put moves a document to another collection now and then.
+func (m *copyModel) put() {
+	r, id, collection := m.any(), m.anyID(), []string{"Items", "Items", "Others", "Third"}[m.rand.IntN(4)]
+	put := func() error {
+		return r.Do(m.t.Context(), &database.Put{In: docstore.Put{ID: id, Data: body(collection, len(m.story))}})
+	}
+	m.elapsed.Add(1000)
+	err := put()
+	if err != nil && m.rand.IntN(3) == 0 {
+		r.delete(id)
+		err = put()
+	}
+	m.note("%s puts %s in %s: %v", r.tag, id, collection, err)
+}
+
+func (m *copyModel) count() {
+	r, id := m.any(), m.anyID()
+	op := counter.Op{Act: []counter.Act{counter.Increment, counter.Increment, counter.Increment, counter.Delete}[m.rand.IntN(4)], Name: fmt.Sprint("c", m.rand.IntN(2)), Value: 1}
+	m.note("%s changes %s %+v: %v", r.tag, id, op, r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}))
+}
+
+func (m *copyModel) measure() {
+	r, at := m.any(), timeseries.Instant(m.rand.IntN(6))<<34 // in different segments
+	change := bundle.SeriesChange{ID: m.anyID(), Name: "s"}
+	if m.rand.IntN(4) == 0 {
+		change.Deletes = []bundle.SeriesRange{{From: at, To: at + 1<<34}}
+	} else {
+		change.Appends = []timeseries.Entry{{At: at, Values: []float64{float64(len(m.story))}}}
+	}
+	m.note("%s changes %+v: %v", r.tag, change, r.Do(m.t.Context(), &database.ChangeSeries{In: change}))
+}
+
+func (m *copyModel) move() {
+	if old := m.cursor.r; !m.fragile && m.rand.IntN(8) == 0 {
+		m.sync() // else the copy has writes that are lost
+		m.fragile = true
+		i := slices.Index(m.replicas, old)
+		m.replicas[i] = m.newReplica(old.tag, memfs.New())
+		m.replicas[(i+1)%3].send(m.replicas[i], all, true)
+		m.note("%s is lost", old.tag)
+	}
+	m.cursor = m.any().cursor(m.source, m.saved)
+	m.note("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
+}
+
+func (m *copyModel) deliver() { m.deliverSome([]int{1, 3, all, all}[m.rand.IntN(4)]) }
+
+func (m *copyModel) deliverSome(most int) {
+	m.cursor.r.view(func(tx *storage.ReadTx) {
+		for row, err := range m.cursor.Read(tx) {
+			must(m.t, err)
+			m.take(tx, row)
+			m.note("takes %d %v %+v: %v", row.Etag, stateOf(*row), row.Part, m.copy[row.ID])
+			if m.cursor.Done(row.Etag); most == 1 {
+				break
+			}
+			most--
+		}
+	})
+	m.saved = m.cursor.position()
+}
+
+// take does what the task and its destination do with a row.
+func (m *copyModel) take(tx storage.Tx, row *feed.Row) {
+	doc, part := m.copy[row.ID], row.Part
+	switch {
+	case row.Deleted:
+		delete(m.copy, row.ID)
+		return
+	case part == nil || part.Early:
+		if doc == nil || !strings.Contains(doc["body"], row.Collection) {
+			doc = copied{}
+		}
+		m.copy[row.ID], doc["body"] = doc, string(row.Data.Text())
+	case doc == nil:
+		return
+	}
+	isEntry := func(name, _ string) bool { return name[0] == 's' }
+	if part == nil {
+		if maps.DeleteFunc(doc, func(name, _ string) bool { return name[0] == 'c' }); row.Extensions.TimeSeries == nil {
+			maps.DeleteFunc(doc, isEntry)
+		}
+		m.setCounters(tx, row.ID, doc)
+	}
+	if (part == nil || part.Series != "") && !slices.ContainsFunc(slices.Collect(maps.Keys(doc)), func(name string) bool { return isEntry(name, "") }) {
+		missed, err := m.cursor.r.Store().SeriesWrittenBefore(tx, row.ID, "s", row.Etag)
+		if must(m.t, err); missed {
+			m.setEntries(tx, row.ID, doc, timeseries.InstantMin, timeseries.InstantMax)
+		}
+	}
+	if part == nil {
+		return
+	}
+	for _, c := range part.Counters {
+		if doc[c.Name] = fmt.Sprint(c.Total); !c.Parts.Live() {
+			delete(doc, c.Name)
+		}
+	}
+	if part.Series != "" {
+		for at := max(part.From, 0); part.Cleared && at <= min(part.To, 6<<34); at = (at>>34 + 1) << 34 {
+			delete(doc, fmt.Sprint("s", int64(at)))
+		}
+		m.setEntries(tx, row.ID, doc, part.From, part.To)
+	}
+}
+
+func (m *copyModel) setCounters(tx storage.Tx, id string, doc copied) {
+	for c, err := range m.cursor.r.Store().Counters(tx, id) {
+		must(m.t, err)
+		doc[c.Name] = fmt.Sprint(c.Total)
+	}
+}
+
+func (m *copyModel) setEntries(tx storage.Tx, id string, doc copied, from, to timeseries.Instant) {
+	view, _, ok, err := m.cursor.r.Store().StoredSeries(tx, id, "s")
+	if must(m.t, err); !ok {
+		return
+	}
+	for e, err := range view.Range(from, to) {
+		must(m.t, err)
+		doc[fmt.Sprint("s", int64(e.At))] = fmt.Sprint(e.Values)
+	}
+}

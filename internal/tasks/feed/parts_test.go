@@ -1,0 +1,120 @@
+package feed_test
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+var several = feed.Source{Collections: []string{"items", "Others"}, Deletes: true, Counters: true}
+
+func TestCursor_SeveralCollections(t *testing.T) {
+	a := newGroup(t, 1).replicas[0]
+	c := a.cursor(several, "")
+	var ids []string
+	for i := range 40 { // more than the first pieces of a lane
+		id := fmt.Sprint(i)
+		if a.put([]string{"Items", "Others", "Items", "Third"}[i%4], id); i%4 != 3 {
+			ids = append(ids, id)
+		}
+	}
+	if lag, err := feed.LagOf(a.DB, several, ""); err != nil || lag.Documents != 30 {
+		t.Errorf("LagOf() = %+v, %v", lag, err)
+	}
+	c.want(ids...)
+	for _, id := range []string{"0", "1", "2"} {
+		a.delete(id)
+	}
+	a.put("Others", "0", "0")
+	a.put("Third", "1")
+	c.want("-2", "0", "-1")
+}
+
+func TestCursor_IsNotWokenByOthers(t *testing.T) {
+	for _, source := range []feed.Source{several, {NoSystem: true}} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newGroup(t, 1).replicas[0]
+			c, woken := a.cursor(source, ""), make(chan error, 1)
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			go func() { woken <- c.Await(ctx) }()
+			a.put("@own", "a")
+			if synctest.Wait(); len(woken) > 0 {
+				t.Errorf("%+v is woken by another collection", source)
+			}
+			a.put("Others", "b")
+			if synctest.Wait(); len(woken) == 0 {
+				t.Errorf("%+v is not woken", source)
+			}
+			c.want("b")
+		})
+	}
+}
+
+func (r *replica) increment(id string) {
+	r.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "n", Value: 1}}})
+}
+
+// totals takes all rows, and wants the values of those that are counters.
+func (c cursor) totals(want ...int64) {
+	c.r.g.t.Helper()
+	var got []int64
+	for _, row := range c.read(all) {
+		if c.Done(row.Etag); row.Part != nil {
+			got = append(got, row.Part.Counters[0].Total)
+		}
+	}
+	if !slices.Equal(got, want) {
+		c.r.g.t.Errorf("the cursor on %s yields the counters %v, want %v", c.r.tag, got, want)
+	}
+}
+
+func TestCursor_CountersAfterAMove(t *testing.T) {
+	g := newGroup(t, 3)
+	a, b, c := g.replicas[0], g.replicas[1], g.replicas[2]
+	a.put("Items", "x")
+	a.increment("x")
+	g.sync()
+	first := a.cursor(several, "")
+	first.totals(1)
+	b.cursor(several, first.position()).totals()
+
+	a.increment("x")
+	a.send(c, all, false)
+	open := first.read(all)
+	c.cursor(several, first.position()).totals(2)
+	first.Done(open[0].Etag)
+	position := first.position()
+	c.cursor(several, position).totals()
+	must(t, feed.FollowOnce(t.Context(), c.DB, feed.Task{Name: "t", Source: several, Position: position}))
+
+	// B lacks the second increment, and its document takes the older value along. Whoever has the increment must bring it again.
+	b.put("Items", "x")
+	second := b.cursor(several, position)
+	second.totals()
+	for _, r := range []*replica{a, c} {
+		r.cursor(several, second.position()).totals(2)
+	}
+	a.send(b, all, false)
+	second.totals(2)
+}
+
+func TestCursor_PositionBytes(t *testing.T) {
+	a := newGroup(t, 2).replicas[0]
+	a.fill(0, 3000, "")
+	c := a.cursor(feed.Source{Collection: "Items", PositionBytes: 600}, "")
+	for i, row := range c.read(all) {
+		if i*i%7 < 2 {
+			c.Done(row.Etag)
+		}
+	}
+	if n := len(c.position()); n > 600 || n < 300 {
+		t.Errorf("the position has %d bytes", n)
+	}
+}
