@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -34,22 +35,35 @@ func checkQueueSink(o ongoing, _ state.OngoingTask, change *OngoingChange) error
 	if err := def.Check(o.s.scripts); err != nil {
 		return err
 	}
-	to, node, err := o.connect()
-	if err != nil {
-		return err
-	}
-	if def.BrokerType != "" && def.BrokerType != "None" && !strings.EqualFold(string(def.BrokerType), string(to.BrokerType)) {
-		return &queuesink.DefinitionError{Member: "BrokerType", Why: "the connection string " + to.Name + " is for " + string(to.BrokerType)}
+	broker := o.queueSink().BrokerType
+	if def.BrokerType != "" && def.BrokerType != "None" && !strings.EqualFold(string(def.BrokerType), string(broker)) {
+		return &queuesink.DefinitionError{Member: "BrokerType", Why: "the connection string is for " + string(broker)}
 	}
 	_ = m.take("BrokerType", &def.BrokerType) // Parse has read it
-	m.set("BrokerType", to.BrokerType)
+	m.set("BrokerType", broker)
 	change.Definition = state.MustMarshal(m)
-	for _, s := range def.Scripts {
+	to, node, err := o.connect()
+	if err == nil {
+		_, err = o.consumer(to, node, nil)
+	}
+	if err != nil {
+		return nil //nolint:nilerr // what is wrong with the connection string alone is for the task to tell: it is corrected apart, and differs between environments
+	}
+	for i, s := range def.Scripts {
 		if _, err := o.consumer(to, node, s.Queues); err != nil {
-			return to.Redact(err)
+			return &queuesink.DefinitionError{Member: fmt.Sprintf("Scripts[%d].Queues", i), Why: to.RedactText(err.Error())}
 		}
 	}
 	return nil
+}
+
+// queueSink returns the definition, with the broker that its connection string has now.
+func (o ongoing) queueSink() queuesink.Definition {
+	def, _ := queuesink.Parse(o.def.Definition) // the pass reports one that cannot be read
+	if stored, ok := o.d.ConnectionString(o.def.ConnectionString); ok {
+		def.BrokerType = ShownConnection(o.d, stored).BrokerType
+	}
+	return def
 }
 
 // consumer makes one for the queues of a script, without connecting.
@@ -73,6 +87,9 @@ func runQueueSink(ctx context.Context, o ongoing, hold *job.Task) error {
 	if err != nil {
 		return err
 	}
+	if err := def.Check(o.s.scripts); err != nil { // a restore or an import has not
+		return err
+	}
 	node.Logger = o.s.log.With("db", o.d.Name, "task", o.def.Name)
 	return queuesink.Run(ctx, queuesink.Options{
 		DB: o.u.db, Values: executor.ValuesOf(o.s.cluster, o.d.Name, o.d.ID), Now: o.s.now, Key: o.def.Key, Definition: def, Task: hold, Replicas: o.u.links,
@@ -86,8 +103,8 @@ func queueSinkLag(_ ongoing, position string) (job.Lag, error) {
 }
 
 func seekQueueSink(o ongoing, _, from string) (string, error) {
-	switch def, _ := queuesink.Parse(o.def.Definition); { // it was checked when it was put
-	case def.BrokerType != connection.Kafka:
+	switch {
+	case o.queueSink().BrokerType != connection.Kafka:
 		return "", &job.PointError{From: from, Want: "pause and resume: RabbitMQ keeps no message that was acknowledged"}
 	case from != string(consume.Beginning) && from != string(consume.Latest):
 		return "", &job.PointError{From: from, Want: "beginning or latest"}
@@ -96,8 +113,7 @@ func seekQueueSink(o ongoing, _, from string) (string, error) {
 }
 
 func queueSinkDetails(o ongoing, status job.TaskStatus, details *OngoingDetails) {
-	def, _ := queuesink.Parse(o.def.Definition) // it was checked when it was put
-	told := queuesink.StatusOf(status.Progress.Position)
+	def, told := o.queueSink(), queuesink.StatusOf(status.Progress.Position)
 	if details.Status == OngoingRetrying && details.Reason == told.Reason {
 		details.NextTry = told.NextTry
 	}

@@ -44,6 +44,8 @@ const (
 	catchUpMax = 30 * time.Second
 	// copiesWaitMax bounds the wait for the further replicas once one has a batch. Any of them may be the next owner.
 	copiesWaitMax = 250 * time.Millisecond
+	// farewellMax bounds how long a pass that is told to end still tries to acknowledge what it has stored.
+	farewellMax = time.Second
 	// reasonBytesMax bounds the error in the status.
 	reasonBytesMax = 1024
 )

@@ -76,10 +76,7 @@ func (r *reader) take(ctx context.Context, consumer consume.Consumer, messages [
 	}
 	outcome, etag, err := r.store(ctx, items)
 	if err == nil {
-		err = r.awaitCopies(ctx, etag)
-	}
-	if err == nil {
-		err = consumer.Acknowledge(ctx)
+		err = r.acknowledge(ctx, consumer, etag)
 	}
 	if err != nil {
 		return err
@@ -97,6 +94,23 @@ func (r *reader) take(ctx context.Context, consumer consume.Consumer, messages [
 		return pauseError{fmt.Errorf("%d of the last %d messages have failed: look at the dead letters, correct the script, then resume the task", r.failures, min(r.count, failuresWindow))}
 	}
 	return nil
+}
+
+// acknowledge goes on for a moment after the end of ctx, so that pausing, changing or moving a sink repeats no batch that it has stored.
+func (r *reader) acknowledge(ctx context.Context, consumer consume.Consumer, etag int64) error {
+	longer, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() {
+		select {
+		case <-time.After(farewellMax):
+			cancel()
+		case <-longer.Done():
+		}
+	})()
+	if err := r.awaitCopies(longer, etag); err != nil {
+		return err
+	}
+	return consumer.Acknowledge(longer)
 }
 
 // awaitCopies returns when another replica has the writes up to an etag, or none is live. Unlike a task that reads the database, a sink has nothing to repeat from once it has

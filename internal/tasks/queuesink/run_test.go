@@ -81,6 +81,13 @@ func TestRun_AcknowledgesWhatAnotherReplicaHas(t *testing.T) {
 		w.wantAcked(1)
 		w.set(func() { w.copied = -1 }) // it is gone
 		w.wantAcked(2)
+
+		w.set(func() { w.copied = 0 })
+		w.send(`{"By":1}`)
+		go w.stop()
+		synctest.Wait()
+		w.set(func() { w.copied = 3 })
+		w.wantAcked(3)
 	})
 }
 

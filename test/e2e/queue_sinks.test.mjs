@@ -1,0 +1,33 @@
+// Queue sinks, as the official client defines them. There is no broker, so the sink stays disabled.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { forEachClient, raw } from "./clients.mjs";
+
+forEachClient((client, fresh) => {
+  if (!client.AddQueueSinkOperation) return;
+
+  test("a queue sink is defined, tried, changed and deleted", async (t) => {
+    const store = await fresh(t);
+    const send = (operation) => store.maintenance.send(operation);
+    const broker = Object.assign(new client.QueueConnectionString(), { name: "events", brokerType: "Kafka", kafkaConnectionSettings: { bootstrapServers: "127.0.0.1:9092" } });
+    await send(new client.PutConnectionStringOperation(broker));
+    const script = "this['@metadata']['@collection'] = 'Users'; put(this.Id, this)";
+    const sink = { name: "in", brokerType: "Kafka", connectionStringName: "events", disabled: true, mentorName: "A", scripts: [{ name: "users", queues: ["users"], script }] };
+    await assert.rejects(send(new client.AddQueueSinkOperation({ ...sink, scripts: [{ queues: ["no topic"], script }] })), /not a valid topic name/);
+    const { taskId } = await send(new client.AddQueueSinkOperation(sink));
+
+    const info = await send(new client.GetOngoingTaskInfoOperation(taskId, "QueueSink"));
+    assert.deepEqual([info.taskName, info.taskState, info.mentorNode, info.brokerType, info.url], ["in", "Disabled", "A", "Kafka", "127.0.0.1:9092"]);
+    assert.deepEqual(info.configuration.scripts, sink.scripts);
+
+    const { json } = await raw(store.urls[0], `/databases/${store.database}/admin/queue-sink/test?name=in`, { method: "POST", body: { Message: '{"Id":"users/1"}' } });
+    assert.deepEqual(json.Commands, [{ Type: "PUT", Id: "users/1", Document: { Id: "users/1", "@metadata": { "@collection": "Users" } } }]);
+
+    const changed = await send(new client.UpdateQueueSinkOperation(taskId, { ...info.configuration, name: "renamed" }));
+    assert.equal((await send(new client.GetOngoingTaskInfoOperation("renamed", "QueueSink"))).taskId, changed.taskId);
+    await send(new client.DeleteOngoingTaskOperation(changed.taskId, "QueueSink"));
+    assert.equal((await raw(store.urls[0], `/databases/${store.database}/task?type=QueueSink&taskName=renamed`)).status, 404);
+  });
+});
