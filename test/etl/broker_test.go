@@ -108,14 +108,14 @@ type brokerTask struct {
 
 func brokerStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTask, error) {
 	t.Helper()
-	var got struct{ Results []brokerTask }
+	var got struct{ Tasks []brokerTask }
 	if err := c.Do(t.Context(), node, "GET tasks/status", nil, &got); err != nil {
 		return brokerTask{}, err
 	}
-	if at := slices.IndexFunc(got.Results, func(task brokerTask) bool { return task.Name == name && task.Owner != "" }); at >= 0 {
-		return got.Results[at], nil
+	if at := slices.IndexFunc(got.Tasks, func(task brokerTask) bool { return task.Name == name && task.Owner != "" }); at >= 0 {
+		return got.Tasks[at], nil
 	}
-	return brokerTask{}, fmt.Errorf("no owner of %s in %+v", name, got.Results)
+	return brokerTask{}, fmt.Errorf("no owner of %s in %+v", name, got.Tasks)
 }
 
 func brokerAwaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int) (value int) {
