@@ -15,6 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/etl/elasticsearch"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/test/nodes"
 	"github.com/rookerydb/rookery/test/outside"
 )
 
@@ -173,4 +174,21 @@ func TestElasticsearch_GoesOnAfterLostResponseAndOutage(t *testing.T) {
 	x.proxy.SetDown(false)
 	_, err := d.Begin(t.Context(), 1)
 	must(t, errors.Join(err, send(t, d, load.Checkpoint{}, x.change("orders/1", "3")), x.has("orders/1=3")))
+}
+
+func TestElasticsearch_ThroughNodesThatFail(t *testing.T) {
+	x, c := newSearchIndex(t), startNodes(t)
+	c.Until("the connection string is put", func() error {
+		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "dw", "Type": "ElasticSearch", "Nodes": []string{"http://" + x.proxy.Address}}, nil)
+	})
+	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 0, 1, 2), sqlOrderPut("orders/2", 0, 3)), nil))
+	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{"Name": "dw", "ConnectionStringName": "dw", "Transforms": []nodes.Object{
+		{"Name": "orders", "Collections": []string{"Orders"}, "Script": "for (const Total of this.Values) loadTo('" + x.name + "', { Total })"},
+	}}, nil))
+	outside.Await(t, "entries arrive", func() error { return x.has("orders/1=1 orders/1=2 orders/2=3") })
+
+	owner := sqlTaskOwner(t, c)
+	c.Kill(owner)
+	must(t, c.Do(t.Context(), (owner+1)%nodes.Count, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 0, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
+	outside.Await(t, "another node goes on", func() error { return x.has("orders/1=4") })
 }

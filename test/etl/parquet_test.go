@@ -11,6 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/etl/parquet"
+	"github.com/rookerydb/rookery/test/nodes"
+	"github.com/rookerydb/rookery/test/outside"
 )
 
 // currentSales runs the query of the manual in DuckDB.
@@ -48,4 +50,30 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 	if got, err := currentSales(t, dir); got != `a,"é",1.5 b,"é",2.0 b,"é",3.0 d,"é",6.0` || err != nil {
 		t.Errorf("got %s, %v", got, err)
 	}
+}
+
+func TestParquet_ThroughNodes(t *testing.T) {
+	t.Parallel()
+	c, dir := startNodes(t), t.TempDir()
+	c.Until("the connection string is put", func() error {
+		return c.Do(t.Context(), 0, "PUT admin/connection-strings", nodes.Object{"Name": "lake", "Type": "Olap", "LocalSettings": nodes.Object{"FolderPath": dir}}, nil)
+	})
+	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 1997, 1, 2), sqlOrderPut("orders/2", 1998, 3)), nil))
+	must(t, c.Do(t.Context(), 0, "PUT admin/etl", nodes.Object{
+		"Name": "sales", "ConnectionStringName": "lake", "RunFrequency": "* * * * *", "MentorNode": nodes.Tag(0),
+		"OlapTables": []nodes.Object{{"TableName": "Sales", "Columns": nodes.Object{"Freight": "double"}}},
+		"Transforms": []nodes.Object{{"Name": "orders", "Collections": []string{"Orders"}, "Script": "for (const Freight of this.Values) loadToSales(partitionBy(['year', this.Value]), { Company: 'a', Freight })"}},
+	}, nil))
+	await := func(want string) {
+		t.Helper()
+		outside.Await(t, "the files have the rows", func() error {
+			if got, err := currentSales(t, dir); got != want {
+				return fmt.Errorf("got %s, %w", got, err)
+			}
+			return nil
+		})
+	}
+	await("orders/1,a,1.0 orders/1,a,2.0 orders/2,a,3.0")
+	must(t, c.Do(t.Context(), 0, "POST bulk_docs", nodes.Batch(sqlOrderPut("orders/1", 1999, 4), nodes.Object{"Type": "DELETE", "Id": "orders/2"}), nil))
+	await("orders/1,a,4.0") // within a minute
 }
