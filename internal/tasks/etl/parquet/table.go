@@ -71,7 +71,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 		for j := range c.Rows {
 			err = cmp.Or(err, add(escape(c.Rows[j].Target), row{c, &c.Rows[j]}))
 		}
-		if c.Deleted && (c.Replaces || c.Revision) {
+		if c.Deleted && c.Replaces {
 			for _, name := range d.tablesOf(c) {
 				err = cmp.Or(err, add(deletesFolder+"/"+escape(name), row{c, &load.Row{Target: name}}))
 			}

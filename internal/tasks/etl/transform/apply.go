@@ -132,7 +132,7 @@ func (r *run) delete() (err error) {
 
 func (r *run) document() (err error) {
 	change := &r.out.Change
-	if r.t.sendsDeletes() && r.t.def.EtlType != connection.Queue {
+	if kind := r.t.def.EtlType; r.t.sendsDeletes() && kind != connection.Queue && kind != connection.Olap { // these only add
 		if change.Replaces, err = r.wantsDelete(); err != nil {
 			return err
 		}

@@ -92,8 +92,6 @@ func (t *Transformer) names(collection string) bool {
 // sendsDeletes tells whether the destination hears of documents that are gone.
 func (t *Transformer) sendsDeletes() bool {
 	switch t.def.EtlType {
-	case connection.Olap:
-		return false
 	case connection.Queue:
 		return slices.ContainsFunc(t.def.Queues, func(q definition.Queue) bool { return q.SendDeletes })
 	default:
