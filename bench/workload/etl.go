@@ -33,8 +33,8 @@ func ETLToPostgres() []string { return []string{ETLCopy, ETLPostgres, ETLPostgre
 
 func etlWorkloads() []string { return slices.Concat(ETLToRookery(), ETLToPostgres()) }
 
-// etlScript names each member of an order.
-const etlScript = `loadToOrders({No: this.No, Company: this.Company, Employee: this.Employee, OrderedAt: this.OrderedAt, Freight: this.Freight, Lines: this.Lines, Note: this.Note})`
+// etlScript names each member of an order. The call keeps it from being a mere choice of members, which needs no engine.
+const etlScript = `loadToOrders({No: this.No, Company: this.Company.trim(), Employee: this.Employee, OrderedAt: this.OrderedAt, Freight: this.Freight, Lines: this.Lines, Note: this.Note})`
 
 // RunETL measures ETL from s.Bin to a second server.
 func RunETL(c *Config, subject string, s Server) ([]Result, error) {
@@ -67,7 +67,7 @@ func runETL(c *Config, subject string, s Server, known []string, measure func(*e
 	s.Args = append(slices.Clone(s.Args), "--Outgoing.AllowLoopback=true")
 	all := results{subject: subject}
 	for n := range c.Rounds {
-		r := &etlRound{config: c, results: &all, server: s, dir: filepath.Join(dir, fmt.Sprint(n)), count: c.bulkCount() / 5}
+		r := &etlRound{config: c, results: &all, server: s, dir: filepath.Join(dir, fmt.Sprint(n)), count: c.bulkCount() / 10}
 		if r.source, err = startHTTPDatabase(s, r.dir+"-source", distinctOrder); err != nil {
 			return nil, err
 		}
@@ -135,10 +135,24 @@ func (r *etlRound) sendTo(to *httpDatabase, script string) (remove func() error,
 	if err != nil {
 		return nil, err
 	}
-	return remove, Until("the destination has all orders", func() bool {
+	return remove, r.until("the destination has all orders", func() bool {
 		var stats struct{ Collections struct{ Orders uint64 } }
 		return to.json("GET", "/collections/stats", "", &stats) == nil && stats.Collections.Orders == r.count
 	})
+}
+
+// until adds to its error what the tasks say.
+func (r *etlRound) until(what string, is func() bool) error {
+	err := Until(what, is)
+	var stats struct {
+		Results []struct {
+			Transforms []struct{ Status, Reason string }
+		}
+	}
+	if err != nil && r.source.json("GET", "/etl/stats", "", &stats) == nil {
+		return fmt.Errorf("%w: %v", err, stats.Results)
+	}
+	return err
 }
 
 func (r *etlRound) toRookery() error {

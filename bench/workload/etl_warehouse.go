@@ -44,7 +44,7 @@ func (r *etlRound) toWarehouse(w Warehouse) error {
 			if err != nil {
 				return err
 			}
-			return Until("PostgreSQL has the last order", func() bool {
+			return r.until("PostgreSQL has the last order", func() bool {
 				rows, _ := w.Run(fmt.Sprintf("select from orders where id = 'orders/%d'", r.count))
 				return rows == 1
 			})

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -103,6 +104,11 @@ func (l *lines) value(row int, c sql.Column, v sql.Value) (err error) {
 		return nil
 	case c.Kind == sql.Array && v.Kind() == jsondoc.Array:
 		l.scratch = appendArray(l.scratch[:0], v.Value)
+	case c.Kind != sql.Binary && bytes.IndexByte(v.Raw(), '\\') < 0: // JSON escapes all that COPY does
+		if l.buf, err = c.Append(l.buf, v.Value); err != nil {
+			return &sql.RowError{Row: row, Err: err}
+		}
+		return nil
 	default:
 		if l.scratch, err = c.Append(l.scratch[:0], v.Value); err != nil {
 			return &sql.RowError{Row: row, Err: err}

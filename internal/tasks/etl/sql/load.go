@@ -13,7 +13,7 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, at load.Checkpo
 	if d.session == nil {
 		return errors.New("not connected to the destination")
 	}
-	statements, _ := r.(rendered)
+	statements, _ := r.(Statements)
 	if len(statements) == 0 && !d.positioned {
 		return nil
 	}

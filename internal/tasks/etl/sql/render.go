@@ -33,7 +33,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	if err := refused.orNil(); err != nil {
 		return nil, err
 	}
-	var all rendered
+	var all Statements
 	for _, t := range slices.Backward(d.catalog.used) {
 		if t.InsertOnly {
 			continue

@@ -78,10 +78,11 @@ func (s *Statement) InsertValues(placeholder func(n int) string) string {
 	return b.String()
 }
 
-type rendered []*Statement
+// Statements are a rendered batch.
+type Statements []*Statement
 
 // Steps implements load.Rendered.
-func (r rendered) Steps() []load.Step {
+func (r Statements) Steps() []load.Step {
 	steps := make([]load.Step, len(r))
 	for i, s := range r {
 		action, _, _ := strings.Cut(s.Text, " ")

@@ -25,7 +25,7 @@ func Options(connectionString string) load.Options {
 }
 
 // Change takes rows such as `Orders {"Total":1}`.
-func Change(t *testing.T, id string, rows ...string) load.Change {
+func Change(t testing.TB, id string, rows ...string) load.Change {
 	t.Helper()
 	c := load.Change{ID: id, Replaces: true}
 	for _, row := range rows {
