@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -48,13 +49,11 @@ func TestSQL_ReplacesRows(t *testing.T) {
 		db.want("SELECT id, total FROM orders ORDER BY id", "o/1|5", "o/2|2")
 		db.want("SELECT id FROM items", "o/2")
 
-		revisions := []load.Change{sqlOrder(t, "o/2", 10), sqlOrder(t, "o/2", 11), sqlOrder(t, "o/2", 12)}
-		revisions[1].Rows[2] = rowOf(t, "log", "{}")
-		for i := range revisions {
-			revisions[i].Revision = true
+		var revisions []load.Change
+		for _, body := range []string{`{"Total":10}`, `{}`, `{"Total":12}`} {
+			revisions = append(revisions, load.Change{ID: "o/2", Revision: true, Rows: []load.Row{rowOf(t, "log", body)}})
 		}
 		must(t, a.send("3", revisions...))
-		db.want("SELECT total FROM orders ORDER BY id", "5", "12")
 		db.want("SELECT total FROM log ORDER BY n", "1", "2", "10", "NULL", "12")
 
 		var many []load.Change
@@ -84,6 +83,24 @@ func TestSQL_ShutsOutFormerOwners(t *testing.T) {
 		}
 		db.want("SELECT total FROM log ORDER BY n", "1", "2")
 		db.want("SELECT term, position FROM rookery_position", "2|2")
+	})
+}
+
+// All of them find that rookery_position is missing.
+func TestSQL_TransformsBeginAtOnce(t *testing.T) {
+	eachSQLServer(t, func(t *testing.T, s *sqlServer) {
+		db, o := s.shop(t)
+		var all sync.WaitGroup
+		for i := range 8 {
+			o.Task = fmt.Sprint("task-", i)
+			d := db.open(o)
+			all.Go(func() {
+				if resume, err := d.Begin(t.Context(), 1); err != nil || resume.Guarantee != load.ExactlyOnce {
+					t.Errorf("%+v, %v", resume, err)
+				}
+			})
+		}
+		all.Wait()
 	})
 }
 

@@ -113,6 +113,7 @@ type catalog struct {
 func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 	c := &catalog{byTarget: map[string]*Table{}}
 	for _, declared := range o.Definition.Tables {
+		declared.InsertOnlyMode = declared.InsertOnlyMode || o.Transform.Revisions // each version has rows of its own
 		t, err := d.table(declared, o.Definition.QuoteTables)
 		if err != nil {
 			return nil, err

@@ -15,7 +15,7 @@ import (
 // Render implements load.Destination. Deletes come first, from the last table to the first, and then inserts, from the first to the last: so a foreign key holds if
 // the table that it refers to is declared earlier.
 func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
-	ids, last := replaced(b)
+	var ids []string
 	r := renderer{d: d, tables: map[*Table]*inserts{}}
 	var refused refusals
 	for i := range b.Changes {
@@ -23,9 +23,11 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 		if d.dialect.NoNUL && strings.IndexByte(c.ID, 0) >= 0 {
 			refused.add(i, fmt.Errorf("the document's ID: %w", errNUL))
 		}
-		superseded := c.Revision && last[strings.ToLower(c.ID)] > i
+		if c.Replaces {
+			ids = append(ids, c.ID)
+		}
 		for j := range c.Rows {
-			if err := r.add(Row{c.ID, i, &c.Rows[j]}, c.Revision, superseded); err != nil {
+			if err := r.add(Row{c.ID, i, &c.Rows[j]}, c.Revision); err != nil {
 				refused.add(i, err)
 			}
 		}
@@ -54,24 +56,6 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	return all, nil
 }
 
-// replaced returns the documents whose rows go, and for those with revisions the last change that says so, by the ID in lower case.
-func replaced(b *load.Batch) (ids []string, last map[string]int) {
-	last, listed := map[string]int{}, map[string]bool{}
-	for i := range b.Changes {
-		c := &b.Changes[i]
-		if !c.Replaces {
-			continue
-		}
-		if !listed[c.ID] {
-			ids = append(ids, c.ID)
-		}
-		if c.Revision {
-			last[strings.ToLower(c.ID)], listed[c.ID] = i, true
-		}
-	}
-	return ids, last
-}
-
 type renderer struct {
 	d      *destination
 	tables map[*Table]*inserts
@@ -94,15 +78,12 @@ type group struct {
 }
 
 // add puts a row into a statement. Rows that are ordered do not overtake others of their table.
-func (r *renderer) add(row Row, ordered, superseded bool) (err error) {
+func (r *renderer) add(row Row, ordered bool) (err error) {
 	if r.table == nil || r.target != row.row.Target {
 		if r.table, err = r.d.catalog.find(row.row.Target); err != nil {
 			return err
 		}
 		r.target = row.row.Target
-	}
-	if superseded && !r.table.InsertOnly {
-		return nil
 	}
 	size, err := r.inspect(row.row)
 	if err != nil {
