@@ -31,7 +31,8 @@ packages() {
 	promise-early | reuse-context | stale-read) echo "./internal/cluster/raft" ;;
 	take-older | keep-removed | keep-life | forget-age | send-in-order) echo "./internal/cluster/peers" ;;
 	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "./internal/tasks/feed" ;;
-	none) echo "./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./internal/tasks/transfer ./internal/tasks/backup ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
+	echo | receive-unmarked | revive-own | rank-own-decisions | trust-foreign | confirm-uncopied | hold-on-sender | trust-hash) echo "./internal/tasks/replication" ;;
+	none) echo "./internal/tasks/replication ./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./internal/tasks/transfer ./internal/tasks/backup ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
 	*) echo "./internal/storage" ;;
 	esac
 }
@@ -76,6 +77,7 @@ selection() {
 	skip-table) echo "-run TestFeed_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
 	add-entry | keep-round) echo "-run TestReplicas_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
 	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "-run TestModel|TestPosition_ -short=false" ;;
+	echo | receive-unmarked | revive-own | rank-own-decisions | trust-foreign | confirm-uncopied | hold-on-sender | trust-hash) echo "-run TestExchange_" ;;
 	clean-under-reader) echo "-run TestContent_" ;;
 	keep-counters | hold-nothing | release-nothing | stale-record | skip-read-set | keep-refused | decide-twice | lease-moves | keep-old-date | \
 		forget-version | miss-conflict | roll-up-rest | restore-anew)

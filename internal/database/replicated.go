@@ -24,21 +24,15 @@ type Replicated struct {
 	Known, Settled changevector.Vector
 
 	// Foreign, in place of Items, is what a database outside the group has sent. Its batches need not follow on each other, and it tells nothing of what is known or settled.
-	Foreign *Foreign
+	Foreign *bundle.Foreign
 
 	Out           changevector.Vector // what this copy has afterwards
 	Repeated      int                 // items that were here already
 	RepeatedBytes int
 }
 
-// Foreign is a batch from outside the group. See bundle.Store.Receive.
-type Foreign struct {
-	Arrivals []bundle.Arrival
-	Vouched  []string
-}
-
-// Changes returns the items, wherever they come from.
-func (c *Replicated) Changes() []bundle.Item {
+// changes returns the items, wherever they come from.
+func (c *Replicated) changes() []bundle.Item {
 	if c.Foreign == nil {
 		return c.Items
 	}
@@ -81,7 +75,7 @@ func (c *Replicated) Run(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 func (c *Replicated) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
-	held, missing, err := store.HoldContents(tx, c.Changes(), c.Contents)
+	held, missing, err := store.HoldContents(tx, c.changes(), c.Contents)
 	if err != nil {
 		return err
 	}
@@ -91,7 +85,7 @@ func (c *Replicated) apply(tx *storage.WriteTx, store *bundle.Store, settled cha
 		}
 	}
 	if c.Foreign != nil {
-		if err := store.Receive(tx, c.Foreign.Arrivals, c.Foreign.Vouched); err != nil {
+		if err := store.Receive(tx, c.Foreign); err != nil {
 			return err
 		}
 	}

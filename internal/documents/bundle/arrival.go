@@ -14,17 +14,26 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
+// Foreign is a batch from outside the group.
+type Foreign struct {
+	Arrivals []Arrival
+	// Vouched are other replicas of this group. The batch may speak of no write of theirs, nor of the cluster's decisions, beyond what is known here. For this copy that always holds.
+	Vouched []string
+	// Trims takes such writes out of change vectors, in place of an *AheadError.
+	Trims bool
+}
+
 // Receive stores what has come from outside the group, as Apply does. Each row that it writes gets an entry of this copy (changevector.ReceivedTag), by which the group passes it on and
 // keeps track of it. Nothing that the other side says enters what this copy knows.
 //
-// The items may speak of no write that this copy has not made. With vouched, neither may they of those replicas, or of the cluster's decisions, beyond what is known here: *AheadError.
-// *VectorSizeError when a row would name too many. After an error, drop tx.
-func (s *Store) Receive(tx *storage.WriteTx, list []Arrival, vouched []string) error {
+// *AheadError; *VectorSizeError when a row would name too many replicas. After an error, drop tx.
+func (s *Store) Receive(tx *storage.WriteTx, f *Foreign) error {
 	began, err := s.LastEtag(tx)
 	if err != nil {
 		return err
 	}
-	if err := s.checkAhead(tx, list, vouched); err != nil {
+	list, err := s.credible(tx, f)
+	if err != nil {
 		return err
 	}
 	for _, ofPast := range [...]bool{false, true} { // documents first: the revision of a state takes over its change vector
@@ -68,7 +77,9 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 		if ok {
 			vector = state
 		}
-		isHolder := func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && !slices.Contains(a.vector, e) }
+		isHolder := func(e changevector.Entry) bool {
+			return e.Tag == changevector.HolderTag && !slices.Contains(a.vector, e)
+		}
 		if vector.Etag(changevector.ReceivedTag, id) <= began || slices.ContainsFunc(vector, isHolder) { // others have all that the vector tells, and yet not this
 			_, lists, _ := docrow.DecodeFlags(item.Row)
 			item.Row = docrow.AppendFlags(nil, item.Flags|docrow.Late, lists)
@@ -88,30 +99,6 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 	return s.Apply(tx, &item, nil)
 }
 
-// checkAhead refuses made-up writes of this group: its real ones would count as old.
-func (s *Store) checkAhead(tx storage.Tx, list []Arrival, vouched []string) error {
-	known, err := s.Known(tx)
-	if err != nil || planted.Is(planted.TrustForeign) {
-		return err
-	}
-	made, err := s.Made(tx)
-	if err != nil {
-		return err
-	}
-	has := changevector.Merge(known, made).Version()
-	_, own := s.Owner()
-	for i := range list {
-		for _, e := range list[i].writes {
-			limit := has.Etag(e.Tag, e.DatabaseID)
-			isOurs := e.Tag == changevector.ForeignTag && (e.DatabaseID == own || slices.Contains(vouched, e.DatabaseID)) || e.Tag != changevector.ForeignTag && vouched != nil && limit > 0
-			if isOurs && e.Etag > limit {
-				return &AheadError{ID: list[i].Owner, Entry: e}
-			}
-		}
-	}
-	return nil
-}
-
 // checkSizes looks at the change vectors of what was written after an etag.
 func (s *Store) checkSizes(tx storage.Tx, after int64) error {
 	for c, err := range s.Feed(tx, after, KindsOf(Documents, Tombstones, Conflicts, Counters, TimeSeries, DeletedRanges)) {
@@ -123,20 +110,6 @@ func (s *Store) checkSizes(tx storage.Tx, after int64) error {
 		}
 	}
 	return nil
-}
-
-// AheadError reports a change from outside that claims to contain a write of this group which is not here.
-type AheadError struct {
-	ID    string
-	Entry changevector.Entry
-}
-
-// Kind implements the fault package's contract.
-func (e *AheadError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *AheadError) Error() string {
-	return fmt.Sprintf("the change of %q claims to contain write %d of this database's replica %s, which this node does not have: "+
-		"if that replica is down, replication continues when it returns or is removed", e.ID, e.Entry.Etag, e.Entry.DatabaseID)
 }
 
 // VectorSizeError reports a document that too many replicas have written.

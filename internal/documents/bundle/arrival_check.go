@@ -80,6 +80,11 @@ func (a *Arrival) settleVector(r *row.Row) error {
 	return nil
 }
 
+// HeldOnlyBy drops what the sender says of other holders: with that it could keep a change from them.
+func (a *Arrival) HeldOnlyBy(sender string) {
+	a.vector = slices.DeleteFunc(a.vector, func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && e.DatabaseID != sender })
+}
+
 func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
 	if a.Kind == Conflicts { // whether it is one here is for this database to say
 		if a.Kind, a.Flags = Documents, a.Flags&^docrow.Conflicted; a.Data == nil {

@@ -137,7 +137,7 @@ const (
 	Echo             Fault = "echo"               // a change goes back to the group that it came from
 	ReceiveUnmarked  Fault = "receive-unmarked"   // what comes from outside gets no entry of the replica that receives it
 	ReviveOwn        Fault = "revive-own"         // a document that was deleted and forgotten is taken back from outside
-	RankOwnDecisions Fault = "rank-own-decisions" // each group lets its own cluster-wide transactions win
+	RankOwnDecisions Fault = "rank-own-decisions" // the indexes of different clusters' decisions are compared
 	TrustForeign     Fault = "trust-foreign"      // another group may claim writes of this one
 	ConfirmUncopied  Fault = "confirm-uncopied"   // a destination confirms what only one of its replicas has
 	HoldOnSender     Fault = "hold-on-sender"     // the other replicas count as far as their feeds have come, not as the sender has them

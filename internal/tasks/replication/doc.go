@@ -7,5 +7,8 @@
 //
 // A replica that is being filled gets everything from one mentor (mentor.go, feeding.go), which slows down while it has clients (pacer.go).
 //
+// Databases outside the group are met in sessions (Set.Exchange, external_session.go) with a half that sends (external_export.go, external_reader.go) and one that receives (external_import.go). How far each
+// destination is, all replicas know (outside.go), and hold tombstones for it (keeper.go). docs/adr/0101 says why so, docs/format/external-replication.md has the messages.
+//
 // Connections are those of package cluster/transport. docs/adr/0046 says why so, docs/format/cluster-connections.md has the messages.
 package replication

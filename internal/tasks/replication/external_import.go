@@ -133,9 +133,12 @@ func (m *importer) take(ctx context.Context, body []byte) error {
 	if err != nil {
 		return err
 	}
-	cmd := &database.Replicated{Source: m.source, To: bundle.Position{Own: to}, Foreign: &database.Foreign{Arrivals: list}}
+	cmd := &database.Replicated{Source: m.source, To: bundle.Position{Own: to}, Foreign: &bundle.Foreign{Arrivals: list}}
 	if m.isGuarded {
 		cmd.Foreign.Vouched = m.set.replicas()
+		for i, sender := 0, digest(m.theirs.GroupID); i < len(list); i++ {
+			list[i].HeldOnlyBy(sender)
+		}
 	}
 	for {
 		err = m.store(ctx, cmd)
@@ -165,8 +168,9 @@ func (m *importer) store(ctx context.Context, cmd *database.Replicated) error {
 	}
 	cmd.Contents = contentsIn(contents)
 	for waited := time.Duration(0); ; waited += retryFirst {
+		cmd.Foreign.Trims = waited >= aheadPatience
 		err := whileFull(ctx, func() error { return m.set.o.DB.Do(ctx, cmd) })
-		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || waited >= aheadPatience || !rest(ctx, retryFirst) {
+		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.Foreign.Trims || !rest(ctx, retryFirst) {
 			return err // else a write of another replica was quicker on its way around
 		}
 	}

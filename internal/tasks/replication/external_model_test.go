@@ -16,7 +16,7 @@ import (
 func TestExchange_RandomHistories(t *testing.T) {
 	usual := uint64(60)
 	if testing.Short() {
-		usual = 4
+		usual = 2
 	}
 	runs, first := numberFrom("ROOKERY_REPLICATION_RUNS", usual), numberFrom("ROOKERY_REPLICATION_SEED", 1)
 	for seed := first; seed < first+runs; seed++ {

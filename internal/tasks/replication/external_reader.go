@@ -105,7 +105,7 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 				command.before, command.items, command.bytes, command.made = c.Etag-1, b.Items, len(b.items), made
 			}
 			if wait := made.Add(r.delay).Sub(now); wait > 0 {
-				if r.pause = min(r.pause, wait); made.Sub(command.made) < commandSpan { // it goes as a whole
+				if r.pause = min(r.pause, wait); made.Sub(command.made) < commandSpan+r.step() { // it goes as a whole
 					r.at, b.Items, b.items = command.before, command.items, b.items[:command.bytes]
 				}
 				return item, false, errUnripe
@@ -139,10 +139,13 @@ func (r *externalReader) wants(c *bundle.Change) bool {
 	return !slices.ContainsFunc(r.earlier, func(e covered) bool { return c.Etag <= e.upto && e.paths.Allows(id) })
 }
 
+// step is the least time between two moments.
+func (r *externalReader) step() time.Duration { return max(momentsEvery, r.delay/(momentsMax/2)) }
+
 // note adds the present moment, now and then.
 func (r *externalReader) note(tx *storage.ReadTx, last int64) error {
 	now := r.set.o.Now()
-	if now.Sub(r.notedAt) < max(momentsEvery, r.delay/(momentsMax/2)) {
+	if now.Sub(r.notedAt) < r.step() {
 		return nil
 	}
 	m := moment{at: now, etag: last, others: map[string]int64{}}

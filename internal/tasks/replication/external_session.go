@@ -54,6 +54,11 @@ func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err
 		answers: make(chan answer, answersMax), work: make(chan message, underwayMax), pieces: make(chan message),
 	}
 	hangUp := func() { _ = x.conn.Close() } // why is in the error
+	if !s.outside.begin() {
+		hangUp()
+		return s.ctx.Err()
+	}
+	defer s.outside.running.Done()
 	defer hangUp()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -2,6 +2,7 @@ package replication_test
 
 import (
 	"context"
+	crand "crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -26,6 +27,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
@@ -54,7 +56,9 @@ type group struct {
 	network   clustertest.Network
 	copies    []*copyOf
 	heldMax   int64
-	base      int // of the IDs, which tells it from other groups
+	base      int       // of the IDs, which tells it from other groups
+	key       byte      // the files are encrypted with it; 0: they are not
+	files     *memfs.FS // that the copies begin with; nil: none
 	links     []replication.Link
 	mentoring func(from, to string) replication.Mentoring             // nil: all are members
 	tap       func(number int, n transport.Network) transport.Network // nil: nobody listens
@@ -71,6 +75,9 @@ func (g *group) open(n int) *group {
 	g.t.Helper()
 	for i := range n {
 		c := &copyOf{tag: string(rune('A' + i)), number: i, fs: memfs.New()}
+		if g.files != nil {
+			c.fs = g.files.AfterCrash(memfs.CrashModes()[0], 1)
+		}
 		g.copies = append(g.copies, c)
 	}
 	for _, c := range g.copies {
@@ -82,14 +89,20 @@ func (g *group) open(n int) *group {
 // start opens a copy, and has it replicate with the others.
 func (g *group) start(c *copyOf) {
 	g.t.Helper()
-	var err error
-	c.db, err = database.Open(database.Options{
+	var encryption *storage.Encryption
+	if g.key != 0 {
+		sealed, err := secret.Seal(&[secret.KeyBytes]byte{g.key}, crand.Reader, secret.Options{})
+		must(g.t, err)
+		encryption = &storage.Encryption{Key: sealed, Memory: secret.NewArena(secret.Options{}), Random: crand.Reader}
+	}
+	db, err := database.Open(database.Options{
 		Name: "db", Dir: "db", FS: c.fs, NodeTag: c.tag, DatabaseID: replicaID(g.base + c.number), GroupID: replicaID(g.base + 100), Now: time.Now, Rand: rand.New(rand.NewPCG(1, uint64(c.number))),
-		Logger: slog.New(slog.DiscardHandler),
+		Logger: slog.New(slog.DiscardHandler), Encryption: encryption,
 	})
 	if err != nil {
 		g.t.Fatal(err)
 	}
+	c.db = db
 	c.contents.Store(c.db)
 	if g.configure != nil {
 		g.configure(c.db.Store().Documents())

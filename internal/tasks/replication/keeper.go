@@ -26,7 +26,7 @@ type keeper struct {
 func (o *outside) keep() {
 	if !o.isKept && o.links != nil && o.set.ctx.Err() == nil {
 		o.isKept = true
-		o.keeping.Go(func() { (&keeper{outside: o, feeds: map[string]*database.Consumer{}}).run(o.set.ctx) })
+		o.running.Go(func() { (&keeper{outside: o, feeds: map[string]*database.Consumer{}}).run(o.set.ctx) })
 		return
 	}
 	select {
@@ -125,7 +125,7 @@ func (k *keeper) measure(tx *storage.ReadTx) (holds map[string]int64, err error)
 			continue
 		}
 		at := p.position(k.set.o.DB.ID())
-		if p.isOverdue && forgotten > max(at, p.forgotten) && !p.MissedDeletes {
+		if p.isOverdue && forgotten > p.harmless && !p.MissedDeletes {
 			p.MissedDeletes, p.isChanged = true, true
 		}
 		if p.held, err = store.CountTraces(tx, at); err != nil {
@@ -134,7 +134,7 @@ func (k *keeper) measure(tx *storage.ReadTx) (holds map[string]int64, err error)
 		if !p.isOverdue && p.held > most {
 			k.set.o.Logger.Warn("a database outside the group is too far behind: deletes are not kept for it any more", "db", k.set.o.DB.Name(), "destination", p.Database, "tombstones", p.held)
 		}
-		p.isOverdue, p.forgotten, met[p.Link] = p.held > most, forgotten, true
+		p.isOverdue, p.harmless, met[p.Link] = p.held > most, max(at, forgotten), true
 		if before, ok := holds[p.Link]; !p.isOverdue && (!ok || at < before) {
 			holds[p.Link] = at
 		}

@@ -23,9 +23,9 @@ type outside struct {
 	published int64            // how many records were
 	news      chan struct{}    // closed when that grows; nil while nobody waits
 
-	isKept  bool          // the keeper runs
-	wake    chan struct{} // capacity 1
-	keeping sync.WaitGroup
+	isKept  bool           // the keeper runs
+	wake    chan struct{}  // capacity 1
+	running sync.WaitGroup // the keeper, and sessions
 }
 
 // peer is one database outside the group. Without streams it only sends, and is known on this node alone.
@@ -48,7 +48,7 @@ type peer struct {
 
 	held      int64
 	isOverdue bool
-	forgotten int64 // up to this etag tombstones were gone when it was last not overdue
+	harmless  int64 // at the last look, tombstones up to this etag had gone already, or reached it
 }
 
 // load reads the stored records once. o.mu is held.
@@ -58,15 +58,11 @@ func (o *outside) load() error {
 	}
 	peers, store := map[string]*peer{}, o.set.o.DB.Store()
 	err := o.set.o.DB.View(func(tx *storage.ReadTx) error {
-		forgotten, err := store.Store.Forgotten(tx)
-		if err != nil {
-			return err
-		}
 		for record, err := range store.Destinations(tx) {
 			if err != nil {
 				return err
 			}
-			p := &peer{record: slices.Clone(record), isStored: true, forgotten: forgotten}
+			p := &peer{record: slices.Clone(record), isStored: true}
 			if json.Unmarshal(record, &p.destination) == nil { // else its destination gets all once more
 				o.published++
 				peers[p.Key], p.number = p, o.published
@@ -78,6 +74,17 @@ func (o *outside) load() error {
 		o.peers = peers
 	}
 	return err
+}
+
+// begin has Close wait for a session. It is false after Close.
+func (o *outside) begin() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.set.ctx.Err() != nil {
+		return false
+	}
+	o.running.Add(1)
+	return true
 }
 
 // enter counts a session, and returns its peer.

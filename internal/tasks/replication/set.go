@@ -193,12 +193,12 @@ func (s *Set) isFeeding(tag string) bool {
 	return slices.ContainsFunc(s.States(), func(l LinkState) bool { return l.Tag == tag && l.Feeding })
 }
 
-// Close ends all links, and waits for them.
+// Close ends all links and sessions, and waits for them.
 func (s *Set) Close() {
 	s.outside.mu.Lock()
-	s.end() // no keeper starts after this
+	s.end() // no keeper or session starts after this
 	s.outside.mu.Unlock()
-	s.outside.keeping.Wait()
+	s.outside.running.Wait()
 	s.mu.Lock()
 	running := slices.Collect(maps.Values(s.ending))
 	for _, l := range s.links {

@@ -1,0 +1,249 @@
+package replication_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/database/databasetest"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+// mock plays a database outside the group that says whatever a test wants.
+type mock struct {
+	t     *testing.T
+	conn  *transport.Conn
+	asked int
+}
+
+const mockHello = `{"Oldest":1,"Newest":1,"Database":"mock","GroupID":"g","Replica":"r","Send":{"Paths":["*"]},"Receive":{"Paths":["*"]}}`
+
+// mockWrite is a write of the mock.
+var mockWrite = "FRGN:1-" + replicaID(77)
+
+// dial greets the first copy of a group.
+func dial(t *testing.T, g *group, session replication.Session) *mock {
+	t.Helper()
+	a, b := net.Pipe()
+	set := g.copies[0].set
+	go func() { _ = set.Exchange(t.Context(), b, session) }() // the mock hears why it ends
+	m := &mock{t: t, conn: transport.Over(a, time.Minute)}
+	t.Cleanup(func() { _ = m.conn.Close() })
+	must(t, m.conn.Send(replication.HelloKind, []byte(mockHello)))
+	_, _, err := m.conn.Receive()
+	must(t, err)
+	return m
+}
+
+// send returns when a batch is stored or refused. The mock has no contents.
+func (m *mock) send(items ...bundle.Item) error {
+	m.asked++
+	return m.ask(replication.BatchKind, replication.BatchOf(items...))
+}
+
+func (m *mock) ask(kind byte, body []byte) error {
+	go func() { _ = m.conn.Send(kind, body) }() // a pipe has no buffer, and the other side talks, too
+	for {
+		kind, body, err := m.conn.Receive()
+		var a replication.Answer
+		switch {
+		case err != nil:
+			return err
+		case kind == replication.RefuseKind:
+			_ = m.conn.Close()
+			return &replication.RefusedError{Why: string(body)}
+		case kind != replication.AnswerKind || json.Unmarshal(body, &a) != nil:
+		case m.asked > 0 && a.Answered == m.asked:
+			return nil
+		}
+		for range a.Wants {
+			must(m.t, m.conn.Send(replication.GoneKind, nil))
+		}
+	}
+}
+
+// document makes an item; without a text, a tombstone.
+func document(t testing.TB, id, vector, text string) bundle.Item {
+	t.Helper()
+	item := bundle.Item{Kind: bundle.Tombstones, ID: id, ChangeVector: vector, Ticks: docrow.TicksOf(time.Now()), Collection: "Docs"}
+	if text != "" {
+		var err error
+		if item.Data, err = jsondoc.Parse([]byte(text)); err != nil {
+			t.Fatal(err)
+		}
+		item.Kind = bundle.Documents
+	}
+	return item
+}
+
+// outgoing returns all that a database would send.
+func outgoing(t testing.TB, db *database.DB) (items []bundle.Item) {
+	t.Helper()
+	if err := db.View(func(tx *storage.ReadTx) error {
+		for c, err := range db.Store().Feed(tx, 0, bundle.External) {
+			if err != nil {
+				return err
+			}
+			item, ok, err := db.Store().Outgoing(tx, c, replicaID(78), replicaID(79))
+			if err != nil {
+				return err
+			}
+			if ok {
+				items = append(items, item)
+			}
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	return items
+}
+
+func TestExchange_TrustsNoSink(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, hub, other := w.t, w.add(2), w.add(1)
+		hub.copies[0].putWhole(t, "secret/1")
+		other.copies[0].putWhole(t, "secret/2")
+		settle()
+		session := replication.Session{Link: "hub", Send: flow(t, "mine/*"), Receive: flow(t, "mine/*")}
+		before := hub.copies[0].text(t)
+		var many changevector.Vector
+		for i := range 60 {
+			many = many.With(changevector.ForeignTag, 1, replicaID(5000+i))
+		}
+		late := document(t, "mine/1", mockWrite, `{}`)
+		late.Ticks = 1 << 62
+		for _, c := range []struct {
+			want string
+			item bundle.Item
+		}{
+			{"outside the allowed paths", document(t, "secret/1", mockWrite, "")},
+			{"no change vector that may come", document(t, "mine/1", "A:999-"+replicaID(77), `{}`)},
+			{"no change vector that may come", document(t, "mine/1", mockWrite+", RCVD:999-"+replicaID(hub.base), `{}`)},
+			{"no database reaches", document(t, "mine/1", fmt.Sprintf("FRGN:%d-%s", int64(1)<<62, replicaID(77)), `{}`)},
+			{"too many replicas", document(t, "mine/1", many.String(), `{}`)},
+			{"out of range", late},
+			{"does not leave a cluster", bundle.Item{Kind: bundle.Receipts, ID: "mine/1", ChangeVector: mockWrite}},
+		} {
+			wantRefusal(t, dial(t, hub, session).send(document(t, "mine/0", mockWrite, `{}`), c.item), c.want)
+		}
+		for _, item := range outgoing(t, other.copies[0].db) {
+			if item.Kind != bundle.Documents {
+				item.ID = "" // the row says whose it is
+			}
+			wantRefusal(t, dial(t, hub, session).send(item), "outside the allowed paths")
+		}
+		if after := hub.copies[0].text(t); after != before {
+			t.Errorf("the hub has changed:\n%s", after)
+		}
+
+		secret := outgoing(t, hub.copies[0].db)
+		var attached []bundle.Attachment
+		for _, item := range secret {
+			attached = append(attached, item.Attachments...)
+		}
+		wish, err := json.Marshal(replication.Answer{Wants: []string{attached[0].Hash.String()}})
+		must(t, err)
+		m := dial(t, hub, session)
+		must(t, m.conn.Send(replication.AnswerKind, []byte(`{}`)))
+		wantRefusal(t, m.ask(replication.AnswerKind, wish), "belongs to no document that was sent")
+
+		claim := document(t, "mine/1", "FRGN:4000000000-"+replicaID(77), `{}`)
+		claim.Attachments = attached[:1]
+		must(t, dial(t, hub, session).send(claim, document(t, "mine/2", mockWrite, `{"@metadata":{"@collection":"@failed-deliveries"}}`)))
+		if d, _ := hub.copies[0].document(t, "mine/1"); d.ID == "" || d.Extensions.Attachments != nil || d.Etag > 100 || hub.copies[0].count(t, "mine") != 1 {
+			t.Errorf("the hub has %+v", d)
+		}
+	})
+}
+
+// Were they stored, the other sinks would take the hub's real writes for old ones.
+func TestExchange_TakesNoMadeUpWrites(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, hub, sink := w.t, w.add(2), w.add(1)
+		l := w.sink(sink, hub, "docs/*").connect(0, 0)
+		for i, c := range hub.copies {
+			id := fmt.Sprint("docs/", i)
+			must(t, dial(t, hub, l.serves).send(document(t, id, mockWrite+", FRGN:999-"+c.db.ID(), `{"n":1}`)))
+			settle()
+			c.put(t, id, `{"n":2}`)
+			c.do(t, increment(id))
+		}
+		settle()
+		w.wantSame("", true, hub, sink)
+
+		for range 50 { // the etags of a twin get ahead
+			sink.copies[0].do(t, increment("docs/0"))
+		}
+		twin := w.add(2, func(g *group) { g.base = sink.base })
+		for _, item := range outgoing(t, sink.copies[0].db) {
+			if item.Kind == bundle.Counters {
+				must(t, dial(t, twin, l.serves).send(item))
+			}
+		}
+		twin.copies[0].put(t, "docs/0", `{}`)
+		if text := twin.copies[0].text(t); strings.Contains(text, "counter") {
+			t.Errorf("a replica has taken increments that it never made:\n%s", text)
+		}
+	})
+}
+
+func TestExchange_NeedsACommonVersion(t *testing.T) {
+	wantRefusal(t, replication.Agree([]byte(strings.Replace(mockHello, `"Oldest":1,"Newest":1`, `"Oldest":2,"Newest":3`, 1))), "update the older cluster")
+	must(t, replication.Agree([]byte(strings.Replace(mockHello, `"Newest":1`, `"Newest":3,"More":true`, 1))))
+}
+
+func FuzzHello(f *testing.F) {
+	f.Add([]byte(mockHello))
+	f.Fuzz(func(_ *testing.T, text []byte) { _ = replication.Agree(text) })
+}
+
+// FuzzForeignBatch wants whatever is accepted to leave a sound database, which can send it on.
+func FuzzForeignBatch(f *testing.F) {
+	at := time.Unix(1_700_000_000, 0)
+	source := databasetest.Open(f, at)
+	source.Store().SetExternal(true)
+	source.Store().Documents().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
+	for _, id := range []string{"docs/1", "docs/2"} {
+		source.MustPut(id, `{"@metadata":{"@collection":"Docs","@expires":"2050-01-01T00:00:00.0000000Z"}}`)
+		source.MustDo(increment(id))
+		source.MustDo(measure(id, 1))
+	}
+	source.MustDo(&database.Delete{ID: "docs/2"})
+	kinds := map[bundle.Kind]bool{}
+	for _, item := range outgoing(f, source.DB) {
+		if item.ChangeVector = mockWrite; !kinds[item.Kind] {
+			f.Add(replication.BatchOf(item), false)
+		}
+		kinds[item.Kind] = true
+	}
+	source.MustClose()
+	f.Fuzz(func(t *testing.T, body []byte, keepsDeleted bool) {
+		_, _, list, err := replication.DecodeForeign(body, &replication.Flow{PreventDeletions: keepsDeleted})
+		if err != nil {
+			return
+		}
+		db := databasetest.Open(t, at)
+		defer db.MustClose()
+		db.MustPut("docs/1", `{"@metadata":{"@collection":"Docs"}}`)
+		_ = db.Do(t.Context(), &database.Replicated{Source: "mock", To: bundle.Position{Own: 1}, Foreign: &bundle.Foreign{Arrivals: list}}) // it may be refused
+		must(t, db.View(func(tx *storage.ReadTx) error {
+			for err := range db.Store().Check(tx) {
+				return err
+			}
+			return nil
+		}))
+		outgoing(t, db.DB)
+	})
+}

@@ -1,0 +1,502 @@
+package replication_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+func keepingRevisions(g *group) {
+	g.configure = func(s *docstore.Store) {
+		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+	}
+}
+
+func keepingConflicts(g *group) {
+	g.configure = func(s *docstore.Store) { s.SetKeptConflicts(&docstore.KeptConflicts{All: true}) }
+}
+
+func increment(id string) database.Command {
+	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: "likes", Value: 1}}}
+}
+
+func measure(id string, at int) database.Command {
+	return &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: "Pulse", Appends: []timeseries.Entry{{At: timeseries.Instant(at), Values: []float64{60}}}}}
+}
+
+// putWhole writes a document with an attachment, a counter and a time series.
+func (c *copyOf) putWhole(t *testing.T, id string) {
+	t.Helper()
+	c.put(t, id, `{"n":1,"@metadata":{"@collection":"Docs"}}`)
+	must(t, c.attach(t, id, "photo", strings.Repeat("x", 300_000)))
+	c.do(t, increment(id))
+	c.do(t, measure(id, 1))
+}
+
+func wantLine(t *testing.T, lines []string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, part) }) {
+			t.Errorf("%q is missing in:\n%s", part, strings.Join(lines, ""))
+		}
+	}
+}
+
+func TestExchange_CarriesEverything(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1, keepingRevisions), w.add(2)
+		a, l := x.copies[0], w.replicate(x, y)
+		a.putWhole(t, "docs/1")
+		a.putWhole(t, "docs/2")
+		a.put(t, "docs/3", `{}`)
+		a.do(t, &database.Delete{ID: "docs/3"})
+		a.put(t, "letters/1", `{"@metadata":{"@collection":"@failed-deliveries"}}`)
+		a.put(t, "offsets/1", `{"@metadata":{"@collection":"@queue-sinks"}}`)
+		l.connect(0, 1)
+		settle()
+		wantLine(t, w.wantSame("docs/", true, x, y), "photo", "counter likes 1", "series Pulse", "DeleteRevision")
+		y.wantIDs("docs/1", "docs/2")
+		if s := l.status(0); !s.Connected || s.Behind.Items != 0 || s.LastAcknowledged.IsZero() || s.Sent.Contents != 1 || s.Sent.ContentBytes != 300_000 || s.Node != "B" {
+			t.Errorf("the status is %+v", s)
+		}
+		if d, _ := y.copies[0].document(t, "docs/1"); !strings.Contains(y.copies[0].text(t), "docs/1 revision "+d.ChangeVector) {
+			t.Errorf("no revision has the change vector of the document, %s", d.ChangeVector)
+		}
+		if pass(5 * time.Minute); !l.status(0).Connected {
+			t.Errorf("a quiet connection has ended: %v", l.status(0).Err)
+		}
+	})
+}
+
+func TestExchange_NeedsNoCommonKey(t *testing.T) {
+	inWorld(t, func(w *world) {
+		x, y := w.add(1, func(g *group) { g.key = 1 }), w.add(1, func(g *group) { g.key = 2 })
+		x.copies[0].putWhole(w.t, "docs/1")
+		y.copies[0].putWhole(w.t, "docs/2")
+		w.sink(x, y).connect(0, 0)
+		settle()
+		wantLine(w.t, w.wantSame("", true, x, y), "docs/1", "docs/2")
+	})
+}
+
+// Numbers that one side has given out are not given again by the other, and no vector grows by it.
+func TestExchange_RaisesHiLo(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, hub, sink := w.t, w.add(1), w.add(1)
+		hub.copies[0].put(t, "Raven/Hilo/users", `{"Max":32,"@metadata":{"@collection":"@hilo"}}`)
+		sink.copies[0].put(t, "Raven/Hilo/users", `{"Max":64,"@metadata":{"@collection":"@hilo"}}`)
+		w.sink(sink, hub).connect(0, 0)
+		settle()
+		for _, g := range w.groups {
+			if d, body := g.copies[0].document(t, "Raven/Hilo/users"); !strings.Contains(body, `"Max":64`) || strings.Contains(d.ChangeVector, ",") {
+				t.Errorf("group %d has %s under %s", g.base, body, d.ChangeVector)
+			}
+		}
+	})
+}
+
+func TestExchange_SendsNoEcho(t *testing.T) {
+	const rows = 4 // a document, its counters, its time series, and a tombstone
+	write := func(w *world, g *group, id string) {
+		g.copies[0].putWhole(w.t, id)
+		g.copies[0].put(w.t, id+"/gone", `{}`)
+		g.copies[0].do(w.t, &database.Delete{ID: id + "/gone"})
+	}
+	t.Run("both ways, by other nodes", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			x, y := w.add(2), w.add(2)
+			there, back := w.replicate(x, y), w.replicate(y, x)
+			write(w, x, "docs/1")
+			settle()
+			there.connect(0, 0)
+			back.connect(1, 1)
+			settle()
+			y.copies[1].put(w.t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
+			y.copies[1].do(w.t, increment("docs/1"))
+			y.copies[1].do(w.t, measure("docs/1", 2))
+			settle()
+			w.wantSame("", true, x, y)
+			there.wantRows(rows, 0)
+			back.wantRows(3, 0)
+		})
+	})
+	t.Run("ring", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			x, y, z := w.add(1), w.add(1), w.add(1)
+			write(w, x, "docs/1")
+			write(w, y, "docs/2")
+			lines := []*line{w.replicate(x, y).connect(0, 0), w.replicate(y, z).connect(0, 0), w.replicate(z, x).connect(0, 0)}
+			settle()
+			w.wantSame("", true, x, y, z)
+			for i, want := range []int64{rows, 2 * rows, rows} {
+				lines[i].wantRows(want, 0)
+			}
+		})
+	})
+	t.Run("hub", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			hub, x, y := w.add(1), w.add(1), w.add(1)
+			write(w, x, "docs/1")
+			first, second := w.sink(x, hub).connect(0, 0), w.sink(y, hub).connect(0, 0)
+			settle()
+			w.wantSame("", true, hub, x, y)
+			first.wantRows(rows, 0)
+			second.wantRows(0, rows)
+		})
+	})
+}
+
+func TestExchange_KeepsTransactionsWhole(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes several batches")
+	}
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1), w.add(1)
+		l := w.replicate(x, y)
+		for _, prefix := range []string{"a", "b", "c"} {
+			x.copies[0].putTogether(t, prefix, 1500, 1)
+		}
+		l.connect(0, 0)
+		for last := int64(0); last < 4500; {
+			var err error
+			last, err = y.copies[0].db.Await(t.Context(), last)
+			if must(t, err); last%1500 != 0 {
+				t.Fatalf("%d documents were to be seen", last)
+			}
+		}
+	})
+}
+
+func TestExchange_GoesOnFromAnyNode(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(3), w.add(2)
+		l := w.replicate(x, y).connect(0, 0)
+		for i := range 6 {
+			x.copies[i%3].put(t, fmt.Sprint("docs/", i), `{}`)
+		}
+		settle()
+		x.network.Cut("A")
+		x.copies[2].put(t, "docs/6", `{}`)
+		l.connect(1, 1)
+		settle()
+		l.wantRows(7, 0)
+
+		// What only a node that is cut off has must not count for the others, and what they write meanwhile is still to be sent.
+		l.connect(0, 0)
+		for range 20 {
+			x.copies[0].put(t, "docs/7", `{}`)
+		}
+		x.copies[1].put(t, "docs/8", `{}`)
+		settle()
+		l.cut()
+		x.network.Heal("A")
+		settle()
+		l.connect(1, 1)
+		settle()
+		w.wantSame("", true, x, y)
+	})
+}
+
+// A replica of the destination is lost with what only it has got.
+func TestExchange_RepeatsWhatOneReplicaAloneHas(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1), w.add(3)
+		y.network.Cut("A")
+		l := w.replicate(x, y).connect(0, 0)
+		x.copies[0].put(t, "docs/1", `{}`)
+		settle()
+		l.connect(0, 0)
+		settle()
+		l.wantRows(1, 0)
+		l.connect(0, 1)
+		settle()
+		y.wantIDs("docs/1")
+		y.network.Heal("A")
+		settle()
+		y.wantSameVectors()
+	})
+}
+
+// Another node takes over before the first has come to the end of the database.
+func TestExchange_AsksBeforeItSendsMuch(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes several batches")
+	}
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1), w.add(1)
+		first := w.replicate(x, y).connect(0, 0)
+		x.copies[0].putTogether(t, "docs", 5000, 1)
+		settle()
+		first.cut()
+		x.copies[0].put(t, "docs/new", `{}`)
+		second := w.replicate(x, y).connect(0, 0) // knows nothing of the first
+		settle()
+		second.wantRows(1, 0)
+	})
+}
+
+func TestExchange_HoldsTombstones(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, hub, sink := w.t, w.add(2, func(g *group) { g.heldMax = 3 }), w.add(2)
+		l := w.sink(sink, hub).connect(0, 0)
+		remove := func(from, to int) {
+			for i := from; i < to; i++ {
+				hub.copies[1].do(t, &database.Delete{ID: fmt.Sprint("docs/", i)})
+			}
+		}
+		sink.copies[1].putTogether(t, "docs", 6, 1)
+		settle()
+		l.cut()
+		remove(0, 2)
+		hub.stop(hub.copies[1])
+		hub.start(hub.copies[1])
+		hub.wantTombstones(2)
+		if s := hub.copies[1].set.Peers("hub")[0]; s.HeldTombstones != 2 || s.Overdue || s.Behind.Items == 0 || s.Connected {
+			t.Errorf("the status is %+v", s)
+		}
+		l.connect(1, 1)
+		hub.wantTombstones(0)
+		sink.wantTombstones(0)
+		sink.wantIDs("docs/2", "docs/3", "docs/4", "docs/5")
+
+		l.cut()
+		remove(2, 6)
+		hub.wantTombstones(0)
+		l.connect(0, 0)
+		settle()
+		hub.wantIDs() // the sink still has them, and knows where from or that it has sent them
+		for _, c := range hub.copies {
+			if s := c.set.Peers("hub")[0]; !s.MissedDeletes || s.Overdue {
+				t.Errorf("the status on %s is %+v", c.tag, s)
+			}
+		}
+
+		l.cut()
+		hub.copies[0].put(t, "docs/9", `{}`)
+		hub.copies[0].do(t, &database.Delete{ID: "docs/9"})
+		for _, c := range hub.copies {
+			c.set.SetLinks(nil)
+		}
+		hub.wantTombstones(0)
+	})
+}
+
+// The other side has got a document by a way that leaves no trace of its source, as from a backup.
+func TestExchange_LeavesDeletedWhatThisGroupWrote(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x := w.t, w.add(1)
+		x.copies[0].put(t, "docs/1", `{}`)
+		x.copies[0].do(t, &database.Delete{ID: "docs/1"})
+		x.wantTombstones(0)
+		must(t, dial(t, x, replication.Session{Receive: flow(t)}).send(document(t, "docs/1", "FRGN:1-"+replicaID(x.base), `{}`)))
+		x.wantIDs()
+	})
+}
+
+func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, original := w.t, w.add(1, keepingRevisions).copies[0]
+		for _, id := range []string{"docs/1", "docs/2", "docs/3"} {
+			original.putWhole(t, id)
+		}
+		last, err := original.db.Await(t.Context(), 0)
+		must(t, err)
+		restore := func() *group {
+			g := w.add(1, keepingRevisions, func(g *group) { g.files = original.fs })
+			g.copies[0].do(t, &database.Replicated{Source: "backup", Known: changevector.Vector{}.With("A", last, original.db.ID())})
+			return g
+		}
+		x, y := restore(), restore()
+		x.copies[0].do(t, &database.Delete{ID: "docs/1"})
+		x.copies[0].do(t, increment("docs/2"))
+		y.copies[0].do(t, increment("docs/2"))
+		y.copies[0].put(t, "docs/3", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
+		l := w.sink(x, y).connect(0, 0)
+		settle()
+		wantLine(t, w.wantSame("", true, x, y), "counter likes 3", `"n":2`)
+		x.wantIDs("docs/2", "docs/3")
+		if s := l.status(0); s.Sent.Contents+s.Received.Contents > 0 {
+			t.Errorf("contents have travelled: %+v", s)
+		}
+	})
+}
+
+func TestExchange_ResolvesConflictsAlike(t *testing.T) {
+	decide := func(t *testing.T, g *group, index int64, text string) {
+		doc, err := jsondoc.Parse([]byte(text))
+		must(t, err)
+		g.copies[0].do(t, &database.Decided{Decision: docstore.Decision{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: []database.DecidedWrite{{ID: "docs/1", Data: doc}}})
+	}
+	t.Run("a cluster-wide transaction wins, whatever the indexes of the other cluster", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			t, x, y := w.t, w.add(1), w.add(1)
+			l := w.sink(x, y).connect(0, 0)
+			decide(t, x, 1000, `{"n":1}`)
+			settle()
+			l.cut()
+			decide(t, y, 5, `{"n":2}`)
+			pass(time.Second)
+			x.copies[0].put(t, "docs/1", `{"n":3}`)
+			l.connect(0, 0)
+			settle()
+			w.wantSame("", true, x, y)
+			if _, body := x.copies[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
+				t.Errorf("%s has won", body)
+			}
+		})
+	})
+	t.Run("the settings of the destination count", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			t, x, y, z := w.t, w.add(1), w.add(1, keepingConflicts), w.add(1)
+			y.copies[0].put(t, "docs/1", `{"n":1}`)
+			pass(time.Second)
+			x.copies[0].put(t, "docs/1", `{"n":2}`)
+			w.replicate(x, y).connect(0, 0)
+			w.replicate(y, z).connect(0, 0)
+			settle()
+			if text := y.copies[0].text(t); strings.Count(text, " version ") != 2 {
+				t.Errorf("the database that keeps conflicts has:\n%s", text)
+			}
+			if _, body := z.copies[0].document(t, "docs/1"); !strings.Contains(body, `"n":2`) {
+				t.Errorf("the one behind it has %s", body)
+			}
+		})
+	})
+	t.Run("two receivers make none", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			t, x, y := w.t, w.add(1), w.add(2, keepingConflicts)
+			y.network.Cut("A")
+			l := w.replicate(x, y)
+			for i := range 2 {
+				x.copies[0].put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
+				l.connect(0, i)
+				settle()
+			}
+			y.network.Heal("A")
+			settle()
+			w.wantSame("", true, x, y)
+			y.wantSameVectors()
+		})
+	})
+}
+
+func TestExchange_Delays(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1), w.add(1)
+		a, l := x.copies[0], w.replicate(x, y)
+		l.dials.Delay = time.Minute
+		l.connect(0, 0)
+		a.put(t, "docs/1", `{"n":1}`)
+		a.put(t, "docs/2", `{"n":1}`)
+		a.do(t, increment("docs/1"))
+		pass(30 * time.Second)
+		a.put(t, "docs/2", `{"n":2}`)
+		a.do(t, increment("docs/1"))
+		pass(29 * time.Second)
+		y.wantIDs()
+		pass(2 * time.Second)
+		y.wantIDs("docs/1")
+		l.connect(0, 0) // the time that a counter has waited still counts
+		pass(30 * time.Second)
+		w.wantSame("", true, x, y)
+
+		a.do(t, increment("docs/2"))
+		a.do(t, &database.Delete{ID: "docs/1"})
+		pass(59 * time.Second)
+		y.wantIDs("docs/1", "docs/2")
+		x.stop(a) // and it is as old as the delete after it
+		x.start(a)
+		l.connect(0, 0)
+		pass(2 * time.Second)
+		y.wantIDs("docs/2")
+
+		a.put(t, "docs/3", `{}`)
+		l.dials.Delay = 0
+		l.connect(0, 0)
+		pass(time.Millisecond)
+		w.wantSame("", true, x, y)
+	})
+}
+
+func TestExchange_Filters(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, hub, sink := w.t, w.add(1, keepingRevisions), w.add(1)
+		for _, id := range []string{"Orders/1", "orders/2", "ordersX", "users/1", "users/10"} {
+			hub.copies[0].putWhole(t, id)
+		}
+		hub.copies[0].put(t, "secret", `{}`)
+		hub.copies[0].do(t, &database.Delete{ID: "secret"})
+		sink.copies[0].put(t, "local/1", `{}`)
+		l := w.sink(sink, hub, "ORDERS/*", "users/1", "other")
+		l.dials.Receive = flow(t, "orders/1", "users/*")
+		l.connect(0, 0)
+		settle()
+		sink.wantIDs("local/1", "orders/1", "users/1")
+		if text := sink.copies[0].text(t); strings.Contains(text, "secret") || strings.Contains(text, "orders/2") || hub.copies[0].count(t, "local") > 0 {
+			t.Errorf("the sink has:\n%s", text)
+		}
+		_, before := l.rows()
+		l.dials.Receive = flow(t)
+		l.connect(0, 0)
+		settle()
+		w.wantSame("orders/", true, hub, sink)
+		l.wantRows(0, before/2*3)
+	})
+}
+
+func TestExchange_PreventsDeletions(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, hub, sink := w.t, w.add(1), w.add(1)
+		l := w.sink(sink, hub)
+		l.serves.Receive.PreventDeletions = true
+		l.connect(0, 0)
+		sink.copies[0].putWhole(t, "docs/1")
+		sink.copies[0].put(t, "docs/2", `{"@metadata":{"@expires":"2050-01-01T00:00:00.0000000Z","@refresh":"2050-01-01T00:00:00.0000000Z"}}`)
+		settle()
+		sink.copies[0].do(t, &database.Delete{ID: "docs/1"})
+		settle()
+		sink.wantIDs("docs/2")
+		wantLine(t, hub.copies[0].lines(t, "docs/1", false), "photo", "counter likes 1", "series Pulse")
+		if _, body := hub.copies[0].document(t, "docs/2"); body == "" || strings.Contains(body, "2050") {
+			t.Errorf("the hub has %q", body)
+		}
+		if _, body := sink.copies[0].document(t, "docs/2"); !strings.Contains(body, "@expires") {
+			t.Errorf("the sink has %q", body)
+		}
+		must(t, dial(t, hub, l.serves).send(document(t, "docs/1", "FRGN:1000-"+replicaID(sink.base), "")))
+		hub.wantIDs("docs/1", "docs/2")
+	})
+}
+
+func TestExchange_RefusesWhatCannotWork(t *testing.T) {
+	inWorld(t, func(w *world) {
+		x, y := w.add(2), w.add(1)
+		itself, crossed := w.replicate(x, x), w.replicate(x, y)
+		crossed.serves = replication.Session{Send: flow(w.t)}
+		for want, l := range map[string]*line{"the same database": itself.connect(0, 1), "no common direction": crossed.connect(0, 0)} {
+			l.running.Wait()
+			for _, err := range l.errs {
+				wantRefusal(w.t, err, want)
+			}
+		}
+	})
+}
+
+func wantRefusal(t *testing.T, err error, want string) {
+	t.Helper()
+	if _, ok := errors.AsType[*replication.RefusedError](err); !ok || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want a refusal with %q", err, want)
+	}
+}

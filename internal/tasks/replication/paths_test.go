@@ -1,0 +1,53 @@
+package replication_test
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+func TestPaths_AllowWhatBothListsDo(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	word := func() (text string) {
+		for range 1 + rng.IntN(3) {
+			text += string("aAb!/"[rng.IntN(5)])
+		}
+		return text
+	}
+	draw := func() (list []string, paths replication.Paths) {
+		for range rng.IntN(5) {
+			list = append(list, word()+strings.Repeat("*", rng.IntN(2)))
+		}
+		paths, err := replication.ParsePaths(list)
+		must(t, err)
+		return list, paths
+	}
+	allows := func(list []string, id string) bool {
+		return slices.ContainsFunc(list, func(path string) bool {
+			prefix, isPrefix := strings.CutSuffix(strings.ToLower(path), "*")
+			return strings.EqualFold(path, id) || isPrefix && strings.HasPrefix(strings.ToLower(id), prefix)
+		})
+	}
+	for range 1000 {
+		a, first := draw()
+		b, second := draw()
+		both, err := replication.ParsePaths(first.And(second).List())
+		must(t, err)
+		for range 20 {
+			if id := word(); first.Allows(id) != allows(a, id) || both.Allows(id) != (allows(a, id) && allows(b, id)) {
+				t.Fatalf("%q with %q and %q, which make %q", id, a, b, both.List())
+			}
+		}
+	}
+}
+
+func TestParsePaths_RefusesWhatIsNoPath(t *testing.T) {
+	for _, list := range [][]string{{""}, {"a*b"}, {"a**"}, {strings.Repeat("a", 513)}, slices.Repeat([]string{"a"}, replication.PathsMax+1)} {
+		if _, err := replication.ParsePaths(list); err == nil {
+			t.Errorf("%.20q was accepted", list[0])
+		}
+	}
+}
