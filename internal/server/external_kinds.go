@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
 // The members of a sink that are its secrets.
@@ -58,7 +59,7 @@ func checkSink(o ongoing, old state.OngoingTask, change *OngoingChange) error {
 		}
 	}
 	m := membersOf(change.Definition)
-	for _, name := range secretMembers {
+	for _, name := range taskdef.SecretMembers {
 		if delete(m, name); change.Secrets[SinkCertificateMember] != "" && change.Secrets[name] != "" {
 			m.set(name, hidden.Mask)
 		}

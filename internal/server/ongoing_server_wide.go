@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
 // ServerWideReplications returns the one with a name, or without a name all.
@@ -26,7 +27,7 @@ func ServerWideReplicationJSON(r state.ServerWideReplication) json.RawMessage {
 	for name, value := range membersOf(r.Task.Definition) {
 		m[name] = value
 	}
-	m.setCommon(r.Task, r.Paused, r.Assign)
+	taskdef.Members(m).SetCommon(r.Task, r.Paused, r.Assign)
 	m.set("ExcludedDatabases", append([]string{}, r.Excluded...))
 	return state.MustMarshal(m)
 }

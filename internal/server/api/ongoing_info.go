@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
 // What is told of ETL, queue sinks and external replication, whatever their kind.
@@ -132,7 +133,7 @@ func (h *handler) getTaskHistory(r *request) error {
 	}
 	results := []past{}
 	for _, p := range t.Definitions() {
-		results = append(results, past{p.Etag, p.At.UTC(), server.PastOngoingJSON(p)})
+		results = append(results, past{p.Etag, p.At.UTC(), taskdef.PastJSON(p)})
 	}
 	return r.json(struct{ Results []past }{results})
 }

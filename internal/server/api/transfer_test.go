@@ -302,7 +302,7 @@ func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
 // A record as others write it: what can run here comes over, beside what is there, and the report names the rest.
 func TestTransfer_TakesAnalyzersAndSorters(t *testing.T) {
 	n := startNode(t)
-	const file = `{"BuildVersion":54200,"DatabaseRecord":{"DatabaseName":"other","LockMode":"Unlock","RavenEtls":[],"SqlEtls":[{"Name":"x"}],
+	const file = `{"BuildVersion":54200,"DatabaseRecord":{"DatabaseName":"other","LockMode":"Unlock","RavenEtls":[],"SqlConnectionStrings":{"x":{}},
 "Analyzers":{"Folded":{"Name":"Folded","Code":"class Folded : Analyzer {\n TokenStream TokenStream(string f, TextReader r) { return new LowerCaseFilter(new WhitespaceTokenizer(r)); } }"},
 	"Own":{"Name":"Own","Code":"class Own : Analyzer {\n TokenStream TokenStream(string f, TextReader r) { return new MyFilter(r); } }"}},
 "Sorters":{"Mine":{"Name":"Mine","Code":"class Mine : FieldComparator { }"},"Size":{"Name":"Size","Code":"s => s.length"}}},
@@ -334,7 +334,7 @@ func TestTransfer_TakesAnalyzersAndSorters(t *testing.T) {
 	wantNames("Sorters", "Size")
 	done.wantMember(t, 1.0, "Items", "Indexes", "WrittenCount")
 	done.wantMember(t, 1.0, "Items", "Indexes", "SkippedCount")
-	for i, part := range []string{`left out: analyzer "Own"`, `left out: sorter "Mine": sorters in C# are not supported`, "record were left out: LockMode, SqlEtls", `index "J" was skipped: `} {
+	for i, part := range []string{`left out: analyzer "Own"`, `left out: sorter "Mine": sorters in C# are not supported`, "record were left out: LockMode, SqlConnectionStrings", `index "J" was skipped: `} {
 		if note, _ := done.get(t, "Notes", i).(string); !strings.Contains(note, part) {
 			t.Errorf("note %d is %q, want %q in it", i, note, part)
 		}

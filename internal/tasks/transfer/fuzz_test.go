@@ -93,6 +93,8 @@ func (d *decisions) Propose(_ context.Context, cmd state.Command) error {
 		d.record[string(cmd.Kind)] = string(cmd.Put)
 	case state.PutBackup:
 		d.record["backup "+cmd.Backup.Name] = string(cmd.Backup.Definition)
+	case state.PutOngoingTask:
+		d.record["task "+cmd.Task.Name] = string(cmd.Task.Definition)
 	case state.PutClientConfiguration:
 		d.record["Client"] = string(cmd.Configuration)
 	default:

@@ -107,6 +107,7 @@ func (e *exporter) record() error {
 			text = append(append(text, `,"`+part+`":`...), value...)
 		}
 	}
+	text = appendOngoing(text, record, e.options.OperateOnDatabaseRecordType)
 	e.tally.counts[dump.DatabaseRecord].ReadCount++
 	e.tally.counts[dump.DatabaseRecord].WrittenCount++
 	return e.out.add(dump.DatabaseRecord, append(text, '}'))
@@ -140,8 +141,13 @@ func (m *importer) takeRecord(ctx context.Context, record jsondoc.Value, note fu
 	var left []string
 	for name, value := range record.Fields() {
 		known := slices.Contains(recordParts, name)
+		kind, isOngoing := askedKind(name, m.options.OperateOnDatabaseRecordType)
 		switch {
 		case value.IsNull() || name == "DatabaseName" || name == headerName:
+		case isOngoing:
+			if err := m.takeOngoing(ctx, kind, value, note); err != nil {
+				return err
+			}
 		case !known || !slices.Contains(m.options.OperateOnDatabaseRecordType, name):
 			if value.Len() > 0 || value.Kind() < jsondoc.Array { // else there is nothing to miss
 				left = append(left, name)

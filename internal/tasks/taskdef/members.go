@@ -1,0 +1,55 @@
+package taskdef
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// Members are those of a JSON object.
+type Members map[string]json.RawMessage
+
+// MembersOf reads a definition that the cluster has checked.
+func MembersOf(text []byte) Members {
+	var m Members
+	if json.Unmarshal(text, &m) != nil || m == nil {
+		return Members{}
+	}
+	return m
+}
+
+// Take removes a member in any case, as encoding/json would find it in any, and reads it into value.
+func (m Members) Take(name string, value any) error {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		if !strings.EqualFold(key, name) {
+			continue
+		}
+		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(m[key], value)); ok {
+			got, _, _ := strings.Cut(wrong.Value, " ") // the rest would be the value
+			return &state.InvalidCommandError{Field: name, Why: "cannot be this " + got}
+		}
+		delete(m, key)
+	}
+	return nil
+}
+
+// Set adds or replaces a member.
+func (m Members) Set(name string, value any) { m[name] = state.MustMarshal(value) }
+
+// ParseMembers reads an object. The error is a *state.InvalidCommandError, which does not quote the text.
+func ParseMembers(text []byte) (Members, error) {
+	var m Members
+	err := json.Unmarshal(text, &m)
+	if broken, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return nil, &state.InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("is not valid JSON at byte %d", broken.Offset)}
+	}
+	if err != nil || m == nil {
+		return nil, &state.InvalidCommandError{Field: "Definition", Why: "must be a JSON object"}
+	}
+	return m, nil
+}

@@ -1,0 +1,91 @@
+package taskdef
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// SecretMembers are those of definitions that are sealed, and shown as masks. Sinks have them.
+var SecretMembers = []string{"CertificateWithPrivateKey", "CertificatePassword"}
+
+// Task is an ongoing task as a client has sent it, taken apart.
+type Task struct {
+	Kind, Name       string
+	ID               uint64
+	Definition       json.RawMessage   // see state.OngoingTask
+	Secrets          map[string]string // by the names of their members
+	ConnectionString string
+	Disabled         bool
+	Mentor           string
+	Pinned           bool
+}
+
+// Parse reads a task of a kind as official clients send it, without an envelope such as "Watcher". Members that it does not know stay in the definition.
+// The error is a *state.InvalidCommandError.
+func Parse(kind string, text []byte) (Task, error) {
+	known, ok := state.FindOngoingKind(kind)
+	if !ok {
+		return Task{}, &state.InvalidCommandError{Field: "Kind", Why: fmt.Sprintf("%q is no kind of ongoing task", kind)}
+	}
+	m, err := ParseMembers(text)
+	if err != nil {
+		return Task{}, err
+	}
+	c := Task{Kind: known.Name, Secrets: map[string]string{}}
+	err = errors.Join(m.Take("TaskId", &c.ID), m.Take("Name", &c.Name), m.Take("ConnectionStringName", &c.ConnectionString), m.Take("Disabled", &c.Disabled),
+		m.Take("MentorNode", &c.Mentor), m.Take("PinToMentorNode", &c.Pinned))
+	for _, name := range SecretMembers {
+		var secret string
+		if err = errors.Join(err, m.Take(name, &secret)); secret != "" {
+			c.Secrets[name] = secret
+			m.Set(name, hidden.Mask)
+		}
+	}
+	if known.IsEtl {
+		var etlType string
+		if err = errors.Join(err, m.Take("EtlType", &etlType)); etlType != "" && !strings.EqualFold(etlType, known.Connection) {
+			err = errors.Join(err, &state.InvalidCommandError{Field: "EtlType", Why: fmt.Sprintf("is %q in a task of the type %s", etlType, known.Name)})
+		}
+		m.Set("EtlType", known.Connection)
+	}
+	c.Definition = state.MustMarshal(m)
+	return c, err
+}
+
+// JSON returns a task as clients read it in the record, with masks for its secrets. Parse reads that.
+func JSON(d *state.Database, t state.OngoingTask) json.RawMessage {
+	m, task := MembersOf(t.Definition), d.Task(t.Task())
+	m.SetCommon(t, task.Paused, state.Assignment{Mentor: task.Mentor, Pinned: task.Pinned})
+	if t.ConnectionString.Type != "" {
+		m.Set("ConnectionStringName", t.ConnectionString.Name)
+	}
+	if t.ServerWide {
+		m.Set("Database", d.Name)
+	}
+	return state.MustMarshal(m)
+}
+
+// PastJSON returns an earlier definition of a task, without what says whether and where it runs.
+func PastJSON(p state.PastDefinition) json.RawMessage {
+	m := MembersOf(p.Definition)
+	if m.Set("Name", p.Name); p.ConnectionString != "" {
+		m.Set("ConnectionStringName", p.ConnectionString)
+	}
+	return state.MustMarshal(m)
+}
+
+// SetCommon adds the members that say which task it is, and whether and where it runs.
+func (m Members) SetCommon(t state.OngoingTask, paused bool, to state.Assignment) {
+	m.Set("TaskId", t.ID)
+	m.Set("Name", t.Name)
+	m.Set("Disabled", paused)
+	m.Set("PinToMentorNode", to.Pinned)
+	if m.Set("MentorNode", nil); to.Mentor != "" {
+		m.Set("MentorNode", to.Mentor)
+	}
+}

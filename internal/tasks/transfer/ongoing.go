@@ -1,0 +1,82 @@
+package transfer
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/tasks/taskdef"
+)
+
+// Ongoing tasks travel without their secrets and positions. Connection strings never do, in either direction: each environment has its own.
+
+// askedKind returns the kind of the tasks in a member of the record, if that is among the parts that were asked for.
+func askedKind(member string, parts []string) (state.OngoingKind, bool) {
+	for _, kind := range state.OngoingKinds {
+		isQueue := kind.Connection == "Queue" // clients call that part so, and older ones do not know sinks
+		if kind.Member == member && (slices.Contains(parts, member) || isQueue && slices.Contains(parts, "QueueEtl")) {
+			return kind, true
+		}
+	}
+	return state.OngoingKind{}, false
+}
+
+// appendOngoing appends the members with the database's own tasks, each after a comma. What the record only keeps there is left out: it may have credentials in clear.
+func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
+	for _, kind := range state.OngoingKinds {
+		var list []json.RawMessage
+		for _, t := range d.Ongoing {
+			if t.Kind == kind.Name && !t.ServerWide {
+				list = append(list, taskdef.JSON(d, t))
+			}
+		}
+		if _, asked := askedKind(kind.Member, parts); asked && list != nil {
+			text = append(append(text, `,"`+kind.Member+`":`...), state.MustMarshal(list)...)
+		}
+	}
+	return text
+}
+
+// takeOngoing creates tasks that are disabled, and have no secrets whatever the file has. One whose name is taken is left out.
+func (m *importer) takeOngoing(ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any)) error {
+	if list.Kind() != jsondoc.Array {
+		return &dump.ShapeError{Msg: kind.Member + " of the database record are no array"}
+	}
+	for item := range list.Items() {
+		t, err := m.putOngoing(ctx, kind, item)
+		switch of := fault.Of(err); {
+		case err == nil && t.ConnectionString.Name == "":
+			note("task %q was imported disabled", t.Name)
+		case err == nil:
+			note("task %q was imported disabled: create or check its connection string %q, and enable it", t.Name, t.ConnectionString.Name)
+		case of == fault.Invalid || of == fault.Conflict:
+			note("%v", &leftOutError{"task", textOf(item, "Name"), err})
+		default:
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *importer) putOngoing(ctx context.Context, kind state.OngoingKind, item jsondoc.Value) (t state.OngoingTask, err error) {
+	sent, err := taskdef.Parse(kind.Name, item.Raw())
+	if err != nil {
+		return t, err
+	}
+	t = state.OngoingTask{Kind: kind.Name, Name: sent.Name, Definition: sent.Definition}
+	if kind.Connection != "" {
+		t.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: sent.ConnectionString}
+	}
+	record, err := m.cluster.Record()
+	if err == nil {
+		err = t.Check()
+	}
+	if err != nil {
+		return t, err
+	}
+	return t, m.cluster.Propose(ctx, state.PutOngoingTask{Name: record.Name, DatabaseID: record.ID, Task: t, Paused: new(true), Copied: true})
+}
