@@ -35,7 +35,7 @@ func TestConnectionString_PutsAndTests(t *testing.T) {
 
 	f("", "saved", "put", "self", "--rookery", address)
 	f("", "Outgoing.AllowLoopback", "test", "self")
-	f(`{"Name":"copy","EtlType":"Raven","ConnectionStringName":"self","Disabled":true,"Transforms":[{"Name":"t","ApplyToAllDocuments":true}]}`, "copy", "etl put", "-")
+	f(`{"Name":"copy","EtlType":"Raven","ConnectionStringName":"self","Disabled":true,"Transforms":[{"Name":"t","ApplyToAllDocuments":true}]}`, "copy", "etl put", "copy", "--file", "-")
 	f("", "/databases/shop,copy", "list", "-o", "csv")
 	f("", ",RavenEtl,http://", "task list", "-o", "csv")
 	f("", `"ConnectionStringName": "self"`, "task history", "copy")

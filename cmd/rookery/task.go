@@ -22,7 +22,11 @@ func newTaskCommand() *cobra.Command {
   rookery task resume http://127.0.0.1:8080/Northwind Expiration
   rookery task restart http://127.0.0.1:8080/Northwind Expiration
   rookery task assign http://127.0.0.1:8080/Northwind Expiration A --pin
-  rookery task unassign http://127.0.0.1:8080/Northwind Expiration`,
+  rookery task unassign http://127.0.0.1:8080/Northwind Expiration
+  rookery connection-string put http://127.0.0.1:8080/Northwind lake --parquet $PWD/lake
+  rookery etl put http://127.0.0.1:8080/Northwind orders --to lake --collection Orders --script 'loadToOrders(noPartition(), this)'
+  rookery task history http://127.0.0.1:8080/Northwind orders
+  rookery task delete http://127.0.0.1:8080/Northwind orders`,
 	}
 	restart := onTask("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position", "restart", "restarted", 2)
 	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to; for a subscription now, a time or a change vector; for a Kafka sink latest")

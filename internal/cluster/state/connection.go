@@ -188,6 +188,7 @@ func (d *Database) MissingConnection(name ConnectionName) *ConnectionMissingErro
 			missing.OtherType = c.Type
 		}
 	}
+	missing.Others = slices.Compact(slices.Sorted(slices.Values(missing.Others)))
 	return missing
 }
 

@@ -48,11 +48,16 @@ func figuresOfOngoing(t server.OngoingStatus) *ongoingFigures {
 }
 
 // ongoingInfo returns a task in the form that official clients read.
-func (h *handler) ongoingInfo(d *state.Database, def state.OngoingTask) map[string]any {
+func (h *handler) ongoingInfo(r *request, d *state.Database, def state.OngoingTask) map[string]any {
 	now := h.server.Cluster().State()
 	t := h.server.OngoingStatus(now, d, def)
 	owner, _ := now.Node(t.Status.Owner.Tag)
 	configuration := server.OngoingJSON(d, def)
+	if r.header["Raven-Client-Version"] != nil { // official clients know it by the type of the task, and the one for Node.js throws when it is told
+		m := taskdef.MembersOf(configuration)
+		delete(m, "EtlType")
+		configuration = state.MustMarshal(m)
+	}
 	told := map[string]any{
 		"TaskId": t.ID, "TaskType": t.Kind, "TaskName": t.Name, "TaskState": "Enabled", "TaskConnectionStatus": "Active",
 		"ResponsibleNode": responsibleNode{NodeTag: optional(owner.Tag), NodeURL: optional(owner.URL), ResponsibleNode: optional(owner.Tag)},

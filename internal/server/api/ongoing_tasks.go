@@ -93,7 +93,7 @@ func (h *handler) getOngoingTask(r *request) error {
 		if err != nil {
 			return err
 		}
-		return r.json(h.ongoingInfo(d, def))
+		return r.json(h.ongoingInfo(r, d, def))
 	}
 	tasks, err := h.ongoingTasks(r, ref)
 	if is[*state.SubscriptionMissingError](err) {
@@ -123,7 +123,7 @@ func (h *handler) getOngoingTasks(r *request) error {
 	}
 	hubs := []json.RawMessage{}
 	for _, def := range backups.Record.Ongoing {
-		if tasks = append(tasks, h.ongoingInfo(backups.Record, def)); def.Kind == state.HubKind {
+		if tasks = append(tasks, h.ongoingInfo(r, backups.Record, def)); def.Kind == state.HubKind {
 			hubs = append(hubs, server.OngoingJSON(backups.Record, def))
 		}
 	}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
 func parse(t *testing.T, text string) connection.String {
@@ -59,21 +58,21 @@ func TestPairs(t *testing.T) {
 
 // Each has the secret hunter2 wherever one can stand.
 var withSecrets = []struct{ text, driver, location string }{
-	{sql("Npgsql", `Host=db;Database=dw;Password='a;hunter2';SSL Password=hunter2;PWD=hunter2;pwd=hunter2b`), load.PostgreSQL, "db:5432/dw"},
-	{sql("MySql.Data.MySqlClient", `Server=::1;Port=3307;Uid=u;Pwd=hunter2`), load.MySQL, "[::1]:3307"},
-	{sql("Microsoft.Data.SqlClient", `Data Source=tcp:db,1433;Initial Catalog=dw;Access Token=hunter2`), load.SQLServer, "tcp:db,1433/dw"},
-	{sql("Npgsql", `postgres://u:hunter2/#@x@db:5433/dw?sslpassword=hunter2`), load.PostgreSQL, "postgres://db:5433/dw"},
-	{sql("Npgsql", `postgres://db/dw?password=a@hunter2`), load.PostgreSQL, ""},
-	{sql("Npgsql", `host=db password=hunter2`), load.PostgreSQL, ""},
-	{sql("MySqlConnector.MySqlConnectorFactory", `u:hunter2@tcp(db)/dw?tls=true`), load.MySQL, ""},
+	{sql("Npgsql", `Host=db;Database=dw;Password='a;hunter2';SSL Password=hunter2;PWD=hunter2;pwd=hunter2b`), connection.PostgreSQLDriver, "db:5432/dw"},
+	{sql("MySql.Data.MySqlClient", `Server=::1;Port=3307;Uid=u;Pwd=hunter2`), connection.MySQLDriver, "[::1]:3307"},
+	{sql("Microsoft.Data.SqlClient", `Data Source=tcp:db,1433;Initial Catalog=dw;Access Token=hunter2`), connection.SQLServerDriver, "tcp:db,1433/dw"},
+	{sql("Npgsql", `postgres://u:hunter2/#@x@db:5433/dw?sslpassword=hunter2`), connection.PostgreSQLDriver, "postgres://db:5433/dw"},
+	{sql("Npgsql", `postgres://db/dw?password=a@hunter2`), connection.PostgreSQLDriver, ""},
+	{sql("Npgsql", `host=db password=hunter2`), connection.PostgreSQLDriver, ""},
+	{sql("MySqlConnector.MySqlConnectorFactory", `u:hunter2@tcp(db)/dw?tls=true`), connection.MySQLDriver, ""},
 	{sql("Oracle.ManagedDataAccess.Client", `scott/hunter2@db`), "", ""},
-	{rabbit("amqps://u:hunter2@mq/vhost"), load.RabbitMQ, "amqps://mq/vhost"},
-	{rabbit("u:hunter2@mq"), load.RabbitMQ, "mq"},
-	{kafka("k:9092", `"sasl.password":"hunter2","ssl.key.pem":"hunter2","sasl.oauthbearer.client.secret":"hunter2","x":"-----BEGIN PRIVATE KEY hunter2"`), load.Kafka, "k:9092"},
-	{`{"Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://b/"],"ApiKey":"hunter2","Certificate":"hunter2"}`, load.Rookery, "https://b/databases/b"},
-	{`{"Type":"Olap","S3Settings":{"BucketName":"b","AwsSecretKey":"hunter2"},"FtpSettings":{"Password":"hunter2"}}`, load.Parquet, "s3://b"},
+	{rabbit("amqps://u:hunter2@mq/vhost"), connection.RabbitMQDriver, "amqps://mq/vhost"},
+	{rabbit("u:hunter2@mq"), connection.RabbitMQDriver, "mq"},
+	{kafka("k:9092", `"sasl.password":"hunter2","ssl.key.pem":"hunter2","sasl.oauthbearer.client.secret":"hunter2","x":"-----BEGIN PRIVATE KEY hunter2"`), connection.KafkaDriver, "k:9092"},
+	{`{"Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://b/"],"ApiKey":"hunter2","Certificate":"hunter2"}`, connection.RookeryDriver, "https://b/databases/b"},
+	{`{"Type":"Olap","S3Settings":{"BucketName":"b","AwsSecretKey":"hunter2"},"FtpSettings":{"Password":"hunter2"}}`, connection.ParquetDriver, "s3://b"},
 	{`{"Type":"ElasticSearch","Nodes":["https://u:hunter2@es"],"Authentication":{"ApiKey":{"ApiKey":"hunter2","EncodedApiKey":"hunter2"},"Basic":{"Password":"hunter2"},
-		"Certificate":{"CertificatesBase64":["hunter2"]}}}`, load.Elasticsearch, "https://es"},
+		"Certificate":{"CertificatesBase64":["hunter2"]}}}`, connection.ElasticsearchDriver, "https://es"},
 }
 
 func TestString_ShowsNoSecretAndLosesNone(t *testing.T) {

@@ -7,11 +7,16 @@ import (
 	"strings"
 )
 
-// The names of drivers, which package load has too.
+// The names of drivers.
 const (
-	postgreSQL = "PostgreSQL"
-	mySQL      = "MySQL"
-	sqlServer  = "SQL Server"
+	RookeryDriver       = "Rookery"
+	PostgreSQLDriver    = "PostgreSQL"
+	MySQLDriver         = "MySQL"
+	SQLServerDriver     = "SQL Server"
+	ParquetDriver       = "Parquet"
+	ElasticsearchDriver = "Elasticsearch"
+	KafkaDriver         = "Kafka"
+	RabbitMQDriver      = "RabbitMQ"
 )
 
 const factoryNames = "Npgsql, MySqlConnector.MySqlConnectorFactory or Microsoft.Data.SqlClient"
@@ -22,15 +27,15 @@ var hostKeys = []string{"host", "server", "datasource", "address", "addr", "netw
 func (c String) Driver() (name string, err error) {
 	switch {
 	case c.Type == Raven:
-		return "Rookery", nil
+		return RookeryDriver, nil
 	case c.Type == Olap:
-		return "Parquet", nil
+		return ParquetDriver, nil
 	case c.Type == ElasticSearch:
-		return "Elasticsearch", nil
+		return ElasticsearchDriver, nil
 	case c.Type == Queue && c.BrokerType == Kafka:
-		return "Kafka", nil
+		return KafkaDriver, nil
 	case c.Type == Queue && c.BrokerType == RabbitMQ:
-		return "RabbitMQ", nil
+		return RabbitMQDriver, nil
 	case c.Type == SQL && c.driver() != "":
 		return c.driver(), nil
 	case c.Type == SQL:
@@ -43,11 +48,11 @@ func (c String) Driver() (name string, err error) {
 func (s SQLSettings) driver() string {
 	switch strings.ToLower(s.FactoryName) {
 	case "npgsql":
-		return postgreSQL
+		return PostgreSQLDriver
 	case "mysql.data.mysqlclient", "mysqlconnector.mysqlconnectorfactory", "mysqlconnector":
-		return mySQL
+		return MySQLDriver
 	case "system.data.sqlclient", "microsoft.data.sqlclient":
-		return sqlServer
+		return SQLServerDriver
 	}
 	return ""
 }
@@ -88,7 +93,7 @@ func (s SQLSettings) location() string {
 	}
 	pairs, _ := Pairs(s.ConnectionString) // what cannot be read has none
 	host := Lookup(pairs, hostKeys...)
-	port := cmp.Or(Lookup(pairs, "port"), map[string]string{postgreSQL: "5432", mySQL: "3306"}[s.driver()])
+	port := cmp.Or(Lookup(pairs, "port"), map[string]string{PostgreSQLDriver: "5432", MySQLDriver: "3306"}[s.driver()])
 	if _, _, err := net.SplitHostPort(host); err != nil && host != "" && port != "" && !strings.ContainsAny(host, "/,") {
 		host = net.JoinHostPort(strings.Trim(host, "[]"), port)
 	}

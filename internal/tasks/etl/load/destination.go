@@ -123,12 +123,12 @@ type Drivers map[string]Driver
 
 // The names of drivers.
 const (
-	Rookery       = "Rookery"
-	PostgreSQL    = "PostgreSQL"
-	MySQL         = "MySQL"
-	SQLServer     = "SQL Server"
-	Parquet       = "Parquet"
-	Elasticsearch = "Elasticsearch"
-	Kafka         = "Kafka"
-	RabbitMQ      = "RabbitMQ"
+	Rookery       = connection.RookeryDriver
+	PostgreSQL    = connection.PostgreSQLDriver
+	MySQL         = connection.MySQLDriver
+	SQLServer     = connection.SQLServerDriver
+	Parquet       = connection.ParquetDriver
+	Elasticsearch = connection.ElasticsearchDriver
+	Kafka         = connection.KafkaDriver
+	RabbitMQ      = connection.RabbitMQDriver
 )
