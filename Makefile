@@ -252,6 +252,10 @@ clients: $(BUILT) test/e2e/node_modules/.package-lock.json ## the newest officia
 	cd test/e2e && ROOKERY_CLIENTS=newest ROOKERY_BIN=$(BIN) npm run test:together
 	ROOKERY_BIN=$(BIN) ROOKERY_KILL_LOOPS=$(KILL_LOOPS) go test -count=1 -vet=off $(TAGS) -timeout 10m -run '$(MAIN_E2E)' ./test/e2e
 
+.PHONY: external
+external: $(BUILT) ## replication between clusters of real processes: both ways, hubs and sinks, failover, an SSH tunnel, and as root a firewall
+	ROOKERY_BIN=$(BIN) go test -count=1 -vet=off $(TAGS) -timeout 10m -parallel 4 ./test/replication
+
 .PHONY: acme
 acme: $(BUILT) ## public certificates from Pebble, a test authority on loopback: all challenges, a stop at each step, renewals
 	go build -C tools/pebble -o $(CURDIR)/bin/acme/ tool

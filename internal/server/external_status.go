@@ -104,9 +104,7 @@ func (o ongoing) tellPeers(peers []replication.PeerStatus, notes []string, detai
 }
 
 // addLinkMembers adds what GET /task tells of both kinds that connect.
-func addLinkMembers(o ongoing, status job.TaskStatus, members map[string]any) {
-	to := o.shownTarget()
-	members["TopologyDiscoveryUrls"], members["DestinationDatabase"], members["ConnectionStringName"] = to.URLs, to.Database, o.def.ConnectionString.Name
+func addLinkMembers(status job.TaskStatus, members map[string]any) {
 	switch link, ok := connected(status); {
 	case ok:
 		members["DestinationUrl"] = link.Known.Last
@@ -119,13 +117,13 @@ func addLinkMembers(o ongoing, status job.TaskStatus, members map[string]any) {
 }
 
 func addExternalMembers(o ongoing, status job.TaskStatus, members map[string]any) {
-	addLinkMembers(o, status, members)
+	addLinkMembers(status, members)
 	def, _ := definition.ParseExternal(o.def.Definition) // it was checked
 	members["DelayReplicationFor"] = spanOf(def.Delay.Duration())
 }
 
 func addSinkMembers(o ongoing, status job.TaskStatus, members map[string]any) {
-	addLinkMembers(o, status, members)
+	addLinkMembers(status, members)
 	def, _ := definition.ParseSink(o.def.Definition) // it was checked
 	members["HubName"], members["HubDefinitionName"], members["Mode"], members["AccessName"] = def.HubName, def.HubName, def.Mode, def.AccessName
 	members["AllowedHubToSinkPaths"], members["AllowedSinkToHubPaths"], members["CertificatePublicKey"] = def.HubToSink, def.SinkToHub, nil

@@ -48,6 +48,11 @@ var parts = []part{
 		run:      []string{"make", "histories"},
 	},
 	{
+		name: "external", proves: "clusters replicate both ways without echo, also through a firewall or a tunnel, and while nodes fail; sinks get only what their hub allows",
+		packages: []string{binary, "./test/replication"}, folders: []string{"docs/firewall.md"},
+		run: []string{"make", "external"},
+	},
+	{
 		name: "upgrade", proves: "nodes of this build and of older ones work together under load, and lose nothing in upgrades and rollbacks",
 		packages: []string{binary, "./test/upgrade"},
 		run:      []string{"make", "upgrade"}, compiles: 6 * time.Minute,

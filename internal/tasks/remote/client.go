@@ -1,8 +1,10 @@
 package remote
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"net"
 	"net/http"
 	"time"
 
@@ -24,6 +26,9 @@ func New(to connection.RavenSettings, node load.Node) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{transport: node.Policy.Transport(settings), requireTLS: node.RequireTLS}
+	c.transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		return dialTLS(ctx, node.Policy, settings, network, address)
+	}
 	if to.APIKey != "" {
 		key, ok := parseKey(to.APIKey)
 		if !ok {

@@ -9,6 +9,8 @@ const (
 	messageBytesMax = 600
 	// loginAttemptsMax allows for a node that replaces its login key just then.
 	loginAttemptsMax = 3
+	// handshakeTimeout bounds that of TLS.
+	handshakeTimeout = 10 * time.Second
 	// tokenUse is how long a token is used, of the 30 minutes that it lasts.
 	tokenUse = 20 * time.Minute
 )

@@ -1,0 +1,95 @@
+package replication_test
+
+import (
+	"crypto/rand"
+	"encoding/base64"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+func TestBothWays_MeetWithoutEcho(t *testing.T) {
+	t.Parallel()
+	a, b := startPlain(t), startPlain(t)
+	toA := outside.NewProxy(t, strings.TrimPrefix(a.url, "http://"))
+	if out := a.run("replication", "add", a.shop, b.shop, "--wait=2m"); !strings.Contains(out, "Connected to "+b.url) {
+		t.Errorf("got %q", out)
+	}
+	b.run("replication", "add", b.shop, "http://"+toA.Address+"/Shop")
+	noise := make([]byte, 1<<20)
+	_, _ = rand.Read(noise) // so that no compression hides an echo
+	large := base64.StdEncoding.EncodeToString(noise)
+	a.put(large, "large")
+	b.await(large, "large")
+	b.put("b", "marker")
+	a.await("b", "marker")
+	if _, bytes := toA.Next(outside.Cut{}); bytes > len(noise)/10 {
+		t.Errorf("%d bytes went back", bytes)
+	}
+	b.run("document", "delete", b.shop, "large")
+	a.await("", "large")
+}
+
+func TestConflicts_EndAlikeOnBothSides(t *testing.T) {
+	t.Parallel()
+	a, b := startPlain(t), startPlain(t)
+	a.put("early", "x")
+	b.put("late", "x")
+	b.put("early", "y")
+	a.put("late", "y")
+	a.run("replication", "add", a.shop, b.shop)
+	b.run("replication", "add", b.shop, a.shop)
+	a.await("late", "x", "y")
+	b.await("late", "x", "y")
+	a.put("after", "x") // descends from both
+	b.await("after", "x")
+}
+
+func TestDelay_HoldsChangesBackUntilItIsRemoved(t *testing.T) {
+	t.Parallel()
+	a, b := startPlain(t), startPlain(t)
+	a.put("1", "x")
+	a.run("replication", "add", a.shop, b.shop, "--delay=1d")
+	a.awaitStatus("Connected to", `"Items":1`)
+	b.lacks("x")
+	a.run("replication", "add", a.shop, b.shop, "--replace")
+	b.await("1", "x")
+	a.awaitStatus(`"Items":0`)
+}
+
+func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
+	t.Parallel()
+	a, b := startSecured(t, "--encrypted"), startSecured(t, "--encrypted")
+	a.put("1", "x")
+	add := func(to string, flags ...string) {
+		t.Helper()
+		a.run(append([]string{"replication", "add", a.shop, to, "--replace", "--wait=0"}, flags...)...)
+	}
+	if _, err := a.try("", "replication", "add", a.shop, strings.Replace(b.shop, "https", "http", 1)); err == nil || !strings.Contains(err.Error(), "is encrypted") {
+		t.Errorf("without TLS: %v", err)
+	}
+	ca := "--to-ca=" + b.file("data/certificates/ca.pem")
+	b.run("api-key", "create", b.url, "reader", "--access=Shop=Read", "--out=reader.key")
+	b.run("api-key", "create", b.url, "writer", "--access=Shop=ReadWrite", "--out=writer.key")
+	add(b.shop, "--to-key-file="+b.file("writer.key"))
+	a.awaitStatus("certificates/ca.pem")
+	add(b.shop, ca, "--to-key-file="+b.file("reader.key"))
+	a.awaitStatus("not-permitted")
+	b.lacks("x")
+	add(b.shop, ca, "--to-key-file="+b.file("writer.key"))
+	b.await("1", "x")
+
+	for line := range strings.Lines(b.run("api-key", "list", b.url, "-o", "table")) {
+		if strings.Contains(line, "writer") {
+			b.run("api-key", "revoke", b.url, strings.Fields(line)[0])
+		}
+	}
+	a.awaitStatus("api-key-refused")
+	a.put("2", "x")
+	add(b.shop, "--to-cert="+b.cert)
+	b.await("2", "x")
+	if log := b.run("audit", "list", b.url, "-o", "ndjson"); !strings.Contains(log, "GET /replication/connect") || !strings.Contains(log, "101") {
+		t.Errorf("the audit log lacks the connection:\n%s", log)
+	}
+}

@@ -1,0 +1,90 @@
+package replication_test
+
+import (
+	"crypto/rand"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// manual returns the page whose recipes and tables these tests check.
+func manual(t *testing.T) string {
+	t.Helper()
+	text, err := os.ReadFile("../../docs/firewall.md")
+	must(t, err)
+	return string(text)
+}
+
+// blocksOf returns the code blocks of the manual in a language.
+func blocksOf(t *testing.T, language string) (blocks []string) {
+	t.Helper()
+	for _, found := range regexp.MustCompile("(?s)```"+language+"\n(.*?)```").FindAllStringSubmatch(manual(t), -1) {
+		blocks = append(blocks, found[1])
+	}
+	return blocks
+}
+
+func needPrograms(t *testing.T, names ...string) {
+	t.Helper()
+	binary(t)
+	for _, name := range names {
+		if _, err := exec.LookPath(name); err != nil {
+			t.Skipf("needs the program %s", name)
+		}
+	}
+}
+
+func runProgram(t *testing.T, input string, line ...string) {
+	t.Helper()
+	cmd := exec.Command(line[0], line[1:]...)
+	cmd.Stdin = strings.NewReader(input)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, out)
+	}
+}
+
+// newNamespace returns the name of a network namespace that has only its own loopback interface.
+func newNamespace(t *testing.T) string {
+	t.Helper()
+	name := "rookery-test-" + rand.Text()[:8]
+	if out, err := exec.Command("ip", "netns", "add", name).CombinedOutput(); err != nil {
+		t.Skipf("cannot create a network namespace: %s", out)
+	}
+	t.Cleanup(func() { runProgram(t, "", "ip", "netns", "delete", name) })
+	runProgram(t, "", "ip", "-n", name, "link", "set", "lo", "up")
+	return name
+}
+
+// The two namespaces are linked with each other and with nothing else. The rules are loaded in the inner one only.
+func TestFirewall_OnlyTheInnerSideConnects(t *testing.T) {
+	t.Parallel()
+	if needPrograms(t, "ip", "nft"); os.Geteuid() != 0 {
+		t.Skip("needs root, to create network namespaces")
+	}
+	outerSpace, innerSpace := newNamespace(t), newNamespace(t)
+	runProgram(t, "", "ip", "-n", outerSpace, "link", "add", "wire", "type", "veth", "peer", "name", "wire", "netns", innerSpace)
+	startIn := func(space, address string) *server {
+		runProgram(t, "", "ip", "-n", space, "address", "add", address+"/24", "dev", "wire")
+		runProgram(t, "", "ip", "-n", space, "link", "set", "wire", "up")
+		return start(t, []string{"ip", "netns", "exec", space}, "--secure", "--ServerUrl=https://"+address+":8080", "--Outgoing.AllowedHosts=10.99.0.0/24").withShop()
+	}
+	outer, inner := startIn(outerSpace, "10.99.0.1"), startIn(innerSpace, "10.99.0.2")
+	outer.run("replication", "add", outer.shop, inner.shop, "--to-cert="+inner.cert)
+	outer.put("1", "open")
+	inner.await("1", "open") // so it is the firewall that stops it below
+	outer.run("task", "pause", outer.shop, "to-Shop")
+
+	runProgram(t, blocksOf(t, "nft")[0], "ip", "netns", "exec", innerSpace, "nft", "-f", "-")
+	outer.run("task", "resume", outer.shop, "to-Shop")
+	outer.put("1", "products/1")
+	outer.awaitStatus("check the firewall")
+	inner.lacks("products/1")
+
+	outer.run("replication", "hub", "create", outer.shop, "stores", "--mode=both")
+	grant(outer, inner, "inner")
+	inner.put("1", "orders/1")
+	inner.await("1", "products/1")
+	outer.await("1", "orders/1")
+}

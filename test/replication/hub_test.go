@@ -1,0 +1,238 @@
+package replication_test
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/rookerydb/rookery/test/nodes"
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+// grant lets a sink into the hub "stores", and connects it.
+func grant(hub, sink *server, name string, paths ...string) {
+	hub.t.Helper()
+	hub.run(append([]string{"replication", "hub", "grant", hub.shop, "stores", name}, paths...)...)
+	sink.run("replication", "sink", "add", sink.shop, hub.file(name+".sink"))
+}
+
+func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
+	t.Parallel()
+	hub, one, two := startSecured(t), startPlain(t), startPlain(t)
+	hub.run("replication", "hub", "create", hub.shop, "stores", "--mode=both", "--filter")
+	hub.put("hub", "salaries/1", "products/1", "orders/2-0")
+	hub.run("document", "counter", "increment", hub.shop, "products/1", "Likes")
+	one.put("one", "products/9", "orders/2-1", "orders/1-1")
+	grant(hub, one, "one", "--hub-to-sink=products/*", "--sink-to-hub=orders/1-*")
+	grant(hub, two, "two", "--hub-to-sink=Products/*", "--hub-to-sink=orders/2-*")
+	hub.await("one", "orders/1-1")
+	hub.lacks("products/9", "orders/2-1")
+	hub.put("hub", "products/2")
+	one.await("hub", "products/1", "products/2")
+	two.await("hub", "products/1", "products/2", "orders/2-0")
+	one.lacks("salaries/1", "orders/2-0")
+	two.lacks("salaries/1", "orders/1-1")
+	if out := one.run("document", "counter", "list", one.shop, "products/1"); !strings.Contains(out, "Likes") {
+		t.Errorf("the counter has not followed its document: %s", out)
+	}
+	if out := hub.run("replication", "hub", "sinks", hub.shop, "stores", "-o", "ndjson"); strings.Count(out, "\n") != 2 || !strings.Contains(out, `"AccessName":"two"`) {
+		t.Errorf("the sinks are %s", out)
+	}
+}
+
+// The five tests below answer the objections to a connection that the receiving side opens. See ADR 0102.
+
+func TestObjection_TheHubStaysInControl(t *testing.T) {
+	t.Parallel()
+	hub, sink := startPlain(t), startPlain(t)
+	sink.run("replication", "sink", "add", sink.shop, hub.shop, "--hub=stores")
+	sink.awaitStatus("has no hub")
+	hub.run("replication", "hub", "create", hub.shop, "stores")
+	hub.put("1", "x")
+	sink.await("1", "x")
+
+	hub.run("task", "pause", hub.shop, "stores")
+	hub.put("1", "paused")
+	hub.run("document", "delete", hub.shop, "x")
+	sink.awaitStatus("is disabled")
+	sink.lacks("paused")
+	hub.run("task", "resume", hub.shop, "stores")
+	sink.await("1", "paused")
+	sink.await("", "x")
+
+	hub.run("replication", "hub", "create", hub.shop, "stores", "--delay=1d", "--replace")
+	hub.put("1", "delayed")
+	hub.awaitStatus("Sinks connected to node A: 1", `"Items":1`)
+	hub.run("replication", "delete", hub.shop, "stores")
+	sink.awaitStatus("has no hub")
+	sink.lacks("delayed")
+}
+
+func TestObjection_ASinkGetsNoOtherRight(t *testing.T) {
+	t.Parallel()
+	hub, sink := startSecured(t), startPlain(t)
+	hub.run("replication", "hub", "create", hub.shop, "stores", "--mode=both", "--filter", "--prevent-deletes")
+	hub.run("replication", "hub", "create", hub.shop, "everything")
+	grant(hub, sink, "one", "--hub-to-sink=products/*", "--sink-to-hub=orders/*")
+	sink.put("1", "orders/1")
+	hub.await("1", "orders/1")
+	sink.run("document", "delete", sink.shop, "orders/1")
+	sink.put("1", "orders/2")
+	hub.await("1", "orders/2", "orders/1")
+
+	sink.run("replication", "sink", "add", sink.shop, hub.file("one.sink"), "--hub=everything")
+	sink.awaitStatus(`hub \"everything\" refuses these credentials`)
+	if _, err := hub.try("", "document", "get", hub.shop, "orders/1", "--cert="+certificateOf(t, hub.file("one.sink"))); err == nil || !strings.Contains(err.Error(), "is not registered") {
+		t.Errorf("a read with the sink's certificate: %v", err)
+	}
+
+	hub.run("replication", "hub", "revoke", hub.shop, "stores", "one")
+	hub.put("1", "products/1")
+	sink.put("1", "orders/3")
+	sink.awaitStatus(`hub \"stores\" refuses these credentials`)
+	sink.lacks("products/1")
+	hub.lacks("orders/3")
+}
+
+func TestObjection_SettingsOfBothSidesOnlyNarrow(t *testing.T) {
+	t.Parallel()
+	hub, sink := startSecured(t), startPlain(t)
+	hub.run("replication", "hub", "create", hub.shop, "stores", "--mode=both", "--filter")
+	hub.put("1", "a/1", "c/1", "b/1")
+	hub.run("replication", "hub", "grant", hub.shop, "stores", "one", "--hub-to-sink=a/*", "--hub-to-sink=b/*")
+	sink.run("replication", "sink", "add", sink.shop, hub.file("one.sink"), "--mode=sink-to-hub")
+	sink.awaitStatus("the sink has the mode SinkToHub, and its access allows HubToSink")
+	sink.run("replication", "sink", "add", sink.shop, hub.file("one.sink"), "--mode=both", "--hub-to-sink=b/*", "--hub-to-sink=c/*", "--replace")
+	sink.awaitStatus("The hub allows only HubToSink")
+	sink.await("1", "b/1")
+	sink.lacks("a/1", "c/1")
+
+	hub.run("replication", "hub", "grant", hub.shop, "stores", "one", "--hub-to-sink=*") // nothing changes on the sink's side
+	sink.await("1", "c/1")
+	sink.lacks("a/1")
+}
+
+// group is a cluster of three nodes.
+type group struct {
+	*nodes.Cluster
+	t *testing.T
+}
+
+// startHubAndSink returns two clusters. The sink knows the address of the hub's node A only.
+func startHubAndSink(t *testing.T) (hub, sink group) {
+	t.Helper()
+	o := nodes.Options{Binary: binary(t), Settings: onlyHere}
+	hub, sink = group{nodes.Start(t, o), t}, group{nodes.Start(t, o), t}
+	hub.do(0, "PUT admin/tasks/pull-replication/hub", nodes.Object{"Name": "stores", "Mode": "HubToSink,SinkToHub"})
+	sink.addSink("sink", 0, hub.PublicURLs()[0])
+	return hub, sink
+}
+
+func (g group) do(node int, request string, body any) {
+	g.t.Helper()
+	g.Until(request, func() error { return g.Do(g.t.Context(), node, request, body, nil) })
+}
+
+func (g group) addSink(name string, node int, url string) {
+	g.t.Helper()
+	g.do(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{url}})
+	g.do(0, "POST admin/tasks/sink-pull-replication?raft-request-id="+name, nodes.Object{"PullReplicationAsSink": nodes.Object{
+		"Name": name, "ConnectionStringName": name, "HubName": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": nodes.Tag(node),
+	}})
+}
+
+func (g group) await(node int, id string, value int) {
+	g.t.Helper()
+	g.Until(id+" arrives at node "+nodes.Tag(node), func() error {
+		docs, err := g.Load(g.t.Context(), node, id)
+		if err == nil && docs[0].Value != value {
+			err = fmt.Errorf("it is %d, not %d", docs[0].Value, value)
+		}
+		return err
+	})
+}
+
+// awaitConnected waits until a node tells that a sink is connected to a node of the hub.
+func (g group) awaitConnected(node int, task, url string) {
+	g.t.Helper()
+	g.Until(task+" is connected to "+url, func() error {
+		var info struct{ DestinationURL, Error string }
+		err := g.Do(g.t.Context(), node, "GET task?type=PullReplicationAsSink&taskName="+task, nil, &info)
+		if err == nil && info.DestinationURL != url {
+			err = fmt.Errorf("%+v", info)
+		}
+		return err
+	})
+}
+
+func TestObjection_BothEndsFailOver(t *testing.T) {
+	hub, sink := startHubAndSink(t)
+	exchange := func(round int) {
+		t.Helper()
+		hub.do(2, "PUT docs?id=down", nodes.Object{"Value": round})
+		sink.do(2, "PUT docs?id=up", nodes.Object{"Value": round})
+		sink.await(1, "down", round)
+		hub.await(1, "up", round)
+	}
+	exchange(1)
+	sink.awaitConnected(1, "sink", hub.PublicURLs()[0]) // so the cluster has saved what the hub has told
+	hub.Kill(0)
+	exchange(2)
+	sink.Kill(0) // the next owner has never reached the node in the connection string
+	exchange(3)
+
+	hub.do(1, "PUT admin/tasks/pull-replication/hub", nodes.Object{"Name": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": "C"})
+	sink.awaitConnected(1, "sink", hub.PublicURLs()[2])
+	exchange(4)
+}
+
+func TestObjection_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
+	hub, sink := startHubAndSink(t)
+	sink.addSink("second", 1, hub.PublicURLs()[1]) // as if an old owner went on
+	sink.awaitConnected(2, "sink", hub.PublicURLs()[0])
+	sink.awaitConnected(2, "second", hub.PublicURLs()[1])
+	var told struct{ OngoingTasks []any }
+	if must(t, hub.Do(t.Context(), 2, "GET tasks/pull-replication/hub?name=stores", nil, &told)); len(told.OngoingTasks) != 2 {
+		t.Errorf("node C tells of the sinks %v", told.OngoingTasks)
+	}
+	hub.do(0, "PUT docs?id=sum", nodes.Object{"Value": 1})
+	for node := range nodes.Count {
+		hub.await(node, "sum", 1)
+		sink.await(node, "sum", 1)
+	}
+	const writes = 40
+	increment := nodes.Object{"Documents": []nodes.Object{{"DocumentId": "sum", "Operations": []nodes.Object{{"Type": "Increment", "CounterName": "n", "Delta": 1}}}}}
+	var writers sync.WaitGroup
+	for side, g := range []group{hub, sink} {
+		for node := range nodes.Count {
+			writers.Go(func() {
+				for i := range writes {
+					err1 := g.Do(t.Context(), node, fmt.Sprintf("PUT docs?id=of/%d-%d", side, node), nodes.Object{"Value": i + 1}, nil)
+					if err2 := g.Do(t.Context(), node, "POST counters", increment, nil); err1 != nil || err2 != nil {
+						t.Error(err1, err2)
+					}
+				}
+			})
+		}
+	}
+	for _, node := range []string{"C", "B", "A"} {
+		sink.do(0, "POST admin/tasks/assign?name=sink&node="+node, nil)
+	}
+	writers.Wait()
+	for _, g := range []group{hub, sink} {
+		for node := range nodes.Count {
+			for writer := range 2 * nodes.Count {
+				g.await(node, fmt.Sprintf("of/%d-%d", writer/nodes.Count, writer%nodes.Count), writes)
+			}
+			outside.Await(t, "the counter has each increment once", func() error {
+				var got struct{ Counters []struct{ TotalValue int } }
+				err := g.Do(t.Context(), node, "GET counters?docId=sum&counter=n", nil, &got)
+				if err == nil && got.Counters[0].TotalValue != 2*nodes.Count*writes {
+					err = fmt.Errorf("it is %d", got.Counters[0].TotalValue)
+				}
+				return err
+			})
+		}
+	}
+}

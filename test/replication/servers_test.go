@@ -1,0 +1,206 @@
+package replication_test
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+var onlyHere = []string{"--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1"}
+
+// binary returns the program under test.
+func binary(t *testing.T) string {
+	t.Helper()
+	path := os.Getenv("ROOKERY_BIN")
+	if path == "" || testing.Short() {
+		t.Skip("needs the binary in ROOKERY_BIN: run make external")
+	}
+	return path
+}
+
+// server is a process with a database Shop, and the shell of its administrator.
+type server struct {
+	t        *testing.T
+	url, dir string
+	shop     string   // URL/DATABASE
+	prefix   []string // of each command, to run it in a network namespace
+	cert     string   // of the administrator; empty if it is not secured
+	pid      int
+	kill     func()
+}
+
+func startPlain(t *testing.T) *server {
+	t.Helper()
+	return start(t, nil, append(onlyHere, "--ServerUrl=http://127.0.0.1:0")...).withShop()
+}
+
+func startSecured(t *testing.T, databaseFlags ...string) *server {
+	t.Helper()
+	return start(t, nil, append(onlyHere, "--secure", "--ServerUrl=https://127.0.0.1:0")...).withShop(databaseFlags...)
+}
+
+func start(t *testing.T, prefix []string, settings ...string) *server {
+	t.Helper()
+	s := &server{t: t, dir: t.TempDir(), prefix: prefix}
+	cmd := s.command(slices.Concat([]string{"serve", "--DataDir=data"}, settings)...)
+	log, err := os.Create(filepath.Join(s.dir, "log"))
+	must(t, err)
+	cmd.Stderr = log
+	out, err := cmd.StdoutPipe()
+	must(t, err)
+	must(t, cmd.Start())
+	urls, ended := make(chan string, 1), make(chan struct{})
+	go func() {
+		defer close(ended)
+		for lines := bufio.NewScanner(out); lines.Scan(); {
+			if rest, ok := strings.CutPrefix(lines.Text(), "Server available on: "); ok {
+				urls <- strings.Fields(rest)[0]
+			}
+		}
+		_ = cmd.Wait() // it is killed
+	}()
+	s.pid, s.kill = cmd.Process.Pid, sync.OnceFunc(func() {
+		_ = cmd.Process.Kill() // fails if it has ended already
+		<-ended
+		_ = log.Close()
+	})
+	t.Cleanup(func() {
+		if s.kill(); t.Failed() {
+			text, _ := os.ReadFile(log.Name())
+			t.Logf("the log of %s ends with:\n%s", s.url, text[max(0, len(text)-3000):])
+		}
+	})
+	select {
+	case s.url = <-urls:
+	case <-ended:
+		t.Fatal("the server has ended")
+	case <-time.After(outside.Patience):
+		t.Fatal("the server does not start")
+	}
+	if s.shop = s.url + "/Shop"; slices.Contains(settings, "--secure") {
+		s.cert = filepath.Join(s.dir, "data", "certificates", "admin.pem")
+	}
+	return s
+}
+
+func (s *server) withShop(flags ...string) *server {
+	s.t.Helper()
+	s.run(append([]string{"database", "create", s.shop}, flags...)...)
+	return s
+}
+
+func (s *server) command(args ...string) *exec.Cmd {
+	s.t.Helper()
+	line := slices.Concat(s.prefix, []string{binary(s.t)}, args)
+	cmd := exec.Command(line[0], line[1:]...)
+	cmd.Dir, cmd.Env = s.dir, []string{"PATH=" + os.Getenv("PATH")}
+	if s.cert != "" {
+		cmd.Env = append(cmd.Env, "ROOKERY_CERT="+s.cert)
+	}
+	return cmd
+}
+
+// try runs a command with a text as its input. The error has what it has complained of.
+func (s *server) try(input string, args ...string) (string, error) {
+	cmd := s.command(args...)
+	cmd.Stdin = strings.NewReader(input)
+	out, err := cmd.Output()
+	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
+		err = fmt.Errorf("rookery %s: %s", strings.Join(args, " "), failed.Stderr)
+	}
+	return string(out), err
+}
+
+func (s *server) run(args ...string) string {
+	s.t.Helper()
+	out, err := s.try("", args...)
+	must(s.t, err)
+	return out
+}
+
+func (s *server) file(name string) string { return filepath.Join(s.dir, name) }
+
+// put stores documents whose Value is the same text.
+func (s *server) put(value string, ids ...string) {
+	s.t.Helper()
+	for _, id := range ids {
+		_, err := s.try(fmt.Sprintf(`{"Value":%q}`, value), "document", "put", s.shop, id, "-", "--collection=Things")
+		must(s.t, err)
+	}
+}
+
+// value is empty for a document that does not exist.
+func (s *server) value(id string) string {
+	s.t.Helper()
+	out, err := s.try("", "document", "get", s.shop, id)
+	if err != nil && strings.Contains(err.Error(), "does not exist") {
+		return ""
+	}
+	must(s.t, err)
+	var doc struct{ Value string }
+	must(s.t, json.Unmarshal([]byte(out), &doc))
+	return doc.Value
+}
+
+func (s *server) await(value string, ids ...string) {
+	s.t.Helper()
+	for _, id := range ids {
+		outside.Await(s.t, id+" is replicated", func() error {
+			if got := s.value(id); got != value {
+				return fmt.Errorf("it is %.20q at %s, not %.20q", got, s.url, value)
+			}
+			return nil
+		})
+	}
+}
+
+// lacks proves something only after a later change has arrived, or while nothing is connected.
+func (s *server) lacks(ids ...string) {
+	s.t.Helper()
+	for _, id := range ids {
+		if got := s.value(id); got != "" {
+			s.t.Errorf("%s has %s: %q", s.url, id, got)
+		}
+	}
+}
+
+// awaitStatus waits until the list of tasks has all parts.
+func (s *server) awaitStatus(parts ...string) {
+	s.t.Helper()
+	outside.Await(s.t, "the status has "+strings.Join(parts, " and "), func() error {
+		list := s.run("replication", "list", s.shop, "-o", "ndjson")
+		if slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(list, part) }) {
+			return errors.New(list)
+		}
+		return nil
+	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// certificateOf returns a file with the certificate in the file of a sink.
+func certificateOf(t *testing.T, sinkFile string) string {
+	t.Helper()
+	text, err := os.ReadFile(sinkFile)
+	must(t, err)
+	var bundle struct{ Certificate []byte }
+	must(t, json.Unmarshal(text, &bundle))
+	must(t, os.WriteFile(sinkFile+".pfx", bundle.Certificate, 0o600))
+	return sinkFile + ".pfx"
+}

@@ -1,0 +1,107 @@
+package replication_test
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/rookerydb/rookery/test/outside"
+)
+
+const sshd = "/usr/sbin/sshd" // it has to be started by its whole path
+
+// startSSH returns a folder whose program ssh knows outer.example.com as a server on loopback.
+func startSSH(t *testing.T) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	in := func(name string) string { return filepath.Join(dir, name) }
+	for _, key := range []string{"host", "id"} {
+		runProgram(t, "", "ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", in(key))
+	}
+	if os.Geteuid() == 0 {
+		must(t, os.MkdirAll("/run/sshd", 0o755)) // it refuses to start without that
+	}
+	address, stop := outside.Start(t, func(port string) *exec.Cmd {
+		return exec.Command(sshd, "-D", "-e", "-f", os.DevNull, "-h", in("host"), "-o", "ListenAddress=127.0.0.1:"+port, "-o", "AuthorizedKeysFile="+in("id.pub"),
+			"-o", "StrictModes=no", "-o", "PidFile=none", "-o", "PasswordAuthentication=no", "-o", "KbdInteractiveAuthentication=no")
+	})
+	t.Cleanup(func() { stop() })
+	hostKey, err := os.ReadFile(in("host.pub"))
+	must(t, err)
+	ssh, err := exec.LookPath("ssh")
+	must(t, err)
+	for name, text := range map[string]string{
+		"known_hosts": "outer " + string(hostKey),
+		"config": fmt.Sprintf("HostName 127.0.0.1\nPort %s\nHostKeyAlias outer\nUserKnownHostsFile %q\nIdentityFile %q\nIdentitiesOnly yes\nBatchMode yes\n",
+			portOf(address), in("known_hosts"), in("id")),
+		"ssh": fmt.Sprintf("#!/bin/sh\nexec %s -F %q \"$@\"\n", ssh, in("config")),
+	} {
+		must(t, os.WriteFile(in(name), []byte(text), 0o700))
+	}
+	return dir
+}
+
+func portOf(address string) string { return address[strings.LastIndexByte(address, ':')+1:] }
+
+func freePort(t *testing.T) string {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer func() { must(t, l.Close()) }()
+	return portOf(l.Addr().String())
+}
+
+// Only the ports differ from the manual, and both sides share a folder in place of copying files. It runs alone, so that its ports stay free while the tunnel is down.
+func TestTunnel_WorksAsTheManualSays(t *testing.T) {
+	needPrograms(t, "ssh", "ssh-keygen", sshd)
+	dir := startSSH(t)
+	must(t, os.Symlink(binary(t), filepath.Join(dir, "rookery")))
+	inner, outer := startSecured(t), startSecured(t)
+	ports := strings.NewReplacer(":18080", ":"+freePort(t), ":18443", ":"+freePort(t), ":8080", ":"+portOf(inner.url), ":8443", ":"+portOf(outer.url))
+	shell := func(script, cert string) *exec.Cmd {
+		cmd := exec.Command("sh", "-ec", ports.Replace(script))
+		cmd.Dir, cmd.Env = dir, []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "ROOKERY_CERT=" + cert}
+		return cmd
+	}
+	var open func() (kill func())
+	var kill func()
+	for _, block := range blocksOf(t, "sh") {
+		where, script, _ := strings.Cut(block, "\n")
+		if where == "# tunnel" {
+			open = func() func() {
+				tunnel := shell("exec "+script, "")
+				tunnel.Stderr = t.Output()
+				must(t, tunnel.Start())
+				kill := sync.OnceFunc(func() {
+					_ = tunnel.Process.Kill() // fails if it has ended already
+					_ = tunnel.Wait()
+				})
+				t.Cleanup(kill)
+				return kill
+			}
+			kill = open()
+		} else if out, err := shell(script, map[string]*server{"# inner": inner, "# outer": outer}[where].cert).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", script, err, out)
+		}
+	}
+	inner.put("1", "out", "gone")
+	outer.put("1", "in")
+	outer.await("1", "out", "gone")
+	inner.await("1", "in")
+
+	kill()
+	inner.put("2", "out")
+	inner.run("document", "delete", inner.shop, "gone")
+	outer.put("2", "in")
+	inner.awaitStatus("connection refused")
+	outer.awaitStatus("connection refused")
+	open()
+	outer.await("2", "out")
+	outer.await("", "gone")
+	inner.await("2", "in")
+}
