@@ -52,12 +52,13 @@ type terms struct {
 	caller access.Caller
 	task   state.OngoingTask // of the hub
 	hub    definition.Hub
+	mentor string
 	rights definition.Rights
 	mode   definition.Mode
 }
 
 func (t terms) equal(other terms) bool {
-	return t.record.ID == other.record.ID && t.task.Etag == other.task.Etag && t.mode == other.mode && t.caller.Name == other.caller.Name &&
+	return t.record.ID == other.record.ID && t.task.Etag == other.task.Etag && t.mentor == other.mentor && t.mode == other.mode && t.caller.Name == other.caller.Name &&
 		slices.Equal(t.rights.HubToSink, other.rights.HubToSink) && slices.Equal(t.rights.SinkToHub, other.rights.SinkToHub)
 }
 
@@ -105,6 +106,7 @@ func (s *Server) termsFor(now *state.State, a Applicant) (t terms, err error) {
 	case t.record.Task(t.task.Task()).Paused:
 		return t, &toldError{Of: fault.Unavailable, Text: fmt.Sprintf("hub %q is disabled", t.task.Name)}
 	}
+	t.mentor = t.record.Task(t.task.Task()).Mentor
 	if t.hub, err = definition.ParseHub(t.task.Definition); err != nil {
 		return t, err
 	}

@@ -1,0 +1,106 @@
+// Replication between clusters: what waits for a new connection, or for the keys of a secured server.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import https from "node:https";
+import path from "node:path";
+import { json } from "node:stream/consumers";
+import { test } from "node:test";
+
+import { forEachClient, save, User } from "./clients.mjs";
+import { arrives, connect, load, ONLY_HERE } from "./external.mjs";
+import { until } from "./nodes.mjs";
+import { Server, tempDir } from "./server.mjs";
+
+const user = (name) => new User({ name });
+
+forEachClient((client, fresh) => {
+  const start = async (t) => {
+    const { url } = await Server.start(t, ["--RunInMemory=true", ...ONLY_HERE]);
+    return [await fresh(t, url), await fresh(t, url)];
+  };
+  const awaitError = (store, part) => until(`the sink reports ${part}`, async () =>
+    (await store.maintenance.send(new client.GetOngoingTaskInfoOperation("sink", "PullReplicationAsSink"))).error?.includes(part));
+
+  test("a conflict stays where the destination resolves none", async (t) => {
+    const [source, copy] = await start(t);
+    await copy.maintenance.server.send(new client.ModifyConflictSolverOperation(copy.database, {}, false));
+    await save(source, { "users/1": user("Ada") });
+    await save(copy, { "users/1": user("Eve") });
+    await save(source, { marker: user("") });
+    await connect(client, source, "copy", copy);
+    await source.maintenance.send(new client.UpdateExternalReplicationOperation({ connectionStringName: "copy" }));
+    await arrives(copy, "marker");
+    await assert.rejects(() => load(copy, "users/1"), { name: "DocumentConflictException" });
+  });
+
+  test("a hub is disabled, delayed and deleted while its sink is connected", async (t) => {
+    const [hub, sink] = await start(t);
+    const put = (more) => hub.maintenance.send(new client.PutPullReplicationAsHubOperation({ name: "stores", ...more }));
+    const { taskId } = await put();
+    await connect(client, sink, "hub", hub);
+    await sink.maintenance.send(new client.UpdatePullReplicationAsSinkOperation({ name: "sink", connectionStringName: "hub", hubDefinitionName: "stores" }));
+    await save(hub, { "users/1": user("Ada") });
+    await arrives(sink, "users/1");
+
+    await put({ taskId, disabled: true });
+    await save(hub, { "users/2": user("Eve") });
+    await awaitError(sink, "is disabled");
+    await put({ taskId, delayReplicationFor: "1.00:00:00" });
+    await until("the sink is back", async () => (await hub.maintenance.send(new client.GetPullReplicationHubTasksInfoOperation(taskId))).ongoingTasks.length);
+    assert.equal(await load(sink, "users/2"), null);
+    await put({ taskId });
+    await arrives(sink, "users/2");
+
+    await hub.maintenance.send(new client.DeleteOngoingTaskOperation(taskId, "PullReplicationAsHub"));
+    await awaitError(sink, "has no hub");
+  });
+
+  test("a server-wide task is in each record but the excluded one", async (t) => {
+    const [one, other] = await start(t);
+    const send = (operation) => one.maintenance.server.send(operation);
+    const { name } = await send(new client.PutServerWideExternalReplicationOperation({
+      disabled: true, delayReplicationFor: "00:03:00", topologyDiscoveryUrls: one.urls, excludedDatabases: [other.database],
+    }));
+    assert.equal((await send(new client.GetServerWideExternalReplicationOperation(name))).delayReplicationFor, "00:03:00");
+    const counts = () => Promise.all([one, other].map(async ({ database }) => (await send(new client.GetDatabaseRecordOperation(database))).externalReplications?.length ?? 0));
+    assert.deepEqual(await counts(), [1, 0]);
+    await send(new client.DeleteServerWideTaskOperation(name, "Replication"));
+    assert.deepEqual(await counts(), [0, 0]);
+  });
+
+  test("a secured hub filters both directions by the sink's certificate", async (t) => {
+    const dir = tempDir(t);
+    const { url } = await Server.start(t, ["--secure", "--ServerUrl=https://127.0.0.1:0", "--RunInMemory=true", `--DataDir=${dir}`, ...ONLY_HERE], { startMs: 60_000 });
+    const pfx = readFileSync(path.join(dir, "certificates/admin.pfx"));
+    const open = async (databaseName) => {
+      const store = new client.DocumentStore(url, databaseName, { type: "pfx", certificate: pfx, password: "" });
+      t.after(() => store.dispose());
+      await store.initialize().maintenance.server.send(new client.CreateDatabaseOperation({ databaseName }));
+      return store;
+    };
+    const [hub, sink] = [await open("Hub"), await open("Sink")];
+    const made = await json(await new Promise((resolve, reject) => {
+      https.request(`${url}/databases/Hub/admin/pull-replication/generate-certificate`, { method: "POST", pfx, agent: false }, resolve).on("error", reject).end();
+    }));
+    const access = { name: "one", certificateBase64: made.PublicKey, allowedHubToSinkPaths: ["products/*"], allowedSinkToHubPaths: ["orders/*"] };
+    await assert.rejects(() => hub.maintenance.send(new client.RegisterReplicationHubAccessOperation("stores", access)));
+    await hub.maintenance.send(new client.PutPullReplicationAsHubOperation({ name: "stores", mode: "HubToSink,SinkToHub", withFiltering: true }));
+    await hub.maintenance.send(new client.RegisterReplicationHubAccessOperation("stores", access));
+    const [listed] = await hub.maintenance.send(new client.GetReplicationHubAccessOperation("stores"));
+    assert.deepEqual([listed.thumbprint, listed.allowedSinkToHubPaths], [made.Thumbprint, ["orders/*"]]);
+
+    await save(hub, { "salaries/1": user("hub"), "products/1": user("hub") });
+    await save(sink, { "products/2": user("sink"), "orders/1": user("sink") });
+    await connect(client, sink, "hub", hub);
+    await sink.maintenance.send(new client.UpdatePullReplicationAsSinkOperation({
+      name: "sink", connectionStringName: "hub", hubName: "stores", mode: "HubToSink,SinkToHub", certificateWithPrivateKey: made.Certificate,
+    }));
+    await arrives(sink, "products/1");
+    await arrives(hub, "orders/1");
+    assert.deepEqual([await load(sink, "salaries/1"), await load(hub, "products/2")], [null, null]);
+
+    await hub.maintenance.send(new client.UnregisterReplicationHubAccessOperation("stores", made.Thumbprint));
+    await awaitError(sink, "refuses these credentials");
+  });
+});
