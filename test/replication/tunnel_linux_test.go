@@ -56,12 +56,21 @@ func freePort(t *testing.T) string {
 	return portOf(l.Addr().String())
 }
 
+// startHidden starts a server that announces an address which the policy of the others refuses, so that there is no way around a tunnel.
+func startHidden(t *testing.T) *server {
+	t.Helper()
+	url := "https://127.0.0.1:" + freePort(t)
+	s := start(t, nil, append(onlyHere, "--secure", "--ServerUrl="+url, "--PublicServerUrl=https://127.0.0.2:8080")...)
+	s.url, s.shop = url, url+"/Shop"
+	return s.withShop()
+}
+
 // Only the ports differ from the manual, and both sides share a folder in place of copying files. It runs alone, so that its ports stay free while the tunnel is down.
 func TestTunnel_WorksAsTheManualSays(t *testing.T) {
 	needPrograms(t, "ssh", "ssh-keygen", sshd)
 	dir := startSSH(t)
 	must(t, os.Symlink(binary(t), filepath.Join(dir, "rookery")))
-	inner, outer := startSecured(t), startSecured(t)
+	inner, outer := startHidden(t), startHidden(t)
 	ports := strings.NewReplacer(":18080", ":"+freePort(t), ":18443", ":"+freePort(t), ":8080", ":"+portOf(inner.url), ":8443", ":"+portOf(outer.url))
 	shell := func(script, cert string) *exec.Cmd {
 		cmd := exec.Command("sh", "-ec", ports.Replace(script))
