@@ -162,7 +162,7 @@ func missingHub(d *state.Database, name string) error {
 	if i := slices.IndexFunc(d.Ongoing, func(def state.OngoingTask) bool { return def.Kind == state.HubKind }); i >= 0 {
 		text += fmt.Sprintf("; there is %q", d.Ongoing[i].Name)
 	}
-	return &toldError{Of: fault.NotFound, Text: text}
+	return &toldError{Of: fault.Invalid, Text: text} // some clients take a 404 for success, even that of a revocation
 }
 
 // answerFor says which nodes serve an applicant. Any member does, since a tunnel leads to one node only.

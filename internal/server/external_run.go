@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"net/url"
 	"time"
 
@@ -170,6 +172,11 @@ func (l *outgoingLink) once(ctx context.Context) (lasted time.Duration, err erro
 		err = <-ended
 		lasted = time.Since(since)
 	case err = <-ended:
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok { // without the local port, which differs each time
+		err = op.Err
+	} else if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errors.New("the other side has closed it")
 	}
 	return lasted, fmt.Errorf("the connection to %s has ended: %w", conn.URL, err)
 }

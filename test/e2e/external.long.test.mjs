@@ -84,7 +84,7 @@ forEachClient((client, fresh) => {
       https.request(`${url}/databases/Hub/admin/pull-replication/generate-certificate`, { method: "POST", pfx, agent: false }, resolve).on("error", reject).end();
     }));
     const access = { name: "one", certificateBase64: made.PublicKey, allowedHubToSinkPaths: ["products/*"], allowedSinkToHubPaths: ["orders/*"] };
-    await assert.rejects(() => hub.maintenance.send(new client.RegisterReplicationHubAccessOperation("stores", access)));
+    await assert.rejects(() => hub.maintenance.send(new client.RegisterReplicationHubAccessOperation("stores", access)), /has no hub/);
     await hub.maintenance.send(new client.PutPullReplicationAsHubOperation({ name: "stores", mode: "HubToSink,SinkToHub", withFiltering: true }));
     await hub.maintenance.send(new client.RegisterReplicationHubAccessOperation("stores", access));
     const [listed] = await hub.maintenance.send(new client.GetReplicationHubAccessOperation("stores"));

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, save, User } from "./clients.mjs";
+import { forEachClient, raw, save, User } from "./clients.mjs";
 import { arrives, connect, ONLY_HERE } from "./external.mjs";
 import { until } from "./nodes.mjs";
 import { Server } from "./server.mjs";
@@ -32,6 +32,6 @@ forEachClient((client, fresh) => {
     assert.deepEqual([hubName, mode], ["stores", "HubToSink"]);
 
     await source.maintenance.send(new client.DeleteOngoingTaskOperation(external.taskId, "Replication"));
-    assert.equal(await info(), null);
+    assert.equal((await raw(url, `/databases/${source.database}/task?type=Replication&taskName=ext`)).status, 404);
   });
 });

@@ -80,7 +80,7 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	add(b.shop, ca, "--to-key-file="+b.file("writer.key"))
 	b.await("1", "x")
 
-	for line := range strings.Lines(b.run("api-key", "list", b.url, "-o", "table")) {
+	for line := range strings.Lines(b.run("api-key", "list", b.url)) {
 		if strings.Contains(line, "writer") {
 			b.run("api-key", "revoke", b.url, strings.Fields(line)[0])
 		}

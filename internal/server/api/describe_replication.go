@@ -4,7 +4,7 @@ import "github.com/rookerydb/rookery/internal/server/openapi"
 
 func describeReplication() []openapi.Route {
 	changed, id := []string{"200 {TaskId: int, RaftCommandIndex: int, ResponsibleNode: string | null}", "404 Failure"}, []openapi.Param{requestID}
-	hub, done := openapi.Param{"name!", "string", "the name of the hub"}, []string{"204", "404 Failure"}
+	hub, done := openapi.Param{"name!", "string", "the name of the hub"}, []string{"204"}
 	const paths = "AllowedHubToSinkPaths?: string[] | null, AllowedSinkToHubPaths?: string[] | null"
 	return []openapi.Route{
 		{
@@ -38,7 +38,6 @@ func describeReplication() []openapi.Route {
 			Query: []openapi.Param{hub, {"start", "int", "how many to skip"}, {"pageSize", "int", "how many to return; default: all"}},
 			Gives: []string{
 				"200 {Results: {Name: string, Thumbprint: string, Certificate: string, NotBefore: time, NotAfter: time, Subject: string, Issuer: string, " + paths + "}[], TotalResults: int}",
-				"404 Failure",
 			},
 		},
 		{
@@ -58,7 +57,7 @@ func describeReplication() []openapi.Route {
 				{"mode", "string", "the directions that a sink asks for"},
 				{"here", "bool", "serve although the hub prefers another node"},
 			},
-			Gives: []string{"101", "400 text/plain string", "404 Failure", "421 {Message: string, Urls: string[] | null}"},
+			Gives: []string{"101", "400 text/plain string", "421 {Message: string, Urls: string[] | null}"},
 		},
 	}
 }
