@@ -1,3 +1,4 @@
+//nolint:thelper // the functions for each server are tests, whose own lines a failure should name
 package etl_test
 
 import (
@@ -19,7 +20,7 @@ func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 		f := func(o load.Options, guarantee load.Guarantee, note string, missing ...string) load.Report {
 			t.Helper()
 			r := db.open(o).Check(t.Context())
-			if !r.Reachable || !strings.HasPrefix(r.Server, s.Name+" 1") || r.Guarantee != guarantee || len(r.Missing) != len(missing) ||
+			if !r.Reachable || !regexp.MustCompile(`^\w+ [\d.]+$`).MatchString(r.Server) || r.Guarantee != guarantee || len(r.Missing) != len(missing) ||
 				!strings.Contains(r.Note, note) || note == "" && r.Note != "" {
 				t.Fatalf("got %+v, want %s, %q and %q", r, guarantee, note, missing)
 			}

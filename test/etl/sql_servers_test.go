@@ -99,7 +99,7 @@ func postgresAdmin(t *testing.T, address, database string) func(string) ([]strin
 		conn, err = pgconn.ConnectConfig(t.Context(), config)
 		return err
 	})
-	t.Cleanup(func() { conn.Close(context.Background()) }) //nolint:usetesting // that of the test has ended
+	t.Cleanup(func() { conn.Close(context.Background()) })
 	return func(text string) (rows []string, _ error) {
 		results, err := conn.Exec(t.Context(), text).ReadAll()
 		if err != nil {

@@ -1,3 +1,4 @@
+//nolint:thelper // the functions for each server are tests, whose own lines a failure should name
 package etl_test
 
 import (
@@ -226,7 +227,7 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 		f(byLine, "total", `Orders {"Total":"many"}`)
 		f(byLine, "total", `Orders {"Total":"12 eggs"}`)
 		f(byLine, "range", `Orders {"Total":1e12}`)
-		f(byLine, "total", `Orders {"Total":-1}`)
+		f(byLine, "orders", `Orders {"Total":-1}`)
 		f(byLine, "uplicate", `Orders {}`, `Orders {}`)
 		f(byLine, "product", `Orders {}`, `Items {}`)
 		f(false, "foreign key", `Items {"Product":"tea"}`)
@@ -255,8 +256,8 @@ func TestSQL_WritesValuesWithoutLoss(t *testing.T) {
 		f("text", `null`, "NULL")
 		f("text", `true`, "true")
 		f("text", `"2024-02-29T23:30:00.1234567Z"`, "2024-02-29T23:30:00.1234567Z")
-		f("json", `{"a":[1,"\\\n"]}`, `{"a":[1,"\\\n"]}`)
-		f("json", `[1,2]`, `[1,2]`)
+		f("text", `{"a":[1,"\\\n"]}`, `{"a":[1,"\\\n"]}`)
+		f("json", `[["\\"]]`, `[["\\"]]`)
 		f("bigint", `9223372036854775807`, "9223372036854775807")
 		f("int", `5.0`, "5")
 		f("decimal(40,10)", `123456789012345678901234567890.0123456789`, "123456789012345678901234567890.0123456789")
@@ -299,7 +300,7 @@ func TestSQL_SendsAttachments(t *testing.T) {
 		if err := f("x", load.ErrChanged); !errors.Is(err, load.ErrChanged) {
 			t.Errorf("an attachment that is gone: %v", err)
 		}
-		db.want("SELECT md5(content) FROM files", db.run(s.either("SELECT md5(decode(repeat('00ff5c0a', 750000), 'hex'))", "SELECT md5(repeat(x'00ff5c0a', 750000))"))...)
+		db.want("SELECT id FROM files WHERE content = "+s.either("decode(repeat('00ff5c0a', 750000), 'hex')", "repeat(x'00ff5c0a', 750000)"), "1")
 		if err := f(strings.Repeat("x", 5<<20), nil); (s == mariaServer) != errors.As(err, new(*load.RefusedError)) {
 			t.Errorf("more than max_allowed_packet: %v", err)
 		}

@@ -14,7 +14,7 @@ func (c Column) WriteBlob(w io.Writer, row int, blob *load.Attachment) error {
 	}
 	content, err := blob.Open()
 	if err == nil {
-		defer content.Close()
+		defer content.Close() //nolint:errcheck // it was only read
 		_, err = io.CopyN(w, content, blob.Size)
 	}
 	if err != nil {

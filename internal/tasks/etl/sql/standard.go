@@ -93,7 +93,7 @@ func (s *Standard) Query(ctx context.Context, text string, args ...any) (all [][
 	if err != nil {
 		return nil, err
 	}
-	defer rows.Close()
+	defer rows.Close() //nolint:errcheck // rows.Err tells
 	names, err := rows.Columns()
 	if err != nil {
 		return nil, err
