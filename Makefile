@@ -313,6 +313,10 @@ simulation: bin/simulation.test ## whole nodes in virtual time, with all that ca
 subscription-failovers: bin/simulation.test ## lose the owner of a subscription FAILOVERS times in virtual time: nothing is missed; prints the gaps
 	bin/simulation.test -test.v -test.timeout 1h -test.run 'TestFailovers$$' -failovers $(or $(FAILOVERS),2000) -first $(FIRST)
 
+.PHONY: etl-failovers
+etl-failovers: bin/simulation.test ## lose the owner of an ETL task ten times for each of ETL_SEEDS in virtual time: nothing is missed or loaded twice
+	bin/simulation.test -test.timeout 1h -test.run 'TestETLFailovers$$' -etl-seeds $(or $(ETL_SEEDS),50) -first $(FIRST)
+
 .PHONY: backups
 backups: $(BUILT) ## backups and restores of random databases, at random points, with power cuts and failing targets
 	ROOKERY_BIN=$(BIN) go test -count=1 -vet=off $(TAGS) -timeout 20m ./internal/tasks/backup/... ./test/backup

@@ -17,10 +17,9 @@ func newETLCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "etl",
 		Short: "Send documents to other databases, files, search engines and brokers",
-		Example: `  rookery database create http://127.0.0.1:8080/Reports
-  rookery connection-string put http://127.0.0.1:8080/Northwind reports --rookery http://127.0.0.1:8080/Reports
-  rookery etl test http://127.0.0.1:8080/Northwind sales --to reports --collection Orders --script "loadToOrders({ Freight: this.Freight })"
-  rookery etl put http://127.0.0.1:8080/Northwind sales --to reports --collection Orders --script "loadToOrders({ Freight: this.Freight })"
+		Example: `  rookery connection-string put http://127.0.0.1:8080/Northwind lake --parquet $PWD/lake
+  rookery etl test http://127.0.0.1:8080/Northwind sales --to lake --collection Orders --script "loadToOrders(noPartition(), { Freight: this.Freight })"
+  rookery etl put http://127.0.0.1:8080/Northwind sales --to lake --collection Orders --script "loadToOrders(noPartition(), { Freight: this.Freight })"
   rookery etl check http://127.0.0.1:8080/Northwind sales
   rookery etl list http://127.0.0.1:8080/Northwind
   rookery etl show http://127.0.0.1:8080/Northwind sales

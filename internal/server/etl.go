@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
@@ -71,7 +72,11 @@ func checkETL(o ongoing, _ state.OngoingTask, change *OngoingChange) error {
 	}
 	o.def.Definition = change.Definition
 	task, _ := o.etlTask() // a string that this node cannot use is for the task to tell of
-	return etl.Validate(o.s.scripts, o.d.Name, task)
+	err = etl.Validate(o.s.scripts, o.d.Name, task)
+	if _, ok := errors.AsType[*script.ParseError](err); ok { // which clients of patches expect as a failure of the server
+		return &definition.Error{Why: err.Error()}
+	}
+	return err
 }
 
 // withBroker returns the text of a definition with the broker of its connection string, on which the meaning of scripts depends.

@@ -40,7 +40,7 @@ var parts = []part{
 	{
 		name: "simulation", proves: "2,000 simulated clusters keep what was confirmed, whatever happens to their nodes",
 		packages: []string{"./test/simulation/..."},
-		run:      []string{"make", "simulation"}, compiles: time.Minute,
+		run:      []string{"make", "simulation", "etl-failovers"}, compiles: time.Minute,
 	},
 	{
 		name: "histories", proves: "clients of three real nodes see no anomalies while these are killed, paused and cut off",

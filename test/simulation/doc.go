@@ -5,7 +5,7 @@
 // that joins, watches and is removed. Clients (documents_test.go, decisions_test.go) remember what was confirmed (model_test.go). When all faults are over the cluster has 10 seconds to agree.
 // Then checks_test.go looks whether anything that was confirmed is lost, or deleted and back, and registers_test.go whether compare-exchange values and cluster-wide transactions were linearizable.
 //
-// Workers of a subscription follow its owner meanwhile (workers_test.go), and must miss nothing. failovers_test.go has a story of its own, in which the owner is lost again and again.
+// Workers of a subscription follow its owner meanwhile (workers_test.go), and must miss nothing. failovers_test.go has a story of its own, in which the owner is lost again and again, and etl_test.go one for the owner of an ETL task.
 //
 // Each seed runs in a process of its own, on one processor. The same seed does the same each time, if the Go runtime leaves nothing to chance: "make simulation" builds the tests with the overlay of
 // the command repeatable. Without it a seed is only a beginning.

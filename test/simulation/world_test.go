@@ -25,6 +25,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
 )
 
 // dbName is the database whose documents are checked.
@@ -43,6 +45,8 @@ type world struct {
 	trace   trace
 	model   model
 	log     log
+
+	exported loadtest.Store // the destination of ETL tasks
 
 	isPatient bool // the observer demotes and replaces nothing
 	orders    int  // how many writeOrders has written
@@ -140,7 +144,8 @@ func (n *node) start() {
 		Config: cfg, FS: l.disk, Now: func() time.Time { return time.Now().Add(skew) },
 		Rand: rand.New(rand.NewPCG(w.seed, uint64(n.starts)<<8|uint64(n.address[0]))), Logger: slog.New(handler), Version: "simulated",
 		URL: "http://" + n.address, Network: l.port, Decided: func(d cluster.Decision) { w.log.note(w, l, d) },
-		Sizes: server.Sizes{JournalBytesMin: 8 << 10, JournalBytesMax: 64 << 10, SnapshotEvery: 16},
+		Drivers: load.Drivers{load.Rookery: w.exported.Driver},
+		Sizes:   server.Sizes{JournalBytesMin: 8 << 10, JournalBytesMax: 64 << 10, SnapshotEvery: 16},
 	})
 	if err != nil {
 		close(l.ended)

@@ -50,9 +50,18 @@ type checkpoint struct {
 	Retried []string `json:",omitempty"`
 }
 
-// newerCheckpoint returns what a destination has kept, unless that is from before a restart, or the cluster knows more.
-func newerCheckpoint(text string, saved Mark) (c checkpoint, ok bool) {
-	return c, json.Unmarshal([]byte(text), &c) == nil && c.Epoch == saved.Epoch && c.Sequence >= saved.Sequence
+// readCheckpoint returns what a destination has kept, unless that is from before a restart.
+func readCheckpoint(text, epoch string) (c checkpoint) {
+	if json.Unmarshal([]byte(text), &c) != nil || c.Epoch != epoch {
+		return checkpoint{}
+	}
+	return c
+}
+
+// saysMore tells whether the mark of a checkpoint is better than a saved one. After the same step the saved position is, as it was taken later; but one that fills half of
+// its room may have left versions out.
+func (m Mark) saysMore(saved Mark, roomBytes int) bool {
+	return m.Sequence > saved.Sequence || m.Sequence == saved.Sequence && m.Sequence > 0 && len(saved.Position) > roomBytes/2
 }
 
 func newEpoch() string { return rand.Text()[:16] }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
@@ -66,10 +67,11 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 		return "", err
 	}
 	mark := s.standing(s.pipe.name).Mark
-	if kept, ok := newerCheckpoint(found.Position, mark); ok {
-		if err := s.removeRetried(ctx, kept.Retried); err != nil {
-			return "", err
-		}
+	kept := readCheckpoint(found.Position, mark.Epoch)
+	if err := s.removeRetried(ctx, kept.Retried); err != nil {
+		return "", err
+	}
+	if kept.saysMore(mark, s.positionBytesMax()) {
 		mark = kept.Mark
 	}
 	s.change(s.pipe.name, func(to *Standing) {
@@ -80,8 +82,10 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 			to.Processed = mark.Processed
 		}
 	})
-	s.sequence = mark.Sequence
-	return mark.Position, nil
+	if s.sequence = mark.Sequence; found.Guarantee == load.ExactlyOnce {
+		err = feed.AwaitHandled(ctx, s.o.DB, mark.Position)
+	}
+	return mark.Position, err
 }
 
 func (s *session) positionBytesMax() int {

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -17,10 +18,28 @@ import (
 
 // catchUp returns when the replica has all in p.reach, or p claims no more than it has.
 func (p *position) catchUp(db *database.DB) error {
+	known, isBehind, err := p.awaitReach(context.Background(), db, behindPatience, behindWaitMax)
+	if isBehind {
+		p.retract(known, db.ID())
+	}
+	return err
+}
+
+// AwaitHandled is for a consumer that minds a repeat more than a delay, before Open. It returns when the replica has the versions that a position has handled last, or when none of
+// them has arrived for some seconds. Errors are those of ctx and Open.
+func AwaitHandled(ctx context.Context, db *database.DB, text string) error {
+	p, err := decode(text)
+	if err == nil {
+		_, _, err = p.awaitReach(ctx, db, handledPatience, handledWaitMax)
+	}
+	return err
+}
+
+// awaitReach waits for all in p.reach while it arrives. If it gives up, it returns what the replica knows.
+func (p *position) awaitReach(ctx context.Context, db *database.DB, patience, most time.Duration) (known vector, isBehind bool, err error) {
 	began := time.Now()
 	moved, progress := began, int64(-1)
-	for len(p.reach) > 0 && !planted.Is(planted.TrustBehind) {
-		var known vector
+	for len(p.reach) > 0 && !planted.Is(planted.TrustBehind) && ctx.Err() == nil {
 		var received int64
 		if err := db.View(func(tx *storage.ReadTx) (err error) {
 			if known, err = knownIn(tx, db.Store()); err == nil {
@@ -28,18 +47,17 @@ func (p *position) catchUp(db *database.DB) error {
 			}
 			return err
 		}); err != nil || docstore.Contains(known, p.reach) {
-			return err
+			return nil, false, err
 		}
 		if received != progress {
 			moved, progress = time.Now(), received
 		}
-		if time.Since(moved) >= behindPatience || time.Since(began) >= behindWaitMax {
-			p.retract(known, db.ID())
-			return nil
+		if time.Since(moved) >= patience || time.Since(began) >= most {
+			return known, true, nil
 		}
 		<-time.After(behindPatience / 50) // rare and short, and not all that is waited for rings a bell
 	}
-	return nil
+	return nil, false, ctx.Err()
 }
 
 // received returns a number that grows while what the replica lacks is arriving.

@@ -1,0 +1,106 @@
+// ETL tasks, as the official clients define them. Those to another database run; the others lead to a closed port.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import net from "node:net";
+import { test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
+
+import { forEachClient, raw, save, User } from "./clients.mjs";
+import { Server } from "./server.mjs";
+
+const made = (Class, members) => Object.assign(new Class(), members);
+
+const start = async (t) => (await Server.start(t, ["--RunInMemory=true", "--Outgoing.AllowLoopback=true"])).url;
+
+// until returns what look has found. The suite's timeout ends it.
+async function until(t, look) {
+  for (;;) {
+    const found = await look();
+    if (found) return found;
+    await pause(10, null, { signal: t.signal });
+  }
+}
+
+async function closedPort() {
+  const listener = net.createServer().listen(0, "127.0.0.1");
+  await once(listener, "listening");
+  const { port } = listener.address();
+  await once(listener.close(), "close");
+  return port;
+}
+
+async function remove(store, id) {
+  const session = store.openSession();
+  await session.delete(id);
+  await session.saveChanges();
+}
+
+forEachClient((client, fresh) => {
+  test("documents go to another database, with and without a script, and again after a reset", async (t) => {
+    const url = await start(t);
+    const [source, copy] = [await fresh(t, url), await fresh(t, url)];
+    const send = (operation) => source.maintenance.send(operation);
+    const arrives = (id, name) => until(t, async () => (await copy.openSession().load(id))?.name === name);
+    await save(source, { "users/1": new User({ name: "Ada" }), "users/2": new User({ name: "Grace" }) });
+    await send(new client.PutConnectionStringOperation(made(client.RavenConnectionString, { name: "copy", database: copy.database, topologyDiscoveryUrls: [url] })));
+    const transform = made(client.Transformation, { name: "users", collections: ["Users"] });
+    const etl = made(client.RavenEtlConfiguration, { name: "etl", connectionStringName: "copy", transforms: [transform] });
+    const added = await send(new client.AddEtlOperation(etl));
+    await arrives("users/2", "Grace");
+    await remove(source, "users/2");
+    await arrives("users/2", undefined);
+
+    transform.script = "this.name = this.name.toUpperCase(); loadToUsers(this);";
+    const updated = await send(new client.UpdateEtlOperation(added.taskId, etl));
+    assert.ok(updated.taskId > added.taskId);
+    await save(source, { "users/3": new User({ name: "Edsger" }) });
+    await until(t, () => copy.openSession().load("users/3"));
+    await arrives("users/1", "Ada"); // a change is for later documents
+
+    await remove(copy, "users/3");
+    await send(new client.ResetEtlOperation("etl", "users"));
+    await arrives("users/1", "ADA");
+    await arrives("users/3", "EDSGER");
+
+    const info = await send(new client.GetOngoingTaskInfoOperation(updated.taskId, "RavenEtl"));
+    assert.deepEqual([info.taskState, info.taskConnectionStatus, info.destinationUrl, info.configuration.transforms[0].script], ["Enabled", "Active", url, transform.script]);
+    transform.script = "loadToUsers(";
+    await assert.rejects(send(new client.UpdateEtlOperation(updated.taskId, etl)), /transform "users"/);
+  });
+
+  test("tasks whose destinations do not answer are added, read, updated, reset and deleted", async (t) => {
+    const [store, port] = [await fresh(t, await start(t)), await closedPort()];
+    const send = (operation) => store.maintenance.send(operation);
+    await save(store, { "users/1": new User({ name: "Ada" }) });
+    const kinds = [
+      ["SqlEtl", "SqlEtlConfiguration", { sqlTables: [{ tableName: "Users", documentIdColumn: "Id", insertOnlyMode: false }] },
+        "SqlConnectionString", { factoryName: "System.Data.SqlClient", connectionString: `Data Source=127.0.0.1,${port};User ID=etl;Password=hunter2;Initial Catalog=dw` }],
+      ["OlapEtl", "OlapEtlConfiguration", { runFrequency: "0 * * * *", format: "Parquet", olapTables: [{ tableName: "Users", documentIdColumn: "Id" }] },
+        "OlapConnectionString", { s3Settings: { bucketName: "lake", awsAccessKey: "a", awsSecretKey: "hunter2", awsRegionName: "here", customServerUrl: `http://127.0.0.1:${port}`, forcePathStyle: true } }],
+      ["ElasticSearchEtl", "ElasticSearchEtlConfiguration", { elasticIndexes: [{ indexName: "Users", documentIdProperty: "Id" }] },
+        "ElasticSearchConnectionString", { nodes: [`http://127.0.0.1:${port}`] }],
+      ["QueueEtl", "QueueEtlConfiguration", { brokerType: "Kafka", queues: [{ name: "Users", deleteProcessedDocuments: true }] },
+        "QueueConnectionString", { brokerType: "Kafka", kafkaConnectionSettings: { bootstrapServers: `127.0.0.1:${port}` } }],
+      ["QueueEtl", "QueueEtlConfiguration", { brokerType: "RabbitMq" },
+        "QueueConnectionString", { brokerType: "RabbitMq", rabbitMqConnectionSettings: { connectionString: `amqp://etl:hunter2@127.0.0.1:${port}/` } }],
+    ];
+    for (const [type, Configuration, options, ConnectionString, to] of kinds) {
+      await send(new client.PutConnectionStringOperation(made(client[ConnectionString], { name: "to", ...to })));
+      const script = type === "OlapEtl" ? "loadToUsers(noPartition(), { name: this.name })" : "loadToUsers({ name: this.name })";
+      const transforms = [made(client.Transformation, { name: "users", collections: ["Users"], script })];
+      const etl = made(client[Configuration], { name: "etl", connectionStringName: "to", transforms, ...options });
+      const added = await send(new client.AddEtlOperation(etl));
+      const { taskId } = await send(new client.UpdateEtlOperation(added.taskId, etl));
+      await send(new client.ResetEtlOperation("etl", "users"));
+      const info = await send(new client.GetOngoingTaskInfoOperation(taskId, type));
+      assert.deepEqual([info.taskName, info.taskState, info.configuration.transforms[0].script], ["etl", "Enabled", script]);
+
+      const tried = await raw(store.urls[0], `/databases/${store.database}/admin/etl/test?name=etl`, { method: "POST", body: {} });
+      assert.match(JSON.stringify(tried.json.Results?.[0].Steps), /Ada/, tried.text);
+      assert.doesNotMatch((await raw(store.urls[0], `/databases/${store.database}/etl/stats`)).text + tried.text, /hunter2/);
+      await send(new client.DeleteOngoingTaskOperation(taskId, type));
+    }
+    assert.equal((await store.openSession().load("users/1")).name, "Ada");
+  });
+});

@@ -1,0 +1,177 @@
+package simulation_test
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
+)
+
+var etlSeedsFlag = flag.Int("etl-seeds", 0, "how many seeds TestETLFailovers runs")
+
+const etlTask = "export"
+
+// The owner of an ETL task is lost again and again under load, while its fenced destination fails, is late and loses commits. That ends with the last state of each document, and
+// gets no version twice.
+func TestETLFailovers(t *testing.T) {
+	if *etlSeedsFlag == 0 {
+		t.Skip("no -etl-seeds: see make etl-failovers")
+	}
+	for seed := *firstFlag; seed < *firstFlag+uint64(*etlSeedsFlag); seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Parallel()
+			if o := runSeed(t, "TestETLFailoverSeed", seed); o.failed {
+				t.Errorf("run TestETLFailoverSeed with -seed %d\n%s", seed, complaints(o.text))
+			}
+		})
+	}
+}
+
+// TestETLFailoverSeed runs one seed of TestETLFailovers in this process: go test ./test/simulation -run TestETLFailoverSeed -v -args -seed 7 -tell
+func TestETLFailoverSeed(t *testing.T) {
+	if *seedFlag == 0 {
+		t.Skip("no -seed")
+	}
+	simulate(t, func(w *world) {
+		w.isPatient = true
+		w.form(3)
+		w.export()
+		pause(joinedAfter)
+		w.network.SetWeather(clustertest.Weather{DelayMax: time.Duration(1+w.rand.IntN(5)) * time.Millisecond}, rand.New(rand.NewPCG(w.seed, 4)))
+		for range 10 {
+			w.loseExporter()
+		}
+		w.until("all members have the same", agreeWithin, func() string { return w.difference(3) })
+		w.checkExport(w.nodes[0].now())
+		seen := map[string]bool{}
+		for _, d := range w.exported.Record().Deliveries {
+			if version := d.ID + " " + d.ChangeVector; seen[version] {
+				w.t.Errorf("%s is loaded again in term %d", version, d.At.Term)
+			} else {
+				seen[version] = true
+			}
+		}
+	})
+}
+
+// export creates an ETL task for the orders. Its destination keeps positions, and one call in twenty fails.
+func (w *world) export() {
+	faults := rand.New(rand.NewPCG(w.seed, 9))
+	w.exported.Behave(func(b *loadtest.Behavior) {
+		b.Fenced = true
+		b.Fault = func(*load.Batch) loadtest.Fault {
+			if faults.IntN(20) > 0 {
+				return loadtest.Works
+			}
+			return []loadtest.Fault{loadtest.Down, loadtest.LostCommit, loadtest.LostCommit, loadtest.Late}[faults.IntN(4)]
+		}
+	})
+	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
+	defer cancel()
+	l := w.nodes[0].now()
+	to := connection.String{Name: etlTask, Type: connection.Raven, RavenSettings: connection.RavenSettings{Database: "copy", URLs: []string{"https://copy.invalid"}}}
+	_, err := l.PutConnectionString(ctx, "", dbName, to, false)
+	if err == nil {
+		_, err = l.PutETL(ctx, "", dbName, 0, fmt.Appendf(nil, `{"Name":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"all","Collections":["Orders"]}]}`, etlTask))
+	}
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// loseExporter cuts the power or the network of the owner at any moment, until another node has loaded a batch.
+func (w *world) loseExporter() {
+	writing, stop := context.WithCancel(w.t.Context())
+	defer w.clients.Wait()
+	defer stop()
+	w.clients.Go(func() { w.writeOrders(writing) })
+	pause(time.Duration(300_000+w.rand.IntN(700_000)) * time.Microsecond)
+	var owner *node
+	var term uint64
+	w.until("a node holds the task", agreeWithin, func() string {
+		for _, n := range w.nodes {
+			if t, err := n.now().Task(dbName, etlTask); err == nil && t.Task.Holder == n.now().NodeTag() {
+				owner, term = n, t.Task.Term
+				return ""
+			}
+		}
+		return "none does"
+	})
+	isCut := w.rand.IntN(3) == 0
+	if w.note("the owner %s is lost", owner.address); isCut {
+		w.network.Cut(owner.address)
+	} else {
+		owner.kill(memfs.CrashModes()[w.rand.IntN(len(memfs.CrashModes()))], w.rand.Uint64())
+	}
+	w.until("another node loads", 4*loadtest.LateBy, func() string {
+		if all := w.exported.Record().Deliveries; len(all) == 0 || all[len(all)-1].At.Term <= term {
+			return "none has"
+		}
+		return ""
+	})
+	if isCut {
+		w.network.Heal(owner.address)
+	} else {
+		owner.start()
+	}
+	pause(time.Duration(w.rand.IntN(2)*w.rand.IntN(800)) * time.Millisecond) // the task may move back meanwhile
+	stop()
+	w.until("the node is back", regroupWithin, w.notWhole)
+}
+
+// checkExport ends the faults of the destination. Then that gets the last state of each order, and keeps none that is gone.
+func (w *world) checkExport(l *life) {
+	w.exported.Behave(func(b *loadtest.Behavior) { b.Fault = nil })
+	for _, paused := range []bool{true, false} { // ends its backoff
+		w.until("the task is switched", agreeWithin, func() string {
+			if _, err := l.ChangeTask(w.t.Context(), "", dbName, etlTask, server.TaskChange{Paused: &paused}); err != nil {
+				return err.Error()
+			}
+			return ""
+		})
+		pause(100 * time.Millisecond)
+	}
+	w.until("the destination has all", agreeWithin, func() string { return w.notExported(l) })
+	pause(loadtest.LateBy) // what is late must change nothing
+	if why, complaints := w.notExported(l), w.exported.Record().Complaints; why != "" || len(complaints) > 0 {
+		w.t.Errorf("in the end: %s %q", why, complaints)
+	}
+}
+
+func (w *world) notExported(l *life) string {
+	db, latest := l.db(w.t.Context()), w.exported.Record().Latest("all")
+	if db == nil {
+		return l.node.address + " has the database not open"
+	}
+	if err := db.View(func(tx *storage.ReadTx) error {
+		for doc, err := range db.Store().InCollection(tx, "Orders", 0) {
+			if err != nil {
+				return err
+			}
+			has, _ := changevector.Parse(latest[strings.ToLower(doc.ID)].ChangeVector)
+			if want, _ := changevector.Parse(doc.ChangeVector); changevector.Compare(has, want) != changevector.Equal {
+				return fmt.Errorf("the destination has %s at %q, want %q", doc.ID, has, want)
+			}
+			delete(latest, strings.ToLower(doc.ID))
+		}
+		return nil
+	}); err != nil {
+		return err.Error()
+	}
+	if len(latest) > 0 {
+		return fmt.Sprintf("the deletes of %q were missed", sortedKeys(latest))
+	}
+	return ""
+}
