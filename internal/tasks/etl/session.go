@@ -83,7 +83,7 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 		}
 	})
 	if s.sequence = mark.Sequence; found.Guarantee == load.ExactlyOnce {
-		err = feed.AwaitHandled(ctx, s.o.DB, mark.Position)
+		err = feed.AwaitHandled(ctx, s.o.DB, s.pipe.transformer.Source(), mark.Position)
 	}
 	return mark.Position, err
 }

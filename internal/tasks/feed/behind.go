@@ -27,8 +27,17 @@ func (p *position) catchUp(db *database.DB) error {
 
 // AwaitHandled is for a consumer that minds a repeat more than a delay, before Open. It returns when the replica has the versions that a position has handled last, or when none of
 // them has arrived for some seconds. Errors are those of ctx and Open.
-func AwaitHandled(ctx context.Context, db *database.DB, text string) error {
+func AwaitHandled(ctx context.Context, db *database.DB, source Source, text string) error {
 	p, err := decode(text)
+	if err == nil && source.hasParts() { // then its cuts, too, hold only as far as the replica has come
+		err = db.View(func(tx *storage.ReadTx) error {
+			writers, err := writersIn(tx, db.Store())
+			for _, c := range p.cuts {
+				p.reach = changevector.Merge(p.reach, only(c.done, writers))
+			}
+			return err
+		})
+	}
 	if err == nil {
 		_, _, err = p.awaitReach(ctx, db, handledPatience, handledWaitMax)
 	}

@@ -32,8 +32,8 @@ const (
 	// behindPatience is how long a new owner waits for versions that were handled while none arrive, and behindWaitMax how long in all.
 	behindPatience = 100 * time.Millisecond
 	behindWaitMax  = 2 * time.Second
-	// handledPatience and handledWaitMax are the same for AwaitHandled. A replica that has just come back needs seconds to connect.
-	handledPatience = 5 * time.Second
+	// handledPatience and handledWaitMax are the same for AwaitHandled. A replica that has just come back may need seconds to find that its connections are dead.
+	handledPatience = 15 * time.Second
 	handledWaitMax  = time.Minute
 )
 
