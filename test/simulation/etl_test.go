@@ -4,12 +4,14 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	kind "github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
 	"github.com/rookerydb/rookery/internal/server"
@@ -166,6 +168,10 @@ func (w *world) notExported(l *life) string {
 			}
 			delete(latest, strings.ToLower(doc.ID))
 		}
+		maps.DeleteFunc(latest, func(id string, _ loadtest.Delivery) bool {
+			_, _, err := db.Store().Get(tx, id)
+			return kind.Of(err) == kind.Conflict // it is sent once that is resolved
+		})
 		return nil
 	}); err != nil {
 		return err.Error()
