@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/table/row"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
@@ -224,13 +225,22 @@ func FuzzForeignBatch(f *testing.F) {
 	kinds := map[bundle.Kind]bool{}
 	for _, item := range outgoing(f, source.DB) {
 		if item.ChangeVector = mockWrite; !kinds[item.Kind] {
-			f.Add(replication.BatchOf(item), false)
+			if r, _, err := row.Decode(item.Row); err == nil { // no fuzzer finds its checksum
+				f.Add(replication.BatchOf(item), false, r.Field(0), r.Field(1), r.Field(3), r.Field(4))
+			}
+			f.Add(replication.BatchOf(item), true, []byte{}, []byte{}, []byte{}, []byte{})
 		}
 		kinds[item.Kind] = true
 	}
 	source.MustClose()
-	f.Fuzz(func(t *testing.T, body []byte, keepsDeleted bool) {
+	f.Fuzz(func(t *testing.T, body []byte, keepsDeleted bool, place, key, from, data []byte) {
 		_, _, list, err := replication.DecodeForeign(body, &replication.Flow{PreventDeletions: keepsDeleted})
+		if len(list) == 1 && len(place) > 0 {
+			if r, _, notPart := row.Decode(list[0].Row); notPart == nil && r.Fields() == 5 {
+				list[0].Row = row.Append(nil, r.Kind(), place, key, r.Field(2), from, data)
+				_, _, list, err = replication.DecodeForeign(replication.BatchOf(list[0].Item), &replication.Flow{PreventDeletions: keepsDeleted})
+			}
+		}
 		if err != nil {
 			return
 		}

@@ -6,7 +6,9 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
@@ -116,10 +118,16 @@ func (s *saga) step() {
 		s.log.note("", "cut line %s", l.dials.Link)
 		l.cut()
 	case n < 6:
+		l.dials.Delay = time.Duration(max(0, s.rng.IntN(8)-5)) * time.Second
 		s.reconnect(l)
 	case n == 6 && s.rng.IntN(2) == 0:
 		s.log.note("", "clean %d", g.base)
 		g.clean()
+	case n == 7:
+		c, id := g.copies[s.rng.IntN(len(g.copies))], s.log.id()
+		s.log.note(c.tag, "remove the revisions of %s in %d", id, g.base)
+		s.log.group = g
+		s.log.check(c.db.Do(s.t.Context(), &database.RemoveRevisions{IDs: []string{id}, States: docstore.States{To: time.Now().Add(time.Hour)}, Most: 1 + s.rng.IntN(3)}))
 	default:
 		s.log.group = g
 		s.log.step()
