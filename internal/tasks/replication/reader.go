@@ -199,7 +199,7 @@ func walk(changes iter.Seq2[bundle.Change, error], b *batch, at *int64, upto int
 
 // isFull tells whether the batch has to end before a change, which may begin a transaction, and is the last of so many rows that were looked at.
 func (b *batch) isFull(begins bool, rows int) bool {
-	if b.Items >= transactionItemsMax || len(b.items) >= transactionBytesMax {
+	if b.Items >= transactionItemsMax || len(b.items) >= transactionBytesMax || b.rowsMax > 0 && rows > transactionItemsMax*skippedPerItem {
 		return true
 	}
 	if !begins && !b.cutsAnywhere && (b.Items > 0 || b.rowsMax == 0) {
