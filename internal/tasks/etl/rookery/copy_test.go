@@ -2,7 +2,6 @@ package rookery_test
 
 import (
 	"fmt"
-	"testing"
 
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -11,7 +10,8 @@ import (
 )
 
 // pipe returns a function that carries all changes from one site to another, in batches of a size.
-func pipe(t *testing.T, from, to *site, options load.Options) (carry func(size int)) {
+func pipe(from, to *site, options load.Options) (carry func(size int)) {
+	t := to.t
 	t.Helper()
 	db, err := from.node.Server.Database(t.Context(), from.name)
 	must(t, err)
@@ -60,11 +60,12 @@ func (s *site) measure(id, name, member string, day int) {
 	s.commands(fmt.Sprintf(`{"Type":"TimeSeries","Id":%q,"TimeSeries":{"Name":%q,%q:[{"Timestamp":%s,"From":%[4]s,"To":%[4]s,"Values":[%d]}]}}`, id, name, member, at, day))
 }
 
-func testCopy(t *testing.T, to *site) {
+func testCopy(to *site) {
+	t := to.t
 	from := newSite(t, to.node, 1)
 	options := to.options("")
 	options.Transform.ApplyToAllDocuments = true
-	carry := pipe(t, from, to, options)
+	carry := pipe(from, to, options)
 	same := func(size int) {
 		t.Helper()
 		carry(size)
@@ -99,9 +100,10 @@ func testCopy(t *testing.T, to *site) {
 	same(1)
 }
 
-func testScript(t *testing.T, to *site) {
+func testScript(to *site) {
+	t := to.t
 	from := newSite(t, to.node, 1)
-	carry := pipe(t, from, to, to.options(`
+	carry := pipe(from, to, to.options(`
 		if (this.open) {
 			loadToOrders({});
 			loadToCopies({likes: loadCounter('likes'), file: loadAttachment('a'), names: getCounters(), none: hasTimeSeries('no')})

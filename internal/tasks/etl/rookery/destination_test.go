@@ -17,15 +17,16 @@ import (
 // The cases share a node, and each has databases of its own.
 func TestDestination(t *testing.T) {
 	n := nodetest.Start(t, t.TempDir())
-	for name, test := range map[string]func(*testing.T, *site){
+	for name, test := range map[string]func(*site){
 		"repeat": testRepeat, "fence": testFence, "refused": testRefused, "lost response": testLostResponse, "moved": testMoved, "check": testCheck,
 		"copy": testCopy, "script": testScript,
 	} {
-		t.Run(name, func(t *testing.T) { test(t, newSite(t, n, 1)) })
+		t.Run(name, func(t *testing.T) { test(newSite(t, n, 1)) })
 	}
 }
 
-func testRepeat(t *testing.T, s *site) {
+func testRepeat(s *site) {
+	t := s.t
 	options := s.options("script", "Orders", "Lines")
 	options.Transform.DocumentIDPostfix = "/eu"
 	o := s.owner(options, 1)
@@ -52,7 +53,8 @@ func testRepeat(t *testing.T, s *site) {
 	}
 }
 
-func testFence(t *testing.T, s *site) {
+func testFence(s *site) {
+	t := s.t
 	old, next := s.owner(s.options("", "Orders"), 1), s.owner(s.options("", "Orders"), 2)
 	old.begin()
 	must(t, old.send("one", order("o", `{"n":1}`, "Orders")))
@@ -74,7 +76,8 @@ func testFence(t *testing.T, s *site) {
 	must(t, next.send("three"))
 }
 
-func testRefused(t *testing.T, s *site) {
+func testRefused(s *site) {
+	t := s.t
 	o := s.owner(s.options("script", "Orders", "Lines"), 1)
 	o.begin()
 	f := func(wrong load.Change, isNamed bool, want string) {
@@ -101,7 +104,8 @@ func testRefused(t *testing.T, s *site) {
 	}
 }
 
-func testLostResponse(t *testing.T, s *site) {
+func testLostResponse(s *site) {
+	t := s.t
 	p, options := s.proxy(), s.options("", "Orders")
 	options.Connection.URLs = []string{p.url + "/nothing", p.url}
 	o := s.owner(options, 1)
@@ -131,7 +135,8 @@ func testLostResponse(t *testing.T, s *site) {
 }
 
 // A large batch is sent without a look, and meets a document in another collection.
-func testMoved(t *testing.T, s *site) {
+func testMoved(s *site) {
+	t := s.t
 	s.commands(`{"Type":"PUT","Id":"o/7","Document":{"@metadata":{"@collection":"Quotes"}}},{"Type":"PUT","Id":"other","Document":{"@metadata":{"@collection":"Quotes"}}}`)
 	o := s.owner(s.options("", "Orders"), 1)
 	o.begin()
@@ -145,7 +150,8 @@ func testMoved(t *testing.T, s *site) {
 	}
 }
 
-func testCheck(t *testing.T, s *site) {
+func testCheck(s *site) {
+	t := s.t
 	f := func(change func(*load.Options), want string) {
 		t.Helper()
 		options := s.options("", "Orders")
