@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
+	"net/url"
+	"strings"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
@@ -55,17 +58,34 @@ func lacksConnection(d *state.Database, t state.OngoingTask) error {
 // nodeFor returns what this node gives to a string that Connection has returned.
 func (s *Server) nodeFor(d *state.Database, c connection.String) load.Node {
 	stored, _ := d.ConnectionString(nameOfConnection(c))
-	return s.nodeWith(d, stored.ByOperator && c.UsesNodeCertificate())
+	return s.nodeWith(d, c, stored.ByOperator)
 }
 
-func (s *Server) nodeWith(d *state.Database, ownCertificate bool) load.Node {
+func (s *Server) nodeWith(d *state.Database, c connection.String, approved bool) load.Node {
 	node := load.Node{Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name)}
 	if s.security != nil {
-		if node.RootCAs = s.security.RootCAs(); ownCertificate {
+		if node.RootCAs = s.security.RootCAs(); approved && c.UsesNodeCertificate() {
 			node.Certificate = s.security.OwnCertificate
 		}
 	}
+	if c.Type == connection.Raven {
+		node.Policy.Nodes = s.nodesOnLoopback()
+	}
 	return node
+}
+
+// nodesOnLoopback lets tasks reach the other databases of a cluster on one machine. They get no more there than their author: either it asks who connects, or it asks nobody.
+func (s *Server) nodesOnLoopback() (list []netip.AddrPort) {
+	for _, n := range s.cluster.State().Nodes {
+		u, err := url.Parse(n.URL)
+		if err != nil || s.security != nil && u.Scheme != "https" {
+			continue
+		}
+		if at, err := netip.ParseAddrPort(strings.Replace(u.Host, "localhost:", "127.0.0.1:", 1)); err == nil && at.Addr().IsLoopback() {
+			list = append(list, at)
+		}
+	}
+	return list
 }
 
 // driverFor returns the driver that a connection string needs. The error is a *connection.InvalidError.
@@ -103,7 +123,7 @@ func (s *Server) TestConnection(ctx context.Context, database string, test Conne
 		old, _ := d.ConnectionString(nameOfConnection(sent))
 		var approved bool
 		c, approved, err = s.completeConnection(d, old, sent, test.ByOperator)
-		node = s.nodeWith(d, approved && c.UsesNodeCertificate())
+		node = s.nodeWith(d, c, approved)
 	}
 	if err != nil {
 		return load.Report{}, err

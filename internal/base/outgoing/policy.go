@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -27,6 +28,8 @@ const (
 type Policy struct {
 	AllowLoopback bool
 	Allowed       []Rule // if there are any, one has to match; none allows what is refused otherwise
+	// Nodes are loopback addresses that need no AllowLoopback.
+	Nodes []netip.AddrPort
 
 	// Resolve and Connect are those of the operating system if they are nil. Connect only gets IP addresses.
 	Resolve func(ctx context.Context, host string) ([]netip.Addr, error)
@@ -40,7 +43,7 @@ func (p Policy) Dial(ctx context.Context, network, address string) (net.Conn, er
 	if err != nil {
 		return nil, err
 	}
-	addrs, err := p.check(ctx, host)
+	addrs, err := p.check(ctx, host, port)
 	if err != nil {
 		return nil, err
 	}
@@ -67,10 +70,15 @@ func (p Policy) Transport(settings *tls.Config) *http.Transport {
 }
 
 // check returns the addresses of host, if all of them are allowed.
-func (p Policy) check(ctx context.Context, host string) ([]netip.Addr, error) {
+func (p Policy) check(ctx context.Context, host, port string) ([]netip.Addr, error) {
 	addrs, err := p.resolve(ctx, host)
 	if err != nil {
 		return nil, err
+	}
+	for _, node := range p.Nodes {
+		if !p.AllowLoopback && strconv.Itoa(int(node.Port())) == port && slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == node.Addr() }) {
+			addrs, p.AllowLoopback = []netip.Addr{node.Addr()}, true // at the name's other addresses, another program may have the port
+		}
 	}
 	for _, addr := range addrs {
 		plain := addr.WithZone("").Unmap() // a prefix contains no address with a zone

@@ -122,3 +122,17 @@ func TestTransport_ChecksRedirects(t *testing.T) {
 		t.Errorf("got %v, want a refusal of inner.test", err)
 	}
 }
+
+func TestDial_NodesNeedNoAllowLoopback(t *testing.T) {
+	at := func(text string) outgoing.Policy { return outgoing.Policy{Nodes: []netip.AddrPort{netip.MustParseAddrPort(text)}} }
+	n := &network{answers: []string{"::1 127.0.0.1"}}
+	if _, _ = n.attach(at("127.0.0.1:443")).Dial(t.Context(), "tcp", "localhost:443"); fmt.Sprint(n.dialed) != "[127.0.0.1:443]" {
+		t.Errorf("dialed %v, want the node alone", n.dialed)
+	}
+	wantDial(t, at("127.0.0.1:444"), "localhost", "127.0.0.1", "AllowLoopback")
+	wantDial(t, at("127.0.0.2:443"), "localhost", "127.0.0.1", "AllowLoopback")
+	listed := at("127.0.0.1:443")
+	rule, _ := outgoing.ParseRule("example.com")
+	listed.Allowed = []outgoing.Rule{rule}
+	wantDial(t, listed, "localhost", "127.0.0.1", "AllowedHosts")
+}
