@@ -34,7 +34,7 @@ func (u *unit) newETL(s *Server) *etl.Runner {
 			if e.Recovered {
 				severity = Good
 			}
-			s.noteRepeated(Event{Kind: TaskEvent, Severity: severity, Node: s.NodeTag(), Database: u.record.Name, Text: e.Text})
+			s.note(Event{Kind: TaskEvent, Severity: severity, Node: s.NodeTag(), Database: u.record.Name, Text: e.Text})
 		},
 	})
 }

@@ -29,6 +29,8 @@ const (
 const (
 	// backoffMin is the first pause after a failure.
 	backoffMin = time.Second
+	// outageAfter is how many failures in a row make an event: a destination that drops a connection now and then must not fill the log.
+	outageAfter = 3
 	// beginTimeout, loadTimeout and fileTimeout end calls that a driver does not end itself. The last is for Parquet files.
 	beginTimeout = 2 * time.Minute
 	loadTimeout  = 10 * time.Minute

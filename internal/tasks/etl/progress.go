@@ -25,6 +25,7 @@ type Standing struct {
 	Note      string         `json:",omitempty"` // of the destination
 	RanAt     time.Time      `json:",omitzero"`  // when the last scheduled run began that came to its end
 	NextTry   time.Time      `json:",omitzero"`  // not zero while the transform waits after a failure
+	Outage    bool           `json:",omitempty"` // the event log has been told that it keeps failing
 	Paused    bool           `json:",omitempty"` // it has paused the task, for LastError
 	LastError Failure        `json:",omitzero"`
 }
@@ -109,7 +110,7 @@ func (p Progress) Restarted(db *database.DB, transforms []definition.Transform, 
 		}
 		old := p.Of(t.Name)
 		p = slices.DeleteFunc(p, func(s Standing) bool { return strings.EqualFold(s.Name, t.Name) })
-		p = append(p, Standing{Name: t.Name, Mark: Mark{Epoch: newEpoch(), Position: position}, Guarantee: old.Guarantee, Note: old.Note})
+		p = append(p, Standing{Name: t.Name, Mark: Mark{Epoch: newEpoch(), Position: position}, Guarantee: old.Guarantee, Note: old.Note, Outage: old.Outage})
 	}
 	return p, nil
 }

@@ -87,15 +87,18 @@ func NextRun(schedule string, s Standing) time.Time {
 func (w *worker) failed(err error) time.Duration {
 	w.failures++
 	wait, now := backoff(w.failures, w.o.Settings.BackoffMax, err), w.o.Now().UTC()
-	text, isNew := message(w.task.Connection.Redact(err).Error()), false
+	text, isNew, isOutage := message(w.task.Connection.Redact(err).Error()), false, false
 	w.change(w.pipe.name, func(s *Standing) {
 		if isNew = s.NextTry.IsZero(); isNew || s.LastError.Message != text {
 			s.LastError = Failure{At: now, Message: text}
 		}
-		s.NextTry = now.Add(wait)
+		isOutage = !s.Outage && w.failures >= outageAfter
+		s.NextTry, s.Outage = now.Add(wait), s.Outage || isOutage
 	})
 	if isNew {
 		w.o.Logger.Warn("an ETL task cannot load, and keeps trying", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name, "err", text)
+	}
+	if isOutage {
 		w.o.Note(Event{Text: fmt.Sprintf("ETL task %s cannot load to %s, and keeps trying", w.task.Definition.Name, w.task.Connection.Name)})
 	}
 	return wait
@@ -103,10 +106,12 @@ func (w *worker) failed(err error) time.Duration {
 
 // gotOn says that the destination has taken a batch, or has answered and needs none.
 func (w *worker) gotOn() {
-	wasFailing := false
-	w.change(w.pipe.name, func(s *Standing) { wasFailing, s.NextTry = !s.NextTry.IsZero(), time.Time{} })
-	if w.failures = 0; wasFailing {
+	var was Standing
+	w.change(w.pipe.name, func(s *Standing) { was, s.NextTry, s.Outage = *s, time.Time{}, false })
+	if w.failures = 0; !was.NextTry.IsZero() {
 		w.o.Logger.Info("an ETL task loads again", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name)
+	}
+	if was.Outage {
 		w.o.Note(Event{Text: fmt.Sprintf("ETL task %s loads to %s again", w.task.Definition.Name, w.task.Connection.Name), Recovered: true})
 	}
 }
