@@ -68,7 +68,7 @@ func (h *handler) discardETLDeadLetters(r *request) error {
 	})
 }
 
-// etlDeadLetters returns those of the task that the request names, or of one of its transforms. That need not exist any more.
+// etlDeadLetters returns those of the task that the request names, or of one of its transforms.
 func (h *handler) etlDeadLetters(r *request) (deadletter.List, error) {
 	name := r.params.get("name")
 	if name == "" {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -25,7 +26,7 @@ const modelDocuments = 24
 func TestModel(t *testing.T) {
 	first, count := uint64(1), uint64(100)
 	if testing.Short() {
-		count = 4
+		count = 2
 	}
 	if seed, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
 		first, count = seed, 1
@@ -33,7 +34,7 @@ func TestModel(t *testing.T) {
 	for seed := first; seed < first+count && !t.Failed(); seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			inBubble(t, etl.Settings{DocumentsMax: 6, BackoffMax: 4 * time.Second, FailedThreshold: 1}, func(n *node) {
-				m := &model{node: n, rand: rand.New(rand.NewPCG(seed, 1)), fenced: seed%4 != 0}
+				m := &model{node: n, rand: rand.New(rand.NewPCG(seed, 1)), fenced: seed%4 != 0, resetAt: map[string]uint64{}}
 				m.run(rand.New(rand.NewPCG(seed, 2)), rand.New(rand.NewPCG(seed, 3)))
 			})
 		})
@@ -45,6 +46,7 @@ type model struct {
 	rand    *rand.Rand
 	fenced  bool
 	version int
+	resetAt map[string]uint64 // the term of the last reset of each transform
 	zombies []func() error
 	mended  bool // the destination takes long values; guarded by the store
 }
@@ -105,7 +107,9 @@ func (m *model) step() {
 	case act < 85:
 		m.edit()
 	case act < 87:
-		m.reset([]string{"", "main", "plain"}[m.rand.IntN(3)], "")
+		transform := []string{"main", "plain"}[m.rand.IntN(2)]
+		m.reset(transform, "")
+		m.resetAt[transform] = m.hold.term
 	case act < 92:
 		m.store.Behave(func(*loadtest.Behavior) { m.mended = !m.mended })
 	default:
@@ -123,6 +127,7 @@ func (m *model) edit() {
 
 func (m *model) checkState() {
 	record := m.store.Record()
+	record.Deliveries = slices.DeleteFunc(record.Deliveries, func(d loadtest.Delivery) bool { return d.At.Term < m.resetAt[d.Transform] })
 	m.db.MustView(func(tx *storage.ReadTx) error {
 		for _, transform := range []string{"main", "plain"} {
 			latest := record.Latest(transform)

@@ -108,9 +108,11 @@ func (p Progress) Restarted(db *database.DB, transforms []definition.Transform, 
 		if err != nil {
 			return nil, err
 		}
-		old := p.Of(t.Name)
-		p = slices.DeleteFunc(p, func(s Standing) bool { return strings.EqualFold(s.Name, t.Name) })
-		p = append(p, Standing{Name: t.Name, Mark: Mark{Epoch: newEpoch(), Position: position}, Guarantee: old.Guarantee, Note: old.Note, Outage: old.Outage})
+		if p.index(t.Name) < 0 {
+			p = append(p, Standing{Name: t.Name})
+		}
+		s := &p[p.index(t.Name)]
+		s.Mark, s.RanAt, s.NextTry = Mark{Epoch: newEpoch(), Position: position}, time.Time{}, time.Time{}
 	}
 	return p, nil
 }

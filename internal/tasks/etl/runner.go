@@ -124,9 +124,25 @@ func (p *pass) begin(ctx context.Context) (workers []*worker, err error) {
 		}
 		p.progress = append(p.progress, s)
 	}
+	if err := p.clearRemoved(ctx, saved); err != nil {
+		return nil, err
+	}
 	p.hold.Advance(p.progress.String())
 	p.hold.Report(p.failure())
 	return workers, p.hold.Save(ctx)
+}
+
+// clearRemoved removes the dead letters of the transforms that the task no longer has: nothing could send them.
+func (p *pass) clearRemoved(ctx context.Context, saved Progress) error {
+	for _, s := range saved {
+		if s.Name == "" || p.progress.index(s.Name) >= 0 {
+			continue
+		}
+		if _, err := (deadletter.List{DB: p.o.DB, Task: p.task.Key, Script: s.Name}).Clear(ctx); err != nil {
+			return fmt.Errorf("remove the dead letters of transform %s: %w", s.Name, err)
+		}
+	}
+	return nil
 }
 
 func (p *pass) standing(name string) Standing {

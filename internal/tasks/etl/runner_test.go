@@ -55,6 +55,11 @@ func TestRun_KeepsWrongDocumentsAsDeadLetters(t *testing.T) {
 		if s := n.status(); s.Processed != 39 || s.State != etl.Idle || s.Batches[0].Failed != 3 {
 			t.Errorf("got %+v", s)
 		}
+		n.put("orders/3", `"Bad":true`)
+		n.want(39, 1)
+		n.def.Transforms = []definition.Transform{{Name: "other", Collections: []string{"Users"}}}
+		n.start()
+		n.want(39, 0)
 	})
 }
 
