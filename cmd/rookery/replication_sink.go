@@ -97,6 +97,8 @@ func (f *sinkFlags) add(cmd *cobra.Command, db remoteDatabase, args []string) (e
 	sink := map[string]any{"HubName": hub, "Mode": mode, "AllowedHubToSinkPaths": f.hubToSink, "AllowedSinkToHubPaths": f.sinkToHub}
 	if b.Certificate != "" {
 		sink["AccessName"], sink["CertificateWithPrivateKey"] = b.AccessName, b.Certificate
+	} else if f.certFile+f.keyFile != "" {
+		sink["CertificateWithPrivateKey"] = nil // one that a replaced task has would go first
 	}
 	return f.put(cmd, db, link{kind: sinkType, name: "sink-of-" + hub, to: to, path: "/admin/tasks/sink-pull-replication", member: "PullReplicationAsSink", definition: sink})
 }
