@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/test/nodes"
 	"github.com/rookerydb/rookery/test/outside"
 )
 
@@ -92,4 +93,20 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	if log := b.run("audit", "list", b.url, "-o", "ndjson"); !strings.Contains(log, "GET /replication/connect") || !strings.Contains(log, "101") {
 		t.Errorf("the audit log lacks the connection:\n%s", log)
 	}
+}
+
+func TestDestination_IsFoundByANodeWithoutAReplica(t *testing.T) {
+	to := group{nodes.Start(t, nodes.Options{Binary: binary(t), Replicas: 1}), t}
+	from := startPlain(t)
+	from.run("replication", "add", from.shop, to.PublicURLs()[2]+"/"+nodes.Database)
+	from.awaitStatus("Connected to " + to.PublicURLs()[0])
+}
+
+func TestDestination_NeedsTheClusterVersion(t *testing.T) {
+	t.Parallel()
+	from, to := startPlain(t), start(t, nil, "--ServerUrl=http://127.0.0.1:0", "--Cluster.MaximalAllowedClusterVersion=4").withShop()
+	from.put("1", "x")
+	from.run("replication", "add", from.shop, to.shop)
+	from.awaitStatus("needs cluster version 5")
+	to.lacks("x")
 }
