@@ -131,11 +131,7 @@ func (h *handler) putServerWideReplication(r *request) error {
 	if r.audit != nil { // the addresses have been checked, and have no credentials
 		r.audit.Target = strings.TrimSpace(r.audit.Target + " Target=" + clip(string(memberOf(text, "TopologyDiscoveryUrls"))))
 	}
-	return r.changedServerWide(done)
-}
-
-func (r *request) changedServerWide(done server.ChangedOngoing) error {
-	return r.changedBackup(server.ChangedBackup{Name: done.Name, ID: done.ID, Index: done.Index})
+	return r.changedBackup(server.ChangedBackup(done))
 }
 
 // isAboutReplication tells the two types of server-wide tasks apart. Without a type, it is a backup.
@@ -180,5 +176,5 @@ func (h *handler) deleteServerWideTask(r *request) error {
 	if err != nil {
 		return err
 	}
-	return r.changedServerWide(done)
+	return r.changedBackup(server.ChangedBackup(done))
 }
