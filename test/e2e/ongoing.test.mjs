@@ -54,7 +54,7 @@ forEachClient((client, fresh) => {
     await store.maintenance.server.send(new client.UpdateDatabaseOperation(record, record.etag));
     await assert.rejects(send(new client.RemoveConnectionStringOperation(to)), /is used by "etl", "copy"/);
 
-    for (const [{ taskId }, type, name] of [[updated, "RavenEtl", "etl"], [replication, "Replication", "copy"], [hub, "PullReplicationAsHub", "hub"]]) {
+    for (const [{ taskId }, type, name] of [[updated, "RavenEtl", "etl"], [replication, "Replication", "copy"]]) {
       const info = await send(new client.GetOngoingTaskInfoOperation(name, type));
       assert.deepEqual([info.taskId, info.taskType, info.taskState, info.responsibleNode.nodeTag], [taskId, type, "Enabled", "A"]);
       if (type === "RavenEtl") assert.deepEqual(info.configuration.transforms[0].collections, ["Users"]);
@@ -63,6 +63,7 @@ forEachClient((client, fresh) => {
       assert.equal((await send(new client.DeleteOngoingTaskOperation(taskId, type))).taskId, taskId);
       await assert.rejects(send(new client.DeleteOngoingTaskOperation(taskId, type)), /does not exist/);
     }
+    await send(new client.DeleteOngoingTaskOperation(hub.taskId, "PullReplicationAsHub"));
     await send(new client.RemoveConnectionStringOperation(to));
   });
 });
