@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -29,8 +28,14 @@ func (o ongoing) run(ctx context.Context, hold *job.Task) error {
 	if o.def.ConnectionString.Type == "" {
 		return run(ctx, o, hold)
 	}
+	if err := lacksConnection(o.d, o.def); err != nil { // only a decision mends that, and it ends this pass
+		o.s.log.Warn("a task waits for its credentials", "db", o.d.Name, "task", o.def.Name, "err", err)
+		hold.Report(err)
+		<-ctx.Done()
+		return nil
+	}
 	to, _, err := o.connect()
-	if err = cmp.Or(err, lacksConnection(o.d, o.def)); err != nil {
+	if err != nil {
 		return err
 	}
 	return to.Redact(run(ctx, o, hold))
