@@ -24,7 +24,7 @@ var shellWord = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']+`)
 
 // callsIn returns the arguments of each call of the program in a line for a shell.
 func callsIn(line string) (calls [][]string) {
-	for _, rest := range strings.Split(line, "rookery ")[1:] {
+	for _, rest := range strings.Split(strings.ReplaceAll(line, "--rookery ", "--rookery="), "rookery ")[1:] {
 		if strings.Contains(line, "$(rookery "+rest) {
 			rest = rest[:strings.LastIndex(rest, ")")]
 		}
