@@ -112,8 +112,8 @@ func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
 		t.Helper()
 		n.want(http.StatusNotImplemented, method, path, "").wantError(t, "NotSupportedException", "does not support "+feature+":")
 	}
-	f("PUT", "/databases/db1/Admin/ETL?id=0", "ETL")
-	f("POST", "/databases/db1/admin/etl/raven/test", "ETL")
+	f("PUT", "/databases/db1/Admin/AI?id=0", "AI agents")
+	f("POST", "/databases/db1/admin/etl/raven/test", "RavenDB's own tests of ETL tasks")
 	f("DELETE", "/databases/db1/admin/tasks?id=1&type=GenAi", "tasks of the type GenAi")
 	f("GET", "/databases/db1/task?key=1&type=GenAi", "tasks of the type GenAi")
 	n.want(http.StatusBadRequest, "GET", "/databases/db1/etlx", "").wantError(t, "RouteNotFoundException", "")
