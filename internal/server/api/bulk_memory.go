@@ -30,6 +30,9 @@ func (m *bulkMemory) parseObject(text []byte) (jsondoc.Value, error) {
 // document returns v, a part of the request, as a document.
 func (m *bulkMemory) document(v jsondoc.Value) jsondoc.Doc {
 	start := len(m.documents)
+	if start == 0 && len(m.body) > keepBytesMax { // to grow by steps would copy a large batch several times
+		m.documents = make([]byte, 0, len(m.body))
+	}
 	m.documents = m.parser.AppendValue(m.documents, v) // those before may stay in older memory
 	return m.documents[start:len(m.documents):len(m.documents)]
 }
