@@ -10,7 +10,6 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/config"
-	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
@@ -45,7 +44,7 @@ func TestQueueSink_Routes(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := startNodeOf(t, api.New, server.Options{
-		Config: cfg, FS: memfs.New(), Consumers: consume.Drivers{load.RabbitMQ: func(consume.Options) (consume.Consumer, error) { return broker, nil }},
+		Config: cfg, FS: memfs.New(), Consumers: consume.Drivers{"RabbitMQ": func(consume.Options) (consume.Consumer, error) { return broker, nil }},
 	})
 	sink := func(more string) string {
 		return `{"Name":"in","ConnectionStringName":"mq",` + more + `"Scripts":[{"Queues":["q"],"Script":"put('users/' + this.N, this)"}]}`

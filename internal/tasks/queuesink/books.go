@@ -77,7 +77,7 @@ func (b books) putOffsets(tx *storage.WriteTx, store *bundle.Store, o *offsets) 
 }
 
 func putOwn(tx *storage.WriteTx, store *bundle.Store, id string, data jsondoc.Doc) error {
-	in := docstore.Put{ID: id, Data: data, SkipUnchanged: true, Separator: docstore.NoSeparator}
+	in := docstore.Put{ID: id, Data: data, Separator: docstore.NoSeparator}
 	_, err := store.Put(tx, in)
 	if _, taken := errors.AsType[*docstore.CollectionMismatchError](err); taken { // a stray document under this ID must not stop the task for good
 		if _, _, err = store.Delete(tx, id, docstore.Any()); err == nil {

@@ -130,6 +130,9 @@ func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error
 		c.failed, record.Put = append(c.failed, true), []deadletter.Entry{letter}
 		return record.Run(tx, store)
 	default:
+		if err := c.noteBeginning(tx, store); err != nil {
+			return err
+		}
 		if _, err := it.plan.Apply(tx, store); err != nil {
 			c.refusedAt = c.done
 			return err
@@ -144,6 +147,17 @@ func (c *commit) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error
 		record.Remove = []deadletter.Key{it.retried.Key()}
 	}
 	return record.Run(tx, store)
+}
+
+func (c *commit) noteBeginning(tx storage.Tx, store *bundle.Store) error {
+	if c.beganAt.Load() != nil {
+		return nil
+	}
+	etag, err := store.LastEtag(tx)
+	if err == nil {
+		c.beganAt.Store(&etag)
+	}
+	return err
 }
 
 // settle leaves an item with a plan that holds, or with a failure on what is there now.

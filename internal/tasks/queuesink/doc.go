@@ -4,5 +4,5 @@
 // a batch, and commit.go is the command that writes it, together with the offsets and the IDs of the messages (books.go). A message that fails becomes a dead letter, which holds all of
 // it (letter.go, retry.go). Try runs a script without writing. See docs/adr/0100-message-brokers.md.
 //
-// Run has a goroutine for each script, one for retries, and one that removes old IDs (expire.go). They end before it returns. They share only the status (status.go), which has one lock.
+// Run has a goroutine for each script, one for retries, and one that removes old IDs (expire.go). They end before it returns. The one lock is that of the status (status.go).
 package queuesink

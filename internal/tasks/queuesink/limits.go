@@ -42,6 +42,8 @@ const (
 	backoffMax = time.Minute
 	// catchUpMax bounds how long a new owner waits for the last writes of the one before, which may be lost with it.
 	catchUpMax = 30 * time.Second
+	// hearOthersMax bounds how long a pass waits for replicas that are not connected. It adds to each failover.
+	hearOthersMax = 2 * time.Second
 	// copiesWaitMax bounds the wait for the further replicas once one has a batch. Any of them may be the next owner.
 	copiesWaitMax = 250 * time.Millisecond
 	// farewellMax bounds how long a pass that is told to end still tries to acknowledge what it has stored.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -24,12 +25,18 @@ type Options struct {
 	Key        uint64 // of the task, for good
 	Definition Definition
 	Task       Task
-	Replicas   feed.Replicas // nil: there are none
+	Replicas   Replicas // nil: there are none
 	// Consumer makes one for the queues of a script, without connecting.
 	Consumer func(queues []string) (consume.Consumer, error)
 	// Redact takes the secrets of the connection string out of an error.
 	Redact func(error) error
 	Logger *slog.Logger
+}
+
+// Replicas is what a sink needs of a *replication.Set.
+type Replicas interface {
+	feed.Replicas
+	WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{})
 }
 
 // Task is what a sink needs of a *job.Task.
@@ -49,6 +56,7 @@ type sink struct {
 	letters deadletter.List
 	restart Restart
 	status  *status
+	beganAt atomic.Pointer[int64] // the database's etag before the first write of a script; nil until then
 }
 
 // pauseError is a failure that waiting does not end.
@@ -59,6 +67,7 @@ func Run(ctx context.Context, o Options) error {
 	s := &sink{Options: o, books: booksOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatus(o.Task)}
 	s.restart = s.status.now.Restart
 	s.catchUp(ctx)
+	s.hearOthers(ctx)
 	working, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	var all sync.WaitGroup
@@ -91,6 +100,23 @@ func (s *sink) catchUp(ctx context.Context) {
 	if err := s.DB.AwaitKnown(patience, written); err != nil && ctx.Err() == nil {
 		s.Logger.Warn("queue sink goes on without the last writes of its previous owner", "err", err)
 		s.status.change(func() { s.status.now.Written = "" })
+	}
+}
+
+// hearOthers waits a moment for what the other replicas have written. One that starts together with this node may have a batch that it has neither sent nor told the cluster of.
+func (s *sink) hearOthers(ctx context.Context) {
+	patience, cancel := context.WithTimeout(ctx, hearOthersMax)
+	defer cancel()
+	for s.Replicas != nil {
+		written, complete, changed := s.Replicas.WrittenElsewhere()
+		if s.DB.AwaitKnown(patience, written) != nil || complete {
+			return
+		}
+		select {
+		case <-changed:
+		case <-patience.Done():
+			return
+		}
 	}
 }
 

@@ -102,6 +102,21 @@ func TestRun_WaitsForTheWritesOfTheOwnerBefore(t *testing.T) {
 	})
 }
 
+func TestRun_TrustsAnotherOwnersIDsOnlyFromBeforeItsOwnWrites(t *testing.T) {
+	run(t, counting, func(w *world) {
+		w.connecting = true
+		w.send(`a={"By":1}`, `b={"By":10}`)
+		w.start()
+		w.db.MustDo(receipt{"a", 1})
+		w.set(func() { w.connecting = false })
+		w.want("count", `{"N":10}`)
+
+		w.db.MustDo(receipt{"c", 2}) // its count has lost against the one above
+		w.send(`c={"By":100}`, `a={"By":1}`, `b={"By":10}`, `c={"By":100}`)
+		w.want("count", `{"N":110}`)
+	})
+}
+
 func TestRun_WritesNothingOnceDeposed(t *testing.T) {
 	run(t, counting, func(w *world) {
 		w.onConfirm = func() error { return errors.New("deposed") }

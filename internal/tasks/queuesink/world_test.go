@@ -11,7 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -39,6 +42,7 @@ type world struct {
 	next, acked int
 	opens       int
 	down        error
+	connecting  bool
 	losesAcks   bool
 	copied      int64
 	position    string
@@ -227,6 +231,27 @@ func (w *world) Copied() (etag int64, live bool, changed <-chan struct{}) {
 func (w *world) CopiedByAll() int64 {
 	etag, _, _ := w.Copied()
 	return etag
+}
+
+func (w *world) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
+	w.locked(func() { complete, changed = !w.connecting, w.changed })
+	return nil, complete, changed
+}
+
+// receipt is the command by which that of a message arrives from the other replica.
+type receipt struct {
+	id   string
+	etag int
+}
+
+func (r receipt) SizeBytes() int { return 0 }
+
+func (r receipt) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	data, _ := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"@queue-sinks"}}`))
+	_, err := store.Documents().Apply(tx, docstore.Incoming{
+		ID: queuesink.ReceiptID(taskKey, &consume.Message{Queue: "q", ID: r.id}), ChangeVector: fmt.Sprintf("B:%d-1123456789012345678901", r.etag), At: time.Now(), Data: data,
+	}, nil)
+	return err
 }
 
 // The task.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -85,11 +86,17 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 }
 
 // isDuplicate tells whether a message with the ID of m is stored. receiptID is empty if that is not asked of m.
+//
+// An earlier owner's receipt does not count if it has arrived after this pass began to write: what came with it may have lost a conflict with those writes.
 func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string, seen bool, err error) {
 	if m.ID == "" || s.Definition.Window() == 0 {
 		return "", false, nil
 	}
 	receiptID = s.books.receiptID(m)
-	_, seen, err = s.DB.Store().Get(tx, receiptID)
+	d, seen, err := s.DB.Store().Get(tx, receiptID)
+	if began := s.beganAt.Load(); seen && began != nil && d.Etag > *began {
+		vector, _ := changevector.Parse(d.ChangeVector) // it is the store's
+		seen = vector.Etag(s.DB.Store().Owner()) > *began
+	}
 	return receiptID, seen, err
 }

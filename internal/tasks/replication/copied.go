@@ -1,6 +1,10 @@
 package replication
 
-import "math"
+import (
+	"math"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+)
 
 // Copied returns an etag such that a connected copy durably has all that was written here in the snapshot that ends there: math.MaxInt64 if there are no other copies. live says
 // whether one is connected that is not being filled. changed is closed when either may be different.
@@ -36,6 +40,25 @@ func (s *Set) CopiedByAll() int64 {
 		l.mu.Unlock()
 	}
 	return etag
+}
+
+// WrittenElsewhere returns how far each connected copy had written when it last answered. complete says that all have. changed is closed when either may be different.
+func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.confirmed == nil {
+		s.confirmed = make(chan struct{})
+	}
+	complete = s.follows
+	for tag, l := range s.links {
+		l.mu.Lock()
+		if etag := l.known.Etag(tag, l.member.Replica); l.state.Connected && etag > 0 {
+			written = written.With(tag, etag, l.member.Replica)
+		}
+		complete = complete && l.state.Connected
+		l.mu.Unlock()
+	}
+	return written, complete, s.confirmed
 }
 
 // drain notes that all of a snapshot that was written here has been sent and confirmed. Durable stays behind that when the last changes have come from other copies.
