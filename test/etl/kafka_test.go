@@ -100,7 +100,7 @@ func TestKafka_ShowsNothingOfARefusedBatch(t *testing.T) {
 	o := kafkaOptions(broker)
 	o.Targets = append(o.Targets, "absent")
 	d := brokerBegin(t, kafka.NewDestination, o)
-	brokerRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`), brokerChange(t, 2, "small", `{"a":"`+strings.Repeat("x", 2000)+`"}`)), "max.message.bytes")
+	_ = brokerRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 1, "t", `{}`), brokerChange(t, 2, "small", `{"a":"`+strings.Repeat("x", 2000)+`"}`)), "max.message.bytes")
 	if r := brokerRefused(t, send(t, d, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`), brokerChange(t, 4, "computed", `{}`)), "does not exist"); len(r.Changes) != 1 || r.Changes[1] == nil {
 		t.Errorf("got %+v", r)
 	}

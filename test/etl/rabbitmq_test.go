@@ -142,7 +142,7 @@ func TestRabbitMQ_RefusesWhatItCannotDeliver(t *testing.T) {
 	if r := brokerRefused(t, send(t, d, load.Checkpoint{}, routed(2, exchange, "good", large), routed(3, exchange, "good", `{}`)), "takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
 		t.Errorf("got %+v", r)
 	}
-	brokerRefused(t, send(t, d, load.Checkpoint{}, routed(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
+	_ = brokerRefused(t, send(t, d, load.Checkpoint{}, routed(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
 	brokerUnavailable(t, send(t, d, load.Checkpoint{}, routed(5, "absent", "", `{}`)), `exchange "absent" does not exist`)
 	if _, busy := errors.AsType[*load.BusyError](send(t, d, load.Checkpoint{}, routed(6, "", full, `{}`), routed(7, "", full, `{}`))); !busy {
 		t.Error("a full queue is not busy")

@@ -3,9 +3,10 @@ package queuesink
 import "time"
 
 const (
-	// ScriptsMax bounds the scripts of a sink, each of which has a connection; QueuesMax the queues of a script.
+	// ScriptsMax bounds the scripts of a sink, each of which has a connection.
 	ScriptsMax = 16
-	QueuesMax  = 64
+	// QueuesMax bounds the queues of a script.
+	QueuesMax = 64
 	// nameBytesMax bounds the name of a script or a queue.
 	nameBytesMax = 255
 
@@ -14,9 +15,10 @@ const (
 	// inputBytesMax bounds the part of its message that a dead letter shows.
 	inputBytesMax = 8 << 10
 
-	// WindowDefault is for how long the ID of a message is remembered, and WindowMax the most that a definition may ask for. An ID takes about 400 bytes.
+	// WindowDefault is for how long the ID of a message is remembered.
 	WindowDefault = 24 * time.Hour
-	WindowMax     = 30 * 24 * time.Hour
+	// WindowMax is the most that a definition may ask for. Each ID is a small document.
+	WindowMax = 30 * 24 * time.Hour
 	// expireEvery is the time between two removals of old IDs. The first waits as long, so that a sink that was off gets its unacknowledged messages first.
 	expireEvery = time.Minute
 	// expireMax bounds the IDs that one transaction removes, and expireLookMax those that one snapshot is held for.
