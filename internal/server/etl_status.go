@@ -7,7 +7,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/etl"
-	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
@@ -102,24 +101,10 @@ func positionOfETL(_ ongoing, position string) string {
 	return ""
 }
 
-func membersOfETL(o ongoing, status job.TaskStatus, members map[string]any) {
-	d, err := etl.DefinitionOf(o.def)
-	if err != nil {
-		return
-	}
-	if !status.Task.Paused && slices.ContainsFunc(d.Transforms, func(t definition.Transform) bool { return t.Disabled }) {
-		members["TaskState"] = "Disabled"
-		if slices.ContainsFunc(d.Transforms, func(t definition.Transform) bool { return !t.Disabled }) {
-			members["TaskState"] = "PartiallyEnabled"
-		}
-	}
-	if o.def.Kind != state.RavenEtlKind {
-		return
-	}
+// membersOfETL names the first URL of a Raven destination, which is where the task begins to look for it.
+func membersOfETL(o ongoing, _ job.TaskStatus, members map[string]any) {
 	stored, _ := o.d.ConnectionString(o.def.ConnectionString)
-	to := ShownConnection(o.d, stored)
-	members["DestinationDatabase"], members["TopologyDiscoveryUrls"], members["DestinationUrl"] = to.Database, to.URLs, nil
-	if len(to.URLs) > 0 {
+	if to := ShownConnection(o.d, stored); o.def.Kind == state.RavenEtlKind && len(to.URLs) > 0 {
 		members["DestinationUrl"] = to.URLs[0]
 	}
 }

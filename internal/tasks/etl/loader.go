@@ -27,7 +27,7 @@ func (s *session) deliver(ctx context.Context, b *batch) error {
 	if err := s.send(ctx, b, sent, b.rendered); err != nil {
 		return err
 	}
-	if len(sent) > 0 || b.caughtUp {
+	if b.caughtUp {
 		s.gotOn()
 	}
 	b.stats.Load = time.Since(began)
@@ -38,9 +38,10 @@ func (s *session) deliver(ctx context.Context, b *batch) error {
 	return nil
 }
 
-// send loads items, but for those that the destination refuses. If it does not say which they are, halving finds them. rendered may be nil.
+// send loads items, but for those that the destination refuses. If it does not say which they are, halving finds them. Halving also follows a second refusal: a destination
+// that names one document at a time would else get the whole batch again for each. rendered may be nil.
 func (s *session) send(ctx context.Context, b *batch, items []*item, rendered load.Rendered) error {
-	for len(items) > 0 {
+	for refusals := 1; len(items) > 0; refusals++ {
 		err := s.load(ctx, items, rendered)
 		if err == nil {
 			return s.loaded(ctx, b, items)
@@ -49,28 +50,36 @@ func (s *session) send(ctx context.Context, b *batch, items []*item, rendered lo
 		if !ok {
 			return err
 		}
-		wrong, rest := s.blame(items, refused)
-		if len(wrong) == 0 {
-			half := len(items) / 2
-			if err := s.send(ctx, b, items[:half], nil); err != nil {
-				return err
-			}
-			items, rendered = items[half:], nil
-			continue
-		}
-		b.stats.Failed += len(wrong)
-		if refused.Loaded { // before a pause could have them sent again
-			if err := s.loaded(ctx, b, rest); err != nil {
-				return err
-			}
-			rest = nil
-		}
-		if err := s.finish(ctx, b, wrong); err != nil {
+		rest, err := s.setAside(ctx, b, items, refused)
+		if err != nil {
 			return err
+		}
+		if half := len(rest) / 2; len(rest) == len(items) || refusals > 1 {
+			if err := s.send(ctx, b, rest[:half], nil); err != nil {
+				return err
+			}
+			rest, refusals = rest[half:], 0
 		}
 		items, rendered = rest, nil
 	}
 	return nil
+}
+
+// setAside settles the items of which a refusal tells, and returns those that are still to be sent.
+func (s *session) setAside(ctx context.Context, b *batch, items []*item, refused *load.RefusedError) ([]*item, error) {
+	wrong, rest := s.blame(items, refused)
+	if len(wrong) == 0 {
+		return rest, nil
+	}
+	s.gotOn()
+	b.stats.Failed += len(wrong)
+	if refused.Loaded { // before a pause could have them sent again
+		if err := s.loaded(ctx, b, rest); err != nil {
+			return nil, err
+		}
+		rest = nil
+	}
+	return rest, s.finish(ctx, b, wrong)
 }
 
 // blame gives the refused items their failure.
@@ -143,6 +152,7 @@ func (s *session) loaded(ctx context.Context, b *batch, items []*item) error {
 	if err := s.deleteProcessed(ctx, items); err != nil {
 		return err
 	}
+	s.gotOn()
 	return s.finish(ctx, b, items)
 }
 

@@ -56,6 +56,7 @@ func (m *model) run(faults, doubts *rand.Rand) {
 	m.store.Behave(func(b *loadtest.Behavior) {
 		b.Fenced, b.Names = m.fenced, m.rand.IntN(2) == 0
 		b.Partly = !m.fenced && m.rand.IntN(2) == 0
+		b.OnlyFirst = !b.Partly && m.rand.IntN(2) == 0
 		b.Refuses = func(c *load.Change) bool { return !m.mended && isLong(c) }
 		b.Fault = func(*load.Batch) loadtest.Fault {
 			kinds := []loadtest.Fault{loadtest.Down, loadtest.Busy, loadtest.Hangs, loadtest.LostCommit, loadtest.LostCommit, loadtest.LostCommit}

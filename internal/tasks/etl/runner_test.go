@@ -63,6 +63,23 @@ func TestRun_KeepsWrongDocumentsAsDeadLetters(t *testing.T) {
 	})
 }
 
+func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
+	inBubble(t, etl.Settings{}, func(n *node) {
+		n.def.Transforms[0].Script = ""
+		n.store.Behave(func(b *loadtest.Behavior) { b.Names, b.OnlyFirst = true, true })
+		n.putMany(0, 400, func(i int) string { return map[int]string{0: `,"Long":true`}[i%4] })
+		n.start()
+		n.want(300, 100)
+		sent := 0
+		for _, size := range n.store.Record().Sizes {
+			sent += size
+		}
+		if sent > 20*400 {
+			t.Errorf("it has sent %d documents", sent)
+		}
+	})
+}
+
 func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
 	f := func(s etl.Settings, documents int, fields func(int) string, wantLetters int, wantReason string) {
 		t.Helper()

@@ -104,7 +104,7 @@ func (w *worker) failed(err error) time.Duration {
 	return wait
 }
 
-// gotOn says that the destination has taken a batch, or has answered and needs none.
+// gotOn says that the destination has taken or refused documents, or has answered and needs none.
 func (w *worker) gotOn() {
 	var was Standing
 	w.change(w.pipe.name, func(s *Standing) { was, s.NextTry, s.Outage = *s, time.Time{}, false })

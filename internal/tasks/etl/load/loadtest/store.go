@@ -38,9 +38,9 @@ type Behavior struct {
 	Fenced bool // it keeps positions and terms
 	// Fault is asked for each call, of which only loads have a batch. Nil: all work.
 	Fault func(b *load.Batch) Fault
-	// Refuses tells the changes that it does not take. Names: it says which they are. Partly: it takes the others then.
-	Refuses       func(c *load.Change) bool
-	Names, Partly bool
+	// Refuses tells the changes that it does not take. Names: it says which they are. Partly: it takes the others then. OnlyFirst: it stops at the first.
+	Refuses                  func(c *load.Change) bool
+	Names, Partly, OnlyFirst bool
 }
 
 // Delivery is a change that the store has taken.
@@ -237,7 +237,7 @@ func (s *Store) check(b *load.Batch, last, at load.Checkpoint, fault Fault) {
 func (s *Store) refuse(b *load.Batch) (taken []load.Change, refused *load.RefusedError) {
 	reasons := map[int]error{}
 	for i := range b.Changes {
-		if c := &b.Changes[i]; s.behavior.Refuses != nil && s.behavior.Refuses(c) {
+		if c := &b.Changes[i]; s.behavior.Refuses != nil && s.behavior.Refuses(c) && (!s.behavior.OnlyFirst || len(reasons) == 0) {
 			reasons[i] = errors.New("a value is too long")
 		} else {
 			taken = append(taken, *c)
