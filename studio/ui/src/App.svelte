@@ -28,8 +28,9 @@
   import { departure, go, guard, hasUnsaved, link, place } from "./lib/router.svelte";
   import { isAuthenticated, may, session } from "./lib/session.svelte";
   import { switchTheme, theme } from "./lib/settings.svelte";
-  import { backupLack, current, databaseNamed, enter, isRestoring, refresh, server } from "./lib/state.svelte";
+  import { backupLack, current, databaseNamed, enter, isOpen, isRestoring, refresh, server } from "./lib/state.svelte";
   import { find, type View } from "./views";
+  import { watchAttention } from "./views/tasks/attention.svelte";
 
   let searching = $state<"" | "everything" | "databases">("");
   let keys = $state(false); // shows them
@@ -58,6 +59,9 @@
       void follow(db);
     });
   });
+
+  const watched = $derived(isOpen(database) ? place.database : "");
+  $effect(() => (watched ? untrack(() => watchAttention(watched)) : undefined));
 
   $effect(() => {
     const wanted = view;

@@ -36,7 +36,7 @@ const drawn = (page) =>
 // cells returns the texts of some columns of the page's first table.
 const cells = (page, ...columns) =>
   page
-    .locator("table.plain tbody tr:not(.details)")
+    .locator("main tbody tr:not(.details, .heading)")
     .evaluateAll((rows, columns) => rows.map((row) => columns.map((i) => row.cells[i].innerText.trim().replace(/\s+/g, " "))), columns);
 
 test("the pages follow a cluster whose nodes are killed and restarted", async (t) => {
@@ -86,15 +86,18 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
   await t.test("a task is paused, restarted and given to a node", async () => {
     await visit("db/Ledger/tasks");
     await click("Pause Refresh");
-    await click("Restart Expiration");
+    await click("More actions for Expiration");
+    await click("Restart…");
     await confirm("Restart task");
-    await click("Choose owner of Expiration");
+    await click("More actions for Expiration");
+    await click("Choose owner…");
     await page.getByLabel("Preferred node").selectOption("B");
     await confirm("Save");
     const rows = await agree(
       "B owns the task",
-      () => cells(page, 0, 1, 2),
-      async () => (await tasks()).filter((t) => t.Database === "Ledger").map((t) => [t.Name, t.State, `${t.Owner} ${t.Why}`]),
+      async () => (await cells(page, 1, 3, 0)).map(([task, ...rest]) => [task.split(/\s/)[0], ...rest]),
+      async () =>
+        (await tasks()).filter((t) => t.Database === "Ledger").map((t) => [t.Name, t.State, t.Owner ? `${t.Owner} ${t.Why}` : "None"]),
       (rows) => rows[0].join() === "Expiration,Active,B preferred node",
     );
     assert.equal(rows[1][1], "Paused");

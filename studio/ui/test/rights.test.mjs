@@ -58,7 +58,13 @@ const CONTROLS = [
   ["db/Northwind/analyzers", "All databases", { "New analyzer": 2, "Delete Own": 2, "Delete Shared": 3 }],
   ["db/Northwind/analyzer?name=Shared", /\d terms/, { Save: 3, Delete: 3 }],
   ["db/Northwind/overview", "Pending writes", {}],
-  ["db/Northwind/tasks", "Expiration", { "Pause Expiration": 2, "Restart Expiration": 2, "Choose owner of Expiration": 2 }],
+  ["db/Northwind/tasks", "Expiration", { "New task": 1, "Pause Expiration": 2, "More actions for Expiration": 2, "Connection strings": 2 }],
+  ["db/Northwind/etl?type=RavenEtl&name=Copy", "Paused", { Save: 2, "Resume Copy": 2, "Dry run": 2, "Test connection": 2, Functions: 0 }],
+  ["db/Northwind/etl?type=RavenEtl&name=Copy&tab=status", "Recent batches", { "Reset all": 2 }],
+  ["db/Northwind/etl?type=RavenEtl&name=Copy&tab=dead-letters", "No dead letters.", {}],
+  ["db/Northwind/replication?type=PullReplicationAsHub&name=Shops&tab=status", "No sink is connected.", { Save: 2, "Pause Shops": 2 }],
+  ["db/Northwind/connection-strings", /Used by|don't have access/, { "New connection string": 2, "Edit copy": 2 }],
+  ["db/Northwind/definitions", /Take definitions|don't have access/, { "Download all": 2, Apply: 2 }],
   ["db/Northwind/subscriptions", "needs attention", { "New subscription": 1, "Disable Notes": 1, "Delete Notes": 1 }],
   [
     "db/Northwind/subscription?name=Notes",
@@ -98,6 +104,12 @@ test("everybody gets the views and buttons that they may use, and nothing is ref
   await studio.call("PUT", "/admin/analyzers", { Analyzers: [{ Name: "Shared", Code }] });
   const Rare = { Name: "Rare", FullBackupFrequency: "0 0 29 2 *", LocalSettings: { FolderPath: tempDir(t) } };
   await studio.call("POST", "/databases/Northwind/admin/periodic-backup", Rare);
+  const copy = { Name: "copy", Type: "Raven", Database: "Copy", TopologyDiscoveryUrls: [studio.url] };
+  await studio.call("PUT", "/databases/Northwind/admin/connection-strings", copy);
+  const Transforms = [{ Name: "all", ApplyToAllDocuments: true }];
+  const etl = { Name: "Copy", EtlType: "Raven", ConnectionStringName: "copy", Disabled: true, Transforms };
+  await studio.call("PUT", "/databases/Northwind/admin/etl", etl);
+  await studio.call("PUT", "/databases/Northwind/admin/tasks/pull-replication/hub", { Name: "Shops" });
 
   for (const [rank, [name, rights, menu]] of CALLERS.entries()) {
     await t.test(name, async () => {

@@ -4,6 +4,7 @@
 
   import { link, place } from "../lib/router.svelte";
   import { groups, isAt, isOffered, views, type View } from "../views";
+  import { attention } from "../views/tasks/attention.svelte";
 
   let { view, switchDatabase, chosen }: { view: View | undefined; switchDatabase: () => void; chosen?: () => void } = $props();
 
@@ -49,6 +50,9 @@
           >
             {#if v.icon}<v.icon size={15} />{/if}{v.title}
           </a>
+          {#if v.path === "tasks" && attention.count}
+            <b class="count">{attention.count}<span class="hidden-text">{attention.count === 1 ? " needs" : " need"} attention</span></b>
+          {/if}
         </li>
       {/each}
     </ul>
@@ -109,6 +113,23 @@
     margin: 0;
     padding: 0;
     list-style: none;
+  }
+  li {
+    position: relative;
+  }
+  .count {
+    position: absolute;
+    top: calc(50% - 9px);
+    right: 8px;
+    min-width: 18px;
+    padding: 0 5px;
+    border-radius: 9px;
+    background: #f2bd62;
+    color: #1b1f2e;
+    font-size: 11px;
+    line-height: 18px;
+    text-align: center;
+    pointer-events: none;
   }
   li a {
     display: flex;

@@ -65,8 +65,8 @@ export const object = (list: Iterable<[string, string]>): string =>
 
 export const isNested = (value: string | undefined) => value?.[0] === "{" || value?.[0] === "[";
 
-// format lays text out for people, with two blanks for each level.
-export function format(text: string, indent = ""): string {
+// format lays text out for people, with two blanks for each level. Lists of plain values that fit in width stay on one line.
+export function format(text: string, indent = "", width = LINE): string {
   text = text.trim();
   if (!isNested(text)) return text;
   const [open, close] = text[0] === "{" ? "{}" : "[]";
@@ -74,10 +74,10 @@ export function format(text: string, indent = ""): string {
   if (list.length === 0) return open! + close;
   if (open === "[" && !list.some(([, value]) => isNested(value))) {
     const line = `[${list.map(([, value]) => value).join(", ")}]`;
-    if (line.length <= LINE) return line;
+    if (line.length <= width) return line;
   }
   const inner = indent + "  ";
-  const lines = list.map(([name, value]) => `${inner}${name && name + ": "}${format(value, inner)}`);
+  const lines = list.map(([name, value]) => `${inner}${name && name + ": "}${format(value, inner, width)}`);
   return `${open}\n${lines.join(",\n")}\n${indent}${close}`;
 }
 

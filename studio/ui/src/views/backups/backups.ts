@@ -2,7 +2,7 @@
 
 import { get, of, post, type Query } from "../../lib/api";
 import type { Verdict } from "../cluster/cluster";
-import type { Task } from "../cluster/tasks";
+import type { Task } from "../tasks/tasks";
 import type { Definition } from "./definition";
 import type { Kind } from "./targets";
 import { local, msOf, since } from "./times";

@@ -2,7 +2,8 @@
 
 import { listed } from "../cluster/cluster";
 import { many } from "../../lib/format";
-import { cleaned, KINDS, memberOf, STORED, TARGETS, type Kind, type Settings } from "./targets";
+import { STORED } from "../../lib/fields";
+import { cleaned, KINDS, memberOf, TARGETS, type Kind, type Settings } from "./targets";
 import { DAY, length, spanMs, timeSpan } from "./times";
 
 // Definition may have more properties. The editor keeps them as they are.

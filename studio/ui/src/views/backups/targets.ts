@@ -1,16 +1,9 @@
 // The kinds of target, with the fields of their settings.
 
+import type { Field } from "../../lib/fields";
+
 export type Kind = "Local" | "S3" | "Azure" | "Sftp";
 export type Settings = Record<string, any>;
-
-export interface Field {
-  name: string;
-  label: string;
-  hint?: string; // shown while it is empty
-  type?: "secret" | "lines" | "number" | "check";
-  required?: boolean;
-  rare?: boolean; // behind "More settings"
-}
 
 const FOLDER: Field = { name: "RemoteFolderName", label: "Folder", hint: "Optional" };
 const SECRET: Field = { name: "SecretName", label: "Server secret, instead of credentials", hint: "backup/…", rare: true };
@@ -50,7 +43,7 @@ export const TARGETS: Record<Kind, { title: string; fields: Field[] }> = {
     title: "SFTP",
     fields: [
       { name: "Host", label: "Host", required: true },
-      { name: "Port", label: "Port", hint: "22", type: "number" },
+      { name: "Port", label: "Port", hint: "22", type: "number", max: 65535 },
       { name: "UserName", label: "User name", required: true },
       { name: "Password", label: "Password", type: "secret" },
       FOLDER,
@@ -66,9 +59,6 @@ export const KINDS = Object.keys(TARGETS) as Kind[];
 
 // memberOf is where a definition has the settings of a kind.
 export const memberOf = (kind: Kind) => `${kind}Settings` as const;
-
-// STORED is what the server shows for a secret. Sent back, it keeps that secret.
-export const STORED = "***";
 
 // cleaned returns settings as the server wants them: what was pasted may have blanks around it.
 export function cleaned(kind: Kind, settings: Settings): Settings {

@@ -23,7 +23,7 @@
   import Nodes from "./Nodes.svelte";
   import Note from "./Note.svelte";
   import Suspend from "./Suspend.svelte";
-  import type { TaskList } from "./tasks";
+  import type { TaskList } from "../tasks/tasks";
 
   const DRAWN_MAX = 7; // nodes; more lines than that say nothing
   const EVENTS_MAX = 30;

@@ -4,7 +4,7 @@
 
   import { count, duration, many, time } from "../../lib/format";
   import { isCut, lagging, stateOf, type Node, type Status } from "./cluster";
-  import { keyOf, TONES, type Task } from "./tasks";
+  import { keyOf, TONES, type Task } from "../tasks/tasks";
 
   let { status, tasks }: { status: Status; tasks: Task[] } = $props();
 

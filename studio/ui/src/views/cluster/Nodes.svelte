@@ -9,7 +9,7 @@
   import { refreshDatabases } from "../../lib/state.svelte";
   import { group, isCut, listed, problemText, stateOf, type Node, type Status } from "./cluster";
   import Letter from "./Letter.svelte";
-  import type { Task } from "./tasks";
+  import type { Task } from "../tasks/tasks";
 
   let { status, tasks }: { status: Status; tasks: Task[] } = $props();
 

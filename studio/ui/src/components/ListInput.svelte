@@ -1,0 +1,34 @@
+<!-- A list as text: names between commas, or with lines one on each line. What is typed stays as it is until the list changes from outside. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  let {
+    value = $bindable(),
+    lines = false,
+    ...rest
+  }: {
+    value: string[] | null | undefined;
+    lines?: boolean;
+    placeholder?: string;
+    required?: boolean;
+    list?: string;
+    onchange?: () => void;
+  } = $props();
+
+  let text = $state("");
+
+  const split = (typed: string) =>
+    typed
+      .split(lines ? "\n" : ",")
+      .map((one) => one.trim())
+      .filter(Boolean);
+
+  $effect.pre(() => {
+    if (JSON.stringify(value ?? []) !== JSON.stringify(untrack(() => split(text)))) text = (value ?? []).join(lines ? "\n" : ", ");
+  });
+
+  const type = (typed: string) => (value = split((text = typed)));
+</script>
+
+{#if lines}<textarea class="input mono" rows="3" spellcheck="false" {...rest} bind:value={() => text, type}></textarea>
+{:else}<input class="input" autocomplete="off" spellcheck="false" {...rest} bind:value={() => text, type} />{/if}

@@ -1,0 +1,51 @@
+<!-- Rare actions behind "…". They show above the page, so that a box that scrolls doesn't cut them off. -->
+<script lang="ts">
+  import Ellipsis from "@lucide/svelte/icons/ellipsis";
+
+  let { label, items }: { label: string; items: { title: string; danger?: boolean; run: () => unknown }[] } = $props();
+
+  const id = $props.id();
+  const [WIDTH, ITEM, EDGE] = [170, 30, 8]; // pixels
+
+  let button: HTMLButtonElement;
+  let list: HTMLElement;
+
+  function place() {
+    const { right, top, bottom } = button.getBoundingClientRect();
+    const height = items.length * ITEM + 2 * EDGE;
+    list.style.left = `${Math.max(EDGE, right - WIDTH)}px`;
+    list.style.top = `${bottom + height > innerHeight ? top - height : bottom}px`;
+  }
+
+  function choose(run: () => unknown) {
+    list.hidePopover();
+    button.focus(); // a dialog gives the focus back to where it was
+    run();
+  }
+</script>
+
+<button type="button" class="button bare icon" aria-label={label} title="More actions" popovertarget={id} bind:this={button}>
+  <Ellipsis size={16} />
+</button>
+<div {id} popover="auto" style:width="{WIDTH}px" onbeforetoggle={place} bind:this={list}>
+  {#each items as { title, danger, run } (title)}
+    <button type="button" class="button bare" class:danger onclick={() => choose(run)}>{title}</button>
+  {/each}
+</div>
+
+<style>
+  div {
+    inset: auto;
+    margin: 0;
+    padding: 5px;
+    border: 1px solid var(--line);
+    border-radius: 8px;
+    background: var(--raised);
+    color: var(--text);
+    box-shadow: var(--shadow);
+  }
+  div .button {
+    display: flex;
+    width: 100%;
+  }
+</style>

@@ -1,0 +1,165 @@
+// Connection strings: the forms for each system, and how a form and what the server keeps translate to each other.
+
+import { get, post } from "../../lib/api";
+import type { Field } from "../../lib/fields";
+import { KINDS, memberOf, TARGETS, type Kind } from "../backups/targets";
+import { route } from "../tasks/draft.svelte";
+
+export interface Connection {
+  Name: string;
+  Type: string;
+  [member: string]: any;
+}
+
+// Report is what a test has found.
+export interface Report {
+  Transform?: string;
+  Reachable: boolean;
+  Server: string;
+  Error: string;
+  Missing: string[] | null;
+  Guarantee: string;
+  Note: string;
+}
+
+// System is one form. The names of its fields are paths, with dots.
+export interface System {
+  title: string;
+  members: Omit<Connection, "Name">; // of every new one
+  is?: (c: Connection) => boolean; // among those of its type
+  fields: Field[];
+  help?: string;
+}
+
+const OPTIONS = "KafkaConnectionSettings.ConnectionOptions";
+const MASKS = "Secrets show as ***. Leave that in place to keep them, unless you change the server or the account.";
+
+const sql = (title: string, FactoryName: string, factories: RegExp, hint: string): System => ({
+  title,
+  members: { Type: "Sql", FactoryName },
+  is: (c) => factories.test(c.FactoryName),
+  fields: [{ name: "ConnectionString", label: "Connection string", type: "lines", hint }],
+  help: MASKS,
+});
+
+const parquet = (kind: Kind): System => ({
+  title: kind === "Local" ? "Parquet in a folder" : `Parquet on ${TARGETS[kind].title}`,
+  members: { Type: "Olap" },
+  is: (c) => c[memberOf(kind)] && !c[memberOf(kind)].Disabled,
+  fields: TARGETS[kind].fields.map((f) => ({ ...f, name: `${memberOf(kind)}.${f.name}`, hint: f.hint?.replace("backups", "lake") })),
+  help: kind === "Local" ? "Only operators may name a folder. In a cluster, every node needs to see the same one." : undefined,
+});
+
+export const SYSTEMS: System[] = [
+  {
+    title: "Rookery or RavenDB",
+    members: { Type: "Raven" },
+    fields: [
+      { name: "TopologyDiscoveryUrls", label: "URLs, one on each line", type: "list", hint: "https://a.example.com:8443", required: true },
+      { name: "Database", label: "Database", required: true },
+      { name: "ApiKey", label: "API key", type: "secret", hint: "For a secured cluster" },
+      { name: "Certificate", label: "Client certificate with its key, instead of an API key", type: "lines", hint: "PEM", rare: true },
+      { name: "Authority", label: "Certificate authority to trust", type: "lines", hint: "PEM", rare: true },
+    ],
+  },
+  sql("PostgreSQL", "Npgsql", /npgsql|postgres/i, "Host=db.example.com;Port=5432;Database=reports;Username=etl;Password=…"),
+  sql(
+    "MySQL or MariaDB",
+    "MySqlConnector.MySqlConnectorFactory",
+    /mysql|maria/i,
+    "Server=db.example.com;Database=reports;User ID=etl;Password=…",
+  ),
+  sql("SQL Server", "Microsoft.Data.SqlClient", /./, "Server=db.example.com,1433;Database=reports;User ID=etl;Password=…"),
+  ...KINDS.map(parquet),
+  {
+    title: "Elasticsearch or OpenSearch",
+    members: { Type: "ElasticSearch" },
+    fields: [
+      { name: "Nodes", label: "URLs, one on each line", type: "list", hint: "https://search.example.com:9200", required: true },
+      { name: "Authentication.Basic.Username", label: "User name" },
+      { name: "Authentication.Basic.Password", label: "Password", type: "secret" },
+      { name: "Authentication.ApiKey.ApiKeyId", label: "API key ID", rare: true },
+      { name: "Authentication.ApiKey.ApiKey", label: "API key", type: "secret", rare: true },
+      { name: "Authentication.ApiKey.EncodedApiKey", label: "Encoded API key", type: "secret", rare: true },
+      {
+        name: "Authentication.Certificate.CertificatesBase64",
+        label: "Certificates in base64, one on each line",
+        type: "list",
+        rare: true,
+      },
+    ],
+  },
+  {
+    title: "Kafka",
+    members: { Type: "Queue", BrokerType: "Kafka" },
+    is: (c) => c.BrokerType === "Kafka",
+    fields: [
+      { name: "KafkaConnectionSettings.BootstrapServers", label: "Bootstrap servers", hint: "k1:9092,k2:9092", required: true, wide: true },
+      { name: OPTIONS, label: "Options, one on each line", type: "list", hint: "security.protocol=SASL_SSL" },
+      { name: "KafkaConnectionSettings.UseRavenCertificate", label: "Sign in with the node's certificate", type: "check", wide: true },
+    ],
+    help: MASKS,
+  },
+  {
+    title: "RabbitMQ",
+    members: { Type: "Queue", BrokerType: "RabbitMq" },
+    fields: [
+      { name: "RabbitMqConnectionSettings.ConnectionString", label: "URL", hint: "amqps://user:password@host/vhost", required: true },
+    ],
+    help: MASKS,
+  },
+];
+
+export const systemsOf = (type?: string) => SYSTEMS.filter((s) => !type || s.members.Type === type);
+
+export const systemOf = (c: Connection) => systemsOf(c.Type).find((s) => s.is?.(c) ?? true) ?? systemsOf(c.Type)[0]!;
+
+// formOf returns the values of a system's fields.
+export function formOf(system: System, c?: Connection): Record<string, any> {
+  const valueOf = (path: string) => path.split(".").reduce<any>((within, name) => within?.[name], c);
+  const form = Object.fromEntries(system.fields.map(({ name }) => [name, valueOf(name) ?? undefined]));
+  if (form[OPTIONS]) form[OPTIONS] = Object.entries(form[OPTIONS]).map(([name, value]) => `${name}=${value}`);
+  return form;
+}
+
+// assign sets the member at a path. An empty value removes it, and the objects that this leaves empty: the server takes one that is there as chosen.
+function assign(within: Record<string, any>, [name, ...rest]: string[], value: unknown) {
+  if (rest.length) value = assign(within[name!] ?? {}, rest, value);
+  const isEmpty = !value || (typeof value === "object" && Object.values(value).every((member) => !member));
+  if (isEmpty) delete within[name!];
+  else within[name!] = value;
+  return within;
+}
+
+const pairOf = (line: string) => [line.split("=", 1)[0]!.trim(), line.split("=").slice(1).join("=").trim()];
+
+// connectionOf puts a form into a connection string, and keeps the members that the form doesn't have.
+export function connectionOf(system: System, Name: string, form: Record<string, any>, before?: Connection): Connection {
+  const c = { ...structuredClone(before && systemOf(before) === system ? before : system.members), Name } as Connection;
+  for (const { name, type, taskType } of system.fields) {
+    const value = name === OPTIONS ? Object.fromEntries((form[name] ?? []).map(pairOf)) : form[name];
+    assign(c, name.split("."), typeof value === "string" && type !== "secret" ? value.trim() : value);
+  }
+  return c;
+}
+
+// Stored is what the server has: a map of connection strings for each type, and a summary of each.
+export interface Stored {
+  Results: { Name: string; Type: string; Target: { Location: string }; ServerWide: boolean }[];
+  [map: `${string}ConnectionStrings`]: Record<string, Connection>;
+}
+
+export const listOf = (stored: Stored | null) =>
+  (stored?.Results ?? [])
+    .map(({ Name, Type, Target, ServerWide }) => ({
+      connection: { ...stored![`${Type}ConnectionStrings`]![Name], Name, Type } as Connection,
+      location: Target.Location,
+      serverWide: ServerWide,
+    }))
+    .sort((a, b) => a.connection.Name.localeCompare(b.connection.Name));
+
+export const readConnections = async () => listOf(await get(route("admin/connection-strings"))).map((one) => one.connection);
+
+export const testStored = async (name: string, type: string, signal: AbortSignal, taskType = ""): Promise<Report[]> => [
+  await post(route("admin/connection-strings/test"), { query: { name, type }, signal }),
+];

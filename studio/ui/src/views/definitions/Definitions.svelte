@@ -1,0 +1,200 @@
+<!-- Indexes, tasks and settings as files: download them, compare files with this database, and apply them. -->
+<script lang="ts">
+  import Download from "@lucide/svelte/icons/download";
+
+  import Confirm from "../../components/Confirm.svelte";
+  import Problem from "../../components/Problem.svelte";
+  import Tabs from "../../components/Tabs.svelte";
+  import Verdict from "../../components/Verdict.svelte";
+  import { save } from "../../lib/files";
+  import { count, many } from "../../lib/format";
+  import { manualLink } from "../../lib/manual";
+  import { done, mention, problem } from "../../lib/notices.svelte";
+  import { place } from "../../lib/router.svelte";
+  import { zip } from "../../lib/zip";
+  import { tabs } from "../tasks/kinds";
+  import { Trial } from "../tasks/trial.svelte";
+  import { ACTIONS, apply, exported, FOLDERS, guessFolder, readFiles, type Change, type DefinitionFile } from "./definitions";
+
+  const database = place.database;
+  const trial = new Trial<{ files: DefinitionFile[]; prune: boolean; changes: Change[]; plan: string }>();
+  const ORDER = Object.keys(ACTIONS);
+
+  let files = $state.raw<Promise<DefinitionFile[]> | null>(null);
+  let isFolder = $state(false); // single files are never all that a database should have
+  let folder = $state(""); // that single files belong in
+  let prune = $state(false);
+  let asking = $state(false);
+  let folderInput: HTMLInputElement;
+  let filesInput: HTMLInputElement;
+
+  const changes = $derived(
+    (trial.result?.changes ?? [])
+      .filter((c) => isFolder || c.Action !== "Keep")
+      .sort((a, b) => ORDER.indexOf(a.Action) - ORDER.indexOf(b.Action)),
+  );
+  const having = (action: Change["Action"]) => changes.filter((c) => c.Action === action).length;
+  const pending = $derived(changes.filter((c) => ACTIONS[c.Action].applies).length);
+
+  const verdict = $derived.by(() => {
+    const [refused, locked] = [having("Refused"), having("Locked")];
+    if (refused)
+      return {
+        good: false,
+        bad: true,
+        title: `${many(refused, "definition")} can't be applied`,
+        text: "Nothing is applied until that is corrected.",
+      };
+    const text = `Compared ${many(trial.result?.files.length ?? 0, "file")}.${locked ? ` What is locked stays as it is.` : ""}`;
+    if (changes.length === 0) return { good: true, title: `${database} matches the files`, text };
+    return { good: false, title: `${many(changes.length, "difference")} between the files and ${database}`, text };
+  });
+
+  async function download() {
+    const all = await exported();
+    if (all.length === 0) return mention(`${database} has no definitions yet.`);
+    save(`${database}-definitions.zip`, zip(all.map((f) => [f.path, f.text])), "application/zip");
+  }
+
+  const compare = () =>
+    trial.run("", async (signal) => {
+      const chosen = await files!;
+      if (!isFolder) folder ||= await guessFolder(chosen[0]!.path);
+      if (!isFolder && !folder) throw new Error("Choose the folder that these files belong in: it says what they define.");
+      const list = isFolder ? chosen : chosen.map((f) => ({ ...f, path: `${folder}/${f.path}` }));
+      const prunes = isFolder && prune;
+      const { Changes, Plan } = await apply(list, { dryRun: true, prune: prunes }, signal);
+      return { files: list, prune: prunes, changes: Changes, plan: Plan };
+    });
+
+  function choose({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
+    [files, isFolder, folder] = [readFiles([...input.files!]), input === folderInput, ""];
+    input.value = ""; // so that the same files can be chosen again, once they are corrected
+    void compare();
+  }
+
+  async function applyAll() {
+    const compared = trial.result!;
+    try {
+      const { Applied, Changes } = await apply(compared.files, { dryRun: false, prune: compared.prune, plan: compared.plan });
+      if (!Applied) throw new Error(Changes.find((c) => c.Action === "Refused")?.Note ?? "Nothing was applied.");
+      done(`${many(Changes.filter((c) => ACTIONS[c.Action].applies).length, "change")} applied to ${database}.`);
+    } finally {
+      await compare();
+    }
+  }
+</script>
+
+<div class="view">
+  <Tabs label="Tasks" tabs={tabs()} />
+  <div class="bar">
+    <button class="button" onclick={() => download().catch((e) => problem(e, "Couldn't download the definitions"))}>
+      <Download size={15} /> Download all
+    </button>
+    <button class="button" onclick={() => folderInput.click()}>Compare a folder…</button>
+    <button class="button" onclick={() => filesInput.click()}>Compare files…</button>
+    <input type="file" hidden webkitdirectory aria-label="Folder of definitions" onchange={choose} bind:this={folderInput} />
+    <input type="file" hidden multiple accept=".json" aria-label="Files of definitions" onchange={choose} bind:this={filesInput} />
+    {#if isFolder}
+      <label class="check">
+        <input type="checkbox" bind:checked={() => prune, (on) => ((prune = on), compare())} /> Delete what the folder doesn't have
+      </label>
+    {:else if files}
+      <label class="check">
+        <span class="soft">They belong in</span>
+        <select class="input" bind:value={() => folder, (name) => ((folder = name), compare())}>
+          <option value="" disabled>Choose a folder</option>
+          {#each FOLDERS as name (name)}<option>{name}</option>{/each}
+        </select>
+      </label>
+    {/if}
+    <button class="button main push" disabled={trial.busy || pending === 0 || having("Refused") > 0} onclick={() => (asking = true)}>
+      Apply
+    </button>
+  </div>
+  {#if trial.failure}<Problem error={trial.failure} />{/if}
+  <div class="body" aria-busy={trial.busy}>
+    {#if trial.result}
+      <Verdict {...verdict} />
+      {#each changes as c (c)}
+        <section class="card flush" aria-label={c.File || c.Name}>
+          <header>
+            <span class="tag {ACTIONS[c.Action].tone}">{c.Action}</span>
+            <b>{c.Name}</b> <span class="soft mono">{c.File}</span>
+            {#if c.Action === "Keep"}<p class="soft">Only the database has it.</p>{:else if c.Note}<p
+                class={c.Action === "Refused" ? "bad" : "soft"}
+              >
+                {c.Note}
+              </p>{/if}
+          </header>
+          {#if c.Diff && c.Action !== "Keep"}
+            <div class="diff">
+              {#each c.Diff.trimEnd().split("\n").slice(2) as line, i (i)}<pre
+                  class:soft={line[0] === "@"}
+                  class:added={line[0] === "+"}
+                  class:removed={line[0] === "-"}>{line}</pre>{/each}
+            </div>
+          {/if}
+        </section>
+      {/each}
+    {:else if trial.busy}<p class="soft" role="status">Comparing…</p>
+    {:else}
+      <h2>Take definitions from one environment to the next</h2>
+      <p class="soft intro">
+        Indexes, tasks, subscriptions, backups and settings are small JSON files for version control, without secrets. Download them from
+        one database, and compare them with another. Nothing changes until you apply them. <code>rookery definitions</code> does the same in
+        a <a href={manualLink("guides/environments.md")}>deployment</a>.
+      </p>
+    {/if}
+  </div>
+</div>
+
+{#if asking}
+  <Confirm
+    title="Apply to {database}?"
+    act="Apply {many(pending, 'change')}"
+    word={having("Delete") ? database : ""}
+    yes={applyAll}
+    close={() => (asking = false)}
+  >
+    <p>
+      This creates {count(having("Create"))}, updates {count(having("Update"))} and deletes {count(having("Delete"))}. A changed index is
+      built beside the old one, which answers queries until then.
+    </p>
+  </Confirm>
+{/if}
+
+<style>
+  .intro {
+    max-width: 720px;
+    margin-top: 2px;
+  }
+  section {
+    margin-bottom: 10px;
+    overflow: hidden;
+  }
+  header {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: baseline;
+    gap: 2px 10px;
+    padding: 9px 14px;
+    overflow-wrap: anywhere;
+  }
+  header p {
+    flex-basis: 100%;
+  }
+  .diff {
+    padding: 6px 0;
+    border-top: 1px solid var(--line);
+  }
+  pre {
+    padding: 0 14px;
+  }
+  .added {
+    background: var(--good-back);
+  }
+  .removed {
+    background: var(--bad-back);
+  }
+</style>

@@ -1,0 +1,80 @@
+// The definitions of a database as files, and what applying files would change.
+
+import { post, send } from "../../lib/api";
+import { elements, format, members, object } from "../../lib/json";
+import type { Tone } from "../cluster/cluster";
+import { route } from "../tasks/draft.svelte";
+
+export interface DefinitionFile {
+  path: string; // in the folder: etl/orders.json
+  text: string;
+}
+
+export interface Change {
+  Kind: string;
+  Name: string;
+  File: string;
+  Action: keyof typeof ACTIONS;
+  Note: string | null;
+  Diff: string | null;
+}
+
+export const ACTIONS = {
+  Refused: { tone: "bad", applies: false },
+  Locked: { tone: "warn", applies: false },
+  Delete: { tone: "bad", applies: true },
+  Update: { tone: "warn", applies: true },
+  Create: { tone: "good", applies: true },
+  Keep: { tone: "", applies: false },
+} satisfies Record<string, { tone: Tone; applies: boolean }>;
+
+// The folders that the server knows. Single files need one, as it says what they define.
+export const FOLDERS = "indexes etl queue-sinks replications hubs sinks subscriptions backups settings analyzers sorters".split(" ");
+
+const BYTES = 16 << 20; // of all chosen files: more is the wrong folder
+
+// exported returns the same bytes as "rookery definitions export" writes, so that version control sees no change between the two.
+export async function exported(): Promise<DefinitionFile[]> {
+  const answer = await (await send("GET", route("admin/definitions"))).text();
+  const unescaped = (json: string) => json.replace(/"(?:[^"\\]|\\.)*"/g, (text) => JSON.stringify(JSON.parse(text)));
+  return elements(members(answer).get("Definitions")!)
+    .map(members)
+    .map((d) => ({ path: JSON.parse(d.get("File")!), text: format(unescaped(d.get("Definition")!), "", 0) + "\n" }));
+}
+
+// guessFolder takes the folder in which the database has a file of that name.
+export async function guessFolder(name: string): Promise<string> {
+  const same = (await exported()).find((f) => f.path.toLowerCase().endsWith(`/${name.toLowerCase()}`));
+  return same?.path.split("/")[0] ?? "";
+}
+
+// pathOf leaves out the chosen folder's own name. A file that was chosen alone has no folder.
+const pathOf = (file: File) => (file.webkitRelativePath ? file.webkitRelativePath.replace(/^[^/]*\//, "") : file.name);
+
+export async function readFiles(chosen: File[]): Promise<DefinitionFile[]> {
+  const files = chosen.filter((f) => /\.json$/i.test(f.name) && !/(^|\/)\./.test(pathOf(f)));
+  if (files.length === 0) throw new Error("There are no JSON files in what you chose.");
+  if (files.reduce((sum, f) => sum + f.size, 0) > BYTES)
+    throw new Error("These files have more than 16 MiB. Choose a folder of definitions.");
+  return Promise.all(
+    files.map(async (file) => {
+      const [path, text] = [pathOf(file), await file.text()];
+      try {
+        JSON.parse(text);
+      } catch (e) {
+        throw new Error(`${path} is not JSON: ${(e as Error).message}`);
+      }
+      return { path, text };
+    }),
+  );
+}
+
+// apply sends the files as they are written. With the plan of a dry run, the server refuses to do anything else.
+export function apply(files: DefinitionFile[], query: { dryRun: boolean; prune: boolean; plan?: string }, signal?: AbortSignal) {
+  const list = files.map(({ path, text }) => object(Object.entries({ File: JSON.stringify(path), Definition: text })));
+  return post<{ Changes: Change[]; Plan: string; Applied: boolean }>(route("admin/definitions"), {
+    query,
+    body: `{"Definitions":[${list}]}`,
+    signal,
+  });
+}

@@ -1,0 +1,100 @@
+<!-- The tables, indexes or queues of a task. It offers those that the scripts name and the list lacks. -->
+<script lang="ts">
+  import Plus from "@lucide/svelte/icons/plus";
+  import X from "@lucide/svelte/icons/x";
+
+  import { may } from "../../lib/session.svelte";
+  import type { Definition } from "../tasks/draft.svelte";
+  import { namesIn, targetNamed, type Targets } from "./etl";
+
+  let {
+    of,
+    transforms,
+    routes,
+    list = $bindable(),
+  }: { of: Targets; transforms: Definition[]; routes: boolean; list: Definition[] | null | undefined } = $props();
+
+  const isListed = (name: string) => list?.some((t) => t[of.name]?.toLowerCase() === name.toLowerCase());
+  const missing = $derived([...new Set(transforms.flatMap((t) => namesIn(t.Script)))].filter((name) => !isListed(name)));
+
+  const add = (name: string) => (list = [...(list ?? []), targetNamed(of, name)]);
+</script>
+
+<fieldset disabled={!may("admin")} aria-label={of.title}>
+  <div class="row">
+    <h3>{of.title}</h3>
+    {#if may("admin")}
+      {#each missing as name (name)}
+        <button class="button" class:warn={of.required} onclick={() => add(name)}><Plus size={14} /> <span>Add {name}</span></button>
+      {/each}
+      <button class="button bare" onclick={() => add("")}><Plus size={14} /> Add {of.noun}</button>
+    {/if}
+  </div>
+  {#each list ?? [] as target, i (target)}
+    {@const called = `${of.noun} ${i + 1}`}
+    <div class="row">
+      <input class="input name" aria-label="Name of {called}" placeholder="Name" autocomplete="off" bind:value={target[of.name]} />
+      {#if of.id}
+        <label class="check">
+          <span class="soft">{of.id.label}</span><input class="input id" autocomplete="off" bind:value={target[of.id.member]} />
+        </label>
+      {/if}
+      {#each Object.entries(of.flags) as [flag, label] (flag)}
+        <label class="check">
+          <input type="checkbox" checked={target[flag]} onchange={(e) => (target[flag] = e.currentTarget.checked)} />
+          {label}
+        </label>
+      {/each}
+      {#if routes && of.routingKey && target.SendDeletes}<label class="check">
+          <span class="soft">Routing key of deletes</span><input class="input id" autocomplete="off" bind:value={target[of.routingKey]} />
+        </label>{/if}
+      {#if may("admin")}
+        <button class="button bare icon" aria-label="Remove {called}" onclick={() => (list = list!.filter((t) => t !== target))}>
+          <X size={15} />
+        </button>
+      {/if}
+    </div>
+  {/each}
+</fieldset>
+
+<style>
+  fieldset {
+    display: grid;
+    flex: none;
+    gap: 6px;
+    min-width: 0;
+    margin: 0;
+    padding: 8px 16px 10px;
+    border: solid var(--line);
+    border-width: 1px 0 0;
+    background: var(--page);
+  }
+  .row {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 4px 10px;
+    min-width: 0;
+  }
+  h3 {
+    margin-right: auto;
+  }
+  .button {
+    max-width: 100%;
+  }
+  .button.warn {
+    color: var(--warn);
+  }
+  .button span {
+    overflow: hidden;
+    text-overflow: ellipsis;
+  }
+  .name {
+    flex: 1;
+    width: 110px;
+    min-width: 110px;
+  }
+  .id {
+    width: 100px;
+  }
+</style>

@@ -1,0 +1,82 @@
+<!-- Who may connect to a hub: a certificate for each sink, with its paths. -->
+<script lang="ts">
+  import Confirm from "../../components/Confirm.svelte";
+  import Pager from "../../components/Pager.svelte";
+  import Problem from "../../components/Problem.svelte";
+  import Sideways from "../../components/Sideways.svelte";
+  import { del } from "../../lib/api";
+  import { instant, time } from "../../lib/format";
+  import { done } from "../../lib/notices.svelte";
+  import { Polled } from "../../lib/polled.svelte";
+  import Card from "../subscriptions/Card.svelte";
+  import { route, type Definition } from "../tasks/draft.svelte";
+
+  import EditAccess from "./EditAccess.svelte";
+  import { modeOf, type Access } from "./replication";
+
+  let { hub }: { hub: Definition } = $props();
+
+  const PAGE = 25;
+  const path = route("admin/tasks/pull-replication/hub/access");
+
+  let start = $state(0);
+  let editing = $state.raw<{ before?: Access } | null>(null);
+  let revoking = $state.raw<Access | null>(null);
+
+  const list = new Polled<{ Results: Access[] }>(path, () => ({ name: hub.Name }), 10_000);
+  const all = $derived(list.value?.Results ?? []);
+
+  // An access with any paths gets only those, whether or not its hub asks for them.
+  const isLimited = (a: Access) => hub.WithFiltering || a.AllowedHubToSinkPaths?.length || a.AllowedSinkToHubPaths?.length;
+  const pathsText = (a: Access, paths: string[] | null) => (isLimited(a) ? paths?.join(", ") || "Nothing" : "Everything");
+
+  async function revoke({ Name, Thumbprint }: Access) {
+    await del(path, { query: { name: hub.Name, thumbprint: Thumbprint } });
+    done(`${Name} revoked.`);
+    start = 0;
+    await list.refresh();
+  }
+</script>
+
+<Card title="Accesses">
+  {#snippet tools()}<button class="button" onclick={() => (editing = {})}>New access</button>{/snippet}
+  {#if list.failure}<Problem error={list.failure} />{/if}
+  {#if all.length > 0}
+    <Sideways>
+      <table class="plain">
+        <thead>
+          <tr>
+            <th>Name</th><th>From hub to sink</th><th>From sink to hub</th><th>Expires</th><th><span class="hidden-text">Actions</span></th>
+          </tr>
+        </thead>
+        <tbody>
+          {#each all.slice(start, start + PAGE) as a (a.Thumbprint)}
+            <tr>
+              <td>
+                <b>{a.Name}</b>
+                <div class="soft small mono" title={a.Thumbprint}>{a.Thumbprint.slice(0, 12)}</div>
+              </td>
+              <td>{modeOf(hub.Mode).toSink ? pathsText(a, a.AllowedHubToSinkPaths) : "Nothing"}</td>
+              <td>{modeOf(hub.Mode).toHub ? pathsText(a, a.AllowedSinkToHubPaths) : "Nothing"}</td>
+              <td class:bad={instant(a.NotAfter) < list.seenAt}>{time(a.NotAfter).slice(0, 10)}</td>
+              <td class="buttons">
+                <button class="button bare" aria-label="Edit {a.Name}" onclick={() => (editing = { before: a })}>Edit</button>
+                <button class="button bare danger" aria-label="Revoke {a.Name}" onclick={() => (revoking = a)}>Revoke</button>
+              </td>
+            </tr>
+          {/each}
+        </tbody>
+      </table>
+    </Sideways>
+    <Pager label="accesses" {start} size={PAGE} total={all.length} move={(to) => (start = to)} />
+  {:else if list.value}
+    <p class="soft">No accesses yet. An access is a certificate that lets one sink connect to this hub, and nothing else.</p>
+  {/if}
+</Card>
+
+{#if editing}<EditAccess {hub} {path} before={editing.before} saved={list.refresh} close={() => (editing = null)} />{/if}
+{#if revoking}
+  <Confirm title="Revoke {revoking.Name}?" act="Revoke access" yes={() => revoke(revoking!)} close={() => (revoking = null)}>
+    <p>Sinks with this certificate are disconnected. They keep the documents that they have.</p>
+  </Confirm>
+{/if}

@@ -1,0 +1,22 @@
+<!-- The document IDs that may go each way between a hub and a sink. -->
+<script lang="ts">
+  import ListInput from "../../components/ListInput.svelte";
+  import type { Definition } from "../tasks/draft.svelte";
+  import { modeOf } from "./replication";
+
+  let { of = $bindable(), mode }: { of: Definition; mode: string | undefined } = $props();
+
+  const { toSink, toHub } = $derived(modeOf(mode));
+</script>
+
+{#if toSink}
+  <label class="field">
+    <span>Paths from hub to sink</span><ListInput lines placeholder="products/*" bind:value={of.AllowedHubToSinkPaths} />
+  </label>
+{/if}
+{#if toHub}
+  <label class="field">
+    <span>Paths from sink to hub</span><ListInput lines placeholder="orders/oslo/*" bind:value={of.AllowedSinkToHubPaths} />
+  </label>
+{/if}
+<p class="soft small">One on each line: a document ID, or the beginning of one with <code>*</code> after it.</p>

@@ -1,0 +1,42 @@
+<!-- The certificate with which a sink signs in to its hub. The server keeps it as a secret. -->
+<script lang="ts">
+  import Fields from "../../components/Fields.svelte";
+  import { STORED } from "../../lib/fields";
+  import { problem } from "../../lib/notices.svelte";
+  import type { Definition } from "../tasks/draft.svelte";
+  import { base64Of } from "./replication";
+
+  let { sink = $bindable() }: { sink: Definition } = $props();
+
+  async function choose(file: File | undefined) {
+    if (!file) return;
+    try {
+      [sink.CertificateWithPrivateKey, sink.CertificatePassword] = [await base64Of(file), ""];
+    } catch (e) {
+      problem(e);
+    }
+  }
+
+  const isStored = $derived(sink.CertificateWithPrivateKey === STORED);
+</script>
+
+<label class="field">
+  <span>{isStored ? "Replace the stored certificate" : "Certificate"}</span>
+  <input type="file" accept=".pfx,.p12,.pem" onchange={(e) => choose(e.currentTarget.files?.[0])} />
+</label>
+{#if sink.CertificateWithPrivateKey && !isStored}
+  <Fields fields={[{ name: "CertificatePassword", label: "Password of the file", type: "secret", hint: "None" }]} bind:settings={sink} />
+{/if}
+<p class="soft small">
+  The PFX file of an access of the hub. A hub that is not secured needs none. Test connection doesn't use it: save the sink to see whether
+  the hub accepts it.
+  {#if isStored}<button class="link" onclick={() => (sink.CertificateWithPrivateKey = sink.CertificatePassword = null)}>
+      Remove the stored certificate
+    </button>{/if}
+</p>
+
+<style>
+  input {
+    min-width: 0;
+  }
+</style>

@@ -1,0 +1,47 @@
+<!-- Loads the task that the address names into an editor. Without a name, a new one. -->
+<script lang="ts">
+  import { untrack, type Snippet } from "svelte";
+
+  import Problem from "../../components/Problem.svelte";
+  import { ApiError } from "../../lib/api";
+  import { link, place } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { Draft, type Definition } from "./draft.svelte";
+  import { KINDS } from "./kinds";
+
+  let { fresh, editor }: { fresh: (kind: string) => Definition | Promise<Definition>; editor: Snippet<[Draft]> } = $props();
+
+  const kinds = Object.keys(KINDS).filter((kind) => KINDS[kind]!.view === place.view);
+  const kind = $derived(kinds.find((k) => k === place.query.type) ?? kinds[0]!);
+  const name = $derived(place.query.name ?? "");
+
+  let draft = $state.raw<Draft | null>(null);
+  let failure = $state.raw<unknown>(null);
+
+  $effect(() => {
+    const wanted = { kind, name };
+    if (untrack(() => draft?.kind === kind && draft.name === name)) return; // it was saved under this name
+    let isWanted = true;
+    draft = failure = null;
+    untrack(async () => (wanted.name ? Draft.load(wanted.kind, wanted.name) : new Draft(wanted.kind, await fresh(wanted.kind)))).then(
+      (loaded) => isWanted && (draft = loaded),
+      (e) => isWanted && (failure = e),
+    );
+    return () => (isWanted = false);
+  });
+</script>
+
+{#if !name && !may("admin")}
+  <p>Only administrators of the database create this kind of task. <a href={link("tasks")}>Go to tasks</a></p>
+{:else if draft}{#key draft}{@render editor(draft)}{/key}
+{:else if failure instanceof ApiError && failure.status === 404}
+  <p>There is no task named <b>{name}</b>. <a href={link("tasks")}>Go to tasks</a></p>
+{:else if failure}<Problem error={failure} />
+{:else}<p class="soft" role="status">Loading…</p>{/if}
+
+<style>
+  p {
+    padding: 24px 16px;
+    overflow-wrap: anywhere;
+  }
+</style>

@@ -1,0 +1,170 @@
+<!-- The scripts of a task, one at a time, beside their dry run. -->
+<script lang="ts">
+  import Plus from "@lucide/svelte/icons/plus";
+  import type { Snippet } from "svelte";
+
+  import Editor, { type Mark } from "../../components/Editor.svelte";
+  import { manualLink } from "../../lib/manual";
+  import { may } from "../../lib/session.svelte";
+  import type { Definition } from "./draft.svelte";
+
+  let {
+    scripts = $bindable(),
+    chosen = $bindable(),
+    hidden,
+    noun,
+    help,
+    hint = "",
+    marks,
+    fresh,
+    run,
+    source,
+    below,
+    beside,
+  }: {
+    scripts: Definition[];
+    chosen: number;
+    hidden: boolean; // while another tab is shown: the dry run and what can be undone stay
+    noun: string; // "transform"
+    help: string; // the page of the manual with the functions
+    hint?: string;
+    marks: Mark[];
+    fresh: () => Definition | Promise<Definition>;
+    run: () => void;
+    source: Snippet<[Definition]>;
+    below?: Snippet;
+    beside: Snippet;
+  } = $props();
+
+  const script = $derived(scripts[chosen]);
+
+  $effect(() => {
+    if (chosen > 0 && chosen >= scripts.length) chosen = Math.max(0, scripts.length - 1);
+  });
+
+  async function add() {
+    const made = await fresh();
+    let Name = made.Name;
+    for (let i = 2; scripts.some((s) => s.Name?.toLowerCase() === Name.toLowerCase()); i++) Name = `${made.Name}-${i}`;
+    scripts = [...scripts, { ...made, Name }];
+    chosen = scripts.length - 1;
+  }
+</script>
+
+<div class="panes" class:alone={!may("admin")} {hidden}>
+  <div class="scripts">
+    <div class="bar">
+      {#each scripts as { Name, Disabled }, i (i)}
+        <button class="button bare name" aria-pressed={i === chosen} onclick={() => (chosen = i)}>
+          <span>{Name || "Unnamed"}{Disabled ? " (disabled)" : ""}</span>
+        </button>
+      {/each}
+      {#if may("admin")}<button class="button bare" onclick={add}><Plus size={14} /> Add {noun}</button>{/if}
+      <a class="push" href={manualLink(help)} target="_blank">Functions</a>
+    </div>
+    {#if script}
+      {#key script}
+        <fieldset disabled={!may("admin")}>
+          <div>
+            <label class="check">
+              <span class="soft">Name</span><input
+                class="input"
+                autocomplete="off"
+                aria-label="Name of the {noun}"
+                bind:value={script.Name}
+              />
+            </label>
+            <label class="check">
+              <input type="checkbox" checked={script.Disabled} onchange={(e) => (script.Disabled = e.currentTarget.checked)} /> Disabled
+            </label>
+            {#if scripts.length > 1 && may("admin")}
+              <button class="button bare danger" onclick={() => (scripts = scripts.filter((s) => s !== script))}>Remove {noun}</button>
+            {/if}
+          </div>
+          <div>{@render source(script)}</div>
+        </fieldset>
+        <div class="code">
+          <Editor
+            label="Script code"
+            language="javascript"
+            bind:value={() => script.Script ?? "", (text) => (script.Script = text)}
+            readonly={!may("admin")}
+            {marks}
+            {hint}
+            submit={run}
+          />
+        </div>
+      {/key}
+    {/if}
+    {@render below?.()}
+  </div>
+  {#if may("admin")}<section aria-label="Dry run">{@render beside()}</section>{/if}
+</div>
+
+<style>
+  .panes:not([hidden]) {
+    display: grid;
+    grid-template: minmax(0, 1fr) / repeat(2, minmax(0, 1fr));
+    height: 100%;
+  }
+  .panes.alone {
+    grid-template-columns: minmax(0, 1fr);
+  }
+  .scripts {
+    display: flex;
+    flex-direction: column;
+    overflow-y: auto;
+    background: var(--surface);
+  }
+  .bar {
+    gap: 2px;
+  }
+  .name span {
+    max-width: 200px;
+    overflow: hidden;
+    text-overflow: ellipsis;
+  }
+  .name[aria-pressed="true"] {
+    background: var(--chosen);
+  }
+  fieldset {
+    display: grid;
+    gap: 6px;
+    min-width: 0;
+    margin: 0;
+    padding: 8px 16px;
+    border: solid var(--line);
+    border-width: 0 0 1px;
+  }
+  fieldset > div {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 6px 14px;
+    min-width: 0;
+  }
+  .input {
+    width: 150px;
+  }
+  .code {
+    flex: 1 0 180px;
+    min-height: 0;
+  }
+  section {
+    border-left: 1px solid var(--line);
+  }
+  @media (max-width: 1000px) {
+    .panes:not([hidden]) {
+      display: block;
+      height: auto;
+    }
+    .code {
+      flex: none;
+      height: 300px;
+    }
+    section {
+      border-top: 1px solid var(--line);
+      border-left: 0;
+    }
+  }
+</style>

@@ -1,0 +1,84 @@
+<!-- The other end of a task. The line to it is solid while data flows, dashed while the task fails, and dotted while nothing happens. -->
+<script lang="ts">
+  import type { Target } from "./targets";
+
+  let { target, line }: { target: Target; line: "solid" | "dashed" | "dotted" } = $props();
+</script>
+
+<div class="target {line}">
+  <i class:sends={target.sends} class:receives={target.receives}></i>
+  <span class="hidden-text">{target.sends && target.receives ? "To and from" : target.sends ? "To" : "From"}</span>
+  <div class="box">
+    <target.icon size={16} />
+    <div>
+      <div>{target.title}</div>
+      <div class="soft small" title={target.text}>{target.text}</div>
+    </div>
+  </div>
+</div>
+
+<style>
+  .target {
+    --ink: var(--accent);
+    display: flex;
+    align-items: center;
+    gap: 3px;
+  }
+  .dashed {
+    --ink: var(--bad);
+  }
+  .dotted {
+    --ink: var(--soft);
+  }
+  i {
+    position: relative;
+    flex: none;
+    width: 44px;
+    border-top: 2px solid var(--ink);
+  }
+  .dashed i {
+    border-top-style: dashed;
+  }
+  .dotted i {
+    border-top-style: dotted;
+  }
+  .sends::after,
+  .receives::before {
+    content: "";
+    position: absolute;
+    top: -5px;
+    width: 8px;
+    height: 8px;
+    border: solid var(--ink);
+    border-width: 2px 2px 0 0;
+  }
+  .sends::after {
+    right: 0;
+    rotate: 45deg;
+  }
+  .receives::before {
+    left: 0;
+    rotate: 225deg;
+  }
+  .box {
+    display: flex;
+    flex: 1;
+    align-items: center;
+    gap: 9px;
+    min-width: 0;
+    min-height: 44px;
+    padding: 3px 10px;
+    border: 1px solid var(--line);
+    border-radius: 8px;
+  }
+  .dashed .box {
+    border: 1px dashed var(--bad);
+    color: var(--bad);
+  }
+  .box div {
+    min-width: 0;
+    overflow: hidden;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
+</style>

@@ -1,0 +1,135 @@
+<!-- One task on the map: owner, task, target, and how it is doing. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  import { ago, count, time } from "../../lib/format";
+  import { may } from "../../lib/session.svelte";
+  import Letter from "../cluster/Letter.svelte";
+  import { watchSinks } from "../replication/replication";
+  import Actions from "./Actions.svelte";
+  import { kindOf, pageOf } from "./kinds";
+  import Lag from "./Lag.svelte";
+  import Remarks from "./Remarks.svelte";
+  import Target from "./Target.svelte";
+  import { summaryOf, targetOf, type Info } from "./targets";
+  import type { Row } from "./tasks";
+
+  let { row, info, now, alone, changed }: { row: Row; info?: Info; now: number; alone: boolean; changed: () => unknown } = $props();
+
+  const t = $derived(row.task);
+  const kind = $derived(kindOf(t));
+  const id = $derived(t.TaskId ?? 0);
+  const hub = untrack(() => (t.Kind === "PullReplicationAsHub" ? watchSinks(t.Database, () => id) : undefined));
+  const sinks = $derived(hub?.value?.OngoingTasks.map((s) => s.DestinationDatabase));
+  const target = $derived(targetOf(row, info, sinks));
+  const line = $derived(row.urgency === 2 ? "dashed" : row.state === "Running" && sinks?.length !== 0 ? "solid" : "dotted");
+
+  // What a position is depends on the kind of the task; times are shown like all others.
+  const shown = (position: string) => (/^\d{4}-\d\d-\d\dT/.test(position) ? time(position) : position);
+</script>
+
+<tr>
+  <td class="owner">
+    {#key t.Owner}
+      <span>
+        {#if t.Owner}<Letter tag={t.Owner} />{:else}<span class={t.Paused ? "soft" : "bad"}>None</span>{/if}
+      </span>
+    {/key}
+    {#if t.Owner}<div class="soft small">{t.State === "Moving" && t.Holder ? `taking over from ${t.Holder}` : t.Why}</div>{/if}
+  </td>
+  <td class="task">
+    <div>
+      <kind.icon size={16} />
+      <div>
+        {#if pageOf(t)}<a href={pageOf(t)}><b>{t.Name}</b></a>{:else}<b>{t.Name}</b>{/if}
+        <div class="soft small">{alone ? "" : `${t.Database}: `}{summaryOf(row, info)}</div>
+      </div>
+    </div>
+  </td>
+  <td class="target">
+    {#if target}<Target {target} {line} />{:else if t.Position}<div class="position soft small">Position: {shown(t.Position)}</div>{/if}
+  </td>
+  <td class="state"><span class="tag {row.tone}">{row.state}</span></td>
+  <td class="lag" title={t.Position && `Position: ${t.Position}`}>
+    <Lag lag={t.Lag} {now} />
+    {#if t.Processed && !t.Lag?.Items}
+      <div class="soft small" title={t.LastProgress && `Last ${ago(t.LastProgress, now)}`}>{count(t.Processed)} processed</div>
+    {/if}
+  </td>
+  <td class="remarks"><Remarks {row} {now} /></td>
+  <td class="actions">
+    {#if may("admin", t.Database)}<Actions task={t} called={alone ? t.Name : `${t.Name} of ${t.Database}`} compact {changed} />{/if}
+  </td>
+</tr>
+
+<style>
+  td {
+    padding: 7px 8px;
+    border-top: 1px solid var(--line);
+    overflow-wrap: anywhere;
+  }
+  .owner {
+    padding-left: 14px;
+  }
+  .owner > span {
+    display: inline-block;
+    animation: arrive 0.6s ease-out;
+  }
+  @keyframes arrive {
+    from {
+      scale: 1.6;
+    }
+  }
+  .task > div {
+    display: flex;
+    align-items: center;
+    gap: 10px;
+  }
+  .position {
+    padding-left: 47px;
+  }
+  .lag {
+    font-variant-numeric: tabular-nums;
+  }
+
+  /* Where the columns have no room, a task is a card. */
+  @container (max-width: 900px) {
+    tr {
+      display: grid;
+      grid-template-columns: auto minmax(0, 1fr) auto;
+      grid-template-areas: "task task actions" "target target target" "state lag owner" "remarks remarks remarks";
+      align-items: center;
+      column-gap: 12px;
+      padding: 8px 12px;
+      border-top: 1px solid var(--line);
+    }
+    td,
+    .owner {
+      padding: 2px 0;
+      border: 0;
+    }
+    .owner {
+      grid-area: owner;
+      text-align: right;
+    }
+    .task {
+      grid-area: task;
+    }
+    .target {
+      grid-area: target;
+    }
+    .state {
+      grid-area: state;
+    }
+    .lag {
+      grid-area: lag;
+    }
+    .remarks {
+      grid-area: remarks;
+    }
+    .actions {
+      grid-area: actions;
+      justify-self: end;
+    }
+  }
+</style>

@@ -1,0 +1,82 @@
+// The kinds of task: what each is called, and where its page is.
+
+import Archive from "@lucide/svelte/icons/archive";
+import ArrowLeftRight from "@lucide/svelte/icons/arrow-left-right";
+import CalendarClock from "@lucide/svelte/icons/calendar-clock";
+import Inbox from "@lucide/svelte/icons/inbox";
+import Rss from "@lucide/svelte/icons/rss";
+import Send from "@lucide/svelte/icons/send";
+
+import { link } from "../../lib/router.svelte";
+import { may, type Permission } from "../../lib/session.svelte";
+import type { Task } from "./tasks";
+
+export const GROUPS = ["ETL", "Queue sinks", "Replication", "Subscriptions", "Backups", "Maintenance"] as const;
+
+export interface Kind {
+  title: string;
+  group: (typeof GROUPS)[number];
+  icon: typeof Send;
+  view: string; // its page
+  needs?: Permission; // to open the page, if reading isn't enough
+  connection?: string; // the type of its connection string
+  does?: string; // for those that "New task" offers
+}
+
+const etl = (title: string, connection: string, does: string): Kind => ({ title, group: "ETL", icon: Send, view: "etl", connection, does });
+const replication = (title: string, does: string, connection?: string): Kind => ({
+  title,
+  group: "Replication",
+  icon: ArrowLeftRight,
+  view: "replication",
+  connection,
+  does,
+});
+const maintenance = (title: string, view: string): Kind => ({ title, group: "Maintenance", icon: CalendarClock, view });
+
+export const KINDS: Record<string, Kind> = {
+  RavenEtl: etl("Database ETL", "Raven", "Documents in another Rookery or RavenDB database"),
+  SqlEtl: etl("SQL ETL", "Sql", "Rows in PostgreSQL, MySQL, MariaDB or SQL Server"),
+  OlapEtl: etl("Parquet ETL", "Olap", "Files in a folder, S3, Azure or SFTP, on a schedule"),
+  ElasticSearchEtl: etl("Elasticsearch ETL", "ElasticSearch", "Documents in Elasticsearch or OpenSearch"),
+  QueueEtl: etl("Queue ETL", "Queue", "Messages to Kafka or RabbitMQ"),
+  QueueSink: {
+    title: "Queue sink",
+    group: "Queue sinks",
+    icon: Inbox,
+    view: "queue-sink",
+    connection: "Queue",
+    does: "Documents from the messages of Kafka or RabbitMQ",
+  },
+  Replication: replication("External replication", "Sends every change to another cluster, with a delay if you want", "Raven"),
+  PullReplicationAsHub: replication("Replication hub", "Accepts connections from sinks, with filters by document ID"),
+  PullReplicationAsSink: replication("Replication sink", "Connects to a hub, also from behind a firewall", "Raven"),
+  Subscription: {
+    title: "Subscription",
+    group: "Subscriptions",
+    icon: Rss,
+    view: "subscription",
+    does: "Changes for your workers, or for a webhook",
+  },
+  Backup: { title: "Backup", group: "Backups", icon: Archive, view: "backups", needs: "admin", does: "Scheduled or continuous backups" },
+  Expiration: maintenance("Deletes expired documents", "keeping"),
+  Refresh: maintenance("Updates documents that are due", "keeping"),
+  TimeSeriesPolicies: maintenance("Rolls up time series", "time-series"),
+  ConflictResolution: maintenance("Resolves conflicts by script", "conflicts"),
+};
+
+export const kindOf = (t: Task): Kind => KINDS[t.Kind] ?? KINDS[t.Name] ?? maintenance(t.Kind, "");
+
+// pageOf is the address of a task's page, or empty if the user has none.
+export function pageOf(t: Task, tab = ""): string {
+  const { view, group, needs = "read" } = kindOf(t);
+  if (!view || !may(needs, t.Database)) return "";
+  if (group === "Maintenance" || group === "Backups") return link(view, {}, t.Database);
+  return link(view, group === "Subscriptions" ? { name: t.Name } : { type: t.Kind, name: t.Name, tab }, t.Database);
+}
+
+// tabs are the views around the tasks of a database that the user may open.
+export const tabs = (): Record<string, string> => ({
+  tasks: "All tasks",
+  ...(may("admin") && { "connection-strings": "Connection strings", definitions: "Definitions" }),
+});

@@ -1,0 +1,79 @@
+// What is at the other end of a task, and which way data goes.
+
+import Archive from "@lucide/svelte/icons/archive";
+import Cpu from "@lucide/svelte/icons/cpu";
+import Database from "@lucide/svelte/icons/database";
+import Files from "@lucide/svelte/icons/files";
+import Network from "@lucide/svelte/icons/network";
+import RadioTower from "@lucide/svelte/icons/radio-tower";
+import Search from "@lucide/svelte/icons/text-search";
+import Unplug from "@lucide/svelte/icons/unplug";
+import Webhook from "@lucide/svelte/icons/webhook";
+
+import { many } from "../../lib/format";
+import { listed } from "../cluster/cluster";
+import { modeOf } from "../replication/replication";
+import { kindOf } from "./kinds";
+import { isBackup, isSubscription, type Row } from "./tasks";
+
+// Info is a task as official clients read it.
+export interface Info {
+  TaskType: string;
+  TaskName: string;
+  Configuration?: Record<string, any>;
+  BackupDestinations?: string[];
+  Mode?: string;
+}
+
+export interface Target {
+  icon: typeof Database;
+  title: string;
+  text: string;
+  sends: boolean;
+  receives: boolean;
+}
+
+const ICONS: Record<string, typeof Database> = {
+  Kafka: RadioTower,
+  RabbitMQ: RadioTower,
+  Elasticsearch: Search,
+  Parquet: Files,
+  Rookery: Network,
+};
+
+const hostOf = (url: string) => (URL.canParse(url) ? new URL(url).host : ""); // the rest of it may hold a token
+
+// targetOf is undefined for a task that works within its database. sinks are those that are connected to a hub.
+export function targetOf({ task, subscription }: Row, info?: Info, sinks?: string[]): Target | undefined {
+  const out = { sends: true, receives: false };
+  const { toSink, toHub } = modeOf(info?.Configuration?.Mode ?? info?.Mode);
+  if (isSubscription(task)) {
+    if (!subscription) return { icon: Cpu, title: "Workers", text: "", ...out };
+    const { Webhook: hook, Workers } = subscription;
+    if (hook) return { icon: Webhook, title: "Webhook", text: hostOf(hook.Url), ...out };
+    if (Workers.length === 0) return { icon: Unplug, title: "No worker", text: "", ...out };
+    return { icon: Cpu, title: many(Workers.length, "worker"), text: Workers.map((w) => w.Id).join(", "), ...out };
+  }
+  if (isBackup(task)) {
+    const names = info?.BackupDestinations?.map((name) => (name === "Local" ? "Folder" : name)) ?? [];
+    return { icon: Archive, title: listed(names) || "Backup files", text: "", ...out };
+  }
+  if (task.Kind === "PullReplicationAsHub") {
+    const title = !sinks ? "Sinks" : sinks.length ? many(sinks.length, "sink") : "No sink";
+    return { icon: sinks?.length === 0 ? Unplug : Network, title, text: sinks?.join(", ") ?? "", sends: toSink, receives: toHub };
+  }
+  if (!task.Target) return undefined;
+  const { Driver, Location } = task.Target;
+  const text = Location.replace(/^https?:\/\/(.*)\/databases\/(.*)$/, "$2 at $1"); // the end is cut off where there is little room
+  const target = { icon: ICONS[Driver ?? ""] ?? Database, title: Driver ?? "Unsupported", text };
+  if (task.Kind === "PullReplicationAsSink") return { ...target, sends: toHub, receives: toSink };
+  return task.Kind === "QueueSink" ? { ...target, sends: false, receives: true } : { ...target, ...out };
+}
+
+// summaryOf says what a task is, and what it reads.
+export function summaryOf({ task }: Row, info?: Info): string {
+  const { title } = kindOf(task);
+  const parts: any[] = info?.Configuration?.Transforms ?? info?.Configuration?.Scripts ?? [];
+  const sources = new Set<string>(parts.flatMap((p) => (p.ApplyToAllDocuments ? "all documents" : (p.Collections ?? p.Queues ?? []))));
+  return sources.size ? `${title} of ${listed([...sources])}` : title;
+}

@@ -1,0 +1,124 @@
+// Work that one node does for a whole database group.
+
+import { many } from "../../lib/format";
+import type { Tone, Verdict } from "../cluster/cluster";
+import type { Subscription } from "../subscriptions/subscriptions";
+
+export interface TaskList {
+  NodeTag: string;
+  HasLeader: boolean;
+  Tasks: Task[];
+}
+
+export interface Lag {
+  Items: number;
+  More: boolean;
+  Since: string | null;
+}
+
+export interface Task {
+  Database: string;
+  Kind: string;
+  Name: string;
+  State: "Active" | "Failing" | "Starting" | "Moving" | "Paused" | "Stopped";
+  Owner: string | null;
+  Why: string;
+  Holder: string | null; // still the former owner while it is moving
+  PreferredNode: string | null;
+  Pinned: boolean;
+  Paused: boolean;
+  Position: string | null;
+  Seekable: boolean;
+  Processed: number;
+  LastProgress: string | null;
+  Lag: Lag | null;
+  LastError: { At: string; Node: string; Message: string } | null;
+
+  // Of ETL, queue sinks and replication.
+  TaskId?: number | null;
+  ConnectionString?: string | null;
+  Target?: { Driver: string | null; Location: string } | null;
+  Details?: Details | null;
+}
+
+export interface Details {
+  Status: string | null; // Running, Idle, Retrying or Paused
+  Reason: string | null;
+  NextTry: string | null;
+  Guarantee: string | null;
+  Note: string | null;
+  DeadLetters: number | null;
+  HeldTombstones: number | null;
+}
+
+export const TONES: Record<string, Tone> = {
+  Active: "good",
+  Running: "good",
+  Failing: "bad",
+  Retrying: "bad",
+  Stopped: "bad",
+  Starting: "warn",
+  Moving: "warn",
+};
+
+export const isSubscription = (t: Task) => t.Kind === "Subscription";
+export const isBackup = (t: Task) => t.Kind === "Backup";
+export const isOngoing = (t: Task) => Boolean(t.TaskId) && !isSubscription(t) && !isBackup(t);
+
+// nameOf is what routes know a task by: one that users have named may have the name of another task.
+export const nameOf = (t: Task) => (isSubscription(t) || isBackup(t) || isOngoing(t) ? `${t.Kind}/${t.Name}` : t.Name);
+
+export const keyOf = (t: Task) => `${t.Database}/${nameOf(t)}`;
+
+// Standing is how a task is doing, from what the cluster and the task's own kind say.
+export interface Standing {
+  state: string;
+  tone: Tone;
+  reason: string;
+  deadLetters: number;
+  urgency: number; // above 0 for what needs attention, and the higher the worse
+}
+
+export function standingOf(t: Task, subscription?: Subscription): Standing {
+  const own = t.Details?.Status ?? (subscription?.State === "NoWorker" ? "Waiting" : subscription?.State);
+  const state = (t.State === "Active" || t.State === "Failing") && own && own !== "Disabled" ? own : t.State;
+  const reason = t.State === "Stopped" ? t.Why : (t.Details?.Reason ?? subscription?.Reason ?? "");
+  const deadLetters = t.Details?.DeadLetters ?? subscription?.DeadLetters ?? 0;
+  const isHalted = state === "Paused" && reason !== ""; // by the server: people give no reason
+  const tone = isHalted ? "bad" : (TONES[state] ?? "");
+  return { state, tone, reason, deadLetters, urgency: tone === "bad" || t.State === "Failing" ? 2 : deadLetters > 0 ? 1 : 0 };
+}
+
+// withStandings pairs tasks with how they are doing, the worst first.
+export function withStandings(tasks: Task[], subscriptions: Subscription[] = []) {
+  const byName = new Map(subscriptions.map((s) => [s.SubscriptionName, s]));
+  return tasks
+    .map((task) => {
+      const subscription = isSubscription(task) ? byName.get(task.Name) : undefined;
+      return { task, subscription, ...standingOf(task, subscription) };
+    })
+    .sort((a, b) => b.urgency - a.urgency);
+}
+
+export type Row = ReturnType<typeof withStandings>[number];
+
+export function judgeTasks(hasLeader: boolean, rows: Row[]): Verdict {
+  if (!hasLeader)
+    return {
+      good: false,
+      bad: true,
+      title: "This node has no contact with a leader",
+      text: "It runs no tasks until it has, and this list may be out of date.",
+    };
+  const text = "Each task has one owner. If that node is away, another one continues where it stopped.";
+  const stuck = rows.filter((r) => r.urgency).length;
+  if (stuck) return { good: false, title: `${stuck} of ${many(rows.length, "task")} ${stuck === 1 ? "needs" : "need"} attention`, text };
+  const paused = rows.filter((r) => r.task.Paused).length;
+  return { good: true, title: paused ? `No task is failing, ${paused} paused` : "No task is failing", text };
+}
+
+export const GUARANTEES: Record<string, { title: string; text: string }> = {
+  ExactlyOnce: { title: "Exactly once", text: "The position is committed together with each batch." },
+  Idempotent: { title: "Idempotent", text: "After a failure a batch may be sent again, which leaves the same state." },
+  AtLeastOnce: { title: "At least once", text: "After a failure a batch may arrive twice." },
+};

@@ -1,0 +1,55 @@
+import type { Mark } from "../../components/Editor.svelte";
+import { ApiError, isAborted } from "../../lib/api";
+import type { Definition } from "./draft.svelte";
+
+// Trial is a dry run or a test: the latest answer, and what it was about. A new one ends the one before it.
+export class Trial<T> {
+  result = $state.raw<T | null>(null);
+  failure = $state.raw<unknown>(null);
+  busy = $state(false);
+  of = $state(""); // what was tried, to tell when that has changed
+
+  #stop: AbortController | undefined;
+
+  async run(of: string, ask: (signal: AbortSignal) => Promise<T>) {
+    this.#stop?.abort();
+    const { signal } = (this.#stop = new AbortController());
+    this.busy = true;
+    try {
+      [this.result, this.failure] = [await ask(signal), null];
+    } catch (e) {
+      if (isAborted(e)) return;
+      [this.result, this.failure] = [null, e];
+    }
+    [this.of, this.busy] = [of, false];
+  }
+}
+
+export interface ScriptError {
+  Message: string;
+  Line?: number | null;
+  Column?: number | null;
+}
+
+// Marks are the places in a script that the server has last named. They hold until its text changes.
+export class Marks {
+  #last = $state.raw({ text: "", marks: [] as Mark[] });
+
+  of = (script: Definition | undefined) => (script?.Script === this.#last.text ? this.#last.marks : []);
+
+  set(text: string, errors: (ScriptError | null | undefined)[]) {
+    const marks = errors.flatMap((e) => (e?.Line ? { line: e.Line, column: e.Column || 1, message: e.Message } : []));
+    this.#last = { text, marks: [...new Map(marks.map((m) => [JSON.stringify(m), m])).values()] };
+  }
+
+  // refuse marks the script that an error of the server is about, and returns its index; -1 if it is about none.
+  refuse(e: unknown, scripts: Definition[]): number {
+    if (!(e instanceof ApiError) || !e.line) return -1;
+    const at = scripts.length === 1 ? 0 : scripts.findIndex((s) => e.message.includes(JSON.stringify(s.Name)));
+    if (at >= 0) this.set(scripts[at]!.Script, [{ Message: e.message.split("\n")[0]!, Line: e.line, Column: e.column }]);
+    return at;
+  }
+}
+
+// errorText has the line before the message, unless that names it.
+export const errorText = ({ Message, Line }: ScriptError) => (Line && !/\bline \d/.test(Message) ? `Line ${Line}: ${Message}` : Message);

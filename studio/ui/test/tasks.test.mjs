@@ -1,0 +1,509 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import http from "node:http";
+import net from "node:net";
+import path from "node:path";
+import { suite, test } from "node:test";
+import { crc32 } from "node:zlib";
+
+import { until } from "../../../test/e2e/nodes.mjs";
+import { accessibleInBoth, notMain, picture, Studio, tempDir, write } from "./browser.mjs";
+import { looksRight } from "./looks.mjs";
+
+const DB = "/databases/Northwind";
+const ODD = `<b class="hostile">it's</b> 100% & 🐦`;
+const SECRET = "s3cret-word";
+const WIDE = { width: 1440, height: 900, expected: (text) => /status of (400|404|409|500)/.test(text) };
+
+const open = (t, options) => Studio.open(t, { args: ["--RunInMemory=true", "--Outgoing.AllowLoopback=true"], ...options });
+
+const button = (within, name) => within.getByRole("button", { name, exact: true });
+const field = (within, name) => within.getByLabel(name, { exact: true });
+const region = (page, name) => page.getByRole("region", { name, exact: true });
+const confirm = (page, name) => button(page.getByRole("dialog"), name).click();
+const tab = (page, name) => page.getByRole("tab", { name }).click();
+const rowOf = (page, name) => page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
+const visit = (page, view, query = {}, database = "Northwind") =>
+  page.evaluate((to) => (location.hash = to), `#/db/${database}/${view}?${new URLSearchParams(query)}`);
+
+const createDatabase = (studio, name) => studio.call("PUT", `/admin/databases?name=${name}`, { DatabaseName: name });
+const connect = (studio, connection, db = DB) => studio.call("PUT", `${db}/admin/connection-strings`, connection);
+const toDatabase = (studio, Database) => ({ Name: Database, Type: "Raven", Database, TopologyDiscoveryUrls: [studio.url] });
+const taskOf = (studio, type, taskName, db = DB) => studio.call("GET", `${db}/task?${new URLSearchParams({ type, taskName })}`);
+const holds = (studio, database, collection, n) =>
+  until(`${database} has ${n} of ${collection}`, async () => {
+    return (await studio.call("GET", `/databases/${database}/collections/stats`)).Collections[collection] === n;
+  });
+
+// brokenPort is that of a server which hangs up on everybody.
+async function brokenPort(t) {
+  const server = net.createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  t.after(() => server.close());
+  await once(server, "listening");
+  return server.address().port;
+}
+
+const postgres = (port) => ({
+  Name: "reports",
+  Type: "Sql",
+  FactoryName: "Npgsql",
+  ConnectionString: `Host=127.0.0.1;Port=${port};Database=reports;Username=etl;Password=${SECRET}`,
+});
+const kafka = (port) => ({
+  Name: "events",
+  Type: "Queue",
+  BrokerType: "Kafka",
+  KafkaConnectionSettings: { BootstrapServers: `127.0.0.1:${port}` },
+});
+
+async function save(page) {
+  await button(page.locator(".bar"), "Save").click();
+  await page.getByRole("tab", { name: "History" }).waitFor();
+  await until(
+    "the task is saved",
+    async () => (await page.locator(".bar .main:disabled").count()) && !(await page.locator("form[aria-busy=true]").count()),
+  );
+}
+
+async function more(page, name, action) {
+  await button(page, `More actions for ${name}`).click();
+  await button(page, action).click();
+}
+
+// unzipped reads an archive without compression.
+function unzipped(data) {
+  const files = {};
+  for (let at = 0; data.readUInt32LE(at) === 0x04034b50;) {
+    const start = at + 30 + data.readUInt16LE(at + 26);
+    const content = data.subarray(start, start + data.readUInt32LE(at + 18));
+    assert.equal(crc32(content), data.readUInt32LE(at + 14));
+    files[data.toString("utf8", at + 30, start)] = content.toString();
+    at = start + content.length;
+  }
+  return files;
+}
+
+async function downloaded(page, act) {
+  const [download] = await Promise.all([page.waitForEvent("download"), act()]);
+  return readFileSync(await download.path());
+}
+
+suite("tasks", () => {
+  test("an ETL task is created with its connection string, tried and saved", async (t) => {
+    const studio = await open(t);
+    for (const name of ["Northwind", "Copy"]) await createDatabase(studio, name);
+    await studio.call("PUT", `${DB}/docs?id=notes/1`, { Text: ODD, "@metadata": { "@collection": "Notes" } });
+    const page = await studio.page("#/db/Northwind/tasks");
+    await page.getByRole("link", { name: /^Database ETL/ }).click();
+    await field(page, "Name").fill("Notes to Copy");
+    await button(page, "New connection string").click();
+    const dialog = page.getByRole("dialog");
+    await field(dialog, "Name").fill("copy");
+    await dialog.getByLabel("URLs").fill(studio.url);
+    await field(dialog, "Database").fill("Copy");
+    await confirm(page, "Save");
+    await dialog.waitFor({ state: "detached" });
+    await button(page, "Test connection").click();
+    await page.getByText(/^Connected to/).waitFor();
+    await button(page, "Dry run").click();
+    await page.getByText("1 document becomes 1 document.").waitFor();
+    assert.equal(await page.locator(".hostile").count(), 0);
+    await save(page);
+    await holds(studio, "Copy", "Notes", 1);
+  });
+
+  test("a document that fails is found, tried and sent again; saving loses nothing", notMain, async (t) => {
+    const studio = await open(t, { sample: true });
+    await createDatabase(studio, "Copy");
+    await connect(studio, toDatabase(studio, "Copy"));
+    await studio.call("PUT", `${DB}/docs?id=employees/odd`, { FirstName: ODD, "@metadata": { "@collection": "Employees" } });
+    const Script = "loadToEmployees({ Name: this.FirstName });\nif (!this.Address) throw new Error('no address');";
+    const Transforms = [{ Name: "staff", Collections: ["Employees"], Script, Later: 2 }];
+    await studio.call("PUT", `${DB}/admin/etl`, { Name: ODD, EtlType: "Raven", ConnectionStringName: "Copy", Transforms, Later: { A: 1 } });
+
+    const page = await studio.page("#/db/Northwind/tasks", WIDE);
+    await page.getByRole("link", { name: "1 dead letter" }).click();
+    await page.getByText("Line 2", { exact: true }).waitFor();
+    await page.getByText("Input", { exact: true }).click();
+    await page.locator("pre", { hasText: "FirstName" }).waitFor();
+    await looksRight(page);
+    await button(page, "Dry run of employees/odd").click();
+    await page.getByText("1 fails.").waitFor();
+    await page.locator(".cm-line").nth(1).locator(".cm-lintRange-error").waitFor();
+
+    await write(page, "Script code", "\n\nloadToEmployees(this;");
+    await page.keyboard.press("Control+s");
+    await page.locator(".cm-line").nth(2).locator(".cm-lintRange-error").waitFor();
+    await write(page, "Script code", Script.split("\n")[0]);
+    await page.keyboard.press("Control+Enter");
+    await page.getByText("1 document becomes 1 document.").waitFor();
+    await button(page, `Pause ${ODD}`).click();
+    await button(page, `Resume ${ODD}`).waitFor();
+    await save(page);
+    const { TaskState, Configuration } = await taskOf(studio, "RavenEtl", ODD);
+    assert.deepEqual([TaskState, Configuration.Later, Configuration.Transforms[0].Later], ["Disabled", { A: 1 }, 2]);
+    await button(page, `Resume ${ODD}`).click();
+
+    await tab(page, "Dead letters");
+    await button(page, "Retry employees/odd").click();
+    await page.getByText("No dead letters.").waitFor();
+    await holds(studio, "Copy", "Employees", 10);
+
+    await tab(page, "Status");
+    await region(page, "staff").getByText("Guarantee").waitFor();
+    await studio.call("DELETE", "/databases/Copy/docs?id=employees/1-A");
+    await button(page, "Reset staff").click();
+    await confirm(page, "Reset transform");
+    await holds(studio, "Copy", "Employees", 10);
+    await region(page, "staff").getByRole("columnheader", { name: "Load" }).waitFor();
+    await looksRight(page);
+
+    await tab(page, "Script");
+    await button(page, "Add transform").click();
+    await page.getByRole("textbox", { name: "Script code" }).getByText("loadToOrders").waitFor();
+    await button(page, "Remove transform").click();
+    await page.getByRole("textbox", { name: "Script code" }).getByText("loadToEmployees").waitFor();
+    assert.ok(await button(page, "Save").isDisabled());
+
+    await tab(page, "History");
+    await page.locator(".cm-merge-a .cm-changedLine", { hasText: "no address" }).waitFor();
+    await looksRight(page);
+    await button(page, "Load into the editor").click();
+    await page.getByRole("textbox", { name: "Script" }).getByText("no address").waitFor();
+    assert.equal(await page.locator(".hostile").count(), 0);
+    await more(page, ODD, "Delete…");
+    await confirm(page, "Delete task");
+    await page.getByRole("heading", { name: "No tasks yet" }).waitFor();
+    await looksRight(page);
+  });
+
+  test("each type begins with a script that runs, and SQL shows its statements and rows", notMain, async (t) => {
+    const studio = await open(t, { sample: true });
+    const port = await brokenPort(t);
+    const connections = {
+      OlapEtl: { Name: "lake", Type: "Olap", LocalSettings: { FolderPath: tempDir(t) } },
+      ElasticSearchEtl: { Name: "search", Type: "ElasticSearch", Nodes: [`http://127.0.0.1:${port}`] },
+      QueueEtl: {
+        Name: "rabbit",
+        Type: "Queue",
+        BrokerType: "RabbitMq",
+        RabbitMqConnectionSettings: { ConnectionString: `amqp://127.0.0.1:${port}` },
+      },
+      SqlEtl: postgres(port),
+    };
+    const page = await studio.page("#/db/Northwind/tasks", WIDE);
+    for (const [type, connection] of Object.entries(connections)) {
+      await connect(studio, connection);
+      await visit(page, "etl", { type });
+      await page.getByText("New task", { exact: true }).and(page.locator("b")).waitFor();
+      await page.getByRole("combobox", { name: "Connection string" }).selectOption(connection.Name);
+      await field(page, "Name").fill(`Orders to ${connection.Name}`);
+      if (type === "ElasticSearchEtl") {
+        await page.getByLabel("Collections").fill("Products");
+        await page.keyboard.press("Tab");
+        await page.getByRole("textbox", { name: "Script" }).getByText("this.PricePerUnit").waitFor();
+      }
+      await button(page, "Dry run").click();
+      await page.getByText(/3 documents become 3 \w+\./).waitFor();
+      await tab(page, "Settings");
+      await looksRight(page);
+      await tab(page, "Script");
+      if (type !== "SqlEtl") await save(page);
+    }
+
+    const results = region(page, "Dry run");
+    await studio.call("PUT", `${DB}/docs?id=orders/draft`, {
+      Company: "companies/1-A",
+      Lines: [],
+      "@metadata": { "@collection": "Orders" },
+    });
+    const script = `if (!this.ShipTo) throw new Error("no address");
+
+loadToOrders({
+  Company: load(this.Company).Name,
+  City: this.ShipTo.City,
+});
+
+for (const line of this.Lines) {
+  loadToOrderLines({
+    Product: line.ProductName,
+    Quantity: line.Quantity,
+  });
+}`;
+    await write(page, "Script code", script);
+    await results.getByText("Changed since this run").waitFor();
+    await button(page, "Add OrderLines").click();
+    await results.getByLabel("document IDs").fill("orders/1-A, orders/draft");
+    await button(page, "Dry run").click();
+    await results.getByText(/1 document becomes \d+ rows\.\s+1 fails\./).waitFor();
+    await results.getByRole("columnheader", { name: "Quantity" }).waitFor();
+    await results
+      .getByText(/^DELETE FROM/)
+      .first()
+      .waitFor();
+    await picture(page, "etl");
+    await accessibleInBoth(page);
+    await looksRight(page);
+    await results.getByLabel("As deleted").check();
+    await button(page, "Dry run").click();
+    await results.getByText("This is what deleting 2 documents would send.").waitFor();
+    assert.equal(await results.getByRole("columnheader", { name: "Quantity" }).count(), 0);
+    await button(page, "Test connection").click();
+    await page.getByText(/^Can't connect/).waitFor();
+  });
+
+  test("the map has every kind of task, and first what needs attention", notMain, async (t) => {
+    const studio = await open(t, { sample: true });
+    for (const name of ["Oslo", "Search", "Shop"]) await createDatabase(studio, name);
+    for (const c of [postgres(await brokenPort(t)), toDatabase(studio, "Oslo"), toDatabase(studio, "Search")]) await connect(studio, c);
+    const etl = (Name, ConnectionStringName, collection, Script, rest) =>
+      studio.call("PUT", `${DB}/admin/etl`, {
+        Name,
+        ConnectionStringName,
+        Transforms: [{ Name: "main", Collections: [collection], Script }],
+        ...rest,
+      });
+    const SqlTables = [{ TableName: "Orders", DocumentIdColumn: "Id" }];
+    await etl("Reports", "reports", "Orders", "loadToOrders({ Freight: this.Freight })", { EtlType: "Sql", SqlTables });
+    await etl(
+      "Product search",
+      "Search",
+      "Products",
+      "if (id(this) == 'products/7-A') throw new Error('no price');\nloadToProducts(this)",
+      { EtlType: "Raven" },
+    );
+    await studio.call("POST", `${DB}/admin/tasks/external-replication`, { Watcher: { Name: "Oslo office", ConnectionStringName: "Oslo" } });
+    await studio.call("PUT", `${DB}/admin/tasks/pull-replication/hub`, { Name: "Shops" });
+    await connect(studio, toDatabase(studio, "Northwind"), "/databases/Shop");
+    const PullReplicationAsSink = { Name: "Head office", ConnectionStringName: "Northwind", HubName: "Shops" };
+    await studio.call("POST", "/databases/Shop/admin/tasks/sink-pull-replication", { PullReplicationAsSink });
+    await studio.call("PUT", `${DB}/subscriptions`, { Name: "Welcome mails", Query: "from Employees" });
+    await studio.call("POST", `${DB}/admin/expiration/config`, { Disabled: false });
+    await studio.call("POST", `${DB}/admin/periodic-backup`, {
+      Name: "Nightly",
+      FullBackupFrequency: "0 0 29 2 *",
+      LocalSettings: { FolderPath: tempDir(t) },
+    });
+
+    const page = await studio.page("#/db/Northwind/tasks", WIDE);
+    await page.getByRole("heading", { name: "2 of 7 tasks need attention" }).waitFor();
+    await page.getByRole("navigation", { name: "Views" }).getByText("2 need attention").waitFor();
+    await rowOf(page, "Shops").getByText("1 sink").waitFor();
+    await rowOf(page, "Reports").locator(".dashed").getByText("PostgreSQL").waitFor();
+    await rowOf(page, "Reports")
+      .getByText(/^Next try/)
+      .waitFor();
+    const names = () => page.locator("td.task b").allInnerTexts();
+    assert.deepEqual((await names()).slice(0, 2), ["Reports", "Product search"]);
+    assert.doesNotMatch(await page.content(), new RegExp(SECRET));
+    await picture(page, "tasks");
+    await accessibleInBoth(page);
+    await looksRight(page);
+
+    await page.getByRole("button", { name: /^Replication/ }).click();
+    assert.deepEqual((await names()).sort(), ["Oslo office", "Shops"]);
+    await page.getByRole("button", { name: /^All/ }).click();
+    await page.getByRole("searchbox").fill("postgres");
+    assert.deepEqual(await names(), ["Reports"]);
+
+    await button(page, "Pause Reports").click();
+    await page.getByRole("heading", { name: "1 of 7 tasks needs attention" }).waitFor();
+    await rowOf(page, "Reports").locator(".dotted").waitFor();
+    await button(page, "More actions for Reports").press("Enter");
+    for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
+    await page.getByLabel("Preferred node").selectOption("A");
+    await confirm(page, "Save");
+    await until("A is preferred", async () => (await taskOf(studio, "SqlEtl", "Reports")).MentorNode === "A");
+
+    await page.getByRole("searchbox").fill("");
+    for (const name of ["Welcome mails", "Nightly", "Shops", "Oslo office"]) {
+      await more(page, name, "Delete…");
+      await confirm(page, "Delete task");
+      await rowOf(page, name).waitFor({ state: "detached" });
+    }
+
+    await page.route("**/tasks/status", async (route) =>
+      route.fulfill({ json: { ...(await (await route.fetch()).json()), HasLeader: false } }),
+    );
+    await page.getByRole("heading", { name: "This node has no contact with a leader" }).waitFor();
+    await page.unrouteAll({ behavior: "wait" });
+  });
+
+  test("a connection string keeps its secret when it is changed", notMain, async (t) => {
+    const studio = await open(t);
+    await createDatabase(studio, "Northwind");
+    const logins = [];
+    const search = http.createServer((request, response) => {
+      logins.push(atob(request.headers.authorization?.split(" ")[1] ?? ""));
+      response.writeHead(401).end();
+    });
+    t.after(() => search.close());
+    await once(search.listen(0, "127.0.0.1"), "listening");
+    const page = await studio.page("#/db/Northwind/connection-strings", WIDE);
+    const dialog = page.getByRole("dialog");
+
+    await button(page, "New connection string").click();
+    for (const system of await dialog.getByRole("option").allInnerTexts()) {
+      await dialog.getByRole("combobox").selectOption({ label: system });
+      await looksRight(page);
+    }
+    await field(dialog, "Name").fill(ODD);
+    await dialog.getByRole("combobox").selectOption({ label: "Elasticsearch or OpenSearch" });
+    await dialog.getByLabel("URLs").fill(`http://127.0.0.1:${search.address().port}`);
+    await field(dialog, "User name").fill("etl");
+    await field(dialog, "Password").fill(SECRET);
+    await confirm(page, "Save");
+    await button(page, `Edit ${ODD}`).click();
+    await button(dialog, "Replace password").waitFor();
+    await confirm(page, "Save");
+    await button(page, `Test ${ODD}`).click();
+    await page.getByText(/^Can't connect/).waitFor();
+    assert.equal(logins.at(-1), `etl:${SECRET}`);
+
+    const port = await brokenPort(t);
+    for (const c of [postgres(port), kafka(port)]) await connect(studio, c);
+    await button(page, "Edit events").click();
+    await dialog
+      .getByLabel("Options")
+      .fill(`security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.username=a=b\nsasl.password=${SECRET}`);
+    await confirm(page, "Save");
+    await dialog.waitFor({ state: "detached" });
+    const { ConnectionOptions } = (await studio.call("GET", `${DB}/admin/connection-strings`)).QueueConnectionStrings.events
+      .KafkaConnectionSettings;
+    assert.equal(ConnectionOptions["sasl.username"], "a=b");
+    assert.doesNotMatch(await page.content(), new RegExp(SECRET));
+    await looksRight(page);
+    await button(page, `Delete ${ODD}`).click();
+    await confirm(page, "Delete connection string");
+    await rowOf(page, ODD).waitFor({ state: "detached" });
+  });
+
+  test("a queue sink is tried and saved", notMain, async (t) => {
+    const studio = await open(t);
+    await createDatabase(studio, "Northwind");
+    await connect(studio, kafka(await brokenPort(t)));
+    const page = await studio.page("#/db/Northwind/queue-sink", WIDE);
+    await field(page, "Name").fill("Web orders");
+    await page.getByRole("combobox", { name: "Connection string" }).selectOption("events");
+    await button(page, "Dry run").click();
+    await page.getByRole("heading", { name: "PUT orders/1" }).waitFor();
+    await looksRight(page);
+    await save(page);
+    await write(page, "Script code", "\nthrow new Error('no order');");
+    await page.keyboard.press("Control+Enter");
+    await page.locator(".cm-line").nth(1).locator(".cm-lintRange-error").waitFor();
+    await tab(page, "Settings");
+    await field(page, "Deduplication window").fill("2");
+    await save(page);
+    assert.equal((await taskOf(studio, "QueueSink", "Web orders")).Configuration.DeduplicationWindow, "02:00:00");
+    await tab(page, "Dead letters");
+    await page.getByText("No dead letters.").waitFor();
+    await visit(page, "connection-strings");
+    await rowOf(page, "events").getByRole("link", { name: "Web orders" }).waitFor();
+    assert.ok(await button(page, "Delete events").isDisabled());
+  });
+
+  test("a hub gives a sink a certificate, and replication keeps its delay", notMain, async (t) => {
+    const studio = await open(t, { secured: true, sample: true });
+    await createDatabase(studio, "Shop");
+    await connect(studio, toDatabase(studio, "Northwind"), "/databases/Shop");
+    const page = await studio.page("#/db/Northwind/tasks", { ...WIDE, key: (await studio.key("ops", "Operator")).Key });
+    await button(page, "New task").click();
+    await looksRight(page);
+    await page
+      .getByRole("dialog")
+      .getByRole("link", { name: /^Replication hub/ })
+      .click();
+    await field(page, "Name").fill("Shops");
+    await page.getByLabel("Accept only sinks").check();
+    await save(page);
+    await looksRight(page);
+    await tab(page, "Accesses");
+    await button(page, "New access").click();
+    await field(page.getByRole("dialog"), "Name").fill("Oslo");
+    await page.getByLabel("Paths from hub to sink").fill("shippers/*");
+    await looksRight(page);
+    const buffer = await downloaded(page, () => confirm(page, "Save and download"));
+    await confirm(page, "Done");
+    await rowOf(page, "Oslo").getByText("shippers/*").waitFor();
+
+    await visit(page, "replication", { type: "PullReplicationAsSink" }, "Shop");
+    await page.getByLabel("Name of the hub").fill("Shops");
+    await field(page, "Name").fill("Head office");
+    await page.getByRole("combobox", { name: "Connection string" }).selectOption("Northwind");
+    await field(page, "Certificate").setInputFiles({ name: "Oslo.pfx", mimeType: "application/x-pkcs12", buffer });
+    await page.getByLabel("Password of the file").waitFor();
+    await save(page);
+    await holds(studio, "Shop", "Shippers", 3);
+    await page.getByLabel("Replace the stored certificate").waitFor();
+    await page.getByLabel("Paths from hub to sink").fill("shippers/*\nregions/*");
+    await save(page);
+    await looksRight(page);
+
+    await visit(page, "replication", { type: "PullReplicationAsHub", name: "Shops", tab: "accesses" });
+    await button(page, "Edit Oslo").click();
+    await page.getByLabel("Paths from hub to sink").fill("shippers/*\nregions/*");
+    await confirm(page, "Save");
+    await studio.call("PUT", `${DB}/docs?id=regions/new`, { "@metadata": { "@collection": "Places" } });
+    await holds(studio, "Shop", "Places", 1);
+    await tab(page, "Status");
+    await region(page, "Connected sinks").getByRole("cell", { name: "Shop", exact: true }).waitFor();
+    await tab(page, "Accesses");
+    await button(page, "Revoke Oslo").click();
+    await confirm(page, "Revoke access");
+    await page.getByText("No accesses yet.").waitFor();
+
+    await visit(page, "replication", { type: "Replication" }, "Shop");
+    await field(page, "Delay").fill("90");
+    await field(page, "Name").fill("Standby");
+    await page.getByRole("combobox", { name: "Connection string" }).selectOption("Northwind");
+    await save(page);
+    assert.equal((await taskOf(studio, "Replication", "Standby", "/databases/Shop")).DelayReplicationFor, "00:01:30");
+    await tab(page, "Status");
+    await looksRight(page);
+  });
+
+  test("definitions travel from one database to another", notMain, async (t) => {
+    const studio = await open(t, { sample: true });
+    await createDatabase(studio, "Production");
+    await studio.call("PUT", `${DB}/subscriptions`, { Name: "New orders", Query: "from Orders" });
+    await studio.call("PUT", "/databases/Production/subscriptions", { Name: "Old", Query: "from Orders" });
+    const page = await studio.page("#/db/Northwind/definitions", WIDE);
+    const files = unzipped(await downloaded(page, () => button(page, "Download all").click()));
+    const folder = tempDir(t);
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(path.dirname(path.join(folder, name)), { recursive: true });
+      writeFileSync(path.join(folder, name), text);
+    }
+    await page.getByLabel("Folder of definitions").setInputFiles(folder);
+    await page.getByRole("heading", { name: "Northwind matches the files" }).waitFor();
+
+    const name = Object.keys(files).find((name) => files[name].includes("New orders"));
+    const choose = (text) =>
+      page
+        .getByLabel("Files of definitions")
+        .setInputFiles({ name: path.basename(name), mimeType: "application/json", buffer: Buffer.from(text) });
+    await choose("{");
+    await page.getByText("is not JSON").waitFor();
+    await choose(files[name].replace("from Orders", "from Companies"));
+    await page.locator(".added", { hasText: "from Companies" }).waitFor();
+    await accessibleInBoth(page);
+    await looksRight(page);
+
+    await visit(page, "definitions", {}, "Production");
+    await page.getByRole("heading", { name: /^Take definitions/ }).waitFor();
+    await page.getByLabel("Folder of definitions").setInputFiles(folder);
+    await page.getByLabel("Delete what the folder doesn't have").check();
+    await page.locator("section", { hasText: "Old" }).getByText("Delete", { exact: true }).waitFor();
+    await button(page, "Apply").click();
+    await page.getByLabel("to confirm").fill("Production");
+    await page.getByRole("button", { name: /^Apply \d+ changes/ }).click();
+    await page.getByRole("heading", { name: "Production matches the files" }).waitFor();
+    const { Results } = await studio.call("GET", "/databases/Production/subscriptions");
+    assert.deepEqual(
+      Results.map((s) => s.SubscriptionName),
+      ["New orders"],
+    );
+  });
+});
