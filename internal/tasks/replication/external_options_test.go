@@ -84,7 +84,7 @@ func TestExchange_PreventsDeletions(t *testing.T) {
 		sink.copies[0].do(t, &database.Delete{ID: "docs/1"})
 		settle()
 		sink.wantIDs("docs/2")
-		wantLine(t, hub.copies[0].lines(t, "docs/1", false), "photo", "counter likes 1", "series Pulse")
+		wantLine(t, hub.copies[0].lines(t, "docs/1", false), "photo", "counter likes 1", "series pulse")
 		if _, body := hub.copies[0].document(t, "docs/2"); body == "" || strings.Contains(body, "2050") {
 			t.Errorf("the hub has %q", body)
 		}

@@ -66,7 +66,7 @@ func TestExchange_CarriesEverything(t *testing.T) {
 		a.put(t, "offsets/1", `{"@metadata":{"@collection":"@queue-sinks"}}`)
 		l.connect(0, 1)
 		settle()
-		wantLine(t, w.wantSame("docs/", true, x, y), "photo", "counter likes 1", "series Pulse", "DeleteRevision")
+		wantLine(t, w.wantSame("docs/", true, x, y), "photo", "counter likes 1", "series pulse", "DeleteRevision")
 		y.wantIDs("docs/1", "docs/2")
 		if s := l.status(0); !s.Connected || s.Behind.Items != 0 || s.LastAcknowledged.IsZero() || s.Sent.Contents != 1 || s.Sent.ContentBytes != 300_000 || s.Node != "B" {
 			t.Errorf("the status is %+v", s)
@@ -335,6 +335,7 @@ func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
 
 func TestExchange_ResolvesConflictsAlike(t *testing.T) {
 	decide := func(t *testing.T, g *group, index int64, text string) {
+		t.Helper()
 		doc, err := jsondoc.Parse([]byte(text))
 		must(t, err)
 		g.copies[0].do(t, &database.Decided{Decision: docstore.Decision{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: []database.DecidedWrite{{ID: "docs/1", Data: doc}}})

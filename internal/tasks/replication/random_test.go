@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -116,6 +117,7 @@ func (h *history) step() {
 		h.start(c)
 	case n == 8:
 		h.note(c.tag, "power cut")
+		synctest.Wait() // what the copy wrote and sent between the cut and its stop, no real one could
 		left := c.fs.AfterCrash(memfs.CrashModes()[h.rng.IntN(len(memfs.CrashModes()))], h.rng.Uint64())
 		h.stop(c)
 		c.fs = left

@@ -166,6 +166,7 @@ func (c *copyOf) lines(t *testing.T, prefix string, revisions bool) (lines []str
 		if strings.HasPrefix(line, " ") {
 			line = owner + line
 		}
+		line = strings.ReplaceAll(line, "Pulse", "pulse") // in a ring, groups that made a series at once may keep their own casing
 		owner, _, _ = strings.Cut(line, " ")
 		if !strings.HasPrefix(owner, prefix) || !revisions && strings.Contains(line, " revision ") {
 			continue
