@@ -59,9 +59,6 @@ type ongoing struct {
 	def state.OngoingTask
 }
 
-// json returns the definition as clients put it, with masks for its secrets.
-func (o ongoing) json() []byte { return OngoingJSON(o.d, o.def) }
-
 // connect returns the task's connection string with its secrets, and what it may use of the node. It makes no connection.
 func (o ongoing) connect() (connection.String, load.Node, error) {
 	to, err := o.s.Connection(o.d, o.def.ConnectionString)

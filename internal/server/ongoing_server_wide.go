@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,14 +20,12 @@ func (s *Server) ServerWideReplications(ctx context.Context, name string) []stat
 	})
 }
 
-// ServerWideReplicationJSON returns one as clients put it, with masks for its secrets.
-func ServerWideReplicationJSON(r state.ServerWideReplication) json.RawMessage {
+// ShownServerWideReplication returns one as clients put it, with masks for its secrets.
+func ShownServerWideReplication(r state.ServerWideReplication) json.RawMessage {
 	m := membersOf(ShownConnection(nil, r.To).JSON())
 	delete(m, "Type")
 	delete(m, "Database")
-	for name, value := range membersOf(r.Task.Definition) {
-		m[name] = value
-	}
+	maps.Copy(m, membersOf(r.Task.Definition))
 	taskdef.Members(m).SetCommon(r.Task, r.Paused, r.Assign)
 	m.set("ExcludedDatabases", append([]string{}, r.Excluded...))
 	return state.MustMarshal(m)

@@ -223,7 +223,7 @@ func TestConnectionStrings_NeedAnOperatorToActAsTheNode(t *testing.T) {
 	as("admin", 403, "POST", connectionStrings+"/test", lake)
 	as("admin", 403, "PUT", connectionStrings, strings.Replace(warehouse, "Host=db", "Host=/run/postgresql", 1))
 	as("admin", 200, "PUT", connectionStrings, warehouse)
-	if d, _ := n.server.Cluster().State().Database("db1"); strings.Contains(fmt.Sprintf("%s", d.ConnectionStrings[1].Secrets), "hunter") {
+	if d, _ := n.server.Cluster().State().Database("db1"); strings.Contains(string(d.ConnectionStrings[1].Secrets), "hunter") {
 		t.Error("the cluster's state has the password in clear")
 	}
 	if log := as("cluster admin", 200, "GET", "/admin/audit", "").wantNoSecret(t).body; !strings.Contains(log, "db:5432/dw") {

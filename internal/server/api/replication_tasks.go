@@ -145,7 +145,7 @@ func (h *handler) getServerWideTasks(r *request) error {
 	}
 	results := []json.RawMessage{}
 	for _, one := range h.server.ServerWideReplications(r.http.Context(), r.params.get("name")) {
-		results = append(results, server.ServerWideReplicationJSON(one))
+		results = append(results, server.ShownServerWideReplication(one))
 	}
 	return r.json(map[string]any{"Results": results})
 }

@@ -67,7 +67,7 @@ func (c String) Location() string {
 			list = append(list, strings.TrimRight(u, "/")+"/databases/"+c.Database)
 		}
 	case SQL:
-		return c.SQLSettings.location()
+		return c.location()
 	case Olap:
 		for _, to := range c.Enabled() {
 			list = append(list, to.Location())
