@@ -82,7 +82,7 @@ func exportDefinitions(cmd *cobra.Command, at remoteDatabase, args []string) err
 	if err != nil {
 		return err
 	}
-	defer root.Close() //nolint:errcheck // it is a directory
+	defer root.Close()
 	places, taken, written := map[string]string{}, map[string]bool{}, map[string]bool{}
 	for _, f := range before {
 		places[f.identity()], taken[strings.ToLower(f.File)] = f.File, true

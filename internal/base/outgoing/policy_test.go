@@ -124,7 +124,9 @@ func TestTransport_ChecksRedirects(t *testing.T) {
 }
 
 func TestDial_NodesNeedNoAllowLoopback(t *testing.T) {
-	at := func(text string) outgoing.Policy { return outgoing.Policy{Nodes: []netip.AddrPort{netip.MustParseAddrPort(text)}} }
+	at := func(text string) outgoing.Policy {
+		return outgoing.Policy{Nodes: []netip.AddrPort{netip.MustParseAddrPort(text)}}
+	}
 	n := &network{answers: []string{"::1 127.0.0.1"}}
 	if _, _ = n.attach(at("127.0.0.1:443")).Dial(t.Context(), "tcp", "localhost:443"); fmt.Sprint(n.dialed) != "[127.0.0.1:443]" {
 		t.Errorf("dialed %v, want the node alone", n.dialed)
