@@ -45,6 +45,6 @@ func CopyParts() []storage.Part {
 		blob.CopyParts(),
 		counter.CopyParts(),
 		receipt.CopyParts(),
-		[]storage.Part{storage.TreePart(consumersTree), storage.TreePart(positionsTree), storage.TreePart(bookmarksTree)},
+		[]storage.Part{storage.TreePart(consumersTree), storage.TreePart(positionsTree), storage.TreePart(bookmarksTree), storage.TreePart(destinationsTree)},
 	)
 }

@@ -1,0 +1,29 @@
+package replication_test
+
+import (
+	"log/slog"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+)
+
+func TestExchange_GoesOnAfterCompaction(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1), w.add(1)
+		a, l := x.copies[0], w.replicate(x, y).connect(0, 0)
+		a.put(t, "docs/1", `{}`)
+		settle()
+		l.cut()
+		x.stop(a)
+		_, err := database.Compact(t.Context(), database.Options{
+			Name: "db", Dir: "db", FS: a.fs, NodeTag: a.tag, DatabaseID: replicaID(x.base), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)), Logger: slog.New(slog.DiscardHandler),
+		}, func(database.CompactionProgress) {})
+		x.start(a)
+		must(t, err)
+		if settle(); l.status(0).Acknowledged == 0 {
+			t.Errorf("the progress is lost: %+v", l.status(0))
+		}
+	})
+}
