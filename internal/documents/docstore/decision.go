@@ -41,16 +41,16 @@ func appendDecided(dst, previous []byte, d Decision) ([]byte, error) {
 	return append(dst, v.String()...), nil
 }
 
-// KnowsDecision tells whether what is here under an id has the effect of a decision already: another copy was quicker, and has sent it.
+// KnowsDecision tells whether what is here under an id has the effect of a decision already: another copy was quicker, and has sent it, maybe by way of another group.
 func (s *Store) KnowsDecision(tx *storage.WriteTx, id string, d Decision) (bool, error) {
 	w := s.startWrite(tx, "KnowsDecision", Any())
 	w.lookFor(id)
 	w.load()
-	if w.err != nil || !w.exists && !w.wasDeleted || !bytes.Contains(w.previous, []byte(DecisionTag+":")) {
+	if w.err != nil || !w.exists && !w.wasDeleted || !bytes.Contains(w.previous, []byte(DecisionTag+":")) && !changevector.IsReceived(w.previous) {
 		return false, w.done()
 	}
 	previous, err := changevector.Parse(string(w.previous))
-	return err == nil && previous.Etag(DecisionTag, d.ID) >= d.Index, errors.Join(err, w.done())
+	return err == nil && max(previous.Etag(DecisionTag, d.ID), previous.Etag(changevector.ForeignDecisionTag, d.ID)) >= d.Index, errors.Join(err, w.done())
 }
 
 // DeleteDecided is Delete for a decision: it expects nothing.

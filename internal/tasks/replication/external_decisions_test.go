@@ -1,0 +1,45 @@
+package replication_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+func parsed(t *testing.T, text string) jsondoc.Doc {
+	t.Helper()
+	doc, err := jsondoc.Parse([]byte(text))
+	must(t, err)
+	return doc
+}
+
+// decide has one copy apply a cluster-wide transaction.
+func (g *group) decide(number int, index int64, writes ...database.DecidedWrite) {
+	g.t.Helper()
+	g.copies[number].do(g.t, &database.Decided{Decision: docstore.Decision{Index: index, ID: replicaID(g.base + 200), At: time.Now()}, Writes: writes})
+}
+
+// A node that was cut off gets the successor of a cluster-wide transaction from outside, before it applies that.
+func TestExchange_IsNotOverwrittenByALateDecision(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(2), w.add(1)
+		x.network.Cut("B")
+		write := database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{"n":1}`)}
+		x.decide(0, 7, write)
+		w.replicate(x, y).connect(0, 0)
+		settle()
+		y.copies[0].put(t, "docs/1", `{"n":2}`)
+		w.replicate(y, x).connect(0, 1)
+		settle()
+		x.decide(1, 7, write)
+		x.network.Heal("B")
+		settle()
+		if lines := w.wantSame("", true, x, y); !strings.Contains(lines[0], `"n":2`) {
+			t.Errorf("all have %s", lines)
+		}
+	})
+}
