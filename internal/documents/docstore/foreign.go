@@ -93,18 +93,37 @@ func (s *Store) savedVersion(tx storage.Tx, id, text []byte) (found *table.Row, 
 		return nil, false, err
 	}
 	key, version := append(bytes.Clone(id), 0), vector.Version()
-	rows := s.revisions.AscendPrefix(tx, vectorIndex, version.AppendText(nil)) // foreign entries come first
 	if vector.Local().Version().Sum() > 0 || len(changevector.Least(version, known.Version())) > 0 {
-		rows = s.revisions.Descend(tx, "", binary.BigEndian.AppendUint64(bytes.Clone(key), 1<<63)) // unless this group has written, too
-	} else if len(version) == 0 {
+		return s.recentVersion(tx, key, version)
+	}
+	if len(version) == 0 {
 		return nil, false, nil
 	}
-	for row, err := range rows {
-		if err != nil || !bytes.Equal(row.Field(fieldKey), key) {
+	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, version.AppendText(nil)) { // without writes of this group, the version comes first in the text
+		if err != nil {
 			return nil, false, err
 		}
-		if isSameVersion(row.Field(fieldVector), text) {
+		if bytes.Equal(row.Field(fieldKey), key) && isSameVersion(row.Field(fieldVector), text) {
 			return &row, true, nil
+		}
+	}
+	return nil, false, nil
+}
+
+// recentVersion looks for a version among the revisions of a document, from the last one that was stored back to its predecessors.
+func (s *Store) recentVersion(tx storage.Tx, key []byte, version changevector.Vector) (found *table.Row, ok bool, err error) {
+	older := 0
+	for row, err := range s.revisions.Descend(tx, "", binary.BigEndian.AppendUint64(bytes.Clone(key), 1<<63)) {
+		if err != nil || !bytes.Equal(row.Field(fieldKey), key) || older == olderRevisionsMax {
+			return nil, false, err
+		}
+		there, err := changevector.Parse(string(row.Field(fieldVector)))
+		order := changevector.Compare(there.Version(), version)
+		if err != nil || order == changevector.Equal {
+			return &row, err == nil, err
+		}
+		if order == changevector.Before {
+			older++
 		}
 	}
 	return nil, false, nil

@@ -23,6 +23,9 @@ const (
 	// conflictRevisionsKept is how many revisions a document keeps of its conflicts when nothing is configured. Age plays no part: a storm of conflicts would fill the disk within it.
 	conflictRevisionsKept = 1024
 
+	// olderRevisionsMax is how many predecessors of a revision are passed in search of it under another text. One that has overtaken more may be stored twice.
+	olderRevisionsMax = 32
+
 	// keptVectorBytesMax is the longest change vector that an index of revisions surely takes.
 	keptVectorBytesMax = 2000
 

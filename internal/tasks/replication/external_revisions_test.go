@@ -1,0 +1,44 @@
+package replication_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+// The version of the first document of a cluster-wide transaction is a prefix of those of the others.
+func TestExchange_RepeatsNoRevision(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1, keepingRevisions), w.add(1)
+		body := parsed(t, `{"@metadata":{"@collection":"Docs"}}`)
+		x.decide(0, 7, database.DecidedWrite{ID: "docs/1", Data: body}, database.DecidedWrite{ID: "docs/2", Data: body})
+		x.copies[0].put(t, "docs/1", `{"n":2,"@metadata":{"@collection":"Docs"}}`)
+		for range 2 {
+			w.replicate(x, y).connect(0, 0) // each sends everything
+			settle()
+		}
+		w.wantSame("", true, x, y)
+	})
+}
+
+// Each revision that is stored is looked for first, and mostly it is new.
+func TestExchange_ReadsFewRevisionsToMissOne(t *testing.T) {
+	inWorld(t, func(w *world) {
+		const revisions = 300
+		t, x := w.t, w.add(1, keepingRevisions)
+		x.link(replication.Link{Name: "hub", Many: true})
+		a := x.copies[0]
+		for i := range revisions {
+			a.put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
+		}
+		must(t, a.db.View(func(tx *storage.ReadTx) (err error) {
+			if n := testing.AllocsPerRun(1, func() { _, _, err = a.db.Store().RevisionStep(tx, "docs/1", 0, "A:9999-"+a.db.ID()) }); n >= revisions {
+				t.Errorf("looking among %d revisions takes %v allocations", revisions, n)
+			}
+			return err
+		}))
+	})
+}
