@@ -21,6 +21,8 @@ type Foreign struct {
 	Vouched []string
 	// Trims takes such writes out of change vectors, in place of an *AheadError.
 	Trims bool
+	// Delivered is the etag up to which the sender has got the changes of this copy, if it gets any.
+	Delivered int64
 }
 
 // Receive stores what has come from outside the group, as Apply does. Each row that it writes gets an entry of this copy (changevector.ReceivedTag), by which the group passes it on and
@@ -39,6 +41,7 @@ func (s *Store) Receive(tx *storage.WriteTx, f *Foreign) error {
 	for _, ofPast := range [...]bool{false, true} { // documents first: the revision of a state takes over its change vector
 		for i := range list {
 			if a := &list[i]; ofPast == (a.Kind == Revisions || a.Kind == RemovedRevisions) {
+				a.sender.Has = f.Delivered
 				if err := s.receive(tx, a, began); err != nil {
 					return fmt.Errorf("change of %q from another database: %w", a.Owner, err)
 				}

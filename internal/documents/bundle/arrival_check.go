@@ -87,6 +87,7 @@ func (a *Arrival) HeldOnlyBy(sender string) {
 
 func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
 	if a.Kind == Conflicts { // whether it is one here is for this database to say
+		a.sender.InConflict = true
 		if a.Kind, a.Flags = Documents, a.Flags&^docrow.Conflicted; a.Data == nil {
 			a.Kind = Tombstones
 		}

@@ -33,6 +33,7 @@ type Item struct {
 	Row          []byte // of a document the names of its time series, as a JSON array: their rows tell them in lower case; of a revision that was removed what is gone
 
 	arrives bool // from outside the group; see Receive
+	sender  docstore.Sender
 }
 
 // Replicated are the kinds that copies send each other. Attachments travel with their documents.
@@ -240,7 +241,7 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 
 func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	in := docstore.Incoming{
-		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: item.Flags, Collection: item.Collection, Data: item.Data, Arrives: item.arrives,
+		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: item.Flags, Collection: item.Collection, Data: item.Data, Arrives: item.arrives, Sender: item.sender,
 	}
 	if in.InConflict = item.Kind == Conflicts; in.InConflict {
 		in.Flags &^= docstore.Conflicted // if nothing concurrent is here, it is the document until the next version comes

@@ -30,6 +30,7 @@ type Incoming struct {
 	Joined       []byte      // the list of what was attached to the document just now, if one is there afterwards
 	InConflict   bool        // it is one of several versions there, so it is kept beside a concurrent one here
 	Arrives      bool        // it comes from outside the group, and its entry of this copy is new
+	Sender       Sender      // of what arrives
 }
 
 // Verdict says what became of an Incoming.
@@ -154,7 +155,7 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 			return plan{}
 		}
 		return plan{verdict: Joined, adds: true, previous: p.previous}
-	case w.conflicted:
+	case w.conflicted, in.Arrives && order == changevector.Conflict && w.isMadeAnew(in.Sender, vector, p.previous):
 		return taken
 	case !w.exists && (!w.wasDeleted || !in.Arrives && Contains(settled, p.previous)): // others may have forgotten the tombstone
 		if known, err := w.store.isKnown(w.tx, w.state.etag, vector); known && !in.Arrives || err != nil {

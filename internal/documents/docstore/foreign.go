@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -44,6 +45,38 @@ func (w *write) judgeArrival(vector, previous changevector.Vector) (isOld bool) 
 		}
 	}
 	return false
+}
+
+// Sender is what is known of the group that a version comes from.
+type Sender struct {
+	Has        int64 // it has got the changes of this copy up to this etag
+	InConflict bool  // it has other versions beside this one
+}
+
+// isMadeAnew tells whether a version from outside lacks the writes of the tombstone here although its group has had that. Then it was forgotten there before the document was written
+// again, and counts as forgotten here, too. A conflict would outlast it: the sender's next writes would all lack them. If the two are concurrent after all, their merge follows.
+func (w *write) isMadeAnew(sender Sender, vector, previous changevector.Vector) bool {
+	if !w.wasDeleted || sender.InConflict {
+		return false
+	}
+	row, _, err := w.store.tombstones.Get(w.tx, w.key)
+	if w.err = err; err != nil {
+		return false
+	}
+	fingerprint := changevector.Fingerprint(previous.Version())
+	hasHadBoth := func(e changevector.Entry) bool {
+		return e.Tag == changevector.HolderTag && previous.Etag(e.Tag, e.DatabaseID) == fingerprint
+	}
+	if docrow.Etag(&row) > sender.Has && !slices.ContainsFunc(vector, hasHadBoth) {
+		return false
+	}
+	may, err := w.store.Forgettable(w.tx) // else other copies would see a conflict
+	if w.err = err; err != nil {
+		return false
+	}
+	isSettled, err := may(w.previous)
+	w.err = err
+	return isSettled
 }
 
 // hasWrites tells whether all writes in v are in known, wherever they were made.

@@ -134,6 +134,7 @@ func (m *importer) take(ctx context.Context, body []byte) error {
 		return err
 	}
 	cmd := &database.Replicated{Source: m.source, To: bundle.Position{Own: to}, Foreign: &bundle.Foreign{Arrivals: list}}
+	cmd.Foreign.Delivered = m.set.outside.delivered(m.theirs.GroupID)
 	if m.isGuarded {
 		cmd.Foreign.Vouched = m.set.replicas()
 		for i, sender := 0, digest(m.theirs.GroupID); i < len(list); i++ {

@@ -269,6 +269,18 @@ func (o *outside) sendsAny() bool {
 	return o.isKept
 }
 
+// delivered returns up to which etag of this replica another group has got changes, by any link.
+func (o *outside) delivered(groupID string) (etag int64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, p := range o.peers {
+		if p.DatabaseID == groupID {
+			etag = max(etag, p.position(o.set.o.DB.ID()))
+		}
+	}
+	return etag
+}
+
 // slowest returns the least position of a destination on this replica, or last.
 func (o *outside) slowest(last int64) int64 {
 	o.mu.Lock()

@@ -1,0 +1,72 @@
+package replication_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+)
+
+// A document is made anew where its tombstone has gone. The other side still has that, and the new change vector does not contain it.
+func TestExchange_TakesWhatIsMadeAnew(t *testing.T) {
+	wantBody := func(t *testing.T, g *group, want string) {
+		t.Helper()
+		for _, c := range g.copies {
+			if text := c.text(t); !strings.Contains(text, want) || strings.Contains(text, " version ") || strings.Contains(text, " revision ") {
+				t.Errorf("node %s of group %d should have only %s, and has:\n%s", c.tag, g.base, want, text)
+			}
+		}
+	}
+	t.Run("one way, without conflicts", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			t, x, y := w.t, w.add(2), w.add(2, keepingConflicts)
+			w.replicate(x, y).connect(0, 0)
+			for range 2 {
+				x.copies[1].put(t, "docs/1", `{"n":1}`)
+				x.copies[1].do(t, &database.Delete{ID: "docs/1"})
+				x.wantTombstones(0)
+				x.copies[0].put(t, "docs/1", `{"n":2}`)
+				x.copies[0].do(t, &database.Delete{ID: "docs/1"})
+				x.wantTombstones(0)
+			}
+			for _, text := range []string{`{"n":3}`, `{"n":4}`} {
+				x.copies[1].put(t, "docs/1", text)
+				settle()
+			}
+			wantBody(t, y, `"n":4`)
+		})
+	})
+	for name, deleter := range map[string]int{"after a cluster-wide transaction there": 0, "after one here": 1} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				t, x, y := w.t, w.add(1), w.add(1)
+				w.sink(x, y).connect(0, 0)
+				w.groups[deleter].decide(0, 7, database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{"n":1}`)})
+				settle()
+				w.groups[deleter].decide(0, 8, database.DecidedWrite{ID: "docs/1"})
+				x.wantTombstones(0)
+				x.copies[0].put(t, "docs/1", `{"n":2}`)
+				settle()
+				wantBody(t, x, `"n":2`)
+				wantBody(t, y, `"n":2`)
+			})
+		})
+	}
+	t.Run("but a write that has not seen the delete is a conflict", func(t *testing.T) {
+		inWorld(t, func(w *world) {
+			t, x, y := w.t, w.add(1), w.add(1)
+			l := w.sink(x, y).connect(0, 0)
+			x.copies[0].put(t, "docs/1", `{"n":1}`)
+			settle()
+			l.cut()
+			y.decide(0, 7, database.DecidedWrite{ID: "docs/1"})
+			pass(time.Second)
+			x.copies[0].put(t, "docs/1", `{"n":2}`)
+			l.connect(0, 0)
+			settle()
+			x.wantIDs()
+			y.wantIDs()
+		})
+	})
+}
