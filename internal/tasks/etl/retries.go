@@ -179,7 +179,8 @@ func fingerprint(e *deadletter.Entry) string {
 func isOlder(a, b string) bool {
 	x, errA := changevector.Parse(a)
 	y, errB := changevector.Parse(b)
-	return errA == nil && errB == nil && changevector.Compare(x, y) == changevector.Before
+	order, _ := changevector.CompareStates(x, y)
+	return errA == nil && errB == nil && order == changevector.Before
 }
 
 type entries = iter.Seq2[deadletter.Entry, error]

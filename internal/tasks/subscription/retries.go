@@ -223,7 +223,8 @@ func (d *dispatcher) clearIfDeleted(tx storage.Tx, id string) error {
 func isOlder(a, b string) bool {
 	x, errA := changevector.Parse(a)
 	y, errB := changevector.Parse(b)
-	return errA == nil && errB == nil && changevector.Compare(x, y) == changevector.Before
+	order, _ := changevector.CompareStates(x, y)
+	return errA == nil && errB == nil && order == changevector.Before
 }
 
 // record writes what the queue has decided about retries and dead letters.

@@ -1,0 +1,15 @@
+package subscription
+
+import (
+	"strings"
+	"testing"
+)
+
+// A later version from another group need not name the holders of the one before.
+func TestIsOlder_IgnoresHolders(t *testing.T) {
+	ids := strings.NewReplacer("x", strings.Repeat("x", 22), "y", strings.Repeat("y", 22), "a", strings.Repeat("a", 22))
+	before, after := ids.Replace("FRGN:5-x, HLDR:5-x, RCVD:1-a"), ids.Replace("FRGN:5-x, FRGN:2-y, HLDR:7-y, RCVD:2-a")
+	if !isOlder(before, after) || isOlder(after, before) {
+		t.Errorf("%q should be older than %q", before, after)
+	}
+}
