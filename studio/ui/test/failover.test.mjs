@@ -36,7 +36,7 @@ const drawn = (page) =>
 // cells returns the texts of some columns of the page's first table.
 const cells = (page, ...columns) =>
   page
-    .locator("main tbody tr:not(.details, .heading)")
+    .locator("table.plain tbody tr:not(.details), tr:has(> .task)")
     .evaluateAll((rows, columns) => rows.map((row) => columns.map((i) => row.cells[i].innerText.trim().replace(/\s+/g, " "))), columns);
 
 test("the pages follow a cluster whose nodes are killed and restarted", async (t) => {

@@ -132,7 +132,7 @@ suite("tasks", () => {
     await page.getByText("1 fails.").waitFor();
     await page.locator(".cm-line").nth(1).locator(".cm-lintRange-error").waitFor();
 
-    await write(page, "Script code", "\n\nloadToEmployees(this;");
+    await write(page, "Script code", "// one\n// two\nloadToEmployees(this;");
     await page.keyboard.press("Control+s");
     await page.locator(".cm-line").nth(2).locator(".cm-lintRange-error").waitFor();
     await write(page, "Script code", Script.split("\n")[0]);
@@ -196,6 +196,7 @@ suite("tasks", () => {
     for (const [type, connection] of Object.entries(connections)) {
       await connect(studio, connection);
       await visit(page, "etl", { type });
+      if (type === "SqlEtl") await page.reload(); // so that no notice covers the picture
       await page.getByText("New task", { exact: true }).and(page.locator("b")).waitFor();
       await page.getByRole("combobox", { name: "Connection string" }).selectOption(connection.Name);
       await field(page, "Name").fill(`Orders to ${connection.Name}`);
@@ -390,7 +391,7 @@ for (const line of this.Lines) {
     await page.getByRole("heading", { name: "PUT orders/1" }).waitFor();
     await looksRight(page);
     await save(page);
-    await write(page, "Script code", "\nthrow new Error('no order');");
+    await write(page, "Script code", "// one\nthrow new Error('no order');");
     await page.keyboard.press("Control+Enter");
     await page.locator(".cm-line").nth(1).locator(".cm-lintRange-error").waitFor();
     await tab(page, "Settings");

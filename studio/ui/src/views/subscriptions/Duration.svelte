@@ -15,8 +15,8 @@
   const UNITS = { h: 3_600_000, min: 60_000, s: 1000, ms: 1 };
 
   const first = untrack(() => value);
-  const fitting =
-    Object.values(UNITS).find((ms) => first && first % ms === 0) ?? (untrack(() => empty).endsWith(" min") ? UNITS.min : UNITS.s);
+  const usual = Object.entries(UNITS).find(([name]) => empty.endsWith(` ${name}`))?.[1] ?? UNITS.s;
+  const fitting = Object.values(UNITS).find((ms) => first && first % ms === 0) ?? usual;
   let unit = $state(fitting);
   let amount = $state(first && first / fitting);
 

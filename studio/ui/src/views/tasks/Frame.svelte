@@ -14,6 +14,7 @@
   import Choose from "../connections/Choose.svelte";
   import type { Connection, Report } from "../connections/connections";
   import Actions from "./Actions.svelte";
+  import { recount } from "./attention.svelte";
   import { route, type Draft } from "./draft.svelte";
   import History from "./History.svelte";
   import { KINDS } from "./kinds";
@@ -50,6 +51,11 @@
   const titles = $derived<Record<string, string>>(draft.id ? { ...tabs, ...savedTabs, ...(may("admin") && { history: "History" }) } : tabs);
   const tab = $derived(Object.keys(titles).find((key) => key === place.query.tab) ?? Object.keys(titles)[0]!);
   const ready = $derived(!busy && (draft.id ? draft.isChanged && list.value !== null : true));
+
+  const urgency = $derived(row?.urgency);
+  $effect(() => {
+    if (urgency !== undefined) untrack(recount);
+  });
 
   guard(() => may("admin") && draft.isChanged);
   $effect(() => (may("admin") ? shortcuts({ keys: "mod+s", does: "Save the task", run: () => form.requestSubmit() }) : undefined));

@@ -8,6 +8,11 @@ const PAUSE_MS = 15_000; // the server measures the lag of every task for each a
 // The map of tasks sets it too, as it knows sooner.
 export const attention = $state({ count: 0 });
 
+let lookNow: (() => unknown) | undefined;
+
+// recount is for a page that has seen its task change.
+export const recount = () => void lookNow?.();
+
 // watchAttention keeps the count current until the returned function is called.
 export function watchAttention(database: string): () => void {
   const stop = new AbortController();
@@ -21,10 +26,12 @@ export function watchAttention(database: string): () => void {
 
   const tick = () => document.hidden || look().catch(() => {}); // the frame tells when the server is away
   const timer = setInterval(tick, PAUSE_MS);
+  lookNow = tick;
   void tick();
   return () => {
     clearInterval(timer);
     stop.abort();
+    lookNow = undefined;
     attention.count = 0;
   };
 }

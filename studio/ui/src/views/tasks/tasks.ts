@@ -95,7 +95,9 @@ export function withStandings(tasks: Task[], subscriptions: Subscription[] = [])
   return tasks
     .map((task) => {
       const subscription = isSubscription(task) ? byName.get(task.Name) : undefined;
-      return { task, subscription, ...standingOf(task, subscription) };
+      const standing = standingOf(task, subscription);
+      const isBlind = task.Kind === "QueueSink" && standing.tone !== "good" && standing.state !== "Idle"; // only the broker knows what waits
+      return { task: isBlind ? { ...task, Lag: null } : task, subscription, ...standing };
     })
     .sort((a, b) => b.urgency - a.urgency);
 }

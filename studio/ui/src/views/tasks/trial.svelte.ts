@@ -51,5 +51,6 @@ export class Marks {
   }
 }
 
-// errorText has the line before the message, unless that names it.
-export const errorText = ({ Message, Line }: ScriptError) => (Line && !/\bline \d/.test(Message) ? `Line ${Line}: ${Message}` : Message);
+// errorText has the line before the message, without the excerpt of the script: that is beside it.
+export const errorText = ({ Message, Line }: ScriptError) =>
+  Line ? `Line ${Line}: ${Message.split("\n")[0]!.replace(/^.*?line \d+, column \d+: /, "")}` : Message;
