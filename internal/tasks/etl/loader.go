@@ -119,6 +119,9 @@ func (s *session) load(ctx context.Context, items []*item, rendered load.Rendere
 	if _, busy := errors.AsType[*load.BusyError](err); busy || err != nil && time.Since(began) > slowLoad {
 		s.pace.set(len(items) / 2)
 	}
+	if err == nil {
+		s.confirmed = s.sequence + 1
+	}
 	return err
 }
 

@@ -20,6 +20,7 @@ type Progress []Standing
 type Standing struct {
 	Name string
 	Mark
+	Loaded uint64 `json:",omitempty"` // the Sequence of the last checkpoint that the destination has confirmed
 
 	Guarantee load.Guarantee `json:",omitempty"`
 	Note      string         `json:",omitempty"` // of the destination
@@ -112,7 +113,7 @@ func (p Progress) Restarted(db *database.DB, transforms []definition.Transform, 
 			p = append(p, Standing{Name: t.Name})
 		}
 		s := &p[p.index(t.Name)]
-		s.Mark, s.RanAt, s.NextTry = Mark{Epoch: newEpoch(), Position: position}, time.Time{}, time.Time{}
+		s.Mark, s.Loaded, s.RanAt, s.NextTry = Mark{Epoch: newEpoch(), Position: position}, 0, time.Time{}, time.Time{}
 	}
 	return p, nil
 }

@@ -1,6 +1,7 @@
 package etl
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -17,6 +18,7 @@ type session struct {
 
 	// Of the loader.
 	sequence    uint64 // of the Mark
+	confirmed   uint64 // see Standing.Loaded
 	counter     deadletter.Counter
 	room        int // for dead letters, at least
 	lastFailure string
@@ -66,13 +68,14 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 	if err != nil {
 		return "", err
 	}
-	mark := s.standing(s.pipe.name).Mark
-	kept := readCheckpoint(found.Position, mark.Epoch)
+	saved := s.standing(s.pipe.name)
+	kept := readCheckpoint(found.Position, saved.Epoch)
 	if err := s.removeRetried(ctx, kept.Retried); err != nil {
 		return "", err
 	}
-	if kept.saysMore(mark, s.positionBytesMax()) {
-		mark = kept.Mark
+	mark, err := s.choose(saved, kept.Mark)
+	if err != nil {
+		return "", err
 	}
 	s.change(s.pipe.name, func(to *Standing) {
 		to.Guarantee, to.Note = found.Guarantee, message(s.task.Connection.RedactText(found.Note))
@@ -86,6 +89,21 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 		err = feed.AwaitHandled(ctx, s.o.DB, s.pipe.transformer.Source(), mark.Position)
 	}
 	return mark.Position, err
+}
+
+// choose returns the mark to go on from. A destination that has lost batches, as a standby that takes over may have, gets them again.
+func (s *session) choose(saved Standing, kept Mark) (_ Mark, err error) {
+	s.confirmed = cmp.Or(kept.Sequence, saved.Loaded)
+	switch {
+	case s.confirmed < saved.Loaded:
+		s.o.Note(Event{Text: fmt.Sprintf("ETL task %s sends again what %s has lost, but for deletes whose tombstones are gone", s.task.Definition.Name, s.task.Connection.Name)})
+		kept.Sequence = saved.Sequence // so that the next checkpoint says more than any saved mark
+		kept.Position, err = feed.Rewound(kept.Position)
+		return kept, err
+	case kept.saysMore(saved.Mark, s.positionBytesMax()):
+		return kept, nil
+	}
+	return saved.Mark, nil
 }
 
 func (s *session) positionBytesMax() int {
@@ -123,7 +141,7 @@ func (s *session) advance(documents int) error {
 		return err
 	}
 	s.change(s.pipe.name, func(to *Standing) {
-		to.Position, to.Sequence, to.Processed = position, s.sequence, to.Processed+int64(documents)
+		to.Position, to.Sequence, to.Loaded, to.Processed = position, s.sequence, s.confirmed, to.Processed+int64(documents)
 	})
 	return nil
 }

@@ -111,6 +111,16 @@ func newEpoch() uint64 {
 	return binary.BigEndian.Uint64(b[:]) | 1
 }
 
+// Rewound returns an earlier position of a task so that it can take the place of a later one: the bookmarks that replicas have made since do not count for it. The error is a *PositionError.
+func Rewound(text string) (string, error) {
+	p, err := decode(text)
+	if err != nil {
+		return "", err
+	}
+	p.epoch = newEpoch()
+	return encode(p, p.beyond), nil
+}
+
 // ChangeVector returns a vector that contains only what a position has handled, so that another task can start from it. It is empty at the beginning, and for what is no position.
 func ChangeVector(text string) string {
 	p, err := decode(text)

@@ -33,7 +33,7 @@ type Destination interface {
 
 // Resume is what a destination knows of the task.
 type Resume struct {
-	// Position is that of the last batch that it has taken, if it keeps positions. It is never older than the one in the cluster's state.
+	// Position is that of the last batch that it has taken, if it keeps positions. If it has lost batches, the task goes back there.
 	Position  string
 	Guarantee Guarantee
 	Note      string // for operators: why the guarantee is weaker than it could be, and what to do about that

@@ -255,3 +255,11 @@ func (s *Store) refuse(b *load.Batch) (taken []load.Change, refused *load.Refuse
 	}
 	return taken, refused
 }
+
+// Backup returns a function that takes the store back to what it has now.
+func (s *Store) Backup() (restore func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	tasks, deliveries := maps.Clone(s.tasks), slices.Clone(s.deliveries)
+	return func() { s.Behave(func(*Behavior) { s.tasks, s.deliveries = tasks, deliveries }) }
+}

@@ -1,0 +1,51 @@
+package etl_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// follow has the replica follow the position of the task, as a server does. It has to be closed.
+func (n *node) follow(heldTombstonesMax int64) *feed.Follower {
+	task, outlines := state.OngoingTask{Key: taskKey, Kind: etl.KindOf(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}, etl.New(n.o)
+	now := make(chan struct{})
+	close(now)
+	return feed.NewFollower(feed.FollowerOptions{
+		DB: n.db.DB, Logger: n.o.Logger, Prefixes: []string{etl.ConsumerPrefix}, HeldTombstonesMax: heldTombstonesMax,
+		Tasks: func() (_ []feed.Task, _ <-chan struct{}, ok bool) {
+			var position string
+			n.locked(func() { position = n.hold.position })
+			return outlines.Followed(task, position), now, true
+		},
+	})
+}
+
+func TestRun_SendsAgainWhatTheDestinationHasLost(t *testing.T) {
+	inBubble(t, etl.Settings{}, func(n *node) {
+		n.def.Transforms[0].Script = ""
+		n.store.Behave(func(b *loadtest.Behavior) { b.Fenced = true })
+		defer n.follow(100).Close()
+		n.putMany(0, 5, good)
+		n.start()
+		n.want(5, 0)
+		failOver := n.store.Backup()
+		n.putMany(5, 1100, good) // enough for a bookmark
+		n.put("orders/long", `"Long":true`)
+		n.want(1100, 1)
+		n.start() // a step without a load is no loss
+		n.want(1100, 1)
+		pass(time.Minute)
+		failOver()
+		n.start()
+		n.want(1100, 1)
+		n.start()
+		if n.want(1100, 1); len(n.events) != 1 {
+			t.Errorf("got the events %v", n.events)
+		}
+	})
+}
