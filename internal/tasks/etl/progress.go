@@ -28,6 +28,7 @@ type Standing struct {
 	NextTry   time.Time      `json:",omitzero"`  // not zero while the transform waits after a failure
 	Outage    bool           `json:",omitempty"` // the event log has been told that it keeps failing
 	Paused    bool           `json:",omitempty"` // it has paused the task, for LastError
+	Overdue   bool           `json:",omitempty"` // it may have missed deletes since its last restart
 	LastError Failure        `json:",omitzero"`
 }
 
@@ -113,7 +114,7 @@ func (p Progress) Restarted(db *database.DB, transforms []definition.Transform, 
 			p = append(p, Standing{Name: t.Name})
 		}
 		s := &p[p.index(t.Name)]
-		s.Mark, s.Loaded, s.RanAt, s.NextTry = Mark{Epoch: newEpoch(), Position: position}, 0, time.Time{}, time.Time{}
+		s.Mark, s.Loaded, s.Overdue, s.RanAt, s.NextTry = Mark{Epoch: newEpoch(), Position: position}, 0, false, time.Time{}, time.Time{}
 	}
 	return p, nil
 }

@@ -287,7 +287,7 @@ func TestProgress_FitsTheClusterState(t *testing.T) {
 	for range definition.TransformsMax {
 		now := time.Now()
 		p = append(p, etl.Standing{
-			Name: hostile[:definition.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.Message(hostile), RanAt: now, NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, LastError: etl.Failure{At: now, Message: etl.Message(hostile)},
+			Name: hostile[:definition.NameBytesMax], Guarantee: load.ExactlyOnce, Note: etl.Message(hostile), RanAt: now, NextTry: now, Loaded: 1 << 60, Outage: true, Paused: true, Overdue: true, LastError: etl.Failure{At: now, Message: etl.Message(hostile)},
 			Mark: etl.Mark{Epoch: "0123456789abcdef", Sequence: 1 << 60, Processed: 1 << 60, Position: strings.Repeat("x", etl.PositionsBytesMax/definition.TransformsMax)},
 		})
 	}

@@ -33,6 +33,9 @@ func (w *worker) work(ctx context.Context) (err error) {
 	if err := w.retryAfterPause(ctx); err != nil {
 		return err
 	}
+	if err := w.keepOverdue(); err != nil {
+		return err
+	}
 	if s.link, err = w.pipe.open(); err != nil {
 		return err
 	}
@@ -60,6 +63,15 @@ func (w *worker) retryAfterPause(ctx context.Context) error {
 	}
 	w.change(w.pipe.name, func(s *Standing) { s.Paused = false })
 	return nil
+}
+
+// keepOverdue moves the news that deletes may have been missed into the progress. Replicas note it by a bookmark, which a takeover or other collections leave behind.
+func (w *worker) keepOverdue() error {
+	held, err := feed.HeldFor(w.o.DB, feed.Task{Source: w.pipe.transformer.Source(), Position: w.standing(w.pipe.name).Position})
+	if held.MayMissDeletes {
+		w.change(w.pipe.name, func(s *Standing) { s.Overdue = true })
+	}
+	return err
 }
 
 // resume connects, and returns the position to go on from.

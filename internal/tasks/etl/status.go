@@ -99,7 +99,7 @@ func (r *Runner) measure(t state.OngoingTask, source feed.Source, s *Status) (er
 		return err
 	}
 	held, err := feed.HeldFor(r.o.DB, feed.Task{Name: consumerName(t.Name, s.Name), Source: source, Position: s.Position})
-	if s.HeldTombstones = held.Tombstones; held.MayMissDeletes {
+	if s.HeldTombstones = held.Tombstones; held.MayMissDeletes || s.Overdue {
 		s.Note = strings.TrimSpace(missedDeletes + " " + s.Note)
 	}
 	return err

@@ -1,0 +1,37 @@
+package etl_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+)
+
+func TestStatus_TellsOfMissedDeletesUntilAReset(t *testing.T) {
+	inBubble(t, etl.Settings{}, func(n *node) {
+		defer n.follow(2).Close()
+		want := func(delivered int, missed bool) {
+			t.Helper()
+			if n.want(delivered, 0); strings.Contains(n.status().Note, "MaxHeldTombstones") != missed {
+				t.Fatalf("the note is %q", n.status().Note)
+			}
+		}
+		n.putMany(0, 5, good)
+		n.start()
+		want(5, false)
+		_ = n.end()
+		for i := range 5 {
+			n.db.MustDo(&database.Delete{ID: fmt.Sprint("orders/", i)})
+		}
+		want(5, true)
+		n.start()
+		want(10, true)
+		n.def.Transforms[0].Collections = []string{"Orders", "Users"} // as after a failover with counters, the replica has another bookmark
+		n.start()
+		want(10, true)
+		n.reset("", "LastDocument")
+		want(10, false)
+	})
+}
