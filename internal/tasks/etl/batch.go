@@ -1,6 +1,7 @@
 package etl
 
 import (
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
@@ -34,6 +35,13 @@ type item struct {
 
 	isSettled bool
 	hadLetter bool // its document had a dead letter already
+}
+
+// omitsSeries tells whether its document has time series that go as changes of their own.
+func (it *item) omitsSeries() bool {
+	return slices.ContainsFunc(it.change.Rows, func(row load.Row) bool {
+		return slices.ContainsFunc(row.Series, func(s load.Series) bool { return s.Missed != nil })
+	})
 }
 
 // failure is why a document becomes a dead letter.

@@ -25,6 +25,7 @@ func (s *session) keyOf(it *item) deadletter.Key {
 // clearOutdated removes the dead letters of the documents that the feed has brought again. That comes before the load, after which nobody may come by again: the row is sent, or gets a new letter.
 func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 	var keys []deadletter.Key
+	var again deadletter.Selection
 	err := s.o.DB.View(func(tx *storage.ReadTx) error {
 		if isEmpty, err := s.letters.IsEmpty(tx); isEmpty || err != nil {
 			return err
@@ -38,7 +39,11 @@ func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 			if err != nil {
 				return err
 			}
-			if it.hadLetter = ok; ok && it.failure == nil && !it.partial && !isOlder(it.change.ChangeVector, letter.ChangeVector) {
+			switch it.hadLetter = ok; {
+			case !ok || it.failure != nil || it.partial || isOlder(it.change.ChangeVector, letter.ChangeVector):
+			case it.omitsSeries():
+				again.IDs = append(again.IDs, letter.ID)
+			default:
 				keys = append(keys, letter.Key())
 			}
 		}
@@ -48,6 +53,9 @@ func (s *session) clearOutdated(ctx context.Context, b *batch) error {
 		if err == nil {
 			err = s.write(ctx, &deadletter.Record{Task: s.task.Key, Remove: some})
 		}
+	}
+	if err == nil && len(again.IDs) > 0 { // what has failed may be a change of a series, and only a retry sends those whole
+		_, err = s.letters.Retry(ctx, again, s.o.Now())
 	}
 	return err
 }

@@ -1,0 +1,49 @@
+package etl_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
+)
+
+func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
+	inBubble(t, etl.Settings{}, func(n *node) {
+		n.def.EtlType, n.def.Queues, n.def.Transforms[0].Script = connection.Raven, nil, ""
+		hasEntry := func(c *load.Change) bool {
+			series := c.Series
+			for _, row := range c.Rows {
+				series = slices.Concat(series, row.Series)
+			}
+			return slices.ContainsFunc(series, func(s load.Series) bool {
+				return slices.ContainsFunc(s.Entries, func(e load.Entry) bool { return e.Values[0] == 2 })
+			})
+		}
+		n.put("orders/1", `"N":1`)
+		n.appendEntry(1)
+		n.start()
+		pass(time.Second)
+		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = hasEntry })
+		n.appendEntry(2)
+		if pass(time.Second); len(n.letters()) != 1 {
+			t.Fatalf("got the dead letters %v", n.letters())
+		}
+		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = nil })
+		n.put("orders/1", `"N":2`)
+		pass(time.Minute)
+		if !slices.ContainsFunc(n.store.Record().Deliveries, func(d loadtest.Delivery) bool { return hasEntry(&d.Change) }) || len(n.letters()) != 0 {
+			t.Errorf("the entry has not arrived, or there are dead letters: %v", n.letters())
+		}
+	})
+}
+
+func (n *node) appendEntry(value float64) {
+	n.db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "orders/1", Name: "Heat", Appends: []timeseries.Entry{{At: timeseries.Instant(1000 * value), Values: []float64{value}}}}})
+}
