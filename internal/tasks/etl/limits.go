@@ -21,6 +21,8 @@ const (
 	retriesMax = 256
 	// retriesRest is the time between two looks at retries that have to wait for the feed.
 	retriesRest = time.Second
+	// rereadsMax is how often in a row a batch is read again at once for an attachment that has changed. By then it has one document, whose content is missing.
+	rereadsMax = 24
 	// batchesKept is how many batches of each transform the owner tells of.
 	batchesKept = 32
 )

@@ -108,10 +108,12 @@ func (n *node) takeOver() {
 }
 
 // start begins a pass, after ending the one before.
-func (n *node) start() {
+func (n *node) start() { n.startWith(n.task()) }
+
+func (n *node) startWith(task etl.Task) {
 	_ = n.end()
 	ctx, cancel := context.WithCancel(n.t.Context())
-	ended, runner, task, hold := make(chan error, 1), n.runner, n.task(), n.hold
+	ended, runner, hold := make(chan error, 1), n.runner, n.hold
 	n.locked(func() { hold.paused = nil })
 	go func() { ended <- runner.Run(ctx, task, hold) }()
 	n.stop = func() error {

@@ -20,7 +20,10 @@ type worker struct {
 	pace     pace
 	window   window
 	failures int // sessions in a row that have ended without getting on
+	rereads  int // likewise, for load.ErrChanged
 }
+
+var errNoContent = errors.New("the content of an attachment is missing on this node: put it again or delete it, or assign the task to another node")
 
 func newWorker(p *pass, pipe *pipe, s Standing) *worker {
 	w := &worker{pass: p, pipe: pipe, letters: deadletter.List{DB: p.o.DB, Task: p.task.Key, Script: pipe.name}}
@@ -49,7 +52,10 @@ func (w *worker) run(ctx context.Context) error {
 		case err == nil: // a scheduled run has ended
 			w.change(w.pipe.name, func(s *Standing) { s.RanAt = began })
 			_ = w.hold.Save(ctx) // else it is saved in a few seconds
+		case errors.Is(err, load.ErrChanged) && w.rereads == rereadsMax:
+			rest(ctx, w.failed(errNoContent))
 		case errors.Is(err, load.ErrChanged):
+			w.rereads++
 			w.pace.halve() // or a document that changes all the time would keep the others back
 			rest(ctx, gatherTime)
 		default:
@@ -108,7 +114,7 @@ func (w *worker) failed(err error) time.Duration {
 func (w *worker) gotOn() {
 	var was Standing
 	w.change(w.pipe.name, func(s *Standing) { was, s.NextTry, s.Outage = *s, time.Time{}, false })
-	if w.failures = 0; !was.NextTry.IsZero() {
+	if w.failures, w.rereads = 0, 0; !was.NextTry.IsZero() {
 		w.o.Logger.Info("an ETL task loads again", "db", w.o.DB.Name(), "task", w.task.Definition.Name, "transform", w.pipe.name)
 	}
 	if was.Outage {

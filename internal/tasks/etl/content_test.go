@@ -1,0 +1,31 @@
+package etl_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// withoutContent is a destination that finds the content of an attachment gone, each time.
+type withoutContent struct{ load.Destination }
+
+func (withoutContent) Render(*load.Batch) (load.Rendered, error) { return nil, load.ErrChanged }
+
+func TestRun_TellsOfContentThatStaysMissing(t *testing.T) {
+	inBubble(t, etl.Settings{}, func(n *node) {
+		n.putMany(0, 3, good)
+		task := n.task()
+		task.Driver = func(o load.Options) (load.Destination, error) {
+			d, err := n.store.Driver(o)
+			return withoutContent{d}, err
+		}
+		n.startWith(task)
+		pass(time.Minute)
+		if s, begins := n.status(), n.store.Record().Begins; s.State != etl.Retrying || !strings.Contains(s.Reason, "attachment") || begins > 50 {
+			t.Errorf("%s for %q after %d connections", s.State, s.Reason, begins)
+		}
+	})
+}
