@@ -63,7 +63,7 @@ func inBubble(t *testing.T, s etl.Settings, test func(n *node)) {
 			DB: n.db.DB, DatabaseID: "id", Scripts: engine, Budget: memory.NewBudget(64 << 20), Settings: s, Now: time.Now, Logger: slog.New(slog.DiscardHandler),
 			Note: func(e etl.Event) { n.locked(func() { n.events = append(n.events, e) }) },
 		}
-		n.def = definition.Definition{Name: "sales", EtlType: connection.Queue, Transforms: []definition.Transform{{Name: "main", Collections: []string{"Orders"}, Script: picky}}}
+		n.def = definition.Definition{Name: "sales", ConnectionStringName: "dw", EtlType: connection.Queue, Transforms: []definition.Transform{{Name: "main", Collections: []string{"Orders"}, Script: picky}}}
 		n.def.Queues = []definition.Queue{{Name: "Orders", SendDeletes: true}}
 		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = isLong })
 		n.takeOver()

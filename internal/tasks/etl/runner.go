@@ -47,8 +47,11 @@ func New(o Options) *Runner {
 	return &Runner{o: o, outlines: map[uint64]*outline{}, traces: map[traceKey]*trace{}}
 }
 
-// Run is the one long pass of a task. It returns when ctx ends, when it has paused the task, or if a script cannot be compiled or the cluster does not answer. It waits for destinations that fail.
+// Run is the one long pass of a task. It returns when ctx ends, when it has paused the task, or if its definition is wrong or the cluster does not answer. It waits for destinations that fail.
 func (r *Runner) Run(ctx context.Context, task Task, hold Hold) error {
+	if err := task.Definition.Check(); err != nil { // an import or a restore has not
+		return err
+	}
 	p := &pass{Runner: r, task: &task, hold: hold}
 	workers, err := p.begin(ctx)
 	if err != nil {
