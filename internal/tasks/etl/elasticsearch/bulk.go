@@ -25,7 +25,7 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 		if err := d.send(ctx, w.index, w.entries, refused); err != nil {
 			return err
 		}
-		if query, ok := w.outdated(field, refused); ok {
+		for _, query := range w.outdated(field, refused) {
 			if err := d.remove(ctx, w.index, query); err != nil {
 				return err
 			}

@@ -90,6 +90,22 @@ func TestRender_NamesEntriesSoThatRepeatsOverwrite(t *testing.T) {
 	}
 }
 
+func TestRender_KeepsEachSearchWithinTheServersLimit(t *testing.T) {
+	var b load.Batch
+	for i := range 4000 {
+		b.Changes = append(b.Changes, order(fmt.Sprint("orders/", i), "Orders", "Orders", "Orders"))
+	}
+	var got [][2]int
+	for _, s := range must(open(t, "http://search.invalid").Render(&b)).Steps() {
+		if documents, kept, ok := strings.Cut(s.Text, "must_not"); ok {
+			got = append(got, [2]int{strings.Count(documents, "orders/"), strings.Count(kept, "orders/")})
+		}
+	}
+	if diff := cmp.Diff([][2]int{{3333, 9999}, {667, 2001}}, got); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestNew_RefusesWhatCannotWork(t *testing.T) {
 	for want, change := range map[string]func(*load.Options){
 		"Nodes is empty":                 func(o *load.Options) { o.Connection.Nodes = nil },

@@ -9,7 +9,7 @@ const (
 	responseBytesMax = 64 << 20
 	// idBytesMax is the server's limit for the ID of an entry.
 	idBytesMax = 512
-	// hitsMax is the server's default limit for the results of a search.
+	// hitsMax is the server's default limit for the results of a search. It also bounds the lists in a query, which servers limit likewise.
 	hitsMax = 10_000
 	// reasonBytesMax bounds what an error quotes.
 	reasonBytesMax = 500

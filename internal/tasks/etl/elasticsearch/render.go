@@ -104,18 +104,30 @@ func entryID(document, version string, n int) string {
 	return id
 }
 
-// outdated returns the query for the entries that documents have made before, and no longer make.
-func (w *work) outdated(field string, but map[int]error) (query object, ok bool) {
-	documents, kept := []string{}, []string{}
-	for _, i := range slices.Sorted(maps.Keys(w.replaced)) {
-		if but[i] == nil {
-			documents = append(documents, w.replaced[i])
-		}
-	}
+// outdated returns the queries for the entries that documents have made before, and no longer make. Each has whole documents.
+func (w *work) outdated(field string, but map[int]error) (queries []object) {
+	made := map[int][]string{}
 	for _, e := range w.entries {
-		kept = append(kept, e.id)
+		made[e.change] = append(made[e.change], e.id)
 	}
-	return object{"bool": object{"filter": object{"terms": object{field: documents}}, "must_not": object{"ids": object{"values": kept}}}}, len(documents) > 0
+	documents, kept := []string{}, []string{}
+	end := func() {
+		if len(documents) > 0 {
+			queries = append(queries, object{"bool": object{"filter": object{"terms": object{field: documents}}, "must_not": object{"ids": object{"values": kept}}}})
+		}
+		documents, kept = []string{}, []string{}
+	}
+	for _, i := range slices.Sorted(maps.Keys(w.replaced)) {
+		if but[i] != nil {
+			continue
+		}
+		if len(documents) == hitsMax || len(kept)+len(made[i]) > hitsMax {
+			end()
+		}
+		documents, kept = append(documents, w.replaced[i]), append(kept, made[i]...)
+	}
+	end()
+	return queries
 }
 
 func (r rendered) Steps() []load.Step {
@@ -125,7 +137,7 @@ func (r rendered) Steps() []load.Step {
 		for _, e := range w.entries {
 			steps = append(steps, load.Step{Action: "index", Target: name, Headers: map[string]string{"_id": e.id}, Text: string(e.source)})
 		}
-		if query, ok := w.outdated(w.idProperty, nil); ok {
+		for _, query := range w.outdated(w.idProperty, nil) {
 			steps = append(steps, load.Step{Action: "delete", Target: name, Text: string(marshal(object{"query": query}))})
 		}
 	}
