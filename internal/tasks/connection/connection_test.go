@@ -127,6 +127,11 @@ func TestString_KeepsASecretOnlyForTheSameRecipient(t *testing.T) {
 	f(raven, `"https://b"`, `"https://b","https://other"`, false)
 	f(raven, `"ApiKey"`, `"Authority":"mine","ApiKey"`, false)
 	f(`{"Type":"ElasticSearch","Nodes":["https://es"],"Authentication":{"Basic":{"Password":"hunter2"}}}`, "//es", "//other", false)
+	es := `{"Type":"ElasticSearch","Nodes":["https://u:p@es"],"Authentication":{"Basic":{"Password":"hunter2"},"Certificate":{"CertificatesBase64":["ours"]}}}`
+	f(es, `["***"]`, `["ours"]`, true)
+	f(es, `["***"]`, `["mine"]`, false)
+	f(es, `["***"]`, `[]`, false)
+	f(es, "u:***@es", "u:@other/@es", false)
 	f(`{"Type":"Olap","S3Settings":{"AwsSecretKey":"hunter2"}}`, `"CustomServerUrl":""`, `"CustomServerUrl":"https://other"`, false)
 }
 

@@ -56,7 +56,7 @@ func (c String) WithSecretsOf(old String, secrets Secrets) (whole String, err er
 		c.Settings, err = c.Settings.WithSecretsOf(old.Settings)
 		return c, err
 	}
-	isSame := c.recipient() == old.recipient()
+	isSame := c.recipient() == old.recipient() && !c.changesHiddenRecipient(secrets)
 	whole = c.mapSecrets(func(property, value string) string {
 		switch {
 		case !isMask(value):
@@ -100,6 +100,15 @@ func (c String) recipient() string {
 	}
 	text, _ := json.Marshal(parts) // texts
 	return string(text)
+}
+
+// changesHiddenRecipient is for the secrets of Elasticsearch that have a say, too: the trusted authorities, and what is taken for the password in a URL and may hold another host.
+func (c String) changesHiddenRecipient(stored Secrets) bool {
+	_, sent := c.Split()
+	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(sent)), slices.Collect(maps.Keys(stored))), func(property string) bool {
+		hasSay := strings.HasPrefix(property, "Nodes[") || strings.HasPrefix(property, "Authentication.Certificate.")
+		return hasSay && !isMask(sent[property]) && sent[property] != stored[property]
+	})
 }
 
 // isSecretName goes by words, since each provider has keys of its own.
