@@ -53,8 +53,8 @@ func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
 			switch o, err := r.books.offsets(tx, r.DB.Store(), queue); {
 			case err != nil:
 				return err
-			case o.Log == "":
-			case r.restart.follows(o.Restart):
+			case o.Log == "" && !r.isFresh:
+			case o.Log != "" && r.restart.follows(o.Restart):
 				stored[queue] = consume.Offsets{Log: o.Log, Next: o.Next}
 			default:
 				stored[queue] = consume.Offsets{Start: r.restart.start()}

@@ -55,6 +55,7 @@ type sink struct {
 	books   books
 	letters deadletter.List
 	restart Restart
+	isFresh bool // nothing was stored since the restart, which so also counts for topics that have no offsets yet
 	status  *status
 	beganAt atomic.Pointer[int64] // the database's etag before the first write of a script; nil until then
 }
@@ -65,7 +66,7 @@ type pauseError struct{ error }
 // Run stores messages until ctx ends, or until it pauses the task. It waits for a broker that is absent.
 func Run(ctx context.Context, o Options) error {
 	s := &sink{Options: o, books: booksOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatus(o.Task)}
-	s.restart = s.status.now.Restart
+	s.restart, s.isFresh = s.status.now.Restart, s.status.now.Written == ""
 	s.catchUp(ctx)
 	s.hearOthers(ctx)
 	working, stop := context.WithCancelCause(ctx)

@@ -67,6 +67,16 @@ func TestRun_GoesOnFromItsOwnOffsets(t *testing.T) {
 	})
 }
 
+func TestRun_RestartsASinkThatHasNeverRun(t *testing.T) {
+	run(t, counting, func(w *world) {
+		w.log, w.position = "log", queuesink.RestartAt(consume.Latest, time.Now())
+		w.send(`{"By":1}`)
+		w.start()
+		w.send(`{"By":10}`)
+		w.want("count", `{"N":10}`)
+	})
+}
+
 func TestRun_AcknowledgesWhatAnotherReplicaHas(t *testing.T) {
 	run(t, counting, func(w *world) {
 		w.copied = 0

@@ -181,6 +181,8 @@ func (w *world) Open(_ context.Context, stored map[string]consume.Offsets) (err 
 		if o := stored["q"]; w.log != "" {
 			if w.next = 0; o.Log == w.log {
 				w.next = int(o.Next[0])
+			} else if o.Start == consume.Latest {
+				w.next = len(w.messages)
 			}
 		}
 	})
