@@ -60,7 +60,12 @@ func (r *Runner) outlineOf(t state.OngoingTask) (o *outline, err error) {
 	return o, nil
 }
 
-func consumerName(task, transform string) string { return ConsumerPrefix + task + "/" + transform }
+// consumerName is another for each transform, although both names may have slashes.
+func consumerName(task, transform string) string {
+	return ConsumerPrefix + withoutSlashes.Replace(task) + "/" + transform
+}
+
+var withoutSlashes = strings.NewReplacer("%", "%25", "/", "%2F")
 
 // Followed returns what a feed.Follower is to follow of a task at its saved position: each transform, also a disabled one.
 func (r *Runner) Followed(t state.OngoingTask, position string) []feed.Task {

@@ -1,0 +1,20 @@
+package etl_test
+
+import (
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+)
+
+func TestFollowed_NamesEachTransformApart(t *testing.T) {
+	inBubble(t, etl.Settings{}, func(n *node) {
+		nameOf := func(key uint64, task, transform string) string {
+			n.def.Transforms[0].Name = transform
+			return n.runner.Followed(state.OngoingTask{Key: key, Kind: state.QueueEtlKind, Name: task, Definition: state.MustMarshal(n.def)}, "")[0].Name
+		}
+		if a, b := nameOf(1, "dw/orders", "main"), nameOf(2, "dw", "orders/main"); a == b {
+			t.Errorf("both hold their tombstones as %s", a)
+		}
+	})
+}
