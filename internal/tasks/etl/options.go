@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
@@ -102,6 +103,9 @@ func (o origin) newPipe(task *Task, t definition.Transform) (*pipe, error) {
 	transformer, err := transform.Compile(o.scripts, task.Definition, t)
 	if err != nil {
 		return nil, err
+	}
+	if strings.TrimSpace(t.Script) == "" {
+		t.Script = ""
 	}
 	database, name := sha256.Sum256([]byte(o.id)), sha256.Sum256(docstore.Folded(t.Name))
 	target := load.Options{

@@ -1,0 +1,23 @@
+package etl_test
+
+import (
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+func TestCheck_GivesDestinationsABlankScriptAsNone(t *testing.T) {
+	inBubble(t, etl.Settings{}, func(n *node) {
+		n.def.Transforms[0].Script = " \n"
+		task := n.task()
+		task.Driver = func(o load.Options) (load.Destination, error) {
+			if o.Transform.Script != "" {
+				t.Errorf("got the script %q", o.Transform.Script)
+			}
+			return n.store.Driver(o)
+		}
+		_, err := n.runner.Check(n.t.Context(), task)
+		n.must(err)
+	})
+}
