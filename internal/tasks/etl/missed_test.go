@@ -13,9 +13,9 @@ func TestStatus_TellsOfMissedDeletesUntilAReset(t *testing.T) {
 	inBubble(t, etl.Settings{}, func(n *node) {
 		defer n.follow(2).Close()
 		want := func(delivered int, missed bool) {
-			t.Helper()
+			n.t.Helper()
 			if n.want(delivered, 0); strings.Contains(n.status().Note, "MaxHeldTombstones") != missed {
-				t.Fatalf("the note is %q", n.status().Note)
+				n.t.Fatalf("the note is %q", n.status().Note)
 			}
 		}
 		n.putMany(0, 5, good)

@@ -33,7 +33,7 @@ func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
 		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = hasEntry })
 		n.appendEntry(2)
 		if pass(time.Second); len(n.letters()) != 1 {
-			t.Fatalf("got the dead letters %v", n.letters())
+			n.t.Fatalf("got the dead letters %v", n.letters())
 		}
 		n.store.Behave(func(b *loadtest.Behavior) { b.Refuses = nil })
 		n.put("orders/1", `"N":2`)
