@@ -45,7 +45,7 @@ func (p *definitionPlan) count(actions ...string) (n int) {
 	return n
 }
 
-func (p *definitionPlan) print(out io.Writer) {
+func (p *definitionPlan) writeTo(out io.Writer) {
 	for _, c := range p.Changes {
 		fmt.Fprintf(out, "%s %s", strings.ToLower(c.Action), oneLine(c.File))
 		if c.Action == "Keep" {
@@ -87,7 +87,7 @@ func compareDefinitions(cmd *cobra.Command, at remoteDatabase, folder string, pr
 		return nil, plan, fmt.Errorf("%s has no JSON files, so --prune would delete all definitions", folder)
 	}
 	err = at.exchange(cmd.Context(), http.MethodPost, "/admin/definitions", given("dryRun", "true", "prune", strconv.FormatBool(prune)), definitionList{files}, &plan)
-	plan.print(forTerminal(cmd.OutOrStdout()))
+	plan.writeTo(forTerminal(cmd.OutOrStdout()))
 	return files, plan, err
 }
 

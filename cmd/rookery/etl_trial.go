@@ -66,7 +66,7 @@ func newETLTestCommand() *cobra.Command {
 		var shown bytes.Buffer
 		failed := 0
 		for i := range got.Results {
-			failed += got.Results[i].print(&shown)
+			failed += got.Results[i].writeTo(&shown)
 		}
 		if asJSON {
 			err = printJSON(cmd, escapeControls(withPlainSigns(text)))
@@ -85,8 +85,8 @@ func newETLTestCommand() *cobra.Command {
 	return cmd
 }
 
-// print returns how many documents have failed.
-func (t *remoteTrial) print(w io.Writer) (failed int) {
+// writeTo returns how many documents have failed.
+func (t *remoteTrial) writeTo(w io.Writer) (failed int) {
 	fmt.Fprintf(w, "Transform %s\n", t.Transform)
 	if len(t.Documents) == 0 {
 		fmt.Fprintln(w, "  No documents in its collections.")
@@ -110,13 +110,13 @@ func (t *remoteTrial) print(w io.Writer) (failed int) {
 		}
 	}
 	for i := range t.Steps {
-		t.Steps[i].print(w)
+		t.Steps[i].writeTo(w)
 	}
 	fmt.Fprintln(w)
 	return failed
 }
 
-func (s *remoteStep) print(w io.Writer) {
+func (s *remoteStep) writeTo(w io.Writer) {
 	fmt.Fprintf(w, "\n%s %s\n", s.Action, s.Target)
 	for _, name := range slices.Sorted(maps.Keys(s.Headers)) {
 		fmt.Fprintf(w, "  %s: %s\n", name, s.Headers[name])

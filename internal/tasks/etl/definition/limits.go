@@ -7,8 +7,9 @@ const (
 	CollectionsMax = 64
 	// TargetsMax bounds the tables, indexes and queues that a task declares.
 	TargetsMax = 256
-	// NameBytesMax bounds the name of a transform, and TargetBytesMax those of collections, tables, columns, indexes and queues.
-	NameBytesMax   = 128
+	// NameBytesMax bounds the name of a transform.
+	NameBytesMax = 128
+	// TargetBytesMax bounds the names of collections, tables, columns, indexes and queues.
 	TargetBytesMax = 255
 	// timeoutSecondsMax is a day.
 	timeoutSecondsMax = 24 * 60 * 60

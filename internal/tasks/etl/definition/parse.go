@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -43,7 +42,7 @@ func Parse(text []byte) (Definition, error) {
 	d := Definition{QuoteTables: true, ParameterizeDeletes: true}
 	if err := json.Unmarshal(text, &d); err != nil {
 		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-			return d, refuse(wrong.Field, "use %s, not %s", wordFor(wrong.Type), wrong.Value)
+			return d, refuse(wrong.Field, "use %s, not %s", wordFor(wrong.Type.Kind().String()), wrong.Value)
 		}
 		return d, refuse("", "%v", err)
 	}
@@ -60,9 +59,9 @@ func Parse(text []byte) (Definition, error) {
 	return d, nil
 }
 
-func wordFor(t reflect.Type) string {
-	words := map[reflect.Kind]string{reflect.String: "a string", reflect.Bool: "true or false", reflect.Int: "a whole number", reflect.Slice: "an array"}
-	return cmp.Or(words[t.Kind()], "an object")
+func wordFor(kind string) string {
+	words := map[string]string{"string": "a string", "bool": "true or false", "int": "a whole number", "slice": "an array"}
+	return cmp.Or(words[kind], "an object")
 }
 
 // Schedule returns the cron expression by which the task runs, in UTC. It is empty for one that follows each change.
