@@ -100,7 +100,7 @@ test("a first schedule is proven, and brings back a moment, a document and a col
   await page.keyboard.press("Escape");
 
   await page.getByRole("link", { name: "Tasks off" }).click();
-  const expiration = page.getByRole("row", { name: /^Expiration/ });
+  const expiration = page.getByRole("row", { name: /\bExpiration\b/ });
   await expiration.getByText("Paused", { exact: true }).waitFor();
   await button(page, "Resume tasks").click();
   await button(dialog, "Resume tasks").click();

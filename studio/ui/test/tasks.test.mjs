@@ -387,6 +387,8 @@ for (const line of this.Lines) {
     const page = await studio.page("#/db/Northwind/queue-sink", WIDE);
     await field(page, "Name").fill("Web orders");
     await page.getByRole("combobox", { name: "Connection string" }).selectOption("events");
+    await button(page, "Test connection").click();
+    await page.getByText(/^Can't connect/).waitFor();
     await button(page, "Dry run").click();
     await page.getByRole("heading", { name: "PUT orders/1" }).waitFor();
     await looksRight(page);

@@ -136,7 +136,7 @@ const pairOf = (line: string) => [line.split("=", 1)[0]!.trim(), line.split("=")
 // connectionOf puts a form into a connection string, and keeps the members that the form doesn't have.
 export function connectionOf(system: System, Name: string, form: Record<string, any>, before?: Connection): Connection {
   const c = { ...structuredClone(before && systemOf(before) === system ? before : system.members), Name } as Connection;
-  for (const { name, type, taskType } of system.fields) {
+  for (const { name, type } of system.fields) {
     const value = name === OPTIONS ? Object.fromEntries((form[name] ?? []).map(pairOf)) : form[name];
     assign(c, name.split("."), typeof value === "string" && type !== "secret" ? value.trim() : value);
   }
@@ -161,5 +161,5 @@ export const listOf = (stored: Stored | null) =>
 export const readConnections = async () => listOf(await get(route("admin/connection-strings"))).map((one) => one.connection);
 
 export const testStored = async (name: string, type: string, signal: AbortSignal, taskType = ""): Promise<Report[]> => [
-  await post(route("admin/connection-strings/test"), { query: { name, type }, signal }),
+  await post(route("admin/connection-strings/test"), { query: { name, type, taskType }, signal }),
 ];
