@@ -1,1 +1,0 @@
-import{$ as e}from"./index-9t2xRfwe.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};
