@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -71,6 +72,9 @@ func (s *Server) ServeJoins(l net.Listener) {
 }
 
 func (s *Server) addNode(ctx context.Context, requestID string, n cluster.NewNode) (cluster.MemberResult, error) {
+	if tag := strings.ToUpper(n.Tag); changevector.IsCrossedTag(tag) || tag == changevector.DecisionTag || tag == changevector.OrderTag { // not in Apply: older builds would decide otherwise
+		return cluster.MemberResult{}, &state.InvalidCommandError{Field: "Tag", Why: tag + " has a meaning of its own in change vectors: choose another"}
+	}
 	if err := s.reachableFrom(n.Address); err != nil {
 		return cluster.MemberResult{}, err
 	}

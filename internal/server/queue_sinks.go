@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -99,7 +100,11 @@ func runQueueSink(ctx context.Context, o ongoing, hold *job.Task) error {
 
 // queueSinkLag is what the owner last saw waiting at the broker.
 func queueSinkLag(_ ongoing, position string) (job.Lag, error) {
-	return job.Lag{Items: queuesink.StatusOf(position).Backlog}, nil
+	told := queuesink.StatusOf(position)
+	if told.Reason != "" { // the lag is not known
+		return job.Lag{}, errors.New(told.Reason)
+	}
+	return job.Lag{Items: told.Backlog}, nil
 }
 
 func seekQueueSink(o ongoing, _, from string) (string, error) {

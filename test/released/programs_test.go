@@ -58,8 +58,10 @@ func sampleOf(kind string) []string {
 		return []string{"x"}
 	case "stringArray":
 		return []string{"a=b"}
-	case "duration":
+	case "duration", "period", "time":
 		return []string{"1s"}
+	case "level":
+		return []string{"warn"}
 	}
 	return []string{"1"}
 }

@@ -71,6 +71,7 @@ func TestCluster_Members(t *testing.T) {
 		}
 	}
 
+	a.want(http.StatusBadRequest, "PUT", "/admin/cluster/node?tag=FRGN&url="+b.url, "")
 	a.want(http.StatusOK, "PUT", "/admin/cluster/node?url="+b.url, "").wantMember(t, "B", "NodeTag")
 	a.until("B votes", role(state.Member))
 	a.want(http.StatusOK, "POST", "/admin/cluster/demote?nodeTag=B", "")
