@@ -181,13 +181,17 @@ func (r *etlRound) toRookery() error {
 	return r.beside(to.process)
 }
 
-// beside measures puts alone, during a catch-up, beside a task that is up to date, with its destination gone, and alone again.
+// beside measures puts alone, during a catch-up, beside a task that is up to date, and with its destination gone.
 func (r *etlRound) beside(destination *process) error {
 	to, err := newHTTPDatabase(destination.url, nil)
 	if err != nil {
 		return err
 	}
 	clients, span := &steadyClients{count: r.count, onlyPuts: true}, r.config.span()
+	period := span
+	if !r.config.Short {
+		period *= 10 // the data file is synced every 30 seconds, and a period without that would look better than the others
+	}
 	for range steadyConns {
 		conn, err := r.source.Connect()
 		if err != nil {
@@ -197,7 +201,7 @@ func (r *etlRound) beside(destination *process) error {
 		clients.conns = append(clients.conns, conn)
 	}
 	syncDisks()
-	var before, catchUp, running, absent, after latencies
+	var without, catchUp, running, absent latencies
 	var remove func() error
 	send := func() (err error) {
 		remove, err = r.sendTo(to, etlScript)
@@ -205,20 +209,18 @@ func (r *etlRound) beside(destination *process) error {
 	}
 	for _, step := range []func() error{
 		func() error { return clients.serve(span/2, &latencies{}) },
-		func() error { return clients.serve(span, &before) },
+		func() error { return clients.serve(period, &without) },
 		func() error { return clients.during(send, &catchUp) },
 		func() error { syncDisks(); return clients.serve(span/2, &latencies{}) },
-		func() error { return clients.serve(2*span, &running) },
-		func() error { destination.kill(); syncDisks(); return clients.serve(2*span, &absent) },
+		func() error { return clients.serve(period, &running) },
+		func() error { destination.kill(); syncDisks(); return clients.serve(period, &absent) },
 		func() error { return remove() },
-		func() error { return clients.serve(span, &after) },
 	} {
 		if err := step(); err != nil {
 			return fmt.Errorf("clients beside a task: %w", err)
 		}
 	}
-	alone := min(before.percentile(99), after.percentile(99)) // a stall of the machine must not flatter the task
-	r.results.add(ETLP99Alone, "µs", float64(alone.Microseconds()))
+	r.results.add(ETLP99Alone, "µs", float64(without.percentile(99).Microseconds()))
 	r.results.add(ETLP99Running, "µs", float64(running.percentile(99).Microseconds()))
 	r.results.add(ETLP99CatchUp, "µs", float64(catchUp.percentile(99).Microseconds()))
 	r.results.add(ETLP99Absent, "µs", float64(absent.percentile(99).Microseconds()))
