@@ -407,7 +407,7 @@ bench-backups: build peers ## backups and restores beside a copy of the data fil
 	bin/peers compare -kind backups -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-etl
-bench-etl: build peers ## ETL to PostgreSQL beside COPY, to a second server beside a bulk insert, and its cost to clients, ROUNDS times; two and a half minutes a round
+bench-etl: build peers ## ETL to PostgreSQL beside COPY, to a second server beside a bulk insert, and its cost to clients, ROUNDS times; four minutes a round
 	bin/peers compare -kind etl -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-regress

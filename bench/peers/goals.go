@@ -116,9 +116,9 @@ var goals = []goal{
 	{kind: "etl", name: workload.ETLPostgresJS, other: workload.ETLCopy},
 	{kind: "etl", name: workload.ETLPostgresOld, other: workload.ETLCopy},
 	{kind: "etl", name: workload.ETLRookery, other: workload.ETLBulk},
-	{kind: "etl", name: workload.ETLP99Running, other: workload.ETLP99Alone},
-	{kind: "etl", name: workload.ETLP99CatchUp, other: workload.ETLP99Alone},
-	{kind: "etl", name: workload.ETLP99Absent, other: workload.ETLP99Alone},
+	{kind: "etl", name: workload.ETLP99Running, other: workload.ETLControl + workload.ETLP99Running},
+	{kind: "etl", name: workload.ETLP99CatchUp, other: workload.ETLControl + workload.ETLP99CatchUp},
+	{kind: "etl", name: workload.ETLP99Absent, other: workload.ETLControl + workload.ETLP99Absent},
 }
 
 // absent are peers that this program cannot run: libraries that would have to be linked from C, and a server that only one goal names.

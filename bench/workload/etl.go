@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -17,6 +18,7 @@ const (
 	ETLP99Running  = "p99/running"  // the same while a task with a script sends each of them
 	ETLP99CatchUp  = "p99/catch-up" // while it sends all orders
 	ETLP99Absent   = "p99/absent"   // while its destination is down
+	ETLControl     = "control/"     // before one of the last three: the same period on a server without a task
 	ETLCopy        = "copy"         // the rows of all orders, made ahead, by one COPY
 	ETLPostgres    = "to/postgres"  // without a script
 	ETLPostgresJS  = "to/postgres/script"
@@ -25,7 +27,7 @@ const (
 
 // ETLToRookery returns the workloads that RunETL measures.
 func ETLToRookery() []string {
-	return []string{ETLBulk, ETLRookery, ETLP99Alone, ETLP99Running, ETLP99CatchUp, ETLP99Absent}
+	return []string{ETLBulk, ETLRookery, ETLP99Alone, ETLP99Running, ETLP99CatchUp, ETLP99Absent, ETLControl + ETLP99Running, ETLControl + ETLP99CatchUp, ETLControl + ETLP99Absent}
 }
 
 // ETLToPostgres returns those of RunETLToWarehouse.
@@ -38,7 +40,16 @@ const etlScript = `loadToOrders({No: this.No, Company: this.Company.trim(), Empl
 
 // RunETL measures ETL from s.Bin to a second server.
 func RunETL(c *Config, subject string, s Server) ([]Result, error) {
-	return runETL(c, subject, s, ETLToRookery(), (*etlRound).toRookery)
+	list, err := runETL(c, subject, s, ETLToRookery(), (*etlRound).toRookery)
+	if err != nil || !c.wants(ETLControl+ETLP99Running, ETLControl+ETLP99CatchUp, ETLControl+ETLP99Absent) {
+		return list, err
+	}
+	// The source's own flushes and syncs differ from period to period, by more than a task costs.
+	control, err := runETL(c, subject, s, ETLToRookery(), func(r *etlRound) error {
+		r.isControl = true
+		return r.toRookery()
+	})
+	return append(list, slices.DeleteFunc(control, func(r Result) bool { return !strings.HasPrefix(r.Name, ETLControl) })...), err
 }
 
 type etlRound struct {
@@ -50,6 +61,8 @@ type etlRound struct {
 	source  *localHTTPDatabase
 	loaded  time.Duration // how long the bulk insert took
 	tasks   int
+
+	isControl bool // the clients get no task beside them
 }
 
 func runETL(c *Config, subject string, s Server, known []string, measure func(*etlRound) error) ([]Result, error) {
@@ -207,6 +220,11 @@ func (r *etlRound) beside(destination *process) error {
 		remove, err = r.sendTo(to, etlScript)
 		return err
 	}
+	prefix := ""
+	if r.isControl {
+		prefix, remove = ETLControl, func() error { return nil }
+		send = func() error { <-time.After(span * 5 / 3); return nil } // about as long as a catch-up
+	}
 	for _, step := range []func() error{
 		func() error { return clients.serve(span/2, &latencies{}) },
 		func() error { return clients.serve(period, &without) },
@@ -221,8 +239,8 @@ func (r *etlRound) beside(destination *process) error {
 		}
 	}
 	r.results.add(ETLP99Alone, "µs", float64(without.percentile(99).Microseconds()))
-	r.results.add(ETLP99Running, "µs", float64(running.percentile(99).Microseconds()))
-	r.results.add(ETLP99CatchUp, "µs", float64(catchUp.percentile(99).Microseconds()))
-	r.results.add(ETLP99Absent, "µs", float64(absent.percentile(99).Microseconds()))
+	r.results.add(prefix+ETLP99Running, "µs", float64(running.percentile(99).Microseconds()))
+	r.results.add(prefix+ETLP99CatchUp, "µs", float64(catchUp.percentile(99).Microseconds()))
+	r.results.add(prefix+ETLP99Absent, "µs", float64(absent.percentile(99).Microseconds()))
 	return nil
 }

@@ -47,6 +47,9 @@ func EtlKind(d *state.Database, text []byte) (string, error) {
 			return kind.Name, nil
 		}
 	}
+	if etlType == "" && name != "" {
+		return "", d.MissingConnection(state.ConnectionName{Name: name})
+	}
 	if etlType == "" {
 		return state.RavenEtlKind, nil // the only one that older clients leave it out for
 	}

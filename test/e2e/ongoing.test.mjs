@@ -39,7 +39,7 @@ forEachClient((client, fresh) => {
     const to = made(client.RavenConnectionString, { name: "b", database: "b", topologyDiscoveryUrls: store.urls });
     const transforms = [made(client.Transformation, { name: "users", collections: ["Users"], script: "loadToUsers(this)" })];
     const etl = made(client.RavenEtlConfiguration, { name: "etl", connectionStringName: "b", transforms });
-    await assert.rejects(send(new client.AddEtlOperation(etl)), /no connection string "b" of type Raven/);
+    await assert.rejects(send(new client.AddEtlOperation(etl)), /no connection string "b"/);
     await send(new client.PutConnectionStringOperation(to));
 
     const added = await send(new client.AddEtlOperation(etl));

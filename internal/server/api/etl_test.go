@@ -119,6 +119,7 @@ func TestETL_RefusesMistakes(t *testing.T) {
 	f(http.StatusBadRequest, "PUT", etlPath, `{"ConnectionStringName":"dw","Transforms":[{}]}`, "Transforms[0].Collections")
 	f(http.StatusBadRequest, "PUT", etlPath, other("loadToOrders("), "line 1")
 	f(http.StatusBadRequest, "PUT", etlPath, strings.Replace(other(""), `"dw"`, `"wd"`, 1), "no connection string")
+	f(http.StatusBadRequest, "PUT", etlPath, `{"ConnectionStringName":"wd"}`, "; there is")
 	f(http.StatusBadRequest, "PUT", etlPath+"?id=x", other(""), "parameter id")
 	f(http.StatusConflict, "PUT", etlPath, salesTask("", ""), "sales")
 	f(http.StatusBadRequest, "RESET", etlPath, "", "configurationName")
