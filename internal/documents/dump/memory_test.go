@@ -28,7 +28,7 @@ func stream(size int64, c dump.Compression) io.ReadCloser {
 	return out
 }
 
-// peakHeap runs step until it is done, and returns by how much the heap grew at most.
+// peakHeap runs step until it is done, and returns by how much the live heap grew at most.
 func peakHeap(step func() bool) uint64 {
 	var m runtime.MemStats
 	runtime.GC()
@@ -36,6 +36,7 @@ func peakHeap(step func() bool) uint64 {
 	before, peak := m.HeapInuse, m.HeapInuse
 	for n := 0; step(); n++ {
 		if n%2000 == 0 {
+			runtime.GC() // how much garbage there is depends on GOGC, and on the tests before
 			runtime.ReadMemStats(&m)
 			peak = max(peak, m.HeapInuse)
 		}
@@ -75,7 +76,7 @@ func TestReader_MemoryIsBounded(t *testing.T) {
 			items++
 			return err == nil
 		})
-		if r.Progress().TextBytes < size || grown > heapMax {
+		if r.Progress().TextBytes < size || grown > heapMax/2 {
 			t.Errorf("%s: read %d bytes, the heap grew by %d", c, r.Progress().TextBytes, grown)
 		}
 		t.Logf("%s: %d items, %d MiB of text, heap + %d KiB", c, items, r.Progress().TextBytes>>20, grown>>10)
