@@ -244,3 +244,9 @@ func (h *hold) Pause(ctx context.Context, why error) error {
 	}
 	return why
 }
+
+// reported is the error that the task has last reported.
+func (h *hold) reported() (err error) {
+	h.node.locked(func() { err = h.failing })
+	return err
+}

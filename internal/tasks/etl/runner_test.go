@@ -135,7 +135,7 @@ func TestRun_BacksOffAndHoldsNothing(t *testing.T) {
 			if most *= time.Second; wait > most || wait < most*4/5 || record.Begins != i+1 || record.Open != 0 || n.o.Budget.UsedBytes() != 0 {
 				t.Fatalf("try %d: it waits for %v with %d connections and %d bytes", record.Begins, wait, record.Open, n.o.Budget.UsedBytes())
 			}
-			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.hold.failing == nil || s.Lag.Documents != 10 {
+			if s.State != etl.Retrying || s.Reason != "the *** is down" || n.hold.reported() == nil || s.Lag.Documents != 10 {
 				t.Fatalf("got %+v", s)
 			}
 			pass(wait)
@@ -148,8 +148,8 @@ func TestRun_BacksOffAndHoldsNothing(t *testing.T) {
 		n.failWith(loadtest.Works, true)
 		pass(loadtest.RetryAfter)
 		n.want(10, 0)
-		if sizes := n.store.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.hold.failing != nil {
-			t.Errorf("batches of %v, events %v, failing for %v", sizes, n.events, n.hold.failing)
+		if sizes := n.store.Record().Sizes; sizes[len(sizes)-1] != 5 || len(n.events) != 2 || !n.events[1].Recovered || n.hold.reported() != nil {
+			t.Errorf("batches of %v, events %v, failing for %v", sizes, n.events, n.hold.reported())
 		}
 	})
 }
