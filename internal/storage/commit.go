@@ -37,6 +37,7 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 	}
 	before := w.pending
 	if w.empty() {
+		tx.committed, tx.commit = true, before
 		w.end()
 		tx.end()
 		return before, nil // what it read may still have to become durable
@@ -57,6 +58,7 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 		w.env.counts.ahead.Add(1)
 	}
 	p := w.pend()
+	tx.committed, tx.commit = true, p
 	w.end()
 	tx.end()
 	return p, nil

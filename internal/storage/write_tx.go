@@ -13,6 +13,9 @@ import (
 // After an error from a structure that was being changed, only Rollback makes sense; Commit then returns that error.
 type WriteTx struct {
 	w *writer // nil when it has ended
+
+	committed bool     // CommitAsync has succeeded
+	commit    *Pending // what it returned
 }
 
 // Write waits for its turn and begins a write transaction. The commit before it may still be on its way to the disk, see
@@ -67,6 +70,14 @@ func (e *Env) Update(fn func(*WriteTx) error) error {
 // would wait for it.
 func (tx *WriteTx) Base() *Pending { return tx.w.pending }
 
+// Includes says whether tx can become durable only with the changes of earlier, which is tx itself or one that has ended. It is false for nil.
+func (tx *WriteTx) Includes(earlier *WriteTx) bool {
+	if earlier == nil || earlier == tx {
+		return earlier == tx
+	}
+	return earlier.committed && (earlier.commit == tx.Base() || earlier.commit.Done() && earlier.commit.Wait() == nil)
+}
+
 // Prepare does a part of what Commit will have to, for as long as there is nothing better to do: while the commit is being
 // written that the transaction builds on. It may be called often. Without it, Commit does the same.
 func (tx *WriteTx) Prepare() {
@@ -104,6 +115,14 @@ func (tx *WriteTx) Tree(name string) (btree.View, bool) {
 		return h.treeView()
 	}
 	return treeIn(tx, name)
+}
+
+// OpenTree returns the tree called name as the transaction changes it, without creating it; nil when it cannot be had so. A lookup in it finds the way for a change of the same key.
+func (tx *WriteTx) OpenTree(name string) *btree.Tree {
+	if h := tx.w.look(name); h != nil {
+		return h.tree
+	}
+	return nil
 }
 
 // FixedTree returns the fixed-size tree called name as it is now; see Tx.

@@ -55,6 +55,9 @@ func (n node) openSlot(i int) (at int, ok bool) {
 	if n.isGap(i) { // of an entry below: the new one comes behind all its slots
 		return n.behind(i) - 1, true
 	}
+	if !n.hasGap(max(1, i-gapReach), min(count, i+gapReach+1)) {
+		return 0, false
+	}
 	for d := 1; d <= gapReach; d++ {
 		if j := i + d; j < count && n.isGap(j) {
 			copy(n[slotOff(i+1):slotOff(j+1)], n[slotOff(i):slotOff(j)])
@@ -66,6 +69,23 @@ func (n node) openSlot(i int) (at int, ok bool) {
 		}
 	}
 	return 0, false
+}
+
+// hasGap says whether one of the slots from from to to is a gap. It looks at four at once: leaves whose keys came in order have none.
+func (n node) hasGap(from, to int) bool {
+	const lows, highs = 0x0001_0001_0001_0001, 0x8000_8000_8000_8000
+	for ; from+4 <= to; from += 4 {
+		x := binary.LittleEndian.Uint64(n[slotOff(from):]) ^ binary.LittleEndian.Uint64(n[slotOff(from-1):])
+		if (x-lows)&^x&highs != 0 {
+			return true
+		}
+	}
+	for ; from < to; from++ {
+		if n.isGap(from) {
+			return true
+		}
+	}
+	return false
 }
 
 // tidy drops all gaps, and returns where the entry of slot i stands then; i may be count().

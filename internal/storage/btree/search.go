@@ -3,6 +3,7 @@ package btree
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
@@ -14,6 +15,9 @@ import (
 // slots and entries, which lie in no order; so narrow asks for several at once, and waits once for all. Keys that begin
 // alike are compared by the eight bytes behind what they have in common.
 func (n node) search(from int, key []byte) (i int, found, ok bool) {
+	if n.count()-from <= fewEntries {
+		return n.bisect(from, n.count(), key)
+	}
 	lo, hi := n.narrow(from, n.count(), 0, head(key))
 	for skip := 0; hi-lo > 1; {
 		more, order, ok := n.alike(lo, hi, key)
@@ -32,6 +36,9 @@ func (n node) search(from int, key []byte) (i int, found, ok bool) {
 	}
 	return n.bisect(lo, hi, key)
 }
+
+// fewEntries are compared whole at once.
+const fewEntries = 8
 
 // lineSlots is how many slots come from memory at once.
 const lineSlots = 64 / slotBytes
@@ -98,8 +105,8 @@ func compareHeads(p *[page.SizeBytes]byte, at probes, heads []uint64, want uint6
 func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
-		order, ok := n.compareAt(mid, key)
-		switch {
+		at, ok := n.keyAt(n.off(mid))
+		switch order := bytes.Compare(at, key); {
 		case !ok:
 			return 0, false, false
 		case order == 0:
@@ -116,15 +123,19 @@ func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 // alike returns how many bytes the keys from lo to hi, at least two, have in common at the beginning. order says how all of them compare
 // with key if these bytes tell: then it is not 0.
 func (n node) alike(lo, hi int, key []byte) (common, order int, ok bool) {
-	first, ok1 := n.entry(lo)
-	last, ok2 := n.entry(hi - 1)
+	first, ok1 := n.keyAt(n.off(lo))
+	last, ok2 := n.keyAt(n.off(hi - 1))
 	if !ok1 || !ok2 {
 		return 0, 0, false
 	}
-	for common < len(first.key) && common < len(last.key) && first.key[common] == last.key[common] {
+	most := min(len(first), len(last))
+	for common+8 <= most && binary.LittleEndian.Uint64(first[common:]) == binary.LittleEndian.Uint64(last[common:]) {
+		common += 8
+	}
+	for common < most && first[common] == last[common] {
 		common++
 	}
-	return common, bytes.Compare(first.key[:common], key[:min(common, len(key))]), true
+	return common, bytes.Compare(first[:common], key[:min(common, len(key))]), true
 }
 
 // one returns 1 for true; the compiler makes it an instruction without a branch.
@@ -146,22 +157,25 @@ func headAt(p *[page.SizeBytes]byte, i int) uint64 {
 
 // headBehind is headAt behind the first skip bytes of the key.
 func headBehind(p *[page.SizeBytes]byte, i, skip int) uint64 {
-	off := min(int(binary.LittleEndian.Uint16(p[slotOff(i):])), page.SizeBytes-entryHeaderBytes)
-	wanted := off + keyOff + skip
-	at := min(wanted, page.SizeBytes-8)
-	h := binary.BigEndian.Uint64(p[at:]) << (8 * uint(wanted-at))
+	off := min(int(binary.LittleEndian.Uint16(p[page.HeaderBytes+slotBytes*i:])), page.SizeBytes-entryHeaderBytes)
+	at := min(off+keyOff+skip, page.SizeBytes-8)
 	left := max(int(binary.LittleEndian.Uint16(p[off+keyBytesOff:]))-skip, 0)
-	unused := 64 - 8*min(uint(left), 8)
-	return h >> unused << unused
+	return binary.BigEndian.Uint64(p[at:]) << (8 * uint(off+keyOff+skip-at)) &^ (math.MaxUint64 >> (8 * uint(left)))
 }
 
 // compareAt compares the key of entry i with key.
 func (n node) compareAt(i int, key []byte) (order int, ok bool) {
-	e, ok := n.entry(i)
-	if !ok {
-		return 0, false
+	at, ok := n.keyAt(n.off(i))
+	return bytes.Compare(at, key), ok
+}
+
+// keyAt returns the key of the entry at an offset; false when it does not lie in the page. It is small enough to be inlined.
+func (n node) keyAt(off int) ([]byte, bool) {
+	if off < page.Upper(n) || off > page.SizeBytes-entryHeaderBytes {
+		return nil, false
 	}
-	return bytes.Compare(e.key, key), true
+	end := off + keyOff + int(binary.LittleEndian.Uint16(n[off+keyBytesOff:]))
+	return n[off+keyOff : min(end, page.SizeBytes)], end <= page.SizeBytes
 }
 
 // head returns the first eight bytes of key as a big-endian number, zero bytes after a shorter one. Different heads are

@@ -33,6 +33,7 @@ func TestGet_FindsKeysOfEveryShape(t *testing.T) {
 		}
 		slices.Sort(keys)
 		view := tree.View()
+		wantManyAsOne(t, view, append(slices.Clone(keys), draw.Draw(t, "missing")))
 		for _, key := range append(slices.Clone(keys), draw.Draw(t, "another")) {
 			at, want := slices.BinarySearch(keys, key)
 			value, ok, err := view.Get([]byte(key))

@@ -16,6 +16,8 @@ type Tree struct {
 	path  [depthMax]step // of the last descend: the page at each level from the root, and the position in it
 	last  lookup
 	near  bool // the last two keys were in one leaf, and path leads there still: the next one may be, too
+	// cached are the last leaves that were entered, and so are in the processor's cache. They are two, as an update takes from one end of an index and adds to the other.
+	cached [2]page.No
 
 	// Entries on their way to the parent while a page above the leaves is split; used in turn, since the separator of one
 	// level is still being written when that of the next one is made.
@@ -35,7 +37,7 @@ func (t *Tree) State() State { return t.state }
 // View returns the tree as it is now. It is stale after the next change.
 func (t *Tree) View() View { return View{pages: t.pages, state: t.state} }
 
-// lookup is what the last Get found. A Put of the same key, if it comes next, need not go down the tree again: path is still
+// lookup is what the last Get found. A Get or Put of the same key, if it comes next, need not go down the tree again: path is still
 // the way, as only changes of the tree move entries.
 type lookup struct {
 	key   []byte // empty when the tree was changed since
@@ -47,7 +49,7 @@ func (t *Tree) Get(key []byte) (value []byte, ok bool, err error) {
 	if t.state.Root == 0 || len(key) == 0 {
 		return nil, false, nil
 	}
-	leaf, i, found, err := t.descend(key)
+	leaf, i, found, err := t.find(key)
 	if err != nil {
 		return nil, false, err
 	}
@@ -160,7 +162,13 @@ func (t *Tree) enter(no page.No, key []byte) (leaf node, i int, found bool, err 
 	if err != nil {
 		return nil, 0, false, err
 	}
-	i, found, ok := leaf.search(0, key)
+	var ok bool
+	if no == t.cached[0] || no == t.cached[1] {
+		i, found, ok = leaf.searchCached(0, key)
+	} else {
+		i, found, ok = leaf.search(0, key)
+		t.cached = [2]page.No{no, t.cached[0]}
+	}
 	t.path[t.state.Depth-1] = step{no, i}
 	return leaf, i, found, entryErrorUnless(ok, no)
 }

@@ -79,6 +79,7 @@ func wantSame(t testing.TB, view btree.View, model map[string]string) {
 			t.Fatalf("Get(%.40q) = %d bytes, %v, %v; want %d bytes", key, len(got), ok, err, len(want))
 		}
 	}
+	wantManyAsOne(t, view, append(keys, "\x00", "none", "\xff\xff\xff"))
 	if got, want := view.Entries(), uint64(len(model)); got != want {
 		t.Fatalf("Entries() = %d, want %d", got, want)
 	}

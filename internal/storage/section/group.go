@@ -9,28 +9,13 @@ import (
 // GroupMax is how many rows GetGroup takes at most: about twice the waits for memory that a processor has under way at once.
 const GroupMax = 64
 
-// Toucher is a Reader that can be told ahead which pages will be wanted. It makes groups worth while, and need not be there.
-type Toucher interface {
-	// InMemory says whether pages lie in memory already, so that asking for one costs no copy of it.
-	InMemory() bool
-	// Touch asks memory for the first bytes of the pages and for the byte off in each, and waits for none before it has
-	// asked for all. Pages that do not exist are left out. What it returns says nothing.
-	Touch(at []Spot) (seen uint64)
-}
-
 // GroupSize is how many rows to look up together: GroupMax where pages lie in memory, else one, so that no page is read
 // before its row is wanted.
 func (v View) GroupSize() int {
-	if t, ok := v.reader.(Toucher); ok && t.InMemory() {
+	if t, ok := v.reader.(page.Toucher); ok && t.InMemory() {
 		return GroupMax
 	}
 	return 1
-}
-
-// Spot is a byte in a page.
-type Spot struct {
-	Page page.No
-	Off  int // below page.SizeBytes
 }
 
 // Group is what GetGroup works with; the zero Group is ready. It is large: keep one for a walk.
@@ -38,7 +23,7 @@ type Group struct {
 	IDs  [GroupMax]RowID
 	Rows [GroupMax][]byte // lie in pages; see View.Get
 
-	spots [GroupMax]Spot
+	spots [GroupMax]page.Spot
 	seen  uint64 // of what was touched: kept, or the loads would be optimised away
 }
 
@@ -72,12 +57,12 @@ func (v View) GetGroup(g *Group, n int) (got int, err error) {
 
 // touchPages asks memory for the header and the slot of each row's page.
 func (v View) touchPages(g *Group, n int) {
-	t, ok := v.reader.(Toucher)
+	t, ok := v.reader.(page.Toucher)
 	if !ok {
 		return
 	}
 	for i, id := range g.IDs[:n] {
-		g.spots[i] = Spot{Page: id.Page(), Off: slotsOff + slotBytes*id.Slot()}
+		g.spots[i] = page.Spot{Page: id.Page(), Off: slotsOff + slotBytes*id.Slot()}
 	}
 	g.seen += t.Touch(g.spots[:n])
 }
@@ -92,4 +77,18 @@ func (g *Group) touchRows(n int) {
 			g.seen += binary.LittleEndian.Uint64(row) ^ binary.LittleEndian.Uint64(row[lineBytes:])
 		}
 	}
+}
+
+// wholeBytesMax is how much of a row TouchWhole asks for: in a longer one the processor finds out for itself what comes next.
+const wholeBytesMax = 2 << 10
+
+// TouchWhole asks memory for the rest of the first n rows, which are about to be copied.
+func (g *Group) TouchWhole(n int) {
+	var seen uint64
+	for _, row := range g.Rows[:n] {
+		for off := 2 * lineBytes; off < min(len(row), wholeBytesMax); off += lineBytes {
+			seen += uint64(row[off])
+		}
+	}
+	g.seen += seen
 }

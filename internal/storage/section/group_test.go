@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
@@ -16,7 +17,7 @@ type touching struct {
 
 func (r *touching) InMemory() bool { return true }
 
-func (r *touching) Touch(at []section.Spot) uint64 {
+func (r *touching) Touch(at []page.Spot) uint64 {
 	r.spots += len(at)
 	return 0
 }

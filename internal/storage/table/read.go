@@ -61,6 +61,11 @@ func (ix *index) lookup(tx storage.Tx, key []byte) (value []byte, ok bool, err e
 	if len(key) == 0 || len(key) > KeyBytesMax {
 		return nil, false, nil // no row can have it
 	}
+	if writing, ok := tx.(*storage.WriteTx); ok {
+		if tree := writing.OpenTree(ix.tree); tree != nil {
+			return tree.Get(key)
+		}
+	}
 	tree, found := tx.Tree(ix.tree)
 	if !found {
 		return nil, false, nil

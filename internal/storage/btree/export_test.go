@@ -1,0 +1,23 @@
+package btree
+
+import "github.com/rookerydb/rookery/internal/storage/page"
+
+// The ways to search a page, for BenchmarkLookups.
+var (
+	ByWholeKeys = func(n node, from int, key []byte) (int, bool, bool) { return n.bisect(from, n.count(), key) }
+	ByProbes    = node.search
+	ByHalving   = node.searchCached
+)
+
+// Has is Get with one way for branches and one for leaves, in a sound tree.
+func (v View) Has(key []byte, inBranch, inLeaf func(node, int, []byte) (int, bool, bool)) bool {
+	no := v.state.Root
+	for range v.state.Depth - 1 {
+		n, _ := load(v.pages, no, page.Branch)
+		i, found, _ := inBranch(n, 1, key)
+		no, _ = n.child(i - one(!found))
+	}
+	n, _ := load(v.pages, no, page.Leaf)
+	_, found, _ := inLeaf(n, 0, key)
+	return found
+}

@@ -1,0 +1,85 @@
+package btree_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/storage/btree"
+	"github.com/rookerydb/rookery/internal/storage/page"
+)
+
+func (m *memPages) InMemory() bool           { return true }
+func (m *memPages) Touch([]page.Spot) uint64 { return 0 }
+
+func (s *slicePages) InMemory() bool { return true }
+
+func (s *slicePages) Touch(at []page.Spot) (seen uint64) {
+	for _, spot := range at {
+		seen += uint64(s.pages[spot.Page][0]) + uint64(s.pages[spot.Page][spot.Off])
+	}
+	return seen
+}
+
+// wantManyAsOne asks for keys together: each gets what Get gives, and only a missing or a long one gets nothing.
+func wantManyAsOne(t fatalHelper, view btree.View, keys []string) {
+	t.Helper()
+	const shortBytes = 2000
+	var l btree.Lookups
+	for some := range slices.Chunk(keys, btree.LookupsMax) {
+		for i, key := range some {
+			l.Keys[i] = []byte(key)
+		}
+		view.GetMany(&l, len(some))
+		for i, key := range some {
+			want, ok, _ := view.Get([]byte(key))
+			got := l.Values[i]
+			if got == nil && ok && len(want) < shortBytes || got != nil && (!ok || string(got) != string(want)) {
+				t.Fatalf("GetMany(%.40q) = %.40q; Get gives %.40q, %v", key, got, want, ok)
+			}
+		}
+	}
+}
+
+// BenchmarkLookups is the worked exercise of docs/engine-speed.md: finding the 25 IDs of a page of results among five million, in four steps.
+func BenchmarkLookups(b *testing.B) {
+	const all, onPage = 5_000_000, 25
+	tree := btree.New(&slicePages{pages: make([][]byte, 3)}, btree.State{})
+	var key []byte
+	for i := range all {
+		key = fmt.Appendf(key[:0], "orders/%d-a", i)
+		if err := tree.Put(key, []byte("12345678")); err != nil {
+			b.Fatal(err)
+		}
+	}
+	random, ids := rand.New(rand.NewPCG(1, 2)), make([][]byte, onPage<<14)
+	for i := range ids {
+		ids[i] = fmt.Appendf(nil, "orders/%d-a", random.IntN(all))
+	}
+	view := tree.View()
+	var l btree.Lookups
+	each := func(has func(id []byte) bool) func([][]byte) bool {
+		return func(ids [][]byte) bool { return !slices.ContainsFunc(ids, func(id []byte) bool { return !has(id) }) }
+	}
+	for _, step := range []struct {
+		name string
+		find func(ids [][]byte) bool
+	}{
+		{"1-bisect", each(func(id []byte) bool { return view.Has(id, btree.ByWholeKeys, btree.ByWholeKeys) })},
+		{"2-branchless", each(func(id []byte) bool { return view.Has(id, btree.ByHalving, btree.ByHalving) })},
+		{"3-probes", each(func(id []byte) bool { return view.Has(id, btree.ByHalving, btree.ByProbes) })},
+		{"4-together", func(ids [][]byte) bool {
+			view.GetMany(&l, copy(l.Keys[:], ids))
+			return l.Values[0] != nil
+		}},
+	} {
+		b.Run(step.name, func(b *testing.B) {
+			for at := 0; b.Loop(); at = (at + onPage) % len(ids) {
+				if !step.find(ids[at : at+onPage]) {
+					b.Fatal("an ID is missing")
+				}
+			}
+		})
+	}
+}
