@@ -18,6 +18,8 @@ type background struct {
 
 	// Bells: one place each, as one ring is as good as many.
 	flushBell, syncBell, journalBell chan struct{}
+	dueBell                          chan struct{} // of a flush that may be spread; flushBell is of one that is needed now
+	hurryBell                        chan struct{} // ends the rest of a flush
 
 	putOffAt atomic.Int64 // when it was last logged that something was put off, nanoseconds since 1970
 }
@@ -26,6 +28,7 @@ type background struct {
 func (e *Env) startBackground() {
 	b := &e.background
 	b.flushBell, b.syncBell, b.journalBell = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, 1)
+	b.dueBell, b.hurryBell = make(chan struct{}, 1), make(chan struct{}, 1)
 	if e.opts.ManualFlush || e.opts.ReadOnly {
 		return
 	}
@@ -53,12 +56,16 @@ func ring(bell chan struct{}) {
 
 // wakeAfterCommit rings for what the commit made due.
 func (e *Env) wakeAfterCommit(snap *snapshot) {
-	if snap.tableBytes > e.opts.FlushAboveBytes || snap.volume-e.flushed.Load().volume > e.opts.SyncAboveBytes/2 {
-		ring(e.background.flushBell)
+	if e.flushIsDue(snap) {
+		ring(e.background.dueBell)
 	}
 	if e.log.WantsNext() {
 		ring(e.background.journalBell)
 	}
+}
+
+func (e *Env) flushIsDue(snap *snapshot) bool {
+	return snap.tableBytes > e.opts.FlushAboveBytes || snap.volume-e.flushed.Load().volume > e.opts.SyncAboveBytes/2
 }
 
 // runFlusher flushes when rung for, and when nothing was committed for FlushEvery.
@@ -67,10 +74,15 @@ func (e *Env) runFlusher() {
 	defer clock.Stop()
 	var lastTx TxID
 	for {
+		spread := false
 		select {
 		case <-e.background.quit:
 			return
 		case <-e.background.flushBell:
+		case <-e.background.dueBell:
+			if spread = true; !e.flushIsDue(e.chain.current.Load()) {
+				continue // it rang during the last flush, for what that has written
+			}
 		case <-clock.C:
 			e.chain.reap()
 			idle := e.chain.current.Load().tx == lastTx
@@ -80,15 +92,15 @@ func (e *Env) runFlusher() {
 			}
 			e.pool.shrink()
 		}
-		e.flushInBackground()
+		e.flushInBackground(spread)
 	}
 }
 
-func (e *Env) flushInBackground() {
+func (e *Env) flushInBackground(spread bool) {
 	if e.beWritable() != nil {
 		return // who writes is told
 	}
-	if err := e.flush(); err != nil {
+	if err := e.flushPaced(spread); err != nil {
 		e.logUnlessFailed("flush", err)
 		return
 	}

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 	"sync"
 
 	"github.com/rookerydb/rookery/internal/base/invariant"
@@ -36,6 +37,8 @@ func (c *changeSet) describe() {
 	}
 	if c.isSecret() {
 		c.makeRoom()
+	} else {
+		c.payload = slices.Grow(c.payload, newBytes(c.dirty))
 	}
 	for _, f := range c.freed {
 		c.payload = journal.AppendFree(c.payload, uint64(f.no), f.pages)
@@ -75,15 +78,27 @@ func (c *changeSet) describeBeside() (from int, wait func()) {
 		return len(c.dirty), nil
 	}
 	from = c.prepared + (len(c.dirty)-c.prepared)/2
+	half := c.dirty[from:]
 	var done sync.WaitGroup
 	done.Go(func() {
-		for _, b := range c.dirty[from:] {
+		c.early = slices.Grow(c.early, newBytes(half))
+		for _, b := range half {
 			if !b.gone {
 				c.encodeEarly(b)
 			}
 		}
 	})
 	return from, done.Wait
+}
+
+// newBytes is the size of the pages that had no version before. Most are full, so a payload has about as much: one that grew to megabytes would be copied five times.
+func newBytes(versions []*buffer) (n int) {
+	for _, b := range versions {
+		if b.before == nil && !b.gone {
+			n += len(b.data)
+		}
+	}
+	return n
 }
 
 // appendChange appends what the transaction changed in the page.

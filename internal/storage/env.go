@@ -39,9 +39,10 @@ type Env struct {
 
 	filesClosed, unlocked atomic.Bool // the last steps of Close; see releaseUnread
 
-	flushTurn sync.Mutex // held while pages are written to the data file
-	data      *dataFile
-	flushed   atomic.Pointer[mark] // the data file has everything up to here, perhaps not durably
+	flushTurn   sync.Mutex   // held while pages are written to the data file
+	flushWanted atomic.Int32 // how many wait for flushTurn; see takeFlushTurn
+	data        *dataFile
+	flushed     atomic.Pointer[mark] // the data file has everything up to here, perhaps not durably
 
 	syncTurn sync.Mutex // held while the data file is synced and a header written
 	headers  *headers

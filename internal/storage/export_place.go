@@ -16,13 +16,13 @@ import (
 // whileStill runs fn while the data file holds one committed state, and keeps flushes waiting.
 func (x *Export) whileStill(fn func() error) error {
 	e := x.env
-	e.flushTurn.Lock()
+	e.takeFlushTurn()
 	if e.data.mixed {
 		e.flushTurn.Unlock()
 		if err := e.Flush(); err != nil {
 			return err
 		}
-		e.flushTurn.Lock()
+		e.takeFlushTurn()
 	}
 	defer e.flushTurn.Unlock()
 	if err := e.unlessEnded(); err != nil {

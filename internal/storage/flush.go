@@ -38,8 +38,11 @@ func (e *Env) unlessClosed(act func() error) error {
 //
 // A reader takes a page from the file only if its snapshot has no version of it, and what the file gets here is not newer
 // than any reader: so pages never change under a reader.
-func (e *Env) flush() error {
-	e.flushTurn.Lock()
+func (e *Env) flush() error { return e.flushPaced(false) }
+
+// flushPaced is flush, spread over time if so wanted; see pace.go.
+func (e *Env) flushPaced(spread bool) error {
+	e.takeFlushTurn()
 	defer e.flushTurn.Unlock()
 	if err := e.Failed(); err != nil {
 		return err
@@ -59,9 +62,13 @@ func (e *Env) flush() error {
 	op := e.io.Begin(iometrics.Flush, dataName, snap.tableBytes)
 	e.data.short = e.data.short && !e.data.crypto.images.hasRoom()
 	short := e.data.short
-	written, err := e.writePages(snap)
+	var pace *pacer
+	if spread {
+		pace = e.newPacer(snap)
+	}
+	written, err := e.writePages(snap, pace)
 	if err != nil && e.data.short && !short {
-		written, err = e.writePages(snap) // with less at a time
+		written, err = e.writePages(snap, nil) // with less at a time
 	}
 	op.DoneBytes(e.data.written-already, err)
 	e.data.mixed = err != nil
@@ -76,7 +83,7 @@ func (e *Env) flush() error {
 }
 
 // writePages writes the versions that are newer than the last flush to the data file.
-func (e *Env) writePages(snap *snapshot) (written []*buffer, err error) {
+func (e *Env) writePages(snap *snapshot, pace *pacer) (written []*buffer, err error) {
 	defer e.data.abandon()
 	err = e.data.reserve(snap.nextPage)
 	if err != nil {
@@ -89,6 +96,7 @@ func (e *Env) writePages(snap *snapshot) (written []*buffer, err error) {
 		}
 		defer c.end()
 	}
+	begun, seen := e.data.written, e.data.written
 	for b := range snap.table.all() {
 		if b.tx <= last {
 			continue // there since an earlier flush; this snapshot is older than that flush's
@@ -97,6 +105,10 @@ func (e *Env) writePages(snap *snapshot) (written []*buffer, err error) {
 			return nil, err
 		}
 		written = append(written, b)
+		if e.data.written != seen {
+			seen = e.data.written
+			pace.rest(seen - begun)
+		}
 	}
 	if err := e.data.finish(); err != nil {
 		return nil, err
@@ -165,6 +177,9 @@ func (e *Env) sync() error {
 	return nil
 }
 
+// Throttles grows each time that a write transaction has to flush before it may begin.
+func (e *Env) Throttles() uint64 { return e.counts.throttles.Load() }
+
 // relieve makes room for page versions when they are at their bound, or says why it cannot; and waits for a flush and a
 // sync when those in the background fall far behind the commits, or a full disk has no room for another journal.
 func (e *Env) relieve() error {
@@ -177,6 +192,7 @@ func (e *Env) relieve() error {
 	if e.pool.heldBytes.Load() <= e.opts.MaxUnflushedBytes || e.Failed() != nil {
 		return nil
 	}
+	e.counts.throttles.Add(1)
 	e.finishPending()
 	e.chain.reap()
 	if err := e.Flush(); err != nil {
@@ -202,6 +218,7 @@ func (e *Env) catchUp() error {
 		snap.volume-e.synced.Load().volume <= 4*e.opts.SyncAboveBytes && !e.journalsShort.Load() {
 		return nil
 	}
+	e.counts.throttles.Add(1)
 	for _, act := range []func() error{e.Flush, e.Sync, e.prepareJournal} {
 		var full *DiskFullError
 		if err := act(); err != nil && !errors.As(err, &full) {

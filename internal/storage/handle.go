@@ -172,16 +172,16 @@ func (w *writer) forget(name string) {
 
 // storeHandles puts the states that changed into the catalog.
 func (w *writer) storeHandles() error {
-	var room [1 + 128]byte
 	for _, h := range w.handles {
 		if h.isNothing() {
 			continue
 		}
-		value := appendStructure(room[:0], h.state())
+		w.entry = appendStructure(append(w.entry[:0], h.name...), h.state())
+		key, value := w.entry[:len(h.name)], w.entry[len(h.name):]
 		if bytes.Equal(value, h.stored) {
 			continue
 		}
-		if err := w.catalog.Put([]byte(h.name), value); err != nil {
+		if err := w.catalog.Put(key, value); err != nil {
 			return w.stick(err)
 		}
 		h.stored = append(h.stored[:0], value...)

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"strconv"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/storage/journal"
 )
@@ -12,6 +13,11 @@ const (
 	NameBytesMax = 512
 	// runBytesMax is written to the data file at once: adjacent pages gain from fewer calls, above this no more.
 	runBytesMax = 1 << 20
+	// flushGrowthPart is the part of what makes a flush due that may be changed again until a spread flush ends: it costs as much more memory.
+	flushGrowthPart = 4
+	// flushRestMax is how long a spread flush rests in all, in steps of flushRestStep: far below Options.OldReaderAfter, as it keeps a snapshot.
+	flushRestMax  = 5 * time.Second
+	flushRestStep = 4 * time.Millisecond
 	// growPagesMin is how many pages a new data file has: 256 KiB, so that small environments stay small.
 	growPagesMin = 32
 	// growPagesMax is 1 GiB: up to it the file doubles, above it grows by it.
@@ -43,6 +49,8 @@ const (
 	copyHeldPart = 4
 	// copySyncPart is the part of MaxUnflushedBytes of a copy that may wait for its data file: 64 MiB of the default.
 	copySyncPart = 16
+	// smallTxPages is about how many pages a transaction changes that stores one document.
+	smallTxPages = 8
 	// handlesKeptMax is how many structures stay open from one write transaction to the next; they are searched one by one.
 	handlesKeptMax = 32
 	// exportWindowBytes is read at once by an Export: enough for the speed of a disk without read-ahead.

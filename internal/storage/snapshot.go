@@ -170,7 +170,11 @@ func (c *chain) removeLocked(s *snapshot, dead *remains) {
 	}
 	newer.older = older
 	if older == nil {
-		dead.buffers = append(dead.buffers, newer.garbage...)
+		if dead.buffers == nil {
+			dead.buffers = newer.garbage // as after most commits: no copy
+		} else {
+			dead.buffers = append(dead.buffers, newer.garbage...)
+		}
 		newer.garbage = nil
 		return
 	}

@@ -35,6 +35,7 @@ type Stats struct {
 // counts are the running totals.
 type counts struct {
 	commits, ahead, flushes, syncs atomic.Uint64
+	throttles                      atomic.Uint64
 	journaledBytes                 atomic.Int64
 	flushedBytes, flushedPages     atomic.Int64
 	flushTime, syncTime            atomic.Int64

@@ -20,7 +20,7 @@ const (
 // once. Once published, no owner of a table is used again.
 type table struct {
 	root   *tableNode
-	height uint8 // levels of nodes above the leaves, 1 or more when root is set
+	height uint // levels of nodes above the leaves, 1 or more when root is set
 }
 
 // owner is the right to change nodes in place. Zero is nobody.
@@ -43,10 +43,10 @@ type tableLeaf struct {
 // get returns the version of page no, nil when the data file has the newest.
 func (t table) get(no page.No) *buffer {
 	n := t.root
-	if n == nil || uint64(no)>>(tableBits*(uint(t.height)+1)) != 0 {
+	if n == nil || uint64(no)>>(tableBits*(t.height+1)) != 0 {
 		return nil
 	}
-	for h := uint(t.height); h > 1; h-- {
+	for h := t.height; h > 1; h-- {
 		if n = n.nodes[no>>(tableBits*h)&tableMask]; n == nil {
 			return nil
 		}
@@ -62,7 +62,7 @@ func (t table) get(no page.No) *buffer {
 func (t *table) set(by owner, b *buffer) (before *buffer) {
 	t.reach(by, b.no)
 	n := t.root
-	for h := uint(t.height); h > 1; h-- {
+	for h := t.height; h > 1; h-- {
 		n = n.own(by, int(b.no>>(tableBits*h)&tableMask))
 	}
 	leaf := n.ownLeaf(by, int(b.no>>tableBits&tableMask))
@@ -82,7 +82,7 @@ func (t *table) reach(by owner, no page.No) {
 	} else if t.root.owner != by {
 		t.root = t.root.copy(by)
 	}
-	for uint64(no)>>(tableBits*(uint(t.height)+1)) != 0 {
+	for uint64(no)>>(tableBits*(t.height+1)) != 0 {
 		up := &tableNode{owner: by, used: 1}
 		up.nodes[0] = t.root
 		t.root = up
@@ -97,7 +97,7 @@ func (t *table) remove(by owner, no page.No) *buffer {
 		return nil
 	}
 	t.reach(by, no)
-	if t.root.remove(by, no, uint(t.height)) {
+	if t.root.remove(by, no, t.height) {
 		*t = table{}
 	}
 	return b
@@ -161,7 +161,7 @@ func (n *tableNode) copy(by owner) *tableNode {
 func (t table) all() iter.Seq[*buffer] {
 	return func(yield func(*buffer) bool) {
 		if t.root != nil {
-			t.root.walk(uint(t.height), yield)
+			t.root.walk(t.height, yield)
 		}
 	}
 }

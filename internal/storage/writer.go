@@ -29,6 +29,7 @@ type writer struct {
 	hints      freespace.Hints
 	catalog    *btree.Tree // nil when it must be opened
 	handles    []*handle
+	entry      []byte // of the catalog, on its way there
 
 	*changeSet              // one of sets
 	sets       [2]changeSet // ours, and that of the pending commit
@@ -192,9 +193,12 @@ func (w *writer) leave(old *buffer) {
 	w.tableBytes -= int64(len(old.data))
 	if old.owner == w.owner {
 		old.gone = true // its bytes may still be looked at until we end
-	} else {
-		w.garbage = append(w.garbage, old)
+		return
 	}
+	if w.garbage == nil {
+		w.garbage = make([]*buffer, 0, smallTxPages)
+	}
+	w.garbage = append(w.garbage, old)
 }
 
 // bound refuses transactions that change more than may be held in memory.

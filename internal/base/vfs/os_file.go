@@ -84,11 +84,11 @@ func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
 }
 
 // cachedBytesMax bounds what waits in the page cache to be written to the disk.
-const cachedBytesMax = 4 << 20
+const cachedBytesMax = 1 << 20
 
 // drain is told of n written bytes. It has the system write what is in its cache, and waits, whenever there is much. Else all of it would go out at
 // the next Sync, and whatever else is synced meanwhile, such as a journal, would wait behind it: with 256 MiB on a virtual disk a whole second, and
-// with this 50 ms. It makes nothing durable.
+// with this a few milliseconds. It makes nothing durable.
 func (f *osFile) drain(n int) error {
 	if f.cached.Add(int64(n)) < cachedBytesMax {
 		return nil

@@ -13,6 +13,13 @@ import (
 // 3 bytes, and many small ones cost time when they are applied.
 const mergeGapBytes = 16
 
+// A difference of longBytes is a row, as a rule, and goes on. From there on only one word in strideBytes is compared until one is equal: what lies between is written
+// whether it has changed or not.
+const (
+	longBytes   = 128
+	strideBytes = 64
+)
+
 // compareBytes is how much is compared at once while nothing differs: bytes.Equal is several times as fast as words.
 const compareBytes = 256
 
@@ -139,6 +146,13 @@ func differenceEnd(a, b []byte, off int) int {
 	for i := off &^ 7; i+8 <= len(b); i += 8 {
 		x := binary.LittleEndian.Uint64(a[i:]) ^ binary.LittleEndian.Uint64(b[i:])
 		if x != 0 {
+			for i-off >= longBytes && i+strideBytes+8 <= len(b) {
+				ahead := binary.LittleEndian.Uint64(a[i+strideBytes:]) ^ binary.LittleEndian.Uint64(b[i+strideBytes:])
+				if ahead == 0 {
+					break
+				}
+				i, x = i+strideBytes, ahead
+			}
 			end = i + 8 - bits.LeadingZeros64(x)/8
 		} else if i+8-end >= mergeGapBytes {
 			break

@@ -1,0 +1,62 @@
+package storage_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+)
+
+// A flush of 3 MiB is due, and each of its writes takes 2 ms. While small commits come it takes its time, but not when anything speaks against that.
+func TestFlush_RestsWhileCommitsComeAndNobodyWaits(t *testing.T) {
+	if storagetest.InMemory().Encryption != nil {
+		t.Skip("encrypted pages are written 8 MiB at a time")
+	}
+	small := func(env *storage.Env, step int) error { return put(env, "small", fmt.Sprint(step)) }
+	f := func(name string, wantRest bool, meanwhile func(env *storage.Env, step int) error) {
+		synctest.Test(t, func(t *testing.T) {
+			opts := storagetest.InMemory()
+			opts.ManualFlush, opts.FlushAboveBytes = false, 3<<20
+			opts.FS = &storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, bytes int) error {
+				if name == dataFile && bytes > 512<<10 {
+					<-time.After(2 * time.Millisecond)
+				}
+				return nil
+			}}
+			env := storagetest.NewEnvWith(t, opts)
+			defer env.MustClose(t)
+			before := env.Stats().Flushes
+			must(t, put(env.Env, "large", strings.Repeat("x", 1<<20)))
+			must(t, env.Update(func(tx *storage.WriteTx) error {
+				for i := range 36 {
+					putIn(t, tx, fmt.Sprint(i), strings.Repeat("x", 60<<10))
+				}
+				return nil
+			}))
+			for step := range 40 {
+				synctest.Wait()
+				must(t, meanwhile(env.Env, step))
+				<-time.After(time.Millisecond)
+			}
+			if rests := env.Stats().Flushes == before; rests != wantRest {
+				t.Errorf("%s: after 40 ms the flush is under way: %v", name, rests)
+			}
+		})
+	}
+	f("small commits", true, small)
+	f("no commits", false, func(*storage.Env, int) error { return nil })
+	f("much is changed", false, func(env *storage.Env, step int) error {
+		return put(env, fmt.Sprint("more", step), strings.Repeat("x", 60<<10))
+	})
+	f("memory is short", false, func(env *storage.Env, step int) error {
+		if step == 10 {
+			env.Trim()
+		}
+		return small(env, step)
+	})
+}
