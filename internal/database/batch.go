@@ -127,7 +127,7 @@ func (b *batch) isWorthAWrite() bool {
 }
 
 func (b *batch) hasRoom() bool {
-	return len(b.commands) < batchCountMax && b.sizeBytes < b.db.queue.bytesMax
+	return len(b.commands) < batchCountMax && b.sizeBytes < min(b.db.queue.bytesMax, enoughBytes)
 }
 
 // runOneByOne gives each command that has no answer yet a transaction of its own.
@@ -188,8 +188,8 @@ func isHousekeeping(cmd Command) bool {
 	switch c := cmd.(type) {
 	case *writeAhead, *cleanContent, *expireReceipts:
 		return true
-	case *Batch: // a retry that wrote nothing, or uploads that are settled
-		return c.Once != nil && c.Once.Replayed || len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
+	case *Batch: // one that will come again, a retry that wrote nothing, or uploads that are settled
+		return c.notYet || c.Once != nil && c.Once.Replayed || len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
 	}
 	return false
 }

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"errors"
 	"sync"
 	"time"
 
@@ -35,10 +36,14 @@ type batchLog struct {
 	recent  []BatchRun   // a ring of batchesKeptMax; the newest lies before place figures.Count modulo that
 }
 
-// add remembers a batch that ran from start until now and whose commands have not been told. failed is why none of it was committed, or nil.
-func (l *batchLog) add(start time.Time, batch []*pending) {
-	b := BatchRun{Start: start.UTC(), Duration: max(0, l.now().Sub(start)), Commands: len(batch)}
+// add remembers a batch that ran from start until now and whose commands have not been told.
+func (l *batchLog) add(start time.Time, batch []*pending) BatchRun {
+	b := BatchRun{Start: start.UTC(), Duration: max(0, l.now().Sub(start))}
 	for _, p := range batch {
+		if errors.Is(p.err, errNotYet) {
+			continue // it comes again
+		}
+		b.Commands++
 		b.Bytes += p.cmd.SizeBytes()
 		if p.err != nil {
 			b.Refused++
@@ -60,6 +65,7 @@ func (l *batchLog) add(start time.Time, batch []*pending) {
 	f.Longest = max(f.Longest, b.Duration)
 	f.Largest = max(f.Largest, b.Commands)
 	f.Histogram.Add(b.Duration)
+	return b
 }
 
 // Batches returns the figures, and the newest batches.

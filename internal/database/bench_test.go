@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"runtime"
 	"runtime/metrics"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
 // BenchmarkDo is durable puts of new documents of 1 KB on the disk of the temporary directory, by so many callers. A server runs
@@ -25,12 +28,7 @@ func BenchmarkDo(b *testing.B) {
 	must(b, err)
 	for _, writers := range []int{1, 32, 512} {
 		b.Run(fmt.Sprintf("writers=%d", writers), func(b *testing.B) {
-			db, err := database.Open(database.Options{
-				Name: "db1", Dir: b.TempDir(), FS: vfs.OS(), NodeTag: "A", DatabaseID: databaseID,
-				Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: slog.New(slog.DiscardHandler),
-			})
-			must(b, err)
-			defer db.Close()
+			db := openOnDisk(b)
 			var next atomic.Int64
 			var all sync.WaitGroup
 			before, started := db.Env().Stats(), handOvers()
@@ -69,4 +67,90 @@ func handOvers() (n uint64) {
 		n += count
 	}
 	return n * sampled
+}
+
+// BenchmarkDo_Revisions is what revisions cost: 32 callers overwrite 10,000 documents of 1 KB that hardly compress, and each version is kept, or none.
+func BenchmarkDo_Revisions(b *testing.B) {
+	const writers, documents = 32, 10_000
+	text := noise(1 << 20)
+	for _, revisions := range []bool{false, true} {
+		b.Run(fmt.Sprintf("revisions=%v", revisions), func(b *testing.B) {
+			db := openOnDisk(b)
+			if revisions {
+				db.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
+			}
+			var next atomic.Int64
+			var all sync.WaitGroup
+			b.ResetTimer()
+			for range writers {
+				all.Go(func() {
+					for i := next.Add(1); i <= int64(b.N); i = next.Add(1) {
+						at := i * 1009 % int64(len(text)-1000)
+						if err := db.Do(context.Background(), put(fmt.Sprint("doc/", i*7919%documents), `{"text":"`+text[at:at+1000]+`"}`)); err != nil {
+							b.Error(err)
+						}
+					}
+				})
+			}
+			all.Wait()
+			b.StopTimer()
+			must(b, db.Env().Flush())
+			s := db.Env().Stats()
+			b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "puts/s")
+			b.ReportMetric(float64(s.JournaledBytes)/float64(b.N), "journal-B/put")
+			b.ReportMetric(float64(s.FlushedBytes)/float64(b.N), "data-B/put")
+		})
+	}
+}
+
+// BenchmarkDo_Notification is the time from the end of a commit's journal write until its caller runs again, and until somebody does who awaits the change feed: on
+// an idle machine, and with a goroutine that computes for each core. Use -cpu 6 on two cores, as a server has it, and -cpu 2 for Go's default.
+func BenchmarkDo_Notification(b *testing.B) {
+	for _, busy := range []int{0, runtime.NumCPU()} {
+		b.Run(fmt.Sprintf("busy=%d", busy), func(b *testing.B) {
+			db := openOnDisk(b)
+			ctx, stop := context.WithCancel(context.Background())
+			var others sync.WaitGroup
+			defer others.Wait()
+			defer stop()
+			for range busy {
+				others.Go(func() {
+					for ctx.Err() == nil {
+					}
+				})
+			}
+			woken := make(chan time.Time, 1)
+			others.Go(func() {
+				for last, err := db.Await(ctx, 0); err == nil; last, err = db.Await(ctx, last) {
+					woken <- time.Now()
+				}
+			})
+			var caller, waiter []time.Duration
+			for io := db.Environments()[0].IO; b.Loop(); {
+				before := io.Last()
+				must(b, db.Do(ctx, put("a", `{}`)))
+				answered, told := time.Now(), <-woken
+				events, _ := io.Since(before, iometrics.EventsMax, nil)
+				write := events[slices.IndexFunc(events, func(e iometrics.Event) bool { return e.Kind == iometrics.JournalWrite })]
+				caller, waiter = append(caller, answered.Sub(write.End())), append(waiter, told.Sub(write.End()))
+			}
+			for name, times := range map[string][]time.Duration{"caller": caller, "waiter": waiter} {
+				slices.Sort(times)
+				b.ReportMetric(float64(times[len(times)/2].Microseconds()), name+"-p50-µs")
+				b.ReportMetric(float64(times[len(times)*99/100].Microseconds()), name+"-p99-µs")
+			}
+		})
+	}
+}
+
+// openOnDisk opens a database in the temporary directory.
+func openOnDisk(b *testing.B) *database.DB {
+	b.Helper()
+	db, err := database.Open(database.Options{
+		Name: "db1", Dir: b.TempDir(), FS: vfs.OS(), NodeTag: "A", DatabaseID: databaseID,
+		Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: slog.New(slog.DiscardHandler),
+	})
+	must(b, err)
+	b.Cleanup(func() { must(b, db.Close()) })
+	return db
 }

@@ -115,14 +115,27 @@ type Batch struct {
 	Once     *Once // nil: the batch is applied each time it is run
 	Failed   int   // which of them was refused, when that was what refused the batch
 	Etag     int64 // the last one of the database when they had run
+
+	// See begin.go. They belong to the committer.
+	after  *Batch
+	ranIn  *storage.WriteTx // with success, when it was last run
+	notYet bool
 }
 
 // Run implements Command. The error is that of the read set, or the first command's that fails.
-func (c *Batch) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	if c.Once != nil {
-		return c.Once.run(tx, store, c)
+func (c *Batch) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
+	switch c.ranIn = nil; {
+	case c.isNotYet(tx):
+		err = errNotYet
+	case c.Once != nil:
+		err = c.Once.run(tx, store, c)
+	default:
+		err = c.runCommands(tx, store)
 	}
-	return c.runCommands(tx, store)
+	if err == nil {
+		c.ranIn = tx
+	}
+	return err
 }
 
 func (c *Batch) runCommands(tx *storage.WriteTx, store *bundle.Store) (err error) {

@@ -142,6 +142,7 @@ type DB struct {
 	leases   leases
 	holders  holders
 	batchLog batchLog
+	stalls   stallLog
 	batches  sync.Pool // *batch
 	pendings sync.Pool // *pending
 	cleaner  cleaner

@@ -8,6 +8,8 @@
 // journal write. The next batch runs while the one before is written, and takes what comes for so long; nobody is
 // answered before both are durable, and if the first fails so does the second. A batch never waits to be filled.
 //
+// A caller with batch after batch has two on their way with Begin (begin.go). Batches that take long are kept with their cause (stalls.go).
+//
 // A command that is refused fails alone: if it had changed nothing yet the batch simply goes on; if it had, the
 // transaction is dropped and the others run again without it.
 //
@@ -24,6 +26,6 @@
 // Contents of attachments may be longer than a transaction: uploads.go writes them ahead, content.go reads them without a snapshot for long, and cleaner.go
 // removes those that nobody needs.
 //
-// The package starts one goroutine, the cleaner's, while it has something to do. Lock order: writeQueue.mu is never held while a command runs, a transaction
+// The package starts one goroutine, the cleaner's, while it has something to do, and one for each Begin. Lock order: writeQueue.mu is never held while a command runs, a transaction
 // commits or a change is published; leases.mu is held while a read transaction is opened or closed; outbox.publishing stands above outbox.mu.
 package database

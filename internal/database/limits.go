@@ -21,6 +21,7 @@ const (
 	takeCountMax  = 16       // commands taken out of the queue at once, so that a batch can end in between
 	worthCount    = 32       // commands that are worth a write of their own when as many wait
 	worthBytes    = 1 << 20  // bytes of documents that are
+	enoughBytes   = 4 << 20  // no more is merged into a batch that has as many: it would save nothing, wait longer, and outgrow the buffers that are kept
 	dropCountMax  = 8        // dropped transactions in one batch before its commands run one by one
 
 	// keptBytesMax is kept of the disk for removals: the pages that the tombstones of a large database may take at once, 4 MiB, and what leads
@@ -39,6 +40,11 @@ const (
 
 	// batchesKeptMax is how many batches are listed one by one: a quarter of a second of the quickest, 56 bytes each.
 	batchesKeptMax = 512
+
+	// A batch of stallMin is a stall: a hundred commits of a solid-state disk. The stallsMax longest are listed, for stallsKeptFor.
+	stallMin      = 10 * time.Millisecond
+	stallsMax     = 10
+	stallsKeptFor = 10 * time.Minute
 
 	writtenKeepMax = 8192 // noted writes whose memory a batch leaves to the next
 

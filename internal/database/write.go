@@ -64,7 +64,7 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 // commitBatch is the write loop's one turn: take what waits, run it, pass the role on, write it, tell those who watch, answer. The next committer
 // runs its batch on top of this one while this one is written.
 func (db *DB) commitBatch() {
-	start := db.batchLog.now()
+	start, throttles := db.batchLog.now(), db.env.Throttles()
 	db.YieldLeases()
 	b := db.takeBatch()
 	commit, err := b.run()
@@ -93,7 +93,7 @@ func (db *DB) commitBatch() {
 	b.settle(err)
 	b.record()
 	db.queue.written()
-	db.batchLog.add(start, b.commands)
+	db.noteStall(db.batchLog.add(start, b.commands), db.env.Throttles() != throttles)
 	db.outbox.publish(&db.changes, place)
 	b.answer()
 	b.learn()

@@ -106,7 +106,7 @@ func (q *writeQueue) takeMore(b *batch, await bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	n := 0
-	for n < min(len(q.waiting), takeCountMax) && len(b.commands) < batchCountMax {
+	for n < min(len(q.waiting), takeCountMax) && (len(b.commands) == 0 || b.hasRoom()) {
 		size := q.waiting[n].cmd.SizeBytes()
 		if len(b.commands) > 0 && b.sizeBytes+size > q.bytesMax {
 			b.sizeBytes = q.bytesMax // full, though not to the last byte

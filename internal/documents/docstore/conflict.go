@@ -201,6 +201,11 @@ func (w *write) loadConflict() error {
 	if err != nil || n == 0 {
 		return err
 	}
+	return w.loadVersions()
+}
+
+// loadVersions is a function of its own, as its variables would cost each put of a new document an allocation.
+func (w *write) loadVersions() error {
 	var merged changevector.Vector
 	for row, err := range w.versions() {
 		if err == nil {

@@ -1,0 +1,76 @@
+package database_test
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+)
+
+func batchOf(commands ...database.Command) *database.Batch {
+	return &database.Batch{Commands: commands}
+}
+
+func TestBegin_RunsWhileTheOneBeforeIsWritten(t *testing.T) {
+	disk := errorfs.New(memfs.New())
+	db := open(t, disk)
+	g, ran := disk.Hold(storagetest.IsJournalWrite), make(chan struct{})
+	first := db.Begin(t.Context(), batchOf(put("a", `{"v":1}`)), nil)
+	<-g.Reached
+	second := db.Begin(t.Context(), batchOf(&signalling{Command: put("a", `{"v":2}`), ran: ran}), first)
+	<-ran
+	g.Open <- nil
+	must(t, errors.Join(first.Wait(), second.Wait()))
+	if got := text(t, db, "a"); got != `{"v":2}` {
+		t.Errorf("got %s", got)
+	}
+}
+
+// All are begun at once, so they reach the queue in any order.
+func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
+	const guilty = 30
+	db, errGuilty := open(t, memfs.New(memfs.WithoutCrashes())), errors.New("guilty")
+	var all []*database.Begun
+	var last *database.Begun
+	for i := range 40 {
+		batch := batchOf(put("last", fmt.Sprintf(`{"v":%d}`, i)))
+		if i == guilty {
+			batch.Commands = append(batch.Commands, &writesThen{id: "bad", fail: func() error { return errGuilty }})
+		}
+		last = db.Begin(t.Context(), batch, last)
+		all = append(all, last)
+	}
+	for i, b := range all {
+		if err := b.Wait(); i < guilty && err != nil || i >= guilty && !errors.Is(err, errGuilty) {
+			t.Errorf("batch %d: %v", i, err)
+		}
+	}
+	if b := db.Batches(); b.Commands != guilty+1 || b.Refused != 1 {
+		t.Errorf("%d commands are counted, %d as refused", b.Commands, b.Refused)
+	}
+	stats, err := db.Stats()
+	if got := text(t, db, "last"); err != nil || got != `{"v":29}` || stats.Documents.LastEtag != guilty {
+		t.Errorf("got %s after %d writes: %v", got, stats.Documents.LastEtag, err)
+	}
+}
+
+// The first has run without an error, and only its commit has failed. There would be room for the second.
+func TestBegin_AppliesNothingBehindAFailedCommit(t *testing.T) {
+	disk := errorfs.New(memfs.New())
+	db := open2(t, disk)
+	must(t, db.Do(t.Context(), put("a", `{}`)))
+	disk.Fail(errorfs.From(0, vfs.ErrNoSpace, errorfs.Allocate, errorfs.Rename))
+	first := db.Begin(t.Context(), batchOf(put("a", `{"s":"`+noise(60_000)+`"}`)), nil) // needs a new journal
+	<-first.Done()
+	disk.Fail(nil)
+	err := db.Begin(t.Context(), batchOf(put("b", `{}`)), first).Wait()
+	if _, full := errors.AsType[*storage.DiskFullError](err); !full || text(t, db, "b") != "" {
+		t.Errorf("got %v, and the document %q", err, text(t, db, "b"))
+	}
+}

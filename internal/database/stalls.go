@@ -1,0 +1,145 @@
+package database
+
+import (
+	"cmp"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage/iometrics"
+)
+
+// Stall is a batch that took long, and so held up all writes behind it.
+type Stall struct {
+	BatchRun
+	Cause Cause
+	Index string // of CauseIndex
+}
+
+// Cause is what took most of the time of a stall, judged by what went on meanwhile.
+type Cause string
+
+// The causes. The first five kept a write to the journal waiting for the disk.
+const (
+	CauseFlush        Cause = "Flush"      // pages were written to the data file
+	CauseSync         Cause = "Sync"       // the data file was made durable
+	CauseNewJournal   Cause = "NewJournal" // the next journal was filled with zeros
+	CauseIndex        Cause = "Index"      // an index wrote
+	CauseDisk         Cause = "Disk"       // nothing else of this database used it
+	CauseFileGrowth   Cause = "FileGrowth"
+	CauseBackpressure Cause = "Backpressure" // the batch had to flush first: memory or journals were at their bound
+	CauseLarge        Cause = "LargeTransaction"
+	CauseCollector    Cause = "GarbageCollection"
+	CauseProcessor    Cause = "CPU" // commands ran, or waited for a processor
+)
+
+// stallLog keeps the longest stalls of the last minutes.
+type stallLog struct {
+	mu      sync.Mutex // guards longest
+	longest []Stall    // the longest first
+}
+
+// Stalls returns the longest batches of the last minutes, the longest first.
+func (db *DB) Stalls() []Stall {
+	l := &db.stalls
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.expire(db.options.Now())
+	return slices.Clone(l.longest)
+}
+
+// noteStall keeps a batch that is among the longest. throttled says that it had to make room.
+func (db *DB) noteStall(run BatchRun, throttled bool) {
+	if run.Duration < stallMin || !db.stalls.hasRoom(run) {
+		return
+	}
+	end := run.Start.Add(run.Duration)
+	seen := evidence{throttled: throttled, own: db.env.IO().During(run.Start, end), collected: collectedBetween(run.Start, end)}
+	for _, env := range db.Environments()[1:] {
+		spent := env.IO.During(run.Start, end)
+		if busy := spent[iometrics.JournalWrite] + spent[iometrics.JournalFill] + spent[iometrics.DataWrite] + spent[iometrics.Sync]; busy > seen.indexBusy {
+			seen.index, seen.indexBusy = env.Name, busy
+		}
+	}
+	s := Stall{BatchRun: run, Cause: seen.causeOf(run)}
+	if s.Cause == CauseIndex {
+		s.Index = seen.index
+	}
+	db.stalls.add(s)
+}
+
+// evidence is what went on during a stall.
+type evidence struct {
+	throttled, collected bool
+	own                  iometrics.Spent // of the documents' environment
+	index                string          // that used the disk most
+	indexBusy            time.Duration
+}
+
+func (e *evidence) causeOf(run BatchRun) Cause {
+	half := run.Duration / 2
+	waitedForDisk := e.own[iometrics.JournalWrite] >= half
+	beside, busy := e.busiest()
+	switch {
+	case e.throttled:
+		return CauseBackpressure
+	case e.own[iometrics.DataGrow] >= half:
+		return CauseFileGrowth
+	case waitedForDisk && busy >= half/2:
+		return beside
+	case run.Bytes >= worthBytes:
+		return CauseLarge
+	case waitedForDisk:
+		return CauseDisk
+	case e.own[iometrics.JournalFill] >= half: // and the commit had no file to go to
+		return CauseNewJournal
+	case e.collected:
+		return CauseCollector
+	}
+	return CauseProcessor
+}
+
+// busiest returns what used the disk most beside the journal.
+func (e *evidence) busiest() (cause Cause, busy time.Duration) {
+	for _, other := range [...]struct {
+		cause Cause
+		busy  time.Duration
+	}{
+		{CauseFlush, e.own[iometrics.DataWrite]},
+		{CauseSync, e.own[iometrics.Sync] + e.own[iometrics.HeaderWrite]},
+		{CauseNewJournal, e.own[iometrics.JournalFill]},
+		{CauseIndex, e.indexBusy},
+	} {
+		if other.busy > busy {
+			cause, busy = other.cause, other.busy
+		}
+	}
+	return cause, busy
+}
+
+// collectedBetween says whether a garbage collection has ended in that time.
+func collectedBetween(start, end time.Time) bool {
+	var stats debug.GCStats
+	debug.ReadGCStats(&stats)
+	return slices.ContainsFunc(stats.PauseEnd, func(at time.Time) bool { return at.After(start) && at.Before(end) })
+}
+
+func (l *stallLog) hasRoom(run BatchRun) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.expire(run.Start)
+	return len(l.longest) < stallsMax || l.longest[stallsMax-1].Duration < run.Duration
+}
+
+func (l *stallLog) add(s Stall) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.longest = append(l.longest, s)
+	slices.SortStableFunc(l.longest, func(a, b Stall) int { return cmp.Compare(b.Duration, a.Duration) })
+	l.longest = l.longest[:min(len(l.longest), stallsMax)]
+}
+
+func (l *stallLog) expire(now time.Time) {
+	l.longest = slices.DeleteFunc(l.longest, func(s Stall) bool { return now.Sub(s.Start) > stallsKeptFor })
+}

@@ -1,0 +1,67 @@
+package database_test
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage/storagetest"
+)
+
+func TestStalls_NameWhatWentOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var journal, data atomic.Int64 // how long a write or sync takes
+		o := smallOptions(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, _ int) error {
+			switch {
+			case strings.HasSuffix(name, ".journal"):
+				<-time.After(time.Duration(journal.Load()))
+			case strings.HasSuffix(name, "/data"):
+				<-time.After(time.Duration(data.Swap(0)))
+			}
+			return nil
+		}})
+		o.Now, o.Storage.JournalBytesMin = time.Now, 1<<20
+		db, err := database.Open(o)
+		must(t, err)
+		defer db.Close()
+		f := func(want database.Cause, took time.Duration, cmd database.Command, beside func() error) {
+			t.Helper()
+			data.Store(int64(took + time.Second))
+			done := make(chan error, 1)
+			go func() { done <- beside() }()
+			synctest.Wait()
+			must(t, db.Do(t.Context(), cmd))
+			must(t, <-done)
+			if got := db.Stalls(); len(got) == 0 || got[0].Cause != want || got[0].Duration != took || got[0].Commands != 1 {
+				t.Fatalf("got %+v, want first %s of %v", got, want, took)
+			}
+		}
+		nothing := func() error { return nil }
+		slow := func(took time.Duration) time.Duration { journal.Store(int64(took)); return took }
+
+		slow(9 * time.Millisecond)
+		if must(t, db.Do(t.Context(), put("a", `{}`))); len(db.Stalls()) > 0 {
+			t.Errorf("9 ms are a stall: %+v", db.Stalls())
+		}
+		f(database.CauseDisk, slow(20*time.Millisecond), put("b", `{}`), nothing)
+		f(database.CauseFlush, slow(30*time.Millisecond), put("c", `{}`), db.Env().Flush)
+		f(database.CauseSync, slow(40*time.Millisecond), put("d", `{}`), db.Env().Sync)
+		slow(0)
+		f(database.CauseProcessor, 50*time.Millisecond, &writesThen{id: "e", fail: func() error { <-time.After(50 * time.Millisecond); return nil }}, nothing)
+
+		slow(15 * time.Millisecond)
+		for range 20 {
+			must(t, db.Do(t.Context(), put("f", `{}`)))
+		}
+		if got := db.Stalls(); len(got) != 10 || got[3].Cause != database.CauseDisk || got[3].Duration != 20*time.Millisecond {
+			t.Errorf("the ten longest: %+v", got)
+		}
+		if <-time.After(11 * time.Minute); len(db.Stalls()) > 0 {
+			t.Errorf("after eleven minutes: %+v", db.Stalls())
+		}
+	})
+}
