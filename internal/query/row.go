@@ -59,7 +59,9 @@ func (r *Row) IsDocument() bool { return r.Document.ID != "" }
 
 // appendSearch appends what the search tells of a row, as members behind others of its metadata.
 func (r *Row) appendSearch(dst []byte) []byte {
-	if r.Scored {
+	if r.Scored && r.Score == 1 { // as all rows have that were not searched for
+		dst = append(dst, `,"@index-score":1`...)
+	} else if r.Scored {
 		dst = strconv.AppendFloat(append(dst, `,"@index-score":`...), r.Score, 'g', -1, 64)
 	}
 	if s := r.Spatial; s != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
@@ -60,7 +61,7 @@ func (r *Result) search() (*inverted.Result, error) {
 	}
 	found, err := r.db.Index.Rows.Search(r.ctx, inverted.Request{Query: q, Order: r.seeded(order), Repeated: r.repeated(), Likely: r.likely()})
 	if err != nil {
-		return nil, fmt.Errorf("ask index %q: %w", r.IndexName, err)
+		return nil, r.askFailed(err)
 	}
 	if r.plan.told != nil && r.plan.told.explanations && r.parts == nil {
 		r.parts, err = r.partsOf(found, l.query)
@@ -94,41 +95,18 @@ func (r *Result) hits() iter.Seq2[Row, error] {
 			return
 		}
 		for hit, err := range found.Hits() {
-			row, ok, err := r.rowOf(&hit, err)
+			if err != nil {
+				yield(Row{}, r.askFailed(err))
+				return
+			}
+			var row Row
+			ok, err := r.readHit(&row, &hit, r.documentOf)
 			if !ok && err == nil {
 				continue
 			}
 			if !yield(row, err) || err != nil {
 				return
 			}
-		}
-	}
-}
-
-// hitPage yields the rows of the page, and reads no others. The page begins at a match, not at a row: rows that stand for a document which came
-// before are matches too. Whoever wants the next page adds them to its start, so Skipped counts them.
-func (r *Result) hitPage(yield func(Row, error) bool) {
-	found, err := r.search()
-	if err != nil {
-		yield(Row{}, err)
-		return
-	}
-	given, gone := 0, 0
-	var row Row // one for all: a row is large, and note takes its address
-	for hit, err := range found.HitsFrom(r.page.Start) {
-		var ok bool
-		row, ok, err = r.rowOf(&hit, err)
-		if !ok && err == nil {
-			gone++
-			continue
-		}
-		given++
-		r.Skipped = int64(found.Repeated() + gone)
-		if err == nil && row.Made == nil {
-			err = r.note(&row)
-		}
-		if !yield(row, err) || err != nil || given == r.page.Size {
-			return
 		}
 	}
 }
@@ -167,35 +145,37 @@ func (r *Result) note(row *Row) error {
 	return r.gather(row)
 }
 
-// rowOf reads what a hit is about; false when it is there no more.
-func (r *Result) rowOf(hit *inverted.Hit, err error) (row Row, ok bool, _ error) {
-	if err == nil {
-		err = r.ctx.Err()
+// readHit sets row, which is empty, to what a hit is about; false when that is there no more. document reads it by its id.
+func (r *Result) readHit(row *Row, hit *inverted.Hit, document func(id string) (docstore.Document, bool, error)) (ok bool, err error) {
+	if err := r.ctx.Err(); err != nil {
+		return false, r.askFailed(err)
 	}
-	if err != nil {
-		return row, false, fmt.Errorf("ask index %q: %w", r.IndexName, err)
-	}
-	index := r.db.Index
-	row.Stored = storedFields{index.Rows, hit.Row}
+	row.Stored = storedFields{r.db.Index.Rows, hit.Row}
 	row.Indexed, row.Scored, row.Score, row.hit = true, true, hit.Score, hit.Row
 	if r.page.Entries {
 		if row.Made, err = r.entryOf(hit); err != nil || r.plan.filter == nil { // which looks at documents
-			return row, true, err
+			return true, err
 		}
 	}
-	if index.Group != nil {
-		row.Document.Data, ok, err = index.Group(hit.ID)
-	} else {
-		row.Document, ok, err = r.store.Get(r.tx, hit.ID)
-	}
-	if ok {
-		row.Spatial = r.plan.lookup.distanceOf(hit, &row)
+	if row.Document, ok, err = document(hit.ID); ok {
+		row.Spatial = r.plan.lookup.distanceOf(hit, row)
 	}
 	if err != nil {
-		return row, false, fmt.Errorf("read %q, which index %q has found: %w", hit.ID, r.IndexName, err)
+		return false, fmt.Errorf("read %q, which index %q has found: %w", hit.ID, r.IndexName, err)
 	}
-	return row, ok, nil
+	return ok, nil
 }
+
+// documentOf reads the document that a hit names, or the result of its group.
+func (r *Result) documentOf(id string) (d docstore.Document, ok bool, err error) {
+	if group := r.db.Index.Group; group != nil {
+		d.Data, ok, err = group(id)
+		return d, ok, err
+	}
+	return r.store.Get(r.tx, id)
+}
+
+func (r *Result) askFailed(err error) error { return fmt.Errorf("ask index %q: %w", r.IndexName, err) }
 
 // storedFields are what the index keeps of a row.
 type storedFields struct {

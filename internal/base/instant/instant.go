@@ -19,27 +19,27 @@ func Append(dst []byte, t time.Time) []byte {
 	t = t.UTC()
 	year, month, day := t.Date()
 	hour, minute, second := t.Clock()
-	dst = appendDigits(dst, year, 4)
-	dst = appendDigits(append(dst, '-'), int(month), 2)
-	dst = appendDigits(append(dst, '-'), day, 2)
-	dst = appendDigits(append(dst, 'T'), hour, 2)
-	dst = appendDigits(append(dst, ':'), minute, 2)
-	dst = appendDigits(append(dst, ':'), second, 2)
-	dst = appendDigits(append(dst, '.'), t.Nanosecond()/int(tick), 7)
-	return append(dst, 'Z')
+	ticks := t.Nanosecond() / int(tick)
+	dst = append(dst, "0000-00-00T00:00:00.0000000Z"...)
+	text := (*[28]byte)(dst[len(dst)-28:])
+	putPair(text, 0, year/100)
+	putPair(text, 2, year)
+	putPair(text, 5, int(month))
+	putPair(text, 8, day)
+	putPair(text, 11, hour)
+	putPair(text, 14, minute)
+	putPair(text, 17, second)
+	text[20] += byte(ticks / 1e6)
+	putPair(text, 21, ticks/1e4)
+	putPair(text, 23, ticks/1e2)
+	putPair(text, 25, ticks)
+	return dst
 }
 
-// appendDigits appends the last width digits of n, which is not negative.
-func appendDigits(dst []byte, n, width int) []byte {
-	start := len(dst)
-	for range width {
-		dst = append(dst, '0')
-	}
-	for i := len(dst) - 1; i >= start; i-- {
-		dst[i] += byte(n % 10)
-		n /= 10
-	}
-	return dst
+// putPair writes the last two digits of n, which is not negative.
+func putPair(text *[28]byte, at, n int) {
+	pair := uint32(n) % 100
+	text[at], text[at+1] = '0'+byte(pair/10), '0'+byte(pair%10)
 }
 
 // Parse reads a date with a time of day.

@@ -103,10 +103,7 @@ func (x *Index) takeAll(ctx context.Context) error {
 	defer cancel()
 	for bytes := int64(0); ; {
 		b := x.newBatch()
-		err := b.look(func(tx *storage.ReadTx) error { return b.read(within, tx) })
-		if err == nil {
-			err = b.commit(within)
-		}
+		err := b.takeIn(within)
 		if within.Err() != nil && ctx.Err() == nil {
 			return &PastError{Name: x.Name()}
 		}

@@ -34,6 +34,7 @@ type batch struct {
 	remap     map[string]string // see references.go
 	own       *storage.ReadTx   // what the index had before the batch
 	parts     parts             // see parts.go
+	ahead     ahead             // see ahead.go
 
 	mapped func(document string, rows []entry.Entry) // is shown what maps make; nil: nobody wants to see it
 
@@ -48,16 +49,22 @@ func (x *Index) newBatch() *batch {
 
 // run takes in changes, commits what they make, and stores documents that are made of results. more says that others of these are left.
 func (b *batch) run(ctx context.Context) (more bool, err error) {
-	if err := b.look(func(tx *storage.ReadTx) error { return b.read(ctx, tx) }); err != nil {
-		return false, err
-	}
-	if err := b.commit(ctx); err != nil {
+	if err := b.takeIn(ctx); err != nil {
 		return false, err
 	}
 	b.x.settle(b)
 	more, err = b.x.makeDocuments(ctx)
 	b.meter.lap(StepStore)
 	return more, err
+}
+
+// takeIn reads changes, and commits what they make.
+func (b *batch) takeIn(ctx context.Context) error {
+	defer b.ahead.end()
+	if err := b.look(func(tx *storage.ReadTx) error { return b.read(ctx, tx) }); err != nil {
+		return err
+	}
+	return b.commit(ctx)
 }
 
 // figures returns those of a batch that has ended.
@@ -175,6 +182,9 @@ func (b *batch) mapWritten(ctx context.Context, tx *storage.ReadTx) error {
 			if err == nil {
 				err = b.mapDocument(ctx, d)
 			}
+			if err == nil {
+				err = b.writeAhead()
+			}
 			if err != nil {
 				return err
 			}
@@ -206,7 +216,7 @@ func (b *batch) isFull(ctx context.Context) bool {
 	switch {
 	case ctx.Err() != nil:
 		end = EndClose
-	case b.x.sink.bytes() >= b.x.set.o.BatchBytesMax:
+	case b.ahead.bytes+b.x.sink.bytes() >= b.x.set.o.BatchBytesMax:
 		end = EndBytes
 	case b.looked%clockEvery == 1, b.looked < clockEvery && bits.OnesCount(uint(b.looked)) == 1: // the second look comes soon: maps may take a second for each document
 		b.meter.reading = b.meter.now()
@@ -294,18 +304,18 @@ func (b *batch) fail(id, action string, err error) {
 
 // commit writes what was gathered.
 func (b *batch) commit(ctx context.Context) error {
+	defer b.ahead.end()
 	x := b.x
-	if !b.changed && b.exchanged == x.exchanged && b.next.parts == x.progress.parts && slices.Equal(b.next.cursors, x.progress.cursors) {
+	if !b.changed && b.ahead.tx == nil && b.exchanged == x.exchanged && b.next.parts == x.progress.parts && slices.Equal(b.next.cursors, x.progress.cursors) {
 		return nil
 	}
 	b.next.indexedAt = b.meter.last.UTC()
-	b.stats.Bytes = int64(x.sink.bytes())
-	tx, err := x.env.Write()
+	b.stats.Bytes = int64(b.ahead.bytes + x.sink.bytes())
+	tx, err := b.ahead.transaction(x.env)
 	if err != nil {
 		return err
 	}
-	defer tx.Rollback()
-	if b.changed || x.sink.bytes() > 0 {
+	if b.changed || b.stats.Bytes > 0 {
 		x.changedBy.Store(uint64(tx.ID())) // before anybody can see it
 	}
 	if err := x.sink.flush(ctx, tx, b); err != nil {

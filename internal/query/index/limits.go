@@ -8,6 +8,10 @@ const (
 
 	// batchBytesMax is how much the rows of one batch take, unless Options say otherwise: enough that a term that many documents have is written once for thousands of them.
 	batchBytesMax = 16 << 20
+	// aheadDocuments are written while the next are mapped: as many as a block of a term has rows, so that few blocks are written twice. Small batches have parts of one
+	// document for each aheadDocumentBytes.
+	aheadDocuments     = 8192
+	aheadDocumentBytes = 256
 	// batchTimeMax bounds the time in which a batch keeps one state of the documents, and in which nothing new is seen.
 	batchTimeMax = time.Second
 	// clockEvery is how many documents are taken in between two looks at the clock, but for the first ones of a batch.

@@ -21,6 +21,7 @@ type Reading struct {
 	index    *Index
 	tx       *storage.ReadTx
 	progress *progress
+	upto     int64 // etag up to which it has everything at least; 0 where that is not known
 	groups   reduce.View
 }
 
@@ -36,7 +37,11 @@ func (x *Index) Read() (*Reading, error) {
 		return nil, &RemovedError{Name: x.Name()}
 	}
 	x.noteQuery()
-	return x.look()
+	r, err := x.look()
+	if err == nil {
+		r.upto = now.upto // of a moment before the snapshot
+	}
+	return r, err
 }
 
 // HasGroups says that the rows are results of groups: the ids of hits name groups, not documents.
@@ -88,6 +93,9 @@ func (r *Reading) IsStale(documents storage.Tx) (bool, error) {
 		}
 	}
 	store := r.index.set.store
+	if last, err := store.LastEtag(documents); err != nil || last <= r.upto {
+		return false, err
+	}
 	for _, s := range r.index.program.sources {
 		if !r.progress.follows(s.Collection, false) {
 			if more, err := store.HasMore(documents, s.Collection, 0, 0); more || err != nil {

@@ -77,6 +77,28 @@ func TestTry_HasAnEnd(t *testing.T) {
 	}
 }
 
+// The transaction of a reduce that was given up must end, or closing the trial would wait for ever.
+func TestTry_EndsAReduceThatTakesTooLong(t *testing.T) {
+	s := openShopOn(t, memfs.New(), func(o *index.Options) { o.TrialTimeMax = 20 * time.Millisecond })
+	defer s.close()
+	orders := map[string]string{}
+	for id := range 100 {
+		orders[fmt.Sprint("o/", id)] = fmt.Sprintf(`{"N":%d}`, id)
+	}
+	s.put("Orders", orders)
+	slow := definition(t, `{"Name":"A","Maps":["map('Orders', o => ({ N: o.N, C: 1 }))"],
+		"Reduce":"groupBy(x => x.N).aggregate(g => { for (let i = 0; i < 1e6; i++) ; return { N: g.key, C: g.values.length } })"}`)
+	err := s.indexes.Try(t.Context(), slow, index.Sample{Count: 100}, func(trial *index.Trial) error {
+		if trial.End != index.EndTime { // on a busy machine the maps take all their time
+			t.Errorf("it reduced %d documents", trial.Documents)
+		}
+		return nil
+	})
+	if e, ok := errors.AsType[*index.TrialError](err); err != nil && (!ok || e.Step != index.StepReduce) {
+		t.Errorf("got %v, want a TrialError of the reduce", err)
+	}
+}
+
 func TestTry_CanBeSearched(t *testing.T) {
 	s := openShop(t)
 	s.put("Orders", map[string]string{"o/1": `{"N":1}`, "o/2": `{"N":2}`})

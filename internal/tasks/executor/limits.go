@@ -13,10 +13,10 @@ const (
 	proofMax = 5 * time.Second
 	// changeBatch is how many documents a change by query writes in one transaction, and changeBatchBytes how many bytes of them, but for the last: enough to
 	// share its costs, few enough that others get their turn, and that they fit into memory. changeWriters of these are on their way at a time: one that is made
-	// durable, one in the writer, and one whose scripts run.
+	// durable, one in the writer, one that waits for it, and one whose scripts run.
 	changeBatch      = 256
 	changeBatchBytes = 2 << 20
-	changeWriters    = 3
+	changeWriters    = 4
 	// foundBytesMax bounds the ids and sizes of what a change by query has found: 128 MiB, some five million of them.
 	foundBytesMax = 128 << 20
 	// foundBytesTogether bounds the same of all that run at a time: a thousand may.

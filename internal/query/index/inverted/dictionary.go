@@ -3,9 +3,8 @@ package inverted
 import (
 	"bytes"
 	"encoding/binary"
+	"hash/maphash"
 	"slices"
-
-	"github.com/zeebo/xxh3"
 )
 
 // dictionary gives numbers to the terms that change in a batch, so that only different ones are sorted: of words and frequent values there are far
@@ -22,6 +21,9 @@ type knownTerm struct {
 	events     uint32 // of the batch that are about it; then where the next one belongs
 }
 
+// termSeed is secret: terms are what users write, and who knew the hash could give all of them one slot. No order depends on it.
+var termSeed = maphash.MakeSeed()
+
 const slotsLeast = 64 // a power of two, as all lengths of slots
 
 func (d *dictionary) reset() {
@@ -35,7 +37,7 @@ func (d *dictionary) number(arena []byte, at span) uint32 {
 		d.grow()
 	}
 	term := arena[at.off : at.off+at.bytes]
-	hash, head, tail := uint32(xxh3.Hash(term)), headOf(term), tailOf(term)
+	hash, head, tail := uint32(maphash.Bytes(termSeed, term)), headOf(term), tailOf(term)
 	mask := uint32(len(d.slots) - 1)
 	i := hash & mask
 	for ; d.slots[i] != 0; i = (i + 1) & mask {

@@ -47,14 +47,18 @@ func (r *Result) Buckets(field string, sums ...string) ([]Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f != nil && len(sums) == 0 && r.search.isWorthWalking(r.found.count) {
-		return r.search.countValues(f, r.found)
+	found, err := r.all()
+	if err != nil {
+		return nil, err
+	}
+	if f != nil && len(sums) == 0 && r.search.isWorthWalking(found.count) {
+		return r.search.countValues(f, found)
 	}
 	c, err := r.search.newCounter(sums)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.addRows(r.found, f); err != nil {
+	if err := c.addRows(found, f); err != nil {
 		return nil, err
 	}
 	return c.all(), nil
@@ -66,7 +70,11 @@ func (r *Result) Bucket(q Query, sums ...string) (Bucket, error) {
 	if err != nil {
 		return Bucket{}, err
 	}
-	rows, err := r.search.among(r.found, q)
+	found, err := r.all()
+	if err != nil {
+		return Bucket{}, err
+	}
+	rows, err := r.search.among(found, q)
 	if err != nil || len(sums) == 0 {
 		return Bucket{Rows: rows.count}, err
 	}

@@ -26,21 +26,16 @@ func keyOfTerm(field uint16, term []byte) []byte {
 
 // gatherTerm adds the rows that have a term to g.
 func (s *search) gatherTerm(g *gather, field uint16, term []byte) error {
-	key := keyOfTerm(field, term)
-	cursor := s.terms.Cursor()
-	for ok := cursor.Seek(key); ok; ok = cursor.Next() {
-		at := cursor.Key()
-		if len(at) != len(key)+blockBytes || !bytes.HasPrefix(at, key) {
-			break
+	return s.gatherAt(g, keyOfTerm(field, term))
+}
+
+// gatherAt is gatherTerm by the beginning of the term's keys.
+func (s *search) gatherAt(g *gather, key []byte) error {
+	for b, err := range s.blocksAt(key) {
+		if err != nil {
+			return err
 		}
-		number := blockNumber(at[len(key):])
-		if number >= countsFlag {
-			break
-		}
-		g.addBlock(number, cursor.Value())
-	}
-	if err := cursor.Err(); err != nil {
-		return err
+		g.addBlock(b.number, b.rows)
 	}
 	return s.spend(lookCost)
 }

@@ -12,7 +12,9 @@ type Result struct {
 	Total int
 
 	search   *search
-	found    set
+	found    set    // see all
+	term     []byte // where found was not needed so far: the beginning of the keys of the one term that the rows have
+	likely   int
 	scores   *scoring  // nil: all fit equally well
 	distance *orderKey // the first order by distance
 	rows     iter.Seq2[uint32, error]
@@ -25,6 +27,9 @@ type Result struct {
 // *QueryError when the index cannot answer that, *BudgetError when it would take too much.
 func (r *Reader) Search(ctx context.Context, q Request) (*Result, error) {
 	s := newSearch(ctx, r, q.TermsMax)
+	if result, err := s.oneTerm(&q); result != nil || err != nil {
+		return result, err
+	}
 	order, err := s.ordering(q.Order)
 	if err != nil {
 		return nil, err
@@ -33,7 +38,7 @@ func (r *Reader) Search(ctx context.Context, q Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := &Result{Total: rows.count, search: s, found: rows}
+	result := &Result{Total: rows.count, search: s, found: rows, likely: q.Likely}
 	if order, err = s.scored(result, q.Query, rows, order); err != nil {
 		return nil, err
 	}
@@ -97,61 +102,4 @@ func (r *Result) Part(q Query) (func(row uint64) (float64, error), error) {
 		return nil, err
 	}
 	return func(row uint64) (float64, error) { return part.of(uint32(row)) }, nil
-}
-
-// Hits yields the rows that match, in order. It ends at its first error. It can be walked over once.
-func (r *Result) Hits() iter.Seq2[Hit, error] { return r.HitsFrom(0) }
-
-// HitsFrom is Hits without the first start rows that match. Documents among those do not come again, and are counted as repeated when they would.
-// Passing over rows costs little, where documents have one each.
-func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
-	return func(yield func(Hit, error) bool) {
-		seen := map[string]bool{}
-		at := -1
-		for row, err := range r.rows {
-			if err != nil {
-				yield(Hit{}, err)
-				return
-			}
-			at++
-			several := r.several.count > 0 && r.several.has(row)
-			if at < start && !several {
-				continue
-			}
-			record, err := r.search.record(row)
-			if err != nil {
-				yield(Hit{}, err)
-				return
-			}
-			id := string(documentOf(record.id))
-			if several {
-				again := seen[id]
-				seen[id] = true
-				if again && at >= start {
-					r.repeated++
-				}
-				if again || at < start {
-					continue
-				}
-			}
-			hit, err := r.hit(row, id, &record)
-			if !yield(hit, err) || err != nil {
-				return
-			}
-		}
-	}
-}
-
-// hit tells what is known of a row.
-func (r *Result) hit(row uint32, id string, of *record) (hit Hit, err error) {
-	hit = Hit{Row: uint64(row), ID: id, Score: 1}
-	if r.scores != nil {
-		if hit.Score, err = r.scores.of(row); err != nil {
-			return hit, err
-		}
-	}
-	if r.distance != nil {
-		hit.Distance, err = r.distance.distance(of)
-	}
-	return hit, err
 }

@@ -2,6 +2,7 @@ package inverted
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/entry"
@@ -62,6 +63,19 @@ func (w *Writer) Bytes() int { return len(w.arena) }
 
 // Documents is how many documents were gathered.
 func (w *Writer) Documents() int { return len(w.docs) }
+
+// Cut moves what was gathered to another Writer, which can be flushed while this one gathers more: in the transaction of this one's next Flush, and before that. part is
+// what the last Cut returned, now flushed, or nil.
+func (w *Writer) Cut(part *Writer) *Writer {
+	if part == nil {
+		part = &Writer{}
+	}
+	part.arena, w.arena = w.arena, part.arena
+	part.docs, w.docs = w.docs, part.docs
+	part.records, w.records = w.records, part.records
+	part.byNumber, part.known = slices.Clip(w.byNumber), len(w.byNumber) // fields are saved by w, which may still change them
+	return part
+}
 
 // Delete has all rows of a document removed.
 func (w *Writer) Delete(id string) error { return w.Put(id, nil) }

@@ -1,0 +1,36 @@
+package index_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
+)
+
+// A batch has parts of 129 documents here. Fields come up in late parts, and the second time all rows are replaced.
+func TestBatch_WritesPartsWhileItMaps(t *testing.T) {
+	s := openShopOn(t, memfs.New(memfs.WithoutCrashes()), func(o *index.Options) { o.BatchBytesMax = 32 << 10 })
+	t.Cleanup(s.close)
+	put := func(parity int) {
+		orders := map[string]string{}
+		for i := range 2000 {
+			orders[fmt.Sprintf("o/%04d", i)] = fmt.Sprintf(`{"N":%d,"Name":"F%d"}`, (i+parity)%4/3, i/100)
+		}
+		s.put("Orders", orders)
+	}
+	put(0)
+	x := s.followed("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, _ = CreateField(o.Name, o.N) }"]}`)
+	one, err := jsondoc.Parse([]byte("1"))
+	must(t, err)
+	for parity := range 2 {
+		put(parity)
+		must(t, x.Wait(t.Context()))
+		all, ones, late := s.count(x, inverted.All{}), s.count(x, inverted.Equal{Field: "N", Value: one.Root()}), s.count(x, inverted.Equal{Field: "F19", Value: one.Root()})
+		if all != 2000 || ones != 500 || late != 25 {
+			t.Errorf("%d rows, %d with N = 1, %d with F19 = 1; want 2000, 500, 25", all, ones, late)
+		}
+	}
+}

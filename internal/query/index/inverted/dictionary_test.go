@@ -1,0 +1,100 @@
+package inverted
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strconv"
+	"testing"
+
+	"github.com/zeebo/xxh3"
+	"pgregory.net/rapid"
+)
+
+// termsIn lays terms into an arena.
+func termsIn(terms []string) (arena []byte, spans []span) {
+	for _, term := range terms {
+		spans = append(spans, span{uint32(len(arena)), uint32(len(term))})
+		arena = append(arena, term...)
+	}
+	return arena, spans
+}
+
+// Terms differ in one byte anywhere, also between the first and the last eight, or in their length alone.
+func TestDictionary_MatchesMap(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		terms := rapid.SliceOfN(rapid.StringMatching(`\x00{0,10}[\x00ab]{1,2}\x00{0,10}`), 0, 300).Draw(t, "terms")
+		arena, spans := termsIn(terms)
+		var d dictionary
+		model := map[string]uint32{}
+		for i, term := range terms {
+			if _, known := model[term]; !known {
+				model[term] = uint32(len(model))
+			}
+			if got := d.number(arena, spans[i]); got != model[term] {
+				t.Fatalf("%q has the number %d, want %d", term, got, model[term])
+			}
+		}
+	})
+}
+
+// Whoever knows the hash function can write values that all want one slot, so that each takes as many steps as there are values. These do so for plain XXH3.
+func TestDictionary_WithstandsACollisionFlood(t *testing.T) {
+	const count, slots = 1000, 2048
+	var terms []string
+	var buf []byte
+	for i := int64(0); len(terms) < count; i++ {
+		if buf = strconv.AppendInt(buf[:0], i, 36); xxh3.Hash(buf)%slots == 0 {
+			terms = append(terms, string(buf))
+		}
+	}
+	arena, spans := termsIn(terms)
+	var d dictionary
+	for _, at := range spans {
+		d.number(arena, at)
+	}
+	steps := 0
+	for i, n := range d.slots {
+		if n > 0 {
+			steps += 1 + int((uint32(i)-d.terms[n-1].hash)%slots)
+		}
+	}
+	if t.Logf("%.1f steps for a term", float64(steps)/count); len(d.slots) != slots || steps > 5*count {
+		t.Errorf("%d steps for %d terms in %d slots", steps, count, len(d.slots))
+	}
+}
+
+// BenchmarkDictionary numbers the 500,000 words of a batch, which are distributed like those of a language, with the dictionary and with a built-in map.
+func BenchmarkDictionary(b *testing.B) {
+	words, zipf := make([]string, 500_000), rand.NewZipf(rand.New(rand.NewPCG(1, 2)), 1.1, 1, 100_000)
+	for i := range words {
+		words[i] = fmt.Sprint("word", zipf.Uint64())
+	}
+	arena, spans := termsIn(words)
+	b.Run("own", func(b *testing.B) {
+		var d dictionary
+		b.ReportAllocs()
+		for b.Loop() {
+			d.reset()
+			for _, at := range spans {
+				d.number(arena, at)
+			}
+		}
+	})
+	b.Run("built-in", func(b *testing.B) {
+		numbers, events := map[string]uint32{}, []uint32{}
+		b.ReportAllocs()
+		for b.Loop() {
+			clear(numbers)
+			events = events[:0]
+			for _, at := range spans {
+				term := arena[at.off : at.off+at.bytes]
+				n, known := numbers[string(term)]
+				if !known {
+					n, events = uint32(len(events)), append(events, 0)
+					numbers[string(term)] = n
+				}
+				events[n]++
+			}
+		}
+	})
+}

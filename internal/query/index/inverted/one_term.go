@@ -1,0 +1,143 @@
+package inverted
+
+import (
+	"bytes"
+	"encoding/binary"
+	"iter"
+	"math/bits"
+
+	"github.com/rookerydb/rookery/internal/storage/btree"
+)
+
+// The commonest question is for one value of one field, in no order, and for a page of the rows. Their number follows from the lengths of the term's blocks, and only
+// the blocks of the page have to be read: no set of all rows is made.
+
+// oneTerm answers such a request; nil when it is another one, or when scores or repeated documents make the rows depend on each other.
+func (s *search) oneTerm(q *Request) (*Result, error) {
+	equal, ok := q.Query.(Equal)
+	if !ok || len(q.Order) > 0 || equal.Field == FieldID {
+		return nil, nil
+	}
+	f, err := s.field(equal.Field)
+	if f == nil || err != nil {
+		return nil, err
+	}
+	term := f.appendSought(nil, equal.Value)
+	if term[0] == markText {
+		if _, twofold := numberWrittenSo(term); twofold {
+			return nil, nil
+		}
+	}
+	if plain, err := s.rowsArePlain(q.Repeated); !plain || err != nil {
+		return nil, err
+	}
+	key := keyOfTerm(f.number, term)
+	result := &Result{search: s, likely: q.Likely, term: key, rows: s.rowsAt(key)}
+	for b, err := range s.blocksAt(key) {
+		if err != nil {
+			return nil, err
+		}
+		result.Total += countOf(b.rows)
+	}
+	return result, s.spend(lookCost)
+}
+
+// rowsArePlain says that no row is boosted, and none stands for the same document as another one unless that is wanted.
+func (s *search) rowsArePlain(repeated bool) (bool, error) {
+	if !repeated {
+		if parts, err := s.hasParts(); parts || err != nil || s.Rows() != s.Documents() {
+			return false, err
+		}
+	}
+	for _, err := range s.blocksAt(keyOf(rowField, markOf(markBoosted, rowField))) {
+		return false, err
+	}
+	return true, nil
+}
+
+// blocksAt yields the blocks of the term whose keys begin with key, in their order. It ends at its first error.
+func (s *search) blocksAt(key []byte) iter.Seq2[block, error] {
+	return func(yield func(block, error) bool) {
+		cursor := s.terms.Cursor()
+		var leaf [32]btree.Pair
+		for ok := cursor.Seek(key); ok; ok = cursor.Next() {
+			for _, e := range leaf[:cursor.Group(leaf[:], 1)] {
+				if len(e.Key) != len(key)+blockBytes || !bytes.HasPrefix(e.Key, key) {
+					return
+				}
+				number := blockNumber(e.Key[len(key):])
+				if number >= countsFlag || !yield(block{number, e.Value}, nil) {
+					return
+				}
+			}
+		}
+		if err := cursor.Err(); err != nil {
+			yield(block{}, err)
+		}
+	}
+}
+
+// rowsAt yields the rows of that term in the order of their numbers.
+func (s *search) rowsAt(key []byte) iter.Seq2[uint32, error] {
+	return func(yield func(uint32, error) bool) {
+		for b, err := range s.blocksAt(key) {
+			if err != nil {
+				yield(0, err)
+				return
+			}
+			if !b.each(yield) {
+				return
+			}
+		}
+	}
+}
+
+// each yields the rows of the block, and says whether more are wanted.
+func (b block) each(yield func(uint32, error) bool) bool {
+	base := b.number << blockBits
+	if !isLarge(b.rows) {
+		for rows := b.rows; len(rows) > 1; rows = rows[2:] {
+			if !yield(base|uint32(binary.LittleEndian.Uint16(rows)), nil) {
+				return false
+			}
+		}
+		return true
+	}
+	var rows bitmap
+	rows.add(b.rows)
+	for i, word := range &rows {
+		for ; word != 0; word &= word - 1 {
+			if !yield(base+uint32(i*64+bits.TrailingZeros64(word)), nil) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// countOf returns how many rows a stored block has.
+func countOf(block []byte) (n int) {
+	switch len(block) {
+	case 1:
+		return blockRows
+	case bitmapBytes:
+		for ; len(block) > 0; block = block[8:] {
+			n += bits.OnesCount64(binary.LittleEndian.Uint64(block))
+		}
+		return n
+	}
+	return len(block) / 2
+}
+
+// all returns the rows that match as a set, which is made now if the search did without.
+func (r *Result) all() (set, error) {
+	if r.term == nil {
+		return r.found, nil
+	}
+	g := newGather(r.search.size)
+	if err := r.search.gatherAt(g, r.term); err != nil {
+		return set{}, err
+	}
+	r.found, r.term = g.set(), nil
+	return r.found, nil
+}
