@@ -34,34 +34,12 @@ func BenchmarkGetDocument(b *testing.B) {
 	for i := range 1000 {
 		n.want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=orders/%d", docs, i), order(i))
 	}
-	b.ReportAllocs()
-	b.ResetTimer()
-	b.RunParallel(func(pb *testing.PB) {
-		w := &sink{header: http.Header{}}
-		for i := 0; pb.Next(); i++ {
-			r := httptest.NewRequestWithContext(b.Context(), "GET", fmt.Sprintf("%s?id=orders/%d", docs, i%1000), nil)
-			clear(w.header)
-			n.handler.ServeHTTP(w, r)
-		}
-	})
+	benchRequests(b, n, "GET", "", orderAt)
 }
 
-func BenchmarkPutDocument(b *testing.B) {
-	n := startNode(b)
-	text := order(1)
-	b.ReportAllocs()
-	b.ResetTimer()
-	b.SetParallelism(16)
-	b.RunParallel(func(pb *testing.PB) {
-		w := &sink{header: http.Header{}}
-		for i := 0; pb.Next(); i++ {
-			r := httptest.NewRequestWithContext(b.Context(), "PUT", fmt.Sprintf("%s?id=orders/%d", docs, i), io.NopCloser(strings.NewReader(text)))
-			r.ContentLength = int64(len(text))
-			clear(w.header)
-			n.handler.ServeHTTP(w, r)
-		}
-	})
-}
+func BenchmarkPutDocument(b *testing.B) { benchRequests(b, startNode(b), "PUT", order(1), orderAt) }
+
+func orderAt(i int) string { return fmt.Sprintf("%s?id=orders/%d", docs, i) }
 
 // BenchmarkQuery_GroupBy asks for all of 1,000 groups, as one does for a report: 100 KB of answer. How many documents they are of makes no difference.
 func BenchmarkQuery_GroupBy(b *testing.B) {
@@ -74,5 +52,33 @@ func BenchmarkQuery_GroupBy(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		n.handler.ServeHTTP(&sink{header: http.Header{}}, httptest.NewRequest("POST", queries, strings.NewReader(query)))
+	}
+}
+
+// BenchmarkQuery_Page asks for the first 25 of the 44 orders that a company has.
+func BenchmarkQuery_Page(b *testing.B) {
+	n := startNode(b)
+	for i := range 4000 {
+		n.want(http.StatusCreated, "PUT", fmt.Sprint(docs, "?id=orders/", i), order(i))
+	}
+	const query = `{"Query":"from 'Orders' where Company = $p0 limit $p1, $p2","QueryParameters":{"p0":"companies/7-A","p1":0,"p2":25}}`
+	b.SetBytes(int64(len(n.want(http.StatusOK, "POST", queries, query).body)))
+	benchRequests(b, n, "POST", query, func(int) string { return queries })
+}
+
+// benchRequests serves one request after the other. It uses the same one again, so that what is allocated is the handler's.
+func benchRequests(b *testing.B, n *node, method, body string, target func(i int) string) {
+	b.Helper()
+	w, text := &sink{header: http.Header{}}, strings.NewReader(body)
+	var requests [1000]*http.Request
+	for i := range requests {
+		requests[i] = httptest.NewRequestWithContext(b.Context(), method, target(i), io.NopCloser(text))
+		requests[i].ContentLength = int64(len(body))
+	}
+	b.ReportAllocs()
+	for i := 0; b.Loop(); i++ {
+		text.Reset(body)
+		clear(w.header)
+		n.handler.ServeHTTP(w, requests[i%len(requests)])
 	}
 }

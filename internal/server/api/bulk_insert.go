@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +32,7 @@ func (h *handler) postBulkInsert(r *request) error {
 // bulkInsert returns the stream, to be ended after the answer, and how it went.
 func (h *handler) bulkInsert(r *request) (*bulkInsert, error) {
 	b := &bulkInsert{
-		h: h, r: r, db: r.db, full: make(chan *insertBatch), waiting: make(chan *insertBatch, 1), free: make(chan *insertBatch, 1),
+		h: h, r: r, db: r.db, full: make(chan *insertBatch), waiting: make(chan *insertBatch, 1), free: make(chan *insertBatch, 2),
 		stopped: make(chan struct{}), separator: h.executor.Separator(r.db),
 	}
 	var err error
@@ -64,8 +65,8 @@ func (b *bulkInsert) end() {
 	}
 }
 
-// bulkInsert is one stream of commands on its way into a database. One goroutine reads and decodes the next batch while another stores the one
-// before. A batch is handed over when it is full; one that waits for the client is taken from it.
+// bulkInsert is one stream of commands on its way into a database. One goroutine reads and decodes the next batch while the one before runs, and the one
+// before that is written. A batch is handed over when it is full; one that waits for the client is taken from it.
 type bulkInsert struct {
 	h             *handler
 	r             *request
@@ -76,12 +77,12 @@ type bulkInsert struct {
 
 	full    chan *insertBatch // to be stored next; closed at the end of the stream
 	waiting chan *insertBatch // what came so far, while the reader waits for more; capacity 1, as there is one reader
-	free    chan *insertBatch // to be filled again; capacity 1: beside the one that is filled there is one that is stored
+	free    chan *insertBatch // to be filled again; capacity 2: beside the one that is filled, one runs and one is written
 	stopped chan struct{}     // closed when nothing more will be stored
 	reading sync.WaitGroup    // the reader
 
 	filling *insertBatch   // the reader's, unless it lies in waiting
-	batches []*insertBatch // all that were made: two or three
+	batches []*insertBatch // all that were made: four at most
 	readErr error          // why the stream ended; to be read when full is closed
 
 	done insertProgress
@@ -114,12 +115,13 @@ func (b *bulkInsert) run(ctx context.Context, report func(any)) (any, error) {
 func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 	look := time.NewTicker(insertWaitMax)
 	defer look.Stop()
+	var last *storing // begun, and not counted yet
 	for {
 		var batch *insertBatch
 		select {
 		case next, more := <-b.full:
 			if !more {
-				return b.readErr
+				return cmp.Or(b.finish(ctx, last, report), b.readErr)
 			}
 			batch = next
 		case <-look.C:
@@ -128,43 +130,81 @@ func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 			default:
 				continue
 			}
+		case <-last.done():
 		case <-b.db.Closing():
-			return &database.ClosedError{Name: b.db.Name()}
+			return cmp.Or[error](b.finish(ctx, last, report), &database.ClosedError{Name: b.db.Name()})
 		case <-ctx.Done():
-			return ctx.Err()
+			return cmp.Or(b.finish(ctx, last, report), ctx.Err())
 		}
-		if err := b.store(ctx, batch); err != nil {
+		next := b.begin(ctx, batch, last)
+		if err := b.finish(ctx, last, report); err != nil {
+			if next != nil {
+				_ = next.begun.Wait() // it fails with the one before
+			}
 			return err
 		}
-		report(b.done)
+		last = next
 	}
 }
 
-// store runs the commands of a batch in one transaction. When one of them is refused, those before it are stored all the same, so that it
-// can be said where the stream stands.
-func (b *bulkInsert) store(ctx context.Context, batch *insertBatch) error {
+// storing is a batch on its way into one transaction.
+type storing struct {
+	batch *insertBatch
+	all   database.Batch
+	begun *database.Begun
+}
+
+// done is closed when it has ended; never, for none.
+func (s *storing) done() <-chan struct{} {
+	if s == nil {
+		return nil
+	}
+	return s.begun.Done()
+}
+
+// begin has a batch stored if the last one is, and run while that is written. It is nil when there is nothing to store.
+func (b *bulkInsert) begin(ctx context.Context, batch *insertBatch, last *storing) *storing {
+	if batch == nil {
+		return nil
+	}
 	if len(batch.commands) == 0 {
 		b.giveBack(batch)
 		return nil
 	}
-	all := database.Batch{Commands: batch.commands, Failed: -1}
-	err := b.db.Do(ctx, &all)
+	var after *database.Begun
+	if last != nil {
+		after = last.begun
+	}
+	s := &storing{batch: batch, all: database.Batch{Commands: batch.commands, Failed: -1}}
+	s.begun = b.db.Begin(ctx, &s.all, after)
+	return s
+}
+
+// finish waits for a batch, if there is one, and counts it. When one of its commands is refused, those before it are stored all the same, so that it
+// can be said where the stream stands.
+func (b *bulkInsert) finish(ctx context.Context, s *storing, report func(any)) error {
+	if s == nil {
+		return nil
+	}
+	batch, err := s.batch, s.begun.Wait()
 	if err == nil {
 		b.done.add(batch, len(batch.commands))
 		b.giveBack(batch)
+		report(b.done)
 		return nil
 	}
-	if all.Failed < 0 || ctx.Err() != nil {
+	failed := s.all.Failed
+	if failed < 0 || ctx.Err() != nil {
 		return err
 	}
-	before := database.Batch{Commands: batch.commands[:all.Failed]}
+	before := database.Batch{Commands: batch.commands[:failed]}
 	if len(before.Commands) > 0 {
 		if err := b.db.Do(ctx, &before); err != nil {
 			return err
 		}
-		b.done.add(batch, all.Failed)
+		b.done.add(batch, failed)
 	}
-	return batch.places[all.Failed].wrap(err)
+	return batch.places[failed].wrap(err)
 }
 
 // giveBack lets the reader fill a batch again.

@@ -85,9 +85,10 @@ func describeInside() []openapi.Route {
 		},
 		{At: "GET /databases/{db}/debug/io-metrics/live", Does: "The same on a WebSocket, as it happens.", Gives: []string{"101", "400 text/plain string"}},
 		{
-			At: "GET /databases/{db}/debug/perf-metrics", Does: "Returns write and commit metrics.",
+			At: "GET /databases/{db}/debug/perf-metrics", Does: "Returns write and commit metrics, and the longest recent write stalls with their likely cause.",
 			Gives: []string{`200 {Transactions: {Count: int, Size: int}, Queue: {Waiting: int}, Batches: {Count: int, Commands: int, Refused: int, LargestBatch: int, Size: int, Duration: number,
-				AverageDuration: number, MaxDuration: number, Histogram: Bar[], Recent: {Start: time, Duration: number, Commands: int, Refused: int, Size: int}[]}}`},
+				AverageDuration: number, MaxDuration: number, Histogram: Bar[], Recent: {Start: time, Duration: number, Commands: int, Refused: int, Size: int}[]},
+				Stalls: {Start: time, Duration: number, Commands: int, Refused: int, Size: int, Cause: string, Index?: string}[]}`},
 		},
 		{
 			At: "GET /databases/{db}/debug/performance-hints", Does: "Lists performance hints.",

@@ -54,7 +54,7 @@ const (
 	deadLettersPageMax = 10_000
 	// socketsMax bounds the WebSockets of a node: each has two goroutines, and half a megabyte when its client is behind.
 	socketsMax = 256
-	// insertBytesMax and insertCountMax bound the documents of a bulk insert that are stored together, of which there are two batches in memory: more
+	// insertBytesMax and insertCountMax bound the documents of a bulk insert that are stored together, of which there are three batches in memory: more
 	// of them would make larger journal records, and not be quicker.
 	insertBytesMax = 2 << 20
 	insertCountMax = 4096

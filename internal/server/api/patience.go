@@ -29,20 +29,30 @@ type patientWriter struct {
 // Unwrap is for http.ResponseController.
 func (w *patientWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
+// conn is the connection of the request; nil when there is none.
+func (w *patientWriter) conn() net.Conn {
+	conn, _ := w.asked.Context().Value(connKey{}).(net.Conn)
+	return conn
+}
+
 // Write sends p. It ends with an error when the client takes nothing of it for too long.
 func (w *patientWriter) Write(p []byte) (n int, err error) {
 	if w.stopped.Load() {
 		return w.ResponseWriter.Write(p)
 	}
 	control, step := http.NewResponseController(w.ResponseWriter), writeStepBytes
-	conn, _ := w.asked.Context().Value(connKey{}).(net.Conn)
-	if _, ok := queued(conn); !ok {
+	conn := w.conn()
+	watched := showsQueue(conn)
+	if !watched {
 		step = blindStepBytes
 	}
 	for {
 		part := p[n:min(len(p), n+step)]
 		w.extend(control)
-		stop := w.watch(control, conn)
+		stop := func() {}
+		if watched {
+			stop = w.watch(control, conn)
+		}
 		m, err := w.ResponseWriter.Write(part)
 		stop()
 		if n += m; err != nil && errors.Is(err, os.ErrDeadlineExceeded) && !w.stopped.Load() {
@@ -57,10 +67,7 @@ func (w *patientWriter) Write(p []byte) (n int, err error) {
 // watch moves the deadline on as long as the client takes something, until stop is called. What it takes may be seen in the system's queue only, which
 // holds megabytes.
 func (w *patientWriter) watch(control *http.ResponseController, conn net.Conn) (stop func()) {
-	left, ok := queued(conn)
-	if !ok {
-		return func() {}
-	}
+	left, _ := queued(conn)
 	var mu sync.Mutex // guards all below
 	var timer *time.Timer
 	ended, every := false, w.most/4

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -26,15 +27,32 @@ func (h *handler) getPerfMetrics(r *request) error {
 	r.str(`,"Recent":[`)
 	for i, run := range b.Recent {
 		r.comma(i)
-		r.time(`{"Start":`, run.Start)
-		r.duration(`,"Duration":`, run.Duration)
-		r.member(`,"Commands":`, int64(run.Commands))
-		r.member(`,"Refused":`, int64(run.Refused))
-		r.member(`,"Size":`, int64(run.Bytes))
+		r.batchRun(run)
 		r.str(`}`)
 	}
-	r.str(`]}}`)
+	r.str(`]},"Stalls":[`)
+	for i, stall := range r.db.Stalls() {
+		r.comma(i)
+		r.batchRun(stall.BatchRun)
+		r.str(`,"Cause":`)
+		r.quote(string(stall.Cause))
+		if stall.Index != "" {
+			r.str(`,"Index":`)
+			r.quote(stall.Index)
+		}
+		r.str(`}`)
+	}
+	r.str(`]}`)
 	return nil
+}
+
+// batchRun begins an object that speaks of a batch.
+func (r *reply) batchRun(run database.BatchRun) {
+	r.time(`{"Start":`, run.Start)
+	r.duration(`,"Duration":`, run.Duration)
+	r.member(`,"Commands":`, int64(run.Commands))
+	r.member(`,"Refused":`, int64(run.Refused))
+	r.member(`,"Size":`, int64(run.Bytes))
 }
 
 // getTransactionInfo answers with the transactions that are open in the environments of a database.

@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/running"
@@ -282,8 +283,8 @@ func (h *handler) queryResult(r *request, tx *storage.ReadTx, result *query.Resu
 // indexTime appends a time as clients read it of an index: in UTC, without saying so.
 func (r *reply) indexTime(t time.Time) {
 	r.str(`"`)
-	r.body = t.UTC().AppendFormat(r.body, "2006-01-02T15:04:05.0000000")
-	r.str(`"`)
+	r.body = instant.Append(r.body, t)
+	r.body[len(r.body)-1] = '"' // in place of the Z
 }
 
 // rows appends the rows of a query with commas between, and lets what is there flow.

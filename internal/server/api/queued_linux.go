@@ -6,6 +6,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// showsQueue says whether queued knows anything of conn.
+func showsQueue(conn net.Conn) bool {
+	_, isTCP := conn.(*net.TCPConn)
+	return isTCP
+}
+
 // queued returns how many bytes the system still holds for the other side of conn, which has not confirmed them. ok is false when nobody knows.
 func queued(conn net.Conn) (n int, ok bool) {
 	tcp, isTCP := conn.(*net.TCPConn)

@@ -18,6 +18,9 @@ const spillBytes = 256 << 10
 // quickBytes is how much of an answer the system keeps for any client: nobody waits for it.
 const quickBytes = 16 << 10
 
+// corkBytes is the length from which net/http sends an answer in two writes at least, and keeps nothing of it back.
+const corkBytes = 8 << 10
+
 // keepBytesMax bounds the buffer that a finished request leaves behind for the next one.
 const keepBytesMax = 1 << 20
 
@@ -166,6 +169,11 @@ func (r *reply) send(head bool) {
 		return
 	}
 	// An error here means that the client has gone, or is cut off; there is nobody left to tell.
+	if len(r.body) >= corkBytes && r.out.asked.ProtoMajor == 1 { // in HTTP/2 others share the connection
+		conn := r.out.conn()
+		cork(conn, true)
+		defer cork(conn, false)
+	}
 	if r.started || len(r.body) >= quickBytes {
 		_ = r.flow()
 		return
