@@ -16,6 +16,7 @@ func lookAtMachine(cfg config.Config, log *slog.Logger) *memory.Machine {
 	if os.Getenv("GOMEMLIMIT") == "" {
 		collector = memory.LimitCollector(machine.Limit())
 	}
+	memory.RaiseFloor(machine.Limit())
 	log.Info("memory limit", "limit_bytes", machine.Limit().Bytes, "source", machine.Limit().Source.String(), "collector_bytes", collector)
 	return &machine
 }

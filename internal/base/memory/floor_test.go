@@ -1,0 +1,19 @@
+package memory
+
+import "testing"
+
+func TestPercentFor_CollectsAtTheFloorOrAsUsual(t *testing.T) {
+	const mib = 1 << 20
+	f := func(floor, live uint64, want int) {
+		t.Helper()
+		if got := percentFor(floor, live); got != want {
+			t.Errorf("floor %d, %d alive: got %d, want %d", floor, live, got, want)
+		}
+	}
+	f(32*mib, 0, 800) // Go's own floor grows to ours
+	f(32*mib, 8*mib, 300)
+	f(32*mib, 16*mib, 100)
+	f(32*mib, 500*mib, 100)
+	f(8*mib, mib, 200)
+	f(2*mib, mib, 100) // never more often than Go would
+}
