@@ -159,6 +159,11 @@ lint: ## the linters of .golangci.yml
 .PHONY: lint-deep
 lint-deep: ## the slow rules of the linters
 	$(LINT) run --config tools/lint/deep.yml
+	tools/inlining.sh
+
+.PHONY: inlining
+inlining: ## that the compiler inlines the functions of hot loops that tools/inlined.txt lists
+	tools/inlining.sh
 
 .PHONY: mend
 mend: fmt ## format, and let the linters repair what they can
@@ -378,6 +383,8 @@ bench: ## compare ten runs of BENCH in PKG with those of BASE
 bench-smoke: build ## that the benchmarks run; their figures say little
 	bin/rookery-bench engine -short -dir bin
 	bin/rookery-bench http -short -dir bin -bin bin/rookery
+	bin/rookery-bench http -short -dir bin -bin bin/rookery -secured -only put/32,find/32,patch/all
+	bin/rookery-bench http -short -dir bin -bin bin/rookery -followers -only put/32,find/32
 	bin/rookery-bench text -short -dir bin -bin bin/rookery
 	bin/rookery-bench cluster -short -dir bin -bin bin/rookery
 	bin/rookery-bench subscriptions -short -dir bin -bin bin/rookery
@@ -387,11 +394,11 @@ bench-smoke: build ## that the benchmarks run; their figures say little
 	bin/rookery-bench growth -short -from 1000 -to 10000 -dir bin -bin bin/rookery
 
 .PHONY: bench-peers
-bench-peers: build peers ## rookery and its peers in turn, ROUNDS times; about six minutes a round
+bench-peers: build peers ## rookery and its peers in turn, ROUNDS times; about half an hour a round
 	bin/peers compare -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(BENCHFLAGS)
 
 .PHONY: bench-http
-bench-http: build peers ## rookery over HTTP beside PostgreSQL and bare servers, ROUNDS times; four minutes a round, one with SHORT=-short
+bench-http: build peers ## rookery over HTTP beside PostgreSQL and bare servers, with TLS, and with followers, ROUNDS times; nine minutes a round, two with SHORT=-short
 	bin/peers compare -kind http -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-cluster
@@ -411,7 +418,14 @@ bench-etl: build peers ## ETL to PostgreSQL beside COPY, to a second server besi
 	bin/peers compare -kind etl -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) $(SHORT) $(BENCHFLAGS)
 
 .PHONY: bench-regress
-bench-regress: build peers ## Rookery and its peers, compared with the last run in bench/history.tsv
+bench-regress: build ## this build and that of the commit BASE in turn, for five minutes; fails if a hot path is slower by more than the noise
+	rm -rf bin/base && mkdir bin/base && git archive $(BASE) | tar -x -C bin/base
+	go build -C bin/base -ldflags '-s -w' -o ../rookery-base ./cmd/rookery
+	rm -rf bin/base
+	bin/rookery-bench regress -dir bin -bin bin/rookery -base bin/rookery-base $(BENCHFLAGS)
+
+.PHONY: bench-history
+bench-history: build peers ## Rookery and its peers, compared with the last run in bench/history.tsv
 	bin/peers compare -dir bin -bench bin/rookery-bench -rookery bin/rookery -rounds $(ROUNDS) -history bench/history.tsv $(BENCHFLAGS)
 
 .PHONY: bench-studio

@@ -32,6 +32,14 @@ func bareWorkloads() []string {
 	}
 }
 
+// mainWorkloads are those that are measured with TLS and with followers, too.
+func mainWorkloads() []string {
+	return []string{
+		workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128, workload.HTTPP99, workload.HTTPStall, workload.HTTPGet32, workload.HTTPFind32,
+		workload.HTTPBulk1, workload.HTTPBulk4, workload.HTTPIndex1M, workload.HTTPPatchAll,
+	}
+}
+
 // measurement is one workload of one subject in one round.
 type measurement struct {
 	kind    string
@@ -69,7 +77,10 @@ func compare(args []string) error {
 		{"http", "rookery", []string{*bench, "http", "-bin", *server}, nil},
 		{"http", "postgres", []string{self, "postgres"}, nil},
 		{"http", "durable", []string{*bench, "http", "-subject", "durable", "-bin", self, "-args", durableFlag}, bareWorkloads()},
-		{"http", "nethttp", []string{*bench, "http", "-subject", "nethttp", "-bin", self}, bareWorkloads()},
+		{"http", "nethttp", []string{*bench, "http", "-subject", "nethttp", "-bin", self}, []string{workload.HTTPGet1, workload.HTTPGet32}},
+		{"http", "mongodb", []string{self, "mongodb-load"}, loadWorkloads},
+		{"http", "secured", []string{*bench, "http", "-subject", "secured", "-secured", "-bin", *server}, mainWorkloads()},
+		{"http", "followers", []string{*bench, "http", "-subject", "followers", "-followers", "-bin", *server}, mainWorkloads()},
 		{"text", "rookery", []string{*bench, "text", "-bin", *server}, nil},
 		{"text", "bleve", []string{self, "bleve"}, nil},
 		{"cluster", "rookery", []string{*bench, "cluster", "-bin", *server}, nil},

@@ -2,7 +2,7 @@
 //
 //	peers engine  -subject bbolt|pebble|limit [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
-//	peers pg-dump|bleve|etcd|mongodb|change-stream [the same]
+//	peers pg-dump|bleve|etcd|mongodb|mongodb-load|change-stream [the same]
 //	peers etl     -bin bin/rookery [the same]     from Rookery to PostgreSQL, beside a plain COPY
 //	peers serve   [--durable]     a bare net/http server, started by "rookery-bench http -subject nethttp -bin peers"
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
@@ -52,7 +52,7 @@ func (e *missingError) Error() string { return strings.TrimSpace(e.notes) }
 
 func run(args []string) error {
 	if len(args) == 0 {
-		return fmt.Errorf("say what to do: engine, postgres, pg-dump, etl, bleve, etcd, mongodb, change-stream, serve or compare")
+		return fmt.Errorf("say what to do: engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve or compare")
 	}
 	switch args[0] {
 	case "engine":
@@ -69,6 +69,16 @@ func run(args []string) error {
 		return runCluster("etcd", "etcd", openEtcd, args[1:])
 	case "mongodb":
 		return runCluster("mongodb", "mongod", openMongoDB, args[1:])
+	case "mongodb-load":
+		return runInstalled("mongodb", "mongod", args[1:], func(c *workload.Config) ([]workload.Result, error) {
+			if len(c.Only) == 0 {
+				c.Only = loadWorkloads
+			}
+			if slices.ContainsFunc(c.Only, func(name string) bool { return !slices.Contains(loadWorkloads, name) }) {
+				return nil, fmt.Errorf("-only: there are %s", strings.Join(loadWorkloads, " and "))
+			}
+			return workload.RunDatabase(c, "mongodb", openStandalone)
+		})
 	case "change-stream":
 		return runInstalled("mongodb", "mongod", args[1:], func(c *workload.Config) ([]workload.Result, error) {
 			return workload.RunFeed(c, "mongodb", openChangeStream)
@@ -78,7 +88,7 @@ func run(args []string) error {
 	case "compare":
 		return compare(args[1:])
 	}
-	return fmt.Errorf("there is no %q; there are engine, postgres, pg-dump, etl, bleve, etcd, mongodb, change-stream, serve and compare", args[0])
+	return fmt.Errorf("there is no %q; there are engine, postgres, pg-dump, etl, bleve, etcd, mongodb, mongodb-load, change-stream, serve and compare", args[0])
 }
 
 func runEngine(args []string) error {

@@ -23,12 +23,21 @@ type replicaSet struct {
 	orders []bson.Raw // converted ahead, so that the client does not pay for parsing JSON
 }
 
-func openMongoDB(dir string, orders workload.Orders) (workload.Cluster, error) {
+// newReplicaSet returns one without members.
+func newReplicaSet(orders workload.Orders) (*replicaSet, error) {
 	s := &replicaSet{orders: make([]bson.Raw, 4096)}
 	for i := range s.orders {
 		if err := bson.UnmarshalExtJSON(orders(nil, uint64(i)), false, &s.orders[i]); err != nil {
 			return nil, err
 		}
+	}
+	return s, nil
+}
+
+func openMongoDB(dir string, orders workload.Orders) (workload.Cluster, error) {
+	s, err := newReplicaSet(orders)
+	if err != nil {
+		return nil, err
 	}
 	if err := s.open(dir, 3); err != nil {
 		return nil, errors.Join(err, s.Close())

@@ -3,6 +3,7 @@ package workload
 import (
 	"bufio"
 	"bytes"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -49,6 +50,12 @@ func dial(host string) (*client, error) {
 		return nil, err
 	}
 	return &client{conn: conn, in: bufio.NewReaderSize(conn, 16<<10), host: host}, nil
+}
+
+// secure has the client speak TLS from its first request on.
+func (c *client) secure(settings *tls.Config) {
+	c.conn = tls.Client(c.conn, settings)
+	c.in.Reset(c.conn)
 }
 
 func (c *client) close() { c.conn.Close() }

@@ -17,7 +17,8 @@ type Config struct {
 	Only   []string // names of workloads; empty means all
 	Rounds int      // how often each workload is measured; 0 means 3, or 1 with Short
 
-	moment time.Duration // in the place of span; for tests
+	moment time.Duration // in the place of span; for tests and brief runs
+	quiet  bool          // the machine is not described
 }
 
 // Flags declares the flags that every benchmark command shares and returns the Config they fill when set is parsed.
@@ -95,6 +96,8 @@ func (c *Config) begin(known []string) (dir string, err error) {
 	if dir, err = os.MkdirTemp(c.Dir, "rookery-bench-"); err != nil {
 		return "", err
 	}
-	PrintMachine(os.Stderr, dir)
+	if !c.quiet {
+		PrintMachine(os.Stderr, dir)
+	}
 	return dir, nil
 }

@@ -57,6 +57,19 @@ type Scripted interface {
 	DefineAs(language Language, field string) error
 }
 
+// Revising is a Database that can keep every version of an order.
+type Revising interface {
+	Database
+	KeepRevisions() error
+}
+
+// Followed is a Database that has copies.
+type Followed interface {
+	Database
+	// Settle returns when they have all orders, so that no workload pays for the one before.
+	Settle() error
+}
+
 // Language is what an index is defined in.
 type Language string
 
@@ -85,36 +98,38 @@ type Orders func(dst []byte, order uint64) []byte
 
 // Names of the workloads on servers, in the order in which a round runs them.
 const (
-	ServerStart   = "start"        // milliseconds from the start of the program on an empty folder until it is ready
-	MemoryIdle    = "memory/idle"  // megabytes that it holds then, with an empty database
-	HTTPBulk1     = "bulk/1"       // orders a second that one client loads in the quickest way
-	HTTPBulk4     = "bulk/4"       // the same by four
-	HTTPGet1      = "get/1"        // reads of stored orders by id, by one client
-	HTTPGet32     = "get/32"       // by 32
-	HTTPGet304    = "get/304"      // the same of orders whose newest state the client has
-	HTTPPut1      = "put/1"        // durable puts of new orders, by one client
-	HTTPPut32     = "put/32"       // by 32
-	HTTPPut128    = "put/128"      // by 128
-	HTTPBatch100  = "batch/100"    // orders a second that one client stores in transactions of 100
-	HTTPPatch100  = "patch/100"    // orders a second that one client changes in transactions of 100
-	HTTPP99       = "p99/half"     // milliseconds under which 99 of 100 puts are done, when they come at half of the highest rate
-	HTTPStall     = "stall/half"   // the longest of those
-	MemoryMost    = "memory"       // the most megabytes that the server held at the end of a workload
-	MemoryAfter   = "memory/after" // megabytes that it holds 20 seconds after all of these
-	HTTPPatchAll  = "patch/all"    // orders a second that one statement changes, with 200,000
-	HTTPFind1     = "find/1"       // queries a second for the first 25 orders of a company, by one client
-	HTTPFind32    = "find/32"      // by 32
-	HTTPGroup     = "group"        // milliseconds until it is known how many orders each company has
-	HTTPPutAll    = "put/indexed"  // put/32 while three indexes follow, one of them with groups
-	HTTPFresh     = "fresh"        // milliseconds from the last of these puts until all indexes have it
-	HTTPBulk1M    = "bulk/1m"      // orders a second that one client loads until there are a million
-	ServerDisk    = "disk"         // megabytes that its files take on the disk then
-	HTTPGet1M     = "get/1m"       // get/32 with a million orders
-	Restart       = "restart"      // milliseconds from the start after a crash until an order can be read, with a million
-	HTTPIndex1M   = "index/1m"     // orders a second that go into a new index over a field, with a million
-	HTTPIndexLINQ = "index/linq"   // the same for an index whose map is a program in C#
-	HTTPIndexJS   = "index/js"     // in JavaScript
-	HTTPGroup1M   = "group/1m"     // group with a million orders
+	ServerStart    = "start"         // milliseconds from the start of the program on an empty folder until it is ready
+	MemoryIdle     = "memory/idle"   // megabytes that it holds then, with an empty database
+	HTTPBulk1      = "bulk/1"        // orders a second that one client loads in the quickest way
+	HTTPBulk4      = "bulk/4"        // the same by four
+	HTTPGet1       = "get/1"         // reads of stored orders by id, by one client
+	HTTPGet32      = "get/32"        // by 32
+	HTTPGet304     = "get/304"       // the same of orders whose newest state the client has
+	HTTPPut1       = "put/1"         // durable puts of new orders, by one client
+	HTTPPut32      = "put/32"        // by 32
+	HTTPPut128     = "put/128"       // by 128
+	HTTPBatch100   = "batch/100"     // orders a second that one client stores in transactions of 100
+	HTTPPatch100   = "patch/100"     // orders a second that one client changes in transactions of 100
+	HTTPP99        = "p99/half"      // milliseconds under which 99 of 100 puts are done, when they come at half of the highest rate
+	HTTPStall      = "stall/half"    // the longest of those
+	MemoryMost     = "memory"        // the most megabytes that the server held at the end of a workload
+	MemoryAfter    = "memory/after"  // megabytes that it holds 20 seconds after all of these
+	HTTPPatchAll   = "patch/all"     // orders a second that one statement changes, with 200,000
+	HTTPIndex      = "index"         // orders a second that go into a new index over a field, with all that are stored by then
+	HTTPFind1      = "find/1"        // queries a second for the first 25 orders of a company, by one client
+	HTTPFind32     = "find/32"       // by 32
+	HTTPGroup      = "group"         // milliseconds until it is known how many orders each company has
+	HTTPPutAll     = "put/indexed"   // put/32 while three indexes follow, one of them with groups
+	HTTPFresh      = "fresh"         // milliseconds from the last of these puts until all indexes have it
+	HTTPPutRevised = "put/revisions" // put/32 into a new database that keeps revisions
+	HTTPBulk1M     = "bulk/1m"       // orders a second that one client loads until there are a million
+	ServerDisk     = "disk"          // megabytes that its files take on the disk then
+	HTTPGet1M      = "get/1m"        // get/32 with a million orders
+	Restart        = "restart"       // milliseconds from the start after a crash until an order can be read, with a million
+	HTTPIndex1M    = "index/1m"      // orders a second that go into a new index over a field, with a million
+	HTTPIndexLINQ  = "index/linq"    // the same for an index whose map is a program in C#
+	HTTPIndexJS    = "index/js"      // in JavaScript
+	HTTPGroup1M    = "group/1m"      // group with a million orders
 )
 
 // ofMillion are the workloads on a million orders.
@@ -123,8 +138,8 @@ var ofMillion = []string{HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M
 func databaseWorkloads() []string {
 	return []string{
 		ServerStart, MemoryIdle, HTTPBulk1, HTTPBulk4, HTTPGet1, HTTPGet32, HTTPGet304, HTTPPut1, HTTPPut32, HTTPPut128,
-		HTTPBatch100, HTTPPatch100, HTTPP99, HTTPStall, MemoryMost, MemoryAfter, HTTPPatchAll, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutAll, HTTPFresh,
-		HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M, HTTPIndexLINQ, HTTPIndexJS, HTTPGroup1M,
+		HTTPBatch100, HTTPPatch100, HTTPP99, HTTPStall, MemoryMost, MemoryAfter, HTTPPatchAll, HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutAll, HTTPFresh,
+		HTTPPutRevised, HTTPBulk1M, ServerDisk, HTTPGet1M, Restart, HTTPIndex1M, HTTPIndexLINQ, HTTPIndexJS, HTTPGroup1M,
 	}
 }
 
@@ -151,7 +166,7 @@ func IsWorkload(kind, name string) bool {
 
 // RunDatabase measures the database that open makes, with its files in a new folder, and returns a Result for each workload.
 //
-// Each round has two databases of its own: one is loaded, read, and written to, the other gets a million orders.
+// Each round has three databases of its own: one is loaded, read, and written to, one keeps revisions, and one gets a million orders.
 func RunDatabase(c *Config, subject string, open func(dir string, orders Orders) (Database, error)) ([]Result, error) {
 	dir, err := c.begin(databaseWorkloads())
 	if err != nil {
@@ -167,7 +182,8 @@ func RunDatabase(c *Config, subject string, open func(dir string, orders Orders)
 			wanted bool
 			run    func(*databaseRound) error
 		}{
-			{"round-%d", c.wantsOtherThan(ofMillion...), (*databaseRound).run},
+			{"round-%d", c.wantsOtherThan(slices.Concat(ofMillion, []string{HTTPPutRevised})...), (*databaseRound).run},
+			{"round-%d-revisions", c.wants(HTTPPutRevised), (*databaseRound).revised},
 			{"round-%d-million", c.wants(ofMillion...), (*databaseRound).million},
 		} {
 			if !part.wanted {

@@ -164,6 +164,9 @@ func (r *databaseRound) rate(clients, ops int, newStep func(c Conn, g int) func(
 
 // with calls do with so many connections, looks at the server's memory while they are still open, and closes them.
 func (r *databaseRound) with(clients int, do func(conns []Conn) error) error {
+	if err := r.settle(); err != nil {
+		return err
+	}
 	conns := make([]Conn, clients)
 	for i := range conns {
 		c, err := r.db.Connect()
@@ -180,6 +183,30 @@ func (r *databaseRound) with(clients int, do func(conns []Conn) error) error {
 		bytes, _ := r.local.Memory()
 		r.memoryMost = max(r.memoryMost, bytes)
 	}
+	return nil
+}
+
+func (r *databaseRound) settle() error {
+	if db, ok := r.db.(Followed); ok {
+		return db.Settle()
+	}
+	return nil
+}
+
+// revised measures puts of which each makes a revision, too.
+func (r *databaseRound) revised() error {
+	db, ok := r.db.(Revising)
+	if !ok {
+		return nil
+	}
+	if err := db.KeepRevisions(); err != nil {
+		return fmt.Errorf("%s: %w", HTTPPutRevised, err)
+	}
+	rate, err := r.rate(32, 1, r.newPut)
+	if err != nil {
+		return fmt.Errorf("%s: %w", HTTPPutRevised, err)
+	}
+	r.add(HTTPPutRevised, "1/s", rate)
 	return nil
 }
 

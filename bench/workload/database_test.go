@@ -49,6 +49,8 @@ func (d *memoryDatabase) DefineAs(Language, string) error { return nil }
 
 func (d *memoryDatabase) PatchAll() error { return nil }
 
+func (d *memoryDatabase) KeepRevisions() error { return nil }
+
 func (d *memoryDatabase) Fresh() error { return nil }
 
 type memoryConn struct {

@@ -2,12 +2,13 @@ package workload
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"os"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 )
@@ -20,6 +21,10 @@ type Server struct {
 	URL  string   // "http://host:port" of a running server; its database for the benchmark is deleted afterwards
 	Bin  string   // or: a program that prints "Server available on: URL" when it is ready and ends on SIGTERM
 	Args []string // what Bin is given besides the address and the folder for data
+
+	// How RunHTTP sets Bin up; one of them at most.
+	Secured   bool // with TLS and client certificates
+	Followers bool // with two more nodes that replicate the database
 }
 
 // RunHTTP measures a server that speaks the protocol of rookery, and returns a Result for each workload.
@@ -42,13 +47,19 @@ func (s Server) validate() error {
 	if (s.URL == "") == (s.Bin == "") {
 		return errors.New("give either -url of a running server or -bin of a program to start")
 	}
+	if s.Secured && s.Followers || (s.Secured || s.Followers) && s.Bin == "" {
+		return errors.New("give either -secured or -followers, and -bin with them")
+	}
 	return nil
 }
 
 // open makes a database, on a server of its own where Bin says so.
 func (s Server) open(dir string, orders Orders) (Database, error) {
-	if s.URL != "" {
+	switch {
+	case s.URL != "":
 		return newHTTPDatabase(s.URL, orders)
+	case s.Followers:
+		return startFollowed(s, dir, orders)
 	}
 	return startHTTPDatabase(s, dir, orders)
 }
@@ -59,17 +70,24 @@ type httpDatabase struct {
 	base   string // path of the database
 	name   string
 	orders Orders
+	tls    *tls.Config  // nil: plain HTTP
+	web    *http.Client // for json with tls, once it is needed
 
 	defined []string // a query for each index that was defined
 }
 
 func newHTTPDatabase(address string, orders Orders) (*httpDatabase, error) {
-	host, err := hostOf(address)
+	return createDatabase(address, nil, orders)
+}
+
+// createDatabase is newHTTPDatabase with the credentials for a secured server, or nil.
+func createDatabase(address string, credentials *tls.Config, orders Orders) (*httpDatabase, error) {
+	host, err := hostWith(address, credentials)
 	if err != nil {
 		return nil, err
 	}
 	name := fmt.Sprintf("bench-%d-%d", os.Getpid(), time.Now().UnixNano()%1_000_000)
-	d := &httpDatabase{host: host, name: name, base: "/databases/" + name, orders: orders}
+	d := &httpDatabase{host: host, name: name, base: "/databases/" + name, orders: orders, tls: credentials}
 	return d, d.admin("PUT", "/admin/databases?name="+name+"&replicationFactor=1", fmt.Appendf(nil, `{"DatabaseName":%q}`, name))
 }
 
@@ -77,9 +95,26 @@ func (d *httpDatabase) Close() error {
 	return d.admin("DELETE", "/admin/databases", fmt.Appendf(nil, `{"DatabaseNames":[%q],"HardDelete":true}`, d.name))
 }
 
+// hostWith is hostOf for an address that is https if there are credentials.
+func hostWith(address string, credentials *tls.Config) (string, error) {
+	if credentials != nil {
+		address = strings.Replace(address, "https://", "http://", 1)
+	}
+	return hostOf(address)
+}
+
+// dial leaves a handshake to the first request.
+func (d *httpDatabase) dial() (*client, error) {
+	c, err := dial(d.host)
+	if err == nil && d.tls != nil {
+		c.secure(d.tls)
+	}
+	return c, err
+}
+
 // admin sends one request over a connection of its own.
 func (d *httpDatabase) admin(method, target string, body []byte) error {
-	c, err := dial(d.host)
+	c, err := d.dial()
 	if err != nil {
 		return err
 	}
@@ -88,7 +123,7 @@ func (d *httpDatabase) admin(method, target string, body []byte) error {
 }
 
 func (d *httpDatabase) Connect() (Conn, error) {
-	c, err := dial(d.host)
+	c, err := d.dial()
 	if err != nil {
 		return nil, err
 	}
@@ -118,6 +153,10 @@ func (d *httpDatabase) DefineAs(language Language, field string) error {
 	query := "from index '" + name + "' where " + field + " = 'nobody' limit 1"
 	d.defined = append(d.defined, query)
 	return d.ask(query)
+}
+
+func (d *httpDatabase) KeepRevisions() error {
+	return d.admin("POST", d.base+"/admin/revisions/config", []byte(`{"Default":{"Disabled":false}}`))
 }
 
 func (d *httpDatabase) PatchAll() error {
@@ -153,11 +192,19 @@ func (d *httpDatabase) operate(method, path, body string) error {
 func (d *httpDatabase) json(method, path, body string, answer any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), answerTime)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, method, "http://"+d.host+d.base+path, strings.NewReader(body))
+	scheme, web := "http://", http.DefaultClient
+	if d.tls != nil {
+		scheme = "https://"
+		if d.web == nil {
+			d.web = &http.Client{Transport: &http.Transport{TLSClientConfig: d.tls}}
+		}
+		web = d.web
+	}
+	request, err := http.NewRequestWithContext(ctx, method, scheme+d.host+d.base+path, strings.NewReader(body))
 	if err != nil {
 		return err
 	}
-	response, err := http.DefaultClient.Do(request)
+	response, err := web.Do(request)
 	if err != nil {
 		return err
 	}
@@ -195,13 +242,23 @@ type localHTTPDatabase struct {
 }
 
 func startHTTPDatabase(s Server, dir string, orders Orders) (*localHTTPDatabase, error) {
+	if s.Secured {
+		s.Args = slices.Concat(s.Args, securedArgs)
+	}
 	began := time.Now()
 	p, err := startServer(s, dir)
 	if err != nil {
 		return nil, err
 	}
 	d := &localHTTPDatabase{server: s, dir: dir, process: p, started: time.Since(began)}
-	if d.httpDatabase, err = newHTTPDatabase(p.url, orders); err != nil {
+	var credentials *tls.Config
+	if s.Secured {
+		credentials, err = credentialsIn(dir)
+	}
+	if err == nil {
+		d.httpDatabase, err = createDatabase(p.url, credentials, orders)
+	}
+	if err != nil {
 		p.stop()
 		return nil, err
 	}
@@ -222,7 +279,7 @@ func (d *localHTTPDatabase) Restart() (time.Duration, error) {
 		return 0, err
 	}
 	d.process = p
-	if d.host, err = hostOf(p.url); err != nil {
+	if d.host, err = hostWith(p.url, d.tls); err != nil {
 		return 0, err
 	}
 	c, err := d.Connect()
@@ -237,108 +294,4 @@ func (d *localHTTPDatabase) Restart() (time.Duration, error) {
 func (d *localHTTPDatabase) Close() error {
 	defer d.process.stop()
 	return d.httpDatabase.Close()
-}
-
-// httpConn speaks the protocol of rookery.
-type httpConn struct {
-	*client
-	db    *httpDatabase
-	body  []byte
-	text  []byte            // of an order
-	known map[uint64]string // entity tags of orders that the client has
-}
-
-func (c *httpConn) Close() { c.close() }
-
-func (c *httpConn) Get(order uint64) error {
-	c.match = ""
-	return c.document("GET", order, nil, 200)
-}
-
-func (c *httpConn) GetAgain(order uint64) error {
-	tag, ok := c.known[order]
-	if !ok {
-		err := c.Get(order)
-		c.known[order] = string(c.tag)
-		return err
-	}
-	c.match = tag
-	return c.document("GET", order, nil, 304)
-}
-
-func (c *httpConn) Put(order uint64) error {
-	c.body = c.db.orders(c.body[:0], order)
-	return c.document("PUT", order, c.body, 201)
-}
-
-// document sends a request for one order.
-func (c *httpConn) document(method string, order uint64, body []byte, want int) error {
-	status, err := c.do(method, c.db.base, "/docs?id=orders%2F", order, body)
-	if err == nil && status != want {
-		err = fmt.Errorf("%s orders/%d: status %d, want %d", method, order, status, want)
-	}
-	return err
-}
-
-func (c *httpConn) Batch(first, count uint64) error {
-	c.body = append(c.body[:0], `{"Commands":[`...)
-	for i := first; i < first+count; i++ {
-		c.body = c.appendPut(c.body, i, i > first)
-	}
-	c.body = append(c.body, `]}`...)
-	return c.expect("POST", c.db.base+"/bulk_docs", c.body)
-}
-
-func (c *httpConn) Patch(orders []uint64) error {
-	c.body = append(c.body[:0], `{"Commands":[`...)
-	for i, order := range orders {
-		if i > 0 {
-			c.body = append(c.body, ',')
-		}
-		c.body = append(c.body, `{"Type":"PATCH","Id":"orders/`...)
-		c.body = strconv.AppendUint(c.body, order, 10)
-		c.body = append(c.body, `","Patch":{"Script":"this.Freight += args.more","Values":{"more":1}}}`...)
-	}
-	c.body = append(c.body, `]}`...)
-	return c.expect("POST", c.db.base+"/bulk_docs", c.body)
-}
-
-func (c *httpConn) Find(order uint64) error {
-	c.text = c.db.orders(c.text[:0], order)
-	c.body = append(append(append(c.body[:0], `{"Query":"from 'Orders' where Company = $p0 limit $p1, $p2","QueryParameters":{"p0":"`...), CompanyOf(c.text)...), `","p1":0,"p2":25}}`...)
-	return c.expect("POST", c.db.base+"/queries", c.body)
-}
-
-func (c *httpConn) Group() error {
-	return c.expect("POST", c.db.base+"/queries", []byte(`{"Query":"`+groupQuery+`","WaitForNonStaleResults":true}`))
-}
-
-// Load sends one bulk insert, which ends its connection.
-func (c *httpConn) Load(first, count uint64) error {
-	const atOnce = 256 << 10
-	i := first
-	return c.stream("POST", c.db.base+"/bulk_insert", func(part []byte) (_ []byte, more bool) {
-		if i == first {
-			part = append(part, '[')
-		}
-		for ; i < first+count && len(part) < atOnce; i++ {
-			part = c.appendPut(part, i, i > first)
-		}
-		if i < first+count {
-			return part, true
-		}
-		return append(part, ']'), false
-	})
-}
-
-// appendPut appends the command that stores an order, behind a comma if there is one before. Its members stand as the official clients
-// write them.
-func (c *httpConn) appendPut(dst []byte, order uint64, comma bool) []byte {
-	if comma {
-		dst = append(dst, ',')
-	}
-	dst = append(dst, `{"Id":"orders/`...)
-	dst = strconv.AppendUint(dst, order, 10)
-	dst = append(dst, `","Type":"PUT","Document":`...)
-	return append(c.db.orders(dst, order), '}')
 }

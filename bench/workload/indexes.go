@@ -20,11 +20,11 @@ func CompanyOf(order []byte) []byte {
 // indexes measures queries by a field, groups, and puts while indexes follow.
 func (r *databaseRound) indexes() error {
 	db, ok := r.db.(Indexed)
-	if !ok || !r.config.wants(HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutAll, HTTPFresh) {
+	if !ok || !r.config.wants(HTTPIndex, HTTPFind1, HTTPFind32, HTTPGroup, HTTPPutAll, HTTPFresh) {
 		return nil
 	}
-	if err := db.Index("Company"); err != nil {
-		return fmt.Errorf("index: %w", err)
+	if err := r.whole(HTTPIndex, func() error { return db.Index("Company") }); err != nil {
+		return err
 	}
 	for _, w := range []struct {
 		name    string
@@ -67,11 +67,19 @@ func (r *databaseRound) patchAll() error {
 	if !ok || !r.config.wants(HTTPPatchAll) {
 		return nil
 	}
-	began := time.Now()
-	if err := db.PatchAll(); err != nil {
-		return fmt.Errorf("%s: %w", HTTPPatchAll, err)
+	return r.whole(HTTPPatchAll, db.PatchAll)
+}
+
+// whole measures something that is done to all orders.
+func (r *databaseRound) whole(name string, do func() error) error {
+	if err := r.settle(); err != nil {
+		return err
 	}
-	r.add(HTTPPatchAll, "1/s", float64(r.next.Load())/time.Since(began).Seconds())
+	began := time.Now()
+	if err := do(); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	r.add(name, "1/s", float64(r.next.Load())/time.Since(began).Seconds())
 	return nil
 }
 
@@ -88,11 +96,9 @@ func (r *databaseRound) scripted() error {
 		if !r.config.wants(w.name) {
 			continue
 		}
-		began := time.Now()
-		if err := db.DefineAs(w.language, "Employee"); err != nil {
-			return fmt.Errorf("%s: %w", w.name, err)
+		if err := r.whole(w.name, func() error { return db.DefineAs(w.language, "Employee") }); err != nil {
+			return err
 		}
-		r.add(w.name, "1/s", float64(r.loaded)/time.Since(began).Seconds())
 	}
 	return nil
 }
@@ -131,11 +137,9 @@ func (r *databaseRound) millionIndexed() error {
 		return nil
 	}
 	if r.config.wants(HTTPIndex1M) {
-		began := time.Now()
-		if err := db.Index("Company"); err != nil {
-			return fmt.Errorf("%s: %w", HTTPIndex1M, err)
+		if err := r.whole(HTTPIndex1M, func() error { return db.Index("Company") }); err != nil {
+			return err
 		}
-		r.add(HTTPIndex1M, "1/s", float64(r.loaded)/time.Since(began).Seconds())
 	}
 	if err := r.scripted(); err != nil {
 		return err

@@ -3,12 +3,10 @@ package workload
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"sync/atomic"
 )
 
@@ -49,7 +47,9 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 	if r.db, err = newHTTPDatabase(plain, newDocuments(orderBytes).appendTo); err != nil {
 		return nil, err
 	}
-	err = cmp.Or(r.readCredentials(filepath.Join(dir, "certificates", "admin.pem")), r.load())
+	if r.tls, err = credentialsIn(dir); err == nil {
+		err = r.load()
+	}
 	for n := 0; n < c.Rounds && err == nil; n++ {
 		err = cmp.Or(r.compare(HTTPGet32, n, r.get), r.handshakes(HandshakeFull, nil), r.handshakes(HandshakeResumed, tls.NewLRUClientSessionCache(1)))
 	}
@@ -66,17 +66,6 @@ type tlsRound struct {
 	host   string        // of the https port
 	tls    *tls.Config
 	next   atomic.Uint64
-}
-
-func (r *tlsRound) readCredentials(file string) error {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	pair, err := tls.X509KeyPair(text, text)
-	r.tls = &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{pair}, ServerName: "127.0.0.1"}
-	r.tls.RootCAs.AppendCertsFromPEM(text)
-	return err
 }
 
 func (r *tlsRound) load() error {
@@ -98,8 +87,7 @@ func (r *tlsRound) connect(settings *tls.Config) (Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.conn = tls.Client(c.conn, settings)
-	c.in.Reset(c.conn)
+	c.secure(settings)
 	return &httpConn{client: c, db: r.db}, nil
 }
 

@@ -8,6 +8,7 @@
 //	rookery-bench backups [the same]
 //	rookery-bench etl    [the same]
 //	rookery-bench growth [the same] [-from 100000] [-to 10000000]
+//	rookery-bench regress [the same] -bin path/to/rookery -base path/to/another [-time 5m]
 //
 // growth asks the same of a database that grows, and says how much of each rate is left at the end.
 // The workloads are those of package bench/workload, which bench/peers runs on other engines and servers; "make bench-peers"
@@ -15,11 +16,14 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/rookerydb/rookery/bench/workload"
 )
@@ -34,6 +38,7 @@ const usage = `usage: rookery-bench engine [flags]   measure the storage engine 
        rookery-bench etl [flags]      measure ETL to a second server, and what it costs clients
        rookery-bench tls [flags]      measure a secured server with TLS and without
        rookery-bench growth [flags]   measure a server whose database grows, to ten million documents
+       rookery-bench regress [flags]  compare two builds in turn, and fail if the new one is slower
 
 Add -h after the word for its flags.
 `
@@ -71,8 +76,10 @@ func run(args []string) error {
 		return runServer("tls", workload.RunTLS, args[1:])
 	case "growth":
 		return runGrowth(args[1:])
+	case "regress":
+		return runRegress(args[1:])
 	}
-	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, catch-up, subscriptions, backups, etl, tls and growth", args[0])
+	return fmt.Errorf("no measurement is called %q; there are engine, http, text, cluster, catch-up, subscriptions, backups, etl, tls, growth and regress", args[0])
 }
 
 func runEngine(args []string) error {
@@ -100,6 +107,10 @@ func runServer(name string, measure func(*workload.Config, string, workload.Serv
 	flags := flag.NewFlagSet("rookery-bench "+name, flag.ExitOnError)
 	config, server, subject := workload.Flags(flags), &workload.Server{}, ""
 	serverFlags(flags, server, &subject)
+	if name == "http" {
+		flags.BoolVar(&server.Secured, "secured", false, "start -bin with TLS and client certificates")
+		flags.BoolVar(&server.Followers, "followers", false, "start -bin with two more nodes that replicate the database")
+	}
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -125,6 +136,29 @@ func runGrowth(args []string) error {
 		return err
 	}
 	return workload.Print(os.Stdout, list, config.JSON)
+}
+
+func runRegress(args []string) error {
+	flags := flag.NewFlagSet("rookery-bench regress", flag.ExitOnError)
+	config := workload.Flags(flags)
+	bin := flags.String("bin", "", "the server program to judge")
+	base := flags.String("base", "", "the one to compare it with")
+	length := flags.Duration("time", 5*time.Minute, "how long to measure; longer shows smaller changes")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	if *bin == "" || *base == "" {
+		return errors.New("give -bin and -base, the two programs to compare")
+	}
+	workload.PrintMachine(os.Stderr, config.Dir)
+	changes, err := workload.RunRegress(config, workload.Server{Bin: *bin}, workload.Server{Bin: *base}, *length)
+	if err != nil {
+		return err
+	}
+	if config.JSON {
+		return errors.Join(json.NewEncoder(os.Stdout).Encode(changes), workload.PrintChanges(io.Discard, changes))
+	}
+	return workload.PrintChanges(os.Stdout, changes)
 }
 
 // serverFlags declares the flags that say which server is measured.

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"go.mongodb.org/mongo-driver/v2/mongo"
+	"go.mongodb.org/mongo-driver/v2/mongo/options"
+
+	"github.com/rookerydb/rookery/bench/workload"
+)
+
+// loadWorkloads are those that a single mongod is measured with.
+var loadWorkloads = []string{workload.HTTPBulk1, workload.HTTPBulk4}
+
+// standalone is one mongod without an oplog, for the workloads that load orders. Its clients share the driver's pool.
+type standalone struct{ *replicaSet }
+
+func openStandalone(dir string, orders workload.Orders) (workload.Database, error) {
+	s, err := newReplicaSet(orders)
+	if err != nil {
+		return nil, err
+	}
+	at, err := freeAddresses(1)
+	if err != nil {
+		return nil, err
+	}
+	host, port, _ := strings.Cut(at[0], ":")
+	if err = s.start(dir, "mongod", "--dbpath", ".", "--bind_ip", host, "--port", port, "--nounixsocket"); err == nil {
+		s.client, err = mongo.Connect(options.Client().SetHosts(at).SetDirect(true))
+	}
+	if err == nil {
+		err = s.Settle() // waits for the server, and makes the collection
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return standalone{s}, nil
+}
+
+func (s standalone) Connect() (workload.Conn, error) { return &loader{of: s.replicaSet}, nil }
+
+// loader is a connection for loadWorkloads only: any other method panics.
+type loader struct {
+	workload.Conn
+	of *replicaSet
+}
+
+func (l *loader) Close() {}
+
+// Load inserts as many orders at a time as a COPY of PostgreSQL has, each time durably.
+func (l *loader) Load(first, count uint64) error {
+	var batch []any
+	for i := first; i < first+count; i++ {
+		batch = append(batch, withID(l.of.orders[i%uint64(len(l.of.orders))], i))
+		if len(batch) < copyRows && i+1 < first+count {
+			continue
+		}
+		if _, err := l.of.collection(1).InsertMany(context.Background(), batch, options.InsertMany().SetOrdered(false)); err != nil {
+			return err
+		}
+		batch = batch[:0]
+	}
+	return nil
+}

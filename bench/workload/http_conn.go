@@ -1,0 +1,110 @@
+package workload
+
+import (
+	"fmt"
+	"strconv"
+)
+
+// httpConn speaks the protocol of rookery.
+type httpConn struct {
+	*client
+	db    *httpDatabase
+	body  []byte
+	text  []byte            // of an order
+	known map[uint64]string // entity tags of orders that the client has
+}
+
+func (c *httpConn) Close() { c.close() }
+
+func (c *httpConn) Get(order uint64) error {
+	c.match = ""
+	return c.document("GET", order, nil, 200)
+}
+
+func (c *httpConn) GetAgain(order uint64) error {
+	tag, ok := c.known[order]
+	if !ok {
+		err := c.Get(order)
+		c.known[order] = string(c.tag)
+		return err
+	}
+	c.match = tag
+	return c.document("GET", order, nil, 304)
+}
+
+func (c *httpConn) Put(order uint64) error {
+	c.body = c.db.orders(c.body[:0], order)
+	return c.document("PUT", order, c.body, 201)
+}
+
+// document sends a request for one order.
+func (c *httpConn) document(method string, order uint64, body []byte, want int) error {
+	status, err := c.do(method, c.db.base, "/docs?id=orders%2F", order, body)
+	if err == nil && status != want {
+		err = fmt.Errorf("%s orders/%d: status %d, want %d", method, order, status, want)
+	}
+	return err
+}
+
+func (c *httpConn) Batch(first, count uint64) error {
+	c.body = append(c.body[:0], `{"Commands":[`...)
+	for i := first; i < first+count; i++ {
+		c.body = c.appendPut(c.body, i, i > first)
+	}
+	c.body = append(c.body, `]}`...)
+	return c.expect("POST", c.db.base+"/bulk_docs", c.body)
+}
+
+func (c *httpConn) Patch(orders []uint64) error {
+	c.body = append(c.body[:0], `{"Commands":[`...)
+	for i, order := range orders {
+		if i > 0 {
+			c.body = append(c.body, ',')
+		}
+		c.body = append(c.body, `{"Type":"PATCH","Id":"orders/`...)
+		c.body = strconv.AppendUint(c.body, order, 10)
+		c.body = append(c.body, `","Patch":{"Script":"this.Freight += args.more","Values":{"more":1}}}`...)
+	}
+	c.body = append(c.body, `]}`...)
+	return c.expect("POST", c.db.base+"/bulk_docs", c.body)
+}
+
+func (c *httpConn) Find(order uint64) error {
+	c.text = c.db.orders(c.text[:0], order)
+	c.body = append(append(append(c.body[:0], `{"Query":"from 'Orders' where Company = $p0 limit $p1, $p2","QueryParameters":{"p0":"`...), CompanyOf(c.text)...), `","p1":0,"p2":25}}`...)
+	return c.expect("POST", c.db.base+"/queries", c.body)
+}
+
+func (c *httpConn) Group() error {
+	return c.expect("POST", c.db.base+"/queries", []byte(`{"Query":"`+groupQuery+`","WaitForNonStaleResults":true}`))
+}
+
+// Load sends one bulk insert, which ends its connection.
+func (c *httpConn) Load(first, count uint64) error {
+	const atOnce = 256 << 10
+	i := first
+	return c.stream("POST", c.db.base+"/bulk_insert", func(part []byte) (_ []byte, more bool) {
+		if i == first {
+			part = append(part, '[')
+		}
+		for ; i < first+count && len(part) < atOnce; i++ {
+			part = c.appendPut(part, i, i > first)
+		}
+		if i < first+count {
+			return part, true
+		}
+		return append(part, ']'), false
+	})
+}
+
+// appendPut appends the command that stores an order, behind a comma if there is one before. Its members stand as the official clients
+// write them.
+func (c *httpConn) appendPut(dst []byte, order uint64, comma bool) []byte {
+	if comma {
+		dst = append(dst, ',')
+	}
+	dst = append(dst, `{"Id":"orders/`...)
+	dst = strconv.AppendUint(dst, order, 10)
+	dst = append(dst, `","Type":"PUT","Document":`...)
+	return append(c.db.orders(dst, order), '}')
+}

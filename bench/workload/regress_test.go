@@ -1,0 +1,35 @@
+package workload
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+)
+
+// The machine becomes twice as fast on the way, and each figure has a tenth of noise.
+func TestComparePairs_TellsASlowdownFromNoiseAndDrift(t *testing.T) {
+	chance, clock, runs := rand.New(rand.NewPCG(seed, 1)), time.Unix(0, 0), 0
+	changes, err := comparePairs(5*time.Minute, func() time.Time { return clock }, func(ofBase bool) ([]Result, error) {
+		clock, runs = clock.Add(12*time.Second), runs+1
+		var list results
+		for _, w := range []struct {
+			name  string
+			share float64
+		}{{"same", 1}, {"slower", 0.8}, {"faster", 1.3}} {
+			if ofBase {
+				w.share = 1
+			}
+			list.add(w.name, "1/s", w.share*(1+float64(runs)/24)*(0.9+chance.Float64()/5))
+		}
+		return list.list, nil
+	})
+	if err != nil || runs != 24 {
+		t.Fatalf("%d runs of 12 seconds in five minutes: %v", runs, err)
+	}
+	var table strings.Builder
+	err = PrintChanges(&table, changes)
+	if err == nil || !strings.HasSuffix(err.Error(), "noise: slower") || changes[0].Low > 1 || changes[2].Low < 1 {
+		t.Errorf("got %v, and\n%s", err, &table)
+	}
+}

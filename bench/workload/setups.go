@@ -1,0 +1,44 @@
+package workload
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"os"
+	"path/filepath"
+)
+
+// The same workloads run on a secured server and on one with followers, so that the price of each can be seen.
+
+// securedArgs start a server that speaks only TLS, and asks each client for its certificate.
+var securedArgs = []string{"--ServerUrl=https://127.0.0.1:0"}
+
+// credentialsIn returns those of the first administrator of the secured server with its data in dir.
+func credentialsIn(dir string) (*tls.Config, error) {
+	text, err := os.ReadFile(filepath.Join(dir, "certificates", "admin.pem"))
+	if err != nil {
+		return nil, err
+	}
+	pair, err := tls.X509KeyPair(text, text)
+	settings := &tls.Config{RootCAs: x509.NewCertPool(), Certificates: []tls.Certificate{pair}, ServerName: "127.0.0.1"}
+	settings.RootCAs.AppendCertsFromPEM(text)
+	return settings, err
+}
+
+// followed is a database on the first of three nodes. Clients use that one only, and do not wait for the others.
+type followed struct {
+	*httpDatabase
+	nodes *nodes
+}
+
+func startFollowed(s Server, dir string, orders Orders) (Database, error) {
+	n := &nodes{server: s, dir: dir, orders: orders}
+	if err := n.start(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
+	return &followed{httpDatabase: n.on(0, replicatedName), nodes: n}, nil
+}
+
+func (f *followed) Settle() error { return f.nodes.Settle() }
+
+func (f *followed) Close() error { return f.nodes.Close() }

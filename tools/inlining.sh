@@ -1,0 +1,20 @@
+#!/usr/bin/env bash
+# Reports whether the compiler can inline each function in tools/inlined.txt, and fails if it cannot. One more statement may take a function over the
+# compiler's budget, and nothing else would tell.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+listed() { grep -v '^#' tools/inlined.txt; }
+report=$(go build -gcflags='-m=2 -dwarf=false' $(listed | awk '{print "./" $1}' | sort -u) 2>&1 | grep -E ': (can|cannot) inline ' | cut -c1-300)
+failed=0
+while read -r package function; do
+	line=$(grep -E "$package/[^/]+\.go:" <<<"$report" | grep -F -e "can inline $function with" -e "cannot inline $function:" | head -n 1 || true)
+	case $line in
+	*": can inline "*) printf '%-28s %-24s %s\n' "$package" "$function" "$(grep -oE 'cost [0-9]+' <<<"$line" | head -n 1) of 80" ;;
+	*)
+		echo "$package $function is not inlined: ${line:-there is no such function}" >&2
+		failed=1
+		;;
+	esac
+done < <(listed)
+exit $failed
