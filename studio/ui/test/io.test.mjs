@@ -32,6 +32,24 @@ const painted = (page) =>
   });
 
 suite("the I/O timeline", () => {
+  test("names the cause of the longest write stalls", async (t) => {
+    const studio = await Studio.open(t, { sample: true });
+    const page = await studio.page("#/db/Northwind/io");
+    const Text = "x".repeat(1000);
+    const Commands = Array.from({ length: 20_000 }, (_, i) => ({ Type: "PUT", Id: `notes/${i}`, Document: { Text } })); // far more than 10 ms of work
+    await studio.call("POST", "/databases/Northwind/bulk_docs", { Commands });
+    const { Stalls } = await studio.call("GET", "/databases/Northwind/debug/perf-metrics");
+    assert.ok(Stalls.some((s) => s.Size > 20_000_000));
+    const row = page
+      .getByRole("table", { name: "Longest write stalls" })
+      .getByRole("row")
+      .filter({ hasText: /\d MB|\d MiB/ });
+    await row.first().getByRole("button").click();
+    await page.waitForURL(/at=/);
+    assert.match(await row.first().innerText(), /Large transaction|Flush|Sync|New journal|Index|Data file growth/);
+    await accessible(page);
+  });
+
   test("draws what the disk was asked, each event at its time", async (t) => {
     const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
     const page = await studio.page("#/db/Northwind/io?span=20");

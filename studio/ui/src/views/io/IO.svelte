@@ -19,6 +19,7 @@
   import { Timeline } from "../../lib/timeline.svelte";
   import { draw, LANE, lanes } from "./draw";
   import { COUNTED, figures, under } from "./figures";
+  import Stalls from "./Stalls.svelte";
   import { parse, Recording, titleOf, TYPES, type Environment, type Event } from "./recording";
 
   const NEAR = 2; // pixels around the pointer
@@ -205,6 +206,9 @@
         </tbody>
       </table>
     </Sideways>
+    {#if db && !file}
+      {#key db}<Stalls {db} show={(start, length) => line.show(start + length * 3, length * 5)} />{/key}
+    {/if}
     <Sideways>
       <table class="plain">
         <thead>

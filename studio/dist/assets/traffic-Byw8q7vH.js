@@ -1,1 +1,0 @@
-import{gt as e}from"./index-BHT0sTlE.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};

@@ -1,0 +1,81 @@
+<!-- The commits of the last minutes that held up writes longest, and what the server saw go on meanwhile. -->
+<script lang="ts">
+  import { untrack } from "svelte";
+
+  import Sideways from "../../components/Sideways.svelte";
+  import { of } from "../../lib/api";
+  import { bytes, clock, count, duration, instant } from "../../lib/format";
+  import { Polled } from "../../lib/polled.svelte";
+
+  interface Stall {
+    Start: string;
+    Duration: number;
+    Commands: number;
+    Size: number;
+    Cause: string;
+    Index?: string;
+  }
+
+  let { db, show }: { db: string; show: (start: number, duration: number) => void } = $props();
+
+  const CAUSES: Record<string, [name: string, why: string]> = {
+    Flush: ["Flush", "The disk was writing the data file."],
+    Sync: ["Sync", "The disk was syncing a file."],
+    NewJournal: ["New journal", "The next journal file was being prepared."],
+    Index: ["Index", "The disk was writing an index."],
+    Disk: ["Slow disk", "Nothing else in this database used the disk. Check other databases and programs."],
+    FileGrowth: ["Data file growth", "The file system was allocating space."],
+    Backpressure: ["Backpressure", "Writes came faster than they could be flushed."],
+    LargeTransaction: ["Large transaction", "Smaller batches let other writes through sooner."],
+    GarbageCollection: ["Garbage collection", "A collection ran during the commit."],
+    CPU: ["CPU", "The writes were running, or waiting for a CPU."],
+  };
+
+  const stalls = new Polled<{ Stalls: Stall[] }>(untrack(() => of(db, "debug/perf-metrics"))); // the parent makes a new one for another database
+</script>
+
+<Sideways>
+  <table class="plain" aria-label="Longest write stalls">
+    <thead>
+      <tr>
+        <th>Longest write stalls</th><th>Likely cause</th><th class="number">Writes</th><th class="number">Size</th><th class="number">
+          Time
+        </th>
+      </tr>
+    </thead>
+    <tbody>
+      {#each stalls.value?.Stalls ?? [] as stall, i (i)}
+        {@const [name, why] = CAUSES[stall.Cause] ?? [stall.Cause, ""]}
+        <tr>
+          <td><button class="link" onclick={() => show(instant(stall.Start), stall.Duration)}>{clock(instant(stall.Start))}</button></td>
+          <td class="cause">{stall.Index ? `${name} ${stall.Index}` : name} <span class="soft">{why}</span></td>
+          <td class="number">{count(stall.Commands)}</td>
+          <td class="number">{stall.Size ? bytes(stall.Size) : ""}</td>
+          <td class="number">{duration(stall.Duration)}</td>
+        </tr>
+      {:else}
+        <tr>
+          <td colspan="5" class="soft">
+            {stalls.value
+              ? "No commit took 10 ms or longer in the last 10 minutes."
+              : stalls.failure
+                ? "Stalls could not be loaded."
+                : "Loading…"}
+          </td>
+        </tr>
+      {/each}
+    </tbody>
+  </table>
+</Sideways>
+
+<style>
+  table {
+    margin-bottom: 12px;
+  }
+  .cause {
+    overflow-wrap: anywhere;
+  }
+  .cause span {
+    margin-left: 8px;
+  }
+</style>
