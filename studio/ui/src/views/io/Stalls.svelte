@@ -38,7 +38,7 @@
   <table class="plain" aria-label="Longest write stalls">
     <thead>
       <tr>
-        <th>Longest write stalls</th><th>Likely cause</th><th class="number">Writes</th><th class="number">Size</th><th class="number">
+        <th>Longest write stalls</th><th>Likely cause</th><th class="number">Requests</th><th class="number">Size</th><th class="number">
           Time
         </th>
       </tr>

@@ -1,1 +1,0 @@
-import{gt as e}from"./index-BxMT7XPf.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};
