@@ -98,6 +98,7 @@ func compare(args []string) error {
 	})
 
 	var all []measurement
+	var failed error // one subject must not cost the figures of the others
 	for round := range config.Rounds {
 		for i := range subjects {
 			s := subjects[(i+round)%len(subjects)]
@@ -107,13 +108,13 @@ func compare(args []string) error {
 				continue
 			}
 			if err != nil {
-				return fmt.Errorf("%s %s, round %d: %w", s.kind, s.name, round+1, err)
+				failed = errors.Join(failed, fmt.Errorf("%s %s, round %d: %w", s.kind, s.name, round+1, err))
 			}
 			all = append(all, got...)
 		}
 	}
 	figures, verdicts := medians(all), judge(all)
-	if err := report(figures, verdicts, config.JSON); err != nil || *history == "" {
+	if err := errors.Join(report(figures, verdicts, config.JSON), failed); err != nil || *history == "" {
 		return err
 	}
 	return compareWithHistory(os.Stderr, *history, *tolerance, *record, figures, verdicts)

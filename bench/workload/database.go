@@ -66,7 +66,7 @@ type Revising interface {
 // Followed is a Database that has copies.
 type Followed interface {
 	Database
-	// Settle returns when they have all orders, so that no workload pays for the one before.
+	// Settle returns when they have all orders, so that no workload pays for the one before. Loads and patches by query are timed until then.
 	Settle() error
 }
 

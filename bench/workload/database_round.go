@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -101,8 +102,9 @@ func (r *databaseRound) load(clients int, count uint64) (float64, error) {
 			all.Go(func() { failures[g] = c.Load(first+uint64(g)*part, part) })
 		}
 		all.Wait()
+		err := cmp.Or(firstError(failures), r.settle())
 		took = time.Since(began)
-		return firstError(failures)
+		return err
 	})
 	r.loaded = first + part*uint64(clients)
 	r.next.Store(r.loaded)

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"time"
@@ -76,7 +77,7 @@ func (r *databaseRound) whole(name string, do func() error) error {
 		return err
 	}
 	began := time.Now()
-	if err := do(); err != nil {
+	if err := cmp.Or(do(), r.settle()); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	r.add(name, "1/s", float64(r.next.Load())/time.Since(began).Seconds())

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 )
 
 // The same workloads run on a secured server and on one with followers, so that the price of each can be seen.
@@ -39,6 +40,26 @@ func startFollowed(s Server, dir string, orders Orders) (Database, error) {
 	return &followed{httpDatabase: n.on(0, replicatedName), nodes: n}, nil
 }
 
-func (f *followed) Settle() error { return f.nodes.Settle() }
+// Settle asks the first node only once: followers that have fallen far behind are fed slowly for as long as it has requests.
+func (f *followed) Settle() error {
+	first, err := lastEtagOf(f.httpDatabase)
+	if err != nil {
+		return err
+	}
+	return Until("the followers have all writes", func() bool {
+		b, _ := lastEtagOf(f.nodes.on(1, replicatedName))
+		c, _ := lastEtagOf(f.nodes.on(2, replicatedName))
+		return b == first && c == first
+	})
+}
+
+// lastEtagOf returns the number of a node's last write. All nodes come to the same, as no order is written twice between two calls of Settle.
+func lastEtagOf(d *httpDatabase) (string, error) {
+	var stats struct{ DatabaseChangeVector string }
+	err := d.json("GET", "/stats", "", &stats)
+	_, entry, _ := strings.Cut(stats.DatabaseChangeVector, ":")
+	etag, _, _ := strings.Cut(entry, "-")
+	return etag, err
+}
 
 func (f *followed) Close() error { return f.nodes.Close() }
