@@ -35,8 +35,8 @@ func bareWorkloads() []string {
 // mainWorkloads are those that are measured with TLS and with followers, too.
 func mainWorkloads() []string {
 	return []string{
-		workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128, workload.HTTPP99, workload.HTTPStall, workload.HTTPGet32, workload.HTTPFind32,
-		workload.HTTPBulk1, workload.HTTPBulk4, workload.HTTPIndex1M, workload.HTTPPatchAll,
+		workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128, workload.HTTPP99, workload.HTTPStall, workload.HTTPGet1, workload.HTTPGet32,
+		workload.HTTPFind1, workload.HTTPFind32, workload.HTTPBulk1, workload.HTTPBulk4, workload.HTTPIndex, workload.HTTPPatchAll,
 	}
 }
 

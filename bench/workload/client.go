@@ -53,9 +53,11 @@ func dial(host string) (*client, error) {
 }
 
 // secure has the client speak TLS from its first request on.
-func (c *client) secure(settings *tls.Config) {
-	c.conn = tls.Client(c.conn, settings)
-	c.in.Reset(c.conn)
+func (c *client) secure(settings *tls.Config) *tls.Conn {
+	conn := tls.Client(c.conn, settings)
+	c.conn = conn
+	c.in.Reset(conn)
+	return conn
 }
 
 func (c *client) close() { c.conn.Close() }

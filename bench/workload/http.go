@@ -103,11 +103,11 @@ func hostWith(address string, credentials *tls.Config) (string, error) {
 	return hostOf(address)
 }
 
-// dial leaves a handshake to the first request.
+// dial includes the handshake, which no workload should count.
 func (d *httpDatabase) dial() (*client, error) {
 	c, err := dial(d.host)
 	if err == nil && d.tls != nil {
-		c.secure(d.tls)
+		err = c.secure(d.tls).Handshake()
 	}
 	return c, err
 }

@@ -42,9 +42,16 @@ func wantManyAsOne(t fatalHelper, view btree.View, keys []string) {
 	}
 }
 
-// BenchmarkLookups is the worked exercise of docs/engine-speed.md: finding the 25 IDs of a page of results among five million, in four steps.
+// BenchmarkLookups is the worked exercise of docs/engine-speed.md: finding the 25 IDs of a page of results in four steps, in a tree that fits into the processor's cache and in one that does not.
 func BenchmarkLookups(b *testing.B) {
-	const all, onPage = 5_000_000, 25
+	for _, all := range []int{20_000, 5_000_000} {
+		b.Run(fmt.Sprint("ids=", all), func(b *testing.B) { benchLookups(b, all) })
+	}
+}
+
+func benchLookups(b *testing.B, all int) {
+	b.Helper()
+	const onPage = 25
 	tree := btree.New(&slicePages{pages: make([][]byte, 3)}, btree.State{})
 	var key []byte
 	for i := range all {
