@@ -6,7 +6,7 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 var (
 	ByWholeKeys = func(n node, from int, key []byte) (int, bool, bool) { return n.bisect(from, n.count(), key) }
 	ByProbes    = node.search
-	ByHalving   = node.searchCached
+	ByHalving   = node.halve
 )
 
 // Has is Get with one way for branches and one for leaves, in a sound tree.
@@ -20,4 +20,16 @@ func (v View) Has(key []byte, inBranch, inLeaf func(node, int, []byte) (int, boo
 	n, _ := load(v.pages, no, page.Leaf)
 	_, found, _ := inLeaf(n, 0, key)
 	return found
+}
+
+// halve is one halving by itself.
+func (n node) halve(from int, key []byte) (i int, found, ok bool) {
+	var h halving
+	if !h.begin(n, from, key) {
+		return 0, false, false
+	}
+	for h.left > 1 {
+		h.step(headBehind(h.p, h.middle(), h.skip))
+	}
+	return h.end(key)
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // halving is a search by heads that looks at as few entries as there can be, and has no branch that depends on a key: the processor guesses nothing wrong, and can
-// work on several of them at once. It is the quickest on a page that is in the cache, and on many pages together; for one page that is not, see search.
+// work on many of them at once. Alone it is slower than bisect, whose guesses load the next entry early; see BenchmarkLookups.
 type halving struct {
 	p    *[page.SizeBytes]byte
 	want uint64 // the head of the key, behind skip
@@ -57,16 +57,4 @@ func (h *halving) end(key []byte) (i int, found, ok bool) {
 		return lo, order == 0, ok
 	}
 	return n.bisect(lo+1, n.count(), key)
-}
-
-// searchCached is search on a page that is in the processor's cache.
-func (n node) searchCached(from int, key []byte) (i int, found, ok bool) {
-	var h halving
-	if !h.begin(n, from, key) {
-		return 0, false, false
-	}
-	for h.left > 1 {
-		h.step(headBehind(h.p, h.middle(), h.skip))
-	}
-	return h.end(key)
 }

@@ -138,7 +138,7 @@ func (n node) child(i int) (page.No, bool) {
 
 // childFor returns the position of the child in whose range key lies.
 func (n node) childFor(key []byte) (i int, ok bool) {
-	i, found, ok := n.searchCached(1, key) // the first entry stands below all keys; branches are few, and as a rule in the cache
+	i, found, ok := n.bisect(1, n.count(), key) // the first entry stands below all keys; branches are few, and as a rule in the cache
 	if !found {
 		i--
 	}

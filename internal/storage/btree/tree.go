@@ -164,7 +164,7 @@ func (t *Tree) enter(no page.No, key []byte) (leaf node, i int, found bool, err 
 	}
 	var ok bool
 	if no == t.cached[0] || no == t.cached[1] {
-		i, found, ok = leaf.searchCached(0, key)
+		i, found, ok = leaf.bisect(0, leaf.count(), key)
 	} else {
 		i, found, ok = leaf.search(0, key)
 		t.cached = [2]page.No{no, t.cached[0]}
