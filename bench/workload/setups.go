@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 )
 
 // The same workloads run on a secured server and on one with followers, so that the price of each can be seen.
@@ -40,7 +41,9 @@ func startFollowed(s Server, dir string, orders Orders) (Database, error) {
 	return &followed{httpDatabase: n.on(0, replicatedName), nodes: n}, nil
 }
 
-// Settle asks the first node only once: followers that have fallen far behind are fed slowly for as long as it has requests.
+// settlePause keeps Settle below the 20 requests a second from which a node feeds a follower that has fallen far behind only slowly. Any of them may be the mentor.
+const settlePause = 90 * time.Millisecond
+
 func (f *followed) Settle() error {
 	first, err := lastEtagOf(f.httpDatabase)
 	if err != nil {
@@ -49,7 +52,11 @@ func (f *followed) Settle() error {
 	return Until("the followers have all writes", func() bool {
 		b, _ := lastEtagOf(f.nodes.on(1, replicatedName))
 		c, _ := lastEtagOf(f.nodes.on(2, replicatedName))
-		return b == first && c == first
+		if b == first && c == first {
+			return true
+		}
+		<-time.After(settlePause)
+		return false
 	})
 }
 
