@@ -274,6 +274,39 @@ func TestTask_SavesOnRequest(t *testing.T) {
 	})
 }
 
+// A node that is alone claims only when somebody needs a term. Others wait for that claim, but no longer than they want to.
+func TestTerm_CanBeGivenUpBehindAnotherClaim(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(t, state.ObserverVersion, "A")
+		held := make(chan *job.Task, 1)
+		g.start([]job.Job{{Name: printing, Place: job.OneNode, Plan: func(o job.Options, _ []byte) (job.Plan, error) {
+			return job.Plan{Pass: func(ctx context.Context) (int64, error) { held <- o.Task; <-ctx.Done(); return 0, nil }}, nil
+		}}}, `{}`)
+		task := <-held
+		g.nodes["A"].connect(false, true)
+		terms := make(chan uint64, 2)
+		for range cap(terms) {
+			go func() {
+				term, err := task.Term(t.Context())
+				if err != nil {
+					t.Error(err)
+				}
+				terms <- term
+			}()
+		}
+		synctest.Wait()
+		ctx, cancel := context.WithTimeout(t.Context(), electionTimeout/2)
+		defer cancel()
+		if _, err := task.Term(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want the end of the context", err)
+		}
+		g.nodes["A"].connect(true, true)
+		if one, other := <-terms, <-terms; one == 0 || one != other {
+			t.Errorf("got the terms %d and %d, want one for both", one, other)
+		}
+	})
+}
+
 // Expiration runs on one node, all tell its lag, and it costs no entries while there is nothing to do.
 func TestExpiration_IsATask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

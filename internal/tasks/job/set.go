@@ -60,7 +60,8 @@ func newSet(table []Job, o Options) *Set {
 func (s *Set) newWork(j *Job, name state.TaskName) *work {
 	w := &work{job: j, name: name, o: s.o, cancel: func() {}, state: State{Name: name.Name, Place: j.Place}}
 	if j.Place == OneNode {
-		w.o.Task = &Task{name: name, o: &s.o, claims: s.claims, saves: s.saves, confirmed: &s.confirmed, moved: make(chan struct{}, 1), stop: func() {}}
+		w.o.Task = &Task{name: name, o: &s.o, claims: s.claims, saves: s.saves, confirmed: &s.confirmed, stop: func() {}}
+		w.o.Task.moved, w.o.Task.claiming = make(chan struct{}, 1), make(chan struct{}, 1)
 	}
 	return w
 }

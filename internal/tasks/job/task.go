@@ -23,7 +23,8 @@ type Task struct {
 	confirmed *confirmation
 	etag      atomic.Uint64 // of the definition that the passes serve; 0: the cluster's state has none
 
-	claiming sync.Mutex // held while Term claims, so that passes and saves get the same term
+	// claiming holds an element while Term claims, so that passes and saves get the same term. It is no mutex, as a claim can take seconds, and who waits for it may give up.
+	claiming chan struct{}
 
 	mu       sync.Mutex // guards what follows
 	term     uint64     // that this process has claimed; 0: none
@@ -143,11 +144,16 @@ func (t *Task) fence() error {
 // Term returns the fencing number for an effect that must happen once: that of each later owner is higher, and the place of the effect refuses lower ones. It needs cluster
 // version 2, to which it raises a node that is alone. Errors: *FencedError, and those of the cluster.
 func (t *Task) Term(ctx context.Context) (uint64, error) {
-	t.claiming.Lock()
-	defer t.claiming.Unlock()
-	t.mu.Lock()
-	term, after := t.term, t.known
-	t.mu.Unlock()
+	if term, _ := t.terms(); term != 0 {
+		return term, nil
+	}
+	select {
+	case t.claiming <- struct{}{}:
+		defer func() { <-t.claiming }()
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
+	term, after := t.terms()
 	if term != 0 {
 		return term, nil
 	}
@@ -168,6 +174,12 @@ func (t *Task) Term(ctx context.Context) (uint64, error) {
 	defer t.mu.Unlock()
 	t.term, t.known = term, term
 	return term, nil
+}
+
+func (t *Task) terms() (claimed, known uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.term, t.known
 }
 
 // Save returns when the cluster has the position, so that no later owner repeats what is before it. It costs no entry if a save has that already. Errors are those of Term.
