@@ -171,5 +171,12 @@ func wantedParts() []string {
 	return list
 }
 
-// tail returns the end of a long text.
-func tail(text string) string { return text[max(0, len(text)-6000):] }
+// tail returns the end of a long text. Of a seed that hangs it returns the goroutines that keep virtual time from passing.
+func tail(text string) string {
+	if found := undurable.FindAllString(text, -1); found != nil {
+		text = strings.Join(found, "\n") + "\nVirtual time stands still while these run, or wait for a mutex whose holder waits for time to pass."
+	}
+	return text[max(0, len(text)-6000):]
+}
+
+var undurable = regexp.MustCompile(`(?m)^goroutine \d+ \[[^(\n]*synctest bubble \d+\]:\n(?:.+\n)+`)

@@ -2,7 +2,8 @@
 //
 // Goroutines in a bubble of testing/synctest depend on what the Go runtime draws at random: the order of timers that are due together, of ready
 // cases of a select, and of maps. They also depend on the real clock, by which the scheduler interrupts a goroutine, and by which a mutex hands over to who has waited
-// long. The overlay draws chance inside a bubble from a sequence that begins anew with each bubble, and takes the clock out of both decisions.
+// long; and on addresses, which differ from run to run. The overlay draws chance inside a bubble from a sequence that begins anew with each bubble, and takes the clock and
+// the addresses out of these decisions.
 // The product is built without it.
 package main
 
@@ -86,6 +87,10 @@ func (b *synctestBubble) draw() uint64 {
 	{"context/context.go", "children map[canceler]struct{} // set to nil by the first cancel call\n", "children map[canceler]struct{}\n\torder []canceler\n"},
 	{"context/context.go", "\t\t\tp.children[child] = struct{}{}\n", "\t\t\tp.children[child] = struct{}{}\n\t\t\tp.order = append(p.order, child)\n"},
 	{"context/context.go", "\tfor child := range c.children {\n", "\tfor _, child := range c.order {\n\t\tif _, ok := c.children[child]; !ok {\n\t\t\tcontinue\n\t\t}\n"},
+	// A select starts the timers of its channels in the order in which those were made, likewise. That order decides which of two timers fires first.
+	{"runtime/chan.go", "\tlock mutex\n}\n", "\tlock mutex\n\tserial uintptr\n}\n\nvar channelsMade atomic.Uintptr\n"},
+	{"runtime/chan.go", "\tc.dataqsiz = uint(size)\n", "\tc.dataqsiz = uint(size)\n\tc.serial = channelsMade.Add(1)\n"},
+	{"runtime/select.go", "sortkey() uintptr {\n\treturn uintptr(unsafe.Pointer(c))\n", "sortkey() uintptr {\n\treturn c.serial\n"},
 	// Nobody loses the processor for having it long, or for a system call that takes long.
 	{"runtime/proc.go", "func retake(now int64) uint32 {\n", "func retake(now int64) uint32 {\n\tif now != 0 {\n\t\treturn 0\n\t}\n"},
 	{"runtime/proc.go", "if pp.schedtick%61 == 0 && !sched.runq.empty() {", "if false {"},
