@@ -12,28 +12,34 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// A flush of 3 MiB is due, and each of its writes takes 2 ms. While small commits come it takes its time, but not when anything speaks against that.
+// A flush of three writes is due, and each takes 2 ms. While small commits come it takes its time, but not when anything speaks against that.
 func TestFlush_RestsWhileCommitsComeAndNobodyWaits(t *testing.T) {
-	if storagetest.InMemory().Encryption != nil {
-		t.Skip("encrypted pages are written 8 MiB at a time")
-	}
+	t.Run("plain", func(t *testing.T) { testRests(t, 1, func() *storage.Encryption { return nil }) })
+	t.Run("encrypted", func(t *testing.T) {
+		testRests(t, 8, func() *storage.Encryption { return storagetest.Encryption(0, 1) })
+	})
+}
+
+// testRests has flushes that write so many MiB at a time.
+func testRests(t *testing.T, mib int, encryption func() *storage.Encryption) {
+	t.Helper()
 	small := func(env *storage.Env, step int) error { return put(env, "small", fmt.Sprint(step)) }
 	f := func(name string, wantRest bool, meanwhile func(env *storage.Env, step int) error) {
 		synctest.Test(t, func(t *testing.T) {
 			opts := storagetest.InMemory()
-			opts.ManualFlush, opts.FlushAboveBytes = false, 3<<20
+			opts.ManualFlush, opts.FlushAboveBytes, opts.Encryption = false, int64(3*mib)<<20, encryption()
 			opts.FS = &storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, bytes int) error {
 				if name == dataFile && bytes > 512<<10 {
-					<-time.After(2 * time.Millisecond)
+					<-time.After(2 * time.Millisecond / time.Duration(mib))
 				}
 				return nil
 			}}
 			env := storagetest.NewEnvWith(t, opts)
 			defer env.MustClose(t)
 			before := env.Stats().Flushes
-			must(t, put(env.Env, "large", strings.Repeat("x", 1<<20)))
+			must(t, put(env.Env, "large", strings.Repeat("x", mib<<20)))
 			must(t, env.Update(func(tx *storage.WriteTx) error {
-				for i := range 36 {
+				for i := range 36 * mib {
 					putIn(t, tx, fmt.Sprint(i), strings.Repeat("x", 60<<10))
 				}
 				return nil
@@ -51,7 +57,7 @@ func TestFlush_RestsWhileCommitsComeAndNobodyWaits(t *testing.T) {
 	f("small commits", true, small)
 	f("no commits", false, func(*storage.Env, int) error { return nil })
 	f("much is changed", false, func(env *storage.Env, step int) error {
-		return put(env, fmt.Sprint("more", step), strings.Repeat("x", 60<<10))
+		return put(env, fmt.Sprint("more", step), strings.Repeat("x", mib*60<<10))
 	})
 	f("memory is short", false, func(env *storage.Env, step int) error {
 		if step == 10 {
