@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/documents/changes"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -19,7 +20,8 @@ type Index struct {
 	log     *slog.Logger
 	program *program
 	env     *storage.Env
-	begun   time.Time // when it was made
+	totals  *inverted.TotalCache // of env
+	begun   time.Time            // when it was made
 
 	openedAt  int64 // nanoseconds since 1970
 	openError error // why env is nil

@@ -9,6 +9,7 @@ import (
 	"path"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -74,7 +75,7 @@ func (s *Set) openParts(x *Index, sp spec, o storage.Options) (err error) {
 			x.env = nil
 		}
 	}()
-	x.env = env
+	x.env, x.totals = env, &inverted.TotalCache{}
 	if err = x.recognise(sp); err != nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func (x *Index) outlive(ctx context.Context, err error) (more bool) {
 
 // openSinkAgain forgets what was gathered: what a sink knows after a transaction that failed is not to be trusted.
 func (x *Index) openSinkAgain() (err error) {
-	x.sink, err = x.program.openSink(x.env)
+	x.sink, err = x.program.openSink(x.env, x.totals)
 	return err
 }
 

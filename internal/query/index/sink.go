@@ -34,13 +34,17 @@ func (s rowSink) flush(_ context.Context, tx *storage.WriteTx, _ *batch) error {
 }
 
 // openSink returns the sink of an index with this program.
-func (p *program) openSink(env *storage.Env) (s sink, err error) {
+func (p *program) openSink(env *storage.Env, totals *inverted.TotalCache) (s sink, err error) {
 	err = env.View(func(tx *storage.ReadTx) error {
 		writer, err := inverted.NewWriter(tx, p.options)
+		if err != nil {
+			return err
+		}
+		writer.Cache(totals, tx)
 		if s = (rowSink{writer}); p.groups != nil {
 			s = &groupSink{groups: p.groups(), results: writer, aliases: p.aliases, output: p.output, lists: p.lists}
 		}
-		return err
+		return nil
 	})
 	return s, err
 }

@@ -151,6 +151,7 @@ func (x *Index) look() (*Reading, error) {
 		tx.Close()
 		return nil, err
 	}
+	r.Rows.Cache(x.totals, tx)
 	r.IndexedAt = r.progress.indexedAt
 	r.Etag = x.etag(tx)
 	return r, nil

@@ -70,3 +70,16 @@ func Counts(stored []byte) map[uint32]int {
 	}
 	return all
 }
+
+// EagerTotalCache returns one that serves an index of any size.
+func EagerTotalCache() *TotalCache { return &TotalCache{eager: true} }
+
+// KnowsTotal says whether r would not have to count the rows.
+func (r *Reader) KnowsTotal(q Equal) bool {
+	f, err := r.Field(q.Field)
+	if f == nil || err != nil {
+		return false
+	}
+	_, ok := r.totals.find(keyOfTerm(f.number, f.appendSought(nil, q.Value)), r.at)
+	return ok
+}

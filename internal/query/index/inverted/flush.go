@@ -15,6 +15,7 @@ import (
 // flush is the memory of one Flush, which the next one uses again.
 type flush struct {
 	w   *Writer
+	tx  storage.TxID
 	err error // the first one; the steps after it do nothing
 
 	fields, ids, rows, terms *btree.Tree
@@ -53,6 +54,9 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 	f.compareRows()
 	f.writeRows()
 	f.writeTerms()
+	if f.err == nil {
+		w.totals.open(tx)
+	}
 	w.arena, w.docs, w.records = w.arena[:0], w.docs[:0], w.records[:0]
 	err := f.err
 	if cap(w.arena) > keptBytesMax {
@@ -62,7 +66,7 @@ func (w *Writer) Flush(tx *storage.WriteTx) error {
 }
 
 func (f *flush) begin(w *Writer, tx *storage.WriteTx) {
-	f.w, f.err = w, nil
+	f.w, f.tx, f.err = w, tx.ID(), nil
 	for name, tree := range map[string]**btree.Tree{fieldsName: &f.fields, idsName: &f.ids, rowsName: &f.rows, termsName: &f.terms} {
 		if f.err == nil {
 			*tree, f.err = tx.WriteTree(name)

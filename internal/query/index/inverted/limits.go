@@ -21,6 +21,10 @@ const (
 	// PatternBytesMax bounds a regular expression. Matching takes time in proportion to the pattern times the text.
 	PatternBytesMax = 1000
 
+	// totalSlots is how many totals an index with totalRowsMin rows or more remembers: 64 KiB, and the terms. In a smaller one counting costs less than a lookup in a tree.
+	totalSlots   = 4096
+	totalRowsMin = 16 * blockRows
+
 	// termBytesMax is the longest term that stands in keys as a whole. Longer ones are cut, and compared in the rows that have them.
 	termBytesMax = 256
 )

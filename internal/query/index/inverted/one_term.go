@@ -32,14 +32,30 @@ func (s *search) oneTerm(q *Request) (*Result, error) {
 		return nil, err
 	}
 	key := keyOfTerm(f.number, term)
-	result := &Result{search: s, likely: q.Likely, term: key, rows: s.rowsAt(key)}
+	total, err := s.totalAt(key)
+	if err != nil {
+		return nil, err
+	}
+	return &Result{Total: total, search: s, likely: q.Likely, term: key, rows: s.rowsAt(key)}, s.spend(lookCost)
+}
+
+// totalAt returns how many rows have the term whose keys begin with key.
+func (s *search) totalAt(key []byte) (int, error) {
+	rows, ok := s.totals.find(key, s.at)
+	if ok {
+		return rows, nil
+	}
+	blocks := 0
 	for b, err := range s.blocksAt(key) {
 		if err != nil {
-			return nil, err
+			return 0, err
 		}
-		result.Total += countOf(b.rows)
+		rows, blocks = rows+countOf(b.rows), blocks+1
 	}
-	return result, s.spend(lookCost)
+	if blocks > 1 { // unique values would push out those that cost
+		s.totals.keep(key, s.at, rows)
+	}
+	return rows, nil
 }
 
 // rowsArePlain says that no row is boosted, and none stands for the same document as another one unless that is wanted.

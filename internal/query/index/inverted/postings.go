@@ -98,6 +98,9 @@ func oneIsNone(n int) int {
 
 // writeBlocks changes the rows of the term that prefix ends with.
 func (f *flush) writeBlocks(prefix []byte, changes []change) {
+	if len(changes) > 0 {
+		f.w.totals.current().change(prefix, f.tx)
+	}
 	for len(changes) > 0 && f.err == nil {
 		block, n := changes[0].block(), 1
 		for n < len(changes) && changes[n].block() == block {

@@ -12,6 +12,9 @@ import (
 type Reader struct {
 	fields, ids, rows, terms btree.View
 	size                     uint32 // all rows have numbers below it
+
+	totals *totalTable // nil: each one is counted
+	at     storage.TxID
 }
 
 // NewReader returns a Reader of the index that tx sees, which may be empty.

@@ -24,6 +24,8 @@ type Writer struct {
 	docs    []pending // in the order of the calls
 	records []span
 
+	totals *TotalCache // may be nil
+
 	parser jsondoc.Parser
 	words  words
 	flush  flush
@@ -73,6 +75,7 @@ func (w *Writer) Cut(part *Writer) *Writer {
 	part.arena, w.arena = w.arena, part.arena
 	part.docs, w.docs = w.docs, part.docs
 	part.records, w.records = w.records, part.records
+	part.totals = w.totals
 	part.byNumber, part.known = slices.Clip(w.byNumber), len(w.byNumber) // fields are saved by w, which may still change them
 	return part
 }
