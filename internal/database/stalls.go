@@ -34,7 +34,7 @@ const (
 	CauseProcessor    Cause = "CPU" // commands ran, or waited for a processor
 )
 
-// stallLog keeps the longest stalls of the last minutes.
+// stallLog keeps the longest stalls of each of the last minutes, so that shorter ones take the place of those that expire.
 type stallLog struct {
 	mu      sync.Mutex // guards longest
 	longest []Stall    // the longest first
@@ -46,7 +46,7 @@ func (db *DB) Stalls() []Stall {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expire(db.options.Now())
-	return slices.Clone(l.longest)
+	return slices.Clone(l.longest[:min(len(l.longest), stallsMax)])
 }
 
 // noteStall keeps a batch that is among the longest. throttled says that it had to make room.
@@ -129,7 +129,20 @@ func (l *stallLog) hasRoom(run BatchRun) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expire(run.Start)
-	return len(l.longest) < stallsMax || l.longest[stallsMax-1].Duration < run.Duration
+	last := l.nthOfMinute(stallsMax, run.Start)
+	return last < 0 || l.longest[last].Duration < run.Duration
+}
+
+// nthOfMinute returns the place of the nth longest stall that began in the same minute as at; -1 if there are fewer.
+func (l *stallLog) nthOfMinute(n int, at time.Time) int {
+	for i := range l.longest {
+		if l.longest[i].Start.Unix()/60 == at.Unix()/60 {
+			if n--; n == 0 {
+				return i
+			}
+		}
+	}
+	return -1
 }
 
 func (l *stallLog) add(s Stall) {
@@ -137,7 +150,9 @@ func (l *stallLog) add(s Stall) {
 	defer l.mu.Unlock()
 	l.longest = append(l.longest, s)
 	slices.SortStableFunc(l.longest, func(a, b Stall) int { return cmp.Compare(b.Duration, a.Duration) })
-	l.longest = l.longest[:min(len(l.longest), stallsMax)]
+	if extra := l.nthOfMinute(stallsMax+1, s.Start); extra >= 0 {
+		l.longest = slices.Delete(l.longest, extra, extra+1)
+	}
 }
 
 func (l *stallLog) expire(now time.Time) {

@@ -60,8 +60,14 @@ func TestStalls_NameWhatWentOn(t *testing.T) {
 		if got := db.Stalls(); len(got) != 10 || got[3].Cause != database.CauseDisk || got[3].Duration != 20*time.Millisecond {
 			t.Errorf("the ten longest: %+v", got)
 		}
-		if <-time.After(11 * time.Minute); len(db.Stalls()) > 0 {
-			t.Errorf("after eleven minutes: %+v", db.Stalls())
+		<-time.After(5 * time.Minute)
+		slow(12 * time.Millisecond)
+		must(t, db.Do(t.Context(), put("g", `{}`)))
+		if <-time.After(6 * time.Minute); len(db.Stalls()) != 1 || db.Stalls()[0].Duration != 12*time.Millisecond {
+			t.Errorf("when the longer ones have expired: %+v", db.Stalls())
+		}
+		if <-time.After(5 * time.Minute); len(db.Stalls()) > 0 {
+			t.Errorf("eleven minutes after the last one: %+v", db.Stalls())
 		}
 	})
 }
