@@ -8,7 +8,6 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,7 +44,7 @@ func newHandler(o Options, list []route) *handler {
 		stop: o.Stop,
 		logs: o.Logs, traffic: newTraffic(), begun: time.Now(), figures: figures{times: times},
 		server: o.Server, executor: o.Server.Executor(), now: o.Now, log: o.Logger, list: list, router: newRouter(list), bulkKinds: bulkKinds(),
-		pace: livePace, sockets: make(chan struct{}, socketsMax), contract: newContract(list, publicVersion(o.Server)),
+		pace: livePace, configuring: make(chan struct{}, 1), sockets: make(chan struct{}, socketsMax), contract: newContract(list, publicVersion(o.Server)),
 		room: newBodyRoom(o.Server.MemoryLimit().Bytes), hosts: newHostGuard(o.Server.Config()),
 		texts: newTextRoom(o.Server.MemoryLimit().Bytes), answers: newAnswerRoom(o.Server.MemoryLimit().Bytes), stall: o.Server.Config().StalledClientAfter,
 	}
@@ -68,10 +67,10 @@ type handler struct {
 	begun    time.Time
 
 	logs    *logbook.Book
-	logging logConfiguration // what was said of it; guarded by configuring
+	logging atomic.Pointer[logConfiguration] // what was said of it; nil: nothing
 
 	pace        pace          // of feeds
-	configuring sync.Mutex    // held while a part of a configuration is changed
+	configuring chan struct{} // holds an element while a part of a configuration is changed
 	sockets     chan struct{} // an element for each WebSocket that is open
 	room        *bodyRoom     // for those that are parsed
 	texts       *bodyRoom     // for those that are received

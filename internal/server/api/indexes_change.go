@@ -74,8 +74,10 @@ func (h *handler) changeDefinitions(r *request, names []string, change func(*ind
 	if len(names) == 0 {
 		return &invalidError{what: "property IndexNames", want: "at least one name"}
 	}
-	h.configuring.Lock()
-	defer h.configuring.Unlock()
+	if err := h.beginConfiguring(r); err != nil {
+		return err
+	}
+	defer h.endConfiguring()
 	var static []*index.Definition
 	automatic := map[string]json.RawMessage{}
 	for _, name := range names {

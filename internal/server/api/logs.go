@@ -23,9 +23,10 @@ type logConfiguration struct {
 
 // getLogConfiguration tells what is logged.
 func (h *handler) getLogConfiguration(r *request) error {
-	h.configuring.Lock()
-	c := h.logging
-	h.configuring.Unlock()
+	var c logConfiguration
+	if said := h.logging.Load(); said != nil {
+		c = *said
+	}
 	for _, mode := range logbook.Modes() {
 		if h.logs.Level() <= mode.Level {
 			c.CurrentMode = mode.Name
@@ -57,12 +58,11 @@ func (h *handler) postLogConfiguration(r *request) error {
 	if !ok {
 		return &invalidError{what: "property Mode", value: in.Mode, want: "None, Operations or Information"}
 	}
-	h.configuring.Lock()
-	h.logging = logConfiguration{RetentionSize: in.RetentionSize, Compress: in.Compress}
+	said := &logConfiguration{RetentionSize: in.RetentionSize, Compress: in.Compress}
 	if in.RetentionTime != nil {
-		h.logging.RetentionTime = *in.RetentionTime
+		said.RetentionTime = *in.RetentionTime
 	}
-	h.configuring.Unlock()
+	h.logging.Store(said)
 	h.logs.SetLevel(level)
 	r.noContent()
 	return nil

@@ -21,8 +21,10 @@ func (h *handler) postTimeSeriesConfiguration(r *request) error {
 	if err != nil {
 		return err
 	}
-	h.configuring.Lock()
-	defer h.configuring.Unlock()
+	if err := h.beginConfiguring(r); err != nil {
+		return err
+	}
+	defer h.endConfiguring()
 	return h.putSeriesConfiguration(r, c)
 }
 
@@ -96,8 +98,10 @@ func (h *handler) changeCollection(r *request, change func(*timeseries.Collectio
 
 // changeSeriesConfiguration changes the configuration as it is. Requests of this node do so one after the other.
 func (h *handler) changeSeriesConfiguration(r *request, change func(*timeseries.Configuration) error) error {
-	h.configuring.Lock()
-	defer h.configuring.Unlock()
+	if err := h.beginConfiguring(r); err != nil {
+		return err
+	}
+	defer h.endConfiguring()
 	record, ok := h.server.Cluster().State().Database(r.dbName)
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.dbName}
