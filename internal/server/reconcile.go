@@ -103,7 +103,8 @@ func (s *Server) forget(before, next *directory) {
 				next.forgotten = map[string]*unit{}
 			}
 			next.forgotten[name] = u
-			if before.forgotten[name] != u {
+			if !u.forgotten {
+				u.forgotten = true
 				s.units.Go(func() {
 					<-u.ended
 					u.closeDatabase(s)
@@ -123,7 +124,7 @@ func nextUnit(record *state.Database, u *unit, work *offlineWork) (next *unit, i
 		}
 		work.done <- err
 	}
-	if u == nil || aimOf(u.record) != aimOf(record) || u.mayWorkLater() || u.isBack() {
+	if u == nil || u.forgotten || aimOf(u.record) != aimOf(record) || u.mayWorkLater() || u.isBack() {
 		return newUnit(record, u), true
 	}
 	return u, false

@@ -59,7 +59,9 @@ type unit struct {
 
 	unread bool // the copy could not be opened to hand over its writes
 
-	closing sync.Once
+	forgotten bool // it is closed or being closed, as the State did not name it; only who publishes directories looks
+
+	closing atomic.Bool
 	closed  chan struct{} // closed when closeOpen has done its work
 
 	writing chan struct{} // holds an element while the cluster's transactions are being written
@@ -160,20 +162,22 @@ func (u *unit) closeDatabase(s *Server) {
 }
 
 // closeOpen closes what the settled unit has opened, if anything, and who works on it before that. Only the first call does so; others wait for it.
-func (u *unit) closeOpen() (err error) {
-	u.closing.Do(func() {
-		defer close(u.closed)
-		if u.db != nil {
-			u.external.close()
-			u.links.Close()
-			u.feeds.Close()
-			u.hub.Close()
-			u.jobs.Close()
-			u.backups.Close()
-			err = u.db.Close()
-		}
-	})
-	return err
+func (u *unit) closeOpen() error {
+	if u.closing.Swap(true) {
+		<-u.closed
+		return nil
+	}
+	defer close(u.closed)
+	if u.db == nil {
+		return nil
+	}
+	u.external.close()
+	u.links.Close()
+	u.feeds.Close()
+	u.hub.Close()
+	u.jobs.Close()
+	u.backups.Close()
+	return u.db.Close()
 }
 
 func (u *unit) isClosed() bool {
