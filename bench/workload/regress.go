@@ -99,7 +99,7 @@ func PrintChanges(w io.Writer, changes []Change) error {
 		switch {
 		case c.Slower():
 			verdict, slower = "SLOWER", append(slower, c.Name)
-		case c.Low > 1:
+		case c.Low > 1 && c.Ratio > 1+slowerMin:
 			verdict = "faster"
 		}
 		fmt.Fprintf(table, "%s\t%.2f\t%.2f to %.2f\t%d\t%s\t\n", c.Name, c.Ratio, c.Low, c.High, c.Pairs, verdict)
