@@ -7,6 +7,8 @@
 //
 // Workers of a subscription follow its owner meanwhile (workers_test.go), and must miss nothing. failovers_test.go has a story of its own, in which the owner is lost again and again, and etl_test.go one for the owner of an ETL task.
 //
+// Virtual time stands still while a goroutine waits for a mutex. So a lock that is held while its holder waits for a timer or another node must be a channel.
+//
 // Each seed runs in a process of its own, on one processor. The same seed does the same each time, if the Go runtime leaves nothing to chance: "make simulation" builds the tests with the overlay of
 // the command repeatable. Without it a seed is only a beginning.
 package simulation
