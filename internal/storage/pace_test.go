@@ -16,6 +16,9 @@ import (
 func TestFlush_RestsWhileCommitsComeAndNobodyWaits(t *testing.T) {
 	t.Run("plain", func(t *testing.T) { testRests(t, 1, func() *storage.Encryption { return nil }) })
 	t.Run("encrypted", func(t *testing.T) {
+		if testing.Short() {
+			t.Skip("takes 200 MiB, and the short suite has to fit a small machine: see make unit")
+		}
 		testRests(t, 8, func() *storage.Encryption { return storagetest.Encryption(0, 1) })
 	})
 }
