@@ -88,7 +88,8 @@ func sharedDatabases(now *state.State, tag string) (held, leaving []string) {
 func (s *Server) unreachable(ctx context.Context) map[string]bool {
 	away := map[string]bool{}
 	for _, p := range s.cluster.Peers(ctx) {
-		away[p.Tag] = !p.Connected && p.Err != nil
+		// Err alone may be old: followers do not try again to send each other the log. Unreached also knows of gossip.
+		away[p.Tag] = !p.Connected && p.Err != nil && p.Unreached != nil
 	}
 	return away
 }
