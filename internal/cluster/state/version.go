@@ -15,7 +15,8 @@ const (
 	SubscriptionsVersion = 3
 	BackupsVersion       = 4 // backup schedules and restores
 	OngoingVersion       = 5 // ongoing tasks and connection strings
-	NewestVersion        = OngoingVersion
+	DurabilityVersion    = 6 // replication and restore formats that protect acknowledged writes
+	NewestVersion        = DurabilityVersion
 )
 
 // ClusterVersion returns the version that the cluster has switched to.
