@@ -85,7 +85,7 @@ var allCommands = []state.Command{
 
 // A build stops at the switch to a cluster version that it does not know, because it cannot read the entry. One that knows the version can.
 func TestProposal_ToRaiseTheVersionStopsOlderBuilds(t *testing.T) {
-	for to, want := range map[int]string{state.ObserverVersion: `"Version":1,`, state.SubscriptionsVersion: `"Version":3,`, state.OngoingVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion)} {
+	for to, want := range map[int]string{state.ObserverVersion: `"Version":1,`, state.SubscriptionsVersion: `"Version":3,`, state.NewestVersion: fmt.Sprintf(`"Version":%d,`, state.NewestVersion)} {
 		text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: state.RaiseVersion{To: to}})
 		if err == nil {
 			_, err = cluster.DecodeProposal(text)
