@@ -183,6 +183,9 @@ func open(o Options, environment storage.Options) (*DB, error) {
 		store: bundle.New(bundle.Options{NodeTag: o.NodeTag, DatabaseID: o.DatabaseID, Now: o.Now, Rand: o.Rand, Compression: packer}),
 		queue: newWriteQueue(o.Name, cmp.Or(o.BatchBytesMax, batchBytesMax)),
 	}
+	if err := env.View(func(tx *storage.ReadTx) error { return db.store.ResumeEpoch(tx) }); err != nil {
+		return nil, errors.Join(fmt.Errorf("open database %q: %w", o.Name, err), packer.Close(), env.Close())
+	}
 	db.patches = patch.Runner{Engine: o.Scripts, Store: db.store, Limits: o.ScriptLimits, Now: o.Now}
 	db.indexes = index.Open(o.indexes(db))
 	db.cleaner.open(db)
@@ -203,7 +206,8 @@ func (db *DB) Close() error {
 // Name returns the name the database was created with.
 func (db *DB) Name() string { return db.name }
 
-// ID returns the id of this copy of the database: 22 characters of base64, as in change vectors.
+// ID returns the ID of this replica: 22 characters of base64. Change vectors have this ID, or that
+// of one of the replica's epochs.
 func (db *DB) ID() string { return db.id }
 
 // GroupID returns the id of the database that this is a copy of.

@@ -131,8 +131,8 @@ func (r *retry) lacks(e changevector.Entry) bool {
 	if !slices.Contains(r.others, e.Tag) {
 		return false
 	}
-	if have := r.known.Etag(e.Tag, e.DatabaseID); have > 0 {
-		return have < e.Etag
+	if r.known.Latest(e.Tag, e.DatabaseID).Etag > 0 {
+		return !r.known.Includes(e)
 	}
 	// If the node is known under another ID, the entry is of the database from which the document was imported.
 	return !slices.ContainsFunc(r.known, func(k changevector.Entry) bool { return k.Tag == e.Tag })

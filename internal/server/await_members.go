@@ -31,11 +31,11 @@ func (s *Server) AwaitMembers(ctx context.Context, name string, at changevector.
 	if u.err != nil {
 		return 0, u.err
 	}
-	switch tag, id := u.db.Store().Owner(); at.DatabaseID {
+	switch _, id := u.db.Store().Owner(); at.DatabaseID {
 	case id:
 	case "":
-		at.Tag, at.DatabaseID = tag, id
 		err = u.db.View(func(tx *storage.ReadTx) (err error) { at.Etag, err = u.db.Store().LastEtag(tx); return err })
+		at.Tag, at.DatabaseID = u.db.Store().Owner()
 	default:
 		err = u.db.AwaitKnown(ctx, changevector.Vector{at})
 	}

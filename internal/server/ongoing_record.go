@@ -136,7 +136,7 @@ func (s *Server) withoutConnections(d *state.Database, of connection.Type, named
 		switch wasKept := before[name] != nil && agrees(value.Raw(), before[name]); {
 		case exists && err != nil:
 			return nil, err
-		case !exists && (err != nil || wasKept || !s.hasOngoing()):
+		case !exists && (err != nil || wasKept || !s.hasVersion(state.OngoingVersion)):
 			kept[name] = value.Raw()
 		default:
 			*brought = append(*brought, c)
@@ -148,10 +148,10 @@ func (s *Server) withoutConnections(d *state.Database, of connection.Type, named
 	return state.MustMarshal(kept), nil
 }
 
-// hasOngoing tells whether the cluster has the version for connection strings, or gets it by itself.
-func (s *Server) hasOngoing() bool {
+// hasVersion reports whether the cluster has a version, or is a single node that may raise it by itself.
+func (s *Server) hasVersion(version int) bool {
 	limit := s.config.Cluster.VersionMax
-	return s.cluster.State().ClusterVersion() >= state.OngoingVersion || s.cluster.IsAlone() && (limit == 0 || limit >= state.OngoingVersion)
+	return s.cluster.State().ClusterVersion() >= version || s.cluster.IsAlone() && (limit == 0 || limit >= version)
 }
 
 // agrees tells whether JSON that was sent back says nothing else than what was shown. Clients with typed records drop the members that they do not know, and add their defaults.

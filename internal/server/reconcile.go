@@ -73,6 +73,7 @@ func (s *Server) follow(ctx context.Context, decided *state.State, work *offline
 		key := state.Key(record.Name)
 		u, isNew := nextUnit(record, cmp.Or(before.units[key], before.forgotten[key]), work)
 		if isNew {
+			u.existed = before.units == nil
 			started = append(started, u)
 		} else {
 			u.follow(s, decided, record)

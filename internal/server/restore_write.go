@@ -185,7 +185,12 @@ func (c *inherit) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err != nil || last == 0 {
 		return err
 	}
-	return store.Learn(tx, changevector.Vector{}.With(c.tag, last, c.replicaID))
+	made, err := store.Made(tx)
+	if err != nil {
+		return err
+	}
+	epochs := made.OfReplica(c.tag, c.replicaID)
+	return store.Learn(tx, epochs.With(c.tag, last, epochs.Latest(c.tag, c.replicaID).DatabaseID))
 }
 
 // SizeBytes implements database.Command.

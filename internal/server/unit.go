@@ -57,6 +57,8 @@ type unit struct {
 	failures failureCounters
 	history  history
 
+	existed bool // the replica was on this node when the server started, or has been open since
+
 	unread bool // the copy could not be opened to hand over its writes
 
 	forgotten bool // it is closed or being closed, as the State did not name it; only who publishes directories looks
@@ -151,6 +153,7 @@ func (u *unit) closeBefore(s *Server) {
 	}
 	<-u.before.ended
 	u.before.closeDatabase(s)
+	u.existed = u.before.record.ID == u.record.ID && (u.before.existed || u.before.db != nil)
 	u.before = nil // it may be forgotten, with all before it
 }
 
@@ -210,6 +213,7 @@ func (u *unit) open(ctx context.Context, s *Server) {
 	u.links = replication.New(replication.Options{
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: u.keysOutside(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, HeldTombstonesMax: s.config.HeldTombstonesMax, Filled: func(from replication.Member) { u.filled(s, from) },
 		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return u.mentoring(s, tag) },
+		Epochs: u.epochOptions(s),
 	})
 	u.hub = u.newHub(s)
 	u.etl = u.newETL(s)

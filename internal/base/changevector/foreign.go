@@ -78,7 +78,7 @@ func (v Vector) Version() Vector {
 		version = append(version, e)
 	}
 	slices.SortFunc(version, func(a, b Entry) int { return cmp.Or(compareOwners(a, b), cmp.Compare(b.Etag, a.Etag)) })
-	return slices.CompactFunc(version, func(a, b Entry) bool { return compareOwners(a, b) == 0 })
+	return slices.CompactFunc(version, func(a, b Entry) bool { return compareOwners(a, b) == 0 }).Compact()
 }
 
 // CompareVersions says how the writes in a stand to those in b.

@@ -33,8 +33,16 @@ func (o Order) String() string {
 	return [...]string{"equal", "before", "after", "conflict"}[o]
 }
 
-// Compare says how a stands to b. A missing entry counts as etag 0.
+// Compare returns the order of a relative to b. A missing entry counts as etag 0, unless it is an
+// epoch that newer ones imply.
 func Compare(a, b Vector) Order {
+	if a.epochsOfOneReplica() >= EpochsMax || b.epochsOfOneReplica() >= EpochsMax {
+		return compareCompacted(a, b)
+	}
+	return compareEntries(a, b)
+}
+
+func compareEntries(a, b Vector) Order {
 	less, more := false, false
 	for len(a) > 0 || len(b) > 0 {
 		var x, y int64
@@ -56,6 +64,10 @@ func Compare(a, b Vector) Order {
 		less = less || x < y
 		more = more || x > y
 	}
+	return orderOf(less, more)
+}
+
+func orderOf(less, more bool) Order {
 	switch {
 	case less && more:
 		return Conflict
@@ -68,7 +80,10 @@ func Compare(a, b Vector) Order {
 }
 
 // Merge returns the least vector that is neither before a nor before b: the greater etag of each entry.
-func Merge(a, b Vector) Vector {
+func Merge(a, b Vector) Vector { return Union(a, b).Compact() }
+
+// Union is Merge for a caller that needs every entry, even those of epochs that newer ones imply.
+func Union(a, b Vector) Vector {
 	merged := make(Vector, 0, max(len(a), len(b)))
 	for len(a) > 0 && len(b) > 0 {
 		switch c := compareOwners(a[0], b[0]); {

@@ -55,22 +55,21 @@ func (s *Store) Receive(tx *storage.WriteTx, f *Foreign) error {
 	if err := s.checkSizes(tx, began); err != nil {
 		return err
 	}
-	_, id := s.Owner()
-	return s.Learn(tx, changevector.Vector{}.With(changevector.ReceivedTag, last, id))
+	return s.Learn(tx, changevector.Vector{}.With(changevector.ReceivedTag, last, s.WriterID()))
 }
 
 func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 	if docstore.IsHiLo(a.Owner) {
 		return s.RaiseHiLo(tx, a.ID, a.Data)
 	}
-	last, err := s.LastEtag(tx)
+	next, err := s.NextEtag(tx)
 	if err != nil {
 		return err
 	}
-	_, id := s.Owner()
+	id := s.WriterID()
 	item, vector := a.Item, a.vector
 	if !planted.Is(planted.ReceiveUnmarked) {
-		vector = vector.With(changevector.ReceivedTag, last+1, id)
+		vector = vector.With(changevector.ReceivedTag, next, id)
 	}
 	if a.Kind == Revisions {
 		state, ok, err := s.VectorOfState(tx, a.ID, a.vector)
@@ -89,7 +88,7 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 		}
 	}
 	item.ChangeVector, item.arrives = vector.String(), true
-	if a.Kind == Revisions && len(item.ChangeVector) > ForeignVectorBytesMax && vector.Etag(changevector.ReceivedTag, id) > last {
+	if a.Kind == Revisions && len(item.ChangeVector) > ForeignVectorBytesMax && vector.Etag(changevector.ReceivedTag, id) >= next {
 		return &VectorSizeError{ID: a.Owner}
 	}
 	if a.Kind.isPart() {

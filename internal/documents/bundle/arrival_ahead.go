@@ -17,6 +17,7 @@ import (
 type bounds struct {
 	has     changevector.Vector // a version
 	own     string
+	ownLast int64 // no write of this replica has a higher etag, not even a lost one
 	vouched []string
 }
 
@@ -26,7 +27,12 @@ func (b *bounds) isAhead(e changevector.Entry) bool {
 	case changevector.HolderTag:
 		return false
 	case changevector.ForeignTag:
-		return e.Etag > limit && (e.DatabaseID == b.own || slices.Contains(b.vouched, e.DatabaseID))
+		// A write of an epoch that has ended may have been lost here, and cannot hide a later one.
+		if changevector.SameReplica(e.DatabaseID, b.own) {
+			return e.Etag > b.ownLast || e.DatabaseID == b.own && e.Etag > limit
+		}
+		isVouched := slices.ContainsFunc(b.vouched, func(id string) bool { return changevector.SameReplica(id, e.DatabaseID) })
+		return isVouched && e.Etag > b.has.Latest(e.Tag, e.DatabaseID).Etag
 	default:
 		return e.Etag > limit && limit > 0 && b.vouched != nil
 	}
@@ -55,8 +61,11 @@ func (s *Store) credible(tx storage.Tx, f *Foreign) ([]Arrival, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := bounds{has: changevector.Merge(known, made).Version(), vouched: f.Vouched}
-	_, b.own = s.Owner()
+	next, err := s.NextEtag(tx)
+	if err != nil {
+		return nil, err
+	}
+	b := bounds{has: changevector.Merge(known, made).Version(), own: s.WriterID(), ownLast: next - 1, vouched: f.Vouched}
 	list := make([]Arrival, 0, len(f.Arrivals))
 	for _, a := range f.Arrivals {
 		i := slices.IndexFunc(a.writes, b.isAhead)
@@ -72,7 +81,7 @@ func (s *Store) credible(tx storage.Tx, f *Foreign) ([]Arrival, error) {
 			if len(a.vector.Version()) > 0 {
 				list = append(list, a)
 			}
-		case !f.Trims || a.writes[i].DatabaseID != b.own: // counters have sums up to those writes. Of this copy they are surely made up, and left out
+		case !f.Trims || !changevector.SameReplica(a.writes[i].DatabaseID, b.own): // counters have sums up to those writes. Of this copy they are surely made up, and left out
 			return nil, &AheadError{ID: a.Owner, Entry: a.writes[i]}
 		}
 	}

@@ -167,7 +167,7 @@ func (w *seriesWrite) append(entries []timeseries.Entry) {
 
 func (w *seriesWrite) increment(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
-		out, err := w.store.series.Increment(w.tx, w.at, w.store.replica, entries)
+		out, err := w.store.series.Increment(w.tx, w.at, w.store.writerName(), entries)
 		w.take(out, err, changes.Put, extent(entries))
 	}
 }

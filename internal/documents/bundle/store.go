@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/documents/attachment"
@@ -17,7 +18,7 @@ type Options = docstore.Options
 // Store is the documents of one database and what belongs to them. What it has from docstore are the documents alone.
 type Store struct {
 	*docstore.Store
-	replica     string // tag of this node and id of the database
+	replica     string // the last result of writerName
 	series      *seriesstore.Store
 	blobs       *blob.Store
 	attachments *attachment.Store
@@ -38,5 +39,16 @@ func New(o Options) *Store {
 	o.Parts = s
 	s.Store = docstore.New(o)
 	s.series = seriesstore.New(s.TakeEtag)
+	s.counters.SetWriter(s.writerName)
 	return s
+}
+
+// writerName returns the tag and ID under which this replica adds to counters and incremental time
+// series. Only the writer may call it.
+func (s *Store) writerName() string {
+	if id := s.WriterID(); !strings.HasSuffix(s.replica, id) {
+		tag, _ := s.Owner()
+		s.replica = tag + "-" + id
+	}
+	return s.replica
 }

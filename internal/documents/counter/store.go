@@ -16,16 +16,21 @@ import (
 
 // Store is the counters of one database.
 type Store struct {
-	copyID  string
-	groups  *table.Table
-	writing write // of the one writer
+	copyID   string
+	writerID func() string // see SetWriter
+	groups   *table.Table
+	writing  write // of the one writer
 }
 
 // New returns the store of a copy of a database; see Part.Copy.
 func New(copyID string) *Store {
 	invariant.Assert(copyID != "", "counters need to know whose they are")
-	return &Store{copyID: copyID, groups: newGroups()}
+	return &Store{copyID: copyID, writerID: func() string { return copyID }, groups: newGroups()}
 }
+
+// SetWriter sets the function that names the part which Do adds to, for a replica whose ID can
+// change. The caller sets it before the first write.
+func (s *Store) SetWriter(id func() string) { s.writerID = id }
 
 // Act is what is done to a counter.
 type Act uint8
@@ -87,13 +92,13 @@ func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Ou
 		out.Counter = w.counter()
 		return out, nil
 	}
-	if total, _ := w.parts.Total(); op.Act == Increment && !w.parts.Fits(s.copyID, op.Value) {
+	if total, _ := w.parts.Total(); op.Act == Increment && !w.parts.Fits(s.writerID(), op.Value) {
 		return Outcome{}, &OverflowError{Name: w.name, Value: total, Delta: op.Value}
 	}
 	if err := w.stamp(stamp); err != nil {
 		return Outcome{}, err
 	}
-	w.apply(s.copyID, op)
+	w.apply(s.writerID(), op)
 	out.Exists, out.Changed, out.Counter = w.parts.Live(), true, w.counter()
 	return out, w.put(s, tx)
 }

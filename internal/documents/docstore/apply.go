@@ -158,7 +158,7 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 	case w.conflicted, in.Arrives && order == changevector.Conflict && w.isMadeAnew(in.Sender, vector, p.previous):
 		return taken
 	case !w.exists && (!w.wasDeleted || !in.Arrives && Contains(settled, p.previous)): // others may have forgotten the tombstone
-		if known, err := w.store.isKnown(w.tx, w.state.etag, vector); known && !in.Arrives || err != nil {
+		if known, err := w.store.isKnown(w.tx, vector); known && !in.Arrives || err != nil {
 			w.err = err
 			return plan{} // it was here, and was deleted
 		}
@@ -435,7 +435,7 @@ func (w *write) stampApplied() {
 	if w.err != nil {
 		return
 	}
-	if w.state.etag == 0 {
+	if w.state.isNew() {
 		if w.err = markTracked(w.tx); w.err != nil {
 			return
 		}

@@ -89,7 +89,7 @@ func (s *Store) putRevisionExactly(tx *storage.WriteTx, in *RestoredRevision) er
 	w.lookFor(in.ID)
 	w.settleCollection()
 	w.stripGiven()
-	if w.err == nil && w.state.etag == 0 {
+	if w.err == nil && w.state.isNew() {
 		w.err = markTracked(tx)
 	}
 	if w.err == nil {

@@ -68,7 +68,7 @@ func appendEtagID(dst []byte, prefix string, etag int64, tag string) []byte {
 
 // FreeID completes prefix to an id as Put would if it came after skip other writes, and which no document has.
 func (s *Store) FreeID(tx storage.Tx, prefix string, skip int) (string, error) {
-	state, err := readState(tx)
+	state, err := s.stateForWrite(tx)
 	if err != nil {
 		return "", err
 	}

@@ -31,11 +31,11 @@ func (s *Store) Known(tx storage.Tx) (changevector.Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	last, err := s.LastEtag(tx)
-	if err != nil || last == 0 {
+	written, err := s.Written(tx)
+	if err != nil || len(written) == 0 {
 		return known, err
 	}
-	return known.With(s.tag, last, s.databaseID), nil
+	return changevector.Merge(known, written), nil
 }
 
 func vectorAt(tx storage.Tx, key []byte) (changevector.Vector, error) {
@@ -55,12 +55,9 @@ func vectorAt(tx storage.Tx, key []byte) (changevector.Vector, error) {
 }
 
 // isKnown tells whether this copy has all writes in v, or had them.
-func (s *Store) isKnown(tx storage.Tx, last int64, v changevector.Vector) (bool, error) {
-	known, err := vectorAt(tx, knownKey)
-	if err != nil {
-		return false, err
-	}
-	return Contains(known.With(s.tag, last, s.databaseID), v), nil
+func (s *Store) isKnown(tx storage.Tx, v changevector.Vector) (bool, error) {
+	known, err := s.Known(tx)
+	return err == nil && Contains(known, v), err
 }
 
 // Learn notes that this copy has all that v says. It never forgets anything.
@@ -69,11 +66,9 @@ func (s *Store) Learn(tx *storage.WriteTx, v changevector.Vector) error {
 	if err != nil {
 		return err
 	}
-	var more changevector.Vector
-	for _, e := range v {
-		if e.Tag != s.tag || e.DatabaseID != s.databaseID {
-			more = append(more, e)
-		}
+	more, err := s.withoutOwnWrites(tx, v)
+	if err != nil {
+		return err
 	}
 	if err := s.succeed(tx, more); err != nil {
 		return err
@@ -92,6 +87,3 @@ func addVector(tx *storage.WriteTx, key []byte, before, more changevector.Vector
 	}
 	return tree.Put(key, merged.AppendText(nil))
 }
-
-// Owner returns the entry of this copy in change vectors: its tag and id.
-func (s *Store) Owner() (tag, databaseID string) { return s.tag, s.databaseID }

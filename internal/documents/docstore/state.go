@@ -12,6 +12,9 @@ type state struct {
 	vector []byte // of the database, in a page
 }
 
+// isNew reports whether the store has never been written.
+func (st *state) isNew() bool { return len(st.vector) == 0 }
+
 // readState reads the state that tx sees; of a new store it is zero.
 func readState(tx storage.Tx) (state, error) {
 	tree, ok := tx.Tree(storeTree)
@@ -40,6 +43,7 @@ func (s *Store) writeState(tx *storage.WriteTx, buf []byte, st state) ([]byte, e
 	if buf, err = s.appendVector(buf, st.vector, st.etag); err != nil {
 		return buf, err
 	}
+	s.epochs.publish()
 	return buf, tree.Put(stateKeyBytes[:], buf)
 }
 

@@ -235,7 +235,8 @@ func (s *Store) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
 	case step.Kind == StepWritten:
 		return s.decodeDocument(tx, &step.row, "")
 	case !step.hasRow:
-		return Document{ID: step.id, Etag: step.Etag, ChangeVector: changevector.Vector{}.With(s.tag, step.Etag, s.databaseID).String()}, nil
+		tag, id := s.Owner()
+		return Document{ID: step.id, Etag: step.Etag, ChangeVector: changevector.Vector{}.With(tag, step.Etag, id).String()}, nil
 	}
 	return Document{
 		ID: string(step.field(fieldID)), Etag: step.Etag, ChangeVector: string(step.Vector()), LastModified: step.Time(), Collection: s.names.of(step.field(fieldCollection)),

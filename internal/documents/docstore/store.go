@@ -28,6 +28,7 @@ type Options struct {
 // the environment of the transaction that a method gets.
 type Store struct {
 	tag, databaseID string
+	epochs          epochs
 	now             func() time.Time
 	rand            *rand.Rand
 	documents       *table.Table
@@ -64,6 +65,7 @@ func New(o Options) *Store {
 		documents: newDocuments(), tombstones: newTombstones(), revisions: newRevisions(), conflicts: newConflicts(), removed: newRemoved(), parts: o.Parts,
 		compression: o.Compression,
 	}
+	s.epochs.resume(o.DatabaseID)
 	s.SetCompressionPolicy(nil)
 	s.SetConflictPolicy(nil)
 	return s

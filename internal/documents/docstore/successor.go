@@ -13,8 +13,9 @@ const formerEtagMax = 1 << 53
 
 // formerEtag returns the highest etag in v of an earlier copy with the tag of this one.
 func (s *Store) formerEtag(v changevector.Vector) (etag int64) {
+	_, id := s.Owner()
 	for _, e := range v {
-		if e.Tag == s.tag && e.DatabaseID != s.databaseID && e.Etag < formerEtagMax {
+		if e.Tag == s.tag && e.DatabaseID != id && e.Etag < formerEtagMax {
 			etag = max(etag, e.Etag)
 		}
 	}
@@ -28,7 +29,7 @@ func (s *Store) succeed(tx *storage.WriteTx, v changevector.Vector) error {
 		return nil
 	}
 	w := s.startWrite(tx, verbApply, Any())
-	if w.err == nil && w.state.etag == 0 {
+	if w.err == nil && w.state.isNew() {
 		w.err = markTracked(tx)
 	}
 	if former > w.state.etag {

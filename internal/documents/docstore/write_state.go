@@ -93,7 +93,7 @@ func (s *Store) startWrite(tx *storage.WriteTx, verb string, e Expected) *write 
 	w := &s.writing
 	w.reset()
 	w.store, w.tx, w.verb, w.expected, w.decision = s, tx, verb, e, Decision{}
-	w.state, w.err = readState(tx)
+	w.state, w.err = s.stateForWrite(tx)
 	return w
 }
 

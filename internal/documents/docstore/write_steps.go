@@ -189,7 +189,7 @@ func (w *write) stamp() {
 	if w.err != nil {
 		return
 	}
-	if w.state.etag == 0 {
+	if w.state.isNew() {
 		w.err = markTracked(w.tx)
 	}
 	w.state.etag++

@@ -72,7 +72,7 @@ func (p *position) awaitReach(ctx context.Context, db *database.DB, patience, mo
 // received returns a number that grows while what the replica lacks is arriving.
 func (p *position) received(tx storage.Tx, store *bundle.Store, known vector) (sum int64, err error) {
 	for _, e := range p.reach {
-		if has := known.Etag(e.Tag, e.DatabaseID); has < e.Etag {
+		if has := known.Etag(e.Tag, e.DatabaseID); !known.Includes(e) {
 			at, err := store.PositionOf(tx, e.DatabaseID)
 			if err != nil {
 				return 0, err
@@ -86,7 +86,7 @@ func (p *position) received(tx storage.Tx, store *bundle.Store, known vector) (s
 // retract has all delivered again that a replica may lack, and no cut covers.
 func (p *position) retract(known vector, replica string) {
 	p.beyond = slices.DeleteFunc(p.beyond, func(v vector) bool { return !docstore.Contains(known, only(v, p.reach)) })
-	p.read = slices.DeleteFunc(p.read, func(e changevector.Entry) bool { return e.DatabaseID != replica })
+	p.read = slices.DeleteFunc(p.read, func(e changevector.Entry) bool { return !changevector.SameReplica(e.DatabaseID, replica) })
 	p.reach = withoutZeros(changevector.Least(p.reach, known))
 }
 

@@ -61,7 +61,7 @@ func (p *position) append(dst []byte) (_ []byte, ok bool) {
 	for _, set := range sets {
 		for i, v := range set {
 			if entries += len(v); i == 0 || !sameReplicas(set[i-1], v) {
-				replicas = changevector.Merge(replicas, v)
+				replicas = changevector.Union(replicas, v)
 			}
 			if len(replicas) > changevector.EntriesMax || entries > entriesMax {
 				return nil, false

@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
@@ -113,6 +114,7 @@ func (m *model) run() {
 		{2, m.decide},
 		{4, m.applyDecision},
 		{2, m.skipEtags},
+		{5, m.startEpoch},
 		{1, m.keepConflicts},
 		{30, m.send},
 		{12, m.read},
@@ -188,6 +190,26 @@ func (m *model) skipEtags() {
 	must(m.t, err)
 	r.do(&database.Replicated{Source: "none", Known: changevector.Vector{}.With(r.tag, stats.Documents.LastEtag+2000, "predecessor00000000000")})
 }
+
+func (m *model) startEpoch() {
+	r := m.any()
+	m.note("epoch on %s", r.tag)
+	r.do(startEpoch(changevector.NewEpochID(r.ID(), m.rand)))
+}
+
+// startEpoch is the command that makes a replica write under another ID.
+type startEpoch string
+
+func (id startEpoch) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	written, err := store.Written(tx)
+	if err != nil {
+		return err
+	}
+	last := written.Latest(store.Owner())
+	return store.EndEpoch(tx, last, docstore.Epoch{ID: string(id), After: last.Etag + 1000})
+}
+
+func (startEpoch) SizeBytes() int { return 0 }
 
 func (m *model) keepConflicts() {
 	r, keeps := m.any(), m.rand.IntN(2) == 0

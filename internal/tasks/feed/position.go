@@ -131,7 +131,7 @@ func ChangeVector(text string) string {
 	l := limiter{top: slices.Clone(newest.done)}
 	for _, v := range newest.owed {
 		limit, _ := l.limit(v)
-		lower(newest.done, limit)
+		newest.done = newest.done.Lower(limit)
 	}
 	return withoutZeros(newest.done).String()
 }

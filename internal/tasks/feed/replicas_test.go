@@ -58,7 +58,7 @@ func newGroup(t testing.TB, size int) *group {
 func (g *group) newReplica(tag string, disk *memfs.FS) *replica {
 	g.made++
 	r := &replica{g: g, tag: tag, disk: disk, copied: map[*replica]int64{}, changed: make(chan struct{})}
-	r.open(fmt.Sprintf("replica%015d", g.made))
+	r.open(fmt.Sprintf("r%09d000000000000", g.made))
 	g.t.Cleanup(func() { r.Close() })
 	return r
 }
@@ -163,12 +163,14 @@ func (r *replica) send(to *replica, most int, relay bool) bool {
 			return true
 		}
 		isOwn := func(_ bundle.Change, v changevector.Vector) bool {
-			return v.Etag(r.tag, r.ID()) > theirs.Etag(r.tag, r.ID())
+			return !docstore.Contains(theirs, v.OfReplica(r.tag, r.ID()))
 		}
 		if !collect(&cmd.To.Own, isOwn) {
 			return
 		}
-		r.copied[to], cmd.Known = last, changevector.Vector{}.With(r.tag, last, r.ID())
+		r.copied[to] = last
+		cmd.Known, err = store.Written(tx)
+		must(t, err)
 		if relay && collect(&cmd.To.Relayed, func(c bundle.Change, v changevector.Vector) bool {
 			return c.IsLate() || !isOwn(c, v) && !docstore.Contains(theirs, v)
 		}) {

@@ -217,7 +217,7 @@ func (c *Cursor) oweConflicts(tx storage.Tx, w *waiting) (bool, error) {
 func (w *waiting) cut(known vector) cut {
 	done := slices.Clone(known)
 	for _, limit := range w.limits {
-		lower(done, limit)
+		done = done.Lower(limit)
 	}
 	owed := slices.DeleteFunc(w.owed, func(v vector) bool { return !docstore.Contains(done, v) || planted.Is(planted.ForgetOwed) })
 	return cut{done: withoutZeros(done), owed: versionsOf(owed), departures: !w.departures}

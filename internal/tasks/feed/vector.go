@@ -24,7 +24,7 @@ func (p *parser) parse(text []byte) (vector, error) {
 	}
 	v, err := changevector.Parse(string(text))
 	if v = v.Local(); err == nil && len(p.names)+len(v) <= namesMax {
-		p.names = changevector.Merge(p.names, v)
+		p.names = changevector.Union(p.names, v)
 	}
 	return v, err
 }

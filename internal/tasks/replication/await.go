@@ -39,7 +39,7 @@ func (s *Set) Await(ctx context.Context, at changevector.Entry, n int, counts fu
 func (l *link) has(at changevector.Entry) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.member.Replica == at.DatabaseID || l.known.Etag(at.Tag, at.DatabaseID) >= at.Etag
+	return changevector.SameReplica(l.member.Replica, at.DatabaseID) || l.known.Includes(at)
 }
 
 // confirm notes what the other side knows, and tells those who wait for it.

@@ -3,6 +3,8 @@ package replication
 import (
 	"slices"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // Behind is what another copy lacks of this one.
@@ -64,6 +66,21 @@ func (b *backlog) after(etag int64, now time.Time) Behind {
 	share := float64(etag-before.etag) / float64(next.etag-before.etag)
 	had := before.bytes + int64(share*float64(next.bytes-before.bytes))
 	return Behind{Items: newest.etag - etag, Bytes: max(0, newest.bytes-had), For: max(0, now.Sub(next.at))}
+}
+
+// behindLocked returns the backlog after an etag. Etags count the changes unless an epoch has begun
+// in between; then the documents and tombstones are counted instead.
+func (s *Set) behindLocked(etag int64) Behind {
+	behind := s.backlog.after(etag, s.o.Now())
+	if behind.Items >= epochGapMin {
+		behind.Items = 1 // The database may be closing.
+		_ = s.o.DB.View(func(tx *storage.ReadTx) error {
+			count, err := s.o.DB.Store().CountSteps(tx, "", true, false, etag, 0)
+			behind.Items = max(1, count)
+			return err
+		})
+	}
+	return behind
 }
 
 func compareMark(m mark, etag int64) int { return int(min(1, max(-1, m.etag-etag))) }

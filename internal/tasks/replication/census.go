@@ -61,6 +61,7 @@ func (l *link) greet(ctx context.Context, clear *transport.Conn) (conn *wire, th
 	}
 	open := Open{Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: l.set.o.Tag, Nonce: l.set.drawNonce(), bid: l.bid(0)}
 	open.Settled = changevector.Least(here.known, here.settled).String() // of what is still on its way here, this copy cannot tell whether it is there
+	open.Received = here.known.Latest(l.member.Tag, l.member.Replica).Etag
 	text, err := json.Marshal(open)
 	if err != nil {
 		return nil, there, false, err
@@ -73,6 +74,17 @@ func (l *link) greet(ctx context.Context, clear *transport.Conn) (conn *wire, th
 		return conn, there, false, err
 	}
 	conn.session += there.Nonce
+	known, err := parse(there.Known)
+	if err != nil {
+		return conn, there, false, err
+	}
+	if there.readFrom, err = l.set.epochs.verify(l.member, &there, known); err != nil {
+		return conn, there, false, err
+	}
+	l.set.epochs.noteTried(l.member.Replica)
+	if err := l.set.epochs.runFork(ctx); err != nil {
+		return conn, there, false, err
+	}
 	if there.Census {
 		if err := l.tellCensus(conn); err != nil {
 			return conn, there, false, err
@@ -169,7 +181,8 @@ func (l *link) holdBack(ctx context.Context, feed *database.Consumer) {
 }
 
 // enter counts a session of another copy that sends. From then on tombstones stay for it again.
-func (s *Set) enter(replica string) {
+// It reports whether that copy has another session.
+func (s *Set) enter(replica string) (hasOther bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sources[replica]++
@@ -178,6 +191,7 @@ func (s *Set) enter(replica string) {
 			l.note(func(st *LinkState) { st.Overdue = false })
 		}
 	}
+	return s.sources[replica] > 1
 }
 
 // leave ends enter.
@@ -226,6 +240,7 @@ func (l *link) resume(feed *database.Consumer, confirmed int64) {
 	feed.Abandon(false)
 	l.note(func(s *LinkState) {
 		s.Connected, s.Confirmed, s.Err, s.HeldBack, s.Overdue = true, confirmed, nil, 0, false
+		s.Durable, l.drained = 0, 0 // The peer may have been rolled back.
 	})
 }
 

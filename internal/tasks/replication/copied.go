@@ -52,8 +52,8 @@ func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, ch
 	complete = s.follows
 	for tag, l := range s.links {
 		l.mu.Lock()
-		if etag := l.known.Etag(tag, l.member.Replica); l.state.Connected && etag > 0 {
-			written = written.With(tag, etag, l.member.Replica)
+		if l.state.Connected {
+			written = changevector.Merge(written, l.known.OfReplica(tag, l.member.Replica))
 		}
 		complete = complete && l.state.Connected
 		l.mu.Unlock()

@@ -16,6 +16,10 @@ type destination struct {
 	Acknowledged         time.Time `json:",omitzero"`
 	MissedDeletes        bool      `json:",omitempty"`
 	Streams              []stream  // the one in use first
+
+	Marks     string `json:",omitempty"` // the high-water marks of its replicas, as one change vector
+	Rollbacks int    `json:",omitempty"` // how often it has lost changes; Streams and Marks count from the last time
+	Resent    int    `json:",omitempty"` // after which of those rollbacks it has caught up
 }
 
 // stream says how far a destination has what some paths allow.
@@ -67,6 +71,16 @@ func (d *destination) merge(other *destination) (changed bool) {
 	if other.MissedDeletes && !d.MissedDeletes {
 		d.MissedDeletes, changed = true, true
 	}
+	if other.Resent > d.Resent {
+		d.Resent, changed = other.Resent, true
+	}
+	if other.Rollbacks < d.Rollbacks {
+		return changed
+	}
+	if other.Rollbacks > d.Rollbacks {
+		d.Rollbacks, d.Streams, d.Marks, changed = other.Rollbacks, nil, "", true
+	}
+	changed = d.mergeMarks(other.Marks) || changed
 	for _, theirs := range other.Streams {
 		if mine := d.streamOf(theirs.Paths); mine != nil {
 			later(&mine.Began, theirs.Began)

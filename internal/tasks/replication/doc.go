@@ -7,6 +7,9 @@
 //
 // A replica that is being filled gets everything from one mentor (mentor.go, feeding.go), which slows down while it has clients (pacer.go).
 //
+// A replica whose files may have been rolled back starts an epoch before it writes (epoch.go, fork.go,
+// external_rollback.go; docs/adr/0106).
+//
 // Databases outside the group are met in sessions (Set.Exchange, external_session.go) with a half that sends (external_export.go, external_reader.go) and one that receives (external_import.go). How far each
 // destination is, all replicas know (outside.go), and hold tombstones for it (keeper.go). docs/adr/0101 says why so, docs/format/external-replication.md has the messages.
 //

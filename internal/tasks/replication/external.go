@@ -117,7 +117,7 @@ func (s *Set) Peers(link string) (list []PeerStatus) {
 	defer s.mu.Unlock()
 	for _, i := range gets {
 		if len(s.backlog.marks) > 0 {
-			list[i].Behind = s.backlog.after(list[i].Acknowledged, s.o.Now())
+			list[i].Behind = s.behindLocked(list[i].Acknowledged)
 		}
 	}
 	return list

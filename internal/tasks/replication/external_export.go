@@ -63,7 +63,7 @@ func (e *exporter) begin() error {
 		e.reader.offersUpto = last
 	}
 	e.count(func(p *peer) { e.reader.waiting, p.waiting = p.waiting, nil })
-	return nil
+	return e.beginResend(last)
 }
 
 // step sends what there is, and returns how long nothing more will be unless something happens.
@@ -96,7 +96,8 @@ func (e *exporter) noteProgress() {
 		safe = e.reader.at
 	}
 	copied, _, _ := e.set.Copied()
-	e.set.outside.advance(e.peer, e.out.Paths, stored, e.reader.reached(safe, copied))
+	e.set.outside.advance(e.exchange, stored, e.reader.reached(safe, copied))
+	e.endResend(safe)
 }
 
 // await takes the answers that have come. With a pause it first waits for one, or for a write.
@@ -140,6 +141,7 @@ func (e *exporter) take(a answer) error {
 	}
 	if a.Answered > e.heard.Answered {
 		e.set.outside.acknowledged(e.peer)
+		e.noteMark(a.Mark)
 	}
 	e.contents = slices.Delete(e.contents, 0, a.Answered-e.heard.Answered)
 	e.heard.Answered, e.heard.Stored, e.heard.Safe = a.Answered, min(a.Stored, e.sent), min(a.Safe, e.sent)

@@ -234,11 +234,11 @@ func FuzzForeignBatch(f *testing.F) {
 	}
 	source.MustClose()
 	f.Fuzz(func(t *testing.T, body []byte, keepsDeleted bool, place, key, from, data []byte) {
-		_, _, list, err := replication.DecodeForeign(body, &replication.Flow{PreventDeletions: keepsDeleted})
+		_, list, err := replication.DecodeForeign(body, &replication.Flow{PreventDeletions: keepsDeleted})
 		if len(list) == 1 && len(place) > 0 {
 			if r, _, notPart := row.Decode(list[0].Row); notPart == nil && r.Fields() == 5 {
 				list[0].Row = row.Append(nil, r.Kind(), place, key, r.Field(2), from, data)
-				_, _, list, err = replication.DecodeForeign(replication.BatchOf(list[0].Item), &replication.Flow{PreventDeletions: keepsDeleted})
+				_, list, err = replication.DecodeForeign(replication.BatchOf(list[0].Item), &replication.Flow{PreventDeletions: keepsDeleted})
 			}
 		}
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // The versions of the protocol between groups that this build speaks.
@@ -24,6 +25,7 @@ type hello struct {
 	Replica, Tag      string
 	Link              string     `json:",omitempty"`
 	Send, Receive     *allowance `json:",omitempty"`
+	Mark              *string    `json:",omitempty"` // the replica's high-water mark; nil from older builds
 }
 
 // allowance is a Flow as it travels.
@@ -39,12 +41,17 @@ func allowanceOf(f *Flow) *allowance {
 	return &allowance{Paths: f.Paths.List(), PreventDeletions: f.PreventDeletions}
 }
 
-func (s *Set) helloOf(o *Session) hello {
+func (s *Set) helloOf(o *Session) (hello, error) {
 	db := s.o.DB
+	var mark string
+	err := db.View(func(tx *storage.ReadTx) (err error) {
+		mark, err = s.highWaterMark(tx)
+		return err
+	})
 	return hello{
 		Oldest: protocolOldest, Newest: protocolNewest, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: s.o.Tag, Link: o.Link,
-		Send: allowanceOf(o.Send), Receive: allowanceOf(o.Receive),
-	}
+		Send: allowanceOf(o.Send), Receive: allowanceOf(o.Receive), Mark: &mark,
+	}, err
 }
 
 // terms are what two sides have agreed on.

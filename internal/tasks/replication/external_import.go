@@ -87,7 +87,11 @@ func (m *importer) run(ctx context.Context) error {
 func (m *importer) noteStored() error {
 	return m.set.o.DB.View(func(tx *storage.ReadTx) error {
 		last, err := m.set.o.DB.Store().LastEtag(tx)
+		if err != nil {
+			return err
+		}
 		m.uncopied = append(m.uncopied[:min(len(m.uncopied), 1)], uncopied{m.said.Stored, last})
+		m.said.Mark, err = m.set.highWaterMark(tx)
 		return err
 	})
 }
@@ -101,39 +105,40 @@ func (m *importer) noteCopied(copied int64) (isNews bool) {
 }
 
 // decodeForeign reads a batch from outside. Errors are *RefusedError.
-func decodeForeign(body []byte, allowed *Flow) (to int64, rows int, list []bundle.Arrival, err error) {
+func decodeForeign(body []byte, allowed *Flow) (h header, list []bundle.Arrival, err error) {
 	if n, _ := binary.Uvarint(body); n > foreignHeaderBytesMax {
-		return 0, 0, nil, refused("the header of a batch is too long")
+		return h, nil, refused("the header of a batch is too long")
 	}
 	h, items, err := decodeBatch(body)
 	if err != nil {
-		return 0, 0, nil, refused("%v", err)
+		return h, nil, refused("%v", err)
 	}
 	if h.To.Own <= 0 {
-		return 0, 0, nil, refused("a batch does not say where it ends")
+		return h, nil, refused("a batch does not say where it ends")
 	}
 	for i := range items {
 		a, ok, err := bundle.Inspect(items[i], allowed.PreventDeletions)
 		if err != nil {
-			return 0, 0, nil, refused("change of %q: %v", printable(a.Owner), err)
+			return h, nil, refused("change of %q: %v", printable(a.Owner), err)
 		}
 		if !allowed.Paths.Allows(a.Owner) {
-			return 0, 0, nil, refused("%q is outside the allowed paths", a.Owner)
+			return h, nil, refused("%q is outside the allowed paths", a.Owner)
 		}
 		if ok {
 			list = append(list, a)
 		}
 	}
-	return h.To.Own, len(items), list, nil
+	return h, list, nil
 }
 
 // take stores a batch.
 func (m *importer) take(ctx context.Context, body []byte) error {
-	to, rows, list, err := decodeForeign(body, m.in)
+	h, list, err := decodeForeign(body, m.in)
 	if err != nil {
 		return err
 	}
-	cmd := &database.Replicated{Source: m.source, To: bundle.Position{Own: to}, Foreign: &bundle.Foreign{Arrivals: list}}
+	m.noteMark(h.Mark)
+	cmd := &database.Replicated{Source: m.source, To: bundle.Position{Own: h.To.Own}, Foreign: &bundle.Foreign{Arrivals: list}}
 	cmd.Foreign.Delivered = m.set.outside.delivered(m.theirs.GroupID)
 	if m.isGuarded {
 		cmd.Foreign.Vouched = m.set.replicas()
@@ -153,9 +158,9 @@ func (m *importer) take(ctx context.Context, body []byte) error {
 	if err != nil {
 		return err
 	}
-	m.said.Stored = to
+	m.said.Stored = h.To.Own
 	m.count(func(p *peer) {
-		p.received.Rows, p.received.Bytes, p.lastReceived = p.received.Rows+int64(rows), p.received.Bytes+int64(len(body)), m.set.o.Now()
+		p.received.Rows, p.received.Bytes, p.lastReceived = p.received.Rows+int64(h.Items), p.received.Bytes+int64(len(body)), m.set.o.Now()
 	})
 	return nil
 }

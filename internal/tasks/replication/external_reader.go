@@ -27,6 +27,8 @@ type externalReader struct {
 	earlier  []covered // what was sent under other paths
 	at       int64
 
+	resendUpto int64 // see exporter.beginResend
+
 	waiting []moment // that at has not come to, the oldest first
 	passed  []moment // that it has
 	notedAt time.Time
@@ -66,6 +68,9 @@ func (r *externalReader) next() (b batch, err error) {
 		last, err := store.LastEtag(tx)
 		if err == nil {
 			err = r.note(tx, last)
+		}
+		if err == nil {
+			b.Mark, err = r.set.highWaterMark(tx)
 		}
 		if err != nil {
 			return err
@@ -114,7 +119,11 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 		if !r.wants(c) {
 			return item, false, nil
 		}
-		if item, ok, err = store.Outgoing(tx, *c, r.from, r.to); ok && len(item.Attachments) > 0 {
+		to := r.to
+		if c.Etag <= r.resendUpto {
+			to = "" // No group counts as a holder.
+		}
+		if item, ok, err = store.Outgoing(tx, *c, r.from, to); ok && len(item.Attachments) > 0 {
 			r.allowContents(&item)
 		}
 		return item, ok, err
@@ -252,9 +261,8 @@ func (a *ages) lookAhead(after int64) error {
 		if err != nil {
 			return err
 		}
-		tag, id := a.reader.set.o.DB.Store().Owner()
 		v, err := changevector.Parse(string(c.VectorText()))
-		if ticks, _ := c.Ticks(); err == nil && v.Etag(tag, id) == c.Etag {
+		if ticks, _ := c.Ticks(); err == nil && v.Latest(a.reader.set.o.DB.Store().Owner()).Etag == c.Etag {
 			a.nextEtag, a.nextMade = c.Etag, docrow.TimeOf(ticks)
 			return nil
 		}

@@ -21,6 +21,8 @@ type exchange struct {
 	o    Session
 	conn *transport.Conn
 	peer *peer
+	// rollbacks is the peer's count of rollbacks when the session began.
+	rollbacks int
 
 	answers chan answer  // for the exporter. Capacity: answersMax
 	work    chan message // for the importer. Capacity: underwayMax
@@ -41,6 +43,7 @@ type answer struct {
 	IsEmpty  bool     `json:",omitempty"` // in the first answer: it has no documents
 	Wants    []string `json:",omitempty"` // contents, by their hashes
 	Has      []byte   `json:",omitempty"` // to an offer: 1 for each document that it has
+	Mark     string   `json:",omitempty"` // its high-water mark
 }
 
 // Exchange runs a session with a database outside the group until the connection fails or ctx ends, and closes conn. Both sides call it, whichever has dialed, on any
@@ -82,7 +85,10 @@ func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err
 func (x *exchange) greet() error {
 	timer := time.AfterFunc(externalSilence, func() { _ = x.conn.Close() }) // signs of life alone are not enough
 	defer timer.Stop()
-	mine := x.set.helloOf(&x.o)
+	mine, err := x.set.helloOf(&x.o)
+	if err != nil {
+		return err
+	}
 	said := make(chan error, 1)
 	go func() { said <- x.say(openKind, mine) }()
 	kind, text, err := x.conn.ReceiveUpto(controlBytesMax)

@@ -41,6 +41,7 @@ type copyOf struct {
 	endpoint *transport.Endpoint
 	port     interface{ Close() error }
 
+	starts    uint64
 	handsOver bool
 	requests  atomic.Uint64                      // that its node has served
 	filledBy  atomic.Pointer[replication.Member] // first
@@ -48,7 +49,7 @@ type copyOf struct {
 	contents  atomic.Pointer[database.DB] // has the contents that it sends
 }
 
-func replicaID(i int) string { return fmt.Sprintf("%021d", i) + "A" }
+func replicaID(i int) string { return fmt.Sprintf("%010d", i) + "00000000000A" }
 
 // group is some copies that know each other, in a bubble.
 type group struct {
@@ -113,9 +114,13 @@ func (g *group) start(c *copyOf) {
 	port := g.network.Join(c.tag)
 	c.port = port
 	mentoring := g.mentoring
+	c.starts++
 	set := replication.New(replication.Options{
 		DB: c.db, Tag: c.tag, Now: time.Now, Logger: slog.New(slog.DiscardHandler), Filled: func(from replication.Member) { c.filledBy.CompareAndSwap(nil, &from) },
 		HeldTombstonesMax: g.heldMax, Keys: c.keys, HandsOver: c.handsOver, Pacer: replication.NewPacer(time.Now, c.requests.Load),
+		Epochs: &replication.EpochOptions{
+			Allowed: func() bool { return true }, IsNew: c.starts == 1, Rand: rand.New(rand.NewPCG(c.starts, uint64(g.base+c.number))),
+		},
 		Mentoring: func(tag string) (m replication.Mentoring) {
 			if mentoring != nil {
 				m = mentoring(c.tag, tag)

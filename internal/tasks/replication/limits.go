@@ -18,6 +18,13 @@ const (
 	// retryFirst and retryLast bound the pause before a link is tried again; it doubles in between.
 	retryFirst = 100 * time.Millisecond
 	retryLast  = 5 * time.Second
+	// handshakeWaitMax is how long incoming sessions wait for the first handshakes after the open.
+	handshakeWaitMax = time.Second
+	// epochGapMin is the least number of etags that an epoch skips, whatever the clock says.
+	epochGapMin = 1 << 24
+	// epochClockMax bounds the clock's influence on etags, which stay below 2^52 between groups.
+	// As microseconds, it is in the year 2103.
+	epochClockMax = 1<<52 - 1<<48
 	// takeEvery is how often the registry of the change feed learns how far the other side is: each time is a write.
 	takeEvery = 10 * time.Second
 	// contentPieceBytes is the size of the pieces in which the content of an attachment travels.
@@ -52,6 +59,8 @@ const (
 	PathsMax = 256
 	// peersMax is how many databases a link remembers. Beyond that, the one that has been away longest gets everything again when it returns.
 	peersMax = 4096
+	// marksPerDestinationMax bounds the entries of a destination's high-water marks. A replica has at most ten.
+	marksPerDestinationMax = 128
 	// streamsMax is for how many lists of paths a destination's progress is kept.
 	streamsMax = 4
 

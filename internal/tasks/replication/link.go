@@ -70,6 +70,7 @@ func (l *link) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+		l.set.epochs.noteTried(l.member.Replica)
 		l.note(func(s *LinkState) { s.Feeding, s.Standby = false, false })
 		if errors.Is(err, errMentorChanged) {
 			continue
@@ -194,16 +195,16 @@ func (l *link) send(ctx context.Context, feed *database.Consumer) error {
 	if err != nil {
 		return err
 	}
-	l.resume(feed, there.Position.Own)
+	l.resume(feed, there.readFrom.Own)
 	l.confirm(theirs)
 	s := &session{
 		link: l, conn: wire, feed: feed, theirs: theirs, answered: make(chan ack, underwayMax), failed: make(chan error, 1), taken: l.set.o.Now(),
-		reader: reader{db: db, outside: &l.set.outside, now: l.set.o.Now, at: there.Position, sent: there.Position, ripe: there.Position.Relayed, mark: there.Position.Relayed},
+		reader: reader{db: db, outside: &l.set.outside, now: l.set.o.Now, at: there.readFrom, sent: there.Position, ripe: there.readFrom.Relayed, mark: there.readFrom.Relayed},
 	}
 	s.reader.early = conn.IsEarlyBuild()
 	s.reader.feeding, s.reader.offers = there.Feed, there.Partial
 	if outdated {
-		s.reader.stale = theirs.Etag(db.Store().Owner())
+		s.reader.stale = theirs.Latest(db.Store().Owner()).Etag
 	}
 	l.note(func(s *LinkState) { s.Feeding, s.Standby = there.Feed, false })
 	listening := make(chan struct{})
@@ -280,6 +281,7 @@ func (s *session) sendBatch(b *batch) error {
 	if s.underway++; b.hasOwn {
 		s.note(func(st *LinkState) { st.LastWrite = s.set.o.Now() })
 	}
+	s.set.epochs.noteSent(s.member.Replica, b.To)
 	if err := s.conn.Send(batchKind, appendBatch(nil, b)); err != nil {
 		return s.reason(err)
 	}
@@ -353,6 +355,7 @@ func (s *session) take(a ack) error {
 		return err
 	}
 	s.theirs = known
+	s.set.epochs.noteAcknowledged(s.member.Replica, a.To)
 	if a.Hold {
 		s.reader.heldUntil = s.set.o.Now().Add(relayDelay)
 	}

@@ -38,6 +38,7 @@ type Open struct {
 	Tag      string
 	Nonce    string `json:",omitempty"` // of an encrypted database; see wire
 	Settled  string `json:",omitempty"` // change vector of what all copies have, as far as the source knows
+	Received int64  `json:",omitempty"` // the highest etag of the destination's replica that the source has
 	bid
 }
 
@@ -51,6 +52,9 @@ type accept struct {
 	Census   bool   `json:",omitempty"` // this copy was away for too long: first it has to hear which documents there are
 	Feed     bool   `json:",omitempty"` // the source is the mentor: nobody else sends until it has sent all
 	Partial  bool   `json:",omitempty"` // this copy has more than Known says, from an earlier mentor
+	Busy     bool   `json:",omitempty"` // an earlier session of the source may still store a batch
+
+	readFrom bundle.Position // Position, unless that is from writes which the source has lost
 }
 
 // header stands before the items of a batch.
@@ -60,6 +64,7 @@ type header struct {
 	Known    string `json:",omitempty"` // change vector of what the other side has with this batch
 	Settled  string `json:",omitempty"` // and of what all copies have
 	Complete bool   `json:",omitempty"` // with this batch, the other side has all that the source had when it connected, whoever wrote it
+	Mark     string `json:",omitempty"` // the sender's high-water mark; only between groups
 
 	Destinations []json.RawMessage `json:",omitempty"` // what is new of databases outside the group
 }

@@ -14,7 +14,8 @@ import (
 
 // outside is what a replica knows of databases outside its group. What it knows of destinations it tells the other replicas with its batches, and stores (keeper.go).
 type outside struct {
-	set *Set
+	set         *Set
+	hasReceived bool // the database had changes from outside when it was opened
 
 	mu        sync.Mutex // guards what follows, and all in the peers
 	links     map[string]Link
@@ -104,6 +105,8 @@ func (o *outside) enter(x *exchange) (*peer, error) {
 		p = &peer{destination: destination{Key: key, Link: x.o.Link, Peer: x.o.Peer, Database: x.theirs.Database, DatabaseID: x.theirs.GroupID}}
 		o.peers[key] = p
 	}
+	o.detectRollbackLocked(x, p)
+	x.rollbacks = p.Rollbacks
 	p.sessions++
 	p.address, p.node, p.since, p.sends, p.receives, p.err = x.o.Address, x.theirs.Tag, o.set.o.Now(), x.out != nil, x.in != nil, nil
 	p.Seen = p.since
@@ -181,10 +184,14 @@ func (o *outside) resume(p *peer, paths Paths) (at int64, earlier []covered) {
 }
 
 // advance notes how far a destination is.
-func (o *outside) advance(p *peer, paths Paths, stored int64, upto map[string]int64) {
+func (o *outside) advance(x *exchange, stored int64, upto map[string]int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if s := p.streamOf(paths.List()); s != nil && s.raise(upto) {
+	p := x.peer
+	if p.Rollbacks != x.rollbacks { // The session is from before the destination was rolled back.
+		return
+	}
+	if s := p.streamOf(x.out.Paths.List()); s != nil && s.raise(upto) {
 		p.isChanged = true
 	}
 	if now := o.set.o.Now(); now.Sub(p.Seen) >= seenEvery {

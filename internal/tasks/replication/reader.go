@@ -72,7 +72,7 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 			if b.Complete = all; all {
 				r.feeding, r.whole, r.ripe, r.mark = false, last, last, last
 			}
-			return r.tell(tx, &b, last, all, all)
+			return r.tell(tx, &b, all, all)
 		}
 		own, err := r.collect(tx, &b, &r.at.Own, last, func(v changevector.Vector) bool {
 			isOwn := r.isOwn(v, theirs)
@@ -99,7 +99,7 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 			r.whole = last
 		}
 		b.Complete = r.complete || all || relayed && r.at.Relayed >= r.first
-		return r.tell(tx, &b, last, own, all)
+		return r.tell(tx, &b, own, all)
 	})
 	b.To = r.at
 	b.Destinations, r.told = r.outside.since(r.told)
@@ -143,8 +143,14 @@ func (r *reader) ripensIn() (wait time.Duration, ok bool) {
 // isOwn tells whether a change has a write of this copy that the other one lacks, or something that this copy has received from outside. Each copy writes the documents of cluster-wide transactions itself, and nothing tells
 // whether the other one has done so.
 func (r *reader) isOwn(v, theirs changevector.Vector) bool {
+	isMissing := func(e changevector.Entry) bool { return r.isOwnEntry(e) && !theirs.Includes(e) }
+	return slices.ContainsFunc(v, isMissing) || isDecided(v)
+}
+
+// isOwnEntry reports whether e counts what this replica has written or received from outside, in any epoch.
+func (r *reader) isOwnEntry(e changevector.Entry) bool {
 	tag, id := r.db.Store().Owner()
-	return v.Etag(tag, id) > theirs.Etag(tag, id) || v.Etag(changevector.ReceivedTag, id) > theirs.Etag(changevector.ReceivedTag, id) || isDecided(v)
+	return (e.Tag == tag || e.Tag == changevector.ReceivedTag) && changevector.SameReplica(e.DatabaseID, id)
 }
 
 // isDecided tells whether only cluster-wide transactions have written what has this vector.
@@ -215,7 +221,7 @@ func (b *batch) isFull(begins bool, rows int) bool {
 }
 
 // tell adds what the other side has with this batch: all that was written here, and where all was passed on, all that this copy has of others.
-func (r *reader) tell(tx *storage.ReadTx, b *batch, last int64, own, all bool) error {
+func (r *reader) tell(tx *storage.ReadTx, b *batch, own, all bool) error {
 	settled, err := r.db.Store().Settled(tx)
 	if err != nil {
 		return err
@@ -231,11 +237,7 @@ func (r *reader) tell(tx *storage.ReadTx, b *batch, last int64, own, all bool) e
 		return err
 	}
 	if !all {
-		tag, id := r.db.Store().Owner()
-		received := known.Etag(changevector.ReceivedTag, id)
-		if known = (changevector.Vector{}).With(tag, last, id); received > 0 {
-			known = known.With(changevector.ReceivedTag, received, id)
-		}
+		known = slices.DeleteFunc(known, func(e changevector.Entry) bool { return !r.isOwnEntry(e) })
 	}
 	if text := known.String(); text != r.known && (all || b.Items > 0) {
 		r.known, b.Known = text, text

@@ -49,6 +49,7 @@ func (s *Set) Receive(ctx context.Context, clear *transport.Conn, o Open) error 
 }
 
 func (s *Set) receive(ctx context.Context, conn *wire, o Open) error {
+	s.epochs.verifySource(o.Tag, o.Received)
 	r := &receiver{set: s, source: o}
 	defer s.turn.release(r)
 	if err := r.awaitTurn(conn); err != nil {
@@ -58,6 +59,7 @@ func (s *Set) receive(ctx context.Context, conn *wire, o Open) error {
 	if err := r.accept(ctx, conn); err != nil {
 		return err
 	}
+	s.epochs.awaitHandshakes(ctx)
 	for {
 		s.turn.await(r, s.o.Now())
 		kind, body, err := conn.Receive()
@@ -95,14 +97,14 @@ type receiver struct {
 func (r *receiver) accept(ctx context.Context, conn *wire) error {
 	done := r.set.census.share()
 	r.counts = r.set.counts
-	r.set.enter(r.source.Replica)
+	busy := r.set.enter(r.source.Replica)
 	theirs, err := parse(r.source.Settled)
 	if err != nil {
 		done()
 		return err
 	}
 	db := r.set.o.DB
-	answer := accept{Replica: db.ID(), Nonce: r.set.drawNonce(), Feed: r.feeds}
+	answer := accept{Replica: db.ID(), Nonce: r.set.drawNonce(), Feed: r.feeds, Busy: busy}
 	err = db.View(func(tx *storage.ReadTx) error {
 		at, err := db.Store().PositionOf(tx, r.source.Replica)
 		if err != nil {
@@ -110,7 +112,7 @@ func (r *receiver) accept(ctx context.Context, conn *wire) error {
 		}
 		here, err := standingOf(tx, db.Store())
 		answer.Position, answer.Known, answer.Settled, answer.Census = at, here.known.String(), here.settled.String(), here.isBehind(theirs)
-		hasOnlyItself := len(here.known) == 1 && here.known[0].DatabaseID == db.ID() // it has restarted while it was first filled
+		hasOnlyItself := len(here.known) > 0 && len(here.known.OfReplica(r.set.o.Tag, db.ID())) == len(here.known) // it has restarted while it was first filled
 		answer.Partial = r.feeds && (hasOnlyItself || r.set.turn.isPartial())
 		return err
 	})

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Options says what is replicated, and how other nodes are reached. All but Keys, Mentoring and Pacer are required.
+// Options says what is replicated, and how other nodes are reached. All but Keys, Mentoring, Pacer and Epochs are required.
 type Options struct {
 	DB     *database.DB
 	Tag    string // of this node
@@ -38,6 +38,8 @@ type Options struct {
 	Pacer *Pacer
 	// HandsOver says that this copy is being deleted: it sends what only it has, and gets nothing any more.
 	HandsOver bool
+	// Epochs protects against files that were rolled back; nil: the replica never starts an epoch.
+	Epochs *EpochOptions
 }
 
 // Member is another node with a copy of the database.
@@ -51,6 +53,7 @@ type Set struct {
 	catchUp catchUp
 	turn    mentorTurn
 	outside outside
+	epochs  *epochGuard
 	o       Options
 	ctx     context.Context //nolint:containedctx // of the links, which Close ends
 	end     context.CancelFunc
@@ -78,9 +81,11 @@ func New(o Options) *Set {
 	s := &Set{o: o, links: map[string]*link{}, ending: map[string]chan struct{}{}, claims: map[string]changevector.Vector{}, sources: map[string]int{}, bell: make(chan struct{}), census: newTurns()}
 	s.ctx, s.end = context.WithCancel(context.Background())
 	s.outside.set, s.outside.wake = s, make(chan struct{}, 1)
+	s.epochs = newEpochGuard(s)
 	_ = o.DB.View(func(tx *storage.ReadTx) error { // what cannot be read here shows with the first batch
 		known, err := o.DB.Store().Known(tx)
-		o.DB.Store().SetExternal(known.HasCrossed())
+		s.outside.hasReceived = known.HasCrossed()
+		o.DB.Store().SetExternal(s.outside.hasReceived)
 		return err
 	})
 	return s
@@ -223,7 +228,7 @@ func (s *Set) States() []LinkState {
 		state := l.state
 		l.mu.Unlock()
 		if len(s.backlog.marks) > 0 {
-			state.Behind = s.backlog.after(state.Confirmed, s.o.Now())
+			state.Behind = s.behindLocked(state.Confirmed)
 			state.Behind.For = min(state.Behind.For, s.o.Now().Sub(state.Since))
 		}
 		list = append(list, state)

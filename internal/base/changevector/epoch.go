@@ -1,0 +1,152 @@
+package changevector
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/binary"
+	"math/rand/v2"
+	"slices"
+	"strings"
+)
+
+// A replica that may have lost writes, for example to a restored disk snapshot, must not continue
+// its old entry: other replicas may have that entry with a higher etag. It starts an epoch, and
+// writes under a new ID from then on (Riak calls this an actor epoch; see docs/adr/0106).
+//
+// The ID of an epoch consists of the beginning of the replica's ID, a marker and random characters.
+// To bound their size, vectors keep only the EpochsMax epochs of a replica that have the highest
+// etags. A vector with that many contains all writes of the replica's older epochs. Keeping the
+// highest entries is associative, commutative and idempotent, so Merge still is.
+
+const (
+	replicaPrefixBytes = 10
+	epochMarker        = "Ep"
+	epochPrefixBytes   = replicaPrefixBytes + len(epochMarker)
+)
+
+// NewEpochID returns a random ID for an epoch of the replica with the given ID.
+func NewEpochID(replicaID string, r *rand.Rand) string {
+	var random [16]byte
+	binary.BigEndian.PutUint64(random[8:], r.Uint64())
+	suffix := base64.RawStdEncoding.EncodeToString(random[:])[epochPrefixBytes:]
+	return replicaID[:replicaPrefixBytes] + epochMarker + suffix
+}
+
+func isEpochID(id string) bool {
+	return len(id) == DatabaseIDBytes && id[replicaPrefixBytes:epochPrefixBytes] == epochMarker
+}
+
+// SameReplica reports whether two IDs belong to one replica. Each may be the ID of the replica or
+// of one of its epochs.
+func SameReplica(a, b string) bool {
+	if a == b {
+		return true
+	}
+	if len(a) != DatabaseIDBytes || len(b) != DatabaseIDBytes {
+		return false
+	}
+	return (isEpochID(a) || isEpochID(b)) && a[:replicaPrefixBytes] == b[:replicaPrefixBytes]
+}
+
+// OfReplica returns a new vector with the entries of v that have the tag and belong to the replica.
+func (v Vector) OfReplica(tag, replicaID string) (entries Vector) {
+	for _, e := range v {
+		if e.Tag == tag && SameReplica(e.DatabaseID, replicaID) {
+			entries = append(entries, e)
+		}
+	}
+	return entries
+}
+
+// Latest returns the entry of OfReplica that has the highest etag. If there is none, it returns an
+// entry of the replica with etag 0.
+func (v Vector) Latest(tag, replicaID string) Entry {
+	latest := Entry{Tag: tag, DatabaseID: replicaID}
+	for _, e := range v {
+		if e.Tag == tag && e.Etag > latest.Etag && SameReplica(e.DatabaseID, replicaID) {
+			latest = e
+		}
+	}
+	return latest
+}
+
+// Includes reports whether v contains the writes up to e. Unlike Etag, it takes into account the
+// epochs that v no longer lists.
+func (v Vector) Includes(e Entry) bool {
+	return v.Etag(e.Tag, e.DatabaseID) >= e.Etag || isEpochID(e.DatabaseID) && v.implies(e)
+}
+
+// implies reports whether v has EpochsMax epochs of the replica that are newer than e.
+func (v Vector) implies(e Entry) bool {
+	newer := 0
+	for _, other := range v {
+		if sameEpochs(other, e) && compareAges(other, e) > 0 {
+			newer++
+		}
+	}
+	return newer >= EpochsMax
+}
+
+// Lower returns a vector that v contains and that does not include the write after limit. It may
+// exclude more writes than that.
+func (v Vector) Lower(limit Entry) Vector {
+	next := limit
+	next.Etag++
+	v = v.Compact()
+	if !v.Includes(next) {
+		return v
+	}
+	if v.Etag(limit.Tag, limit.DatabaseID) == 0 { // The epoch takes the place of the newest one.
+		newest := v.only(func(e Entry) bool { return sameEpochs(e, limit) })
+		dropped := slices.MaxFunc(newest, compareAges)
+		v = v.only(func(e Entry) bool { return e != dropped })
+	}
+	return v.With(limit.Tag, limit.Etag, limit.DatabaseID)
+}
+
+// Compact returns v without the epochs that newer ones imply. The result may be v itself.
+func (v Vector) Compact() Vector {
+	if v.epochsOfOneReplica() <= EpochsMax {
+		return v
+	}
+	return v.only(func(e Entry) bool { return !v.implies(e) })
+}
+
+// epochsOfOneReplica returns the highest number of epochs that v has of any replica. It may return
+// 0 if that number is below EpochsMax.
+func (v Vector) epochsOfOneReplica() (most int) {
+	if len(v) < EpochsMax {
+		return 0
+	}
+	run := 0
+	for i, e := range v { // The sort order keeps the epochs of a replica together.
+		switch {
+		case !isEpochID(e.DatabaseID):
+			run = 0
+		case i > 0 && sameEpochs(v[i-1], e):
+			run++
+		default:
+			run = 1
+		}
+		most = max(most, run)
+	}
+	return most
+}
+
+// compareCompacted is Compare for vectors of which at least one may imply epochs.
+func compareCompacted(a, b Vector) Order {
+	merged := Merge(a, b)
+	less := compareEntries(a.Compact(), merged) != Equal
+	more := compareEntries(b.Compact(), merged) != Equal
+	return orderOf(less, more)
+}
+
+// sameEpochs reports whether both entries are epochs of one replica, under one tag.
+func sameEpochs(a, b Entry) bool {
+	return a.Tag == b.Tag && isEpochID(a.DatabaseID) && strings.HasPrefix(b.DatabaseID, a.DatabaseID[:epochPrefixBytes])
+}
+
+// compareAges orders the epochs of a replica from the oldest to the newest.
+func compareAges(a, b Entry) int {
+	return cmp.Or(cmp.Compare(a.Etag, b.Etag), strings.Compare(a.DatabaseID, b.DatabaseID))
+}

@@ -1,0 +1,104 @@
+package changevector_test
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+)
+
+const (
+	replicaOne = "OneOneOneOneOneOneOneA"
+	replicaTwo = "TwoTwoTwoTwoTwoTwoTwoA"
+)
+
+// epochIDs returns the IDs of two replicas and of several epochs of each.
+func epochIDs() []string {
+	random := rand.New(rand.NewPCG(1, 2))
+	ids := []string{replicaOne, replicaTwo}
+	for range changevector.EpochsMax + 3 {
+		ids = append(ids, changevector.NewEpochID(replicaOne, random), changevector.NewEpochID(replicaTwo, random))
+	}
+	return ids
+}
+
+func drawEpochEntry(t *rapid.T) changevector.Entry {
+	id := rapid.SampledFrom(epochIDs()).Draw(t, "id")
+	return changevector.Entry{Tag: "A", Etag: rapid.Int64Range(1, 12).Draw(t, "etag"), DatabaseID: id}
+}
+
+func drawEpochVector(t *rapid.T) (v changevector.Vector) {
+	for range rapid.IntRange(0, 20).Draw(t, "entries") {
+		e := drawEpochEntry(t)
+		v = v.With(e.Tag, e.Etag, e.DatabaseID)
+	}
+	return v
+}
+
+func containsVector(outer, inner changevector.Vector) bool {
+	order := changevector.Compare(inner, outer)
+	return order == changevector.Before || order == changevector.Equal
+}
+
+func TestNewEpochID_BelongsToItsReplica(t *testing.T) {
+	ids := epochIDs()
+	for i, a := range ids {
+		if _, err := changevector.Parse("A:1-" + a); err != nil {
+			t.Error(err)
+		}
+		for j, b := range ids {
+			if got, want := changevector.SameReplica(a, b), i%2 == j%2; got != want {
+				t.Errorf("SameReplica(%s, %s) = %v, want %v", a, b, got, want)
+			}
+		}
+	}
+}
+
+func TestMerge_IsABoundedJoinWithEpochs(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		a, b, c := drawEpochVector(t), drawEpochVector(t), drawEpochVector(t)
+		merged := changevector.Merge(a, b)
+		if !slices.Equal(merged, changevector.Merge(b, a)) {
+			t.Fatal("Merge is not commutative")
+		}
+		if !slices.Equal(changevector.Merge(merged, c), changevector.Merge(a, changevector.Merge(b, c))) {
+			t.Fatal("Merge is not associative")
+		}
+		if !containsVector(merged, a) || !containsVector(merged, b) {
+			t.Fatalf("%v does not contain both vectors", merged)
+		}
+		if n := len(merged.OfReplica("A", replicaOne)); n > changevector.EpochsMax+1 {
+			t.Fatalf("%v has %d entries of one replica", merged, n)
+		}
+		if least := changevector.Least(a.Compact(), b.Compact()); !containsVector(a, least) || !containsVector(b, least) {
+			t.Fatalf("%v is not in both vectors", least)
+		}
+	})
+}
+
+func TestIncludes_AgreesWithCompare(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		v, e := drawEpochVector(t), drawEpochEntry(t)
+		if got, want := v.Includes(e), containsVector(v, changevector.Vector{e}); got != want {
+			t.Fatalf("Includes = %v, want %v", got, want)
+		}
+	})
+}
+
+func TestLower_ExcludesEveryLimit(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		v := drawEpochVector(t)
+		excluded := rapid.SliceOfN(rapid.Custom(drawEpochEntry), 1, 4).Draw(t, "excluded")
+		lowered := v
+		for _, e := range excluded {
+			e.Etag--
+			lowered = lowered.Lower(e)
+		}
+		if !containsVector(v, lowered) || slices.ContainsFunc(excluded, lowered.Includes) {
+			t.Fatalf("lowered %v to %v", v, lowered)
+		}
+	})
+}

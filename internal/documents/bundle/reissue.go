@@ -1,0 +1,80 @@
+package bundle
+
+import (
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/table/row"
+)
+
+// reissueRowsMax bounds the rows that Fork holds in memory at once.
+const reissueRowsMax = 1024
+
+// Fork repairs a replica that has used the etags after end a second time. It starts the epoch next,
+// and makes the documents, tombstones, counters and time series that it has written since end
+// writes of that epoch, so that other replicas take them as new. After an error, drop tx.
+func (s *Store) Fork(tx *storage.WriteTx, end changevector.Entry, next docstore.Epoch) error {
+	last, err := s.LastEtag(tx)
+	if err != nil {
+		return err
+	}
+	if err := s.EndEpoch(tx, end, next); err != nil {
+		return err
+	}
+	for after := end.Etag; after < last; {
+		var items []Item
+		if items, after, err = s.writtenAfter(tx, end, after, last); err != nil {
+			return err
+		}
+		for i := range items {
+			if err := s.reissue(tx, &items[i], end); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// writtenAfter returns the next rows between two etags that contain a write after end, and the
+// etag up to which it has read. Items of documents and tombstones have only their ID.
+func (s *Store) writtenAfter(tx storage.Tx, end changevector.Entry, after, last int64) ([]Item, int64, error) {
+	var items []Item
+	for c, err := range s.Feed(tx, after, KindsOf(Documents, Tombstones, Counters, TimeSeries, DeletedRanges)) {
+		if err != nil || c.Etag > last {
+			return items, last, err
+		}
+		vector, err := changevector.Parse(string(c.VectorText()))
+		if err != nil {
+			return nil, 0, err
+		}
+		if vector.Etag(end.Tag, end.DatabaseID) <= end.Etag {
+			continue
+		}
+		item := Item{Kind: c.Kind, ID: c.DocumentID()}
+		if c.Kind.isPart() {
+			if item, _, err = s.ItemOf(tx, c); err != nil {
+				return nil, 0, err
+			}
+		}
+		if items = append(items, item); len(items) == reissueRowsMax {
+			return items, c.Etag, nil
+		}
+	}
+	return items, last, nil
+}
+
+func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry) error {
+	if !item.Kind.isPart() {
+		return s.Reissue(tx, item.ID, end)
+	}
+	r, _, err := row.Decode(item.Row)
+	if err != nil {
+		return err
+	}
+	_, vector, err := s.TakeEtag(tx)
+	if err != nil {
+		return err
+	}
+	item.Row = withVector(item.Kind, &r, string(vector)) // Merging the row with itself adds the entry.
+	return s.applyPart(tx, item)
+}

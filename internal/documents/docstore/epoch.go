@@ -1,0 +1,171 @@
+package docstore
+
+import (
+	"encoding/binary"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// An Epoch is a run of writes under one ID in change vectors. A replica starts a new epoch when its
+// files may be older than what other replicas have received from it; see docs/adr/0106.
+//
+// Epochs need no record of their own: the change vector of the database lists each one with its
+// last etag.
+type Epoch struct {
+	ID    string // the replica's ID, or a result of changevector.NewEpochID
+	After int64  // all etags of the epoch are higher
+}
+
+// epochs tracks the epoch of an open store.
+type epochs struct {
+	next    atomic.Pointer[Epoch] // the epoch of the next write
+	current atomic.Pointer[Epoch] // the epoch of the last write
+	choose  func()                // sets next before the first write; nil if there is no policy
+}
+
+func (e *epochs) resume(id string) {
+	epoch := &Epoch{ID: id}
+	e.next.Store(epoch)
+	e.current.Store(epoch)
+}
+
+func (e *epochs) forWrite() *Epoch {
+	if e.choose != nil {
+		e.choose()
+	}
+	return e.next.Load()
+}
+
+// publish makes the epoch of a write visible to Owner. It runs before the write commits.
+func (e *epochs) publish() {
+	if next := e.next.Load(); next != e.current.Load() {
+		e.current.Store(next)
+	}
+}
+
+// ResumeEpoch makes the store continue the last epoch in its files. The caller calls it before any
+// other use of the store.
+func (s *Store) ResumeEpoch(tx storage.Tx) error {
+	st, err := readState(tx)
+	if err != nil {
+		return err
+	}
+	written, err := changevector.Parse(string(st.vector))
+	if err != nil {
+		return err
+	}
+	s.epochs.resume(written.Latest(s.tag, s.databaseID).DatabaseID)
+	return nil
+}
+
+// SetEpochPolicy sets a function that the store calls once, just before its first write. If the
+// function returns true, the store starts the returned epoch. The caller sets the policy before
+// documents can be written.
+func (s *Store) SetEpochPolicy(policy func() (Epoch, bool)) {
+	s.epochs.choose = sync.OnceFunc(func() {
+		if epoch, ok := policy(); ok {
+			s.epochs.next.Store(&epoch)
+		}
+	})
+}
+
+// Owner returns the tag and the ID under which this replica has last written. The ID changes when
+// an epoch begins, so a caller that combines it with an etag must read the etag first.
+func (s *Store) Owner() (tag, id string) { return s.tag, s.epochs.current.Load().ID }
+
+// WriterID returns the ID that the next write has in change vectors. It is for callers that are
+// about to write.
+func (s *Store) WriterID() string { return s.epochs.forWrite().ID }
+
+// NextEtag returns the etag that the next write in tx gets.
+func (s *Store) NextEtag(tx storage.Tx) (int64, error) {
+	st, err := s.stateForWrite(tx)
+	return st.etag + 1, err
+}
+
+// stateForWrite returns the state with the last etag raised to the beginning of the epoch.
+func (s *Store) stateForWrite(tx storage.Tx) (state, error) {
+	st, err := readState(tx)
+	st.etag = max(st.etag, s.epochs.forWrite().After)
+	return st, err
+}
+
+// Written returns the last etag of each epoch of this replica in these files.
+func (s *Store) Written(tx storage.Tx) (changevector.Vector, error) {
+	st, err := readState(tx)
+	if err != nil || st.etag == 0 {
+		return nil, err
+	}
+	_, id := s.Owner()
+	last := changevector.Vector{{Tag: s.tag, Etag: st.etag, DatabaseID: id}}
+	if s.ownVector(st.vector, id) {
+		return last, nil
+	}
+	written, err := changevector.Parse(string(st.vector))
+	if err != nil {
+		return nil, err
+	}
+	return changevector.Merge(written.OfReplica(s.tag, id), last), nil
+}
+
+// withoutOwnWrites returns what another replica knows without the entry of the current epoch. If
+// the entry shows that this replica has lost writes, and the epoch ends for that reason, it stays.
+func (s *Store) withoutOwnWrites(tx storage.Tx, v changevector.Vector) (changevector.Vector, error) {
+	last, err := s.LastEtag(tx)
+	if err != nil {
+		return nil, err
+	}
+	tag, id := s.Owner()
+	if v.Etag(tag, id) > last && s.WriterID() != id {
+		return v, nil
+	}
+	isOwn := func(e changevector.Entry) bool { return e.Tag == tag && e.DatabaseID == id }
+	return slices.DeleteFunc(slices.Clone(v), isOwn), nil
+}
+
+// EndEpoch cuts an epoch off after the etag of end, and starts next. The store then no longer
+// claims the etags after end, so it accepts the writes that other replicas have under them. The
+// caller reissues the rows that have such etags in the same transaction.
+func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch) error {
+	s.epochs.forWrite() // The policy must not replace next later.
+	s.epochs.next.Store(&next)
+	w := s.startWrite(tx, verbApply, Any())
+	written, err := changevector.Parse(string(w.state.vector))
+	if w.err == nil {
+		w.err = err
+	}
+	if w.err == nil && w.state.isNew() {
+		w.err = markTracked(tx)
+	}
+	w.state.vector = cutOff(written, end).AppendText(nil)
+	w.putState()
+	return w.done()
+}
+
+// Reissue stores a document or its tombstone again as a write of the current epoch, without the
+// writes after end in its change vector. Its time and content stay.
+func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) error {
+	w := s.startWrite(tx, verbApply, Any())
+	w.lookFor(id)
+	w.keepsBody = true
+	w.load()
+	if w.err != nil || w.conflicted || !w.exists && !w.wasDeleted {
+		return w.done()
+	}
+	previous, err := changevector.Parse(string(w.previous))
+	if w.err = err; err == nil {
+		w.vector, w.err = s.appendVector(w.vector[:0], cutOff(previous, end).AppendText(nil), w.state.etag+1)
+	}
+	w.at = timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
+	w.keepMine(Incoming{Joined: w.extensions.Attachments}, false)
+	return w.finish(w.wasDeleted)
+}
+
+// cutOff returns v without the writes after end.
+func cutOff(v changevector.Vector, end changevector.Entry) changevector.Vector {
+	return slices.DeleteFunc(v.Lower(end), func(e changevector.Entry) bool { return e.Etag == 0 })
+}

@@ -1,0 +1,206 @@
+package replication
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// EpochOptions configure the protection against files that were rolled back; see docs/adr/0106.
+type EpochOptions struct {
+	// Allowed reports whether the cluster version permits epochs.
+	Allowed func() bool
+	// IsNew means that the replica was created while this process ran. If its files have no write
+	// of its own, it then cannot have lost any.
+	IsNew bool
+	// Rand generates the ID of an epoch. The Set owns it.
+	Rand *rand.Rand
+}
+
+// epochGuard decides, at the first write after the database was opened, whether the replica
+// continues its last epoch.
+//
+// The files cannot show whether they were rolled back; only the peers can. The replica continues
+// its epoch if every peer has confirmed that it has received nothing newer than the files.
+// Databases outside the group cannot all be asked, so they always cause a new epoch.
+type epochGuard struct {
+	set    *Set
+	opened int64 // the last etag when the database was opened
+	isNew  bool
+
+	mu         sync.Mutex
+	decided    bool
+	epochAfter int64 // where the newest epoch of this process begins; 0 if it has started none
+	lost       int64 // the highest etag that a peer has and the files lack; 0 if there is none
+	fork       *fork // planned and not yet committed
+	isForking  bool
+
+	// The maps are by the peer's replica ID.
+	confirmed    map[string]bool  // the peer has nothing newer than the files
+	tried        map[string]bool  // the first handshake has ended, whatever the result
+	changed      chan struct{}    // closed and replaced when tried grows
+	sent         map[string]int64 // the highest position that was sent since the open
+	acknowledged map[string]int64 // the highest of those that the peer has acknowledged
+}
+
+func newEpochGuard(s *Set) *epochGuard {
+	g := &epochGuard{
+		set:          s,
+		confirmed:    map[string]bool{},
+		tried:        map[string]bool{},
+		changed:      make(chan struct{}),
+		sent:         map[string]int64{},
+		acknowledged: map[string]int64{},
+	}
+	store := s.o.DB.Store()
+	var written changevector.Vector
+	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) { // After an error no peer confirms, which is safe.
+		if g.opened, err = store.LastEtag(tx); err == nil {
+			written, err = store.Made(tx)
+		}
+		return err
+	})
+	if s.o.Epochs == nil {
+		g.decided = true
+		return g
+	}
+	g.isNew = s.o.Epochs.IsNew && err == nil && written.Latest(store.Owner()).Etag == 0
+	store.SetEpochPolicy(g.decide)
+	return g
+}
+
+// decide is the store's epoch policy.
+func (g *epochGuard) decide() (docstore.Epoch, bool) {
+	o := &g.set.o
+	peers := g.set.linkedReplicas()
+	hasExternalPeers := g.set.outside.needsEpoch(len(peers) > 0)
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.decided = true
+	verified := g.isNew || !hasExternalPeers && containsAll(g.confirmed, peers)
+	if verified && g.lost == 0 || !o.Epochs.Allowed() {
+		return docstore.Epoch{}, false
+	}
+	epoch := g.newEpochLocked()
+	o.Logger.Info("started a new epoch because not all peers have confirmed the replica's last etag",
+		"db", o.DB.Name(), "epoch", epoch.ID, "last_etag", g.opened)
+	return epoch, true
+}
+
+// newEpochLocked returns the next epoch. The clock puts it after any etag that lost writes can have
+// had, which keeps positions in the change feed valid and generated document IDs unique.
+func (g *epochGuard) newEpochLocked() docstore.Epoch {
+	o := &g.set.o
+	g.epochAfter = max(min(o.Now().UnixMicro(), epochClockMax), max(g.opened, g.lost)+epochGapMin)
+	return docstore.Epoch{ID: changevector.NewEpochID(o.DB.ID(), o.Epochs.Rand), After: g.epochAfter}
+}
+
+func containsAll(set map[string]bool, keys []string) bool {
+	for _, key := range keys {
+		if !set[key] {
+			return false
+		}
+	}
+	return true
+}
+
+// noteSent records the end of a batch before it is sent.
+func (g *epochGuard) noteSent(replica string, to bundle.Position) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.sent[replica] = max(g.sent[replica], to.Own, to.Relayed)
+}
+
+// noteAcknowledged records the end of a batch that a peer has stored.
+func (g *epochGuard) noteAcknowledged(replica string, to bundle.Position) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.acknowledged[replica] = max(g.acknowledged[replica], to.Own)
+}
+
+// verify compares a peer's response to the handshake with what this replica has written, and
+// returns the position from which to read the change feed for that peer.
+func (g *epochGuard) verify(peer Member, response *accept, theirs changevector.Vector) (bundle.Position, error) {
+	last, err := lastEtagOf(g.set.o.DB)
+	if err != nil {
+		return bundle.Position{}, err
+	}
+	from := response.Position
+	received := max(from.Own, from.Relayed)
+	known := theirs.Latest(g.set.o.Tag, g.set.o.DB.ID()).Etag
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if received <= max(g.opened, g.sent[peer.Replica]) && known <= last {
+		g.confirmed[peer.Replica] = !response.Busy
+		return from, nil
+	}
+	g.noteLostLocked(peer.Tag, max(received, known))
+	g.planForkLocked(peer, max(received, known), theirs)
+	return bundle.Position{Own: min(from.Own, g.opened), Relayed: min(from.Relayed, g.opened)}, nil
+}
+
+// verifySource checks how far a peer that is about to send has received this replica's writes.
+func (g *epochGuard) verifySource(tag string, received int64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.decided && received > g.opened {
+		g.noteLostLocked(tag, received)
+	}
+}
+
+func (g *epochGuard) noteLostLocked(tag string, etag int64) {
+	if g.lost == 0 {
+		g.set.o.Logger.Warn("the replica's files are older than what it has sent to another node: fetching the missing writes",
+			"db", g.set.o.DB.Name(), "node", tag, "last_etag", g.opened, "sent_etag", etag)
+	}
+	g.lost = max(g.lost, etag)
+}
+
+// noteTried records that an attempt to connect to a peer has ended.
+func (g *epochGuard) noteTried(replica string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if !g.tried[replica] {
+		g.tried[replica] = true
+		close(g.changed)
+		g.changed = make(chan struct{})
+	}
+}
+
+// awaitHandshakes delays an incoming session until every peer has been tried once, for at most
+// handshakeWaitMax. Otherwise the first batch after an ordinary restart would often start an epoch.
+func (g *epochGuard) awaitHandshakes(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, handshakeWaitMax)
+	defer cancel()
+	peers := g.set.replicas()[1:]
+	for ctx.Err() == nil {
+		g.mu.Lock()
+		done := g.decided || g.isNew || containsAll(g.tried, peers)
+		changed := g.changed
+		g.mu.Unlock()
+		if done {
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// linkedReplicas returns the IDs of the other replicas, including those that are being deleted.
+func (s *Set) linkedReplicas() (ids []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, l := range s.links {
+		ids = append(ids, l.member.Replica)
+	}
+	return ids
+}

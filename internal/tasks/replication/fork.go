@@ -1,0 +1,83 @@
+package replication
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// A virtual machine that is reverted together with its memory does not open its databases again, so
+// nothing starts an epoch before it writes. Its connections break, though, and the next handshake
+// shows a position that the process never sent. The replica then forks: it ends its epoch at the
+// last position that the peer had acknowledged, and reissues what it has written since.
+
+// errForked ends a handshake whose response was made before the replica forked.
+var errForked = errors.New("this replica was reverted while it was running, and is being repaired")
+
+// fork is the command that repairs a replica which has reused etags.
+type fork struct {
+	end   changevector.Entry
+	next  docstore.Epoch
+	peers []string
+}
+
+// Run also restarts the peers' positions, since they have skipped the writes that the replica
+// seemed to have.
+func (c *fork) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	if err := store.Fork(tx, c.end, c.next); err != nil {
+		return err
+	}
+	for _, replica := range c.peers {
+		if err := store.SetPosition(tx, replica, bundle.Position{}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SizeBytes returns 0 because the command carries no documents.
+func (c *fork) SizeBytes() int { return 0 }
+
+// planForkLocked plans a fork if a peer that is ahead has writes of the current epoch which the
+// replica never sent to it. received is the peer's position.
+func (g *epochGuard) planForkLocked(peer Member, received int64, theirs changevector.Vector) {
+	tag, id := g.set.o.DB.Store().Owner()
+	common := max(g.opened, g.acknowledged[peer.Replica])
+	isReused := g.decided && received > g.epochAfter && theirs.Etag(tag, id) > common
+	if !isReused || g.fork != nil || g.set.o.Epochs == nil || !g.set.o.Epochs.Allowed() {
+		return
+	}
+	g.fork = &fork{end: changevector.Entry{Tag: tag, Etag: common, DatabaseID: id}, next: g.newEpochLocked()}
+}
+
+// runFork runs the planned fork, if there is one, and then returns errForked. A fork that fails is
+// tried again at the next handshake.
+func (g *epochGuard) runFork(ctx context.Context) error {
+	g.mu.Lock()
+	planned, isRunning := g.fork, g.isForking
+	g.isForking = planned != nil
+	g.mu.Unlock()
+	if planned == nil {
+		return nil
+	}
+	if isRunning {
+		return errForked
+	}
+	planned.peers = g.set.linkedReplicas()
+	err := g.set.o.DB.Do(context.WithoutCancel(ctx), planned) // Its outcome must be known.
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.isForking = false
+	if err != nil {
+		return err
+	}
+	g.fork = nil
+	g.set.o.Logger.Error("the replica was reverted while it was running: reissued its recent writes, but counter increments may be lost",
+		"db", g.set.o.DB.Name(), "after_etag", planned.end.Etag)
+	return errForked
+}

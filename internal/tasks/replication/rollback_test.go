@@ -1,0 +1,449 @@
+package replication_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// snapshot returns the files of a running replica.
+func (c *copyOf) snapshot() *memfs.FS {
+	synctest.Wait()
+	return c.fs.AfterCrash(memfs.CrashModes()[0], 1)
+}
+
+// rollBack restarts a replica on a copy of a snapshot.
+func (g *group) rollBack(c *copyOf, snapshot *memfs.FS) {
+	g.stop(c)
+	pass(time.Second)
+	c.fs = snapshot.AfterCrash(memfs.CrashModes()[0], 1)
+	g.start(c)
+}
+
+// order writes a document and increments the counter of docs/total, in one transaction.
+func (c *copyOf) order(t *testing.T, id string) {
+	t.Helper()
+	put := &database.Put{In: docstore.Put{ID: id, Data: parsed(t, `{}`)}}
+	c.do(t, &database.Batch{Commands: []database.Command{put, increment("docs/total")}})
+}
+
+// wantOrders checks the number of orders, and that the counter agrees with it.
+func (c *copyOf) wantOrders(t *testing.T, want int) {
+	t.Helper()
+	if got := c.count(t, "orders"); got != want {
+		t.Errorf("node %s has %d orders, want %d", c.tag, got, want)
+	}
+	must(t, c.db.View(func(tx *storage.ReadTx) error {
+		counter, _, err := c.db.Store().Counter(tx, "docs/total", "likes")
+		if counter.Total != int64(want) {
+			t.Errorf("node %s has counted %d orders, want %d", c.tag, counter.Total, want)
+		}
+		return err
+	}))
+}
+
+func TestSet_RecoversFromRollback(t *testing.T) {
+	tests := []struct {
+		name          string
+		missingFolder bool
+		writesAlone   int // before the replica reaches a peer
+	}{
+		{name: "no writes before the first contact"},
+		{name: "fewer writes than were lost", writesAlone: 5},
+		{name: "more writes than were lost", writesAlone: 30},
+		{name: "missing folder", missingFolder: true},
+		{name: "missing folder and writes", missingFolder: true, writesAlone: 30},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			inBubble(t, 3, func(g *group) {
+				t, c := g.t, g.copies[2]
+				c.put(t, "docs/total", `{}`)
+				c.order(t, "orders/")
+				g.wantSame()
+				snapshot := c.snapshot()
+				if tt.missingFolder {
+					snapshot = memfs.New()
+				}
+				for range 20 {
+					c.order(t, "orders/") // The server generates the ID from the etag.
+				}
+				g.wantSame()
+				g.network.Cut("C")
+				g.rollBack(c, snapshot)
+				for range tt.writesAlone {
+					c.put(t, "docs/total", `{}`)
+					c.order(t, "orders/")
+				}
+				g.network.Heal("C")
+				g.wantSame()
+				c.order(t, "orders/")
+				g.wantSame()
+				for _, replica := range g.copies {
+					replica.wantOrders(t, 22+tt.writesAlone)
+				}
+			})
+		})
+	}
+}
+
+func TestSet_KeepsBothVersionsAfterRollback(t *testing.T) {
+	inBubble(t, 2, func(g *group) {
+		t, b := g.t, g.copies[1]
+		b.put(t, "docs/1", `{"v":"first"}`)
+		snapshot := b.snapshot()
+		b.put(t, "docs/1", `{"v":"lost"}`)
+		g.wantSame()
+		g.network.Cut("B")
+		g.rollBack(b, snapshot)
+		b.put(t, "docs/1", `{"v":"new"}`)
+		g.network.Heal("B")
+		all := g.wantSame()
+		if _, body := b.document(t, "docs/1"); body != `{"v":"new"}` || !strings.Contains(all, `"lost"`) {
+			t.Errorf("want the new version, and the lost one as a revision; got\n%s", all)
+		}
+	})
+}
+
+// The deletes that a replica has lost count even if the others have forgotten their tombstones.
+func TestSet_DeletesAgainAfterRollback(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		t, c := g.t, g.copies[2]
+		c.put(t, "docs/deleted", `{}`)
+		g.wantSame()
+		snapshot := c.snapshot()
+		c.do(t, &database.Delete{ID: "docs/deleted"})
+		pass(time.Minute)
+		if n := g.forget(); n != 3 {
+			t.Fatalf("%d tombstones were removed, want 3", n)
+		}
+		g.network.Cut("C")
+		g.rollBack(c, snapshot)
+		c.put(t, "docs/new", `{}`)
+		g.network.Heal("C")
+		g.wantSame()
+		g.wantIDs("docs/new")
+	})
+}
+
+func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		t, a, c := g.t, g.copies[0], g.copies[2]
+		for i := range 3 {
+			c.put(t, "docs/1", `{}`)
+			g.stop(c)
+			a.put(t, fmt.Sprint("other/", i), `{}`) // It is waiting when the replica returns.
+			g.start(c)
+			g.wantSame()
+		}
+		c.put(t, "docs/1", `{}`)
+		if d, _ := c.document(t, "docs/1"); d.ChangeVector != "C:7-"+c.db.ID() {
+			t.Errorf("the change vector is %s, want one entry with etag 7 and the replica's ID", d.ChangeVector)
+		}
+	})
+}
+
+func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
+	inBubble(t, 2, func(g *group) {
+		t, b := g.t, g.copies[1]
+		for i := range 3 * changevector.EpochsMax {
+			g.network.Cut("B")
+			g.rollBack(b, b.snapshot())
+			b.put(t, "docs/1", fmt.Sprintf(`{"n":%d}`, i))
+			b.put(t, fmt.Sprint("deleted/", i), `{}`)
+			b.do(t, &database.Delete{ID: fmt.Sprint("deleted/", i)})
+			if states := b.set.States(); b.set.Measure() != nil || states[0].Behind.Items > 100 {
+				t.Errorf("the backlog is %+v", states[0].Behind)
+			}
+			if i%5 == 0 {
+				g.network.Heal("B")
+				g.wantSame()
+			}
+		}
+		g.network.Heal("B")
+		if all := g.wantSame(); strings.Contains(all, "revision") {
+			t.Errorf("writes of one replica were in conflict:\n%s", all)
+		}
+		if d, _ := b.document(t, "docs/1"); strings.Count(d.ChangeVector, "B:") != changevector.EpochsMax {
+			t.Errorf("the change vector is %s, want %d entries", d.ChangeVector, changevector.EpochsMax)
+		}
+		pass(time.Minute)
+		if n := g.forget(); n != 2*3*changevector.EpochsMax {
+			t.Errorf("%d tombstones were removed, want all", n)
+		}
+	})
+}
+
+// A process cannot be reverted in a test, so the peer gets the writes that the replica forgets from
+// a twin of the replica, while the replica itself is cut off.
+func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
+	for _, writesAlone := range []int{0, 3, 30} {
+		t.Run(fmt.Sprint(writesAlone, " writes before the first contact"), func(t *testing.T) {
+			inBubble(t, 2, func(g *group) {
+				t, a, b := g.t, g.copies[0], g.copies[1]
+				b.put(t, "docs/total", `{}`)
+				b.put(t, "docs/deleted", `{}`)
+				b.put(t, "docs/shared", `{"v":"first"}`)
+				g.wantSame()
+				g.network.Cut("B")
+				pass(time.Minute)
+				deliverFromTwin(t, b, a, func(twin *copyOf) {
+					for i := range 10 {
+						twin.put(t, fmt.Sprint("orders/lost-", i), `{}`)
+					}
+					twin.put(t, "docs/shared", `{"v":"lost"}`)
+				})
+				pass(time.Second)
+				if writesAlone > 0 {
+					b.put(t, "docs/shared", `{"v":"new"}`)
+					b.do(t, &database.Delete{ID: "docs/deleted"})
+					b.do(t, increment("docs/total"))
+					b.do(t, measure("docs/total", 1))
+					must(t, b.attach(t, "docs/total", "photo", "content"))
+				}
+				for i := range writesAlone {
+					b.put(t, fmt.Sprint("orders/new-", i), `{}`)
+				}
+				g.network.Heal("B")
+				all := g.wantSame()
+				if got := a.count(t, "orders"); got != 10+writesAlone {
+					t.Errorf("there are %d orders, want %d", got, 10+writesAlone)
+				}
+				if writesAlone == 0 {
+					return
+				}
+				for _, want := range []string{"counter likes 1", "series Pulse", "photo", `{"v":"lost"}`} {
+					if !strings.Contains(all, want) {
+						t.Errorf("%s is missing in\n%s", want, all)
+					}
+				}
+				if _, body := a.document(t, "docs/shared"); body != `{"v":"new"}` || a.count(t, "docs") != 2 {
+					t.Errorf("the new version or the delete is lost:\n%s", all)
+				}
+			})
+		})
+	}
+}
+
+// deliverFromTwin writes to a second database on a snapshot of c, and stores the changes in peer
+// as if c had sent them.
+func deliverFromTwin(t *testing.T, c, peer *copyOf, write func(twin *copyOf)) {
+	t.Helper()
+	db, err := database.Open(database.Options{
+		Name: "db", Dir: "db", FS: c.snapshot(), NodeTag: c.tag, DatabaseID: c.db.ID(), GroupID: c.db.GroupID(),
+		Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1)),
+	})
+	must(t, err)
+	write(&copyOf{db: db})
+	batch := &database.Replicated{Source: db.ID()}
+	must(t, peer.db.View(func(tx *storage.ReadTx) (err error) {
+		batch.From, err = peer.db.Store().PositionOf(tx, db.ID())
+		return err
+	}))
+	must(t, db.View(func(tx *storage.ReadTx) (err error) {
+		for change, err := range db.Store().Feed(tx, batch.From.Own, bundle.Replicated) {
+			must(t, err)
+			item, _, err := db.Store().ItemOf(tx, change)
+			must(t, err)
+			batch.Items = append(batch.Items, item)
+			batch.To = bundle.Position{Own: change.Etag, Relayed: change.Etag}
+		}
+		batch.Known, err = db.Store().Known(tx)
+		return err
+	}))
+	peer.do(t, batch)
+	must(t, db.Close())
+}
+
+// An order must survive unless the only disk that had it was rolled back.
+func TestSet_RandomRollbacks(t *testing.T) {
+	usual := uint64(100)
+	if testing.Short() {
+		usual = 4
+	}
+	runs, first := numberFrom("ROOKERY_REPLICATION_RUNS", usual), numberFrom("ROOKERY_REPLICATION_SEED", 1)
+	for seed := first; seed < first+runs; seed++ {
+		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) {
+			inBubble(t, 3, func(g *group) { playRollbacks(g, rand.New(rand.NewPCG(seed, 3))) })
+		})
+	}
+}
+
+func playRollbacks(g *group, rng *rand.Rand) {
+	t, victim := g.t, g.copies[2]
+	victim.put(t, "docs/total", `{}`)
+	g.wantSame()
+	snapshot, orders := victim.snapshot(), map[string]bool{}
+	epochs, epochsInSnapshot := 0, 0 // since all replicas last met
+	healAll := func() {
+		for _, c := range g.copies {
+			g.network.Heal(c.tag)
+		}
+		g.wantSame()
+		epochs = 0
+	}
+	for step := range 80 {
+		c := g.copies[min(2, rng.IntN(5))]
+		switch n := rng.IntN(20); {
+		case n < 2:
+			g.network.Cut(c.tag)
+		case n < 4:
+			g.network.Heal(c.tag)
+		case n < 7:
+			pass(time.Duration(rng.IntN(3000)) * time.Millisecond)
+		case n < 10 && epochs == changevector.EpochsMax-1:
+			healAll()
+		case n == 7:
+			snapshot, epochsInSnapshot = victim.snapshot(), epochs
+		case n == 8:
+			g.rollBack(c, c.snapshot())
+			epochs++
+		case n == 9:
+			g.network.Cut(victim.tag)
+			g.rollBack(victim, snapshot)
+			epochs = max(epochs, epochsInSnapshot) + 1
+			for id := range orders {
+				if !g.anyHas(id) {
+					delete(orders, id)
+				}
+			}
+		default:
+			id := fmt.Sprint("orders/", step)
+			c.order(t, id)
+			orders[id] = true
+		}
+	}
+	healAll()
+	for _, c := range g.copies {
+		c.wantOrders(t, len(orders))
+	}
+}
+
+func (g *group) anyHas(id string) bool {
+	for _, c := range g.copies {
+		if _, body := c.document(g.t, id); body != "" {
+			return true
+		}
+	}
+	return false
+}
+
+func TestExchange_RecoversFromRollback(t *testing.T) {
+	tests := []struct {
+		name          string
+		hubRollsBack  bool
+		missingFolder bool
+		peerReplicas  int
+	}{
+		{name: "sink", peerReplicas: 1},
+		{name: "sink with a missing folder", missingFolder: true, peerReplicas: 1},
+		{name: "sink that reaches another node of the hub", peerReplicas: 2},
+		{name: "hub", hubRollsBack: true, peerReplicas: 1},
+		{name: "hub with a missing folder", hubRollsBack: true, missingFolder: true, peerReplicas: 1},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				t, victims, peers := w.t, w.add(1), w.add(tt.peerReplicas)
+				victim, peer := victims.copies[0], peers.copies[0]
+				sink, hub := victims, peers
+				if tt.hubRollsBack {
+					sink, hub = hub, sink
+				}
+				l := w.sink(sink, hub, "docs/*", "orders/*").connect(0, 0)
+				victim.put(t, "docs/total", `{}`)
+				settle()
+				snapshot := victim.snapshot()
+				if tt.missingFolder {
+					snapshot = memfs.New()
+				}
+				for i := range 10 {
+					victim.order(t, fmt.Sprint("orders/lost-", i))
+					peer.order(t, fmt.Sprint("orders/peer-", i))
+				}
+				settle()
+				l.cut()
+				victims.rollBack(victim, snapshot)
+				victim.put(t, "docs/total", `{}`)
+				for i := range 30 {
+					victim.order(t, fmt.Sprint("orders/new-", i))
+				}
+				l.connect(0, tt.peerReplicas-1)
+				settle()
+				w.wantSame("orders/", false, victims, peers)
+				victim.wantOrders(t, 50)
+				peer.wantOrders(t, 50)
+
+				out, back := l.rows()
+				l.connect(0, 0)
+				settle()
+				l.wantRows(out, back) // The rollback is repaired once.
+			})
+		})
+	}
+}
+
+func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
+	for _, forgets := range []bool{false, true} {
+		t.Run(fmt.Sprint("tombstones removed: ", forgets), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				t, source, destination := w.t, w.add(1), w.add(1)
+				from, to := source.copies[0], destination.copies[0]
+				l := w.replicate(source, destination).connect(0, 0)
+				from.put(t, "docs/deleted", `{}`)
+				settle()
+				snapshot := to.snapshot()
+				from.put(t, "docs/lost", `{}`)
+				from.do(t, &database.Delete{ID: "docs/deleted"})
+				settle()
+				if forgets && source.forget() != 1 {
+					t.Fatal("the tombstone was not removed")
+				}
+				l.cut()
+				destination.rollBack(to, snapshot)
+				l.connect(0, 0)
+				settle()
+				if got := l.status(0).MissedDeletes; got != forgets {
+					t.Errorf("MissedDeletes = %v, want %v", got, forgets)
+				}
+				if forgets {
+					destination.wantIDs("docs/deleted", "docs/lost")
+				} else {
+					destination.wantIDs("docs/lost")
+				}
+			})
+		})
+	}
+}
+
+func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, source, destination := w.t, w.add(1), w.add(1)
+		from := source.copies[0]
+		l := w.replicate(source, destination).connect(0, 0)
+		from.put(t, "docs/total", `{}`)
+		snapshot := from.snapshot()
+		for range 10 {
+			from.order(t, "orders/")
+		}
+		settle()
+		l.cut()
+		source.rollBack(from, snapshot)
+		for range 30 {
+			from.order(t, "orders/")
+		}
+		l.connect(0, 0)
+		settle()
+		destination.copies[0].wantOrders(t, 40)
+	})
+}
