@@ -67,12 +67,26 @@ func newClusterCommand() *cobra.Command {
 
 // newNodeCommand returns a command about one node by its tag.
 func newNodeCommand(use, short, method, path, done string) *cobra.Command {
-	return &cobra.Command{
+	return withForce(&cobra.Command{
 		Use: use + " URL TAG", Short: short, Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return changeNodes(cmd, method, args[0]+path+"?nodeTag="+url.QueryEscape(args[1]), done)
+			return changeNodes(cmd, method, args[0]+path+"?nodeTag="+url.QueryEscape(args[1])+forceParam(cmd), done)
 		},
+	})
+}
+
+// withForce adds the flag that overrides the server's majority check to a membership command.
+func withForce(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().Bool("force", false, "make the change even if the nodes that respond are no majority afterwards")
+	return cmd
+}
+
+// forceParam returns the suffix of the query string for the flag that withForce adds.
+func forceParam(cmd *cobra.Command) string {
+	if force, _ := cmd.Flags().GetBool("force"); force {
+		return "&force=true"
 	}
+	return ""
 }
 
 // changeNodes has the cluster change its nodes, and says what became of it.

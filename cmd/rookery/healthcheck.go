@@ -44,7 +44,7 @@ func newHealthcheckCommand() *cobra.Command {
 			}
 			switch a.database = cmp.Or(database, a.database); {
 			case local: // the other routes need credentials on a secured server
-				err = a.remote().exchange(ctx, http.MethodGet, "/build/version", nil, nil, nil)
+				err = a.remote().exchange(ctx, http.MethodGet, "/build/version", url.Values{"health": {"check"}}, nil, nil)
 			case a.database == "":
 				err = a.remote().exchange(ctx, http.MethodGet, "/info/tcp", url.Values{"tcp": {"health-check"}}, nil, nil)
 			default:

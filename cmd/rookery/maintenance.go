@@ -44,7 +44,7 @@ func newMaintenanceCommand() *cobra.Command {
 		Long: "Let an empty node take the place of one that is down. The old node is removed. The next node that joins from its URL\n" +
 			"gets its tag and role, and its databases are filled from the other replicas.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			address := nodeRoute(args[0], "replace", args[1]) + "&url=" + url.QueryEscape(newURL)
+			address := nodeRoute(args[0], "replace", args[1]) + "&url=" + url.QueryEscape(newURL) + forceParam(cmd)
 			return changeNodes(cmd, http.MethodPost, address, "removed; an empty node that joins from "+cmp.Or(newURL, "its URL")+" takes its place")
 		},
 	}
@@ -53,7 +53,7 @@ func newMaintenanceCommand() *cobra.Command {
 		newReportCommand("stats", "Show the CPU, memory, requests and disk I/O of a node", "/admin/stats"),
 		newReportCommand("memory", "Show what a node uses its memory for", "/admin/debug/memory/stats"),
 	)
-	cmd.AddCommand(drain, guardLastCopies(replace), &cobra.Command{
+	cmd.AddCommand(drain, guardLastCopies(withForce(replace)), &cobra.Command{
 		Use: "resume URL TAG", Short: "Put a drained node back into service", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return changeNodes(cmd, http.MethodDelete, nodeRoute(args[0], "drain", args[1]), "resumed")

@@ -100,6 +100,7 @@ type Cluster struct {
 	gossip          gossip
 	heard           heard
 	runs            runs
+	refusals        refusalTracker
 	staging         int64 // the raft loop's: number of the snapshot that is coming in
 
 	randMu sync.Mutex
@@ -167,6 +168,7 @@ func Open(o Options) (*Cluster, error) {
 		c.closeEndpoint()
 		return nil, closeAfter(env, fmt.Errorf("open cluster log: %w", err))
 	}
+	stored := c.refusals.current.Load()
 	go func() {
 		defer close(c.done)
 		c.failed = c.run(ctx)
@@ -176,6 +178,7 @@ func Open(o Options) (*Cluster, error) {
 	}()
 	if c.endpoint != nil {
 		c.work.Go(func() { c.keepMembers(ctx) })
+		c.work.Go(func() { c.saveRefusals(ctx, stored) })
 	}
 	return c, nil
 }
@@ -298,7 +301,15 @@ func (c *Cluster) waitIndexIn(ctx context.Context, life int, index uint64) error
 // An *UncertainError means that the command may still take effect: repeated with the same RequestID, it does so once. After any other error it did nothing and
 // never will: that of ctx, *storage.DiskFullError, *CommandTooLargeError, *ClosedError, *FailedError, *raft.NoLeaderError when there was no leader until ctx ended.
 // A node that is cut off does not wait for the deadline of ctx, and wraps the error in a *NoMajorityError.
+//
+// An excluded node returns an *ExcludedError. Nodes that were left out of a recovery may still form
+// a majority, but whatever they decide is discarded when they rejoin.
 func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
+	if _, announces := p.Command.(state.SetNodeURL); !announces {
+		if err := c.Excluded(); err != nil {
+			return Result{}, err
+		}
+	}
 	ctx, stop := c.untilCutOff(ctx)
 	defer stop()
 	if err := c.checkVersion(ctx, p.Command); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
@@ -52,4 +53,14 @@ func (c *Cluster) Sealed(cmd state.Command) (state.Command, error) {
 	s, err := c.seal(context.Background(), &p)
 	s.Close()
 	return p.Command, err
+}
+
+// NoteAnswer records a peer's answer as if it had come over the network.
+func (c *Cluster) NoteAnswer(peer uint64, refused *transport.RefusedError) {
+	c.noteAnswer(c.RaftID(), peer, refused)
+}
+
+// FailLog ends the Raft loop with an error.
+func (c *Cluster) FailLog(ctx context.Context) {
+	_ = c.call(ctx, func() { c.log.Fail(errors.New("failed by the test")) })
 }

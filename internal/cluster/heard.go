@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -9,8 +10,9 @@ import (
 
 // heard says when the log of each other node has last sent something to this one.
 type heard struct {
-	mu sync.Mutex // guards at
-	at map[uint64]time.Time
+	mu    sync.Mutex // guards what follows
+	at    map[uint64]time.Time
+	count map[uint64]uint64 // of messages, by Raft ID
 }
 
 // noteHeard notes a message. Empty ones do not count: they show that a connection works, and also come from a node whose log hangs.
@@ -23,8 +25,17 @@ func (c *Cluster) noteHeard(from uint64, message []byte) {
 	defer c.heard.mu.Unlock()
 	if c.heard.at == nil {
 		c.heard.at = map[uint64]time.Time{}
+		c.heard.count = map[uint64]uint64{}
 	}
 	c.heard.at[from] = now
+	c.heard.count[from]++
+}
+
+// counts returns how many Raft messages each node has sent to this one, by Raft ID.
+func (h *heard) counts() map[uint64]uint64 {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return maps.Clone(h.count)
 }
 
 // LastHeard returns when the node with a Raft id has last sent a message of the log to this one; zero: never. A leader hears every node answer its heartbeats.

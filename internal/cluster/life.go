@@ -49,6 +49,13 @@ func (c *Cluster) openLog(ctx context.Context, forgot bool) (err error) {
 	if err := c.beginRun(forgot); err != nil {
 		return err
 	}
+	if c.refusals.current.Load() == nil {
+		stored, err := c.store.Refusals()
+		if err != nil {
+			return err
+		}
+		c.refusals.load(stored)
+	}
 	c.openEndpoint()
 	var links raft.Transport
 	var courier raft.Courier

@@ -24,6 +24,11 @@ const (
 	changeTimeout = 15 * time.Second
 	// majorityWait is how long a request waits on a node that is cut off: enough to reconnect when the others have just come back.
 	majorityWait = 3 * time.Second
+	// refusalGrace is how long a member must refuse this node without proof before that counts. A node
+	// that restarts after a power cut is refused until its old connections have timed out.
+	refusalGrace = 5 * time.Second
+	// heartbeatPoll is the interval at which the leader checks who has responded before a membership change.
+	heartbeatPoll = 10 * time.Millisecond
 	// pingTimeout is how long Ping waits for a node.
 	pingTimeout = 2 * time.Second
 	// loopPatience is how long a look at the raft loop waits for it: it stands still while the disk hangs.

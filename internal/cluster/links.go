@@ -35,7 +35,7 @@ func (c *Cluster) openEndpoint() {
 	maps.Copy(services, o.Services)
 	c.endpoint = transport.New(transport.Options{
 		Network: o.Network, Guard: o.Guard, Logger: o.Logger, Now: o.Now, Rand: c.newRand(), Self: c.self, Settings: o.Settings, EqualAtJoin: o.EqualAtJoin, PulseSilence: o.PulseSilence,
-		Addresses: c.addressesOf, Admit: c.admit, Services: services,
+		Addresses: c.addressesOf, Admit: c.admit, Answered: c.noteAnswer, Services: services,
 		Receive: func(from uint64, message []byte) {
 			c.noteHeard(from, message)
 			select {
@@ -143,9 +143,7 @@ func (c *Cluster) admit(from transport.Identity) error {
 	}
 	for _, n := range now.Removed {
 		if n.ID() == from.RaftID {
-			return &transport.RefusedError{
-				Reason: fmt.Sprintf("node %s was removed from the cluster", n.Tag), Remedy: "add it again if it shall take part", Removed: true,
-			}
+			return removed(n.Tag)
 		}
 	}
 	if refused := tooOld(from, now.ClusterVersion()); refused != nil {

@@ -23,6 +23,10 @@ type MemberChange struct {
 	Remove  string `json:",omitempty"` // tag
 	Reelect bool   `json:",omitempty"` // the leader hands over to another voter
 	Request string `json:",omitempty"` // id of the request
+	// Force makes the change even if the nodes that respond are no majority afterwards.
+	Force bool `json:",omitempty"`
+	// CheckRemoval is the tag of a node whose removal is only checked; see Cluster.CheckRemoval.
+	CheckRemoval string `json:",omitempty"`
 }
 
 // NewNode says who shall join.
@@ -40,7 +44,7 @@ type MemberResult struct {
 	Outcomes []state.Outcome // of a removal: the databases that had no copy elsewhere, and are gone
 }
 
-// ChangeMembers changes the members, and returns when the leader has done so. Errors: *JoinError, those of the commands state.AddNode, state.ChangeRole and
+// ChangeMembers changes the members, and returns when the leader has done so. Errors: *JoinError, *UnsafeChangeError, those of the commands state.AddNode, state.ChangeRole and
 // state.RemoveNode, *RemoteError where another node leads, *NoMajorityError when too few nodes answered until ctx ended.
 func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (result MemberResult, err error) {
 	if c.endpoint == nil {
@@ -118,20 +122,37 @@ func (c *Cluster) changeMembers(ctx context.Context, change MemberChange) (Membe
 		if change.Role.Role != state.Member {
 			kind = raft.AddLearner
 		}
-		return c.changeMember(ctx, p, kind, change.Role.Tag)
+		return c.changeMember(ctx, p, nodeChange{kind: kind, tag: change.Role.Tag, force: change.Force})
+	case change.CheckRemoval != "":
+		return MemberResult{}, c.newQuorumCheck(raft.Remove, change.CheckRemoval).wait(ctx)
 	default:
 		p.Command = state.RemoveNode{Tag: change.Remove}
-		return c.changeMember(ctx, p, raft.Remove, change.Remove)
+		return c.changeMember(ctx, p, nodeChange{kind: raft.Remove, tag: change.Remove, force: change.Force})
 	}
 }
 
+// nodeChange is a change of one node that is already a member.
+type nodeChange struct {
+	kind  raft.Change
+	tag   string
+	force bool // skip the quorum check
+}
+
 // changeMember decides about a node that is a member.
-func (c *Cluster) changeMember(ctx context.Context, p Proposal, kind raft.Change, tag string) (MemberResult, error) {
+func (c *Cluster) changeMember(ctx context.Context, p Proposal, change nodeChange) (MemberResult, error) {
+	kind, tag := change.kind, change.tag
 	node, ok := c.State().Node(tag)
 	if !ok {
 		return MemberResult{}, &state.NodeMissingError{Tag: tag}
 	}
+	var quorum *quorumCheck
+	if !change.force {
+		quorum = c.newQuorumCheck(kind, tag)
+	}
 	if kind == raft.Remove && c.lead.Load().Leader == node.ID() && c.State().Voters() > 1 {
+		if err := quorum.wait(ctx); err != nil {
+			return MemberResult{}, err
+		}
 		if err := c.HandOver(ctx); err != nil { // a leader that is to go leaves the work to another one
 			return MemberResult{}, err
 		}
@@ -142,7 +163,7 @@ func (c *Cluster) changeMember(ctx context.Context, p Proposal, kind raft.Change
 			return MemberResult{}, err
 		}
 	}
-	result, err := c.proposeChange(ctx, p, kind, node.ID())
+	result, err := c.proposeConfChange(ctx, p, confChange{kind: kind, id: node.ID(), quorum: quorum})
 	if kind != raft.Remove {
 		result.Outcomes = nil
 	}
@@ -176,13 +197,37 @@ func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
 
 // proposeChange is Propose for a command that changes who takes part in the log. Members change one after the other, so it waits for its turn.
 func (c *Cluster) proposeChange(ctx context.Context, p Proposal, kind raft.Change, id uint64) (Result, error) {
+	return c.proposeConfChange(ctx, p, confChange{kind: kind, id: id})
+}
+
+// confChange is a change of the Raft configuration.
+type confChange struct {
+	kind   raft.Change
+	id     uint64       // the Raft ID of the node
+	quorum *quorumCheck // nil: the change is not checked
+}
+
+// proposeConfChange is proposeChange with an optional quorum check.
+func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change confChange) (Result, error) {
 	for {
+		if err := change.quorum.wait(ctx); err != nil {
+			return Result{}, err
+		}
 		waiting, err := c.prepare(ctx, p)
 		if err != nil {
 			return Result{}, err
 		}
 		proposal := &raft.Proposal{Data: waiting.data, Wanted: waiting.begin, Taken: func(term uint64, err error) { c.machine.taken(waiting, term, err) }}
-		if err := c.call(ctx, func() { c.log.ProposeChange(proposal, kind, id) }); err != nil {
+		propose := func() {
+			// Another change may have been applied since the wait. On the Raft loop none can come between
+			// the check and the proposal, so two changes that are only safe one at a time cannot both pass.
+			if change.quorum.check() == nil {
+				c.log.ProposeChange(proposal, change.kind, change.id)
+			} else if proposal.Wanted() {
+				proposal.Taken(0, &raft.ChangeWaitsError{})
+			}
+		}
+		if err := c.call(ctx, propose); err != nil {
 			return lastWord(p, waiting, err)
 		}
 		result, err := c.awaitAnswer(ctx, p, waiting)
@@ -330,6 +375,7 @@ func (c *Cluster) answerJoin(ctx context.Context, question []byte) (any, error) 
 	if err := json.Unmarshal(question, &q); err != nil {
 		return nil, err
 	}
+	c.noteRemoval(q)
 	var answer joinAnswer
 	return &answer, c.onLoop(ctx, func() (err error) {
 		answer.Member, err = c.join(q)

@@ -16,12 +16,17 @@ type RemoteError struct {
 	// Refuses says that it is a JoinError, and Forming is from there.
 	Refuses bool `json:",omitempty"`
 	Forming bool `json:",omitempty"`
+	// UnsafeChange says that it is an UnsafeChangeError.
+	UnsafeChange bool `json:",omitempty"`
 }
 
 func remoteErrorOf(err error) *RemoteError {
 	_, noLeader := errors.AsType[*raft.NoLeaderError](err)
 	join, refused := errors.AsType[*JoinError](err)
-	return &RemoteError{Text: err.Error(), Of: fault.Of(err), NoLeader: noLeader, Refuses: refused, Forming: refused && join.Forming}
+	return &RemoteError{
+		Text: err.Error(), Of: fault.Of(err), NoLeader: noLeader, Refuses: refused, Forming: refused && join.Forming,
+		UnsafeChange: IsUnsafeChange(err),
+	}
 }
 
 // Kind implements the fault package's contract.

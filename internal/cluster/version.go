@@ -68,7 +68,7 @@ func tooOld(from transport.Identity, version int) *transport.RefusedError {
 	}
 	return &transport.RefusedError{
 		Reason: fmt.Sprintf("node %s runs an older build, which only knows cluster version %d, and the cluster is at version %d", from.Tag, knows, version),
-		Remedy: "upgrade that node",
+		Remedy: "upgrade that node", Outdated: true,
 	}
 }
 

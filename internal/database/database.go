@@ -49,6 +49,9 @@ type Options struct {
 	// Encryption has the key of an encrypted database; nil for others. Readers may outlive Close, and need the key until they
 	// end: leave it to the collector.
 	Encryption *storage.Encryption
+	// WriteGuard is called before each write, and refuses it by returning an error. It must not block.
+	// Nil allows all writes.
+	WriteGuard func() error
 }
 
 // StorageOptions are the settings of a database's environment. Zero values mean storage's defaults.

@@ -60,3 +60,17 @@ func (db *DB) noteRefusal(err error) {
 		db.refused.Store(&refusal{err: err, at: db.options.Now()})
 	}
 }
+
+// checkGuard applies Options.WriteGuard. It exempts commands that acknowledge nothing to anyone:
+// local bookkeeping, and transactions that the cluster has already committed. A database needs
+// those to open and to serve reads.
+func (db *DB) checkGuard(cmd Command) error {
+	if db.options.WriteGuard == nil {
+		return nil
+	}
+	switch cmd.(type) {
+	case *follow, *takeIn, *unfollow, *cleanContent, *expireReceipts, *TrackDates, *Forget, *Settle, *Decided:
+		return nil
+	}
+	return db.options.WriteGuard()
+}

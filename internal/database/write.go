@@ -39,6 +39,9 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	if err := db.checkGuard(cmd); err != nil {
+		return err
+	}
 	p, ok := db.pendings.Get().(*pending)
 	if !ok {
 		p = &pending{wake: make(chan signal, 1)}

@@ -12,24 +12,47 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
+// Removal is a request to take a node out of the cluster.
+type Removal struct {
+	Tag       string
+	RequestID string // may be empty
+	Force     bool   // remove the node even if the cluster loses its majority
+}
+
 // RemoveNode removes a node from the cluster. A reachable node first hands over the writes that only it has. An unreachable one is removed at once, and
 // warnings says what may be lost. A place that ReplaceNode keeps is given up. Errors: *DrainError, *LastMemberError, and those of ChangeMembers.
-func (s *Server) RemoveNode(ctx context.Context, requestID, tag string) (result cluster.MemberResult, warnings []string, err error) {
+func (s *Server) RemoveNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
+	tag := removal.Tag
+	if err := s.checkRemoval(ctx, removal); err != nil {
+		return result, nil, err
+	}
 	if _, reserved := s.cluster.State().Reservation(tag); reserved {
 		canceled, err := s.Propose(ctx, "", state.ReserveTag{Tag: tag, Cancel: true})
 		if _, ok := s.cluster.State().Node(tag); err != nil || !ok {
 			return cluster.MemberResult{Index: canceled.Index, Tag: tag}, nil, err
 		}
 	}
-	return s.removeNode(ctx, requestID, tag)
+	return s.removeNode(ctx, removal)
 }
 
-func (s *Server) removeNode(ctx context.Context, requestID, tag string) (result cluster.MemberResult, warnings []string, err error) {
+// checkRemoval refuses a removal that would cost the majority. The leader checks that again when it
+// removes the node, but by then the node has given up its replicas.
+func (s *Server) checkRemoval(ctx context.Context, removal Removal) error {
+	if removal.Force {
+		return nil
+	}
+	ctx, cancel := s.bounded(ctx)
+	defer cancel()
+	return s.cluster.CheckRemoval(ctx, removal.Tag)
+}
+
+func (s *Server) removeNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
+	tag := removal.Tag
 	left, err := s.vacate(ctx, tag)
 	if err != nil {
 		return result, nil, err
 	}
-	result, err = s.ChangeMembers(ctx, cluster.MemberChange{Remove: tag, Request: requestID})
+	result, err = s.ChangeMembers(ctx, cluster.MemberChange{Remove: tag, Request: removal.RequestID, Force: removal.Force})
 	if err != nil || len(left) == 0 {
 		return result, nil, err
 	}
@@ -88,8 +111,7 @@ func sharedDatabases(now *state.State, tag string) (held, leaving []string) {
 func (s *Server) unreachable(ctx context.Context) map[string]bool {
 	away := map[string]bool{}
 	for _, p := range s.cluster.Peers(ctx) {
-		// Err alone may be old: followers do not try again to send each other the log. Unreached also knows of gossip.
-		away[p.Tag] = !p.Connected && p.Err != nil && p.Unreached != nil
+		away[p.Tag] = p.IsDown()
 	}
 	return away
 }

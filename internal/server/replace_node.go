@@ -13,11 +13,15 @@ import (
 // ReplaceNode removes a node that is down, and keeps its place for an empty one that joins from nodeURL, or from the old URL if that is empty. The new node gets new IDs
 // for Raft and for its replicas, as it knows neither how the old one has voted nor what it has written. Repeating the call does no harm.
 // Errors: *AddressError, *MaintenanceError, *state.NodeMissingError, *state.VersionError, and those of RemoveNode.
-func (s *Server) ReplaceNode(ctx context.Context, requestID, tag, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
+func (s *Server) ReplaceNode(ctx context.Context, removal Removal, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
+	tag := removal.Tag
 	if u, err := url.Parse(nodeURL); nodeURL != "" && (err != nil || u.Host == "" || u.User != nil || u.Scheme != s.scheme()) {
 		return result, nil, &AddressError{URL: nodeURL, TLS: s.security != nil}
 	}
 	if err := s.awaitDown(ctx, tag); err != nil {
+		return result, nil, err
+	}
+	if err := s.checkRemoval(ctx, removal); err != nil {
 		return result, nil, err
 	}
 	reserved, err := s.Propose(ctx, "", state.ReserveTag{Tag: tag, URL: strings.TrimRight(nodeURL, "/")})
@@ -31,7 +35,7 @@ func (s *Server) ReplaceNode(ctx context.Context, requestID, tag, nodeURL string
 	if _, ok := now.Node(tag); !ok {
 		return cluster.MemberResult{Index: reserved.Index, Tag: tag}, nil, nil
 	}
-	return s.removeNode(ctx, requestID, tag)
+	return s.removeNode(ctx, removal)
 }
 
 func (s *Server) scheme() string {

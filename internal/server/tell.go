@@ -92,6 +92,9 @@ func (l *looker) record() peers.Record {
 	if err := s.cluster.Failed(); err != nil {
 		r.Problems = append(r.Problems, peers.Problem{Kind: peers.LogFailed, Text: err.Error()})
 	}
+	if err := s.cluster.Excluded(); err != nil {
+		r.Problems = append(r.Problems, peers.Problem{Kind: peers.Excluded, Text: err.Error()})
+	}
 	l.readDatabases(&r)
 	if of := s.backupProblems.Load(); of != nil {
 		r.Problems = append(r.Problems, *of...)

@@ -256,6 +256,7 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		Values: executor.ValuesOf(s.cluster, record.Name, record.ID), Scripts: s.scripts, ScriptLimits: script.Limits{
 			Steps: c.Patching.StepsMax, Time: c.Patching.TimeMax, MemoryBytes: c.Patching.MemoryBytesMax,
 		},
+		WriteGuard: s.cluster.WriteGuard(),
 		Storage: database.StorageOptions{
 			CompressAboveBytes:   c.Storage.CompressAboveBytes,
 			SyncEvery:            c.Storage.SyncEvery,

@@ -139,6 +139,8 @@ func problemName(p peers.Problem) string {
 		name = "a slow disk"
 	case peers.LowMemory:
 		name = "low memory"
+	case peers.Excluded:
+		name = "its exclusion from the cluster"
 	case peers.LogFailed:
 		name = "a failed Raft log"
 	default:

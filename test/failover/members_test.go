@@ -27,7 +27,7 @@ func TestRemoveNode_SaysWhatMayBeLost(t *testing.T) {
 		c := newCluster(t)
 		c.ask("a", "PUT", "/admin/databases?name=two", `{"DatabaseName":"two","Topology":{"Members":["B","C"]}}`)
 		c.isolate("c")
-		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=B", "", http.StatusConflict, "no other member")
+		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=B&force=true", "", http.StatusConflict, "no other member")
 		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "") // the refusal has cost it no replica
 		c.wantResponse("a", "DELETE /admin/cluster/node?nodeTag=C", "", http.StatusOK, "any writes to shop, two that it had not replicated are lost")
 	})
@@ -40,5 +40,19 @@ func TestReelect_ReachesTheLeaderFromAFollower(t *testing.T) {
 		c.ask("b", "POST", "/admin/cluster/reelect", "")
 		c.settle()
 		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
+	})
+}
+
+func TestMembers_RefuseToLoseTheMajority(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.links.Cut("c")
+		synctest.Wait()
+		for _, request := range []string{"POST /admin/cluster/demote?nodeTag=B", "DELETE /admin/cluster/node?nodeTag=B"} {
+			c.wantResponse("b", request, "", http.StatusConflict, "UnsafeMembershipChangeException")
+		}
+		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "") // the refusal has cost it no replica
+		c.ask("a", "PUT", "/databases/shop/cmpxchg?key=k&index=0", `{"Object":1}`)
+		c.ask("a", "POST", "/admin/cluster/demote?nodeTag=B&force=true", "")
 	})
 }

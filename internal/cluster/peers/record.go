@@ -41,6 +41,7 @@ const (
 	LowMemory      ProblemKind = "LowMemory"
 	SettingDiffers ProblemKind = "SettingDiffers" // from that of most other nodes; the node works
 	LogFailed      ProblemKind = "LogFailed"      // the node takes no part in decisions any more
+	Excluded       ProblemKind = "Excluded"       // the cluster refuses the node, which accepts no writes
 	DatabaseFailed ProblemKind = "DatabaseFailed" // it could not be opened, or takes no writes any more
 )
 

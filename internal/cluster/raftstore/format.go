@@ -22,6 +22,7 @@ const (
 	metadataKey  = "snapshot-metadata"
 	dataKey      = "snapshot-data"
 	identityKey  = "identity" // an Identity, as JSON
+	refusalsKey  = "refusals" // Refusals, as JSON
 	runsKey      = "runs"     // of other nodes: an object from Raft ids to Runs
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tail"
 )
 
-// Options says who a node is and what it does for others. All but Guard, Settings, EqualAtJoin, Admit, Hear, Services and Silence are required.
+// Options says who a node is and what it does for others. All but Guard, Settings, EqualAtJoin, Admit, Answered, Hear, Services and Silence are required.
 type Options struct {
 	Network Network
 	Guard   Guard // nil: nodes are who they say
@@ -33,6 +33,10 @@ type Options struct {
 	Addresses func(raftID uint64) []string
 	// Admit refuses nodes of this cluster that do not belong to it any more, with a *RefusedError. It is asked about whoever connects, and about whoever this node connects to.
 	Admit func(from Identity) error
+	// Answered reports how the member peer has answered a greeting that this node sent under the Raft
+	// ID self. A nil refusal means that the peer admitted it. It is called by many goroutines, and
+	// must not block.
+	Answered func(self, peer uint64, refusal *RefusedError)
 	// Receive takes a message that another node has posted, and owns its bytes. It is called by many goroutines.
 	Receive func(from uint64, message []byte)
 	// Hear does the same for the Gossip lane. Nil refuses it.
@@ -191,7 +195,10 @@ func (e *Endpoint) answer(conn net.Conn) (*Conn, error) {
 		refused = e.checkRevoked(conn) // last: a node that was removed has to hear just that
 	}
 	if refused != nil {
-		w.Refused = &refusal{Reason: refused.Reason, Remedy: refused.Remedy, Removed: refused.Removed, Behind: refused.Behind, Copied: refused.Copied}
+		w.Refused = &refusal{
+			Reason: refused.Reason, Remedy: refused.Remedy,
+			Removed: refused.Removed, Behind: refused.Behind, Copied: refused.Copied, Outdated: refused.Outdated,
+		}
 	} else if g.From.ClusterID == self.ClusterID {
 		e.meet(&g)
 		e.learn(g.From, g.Book)
@@ -300,15 +307,32 @@ func (e *Endpoint) tryMember(ctx context.Context, to uint64, service string, sil
 	if len(addresses) == 0 {
 		return nil, &UnknownNodeError{RaftID: to}
 	}
+	self := e.o.Self().RaftID
 	var errs error
+	var refusal *RefusedError
 	for _, address := range addresses {
 		c, err := e.dial(ctx, to, address, service, silence)
 		if err == nil {
+			e.reportAnswer(self, to, service, nil)
 			return c, nil
+		}
+		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.byMember && refusal == nil {
+			refusal = refused
 		}
 		errs = errors.Join(errs, err)
 	}
+	if refusal != nil {
+		e.reportAnswer(self, to, service, refusal)
+	}
 	return nil, errs
+}
+
+// reportAnswer calls Options.Answered for the services that every build has and only members may
+// use. An answer for any other service says nothing about this node's membership.
+func (e *Endpoint) reportAnswer(self, peer uint64, service string, refusal *RefusedError) {
+	if e.o.Answered != nil && (service == messages || service == greet) {
+		e.o.Answered(self, peer, refusal)
+	}
 }
 
 // Greet exchanges addresses with a member of the cluster. A *RefusedError says why it does not want to know this node.

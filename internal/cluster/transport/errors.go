@@ -35,8 +35,11 @@ type RefusedError struct {
 	Behind bool
 	// Copied says that the node has the identity of a member, and not its newest data.
 	Copied bool
+	// Outdated says that the node's build does not know the cluster version.
+	Outdated bool
 
-	foreign bool // this node refused one of another cluster
+	foreign  bool // this node refused one of another cluster
+	byMember bool // the refusal came from the member that was dialed, not from another server at its address
 }
 
 // Kind implements the fault package's contract.

@@ -65,11 +65,12 @@ type welcome struct {
 }
 
 type refusal struct {
-	Reason  string
-	Remedy  string `json:",omitempty"`
-	Removed bool   `json:",omitempty"`
-	Behind  bool   `json:",omitempty"`
-	Copied  bool   `json:",omitempty"`
+	Reason   string
+	Remedy   string `json:",omitempty"`
+	Removed  bool   `json:",omitempty"`
+	Behind   bool   `json:",omitempty"`
+	Copied   bool   `json:",omitempty"`
+	Outdated bool   `json:",omitempty"`
 }
 
 // writeHello writes the preamble and a greeting or welcome.
@@ -140,7 +141,15 @@ func (g *greeting) judge(self Identity, open bool) *RefusedError {
 func (w *welcome) judge(self Identity, to uint64, address string) *RefusedError {
 	switch {
 	case w.Refused != nil:
-		return &RefusedError{By: address, Reason: w.Refused.Reason, Remedy: w.Refused.Remedy, Removed: w.Refused.Removed, Behind: w.Refused.Behind, Copied: w.Refused.Copied}
+		// A node that refuses credentials does not say who it is. Its own credentials were verified
+		// before the greeting, so it belongs to this cluster.
+		anonymous := w.From.Instance == ""
+		r := w.Refused
+		return &RefusedError{
+			By: address, Reason: r.Reason, Remedy: r.Remedy,
+			Removed: r.Removed, Behind: r.Behind, Copied: r.Copied, Outdated: r.Outdated,
+			byMember: anonymous || w.From.ClusterID == self.ClusterID && w.From.RaftID == to,
+		}
 	case w.From.Instance == self.Instance:
 		return &RefusedError{Reason: fmt.Sprintf("%s leads back to this node", address)}
 	case w.Version < versionMin || w.Version > versionMax:

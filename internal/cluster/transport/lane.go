@@ -33,17 +33,23 @@ type peer struct {
 	mu    sync.Mutex // guards what follows
 	state PeerState
 	tried time.Time // when a lane last connected, or failed to
+	// pulseUp is true while the Pulse lane is connected.
+	pulseUp bool
 }
 
 // PeerState says how the connections to another node are.
 type PeerState struct {
 	RaftID    uint64
-	Connected bool      // the last attempt to reach it went well
+	Connected bool      // the Pulse lane is connected, or the Log lane has connected since that failed
 	LastSent  time.Time // zero: never
 	LastReply time.Time // any sign of life
 	Err       error     // why it is not connected
 	Unreached error     // the same of all lanes, gossip too: followers have no other connection with each other
 }
+
+// IsDown reports whether the node is known to be unreachable. It is false before the first attempt
+// to connect has ended.
+func (s PeerState) IsDown() bool { return !s.Connected && s.Err != nil }
 
 // Post sends a message to another node, and never waits. It is false when the message is not taken: the node cannot be reached, or does
 // not keep up. One that is taken may still be lost. message must not be changed afterwards.
@@ -95,6 +101,28 @@ func (l *lane) note(change func(*PeerState)) {
 	change(&l.peer.state)
 }
 
+// noteConnection records that the lane has connected (err is nil) or has failed.
+//
+// A lane only reconnects when it has something to send, and followers send each other nothing on
+// the Log lane. A failure of that lane would therefore never be corrected, so it does not count
+// while the Pulse lane, which every node keeps busy, is connected.
+func (l *lane) noteConnection(now time.Time, err error) {
+	p := l.peer
+	p.reached(now, err)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l.kind == Pulse {
+		p.pulseUp = err == nil
+	}
+	if l.kind == Gossip || err != nil && p.pulseUp {
+		return
+	}
+	p.state.Connected, p.state.Err = err == nil, err
+	if err == nil {
+		p.state.LastReply = now
+	}
+}
+
 // lane is one queue.
 type lane struct {
 	peer  *peer
@@ -122,11 +150,16 @@ func (l *lane) post(message []byte) bool {
 		return false
 	}
 	l.queue, l.bytes = append(l.queue, message), l.bytes+len(message)
+	l.signalReady()
+	return true
+}
+
+// signalReady wakes the lane's goroutine without blocking.
+func (l *lane) signalReady() {
 	select {
 	case l.ready <- struct{}{}:
 	default:
 	}
-	return true
 }
 
 // take empties the queue.
@@ -149,9 +182,13 @@ func (l *lane) setDown(down bool) {
 // runLane sends what is posted until the endpoint closes.
 func (e *Endpoint) runLane(l *lane) {
 	pause, said, failures := redialFirst, "", 0
+	// After a failure, the Pulse lane reconnects as soon as the node greets this one, even with
+	// nothing to send. Otherwise the node would count as down until the next message.
+	var arrived <-chan struct{}
 	for {
 		select {
 		case <-l.ready:
+		case <-arrived:
 		case <-e.ctx.Done():
 			return
 		}
@@ -168,8 +205,10 @@ func (e *Endpoint) runLane(l *lane) {
 			said = err.Error()
 			e.o.Logger.Warn("cannot connect to a node", "raft_id", l.to, "err", err)
 		}
-		l.note(func(s *PeerState) { s.Connected, s.Err = false, err })
-		l.peer.reached(e.o.Now(), err)
+		l.noteConnection(e.o.Now(), err)
+		if l.kind == Pulse {
+			arrived = l.retry
+		}
 		if !e.rest(l, max(redialFirst, pause-e.o.Now().Sub(began))) {
 			return
 		}
@@ -207,6 +246,9 @@ func (e *Endpoint) rest(l *lane, pause time.Duration) bool {
 	select {
 	case <-timer.C:
 	case <-l.retry:
+		if l.kind == Pulse {
+			l.signalReady()
+		}
 	case <-e.ctx.Done():
 		return false
 	}
@@ -216,8 +258,7 @@ func (e *Endpoint) rest(l *lane, pause time.Duration) bool {
 // send writes what is in the queue, and what comes, until the connection ends.
 func (e *Endpoint) send(l *lane, c *Conn) error {
 	defer func() { _ = c.Close() }() // why is in the error
-	l.note(func(s *PeerState) { s.Connected, s.Err, s.LastReply = true, nil, e.o.Now() })
-	l.peer.reached(e.o.Now(), nil)
+	l.noteConnection(e.o.Now(), nil)
 	ctx, gone := context.WithCancelCause(e.ctx)
 	defer gone(nil)
 	e.work.Go(func() { gone(e.listen(l, c)) }) // e.ctx has not ended, or its connection is closed already

@@ -4,6 +4,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
 )
 
 // getClusterTopology lists the nodes, who leads, and how this node is connected to the others.
@@ -136,12 +137,22 @@ func (h *handler) moveNode(r *request) error {
 }
 
 func (h *handler) deleteNode(r *request) error {
-	tag, err := r.nodeTagParam()
+	removal, err := r.removal()
 	if err != nil {
 		return err
 	}
-	result, warnings, err := h.server.RemoveNode(r.http.Context(), r.raftRequestID(), tag)
+	result, warnings, err := h.server.RemoveNode(r.http.Context(), removal)
 	return h.memberResult(r, result, err, warnings...)
+}
+
+// removal reads the parameters of a route that removes a node.
+func (r *request) removal() (server.Removal, error) {
+	tag, err := r.nodeTagParam()
+	if err != nil {
+		return server.Removal{}, err
+	}
+	force, err := r.boolParam("force")
+	return server.Removal{Tag: tag, RequestID: r.raftRequestID(), Force: force}, err
 }
 
 func (h *handler) promoteNode(r *request) error { return h.changeRole(r, state.Member) }
@@ -153,7 +164,12 @@ func (h *handler) changeRole(r *request, role state.Role) error {
 	if err != nil {
 		return err
 	}
-	result, err := h.server.ChangeMembers(r.http.Context(), cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: role}, Request: r.raftRequestID()})
+	force, err := r.boolParam("force")
+	if err != nil {
+		return err
+	}
+	change := cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: role}, Request: r.raftRequestID(), Force: force}
+	result, err := h.server.ChangeMembers(r.http.Context(), change)
 	return h.memberResult(r, result, err)
 }
 

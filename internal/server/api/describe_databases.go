@@ -3,7 +3,7 @@ package api
 import "github.com/rookerydb/rookery/internal/server/openapi"
 
 func describeDatabase() []openapi.Route {
-	failure := openapi.Param{"failure", "string", "check: a client asks if the node is well again; means nothing to the server"}
+	failure := openapi.Param{"failure", "string", "check: the request is a health check, which fails on a node that its cluster refuses"}
 	return []openapi.Route{
 		{
 			At: "GET /databases/{db}/stats", Does: "Returns database statistics.", Gives: []string{"200 Stats", "304"},
@@ -208,6 +208,7 @@ func describeOperations() []openapi.Route {
 }
 
 func describeNode() []openapi.Route {
+	forceChange := openapi.Param{"force", "bool", "make the change even if the nodes that respond are no majority afterwards"}
 	return []openapi.Route{
 		{
 			At: "GET /topology", Does: "Returns the topology of a database.",
@@ -263,7 +264,7 @@ func describeNode() []openapi.Route {
 		},
 		{
 			At: "DELETE /admin/cluster/node", Does: "Removes a node from the cluster and from all database groups. Databases without another replica leave the cluster.",
-			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, requestID}, Gives: []string{"200 MembersChanged", "204"},
+			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, forceChange, requestID}, Gives: []string{"200 MembersChanged", "204"},
 		},
 		{
 			At: "GET /admin/cluster/drain", Does: "Returns how far a node is drained, and whether it is safe to stop. Any node can answer.",
@@ -279,13 +280,15 @@ func describeNode() []openapi.Route {
 		},
 		{
 			At: "POST /admin/cluster/replace", Does: "Removes a node that is down, and keeps its tag, role and databases for an empty node that joins from its URL.",
-			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, {"url", "string", "URL of the new node, if it differs"}, requestID}, Gives: []string{"200 MembersChanged", "204"},
+			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, {"url", "string", "URL of the new node, if it differs"}, forceChange, requestID}, Gives: []string{"200 MembersChanged", "204"},
 		},
 		{
-			At: "POST /admin/cluster/promote", Does: "Lets a watcher vote.", Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, requestID}, Gives: []string{"200 MembersChanged", "204"},
+			At: "POST /admin/cluster/promote", Does: "Lets a watcher vote.",
+			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, forceChange, requestID}, Gives: []string{"200 MembersChanged", "204"},
 		},
 		{
-			At: "POST /admin/cluster/demote", Does: "Makes a member a watcher, which does not vote.", Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, requestID},
+			At: "POST /admin/cluster/demote", Does: "Makes a member a watcher, which does not vote.",
+			Query: []openapi.Param{{"nodeTag", "string", "tag of the node"}, forceChange, requestID},
 			Gives: []string{"200 MembersChanged", "204"},
 		},
 		{At: "GET /admin/cluster/upgrade", Does: "Asks every node for its build, and returns whether the cluster version can be raised.", Gives: []string{"200 Upgrade"}},
@@ -370,7 +373,7 @@ func describeNode() []openapi.Route {
 		{At: "GET /debug/queries/running/live", Does: "The same on a WebSocket, as long as any runs.", Gives: []string{"101", "400 text/plain string"}},
 		{
 			At: "GET /info/tcp", Does: "Returns this node's address for TCP workers and for other nodes.",
-			Query: []openapi.Param{{"tcp", "string", "accepted and ignored"}}, Gives: []string{"200 Tcp"},
+			Query: []openapi.Param{{"tcp", "string", "health-check: fail on a node that its cluster refuses; other values are ignored"}}, Gives: []string{"200 Tcp"},
 		},
 		{
 			At: "GET /info/remote-task/tcp", Does: "Returns the TCP address and the certificate of the node that owns a subscription.",
@@ -384,6 +387,7 @@ func describeNode() []openapi.Route {
 		},
 		{
 			At: "GET /build/version", Does: "Returns the server version.",
+			Query: []openapi.Param{{"health", "string", "check: fail on a node that its cluster refuses"}},
 			Gives: []string{"200 {ProductVersion: string, BuildVersion: int, CommitHash: string, FullVersion: string, AssemblyVersion: string, Product: string, RookeryVersion: string}"},
 		},
 		{At: "GET /openapi.json", Does: "Returns this API description as OpenAPI 3.1.", Headers: []string{"If-None-Match"}, Gives: []string{"200 object", "304"}},

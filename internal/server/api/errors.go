@@ -10,6 +10,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
@@ -71,6 +72,10 @@ func answerTo(err error) answer {
 		a = answer{http.StatusGone, exceptions + "Database.DatabaseNotRelevantException"}
 	case is[*raft.NoLeaderError](err):
 		a.typ = exceptions + "Cluster.NoLeaderException"
+	case cluster.IsUnsafeChange(err):
+		a.typ = exceptions + "Cluster.UnsafeMembershipChangeException"
+	case is[*cluster.ExcludedError](err):
+		a.typ = exceptions + "Cluster.NodeIsPassiveException"
 	case is[*server.DatabaseDisabledError](err):
 		a = answer{http.StatusServiceUnavailable, exceptions + "Database.DatabaseDisabledException"}
 	case storage.IsDiskFull(err):

@@ -210,6 +210,9 @@ func (h *handler) dispatch(r *request) error {
 	if h.silent.Load() && rt.path != consolePath {
 		return &silentError{}
 	}
+	if err := r.checkExclusion(h.server.Cluster().Excluded(), name); err != nil {
+		return err
+	}
 	known, err := h.awaitRaftIndex(r)
 	if err != nil {
 		return err

@@ -43,10 +43,10 @@ func (h *handler) getDrain(r *request) error {
 
 // replaceNode keeps the place of a node that is down for an empty one.
 func (h *handler) replaceNode(r *request) error {
-	tag, err := r.nodeTagParam()
+	removal, err := r.removal()
 	if err != nil {
 		return err
 	}
-	result, warnings, err := h.server.ReplaceNode(r.http.Context(), r.raftRequestID(), tag, r.params.get("url"))
+	result, warnings, err := h.server.ReplaceNode(r.http.Context(), removal, r.params.get("url"))
 	return h.memberResult(r, result, err, warnings...)
 }

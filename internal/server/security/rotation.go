@@ -162,7 +162,7 @@ func (s *Service) awaitRenewals(ctx context.Context) *state.State {
 		now := s.state()
 		tags, _ := s.waitingFor(now)
 		for _, peer := range s.o.Cluster.Peers(ctx) {
-			tags = slices.DeleteFunc(tags, func(tag string) bool { return tag == peer.Tag && !peer.Connected && peer.Err != nil })
+			tags = slices.DeleteFunc(tags, func(tag string) bool { return tag == peer.Tag && peer.IsDown() })
 		}
 		if len(tags) == 0 || !s.awaitNews(ctx, now, time.After(recheckEvery)) {
 			return now

@@ -1,0 +1,244 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/raftstore"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+)
+
+// A node that its cluster refuses is excluded: what it writes would reach no other node, and the
+// remedies move its files aside. It therefore accepts no writes (ADR 0110).
+//
+// One member's refusal is enough if the member has proof: the node is a copy, was removed, was left
+// out of a recovery, or runs too old a build. Any other refusal, such as that of a certificate, may
+// be the refusing member's own fault. Those exclude the node only when a majority of the voters
+// agrees, so two nodes can never exclude each other.
+
+// ExcludedError reports that the cluster refuses this node, which therefore accepts no writes.
+type ExcludedError struct {
+	Reason string
+	Remedy string // may be empty
+}
+
+// Kind is fault.Unavailable, so that clients fail over to another node.
+func (e *ExcludedError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *ExcludedError) Error() string {
+	text := "this node accepts no writes because its cluster refuses it: " + e.Reason
+	if e.Remedy != "" {
+		text += "; " + e.Remedy
+	}
+	return text
+}
+
+// Excluded returns an *ExcludedError while the cluster refuses this node, and nil otherwise. A node
+// that merely cannot reach the others is not excluded. Excluded never blocks, and is cheap enough
+// to call for each write.
+func (c *Cluster) Excluded() error {
+	refusals := c.refusals.current.Load()
+	if len(refusals.Peers) == 0 {
+		return nil
+	}
+	if r, ok := decisiveRefusal(refusals, c.State(), c.RaftID()); ok {
+		return &ExcludedError{Reason: r.Reason, Remedy: r.Remedy}
+	}
+	return nil
+}
+
+// decisiveRefusal returns the refusal that excludes the node with the Raft ID self, if there is one.
+func decisiveRefusal(refusals *raftstore.Refusals, now *state.State, self uint64) (raftstore.Refusal, bool) {
+	if refusals.RaftID != self || refusals.Recoveries != len(now.Recoveries) {
+		return raftstore.Refusal{}, false
+	}
+	voters := 0
+	for _, r := range refusals.Peers {
+		peer, isMember := now.NodeByID(r.RaftID)
+		switch {
+		case r.Cause == raftstore.RefusedRemoved:
+			return r, true
+		case !isMember:
+		case r.Cause != raftstore.RefusedOther:
+			return r, true
+		case peer.Role == state.Member:
+			if voters++; voters > now.Voters()/2 {
+				return r, true
+			}
+		}
+	}
+	return raftstore.Refusal{}, false
+}
+
+// refusalTracker collects the answers of other members to this node's greetings.
+type refusalTracker struct {
+	current atomic.Pointer[raftstore.Refusals] // immutable, and never nil after load
+	changed chan struct{}                      // capacity 1
+
+	mu    sync.Mutex           // guards since, and serializes changes of current
+	since map[uint64]time.Time // when each member began to refuse without proof, by Raft ID
+}
+
+// load starts with the refusals that were stored before the last shutdown.
+func (t *refusalTracker) load(stored raftstore.Refusals) {
+	if stored.NewestVersion != state.NewestVersion { // the build was replaced
+		stored.Peers = slices.DeleteFunc(stored.Peers, func(r raftstore.Refusal) bool {
+			return r.Cause == raftstore.RefusedOutdated
+		})
+		stored.NewestVersion = state.NewestVersion
+	}
+	t.changed = make(chan struct{}, 1)
+	t.since = map[uint64]time.Time{}
+	t.current.Store(&stored)
+}
+
+// noteAnswer records that peer has refused this node, or has admitted it if refused is nil. It
+// implements transport.Options.Answered.
+func (c *Cluster) noteAnswer(self, peer uint64, refused *transport.RefusedError) {
+	t := &c.refusals
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if self != c.RaftID() {
+		return // the answer concerns an earlier membership
+	}
+	before := t.current.Load()
+	next := raftstore.Refusals{RaftID: self, Recoveries: len(c.State().Recoveries), NewestVersion: state.NewestVersion}
+	if before.RaftID == next.RaftID && before.Recoveries == next.Recoveries {
+		next.Peers = slices.Clone(before.Peers)
+	}
+	i := slices.IndexFunc(next.Peers, func(r raftstore.Refusal) bool { return r.RaftID == peer })
+	switch {
+	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedRemoved:
+		return // a Raft ID never becomes a member again
+	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedCopy && refused == nil && c.Failed() != nil:
+		return // a copy has stopped its Raft loop, and follows no decisions until it restarts
+	case refused == nil:
+		delete(t.since, peer)
+		if i < 0 {
+			return
+		}
+		next.Peers = slices.Delete(next.Peers, i, i+1)
+	case causeOf(refused) == raftstore.RefusedOther && (i >= 0 || !t.persistsLocked(peer, c.now())):
+		return
+	case i >= 0 && next.Peers[i].Cause == causeOf(refused):
+		return
+	default:
+		if i >= 0 {
+			next.Peers = slices.Delete(next.Peers, i, i+1)
+		}
+		r := raftstore.Refusal{RaftID: peer, Cause: causeOf(refused), Reason: refused.Reason, Remedy: refused.Remedy}
+		next.Peers = append(next.Peers, r)
+	}
+	t.current.Store(&next)
+	select {
+	case t.changed <- struct{}{}:
+	default:
+	}
+}
+
+// persistsLocked reports whether peer has been refusing this node for refusalGrace.
+func (t *refusalTracker) persistsLocked(peer uint64, now time.Time) bool {
+	if _, ok := t.since[peer]; !ok {
+		t.since[peer] = now
+	}
+	return now.Sub(t.since[peer]) >= refusalGrace
+}
+
+func causeOf(refused *transport.RefusedError) raftstore.RefusalCause {
+	switch {
+	case refused.Removed:
+		return raftstore.RefusedRemoved
+	case refused.Copied:
+		return raftstore.RefusedCopy
+	case refused.Behind:
+		return raftstore.RefusedBehind
+	case refused.Outdated:
+		return raftstore.RefusedOutdated
+	}
+	return raftstore.RefusedOther
+}
+
+// noteRemoval excludes a node that the leader tells about its removal after the node's Raft loop has
+// failed. Such a node cannot leave the cluster until it restarts.
+func (c *Cluster) noteRemoval(q joinQuestion) {
+	if !q.Removed || c.Failed() == nil {
+		return
+	}
+	now := c.State()
+	if q.ClusterID == now.ClusterID && state.Compare(now.Recoveries, q.Recoveries) == state.Same {
+		c.noteAnswer(q.RaftID, 0, removed(c.Tag()))
+	}
+}
+
+func removed(tag string) *transport.RefusedError {
+	return &transport.RefusedError{
+		Reason:  fmt.Sprintf("node %s was removed from the cluster", tag),
+		Remedy:  "add it again if it shall take part",
+		Removed: true,
+	}
+}
+
+// saveRefusals stores the refusals whenever they change, so that an excluded node is still excluded
+// after a restart, and logs when the exclusion begins and ends. It returns when ctx ends.
+func (c *Cluster) saveRefusals(ctx context.Context, saved *raftstore.Refusals) {
+	wasExcluded := false
+	for {
+		if current := c.refusals.current.Load(); current != saved {
+			if err := c.storeRefusals(ctx, *current); err != nil {
+				c.options.Logger.Warn("failed to store which nodes refuse this node", "err", err)
+			}
+			saved = current
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		_, stateChanged := c.Changed()
+		err := c.Excluded()
+		switch {
+		case err != nil && !wasExcluded:
+			c.options.Logger.Error("this node is excluded from its cluster", "err", err)
+		case err == nil && wasExcluded:
+			c.options.Logger.Info("this node is no longer excluded, and accepts writes again")
+		}
+		if wasExcluded = err != nil; !wasExcluded {
+			stateChanged = nil
+		}
+		select {
+		case <-c.refusals.changed:
+		case <-stateChanged:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// storeRefusals writes on the Raft loop, which owns the environment, or directly once that has ended.
+func (c *Cluster) storeRefusals(ctx context.Context, r raftstore.Refusals) error {
+	var err error
+	if c.call(ctx, func() { err = raftstore.SaveRefusals(c.env, r) }) == nil {
+		return err
+	}
+	<-c.done // the loop has ended, or ends with ctx
+	return raftstore.SaveRefusals(c.env, r)
+}
+
+// WriteGuard returns a function that reports why a database that is opened now must refuse writes,
+// or nil. Besides the errors of Excluded it returns a *MovedError once the node has left or
+// rejoined the cluster: the database is then about to be closed, and its files are not used again.
+func (c *Cluster) WriteGuard() func() error {
+	membership := c.RaftID()
+	return func() error {
+		if err := c.Excluded(); err != nil {
+			return err
+		}
+		if c.RaftID() != membership {
+			return &MovedError{}
+		}
+		return nil
+	}
+}

@@ -1,0 +1,134 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// UnsafeChangeError reports a membership change that was refused because too few nodes respond.
+// Without a majority the change could not be undone. MemberChange.Force overrides the refusal.
+type UnsafeChangeError struct {
+	Action      string   // promote, demote or remove
+	Tag         string   // of the node to change
+	Voters      int      // after the change
+	Unreachable []string // the tags of those voters that do not respond
+}
+
+// Kind is fault.Conflict: another node would refuse the change too.
+func (e *UnsafeChangeError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *UnsafeChangeError) Error() string {
+	reason := "it does not respond"
+	if responding := e.Voters - len(e.Unreachable); responding <= e.Voters/2 {
+		reason = fmt.Sprintf("the cluster would lose its majority, which needs %d of %d voting nodes (not responding: %s)",
+			e.Voters/2+1, e.Voters, strings.Join(e.Unreachable, ", "))
+	}
+	return fmt.Sprintf("cannot %s node %s because %s: start the nodes that are down or remove them first, "+
+		"or override this check with --force (force=true)", e.Action, e.Tag, reason)
+}
+
+// IsUnsafeChange reports whether err is an *UnsafeChangeError of this node or of the leader.
+func IsUnsafeChange(err error) bool {
+	_, here := errors.AsType[*UnsafeChangeError](err)
+	remote, there := errors.AsType[*RemoteError](err)
+	return here || there && remote.UnsafeChange
+}
+
+// CheckRemoval asks the leader whether the cluster keeps its majority without the node called tag,
+// and changes nothing. Its errors are those of ChangeMembers. An unknown node is not an error.
+func (c *Cluster) CheckRemoval(ctx context.Context, tag string) error {
+	if c.endpoint == nil {
+		return nil
+	}
+	_, err := c.ChangeMembers(ctx, MemberChange{CheckRemoval: tag})
+	if fault.Of(err) == fault.NotFound {
+		return nil // a leader of an older build reads the request as the removal of a node without a tag
+	}
+	return err
+}
+
+// quorumCheck decides on the leader whether a majority of the voters remains after a change.
+//
+// A voter counts only if the leader has received a Raft message from it after the check began. The
+// state of its connections would not do: a node that was killed a moment ago, is paused, or whose
+// Raft loop hangs still looks connected. A nil *quorumCheck allows every change.
+type quorumCheck struct {
+	c      *Cluster
+	kind   raft.Change
+	tag    string
+	before map[uint64]uint64 // the message counts when the check began
+}
+
+func (c *Cluster) newQuorumCheck(kind raft.Change, tag string) *quorumCheck {
+	return &quorumCheck{c: c, kind: kind, tag: tag, before: c.heard.counts()}
+}
+
+// check returns an *UnsafeChangeError unless enough nodes have responded so far.
+func (q *quorumCheck) check() error {
+	if q == nil {
+		return nil
+	}
+	now := q.c.State()
+	promotes := q.kind == raft.AddVoter
+	if node, ok := now.Node(q.tag); !ok || promotes == (node.Role == state.Member) {
+		return nil // the voters stay the same
+	}
+	actions := map[raft.Change]string{raft.AddVoter: "promote", raft.AddLearner: "demote", raft.Remove: "remove"}
+	e := &UnsafeChangeError{Action: actions[q.kind], Tag: q.tag}
+	counts := q.c.heard.counts()
+	for _, n := range now.Nodes {
+		votes := n.Role == state.Member
+		if n.Tag == q.tag {
+			votes = promotes
+		}
+		if !votes {
+			continue
+		}
+		e.Voters++
+		if n.ID() != q.c.RaftID() && counts[n.ID()] == q.before[n.ID()] {
+			e.Unreachable = append(e.Unreachable, n.Tag)
+		}
+	}
+	if e.Voters == 0 {
+		return nil // the command itself refuses to take away the last voter
+	}
+	if e.Voters-len(e.Unreachable) > e.Voters/2 && !slices.Contains(e.Unreachable, q.tag) {
+		return nil
+	}
+	return e
+}
+
+// wait returns nil as soon as check does, which takes one heartbeat in a healthy cluster. It returns
+// the error of check if the nodes have not responded within several election timeouts.
+func (q *quorumCheck) wait(ctx context.Context) error {
+	if q.check() == nil {
+		return nil
+	}
+	poll := time.NewTicker(heartbeatPoll)
+	defer poll.Stop()
+	timeout := time.NewTimer(max(pingTimeout, q.c.options.PulseSilence))
+	defer timeout.Stop()
+	for {
+		select {
+		case <-poll.C:
+		case <-timeout.C:
+			return q.check()
+		case <-ctx.Done():
+			return q.check()
+		}
+		if q.c.lead.Load().Role != raft.Leader {
+			return &raft.NoLeaderError{}
+		}
+		if q.check() == nil {
+			return nil
+		}
+	}
+}

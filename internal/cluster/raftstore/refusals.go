@@ -1,0 +1,66 @@
+package raftstore
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Refusals lists the members that refuse this node's connections. The list applies to one
+// membership: it is void once the node has another Raft ID or its cluster was recovered.
+type Refusals struct {
+	RaftID     uint64 // of this node
+	Recoveries int    // how many recoveries the cluster had gone through
+	// NewestVersion is the highest cluster version that this node's build knew.
+	NewestVersion int
+	Peers         []Refusal
+}
+
+// Refusal is one member's reason to refuse this node.
+type Refusal struct {
+	RaftID uint64 // of the member
+	Cause  RefusalCause
+	Reason string
+	Remedy string `json:",omitempty"`
+}
+
+// RefusalCause classifies a Refusal.
+type RefusalCause string
+
+// The causes of refusals.
+const (
+	RefusedCopy     RefusalCause = "Copied"   // the data directory is a copy
+	RefusedRemoved  RefusalCause = "Removed"  // the node was removed from the cluster
+	RefusedBehind   RefusalCause = "Behind"   // the cluster was recovered without the node
+	RefusedOutdated RefusalCause = "Outdated" // the build does not know the cluster version
+	RefusedOther    RefusalCause = "Other"    // anything else, such as an expired certificate
+)
+
+// Refusals returns what SaveRefusals has stored, or the zero value.
+func (s *Store) Refusals() (r Refusals, err error) {
+	err = s.env.View(func(tx *storage.ReadTx) error {
+		b, ok, err := stateValue(tx, refusalsKey)
+		if err != nil || !ok {
+			return err
+		}
+		if err := json.Unmarshal(b, &r); err != nil {
+			return &CorruptError{What: "refusals by other nodes", Why: err.Error()}
+		}
+		return nil
+	})
+	return r, err
+}
+
+// SaveRefusals durably replaces the refusals in the environment of a Store. It is not a method of
+// Store, which belongs to the Raft loop, because a refused node's Raft loop may have ended.
+func SaveRefusals(env *storage.Env, r Refusals) error {
+	text, err := json.Marshal(r)
+	if err == nil {
+		err = env.Update(func(tx *storage.WriteTx) error { return putState(tx, refusalsKey, text) })
+	}
+	if err != nil {
+		return fmt.Errorf("write refusals by other nodes: %w", err)
+	}
+	return nil
+}

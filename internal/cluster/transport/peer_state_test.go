@@ -1,0 +1,79 @@
+package transport_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+)
+
+// flakyNetwork fails new connections on request, and leaves existing ones alone.
+type flakyNetwork struct {
+	transport.Network
+	failing atomic.Bool
+}
+
+func (n *flakyNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
+	if n.failing.Load() {
+		return nil, errors.New("injected failure")
+	}
+	return n.Network.Dial(ctx, address)
+}
+
+// startInMemory starts an endpoint whose address is its Raft ID.
+func startInMemory(t *testing.T, network *clustertest.Network, id uint64) (*transport.Endpoint, *flakyNetwork) {
+	t.Helper()
+	address := fmt.Sprint(id)
+	port := network.Join(address)
+	flaky := &flakyNetwork{Network: port}
+	e := transport.New(transport.Options{
+		Network: flaky, Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(id, 1)),
+		Self:      func() transport.Identity { return transport.Identity{ClusterID: "one", RaftID: id, Instance: address} },
+		Addresses: func(id uint64) []string { return []string{fmt.Sprint(id)} },
+		Receive:   func(uint64, []byte) {},
+	})
+	go func() { _ = e.Serve(port) }()
+	t.Cleanup(func() {
+		_ = port.Close()
+		e.Close()
+	})
+	return e, flaky
+}
+
+func TestPeers_ForgetsStaleErrors(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var network clustertest.Network
+		a, dialer := startInMemory(t, &network, 1)
+		b, _ := startInMemory(t, &network, 2)
+		wantDown := func(when string, want bool) {
+			t.Helper()
+			<-time.After(time.Second)
+			if state := a.Peers()[0]; state.IsDown() != want {
+				t.Errorf("%s: state is %+v, want down = %v", when, state, want)
+			}
+		}
+
+		dialer.failing.Store(true)
+		a.Post(2, transport.Pulse, nil)
+		wantDown("after the Pulse lane has failed", true)
+
+		dialer.failing.Store(false)
+		if err := b.Greet(t.Context(), 1); err != nil {
+			t.Fatal(err)
+		}
+		wantDown("after the node has greeted", false)
+
+		dialer.failing.Store(true)
+		a.Post(2, transport.Log, nil)
+		wantDown("after the idle Log lane has failed once", false)
+	})
+}

@@ -1,0 +1,100 @@
+package failover_test
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/database"
+)
+
+func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		restart := func(disk *memfs.FS) {
+			m := c.machines["a"]
+			m.stop()
+			m.disk, m.faults = disk, errorfs.New(disk)
+			c.start("a")
+		}
+		c.machines["a"].stop()
+		oldCopy := copyDisk(t, c.machines["a"].disk)
+		restart(c.machines["a"].disk)
+		c.settle()
+
+		c.links.Cut("a")
+		restart(oldCopy)
+		c.ask("a", "PUT", "/databases/shop/docs?id=early", `{}`) // it cannot know yet
+		c.settle()
+
+		const reason = "its cluster refuses it"
+		wantExcluded := func() {
+			t.Helper()
+			for _, request := range []string{
+				"PUT /databases/shop/docs?id=late", "POST /databases/shop/bulk_insert?id=1", "GET /databases/shop/hilo/next?tag=a",
+				"PATCH /databases/shop/queries", "POST /databases/shop/smuggler/import", "PUT /admin/databases?name=other",
+				"GET /databases/shop/healthcheck", "GET /databases/shop/stats?failure=check", "GET /info/tcp?tcp=health-check",
+				"GET /build/version?health=check",
+			} {
+				c.wantResponse("a", request, "{}", http.StatusServiceUnavailable, reason)
+			}
+			db, err := c.machines["a"].Database(t.Context(), "shop")
+			must(t, err)
+			if err := db.Do(t.Context(), &database.Delete{}); !is[*cluster.ExcludedError](err) {
+				t.Errorf("a write that bypasses HTTP returns %v", err)
+			}
+			c.ask("a", "GET", "/databases/shop/docs?id=early", "")
+			c.wantResponse("a", "GET /databases/shop/smuggler/export", "", http.StatusOK, "")
+		}
+		wantExcluded()
+		c.wantResponse("a", "GET /admin/cluster/status", "", http.StatusOK, `"Kind":"Excluded"`)
+
+		read := httptest.NewRequestWithContext(t.Context(), "GET", "http://a/databases/shop/docs?id=early", nil)
+		read.Header.Set("Raven-Client-Version", "7.2")
+		w := httptest.NewRecorder()
+		if c.handlers["a"].ServeHTTP(w, read); w.Code != http.StatusServiceUnavailable {
+			t.Errorf("a client's read has status %d, want 503", w.Code)
+		}
+		saveAccount(t, c) // the client prefers node A, and fails over
+
+		c.links.Cut("a")
+		restart(oldCopy)
+		wantExcluded()
+
+		c.settle()
+		c.ask("b", "DELETE", "/admin/cluster/node?nodeTag=A", "")
+		restart(oldCopy)
+		<-time.After(5 * time.Second)
+		_, err := c.machines["b"].ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: "a", Tag: "A"}})
+		must(t, err)
+		c.ask("b", "PUT", "/admin/databases/node?name=shop&node=A", "")
+		c.settle()
+		c.ask("a", "GET", "/databases/shop/healthcheck", "")
+		c.ask("a", "PUT", "/databases/shop/docs?id=rejoined", `{}`)
+		c.wantEverywhere("/docs?id=rejoined", "rejoined")
+	})
+}
+
+// copyDisk returns a copy of the disk of a stopped node.
+func copyDisk(t *testing.T, from *memfs.FS) *memfs.FS {
+	t.Helper()
+	to := memfs.New(memfs.WithoutCrashes())
+	for _, name := range from.Files() {
+		content, err := vfs.ReadFile(from, name)
+		must(t, err)
+		must(t, to.MkdirAll(path.Dir(name)))
+		f, err := to.Open(name, vfs.Write|vfs.Create)
+		must(t, err)
+		_, err = f.WriteAt(content, 0)
+		must(t, errors.Join(err, f.Close()))
+	}
+	return to
+}
