@@ -136,6 +136,8 @@ func (s *Server) withoutConnections(d *state.Database, of connection.Type, named
 		switch wasKept := before[name] != nil && agrees(value.Raw(), before[name]); {
 		case exists && err != nil:
 			return nil, err
+		case err != nil && !wasKept && value.Kind() != jsondoc.Null: // no task could use it
+			return nil, fmt.Errorf("connection string %q in the database record: %w", name, err)
 		case !exists && (err != nil || wasKept || !s.hasVersion(state.OngoingVersion)):
 			kept[name] = value.Raw()
 		default:

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api"
 )
 
@@ -108,7 +109,10 @@ func TestBackups_RefuseBadDefinitions(t *testing.T) {
 func TestBackups_InARecordAreKeptAndDoNotRun(t *testing.T) {
 	n := startBackupNode(t)
 	const old = `{"TaskId":5,"Name":"old",` + rarely + `}`
-	n.want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{"PeriodicBackups":[`+old+`]}`)
+	stored := state.CreateDatabase{Name: "db2", Record: []byte(`{"PeriodicBackups":[` + old + `]}`)}
+	if _, err := n.server.CreateDatabase(t.Context(), "", stored); err != nil {
+		t.Fatal(err)
+	}
 	if record := n.want(http.StatusOK, "GET", "/admin/databases?name=db2", ""); !strings.Contains(record.body, `"PeriodicBackups":[`+old+`]`) {
 		t.Errorf("the record is %s", record.body)
 	}

@@ -1,9 +1,11 @@
 package api
 
 import (
+	"context"
 	"encoding/json"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -12,6 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/dbrecord"
 )
 
 // getDatabases lists the names of the databases, in their order.
@@ -117,6 +121,10 @@ func (h *handler) putDatabase(r *request) error {
 	if err != nil {
 		return err
 	}
+	checked, err := h.checkRecord(r, dbrecord.Request{Name: name, Record: record, ReplicationFactor: factor})
+	if err != nil {
+		return err
+	}
 	var result cluster.Result
 	if etag, ok := recordEtag(r.header); ok {
 		result, err = h.server.UpdateDatabase(r.http.Context(), r.raftRequestID(), state.UpdateDatabase{
@@ -124,17 +132,55 @@ func (h *handler) putDatabase(r *request) error {
 		})
 	} else {
 		result, err = h.server.CreateDatabase(r.http.Context(), r.raftRequestID(), state.CreateDatabase{
-			Name: name, Record: record, ReplicationFactor: factor,
+			Name: name, Record: record, ReplicationFactor: checked.ReplicationFactor,
 		})
 	}
 	if err != nil {
 		return err
 	}
-	return h.putResult(r, name, result)
+	h.logIgnored(name, checked.Warnings)
+	return h.putResult(r, name, result, checked.Warnings...)
+}
+
+// checkRecord completes a request for dbrecord.Check with the record that is replaced, and runs it.
+func (h *handler) checkRecord(r *request, check dbrecord.Request) (dbrecord.Result, error) {
+	if etag, updates := recordEtag(r.header); updates {
+		stored, ok := h.server.Cluster().State().Database(check.Name)
+		if !ok || stored.Etag != etag { // the client may have read the record on a node that is ahead
+			ctx, cancel := context.WithTimeout(r.http.Context(), h.server.Config().Cluster.OperationTimeout)
+			defer cancel()
+			if err := h.server.Cluster().Barrier(ctx); err != nil {
+				return dbrecord.Result{}, err
+			}
+			stored, ok = h.server.Cluster().State().Database(check.Name)
+		}
+		if !ok || stored.Etag != etag {
+			return dbrecord.Result{}, nil // the cluster refuses the update, unless it is a repeated request
+		}
+		check.Stored, check.Shown = stored, server.WithShownTasks(stored)
+	}
+	check.Config = h.server.Config()
+	check.CheckPolicy = func(property string, value []byte) error {
+		for file, member := range policyMembers {
+			if member == property {
+				_, err := deployment{handler: h}.normalPolicy(file, value, nil)
+				return err
+			}
+		}
+		return nil
+	}
+	return dbrecord.Check(check)
+}
+
+// logIgnored logs the parts of a record that have no effect: client libraries do not show warnings.
+func (h *handler) logIgnored(database string, warnings []string) {
+	if len(warnings) > 0 {
+		h.log.Warn("parts of a database record have no effect", "db", database, "warnings", warnings)
+	}
 }
 
 // putResult tells what became of a created or changed database.
-func (h *handler) putResult(r *request, name string, result cluster.Result) error {
+func (h *handler) putResult(r *request, name string, result cluster.Result, warnings ...string) error {
 	st := h.server.Cluster().State()
 	db, ok := st.Database(name)
 	if !ok {
@@ -153,7 +199,9 @@ func (h *handler) putResult(r *request, name string, result cluster.Result) erro
 		}
 		r.quote(h.nodeURL(r, st, tag))
 	}
-	r.str(`]}`)
+	r.str(`]`)
+	r.warnings(warnings)
+	r.str(`}`)
 	return nil
 }
 
@@ -355,8 +403,22 @@ func (h *handler) putSettings(r *request) error {
 	if _, err := h.server.PutSettings(r.http.Context(), r.raftRequestID(), state.PutSettings{Name: r.dbName, Settings: settings}); err != nil {
 		return err
 	}
+	if warnings := config.IgnoredInDatabase(own); len(warnings) > 0 {
+		h.logIgnored(r.dbName, warnings)
+		r.set("Rookery-Warning", strings.Map(headerRune, clipWarnings(warnings)))
+	}
 	r.noContent()
 	return nil
+}
+
+// clipWarnings joins warnings for a header, which proxies limit to a few KiB.
+func clipWarnings(warnings []string) string {
+	const bytesMax = 2 << 10
+	text := strings.Join(warnings, "; ")
+	if len(text) > bytesMax {
+		text = strings.ToValidUTF8(text[:bytesMax], "") + "..."
+	}
+	return text
 }
 
 // putClientConfiguration replaces what the clients of a database are told.

@@ -95,7 +95,7 @@ func types() []openapi.Type {
 		{Name: "DrainProgress", Is: `{NodeTag: string, Draining: bool, MoveReplicas: bool, SafeToStop: bool, Waiting: string[], Warnings: string[],
 			Databases: {Name: string, State: 'Replicated' | 'Replicating' | 'OnlyHere' | 'Disabled' | 'Failed' | 'Moving' | 'HandingOver'}[]}`},
 		{Name: "MembersChanged", Is: `{RaftCommandIndex: int, NodeTag: string, RemovedDatabases: string[], Warnings?: string[]}`},
-		{Name: "DatabaseChanged", Is: `{RaftCommandIndex: int, Name: string, Topology: DatabaseTopology, NodesAddedTo: string[]}`},
+		{Name: "DatabaseChanged", Is: `{RaftCommandIndex: int, Name: string, Topology: DatabaseTopology, NodesAddedTo: string[], Warnings?: string[]}`},
 
 		{Name: "Operation", Means: "The state of an operation.", Is: `{Status: 'InProgress' | 'Completed' | 'Canceled' | 'Cancelled' | 'Faulted', Result: object | null, Progress: object | null}`},
 		{Name: "Operations", Is: `{Results: {Id: int, Kind: string, Description: string, StartTime: time, EndTime: time | null, Killed: bool, State: Operation}[]}`},

@@ -27,6 +27,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/running"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/dbrecord"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/throttle"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -112,7 +113,7 @@ func answerTo(err error) answer {
 		a.typ = exceptions + "Documents.Indexes.IndexDoesNotExistException"
 	case is[*index.FailingError](err), is[*index.FaultyError](err), is[*index.RemovedError](err): // not 503, after which a client takes the node for down
 		a = answer{http.StatusInternalServerError, exceptions + "Documents.Indexes.IndexInvalidException"}
-	case is[*unsupportedError](err), is[*missingFeatureError](err):
+	case is[*unsupportedError](err), is[*missingFeatureError](err), is[*dbrecord.UnsupportedError](err):
 		a = answer{http.StatusNotImplemented, exceptions + "NotSupportedException"}
 	case is[*values.CompareExchangeKeyTooLongError](err):
 		a.typ = exceptions + "CompareExchangeKeyTooBigException"

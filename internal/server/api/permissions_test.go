@@ -95,7 +95,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 	})
 
 	t.Run("a reader exports no secrets of the record", func(t *testing.T) {
-		n.want(http.StatusCreated, "PUT", "/admin/databases?name=db1", `{"Settings":{"Etl.Password":"canary"},"SqlConnectionStrings":{"a":"canary"},"Expiration":{"Disabled":true}}`,
+		n.want(http.StatusCreated, "PUT", "/admin/databases?name=db1", `{"Settings":{"Etl.Password":"canary"},"Novel":{"a":"canary"},"Expiration":{"Disabled":true}}`,
 			"ETag", n.want(http.StatusOK, "GET", "/admin/databases?name=db1", "").etag(t))
 		if a := as(t, "read", 200, "POST", "/databases/db1/smuggler/export?compression=none", ""); strings.Contains(a.body, "canary") || !strings.Contains(a.body, "Expiration") {
 			t.Error(a.body)

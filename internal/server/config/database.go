@@ -2,6 +2,7 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -32,4 +33,27 @@ func (c Config) OfDatabase(own map[string]string) (Config, error) {
 		c.given[slices.IndexFunc(c.given, func(e Entry) bool { return e.Key == s.Key })] = e
 	}
 	return c, errors.Join(wrong...)
+}
+
+// IgnoredInDatabase returns a warning for each of a database's own settings that has no effect,
+// sorted by key. The warnings contain no values, which may be secrets.
+func IgnoredInDatabase(own map[string]string) (warnings []string) {
+	t := newTable()
+	for _, key := range slices.Sorted(maps.Keys(own)) {
+		s, known := t.byKey[strings.ToLower(key)]
+		switch {
+		case own[key] == "" || known && s.OfDatabases:
+		case known && s.Effect == Acts:
+			warnings = append(warnings, fmt.Sprintf("setting %q has no effect in a database record: set it on the server", key))
+		case known:
+			warnings = append(warnings, fmt.Sprintf("setting %q has no effect in this version", key))
+		default:
+			text := fmt.Sprintf("setting %q is unknown, and has no effect", key)
+			if suggestion := t.suggest(key); suggestion != "" {
+				text += "; did you mean " + suggestion + "?"
+			}
+			warnings = append(warnings, text)
+		}
+	}
+	return warnings
 }

@@ -1,0 +1,89 @@
+package api_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+func TestPutDatabase_RefusesWhatItWouldIgnore(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	f := func(record string, status int, want string) {
+		t.Helper()
+		if got := n.want(status, "PUT", "/admin/databases?name=refused", record).body; !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %q", record, got, want)
+		}
+	}
+	f(`{"Sharding":{"Shards":{"0":{},"1":{}}}}`, http.StatusNotImplemented, "sharding")
+	f(`{"sharding":{"shards":{"0":{}}}}`, http.StatusNotImplemented, "sharding")
+	f(`{"SchemaValidation":{"ValidatorsPerCollection":{"Users":{"Schema":"{}"}}}}`, http.StatusNotImplemented, "schema validation")
+	f(`{"DataArchival":{"Disabled":false}}`, http.StatusNotImplemented, "data archival")
+	f(`{"AiAgents":[{"Name":"a"}]}`, http.StatusNotImplemented, "AI agents")
+	f(`{"Studio":{"Environment":"None","DisableAutoIndexCreation":true}}`, http.StatusNotImplemented, "Studio")
+	f(`{"PeriodicBackups":[{"FullBackupFrequency":"0 2 * * *"}]}`, http.StatusNotImplemented, "admin/periodic-backup")
+	for _, kind := range state.OngoingKinds {
+		f(fmt.Sprintf(`{%q:[{"Name":"task"}]}`, kind.Member), http.StatusNotImplemented, "create the task with")
+	}
+	f(`{"encrypted":true}`, http.StatusBadRequest, "spell it Encrypted")
+	f(`{"Revisions":{"Default":{"MinimumRevisionsToKeep":"many"}}}`, http.StatusBadRequest, "Revisions")
+	f(`{"Settings":{"Patching.MaxStepsForScript":"many"}}`, http.StatusBadRequest, "Patching.MaxStepsForScript")
+	f(`{"SqlConnectionStrings":{"dw":"text"}}`, http.StatusBadRequest, "dw")
+	f(`{"Topology":{"ReplicationFactor":3}}`, http.StatusBadRequest, "the cluster has 1")
+	n.want(http.StatusNotFound, "GET", "/admin/databases?name=refused", "")
+}
+
+func TestPutDatabase_AcceptsDefaultsAndWarns(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	const defaults = `{"Disabled":true,"Sharding":{"Shards":{},"BucketRanges":[]},"SchemaValidation":{"Disabled":false,"ValidatorsPerCollection":{}},
+		"DataArchival":{"Disabled":true,"ArchiveFrequencyInSec":60},"RemoteAttachments":null,"Studio":{"Disabled":false,"Environment":"None"},
+		"Integrations":{"PostgreSql":null},"AiAgents":[],"SqlEtls":[],"UnusedDatabaseIds":[],"DatabaseState":"Normal","Novel":{},
+		"Topology":{"Members":[],"ReplicationFactor":1},"Settings":{"patching.maxStepsForScript":"5"}}`
+	if got := n.want(http.StatusCreated, "PUT", "/admin/databases?name=defaults", defaults).body; strings.Contains(got, "Warnings") {
+		t.Errorf("got %s, want no warnings", got)
+	}
+
+	const odd = `{"Disabled":true,"Novel":1,"SqlEtls":[{"Name":"off","Disabled":true}],"Topology":{"Promotables":["B"]},
+		"Settings":{"Patching.MaxStepsForScrip":"5","Cluster.OperationTimeoutInSec":"1"}}`
+	got := n.want(http.StatusCreated, "PUT", "/admin/databases?name=odd", odd).body
+	for _, want := range []string{"property Novel", "never runs", "Promotables, Rehabs", "did you mean Patching.MaxStepsForScript?", "set it on the server"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("got %s, want a warning with %q", got, want)
+		}
+	}
+
+	header := n.want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/settings", `{"No.Such":"1"}`).header
+	if got := header.Get("Rookery-Warning"); !strings.Contains(got, "No.Such") {
+		t.Errorf("got the warning %q", got)
+	}
+}
+
+func TestPutDatabase_KeepsWhatAnEarlierReleaseStored(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	const old = `{"Disabled":true,"DataArchival":{"Disabled":false,"ArchiveFrequencyInSec":60},"Sharding":{"Shards":{"0":{}}},
+		"SchemaValidation":{"Disabled":true,"ValidatorsPerCollection":{"Users":{"Schema":"{}"}}},
+		"SqlEtls":[{"Name":"old"}],"QueueSinks":[{"Name":"off","Disabled":true}],"SqlConnectionStrings":{"a":"text"},
+		"Revisions":{"Default":{"MinimumRevisionsToKeep":"many"}},"Settings":{"Patching.MaxStepsForScript":"many"}}`
+	if _, err := n.server.Propose(t.Context(), "", state.CreateDatabase{Name: "old", Record: []byte(old)}); err != nil {
+		t.Fatal(err)
+	}
+	f := func(from, to string, status int) {
+		t.Helper()
+		record := n.want(http.StatusOK, "GET", "/admin/databases?name=old", "")
+		if !strings.Contains(record.body, from) {
+			t.Fatalf("the record lacks %s: %s", from, record.body)
+		}
+		n.want(status, "PUT", "/admin/databases?name=old", strings.Replace(record.body, from, to, 1), "ETag", fmt.Sprint(record.get(t, "Etag")))
+	}
+	f(`"LockMode":"Unlock"`, `"LockMode":"PreventDeletesError"`, http.StatusCreated)
+	f(`"ArchiveFrequencyInSec":60`, `"ArchiveFrequencyInSec":60,"MaxItemsToProcess":null`, http.StatusCreated)
+	f(`"ArchiveFrequencyInSec":60`, `"ArchiveFrequencyInSec":5`, http.StatusNotImplemented)
+	f(`"SchemaValidation":{"Disabled":true`, `"SchemaValidation":{"Disabled":false`, http.StatusNotImplemented)
+	f(`"Name":"off","Disabled":true`, `"Name":"off"`, http.StatusNotImplemented)
+	f(`{"Name":"old"}`, `{"Name":"old"},{"Name":"new"}`, http.StatusNotImplemented)
+}

@@ -1,0 +1,218 @@
+package dbrecord
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/config"
+)
+
+// Request is a record to check, with what it is checked against.
+type Request struct {
+	Name   string          // of the database
+	Record json.RawMessage // a JSON object, or empty
+	// ReplicationFactor is the request's parameter of that name; 0 if it has none.
+	ReplicationFactor int
+	// Stored is the database whose record is replaced, and Shown is the same with its tasks in the
+	// record, as clients read it. Both are nil for a new database.
+	Stored, Shown *state.Database
+	Config        config.Config
+	// CheckPolicy validates a property that this version implements, such as Revisions. It returns nil
+	// for a property that it does not know.
+	CheckPolicy func(property string, value []byte) error
+}
+
+// Result describes a record that may be stored.
+type Result struct {
+	// Warnings name the parts that have no effect, but are no reason to refuse the record.
+	Warnings []string
+	// ReplicationFactor is that of the request, or else that of the record's topology.
+	ReplicationFactor int
+}
+
+// UnsupportedError reports an active part of a record that would have no effect.
+type UnsupportedError struct {
+	Property string
+	Feature  string
+	Remedy   string // empty: remove the property
+}
+
+// Kind returns fault.Invalid.
+func (e *UnsupportedError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *UnsupportedError) Error() string {
+	remedy := cmp.Or(e.Remedy, "remove the property")
+	return fmt.Sprintf("this version does not support %s (property %s of the database record): %s", e.Feature, e.Property, remedy)
+}
+
+// Check refuses a record with a new part that would be ignored. Parts that are empty or disabled
+// pass, since client libraries send them by default, and so do those that are already stored.
+//
+// Errors: *UnsupportedError, *state.InvalidCommandError, *config.InvalidSettingError, and those of
+// CheckPolicy. Check leaves it to the cluster to refuse a record that is malformed.
+func Check(r Request) (Result, error) {
+	c := checker{Request: r, result: Result{ReplicationFactor: r.ReplicationFactor}}
+	var properties map[string]json.RawMessage
+	_ = json.Unmarshal(r.Record, &properties) // an empty record has none
+	if r.Shown != nil {
+		c.shown, _ = decode(r.Shown.AppendRecord(nil, nil)).(map[string]any)
+	}
+	for _, name := range slices.Sorted(maps.Keys(properties)) {
+		if err := c.property(name, properties[name]); err != nil {
+			return Result{}, err
+		}
+	}
+	return c.result, nil
+}
+
+// checker holds the state of one call of Check.
+type checker struct {
+	Request
+	shown  map[string]any // the properties of the stored record
+	result Result
+}
+
+func (c *checker) warnf(format string, args ...any) {
+	c.result.Warnings = append(c.result.Warnings, fmt.Sprintf(format, args...))
+}
+
+func (c *checker) property(name string, text json.RawMessage) error {
+	value := decode(text)
+	if value == nil {
+		return nil
+	}
+	// Node.js clients change the case of the first letter on the way in and out.
+	stored := lookup(c.shown, name)
+	canonical, known := canonicalName(name)
+	if feature, ok := unsupportedFeatures[canonical]; ok {
+		return c.unsupported(canonical, feature, value, stored)
+	}
+	switch {
+	case !known:
+		if !isEmpty(value) {
+			c.warnf("property %s of the database record is unknown to this version: it is stored, and has no effect", name)
+		}
+		return nil
+	case canonical == "DatabaseName":
+		if other, _ := value.(string); other != "" && !strings.EqualFold(other, c.Name) {
+			c.warnf("DatabaseName %q in the record is ignored: the parameter name is %q", other, c.Name)
+		}
+		return nil
+	case name != canonical:
+		if isEmpty(value) || c.shown[name] != nil {
+			return nil
+		}
+		return &state.InvalidCommandError{Field: "Record." + name, Why: "would be ignored: spell it " + canonical}
+	case name == "Settings":
+		return c.settings(text)
+	case name == "Topology":
+		c.topology(text)
+		return nil
+	case taskRoutes[name] != "":
+		return c.tasks(name, value)
+	case stored != nil && addsNothing(value, stored):
+		return nil
+	}
+	if err := c.CheckPolicy(name, text); err != nil {
+		return &state.InvalidCommandError{Field: "Record." + name, Why: "is not valid: " + err.Error()}
+	}
+	return nil
+}
+
+func (c *checker) unsupported(name, feature string, value, stored any) error {
+	switch {
+	case !isActive(name, value):
+		return nil
+	case isActive(name, stored) && addsNothing(value, stored):
+		c.warnf("property %s of the database record has no effect: this version does not support %s", name, feature)
+		return nil
+	}
+	return &UnsupportedError{Property: name, Feature: feature}
+}
+
+// tasks refuses new tasks, which only run if they are created with their own routes. The server
+// compares the tasks that run with their entries in the record.
+func (c *checker) tasks(name string, value any) error {
+	tasks, isList := value.([]any)
+	if !isList {
+		tasks = []any{value}
+	}
+	shown, _ := c.shown[name].([]any)
+	var inactive []any // stored by an earlier release, or disabled
+	if c.Stored != nil {
+		inactive, _ = decode(c.Stored.Field(name)).([]any)
+	}
+	for _, task := range tasks {
+		isSame := func(other any) bool { return isSameTask(task, other) }
+		i := slices.IndexFunc(inactive, isSame)
+		switch {
+		case i < 0 && slices.ContainsFunc(shown, isSame):
+		case isEmpty(task) || i >= 0 && !isEmpty(inactive[i]):
+			c.warnf("task %q in %s is only stored, and never runs: create it with %s", taskName(task), name, taskRoutes[name])
+		default:
+			return &UnsupportedError{
+				Property: name,
+				Feature:  "creating tasks with the record",
+				Remedy:   fmt.Sprintf("remove task %q from it, and create the task with %s", taskName(task), taskRoutes[name]),
+			}
+		}
+	}
+	return nil
+}
+
+// settings refuses new invalid values, and warns about keys that have no effect.
+func (c *checker) settings(text json.RawMessage) error {
+	settings, _ := state.ParseSettings(text) // the cluster refuses what is not an object of strings
+	c.result.Warnings = append(c.result.Warnings, config.IgnoredInDatabase(settings)...)
+	if c.Stored != nil {
+		maps.DeleteFunc(settings, func(key, value string) bool {
+			for storedKey, storedValue := range c.Stored.Settings {
+				if strings.EqualFold(key, storedKey) && value == storedValue {
+					return true
+				}
+			}
+			return false
+		})
+	}
+	_, err := c.Config.OfDatabase(settings)
+	return err
+}
+
+// topology applies the replication factor of a new record, and warns about what a record cannot set.
+func (c *checker) topology(text json.RawMessage) {
+	var t struct {
+		Members, Promotables, Rehabs, PriorityOrder []string
+		PredefinedMentors                           map[string]string
+		ReplicationFactor                           int
+		DynamicNodesDistribution                    *bool
+	}
+	if json.Unmarshal(text, &t) != nil {
+		return
+	}
+	if c.Stored != nil {
+		stored := &c.Stored.Topology
+		nodes := slices.Sorted(slices.Values(slices.Concat(t.Members, t.Promotables, t.Rehabs)))
+		if len(nodes) > 0 && !slices.Equal(nodes, slices.Sorted(slices.Values(stored.Nodes()))) ||
+			t.ReplicationFactor > 0 && t.ReplicationFactor != stored.ReplicationFactor {
+			c.warnf("the nodes in Topology are ignored: change them with POST /admin/databases/topology/modify")
+		}
+		if t.DynamicNodesDistribution != nil && *t.DynamicNodesDistribution != stored.Dynamic {
+			c.warnf("Topology.DynamicNodesDistribution is ignored: change it with POST /admin/databases/dynamic-node-distribution")
+		}
+		return
+	}
+	if len(t.Promotables)+len(t.Rehabs)+len(t.PriorityOrder)+len(t.PredefinedMentors) > 0 {
+		c.warnf("Promotables, Rehabs, PriorityOrder and PredefinedMentors in Topology are ignored: a new database only has members")
+	}
+	c.result.ReplicationFactor = cmp.Or(c.ReplicationFactor, max(0, t.ReplicationFactor))
+	replicas := cmp.Or(len(t.Members), c.result.ReplicationFactor)
+	if wanted := max(c.ReplicationFactor, t.ReplicationFactor); wanted > replicas {
+		c.warnf("the replication factor is %d, not %d: Topology.Members takes precedence, then the parameter replicationFactor", replicas, wanted)
+	}
+}

@@ -1,0 +1,82 @@
+package dbrecord
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// unsupportedFeatures names the feature behind each property that clients know and this version
+// does not implement.
+var unsupportedFeatures = map[string]string{
+	"Sharding":                   "sharding",
+	"SchemaValidation":           "schema validation",
+	"DataArchival":               "data archival",
+	"RemoteAttachments":          "remote attachments",
+	"Integrations":               "the PostgreSQL protocol",
+	"Studio":                     "the configuration of RavenDB's Studio",
+	"RollingIndexes":             "rolling deployment of indexes",
+	"UnusedDatabaseIds":          "removing database IDs from change vectors",
+	"AiConnectionStrings":        "AI connection strings",
+	"AiAgents":                   "AI agents",
+	"GenAis":                     "generative AI tasks",
+	"EmbeddingsGenerations":      "embeddings generation",
+	"SnowflakeConnectionStrings": "Snowflake ETL",
+	"SnowflakeEtls":              "Snowflake ETL",
+}
+
+// taskRoutes has the route that creates a task, for each property that lists tasks.
+var taskRoutes = map[string]string{
+	"PeriodicBackups":      "POST /databases/{db}/admin/periodic-backup",
+	"RavenEtls":            "PUT /databases/{db}/admin/etl",
+	"SqlEtls":              "PUT /databases/{db}/admin/etl",
+	"OlapEtls":             "PUT /databases/{db}/admin/etl",
+	"ElasticSearchEtls":    "PUT /databases/{db}/admin/etl",
+	"QueueEtls":            "PUT /databases/{db}/admin/etl",
+	"QueueSinks":           "PUT /databases/{db}/admin/queue-sink",
+	"ExternalReplications": "POST /databases/{db}/admin/tasks/external-replication",
+	"HubPullReplications":  "PUT /databases/{db}/admin/tasks/pull-replication/hub",
+	"SinkPullReplications": "POST /databases/{db}/admin/tasks/sink-pull-replication",
+}
+
+// otherProperties are those that take effect, and those that only the server writes.
+var otherProperties = []string{
+	"DatabaseName", "Disabled", "Encrypted", "LockMode", "Topology", "Settings", "Client",
+	"Indexes", "AutoIndexes", "Sorters", "Analyzers",
+	"Revisions", "RevisionsForConflicts", "ConflictSolverConfig", "DocumentsCompression", "TimeSeries", "Expiration", "Refresh",
+	"RavenConnectionStrings", "SqlConnectionStrings", "OlapConnectionStrings", "ElasticSearchConnectionStrings", "QueueConnectionStrings",
+
+	"Etag", "EtagForBackup", "DatabaseState", "DeletionInProgress", "RestoredFrom", "IndexesHistory",
+	"TruncatedClusterTransactionIndex", "TruncatedClusterTransactionCommandsCount",
+}
+
+// canonicalName returns the usual spelling of a property's name, and whether the property is known.
+func canonicalName(name string) (string, bool) {
+	known := slices.AppendSeq(slices.Collect(maps.Keys(unsupportedFeatures)), maps.Keys(taskRoutes))
+	for _, candidate := range append(known, otherProperties...) {
+		if strings.EqualFold(name, candidate) {
+			return candidate, true
+		}
+	}
+	return name, false
+}
+
+// isActive reports whether the value of an unsupported property asks for the feature.
+func isActive(name string, value any) bool {
+	object, _ := value.(map[string]any)
+	switch name {
+	case "Sharding": // a shard with an empty topology is placed by the server
+		if shards, _ := lookup(object, "Shards").(map[string]any); len(shards) > 0 {
+			return true
+		}
+	case "DataArchival": // it needs no other property
+		if lookup(object, "Disabled") == false {
+			return true
+		}
+	case "Studio":
+		if lookup(object, "Environment") == "None" {
+			return lookup(object, "Disabled") != true && lookup(object, "DisableAutoIndexCreation") == true
+		}
+	}
+	return !isEmpty(value)
+}

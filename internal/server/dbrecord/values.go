@@ -1,0 +1,90 @@
+package dbrecord
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// decode returns the value of a JSON text, or nil if it has none.
+func decode(text []byte) (value any) {
+	if json.Unmarshal(text, &value) != nil {
+		return nil
+	}
+	return value
+}
+
+// lookup returns the property of an object, whatever the case of its name.
+func lookup(object map[string]any, name string) any {
+	if value := object[name]; value != nil {
+		return value
+	}
+	for key, value := range object {
+		if value != nil && strings.EqualFold(key, name) {
+			return value
+		}
+	}
+	return nil
+}
+
+// isEmpty reports whether a value consists of nothing but zero values and disabled objects.
+func isEmpty(value any) bool {
+	switch value := value.(type) {
+	case map[string]any:
+		if lookup(value, "Disabled") == true {
+			return true
+		}
+		for _, v := range value {
+			if !isEmpty(v) {
+				return false
+			}
+		}
+		return true
+	case []any:
+		return !slices.ContainsFunc(value, func(v any) bool { return !isEmpty(v) })
+	}
+	return value == nil || value == false || value == "" || value == 0.0
+}
+
+// addsNothing reports whether everything in sent is also in stored. Clients with typed records drop
+// the properties that they do not know and add zero values, so equality would be too strict.
+func addsNothing(sent, stored any) bool {
+	switch sent := sent.(type) {
+	case map[string]any:
+		object, _ := stored.(map[string]any)
+		for name, value := range sent {
+			if !addsNothing(value, lookup(object, name)) {
+				return false
+			}
+		}
+		return true
+	case []any:
+		list, _ := stored.([]any)
+		for _, value := range sent {
+			if !slices.ContainsFunc(list, func(other any) bool { return addsNothing(value, other) }) {
+				return false
+			}
+		}
+		return true
+	}
+	return sent == nil || sent == stored || stored == nil && isEmpty(sent)
+}
+
+func taskName(task any) string {
+	object, _ := task.(map[string]any)
+	name, _ := lookup(object, "Name").(string)
+	return name
+}
+
+// isSameTask reports whether two entries of a list describe one task.
+func isSameTask(a, b any) bool {
+	objectA, _ := a.(map[string]any)
+	objectB, _ := b.(map[string]any)
+	if id, _ := lookup(objectA, "TaskId").(float64); id != 0 && lookup(objectB, "TaskId") == id {
+		return true
+	}
+	if name := taskName(a); name != "" {
+		return strings.EqualFold(name, taskName(b))
+	}
+	return addsNothing(a, b)
+}
