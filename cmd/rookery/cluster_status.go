@@ -32,6 +32,7 @@ type seenCluster struct {
 	}
 	Databases []struct {
 		Name       string
+		Members    []string
 		CatchingUp []seenCatchUp
 		Links      []struct {
 			From, To                       string
@@ -69,7 +70,7 @@ func clusterStatus(cmd *cobra.Command, args []string) error {
 	if form != "table" {
 		return show(cmd, seen.nodes())
 	}
-	for _, rows := range [][]any{seen.nodeLines(time.Now()), seen.Upgrade.notice(), seen.suspension(), seen.catchingUp(), seen.lags(), seen.events()} {
+	for _, rows := range [][]any{seen.nodeLines(time.Now()), seen.Upgrade.notice(), seen.suspension(), seen.catchingUp(), seen.singleReplicas(), seen.lags(), seen.events()} {
 		if len(rows) == 0 {
 			continue
 		}
@@ -93,11 +94,13 @@ func (c *seenCluster) nodes() (rows []any) {
 		RequestsPerSecond float64
 		PendingWrites     int
 		Away              bool
+		OnlyReplicaOf     []string // the databases that would not survive the loss of the node
 	}
 	for _, n := range c.Nodes {
 		row := node{
 			Node: n.Tag, URL: n.URL, Role: n.Role, Leader: n.Role == "Leader", Connected: n.Responds, Problems: []string{},
 			CPU: n.Load.CPU, MemoryBytes: n.Load.Memory, RequestsPerSecond: n.Load.RequestsPerSecond, PendingWrites: n.Load.PendingWrites, Away: n.AwaySince != nil,
+			OnlyReplicaOf: c.onlyReplicasOn(n.Tag),
 		}
 		if row.Leader {
 			row.Role = "Member"

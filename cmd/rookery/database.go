@@ -82,9 +82,13 @@ func (d *listedDatabase) row() any {
 	}
 	return struct {
 		Name, State, Nodes string
+		SurvivesNodeLoss   bool
 		Encrypted, Locked  bool
 		LastProvenBackup   string
-	}{d.Name, state, strings.Join(d.nodes(), ","), d.IsEncrypted, d.LockMode != "Unlock", localTime(d.Backup.LastProven)}
+	}{
+		d.Name, state, strings.Join(d.nodes(), ","), len(d.NodesTopology.Members) > 1,
+		d.IsEncrypted, d.LockMode != "Unlock", localTime(d.Backup.LastProven),
+	}
 }
 
 // listed returns the entry of the database in the list of all. Routes of the server take a misspelled name for success.
@@ -136,6 +140,9 @@ func newDatabaseCreateCommand() *cobra.Command {
 			if _, missing := db.listed(cmd.Context()); missing == nil {
 				return said(cmd, nil, "Database %q already exists.", db.name)
 			}
+		}
+		if err == nil {
+			warnOfSingleReplica(cmd, db)
 		}
 		return said(cmd, err, "Database %q created on node %s.", db.name, strings.Join(made.Topology.Members, ", "))
 	})

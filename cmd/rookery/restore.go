@@ -103,6 +103,7 @@ func (f *restoreFlags) database(cmd *cobra.Command, db remoteDatabase, body map[
 	if err := (remoteOperation{name: "restore", on: db.node(), path: "/admin/restore/database", body: body}).run(cmd, &result); err != nil {
 		return err
 	}
+	warnOfSingleReplica(cmd, db)
 	out, point := cmd.OutOrStdout(), exactTime(result.Time)
 	if result.Transaction > 0 {
 		point += fmt.Sprintf(" (transaction %d)", result.Transaction)

@@ -1,6 +1,8 @@
 package failover_test
 
 import (
+	"encoding/json"
+	"fmt"
 	"net/http"
 	"testing"
 	"testing/synctest"
@@ -54,5 +56,22 @@ func TestMembers_RefuseToLoseTheMajority(t *testing.T) {
 		c.ask("b", "GET", "/databases/shop/docs?id=accounts/1", "") // the refusal has cost it no replica
 		c.ask("a", "PUT", "/databases/shop/cmpxchg?key=k&index=0", `{"Object":1}`)
 		c.ask("a", "POST", "/admin/cluster/demote?nodeTag=B&force=true", "")
+	})
+}
+
+func TestStatus_ShowsDatabasesWithOneReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.ask("a", "PUT", "/admin/databases?name=single", "")
+		c.ask("a", "PUT", "/admin/databases?name=two", `{"Topology":{"ReplicationFactor":2}}`)
+		for _, path := range []string{"/databases", "/admin/cluster/status"} {
+			var got struct {
+				Databases []struct{ SurvivesNodeLoss bool }
+			}
+			must(t, json.Unmarshal([]byte(c.ask("a", "GET", path, "")), &got))
+			if got, want := fmt.Sprint(got.Databases), "[{true} {false} {true}]"; got != want {
+				t.Errorf("%s: shop, single and two survive: %s, want %s", path, got, want)
+			}
+		}
 	})
 }

@@ -57,6 +57,7 @@ type clusterDatabase struct {
 	Rehabs, Leaving          []string
 	ReplicationFactor        int
 	DynamicNodesDistribution bool
+	SurvivesNodeLoss         bool
 	CatchingUp               []catchingUp
 	Replicas                 []clusterReplica
 	Links                    []clusterLink
@@ -137,6 +138,7 @@ func databaseIn(o *server.ClusterOverview, d *state.Database) clusterDatabase {
 		Replicas: []clusterReplica{}, Links: []clusterLink{},
 		Rehabs: append([]string{}, d.Topology.Rehabs...), Leaving: append([]string{}, o.State.Deleting(d.Name)...), CatchingUp: catchingUpIn(o, d),
 		ReplicationFactor: d.Topology.ReplicationFactor, DynamicNodesDistribution: d.Topology.Dynamic,
+		SurvivesNodeLoss: survivesNodeLoss(d),
 	}
 	for _, tag := range d.Topology.Nodes() {
 		n, _ := o.Node(tag)

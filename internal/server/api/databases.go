@@ -68,12 +68,18 @@ func (r *reply) databaseEntry(db *state.Database, backups []byte) {
 	r.bool(db.Encrypted)
 	r.str(`,"LockMode":`)
 	r.quote(string(db.LockMode))
+	r.str(`,"SurvivesNodeLoss":`)
+	r.bool(survivesNodeLoss(db))
 	r.str(`,"Backup":`)
 	r.raw(backups)
 	r.str(`,"NodesTopology":`)
 	r.body = db.AppendRestore(db.Topology.AppendJSON(r.body))
 	r.str(`}`)
 }
+
+// survivesNodeLoss reports whether a complete replica of db is left after the loss of any one node.
+// Promotables and rehabs do not count, since they lack data.
+func survivesNodeLoss(db *state.Database) bool { return len(db.Topology.Members) > 1 }
 
 // getDatabaseRecord answers with a database's record; 404, which clients read as null, when there is none.
 func (h *handler) getDatabaseRecord(r *request) error {

@@ -7,7 +7,7 @@ import { accessibleInBoth, Studio } from "./browser.mjs";
 suite("cluster", () => {
   test("shows nodes and replicas, adds and removes nodes, and tells when one is gone", async (t) => {
     const studio = await Studio.open(t, { sample: true });
-    const page = await studio.page("#/cluster", { expected: (text) => text.includes("400") });
+    const page = await studio.page("#/cluster", { expected: (text) => /40[09]/.test(text) });
     await page.getByText(`rookery serve --join ${studio.url}`).waitFor();
     await accessibleInBoth(page);
 
@@ -23,9 +23,28 @@ suite("cluster", () => {
     await dialog.getByRole("button", { name: "Add node" }).click();
     await page.getByRole("heading", { name: "All 3 nodes are up" }).waitFor();
 
-    for (const tag of ["B", "C"]) await studio.call("PUT", `/admin/databases/node?name=Northwind&node=${tag}`);
     const northwind = page.getByRole("row").filter({ hasText: "Northwind" });
+    await northwind.getByText("One replica").waitFor();
+    await page.goto(`${studio.url}/studio/#/databases`);
+    await page.getByRole("button", { name: "New database" }).click();
+    await northwind.getByText("One replica").waitFor();
+    const creation = page.getByRole("dialog", { name: "New database" });
+    await creation.getByLabel("Replicas").and(page.locator('[max="3"]')).waitFor();
+    assert.equal(await creation.getByLabel("Replicas").inputValue(), "3");
+    await creation.getByLabel("Name").fill("Shop");
+    await creation.getByLabel("Replicas").fill("1");
+    await creation.getByText("won't survive the loss of its node").waitFor();
+    await accessibleInBoth(page);
+    await creation.getByLabel("Replicas").fill("2");
+    await creation.getByRole("button", { name: "Create" }).click();
+    await page.waitForURL(/Shop/);
+    assert.equal((await studio.call("GET", "/admin/databases?name=Shop")).Topology.Members.length, 2);
+    await studio.call("DELETE", "/admin/databases", { DatabaseNames: ["Shop"], HardDelete: true });
+    await page.goto(`${studio.url}/studio/#/cluster`);
+
+    for (const tag of ["B", "C"]) await studio.call("PUT", `/admin/databases/node?name=Northwind&node=${tag}`);
     await northwind.getByText("Up to date").nth(1).waitFor();
+    await northwind.getByText("One replica").waitFor({ state: "detached" });
     await accessibleInBoth(page);
 
     await second.kill();
@@ -45,6 +64,14 @@ suite("cluster", () => {
       .waitFor();
     await other.close();
     await accessibleInBoth(page);
+
+    await page.getByRole("button", { name: "Remove node C" }).click();
+    await page.getByRole("dialog", { name: "Remove node C?" }).getByRole("textbox").fill("C");
+    await page.keyboard.press("Enter");
+    const refusal = page.getByRole("dialog", { name: "Remove node C anyway?" });
+    await refusal.getByText("would lose its majority").waitFor();
+    await accessibleInBoth(page);
+    await refusal.getByRole("button", { name: "Cancel" }).click();
 
     await page.getByRole("button", { name: "Remove node B" }).click();
     const question = page.getByRole("dialog", { name: "Remove node B?" });

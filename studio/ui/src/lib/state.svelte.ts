@@ -12,6 +12,7 @@ export interface Database {
   Disabled: boolean;
   IsEncrypted: boolean;
   LockMode: string;
+  SurvivesNodeLoss: boolean;
   NodesTopology: { Members: string[]; Promotables: string[] }; // tags of the nodes that have a replica
   Backup: { HasSchedule: boolean; LastProven: string | null; Warning: string | null };
   DatabaseState?: string;

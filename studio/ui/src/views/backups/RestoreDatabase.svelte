@@ -2,12 +2,12 @@
 <script lang="ts">
   import { untrack } from "svelte";
 
-  import { get, post } from "../../lib/api";
+  import { post } from "../../lib/api";
   import { count, many, time } from "../../lib/format";
   import { done, finished, problem } from "../../lib/notices.svelte";
   import { link } from "../../lib/router.svelte";
   import { databaseNamed, refreshDatabases } from "../../lib/state.svelte";
-  import type { Status } from "../cluster/cluster";
+  import ReplicasField from "../databases/ReplicasField.svelte";
   import NewKey, { newKey } from "./NewKey.svelte";
   import type { Choice, Source } from "./points";
   import type { Plan, Started } from "./restore";
@@ -18,20 +18,14 @@
   let typed = $state(untrack(freeName));
   let encryption = $state<"same" | "new" | "none">("same");
   let keySaved = $state(false);
-  let replicas = $state(1);
-  let nodes = $state(1);
+  let replicas = $state<number>();
 
   const key = newKey();
   const name = $derived(typed.trim());
   const isTaken = $derived(!!databaseNamed(name));
 
-  get<Status>("admin/cluster/status").then(
-    ({ Nodes }) => (nodes = Nodes.length),
-    () => {}, // replicas can be added afterwards
-  );
-
   $effect(() => {
-    plan = { act: "Restore database", ready: name !== "" && !isTaken && (encryption !== "new" || keySaved), start };
+    plan = { act: "Restore database", ready: name !== "" && !isTaken && !!replicas && (encryption !== "new" || keySaved), start };
   });
 
   function freeName() {
@@ -75,11 +69,7 @@
       <option value="none">Not encrypted</option>
     </select>
   </label>
-  {#if nodes > 1}
-    <label class="field">
-      <span>Replicas</span><input class="input" type="number" required min="1" max={nodes} bind:value={replicas} />
-    </label>
-  {/if}
+  <ReplicasField bind:value={replicas} />
 </div>
 {#if isTaken}<p class="warn">{name} exists. A restore never overwrites a database: choose another name.</p>{/if}
 {#if encryption === "new"}<NewKey {key} without="you can't read the data on another machine" bind:saved={keySaved} />{/if}
@@ -93,6 +83,7 @@
     display: grid;
     grid-template-columns: repeat(auto-fill, minmax(min(220px, 100%), 1fr));
     gap: 10px 14px;
+    align-items: start;
   }
   p {
     overflow-wrap: anywhere;

@@ -13,6 +13,7 @@
   import { link } from "../../lib/router.svelte";
   import { may, session } from "../../lib/session.svelte";
   import NewToken from "../access/NewToken.svelte";
+  import OneReplica from "../databases/OneReplica.svelte";
   import { group, judge, lagging, lagText, TABS, watchCluster, type Database } from "./cluster";
   import Draining from "./Draining.svelte";
   import Drawing from "./Drawing.svelte";
@@ -133,7 +134,10 @@
               <tbody>
                 {#each status.Databases as d (d.Name)}
                   <tr>
-                    <td><a href={replicasOf(d)}>{d.Name}</a></td>
+                    <td>
+                      <a href={replicasOf(d)}>{d.Name}</a>
+                      {#if !d.SurvivesNodeLoss}<OneReplica members={d.Members} />{/if}
+                    </td>
                     <td class="number">{d.Replicas.length ? count(Math.max(...d.Replicas.map((r) => r.Documents))) : "–"}</td>
                     <td>
                       {#each group(d) as tag (tag)}

@@ -2,18 +2,24 @@
 <script lang="ts">
   import Confirm from "../../components/Confirm.svelte";
   import Form from "../../components/Form.svelte";
-  import { del, post } from "../../lib/api";
+  import { ApiError, del, post } from "../../lib/api";
   import { ago, bytes, count } from "../../lib/format";
   import { done, problem } from "../../lib/notices.svelte";
   import { may } from "../../lib/session.svelte";
   import { refreshDatabases } from "../../lib/state.svelte";
-  import { group, isCut, listed, problemText, stateOf, type Node, type Status } from "./cluster";
+  import { group, isCut, listed, problemText, sentence, stateOf, type Node, type Status } from "./cluster";
   import Letter from "./Letter.svelte";
   import type { Task } from "../tasks/tasks";
+
+  type Action = "promote" | "demote" | "remove";
+
+  const VERBS = { promote: "Promote", demote: "Demote", remove: "Remove" };
 
   let { status, tasks }: { status: Status; tasks: Task[] } = $props();
 
   let removing = $state.raw<Node | null>(null);
+  // A change that the server has refused because it would cost the majority.
+  let unsafe = $state.raw<{ action: Action; tag: string; reason: string } | null>(null);
   let draining = $state("");
   let moveReplicas = $state(false);
 
@@ -23,25 +29,30 @@
 
   const hostOf = (n: Node) => n.Url.replace(/^https?:\/\//, "");
 
-  async function change(what: string, node: Node) {
+  async function send(action: Action, tag: string, force?: true) {
+    const query = { nodeTag: tag, force };
+    if (action !== "remove") return void (await post(`admin/cluster/${action}`, { query }));
+    const { Warnings = [] } = await del("admin/cluster/node", { query });
+    done(`Node ${tag} removed.`);
+    for (const warning of Warnings) problem(warning);
+    await refreshDatabases();
+  }
+
+  // attempt makes a change, and offers to force it if it would cost the majority.
+  async function attempt(action: Action, tag: string) {
     try {
-      await post(`admin/cluster/${what}`, { query: { nodeTag: node.Tag } });
+      await send(action, tag);
     } catch (e) {
-      problem(e, `Couldn't ${what} node ${node.Tag}`);
+      if (!(e instanceof ApiError) || e.type !== "UnsafeMembershipChangeException") throw e;
+      unsafe = { action, tag, reason: e.message.replace(/, or override this check .*/, "") }; // the dialog's button is the override
     }
   }
+
+  const change = (action: Action, node: Node) => attempt(action, node.Tag).catch((e) => problem(e, `Couldn't ${action} node ${node.Tag}`));
 
   async function drain() {
     await post("admin/cluster/drain", { query: { nodeTag: draining, moveReplicas } });
     draining = "";
-  }
-
-  async function remove() {
-    const { Tag: tag } = removing!;
-    const { Warnings = [] } = await del("admin/cluster/node", { query: { nodeTag: tag } });
-    done(`Node ${tag} removed.`);
-    for (const warning of Warnings) problem(warning);
-    await refreshDatabases();
   }
 </script>
 
@@ -119,7 +130,13 @@
   </Form>
 {/if}
 {#if removing}
-  <Confirm title="Remove node {removing.Tag}?" act="Remove node" word={removing.Tag} yes={remove} close={() => (removing = null)}>
+  <Confirm
+    title="Remove node {removing.Tag}?"
+    act="Remove node"
+    word={removing.Tag}
+    yes={() => attempt("remove", removing!.Tag)}
+    close={() => (removing = null)}
+  >
     <p>
       {removing.Role} at {removing.Url}. It leaves the cluster and the groups of all databases. Its files stay on its disk.
     </p>
@@ -129,6 +146,17 @@
         {only.length === 1 ? "has" : "have"} no replica elsewhere, and will no longer be available in the cluster.
       </p>
     {/if}
+  </Confirm>
+{:else if unsafe}
+  <Confirm
+    title="{VERBS[unsafe.action]} node {unsafe.tag} anyway?"
+    act="{VERBS[unsafe.action]} anyway"
+    word={unsafe.tag}
+    yes={() => send(unsafe!.action, unsafe!.tag, true)}
+    close={() => (unsafe = null)}
+  >
+    <p class="bad">{sentence(unsafe.reason)}</p>
+    <p>Without a majority, the cluster can't change databases, indexes or nodes, and you can't undo this until enough nodes are back.</p>
   </Confirm>
 {/if}
 

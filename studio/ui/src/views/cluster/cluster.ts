@@ -66,6 +66,7 @@ export interface Database {
   Leaving: string[];
   ReplicationFactor: number;
   DynamicNodesDistribution: boolean;
+  SurvivesNodeLoss: boolean;
   CatchingUp: CatchingUp[];
   Replicas: { Node: string; Documents: number }[];
   Links: Link[];
@@ -93,6 +94,7 @@ const SICKNESS: Record<string, string> = {
   DiskFull: "Disk full",
   SlowDisk: "Slow disk",
   LowMemory: "Low memory",
+  Excluded: "Refused by the cluster",
   LogFailed: "Raft log failed",
   DatabaseFailed: "Database failed",
 };

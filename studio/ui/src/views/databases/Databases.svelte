@@ -13,6 +13,8 @@
   import Proof from "../backups/Proof.svelte";
   import Copies from "./Copies.svelte";
   import NewDatabase from "./NewDatabase.svelte";
+  import OneReplica from "./OneReplica.svelte";
+  import { countNodes, defaultReplicas } from "./replicas";
 
   const PAUSE_MS = 3000;
 
@@ -56,7 +58,8 @@
     try {
       let name = "Northwind";
       for (let i = 2; server.databases?.some((d) => d.Name === name); i++) name = `Northwind${i}`;
-      await put("admin/databases", { query: { name }, body: { DatabaseName: name } });
+      const replicationFactor = defaultReplicas(await countNodes());
+      await put("admin/databases", { query: { name, replicationFactor }, body: { DatabaseName: name } });
       await post(of(name, "studio/sample-data"));
       await refreshDatabases();
       go(link("documents", {}, name));
@@ -141,6 +144,7 @@
               <td>
                 {#if !isOpen(d)}<b>{d.Name}</b>{:else}<a href={link("documents", {}, d.Name)}><b>{d.Name}</b></a>{/if}
                 {#if d.IsEncrypted}<span title="Encrypted"><Lock size={13} aria-label="Encrypted" /></span>{/if}
+                {#if !d.SurvivesNodeLoss && !isRestoring(d)}<OneReplica members={d.NodesTopology.Members} />{/if}
               </td>
               {#if isRestoring(d)}
                 <td><span class="tag warn">Restoring</span></td>

@@ -5,11 +5,14 @@
   import { copy } from "../../lib/clipboard";
   import { go, link } from "../../lib/router.svelte";
   import { refreshDatabases } from "../../lib/state.svelte";
+  import { countNodes, defaultReplicas } from "./replicas";
+  import ReplicasField from "./ReplicasField.svelte";
 
   let { close }: { close: () => void } = $props();
 
   let typed = $state("");
   const name = $derived(typed.trim());
+  let replicas = $state<number>();
   let key = $state(""); // when it is to be encrypted
   let kept = $state(false); // the user says that they have the key
   let busy = $state(false);
@@ -33,8 +36,9 @@
     busy = true;
     failure = "";
     try {
+      const replicationFactor = replicas ?? defaultReplicas(await countNodes());
       if (key) await post("admin/secrets", { query: { name }, body: key });
-      await put("admin/databases", { query: { name }, body: { DatabaseName: name, Encrypted: key !== "" } });
+      await put("admin/databases", { query: { name, replicationFactor }, body: { DatabaseName: name, Encrypted: key !== "" } });
       await refreshDatabases();
       close();
       go(link("documents", {}, name));
@@ -50,6 +54,7 @@
     <span>Name</span>
     <input class="input" bind:value={typed} autocomplete="off" spellcheck="false" />
   </label>
+  <ReplicasField bind:value={replicas} />
   <label class="check"><input type="checkbox" onchange={encrypt} /> Encrypt at rest</label>
   {#if key}
     <div class="field">

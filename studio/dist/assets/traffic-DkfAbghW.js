@@ -1,1 +1,0 @@
-import{gt as e}from"./index-Cko2maze.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};

@@ -1,0 +1,28 @@
+<!-- The number of replicas of a new database. value stays undefined until the number of nodes is known. -->
+<script lang="ts">
+  import { messageOf } from "../../lib/api";
+  import { countNodes, defaultReplicas } from "./replicas";
+
+  let { value = $bindable() }: { value?: number } = $props();
+
+  let nodes = $state<number>();
+  let failure = $state("");
+
+  countNodes().then(
+    (n) => {
+      nodes = n;
+      value ??= defaultReplicas(n);
+    },
+    (e) => (failure = messageOf(e)),
+  );
+</script>
+
+<div class="field">
+  <label class="field">
+    <span>Replicas</span>
+    <input class="input" type="number" required min="1" max={nodes} bind:value />
+  </label>
+  {#if failure}<p class="bad">Couldn't count the nodes: {failure}</p>
+  {:else if nodes === 1}<p class="soft">This server runs alone. Add nodes to keep more replicas.</p>
+  {:else if value === 1}<p class="warn">With one replica, the database won't survive the loss of its node.</p>{/if}
+</div>
