@@ -113,7 +113,7 @@ func (r *recovery) goOnAlone(change bool) error {
 	if len(before.Nodes) == 1 {
 		return &RecoveryError{Why: "the cluster has no other node: start the server"}
 	}
-	entry := state.Entry{Index: last + 1, Term: max(hard.GetTerm(), term) + 1, At: r.at}
+	entry := state.Entry{Index: state.IndexAfterRecovery(last), Term: max(hard.GetTerm(), term) + 1, At: r.at}
 	next, outcomes, err := before.Recover(entry, node.Tag, r.name)
 	if err != nil {
 		return err

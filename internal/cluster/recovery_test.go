@@ -134,3 +134,23 @@ func TestRecover_IsOneStep(t *testing.T) {
 		}
 	})
 }
+
+// The lost nodes may have committed more entries, whose indexes others remember.
+func TestRecover_DoesNotReuseIndexes(t *testing.T) {
+	inBubble(t, func(s *several) {
+		behind := s.without(s.leader(s.nodes...))[0]
+		s.stop(behind)
+		ahead := s.leader(s.without(behind)...)
+		for _, name := range []string{"a", "b", "c", "d", "e"} {
+			s.decide(ahead, state.CreateDatabase{Name: name})
+		}
+		committed := ahead.State().Index
+		if _, err := cluster.Recover(options(behind.disk), true); err != nil {
+			s.t.Fatal(err)
+		}
+		s.start(behind)
+		if got := behind.State().Index; got <= committed {
+			s.t.Errorf("the log continues at %d, but the lost nodes have committed %d", got, committed)
+		}
+	})
+}

@@ -2,6 +2,23 @@ package state
 
 import "slices"
 
+// epochEntries divides the log into epochs. Each recovery starts a new one. The size leaves room
+// for 16,000 recoveries in the TRXN entry of a change vector, which multiplies an index by 65,536.
+const epochEntries = 1 << 32
+
+// IndexAfterRecovery returns the index at which a recovered log continues if it ended at last.
+//
+// The lost nodes may have committed entries after last. Their indexes survive in change vectors,
+// in the terms that ETL destinations store, in backups and in clients, and all of these rely on
+// indexes never being reused. So the log skips at least 2^31 entries, to the start of an epoch.
+func IndexAfterRecovery(last uint64) uint64 {
+	return EpochStart(last+epochEntries/2) + epochEntries
+}
+
+// EpochStart returns the first index of the epoch that contains index. An entry before it may have
+// been lost in a recovery.
+func EpochStart(index uint64) uint64 { return index - index%epochEntries }
+
 // Recover returns the State with which the node called tag goes on alone, after the cluster has lost its majority. recovery is a new GUID: those who do not know it
 // stayed behind, and are refused until they join again. An outcome names each database that was on the lost nodes only. The error is a *NodeMissingError.
 //
