@@ -77,6 +77,8 @@ func (o *Options) setDefaults() {
 // Cluster is this node's part in the cluster: its log, and the State that the log has led to. Its methods may be called
 // by any number of goroutines.
 type Cluster struct {
+	holds transactionHolds
+
 	options         Options
 	env             *storage.Env
 	store           *raftstore.Store // the raft loop's

@@ -46,3 +46,9 @@ func (c *Cluster) KnowsRequest(id string) bool { return c.rows.KnowsRequest(id) 
 
 // CheckValues walks over the rows of all databases and yields all that is not as the commands leave it.
 func (c *Cluster) CheckValues() iter.Seq[error] { return c.rows.Check() }
+
+// RecordValues starts to record the changes of the database with the given ID, as this node applies
+// them. See values.Reader.Record.
+func (c *Cluster) RecordValues(id string, now func() values.Moment) *values.Recorder {
+	return c.rows.Record(id, now)
+}

@@ -7,13 +7,33 @@ type clock struct {
 	mu     sync.Mutex        // guards what follows
 	opened uint64            // last entry that was applied before: which databases it was about is not known any more
 	last   map[string]uint64 // entries, by ids of databases; those that are gone stay: there are few
+
+	recorded  uint64      // the last entry that was passed to record
+	recorders []*Recorder // replaced, never modified
 }
 
 // reopen notes that nobody knows which databases the entries up to index were about.
 func (c *clock) reopen(index uint64) {
 	c.mu.Lock()
-	defer c.mu.Unlock()
 	c.opened = max(c.opened, index)
+	recorders := c.recorders
+	c.mu.Unlock()
+	for _, r := range recorders {
+		r.Discard(index)
+	}
+}
+
+// record passes a change of the database with the given ID to its recorders.
+func (c *clock) record(id string, change Change) {
+	c.mu.Lock()
+	c.recorded = max(c.recorded, change.Index)
+	recorders := c.recorders
+	c.mu.Unlock()
+	for _, r := range recorders {
+		if r.id == id {
+			r.add(change)
+		}
+	}
 }
 
 // note tells of a change before others can see it.

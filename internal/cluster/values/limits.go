@@ -20,6 +20,10 @@ const (
 	TransactionWritesMax = 1 << 16
 	// transactionsClearMax bounds the rows that one ConfirmTransactions removes.
 	transactionsClearMax = 4096
+	// guardProposalsMax bounds the concurrent proposals of RestoreGuards, which other commands queue behind.
+	guardProposalsMax = 128
+	// recordedBytesMax bounds the memory of a Recorder while its backup target is unreachable.
+	recordedBytesMax = 64 << 20
 	// clearMax bounds likewise what is removed at once of a database that is gone.
 	clearMax = 1024
 	// pieceBytes is about how much of the rows goes to another node at once: each piece is a transaction there.

@@ -92,6 +92,7 @@ func (w *Writer) write(x ExchangeWrite, index uint64) error {
 }
 
 func (w *Writer) keepTransaction(index uint64, row transactionRow) error {
+	w.change.Transaction = &PendingTransaction{Index: index, At: row.At, Documents: row.Documents}
 	return w.transactions.Put(w.tx, [][]byte{transactionKeyField: transactionKey(w.id, index), transactionTextField: state.MustMarshal(row)})
 }
 

@@ -1,6 +1,7 @@
 package values
 
 import (
+	"bytes"
 	"iter"
 	"time"
 
@@ -84,4 +85,34 @@ func (r *Reader) DatabasesWithTransactions() (first map[string]uint64, err error
 		}
 	})
 	return first, err
+}
+
+// ConfirmedTransactions returns an index up to which every replica has confirmed the database's
+// transactions, so that none of them is applied again. It is 0 if there is no such transaction.
+// It changes only when transactions are confirmed.
+func (v *View) ConfirmedTransactions() (index uint64, err error) {
+	progress, ok := v.tx.Tree(transactionProgressTree)
+	if !ok {
+		return 0, nil
+	}
+	c := progress.Cursor()
+	for c.Seek([]byte(v.id)); c.Valid() && bytes.HasPrefix(c.Key(), []byte(v.id)); c.Next() {
+		confirmed, _, err := decodeNumber("progress of cluster-wide transactions", c.Value())
+		if err != nil {
+			return 0, err
+		}
+		index = max(index, confirmed)
+	}
+	if err := c.Err(); err != nil {
+		return 0, err
+	}
+	// A row is removed when all replicas have confirmed it, so the oldest row is the limit.
+	for row, err := range v.transactions.AscendPrefix(v.tx, "", []byte(v.id)) {
+		if err != nil {
+			return 0, err
+		}
+		first, _, err := decodeNumber("cluster-wide transaction", row.Field(transactionKeyField)[databaseIDBytes:])
+		return min(index, first-1), err
+	}
+	return index, nil
 }

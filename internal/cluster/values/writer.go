@@ -94,6 +94,7 @@ type Writer struct {
 	topology     *state.Topology // of the nodes that hold it
 	gone         bool            // some database went
 	clock        *clock
+	change       Change // what the current entry has done so far
 }
 
 // Begin starts a transaction. End it with Commit or Rollback.
@@ -143,9 +144,13 @@ func (w *Writer) Run(s *state.State, cmd Command, e state.Entry) (Result, error)
 		return Result{Index: e.Index, Err: err}, nil
 	}
 	w.id, w.topology = d.ID, &d.Topology
+	w.change = Change{Index: e.Index}
 	out, refused, err := cmd.apply(w, e)
 	if refused != nil || err != nil {
 		return Result{Index: e.Index, Err: refused}, err
+	}
+	if !w.change.isEmpty() {
+		w.clock.record(w.id, w.change)
 	}
 	return out.result(e.Index), w.remember(e.RequestID, e.Index, out)
 }
@@ -290,6 +295,8 @@ func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, ol
 			return err
 		}
 	}
+	value := CompareExchange{Key: name, Index: index, Value: c.Value, Expires: c.Expires}
+	w.change.Values = append(w.change.Values, value)
 	return w.table.Put(w.tx, [][]byte{
 		exchangeKeyField: key, exchangeNameField: []byte(name), exchangeIndexField: number(index),
 		exchangeExpiresField: number(steps), exchangeValueField: c.Value,
@@ -327,6 +334,7 @@ func (w *Writer) deleteExchange(old CompareExchange) error {
 	if _, err := w.table.Delete(w.tx, key); err != nil {
 		return err
 	}
+	w.change.Values = append(w.change.Values, CompareExchange{Key: old.Key})
 	return w.count(-1, 0)
 }
 
@@ -409,6 +417,7 @@ func (w *Writer) putIdentity(now Identity, exists bool) error {
 			return err
 		}
 	}
+	w.change.Identities = append(w.change.Identities, now)
 	return w.put(identitiesTree, valueKey(w.id, now.Name), append(number(uint64(now.Last)), now.Name...))
 }
 

@@ -1,0 +1,59 @@
+package values
+
+import (
+	"bytes"
+	"context"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// restoredGuardSuffix ends the value of a guard that RestoreGuards has written.
+const restoredGuardSuffix = `,"@metadata":{"Restored":true}}`
+
+// MissingGuard names a document that needs a guard although no transaction in this log wrote it.
+type MissingGuard struct {
+	ID string
+	// Index is the index of the outdated guard to replace, or 0 if the document has none.
+	Index uint64
+}
+
+// IsRestoredGuard reports whether x is a guard that RestoreGuards wrote and that no transaction has
+// moved since. Unlike other guards, its index is not in the change vector of its document.
+func (x *CompareExchange) IsRestoredGuard() bool {
+	return IsGuardKey(x.Key) && bytes.HasSuffix(bytes.TrimSpace(x.Value), []byte(restoredGuardSuffix))
+}
+
+// RestoreGuards writes guards for documents of a database. A guard that another writer has created
+// or moved in the meantime stays as it is, so the call can be repeated.
+//
+// Each guard is an ordinary PutCompareExchange, which nodes of every cluster version understand.
+// Up to guardProposalsMax calls of propose run concurrently, so that they share writes of the log.
+func RestoreGuards(
+	ctx context.Context, database string, guards []MissingGuard, propose func(context.Context, state.Command) error,
+) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	workers := min(len(guards), guardProposalsMax)
+	var wg sync.WaitGroup
+	for first := range workers {
+		wg.Go(func() {
+			for i := first; i < len(guards) && ctx.Err() == nil; i += workers {
+				cmd := guards[i].command(database)
+				if cmd.check() != nil {
+					continue // no transaction can write a document with this ID either
+				}
+				if err := propose(ctx, cmd); err != nil {
+					cancel(err)
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return context.Cause(ctx)
+}
+
+func (g MissingGuard) command(database string) PutCompareExchange {
+	value := append(bytes.TrimSuffix(guardValue(g.ID), []byte("}")), restoredGuardSuffix...)
+	return PutCompareExchange{Name: database, Key: GuardKey(g.ID), Index: g.Index, Value: value}
+}

@@ -1,0 +1,175 @@
+package values
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Change is the effect of one log entry on the rows of a database.
+type Change struct {
+	Index       uint64
+	Applied     Moment
+	Values      []CompareExchange   `json:",omitempty"` // guards too; a deleted one has no Value
+	Identities  []Identity          `json:",omitempty"`
+	Transaction *PendingTransaction `json:",omitempty"`
+}
+
+// Moment places a Change among the commits of this node's replica.
+type Moment struct {
+	Time time.Time
+	Tx   storage.TxID // the replica's last commit
+}
+
+func (c *Change) isEmpty() bool {
+	return len(c.Values) == 0 && len(c.Identities) == 0 && c.Transaction == nil
+}
+
+// sizeBytes estimates the memory that c retains.
+func (c *Change) sizeBytes() int {
+	const itemBytes = 128
+	n := itemBytes
+	for _, x := range c.Values {
+		n += itemBytes + len(x.Key) + len(x.Value)
+	}
+	for _, identity := range c.Identities {
+		n += itemBytes + len(identity.Name)
+	}
+	if c.Transaction != nil {
+		for _, d := range c.Transaction.Documents {
+			n += itemBytes + len(d.ID) + len(d.Document)
+		}
+	}
+	return n
+}
+
+// Recorder keeps the recent changes of one database in memory, for a continuous backup. The rows
+// hold only the newest value of each key, and a restore to a point in time needs the earlier ones.
+//
+// A Recorder discards its oldest changes beyond recordedBytesMax, and all of them when the node
+// installs a Raft snapshot. View.Changes reports from which index it is complete. Its methods are
+// safe for concurrent use.
+type Recorder struct {
+	id    string
+	now   func() Moment
+	clock *clock
+
+	mu      sync.Mutex // guards the fields below
+	after   uint64     // changes holds every change after this index
+	changes []Change   // ordered by index, and sealed if the database is encrypted
+	bytes   int
+}
+
+// Record starts to record the changes of the database with the given ID. The Raft loop calls now
+// for each change, so it must not block. The caller must close the result.
+func (r *Reader) Record(id string, now func() Moment) *Recorder {
+	c := r.clock
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	recorder := &Recorder{id: id, now: now, clock: c, after: max(c.opened, c.recorded)}
+	c.recorders = append(slices.Clip(c.recorders), recorder)
+	return recorder
+}
+
+// Close stops the recording.
+func (r *Recorder) Close() {
+	c := r.clock
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.recorders = slices.DeleteFunc(slices.Clone(c.recorders), func(other *Recorder) bool { return other == r })
+}
+
+// HasChanges reports whether any change is recorded and not discarded.
+func (r *Recorder) HasChanges() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.changes) > 0
+}
+
+// Discard drops the changes up to and including index.
+func (r *Recorder) Discard(index uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.discardLocked(index)
+}
+
+func (r *Recorder) discardLocked(index uint64) {
+	r.after = max(r.after, index)
+	for len(r.changes) > 0 && r.changes[0].Index <= index {
+		r.bytes -= r.changes[0].sizeBytes()
+		r.changes[0] = Change{}
+		r.changes = r.changes[1:]
+	}
+}
+
+// add records c before it is committed. If the commit fails, the entry is applied again later and
+// has the same effect, so the repetition is ignored.
+func (r *Recorder) add(c Change) {
+	c.Applied = r.now()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if n := len(r.changes); c.Index <= r.after || n > 0 && c.Index <= r.changes[n-1].Index {
+		return
+	}
+	r.changes = append(r.changes, c)
+	r.bytes += c.sizeBytes()
+	for r.bytes > recordedBytesMax {
+		r.discardLocked(r.changes[0].Index)
+	}
+}
+
+// Changes returns the recorded changes that the snapshot contains, oldest first. They are all
+// changes of the database after the returned index. The caller must not modify them.
+func (v *View) Changes(r *Recorder) (after uint64, changes []Change, err error) {
+	index, err := v.Index()
+	if err != nil || r.id != v.id {
+		return index, nil, err
+	}
+	r.mu.Lock()
+	after, changes = min(r.after, index), slices.Clone(r.changes)
+	r.mu.Unlock()
+	changes = slices.DeleteFunc(changes, func(c Change) bool { return c.Index > index })
+	if v.sealed == nil {
+		return after, changes, nil
+	}
+	s, err := v.sealed()
+	for i := 0; err == nil && i < len(changes); i++ {
+		err = changes[i].open(s)
+	}
+	return after, changes, err
+}
+
+// open replaces the sealed parts of c with decrypted copies.
+func (c *Change) open(s *Sealer) (err error) {
+	c.Values = slices.Clone(c.Values)
+	for i := range c.Values {
+		if x := &c.Values[i]; x.Value == nil {
+			x.Key, err = s.openName(x.Key)
+		} else {
+			err = x.open(s)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	c.Identities = slices.Clone(c.Identities)
+	for i := range c.Identities {
+		if c.Identities[i].Name, err = s.openName(c.Identities[i].Name); err != nil {
+			return err
+		}
+	}
+	if c.Transaction == nil {
+		return nil
+	}
+	t := *c.Transaction
+	t.Documents = slices.Clone(t.Documents)
+	c.Transaction = &t
+	for i := range t.Documents {
+		if err := t.Documents[i].open(s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
