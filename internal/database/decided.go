@@ -34,6 +34,16 @@ func (c *Decided) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	at := c.Decision
+	// Replication may have delivered the whole transaction already, and later deletes of its documents
+	// whose tombstones are gone. Writing the documents again would bring them back.
+	replicated, err := store.Known(tx)
+	if err != nil {
+		return err
+	}
+	if replicated.Etag(docstore.DecisionTag, at.ID) >= at.Index {
+		c.written = false
+		return store.SetLastDecision(tx, at)
+	}
 	known := make([]bool, len(c.Writes))
 	for i, w := range c.Writes {
 		if known[i], err = store.KnowsDecision(tx, w.ID, at); err != nil {

@@ -147,3 +147,14 @@ func (c *Settle) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // SizeBytes implements Command.
 func (c *Settle) SizeBytes() int { return 0 }
+
+// Learn records that this replica has every write in Vector, or a later version of the same item.
+type Learn struct{ Vector changevector.Vector }
+
+// Run implements Command.
+func (c *Learn) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.Learn(tx, c.Vector)
+}
+
+// SizeBytes implements Command.
+func (c *Learn) SizeBytes() int { return 0 }

@@ -28,6 +28,15 @@ const (
 	OrderTag    = changevector.OrderTag
 )
 
+// DecisionsUpTo returns the change vector that covers the cluster-wide transactions with the given
+// ID up to and including index.
+func DecisionsUpTo(id string, index int64) changevector.Vector {
+	return changevector.Vector{}.With(DecisionTag, index, id).With(OrderTag, lastOrder(index), id)
+}
+
+// lastOrder returns the highest etag that OrderTag can have in the transaction at index.
+func lastOrder(index int64) int64 { return (index+1)*DecidedWritesMax - 1 }
+
 // appendDecided appends the change vector of a decided write over previous (empty: none).
 func appendDecided(dst, previous []byte, d Decision) ([]byte, error) {
 	v, err := changevector.Parse(string(previous))

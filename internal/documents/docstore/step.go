@@ -313,5 +313,5 @@ func (s *Store) Made(tx storage.Tx) (changevector.Vector, error) {
 	if err != nil {
 		return nil, err
 	}
-	return made.With(DecisionTag, index, id).With(OrderTag, (index+1)*DecidedWritesMax-1, id), nil
+	return made.With(DecisionTag, index, id).With(OrderTag, lastOrder(index), id), nil
 }

@@ -159,6 +159,7 @@ type session struct {
 	failed   chan error // capacity 1
 	underway int        // batches without an answer
 	theirs   changevector.Vector
+	claims   <-chan struct{} // Set.claimed, taken before the last batch was read so that no wakeup is lost
 	has      []byte          // the answer to the last offer
 	news     <-chan struct{} // closed when there is more to tell of destinations
 }
@@ -256,6 +257,8 @@ func (s *session) run(ctx context.Context) error {
 			continue
 		}
 		s.news = s.set.outside.nextNews()
+		s.claims = s.set.claimed()
+		s.reader.applied = s.set.appliedTransactions()
 		b, ok, err := s.reader.next(s.theirs)
 		if err != nil {
 			return err
@@ -336,7 +339,8 @@ func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	case <-due:
 	case <-s.news:
 		s.news = nil
-	case <-s.set.claimed(): // there may be more that all know
+	case <-s.claims: // there may be more that all know
+		s.claims = nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}

@@ -66,6 +66,10 @@ type header struct {
 	Complete bool   `json:",omitempty"` // with this batch, the other side has all that the source had when it connected, whoever wrote it
 	Mark     string `json:",omitempty"` // the sender's high-water mark; only between groups
 
+	// Transactions is a change vector of cluster-wide transactions. With this batch, the other side
+	// has every change that they made in the source.
+	Transactions string `json:",omitempty"`
+
 	Destinations []json.RawMessage `json:",omitempty"` // what is new of databases outside the group
 }
 

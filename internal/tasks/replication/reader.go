@@ -31,6 +31,9 @@ type reader struct {
 	whole          int64  // up to this etag the other side has all changes, also those of other copies, with what was read last
 	known, settled string // as told last
 
+	applied     string // Set.appliedTransactions, read before the snapshot of the next batch
+	sentApplied string // the last header.Transactions
+
 	early bool // the other side would end the connection at a receipt or a removed revision; it has no use for them
 
 	outside *outside
@@ -104,7 +107,7 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 	b.To = r.at
 	b.Destinations, r.told = r.outside.since(r.told)
 	isAwaited := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.outside.sendsAny() // the other side may be the one that sends, see externalReader
-	if ok = err == nil && (isAwaited || b.Items > 0 || b.Known != "" || b.Settled != "" || b.Complete != r.complete); ok {
+	if ok = err == nil && (isAwaited || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" || b.Complete != r.complete); ok {
 		r.sent, r.complete = b.To, b.Complete
 	}
 	return b, ok, err
@@ -140,11 +143,11 @@ func (r *reader) ripensIn() (wait time.Duration, ok bool) {
 	return max(0, r.markedAt.Add(relayDelay).Sub(r.now())), r.at.Relayed < r.mark || r.mark < r.at.Own
 }
 
-// isOwn tells whether a change has a write of this copy that the other one lacks, or something that this copy has received from outside. Each copy writes the documents of cluster-wide transactions itself, and nothing tells
-// whether the other one has done so.
+// isOwn tells whether a change has a write of this copy that the other one lacks, or something that this copy has received from outside. Each copy writes the documents of cluster-wide transactions itself, and the other one
+// may lack the result until it knows the transaction (transactions.go).
 func (r *reader) isOwn(v, theirs changevector.Vector) bool {
 	isMissing := func(e changevector.Entry) bool { return r.isOwnEntry(e) && !theirs.Includes(e) }
-	return slices.ContainsFunc(v, isMissing) || isDecided(v)
+	return slices.ContainsFunc(v, isMissing) || isDecided(v) && !docstore.Contains(theirs, v)
 }
 
 // isOwnEntry reports whether e counts what this replica has written or received from outside, in any epoch.
@@ -231,6 +234,9 @@ func (r *reader) tell(tx *storage.ReadTx, b *batch, own, all bool) error {
 	}
 	if !own {
 		return nil
+	}
+	if all && r.applied != r.sentApplied {
+		r.sentApplied, b.Transactions = r.applied, r.applied
 	}
 	known, err := r.db.Store().Known(tx)
 	if err != nil {

@@ -161,6 +161,11 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 		}
 		break
 	}
+	if err := whileFull(ctx, func() error {
+		return r.set.learnTransactions(ctx, r.source.Replica, h.Transactions, cmd.Out)
+	}); err != nil {
+		return ack{}, err
+	}
 	r.set.countTraffic(cmd)
 	if cmd.Out.HasCrossed() {
 		r.set.o.DB.Store().SetExternal(true)

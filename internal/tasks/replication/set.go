@@ -72,6 +72,9 @@ type Set struct {
 	claims  map[string]changevector.Vector // what each other copy had when it sent what came last, by its id
 	bell    chan struct{}                  // closed when there are new claims
 
+	applied          string                         // see SetAppliedTransactions
+	sentTransactions map[string]changevector.Vector // the last header.Transactions of each replica, by its ID
+
 	confirmed chan struct{} // closed when another copy has more; nil while nobody waits for that
 	backlog   backlog
 }
@@ -79,6 +82,7 @@ type Set struct {
 // New returns a set without members.
 func New(o Options) *Set {
 	s := &Set{o: o, links: map[string]*link{}, ending: map[string]chan struct{}{}, claims: map[string]changevector.Vector{}, sources: map[string]int{}, bell: make(chan struct{}), census: newTurns()}
+	s.sentTransactions = map[string]changevector.Vector{}
 	s.ctx, s.end = context.WithCancel(context.Background())
 	s.outside.set, s.outside.wake = s, make(chan struct{}, 1)
 	s.epochs = newEpochGuard(s)

@@ -1,0 +1,68 @@
+package replication
+
+import (
+	"context"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+// A tombstone is removed when every replica knows all entries of its change vector. The RAFT and
+// TRXN entries of cluster-wide transactions belong to no replica, so no replica can report them as
+// its own writes. They become known in three steps:
+//
+//  1. The cluster's log shows that every replica has applied the transactions up to an index.
+//  2. Each replica then sends its remaining changes, and names that index in the last batch.
+//  3. A replica that has such a batch from all the others learns the lowest index among them.
+//
+// Having applied a transaction is not enough to know it, because its result depends on what the
+// replica held. For example, a delete leaves no tombstone on a replica that had not received the
+// document yet, and that replica still needs the tombstone of another one.
+
+// SetAppliedTransactions reports that every replica has applied the cluster-wide transactions that
+// v covers. It must not be called before the cluster is at state.DurabilityVersion.
+func (s *Set) SetAppliedTransactions(v changevector.Vector) {
+	text := v.String()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if text == s.applied {
+		return
+	}
+	s.applied = text
+	close(s.bell)
+	s.bell = make(chan struct{})
+}
+
+func (s *Set) appliedTransactions() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.applied
+}
+
+// learnTransactions records that a replica has sent its results of the transactions in the change
+// vector text, and learns the transactions for which all replicas have. known is what this replica
+// knows already.
+func (s *Set) learnTransactions(ctx context.Context, replica, text string, known changevector.Vector) error {
+	sent, err := parse(text)
+	if err != nil || len(sent) == 0 {
+		return err
+	}
+	s.mu.Lock()
+	s.sentTransactions[replica] = sent
+	for _, l := range s.links {
+		sent = changevector.Least(sent, s.sentTransactions[l.member.Replica])
+	}
+	s.mu.Unlock()
+	if docstore.Contains(known, sent) {
+		return nil
+	}
+	if err := s.o.DB.Do(ctx, &database.Learn{Vector: sent}); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	close(s.bell) // the sessions pass on what this replica knows now
+	s.bell = make(chan struct{})
+	s.mu.Unlock()
+	return s.settleNow(ctx)
+}

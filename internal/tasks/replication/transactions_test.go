@@ -1,0 +1,106 @@
+package replication_test
+
+import (
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+// decideEverywhere applies a cluster-wide transaction on every replica.
+func (g *group) decideEverywhere(index int64, writes ...database.DecidedWrite) {
+	g.t.Helper()
+	for i := range g.copies {
+		g.decide(i, index, writes...)
+	}
+}
+
+// announce reports to every replica that all have applied the transactions up to index.
+func (g *group) announce(index int64) {
+	for _, c := range g.copies {
+		c.set.SetAppliedTransactions(docstore.DecisionsUpTo(replicaID(g.base+200), index))
+	}
+}
+
+func TestSet_RemovesTombstonesOfClusterWideWrites(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, g := w.t, w.add(3)
+		body := parsed(t, `{}`)
+		create := []database.DecidedWrite{{ID: "docs/1", Data: body}, {ID: "docs/2", Data: body}}
+		g.decideEverywhere(5, create...)
+		g.decideEverywhere(6, database.DecidedWrite{ID: "docs/1"})
+		g.copies[0].do(t, &database.Delete{ID: "docs/2"})
+		settle()
+		g.wantTombstones(2)
+
+		g.announce(5)
+		settle()
+		g.wantTombstones(1)
+
+		g.announce(6)
+		settle()
+		g.wantTombstones(0)
+		g.wantIDs()
+	})
+}
+
+// Replica B applies the delete before the document arrives, so it has no tombstone of its own.
+func TestSet_SendsClusterWideDeleteThatHadNoEffectElsewhere(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, g := w.t, w.add(2)
+		remove := database.DecidedWrite{ID: "docs/1"}
+		g.decide(1, 5, remove)
+		g.copies[0].put(t, "docs/1", `{}`)
+		settle()
+		g.network.Cut("B")
+		g.decide(0, 5, remove)
+		g.announce(5)
+		settle()
+		g.wantTombstonesOn(0, 1)
+		g.network.Heal("B")
+		settle()
+		g.wantIDs()
+		g.wantTombstones(0)
+	})
+}
+
+func (g *group) wantTombstonesOn(number int, want int64) {
+	g.t.Helper()
+	if got := g.clean()[number]; got != want {
+		g.t.Errorf("replica %d has %d tombstones, want %d", number, got, want)
+	}
+}
+
+// One replica removes the tombstone and creates the document again while another still has it.
+func TestSet_ClusterWideTombstoneDoesNotDeleteSuccessor(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, g := w.t, w.add(3)
+		g.decideEverywhere(5, database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{}`)})
+		g.decideEverywhere(6, database.DecidedWrite{ID: "docs/1"})
+		g.announce(6)
+		settle()
+		removed, err := g.copies[0].db.CleanTombstones(t.Context(), 1<<62)
+		if must(t, err); removed != 1 {
+			t.Fatalf("removed %d tombstones, want 1", removed)
+		}
+		g.copies[0].put(t, "docs/1", `{"n":2}`)
+		settle()
+		g.wantIDs("docs/1")
+	})
+}
+
+// A replica whose log is replayed from an older state meets transactions that it knows already.
+func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, g := w.t, w.add(2)
+		create := database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{}`)}
+		g.decide(0, 5, create)
+		g.copies[0].do(t, &database.Delete{ID: "docs/1"})
+		g.announce(5)
+		settle()
+		g.wantTombstones(0)
+		g.decide(1, 5, create)
+		settle()
+		g.wantIDs()
+	})
+}
