@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/browse"
+	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
@@ -204,10 +206,22 @@ func (s *Server) StartDocumentsRestore(ctx context.Context, q DocumentsRequest) 
 }
 
 func (s *Server) restoreDocuments(ctx context.Context, d *documentsSource, report func(any)) (result DocumentsResult, err error) {
+	var data clusterdata.Data
+	dataErr := d.backup.ClusterData(ctx, d.path, data.Add)
 	err = s.withDocuments(ctx, d, func(b *browse.Backup, at DocumentsPoint) (err error) {
 		result.DocumentsPoint = at
+		if dataErr != nil { // the documents are of use without it
+			result.Notes = append(result.Notes, fmt.Sprintf("Some documents may lack their atomic guards: %v.", dataErr))
+		}
 		result.Result, err = browse.Recover(ctx, b.DB, d.into, browse.Recovery{
-			Selection: d.selection(), OnlyMissing: d.OnlyMissing,
+			Selection: d.selection(), OnlyMissing: d.OnlyMissing, HadGuard: data.HasGuard,
+			Guard: func(ids []string) error {
+				guards := make([]values.MissingGuard, len(ids))
+				for i, id := range ids {
+					guards[i].ID = id
+				}
+				return values.RestoreGuards(ctx, d.into.Name(), guards, s.executor.InCluster(d.into).Propose)
+			},
 			Progress: func(r browse.Result) { report(struct{ Processed, Total int64 }{r.Processed(), r.Total}) },
 		})
 		return err

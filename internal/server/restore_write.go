@@ -80,6 +80,9 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 		data, err = clusterdata.Read(file)
 		return err
 	})
+	if err == nil && data != nil {
+		err = r.backup.LaterClusterData(ctx, r.path, data.AddLater)
+	}
 	return data, err
 }
 
@@ -300,10 +303,15 @@ func (c importingCluster) Propose(ctx context.Context, cmd state.Command) error 
 
 func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, o database.Options, data *clusterdata.Data) error {
 	if data == nil {
-		return nil
+		return clusterdata.GuardDocuments(ctx, r.s.executor.InCluster(db), db)
 	}
 	r.stage("Applying cluster data")
 	into := clusterdata.Into{Cluster: r.s.executor.InCluster(db), DB: db, Random: r.s.secrets, State: r.s.cluster.State(), SkipIndexes: r.request.SkipIndexes}
+	into.OlderNodes = into.State.ClusterVersion() < state.DurabilityVersion && !r.s.cluster.IsAlone()
+	into.Point = clusterdata.Point{BeforeTx: r.path.Point.Tx + 1, Time: r.path.Want.Time}
+	if r.path.Want.Tx != 0 { // changes after that commit may be the mistake that the user wants to undo
+		into.Point.BeforeTx = r.path.Point.Tx
+	}
 	if o.Encryption != nil {
 		into.Keys = func() *crypt.Outside {
 			defer o.Encryption.Key.Close()

@@ -7,12 +7,14 @@ import (
 	"iter"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
 )
 
 // The documents of cluster-wide transactions come from rows in the cluster's environment. Whoever needs them in the database writes them: the
@@ -22,13 +24,17 @@ import (
 // Transact has a cluster-wide transaction decided, and returns when its documents are in this node's database, which it returns too. Where seen[i] is
 // not empty, it is the change vector in which the caller knows cmd.Documents[i].
 //
-// Errors: those of values.Transaction, *StaleDocumentError, *TransactionWaitsError, and those of Database.
+// Errors: those of values.Transaction, *StaleDocumentError, *LogBehindError, *TransactionWaitsError, and those of Database.
 func (s *Server) Transact(
 	ctx context.Context, requestID string, cmd values.Transaction, seen []string,
 ) (cluster.Result, *database.DB, error) {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
-	if err := s.guard(ctx, &cmd, seen); err != nil {
+	err := s.checkLogIsCurrent(ctx, &cmd)
+	if err == nil {
+		err = s.guard(ctx, &cmd, seen)
+	}
+	if err != nil {
 		if err := s.unlessRepeated(ctx, requestID, err); err != nil {
 			return cluster.Result{}, nil, err
 		}
@@ -45,6 +51,59 @@ func (s *Server) Transact(
 		err = &TransactionWaitsError{Name: cmd.Name, Index: result.Index, Cause: err}
 	}
 	return result, db, err
+}
+
+// checkLogIsCurrent refuses a transaction if the database has seen higher indexes than the log has,
+// as after the System directory was replaced by an older copy. The database would take the
+// transaction for one that it has applied already, and skip it.
+func (s *Server) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction) error {
+	d, ok := s.cluster.State().Database(cmd.Name)
+	if !ok || len(cmd.Documents) == 0 {
+		return nil
+	}
+	db, err := s.Database(ctx, cmd.Name)
+	if err != nil {
+		return err
+	}
+	guards := Guards{id: d.Topology.ClusterTransactionID}
+	var newest uint64
+	err = db.View(func(tx *storage.ReadTx) error {
+		last, err := db.Store().LastDecision(tx, guards.id)
+		newest = uint64(last)
+		for i := 0; err == nil && i < len(cmd.Documents); i++ {
+			var index uint64
+			index, err = guards.writtenAt(tx, db.Store().Documents(), cmd.Documents[i].ID)
+			newest = max(newest, index)
+			tx.Forget()
+		}
+		return err
+	})
+	if err != nil || newest <= s.cluster.State().Index {
+		return err
+	}
+	if err := s.cluster.Barrier(ctx); err != nil { // documents can arrive before the log does
+		return err
+	}
+	if index := s.cluster.State().Index; newest > index {
+		return &LogBehindError{Name: cmd.Name, DatabaseIndex: newest, LogIndex: index}
+	}
+	return nil
+}
+
+// LogBehindError reports a database that contains cluster-wide transactions from beyond the end of
+// the cluster's log.
+type LogBehindError struct {
+	Name                    string
+	DatabaseIndex, LogIndex uint64
+}
+
+// Kind implements the fault package's contract.
+func (e *LogBehindError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *LogBehindError) Error() string {
+	return fmt.Sprintf("database %q contains cluster-wide transaction %d, but the cluster's log ends at %d, so nothing "+
+		"was written: back up the database and restore it to use cluster-wide transactions again",
+		e.Name, e.DatabaseIndex, e.LogIndex)
 }
 
 // unlessRepeated returns refusal, this node's reason not to propose a transaction, unless the cluster has decided on that request before: then the first
@@ -177,6 +236,7 @@ func (s *Server) followTransactions(ctx context.Context) {
 
 // SettleTransactions is one look of followTransactions.
 func (s *Server) SettleTransactions(ctx context.Context) {
+	defer s.announceAppliedTransactions()
 	first, err := s.cluster.DatabasesWithTransactions()
 	if err != nil {
 		s.log.Error("failed to read cluster-wide transactions", "err", err)
@@ -208,9 +268,45 @@ func (s *Server) settle(ctx context.Context, d *state.Database, first uint64) er
 		return err
 	}
 	last, err := db.LastDecision(d.Topology.ClusterTransactionID)
-	if err != nil || uint64(last) < first || db.GroupID() != d.ID {
+	if err != nil || uint64(last) < first || db.GroupID() != d.ID || s.cluster.HoldsTransactions(d.ID) {
 		return err
 	}
 	_, err = s.ProposeValues(ctx, "", values.ConfirmTransactions{Name: d.Name, DatabaseID: d.ID, Tag: s.NodeTag(), Index: uint64(last)})
 	return err
+}
+
+// announceAppliedTransactions passes to the replication of each open database which transactions
+// all its replicas have applied. Their tombstones are removed only after that.
+func (s *Server) announceAppliedTransactions() {
+	now := s.cluster.State()
+	if now.ClusterVersion() < state.DurabilityVersion {
+		return
+	}
+	for d := range now.Databases() {
+		u, ok := s.directory.Load().find(d.Name)
+		if !ok || u.record.ID != d.ID || len(d.Topology.Nodes()) == 1 {
+			continue
+		}
+		if err := u.announceAppliedTransactions(s.cluster); err != nil {
+			s.log.Warn("failed to read the progress of cluster-wide transactions", "db", d.Name, "err", err)
+		}
+	}
+}
+
+func (u *unit) announceAppliedTransactions(c *cluster.Cluster) error {
+	select {
+	case <-u.settled:
+	default:
+		return nil // it is still loading
+	}
+	if u.db == nil || u.links == nil {
+		return nil
+	}
+	return c.ViewValues(u.record.Name, func(v *values.View) error {
+		index, err := v.ConfirmedTransactions()
+		if err == nil && index > 0 {
+			u.links.SetAppliedTransactions(docstore.DecisionsUpTo(u.record.Topology.ClusterTransactionID, int64(index)))
+		}
+		return err
+	})
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 )
@@ -32,6 +34,41 @@ func (r *Runner) lastDecision() (uint64, error) {
 	return uint64(index), err
 }
 
+// awaitClusterLog waits until this node has applied every transaction of which the database has a
+// document. Replication can deliver documents first, and a capture would then lack their values.
+// If no majority answers, the backup continues, and a restore reports what is missing.
+func (r *Runner) awaitClusterLog(ctx context.Context) {
+	if d, ok := r.record(); !ok || len(d.Topology.Nodes()) == 1 && len(d.Topology.Leaving) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, barrierTimeout)
+	defer cancel()
+	if err := r.o.Cluster.Barrier(ctx); err != nil {
+		r.o.Logger.Debug("failed to wait for the cluster's log before reading cluster data", "err", err)
+	}
+}
+
+// holdTransactions is Cluster.HoldTransactions for the runner's database.
+func (r *Runner) holdTransactions() (release func()) {
+	d, ok := r.record()
+	if !ok {
+		return func() {}
+	}
+	return r.o.Cluster.HoldTransactions(d.ID)
+}
+
+// recordChanges starts to record the changes of the database's values. It returns nil if the runner
+// has no cluster.
+func (r *Runner) recordChanges() *values.Recorder {
+	d, ok := r.record()
+	if !ok {
+		return nil
+	}
+	return r.o.Cluster.RecordValues(d.ID, func() values.Moment {
+		return values.Moment{Tx: r.env.LastCommit().Tx, Time: r.o.Now().UTC()}
+	})
+}
+
 // hasClusterData says whether the parent of l is known to have the cluster data as it is now.
 func (r *Runner) hasClusterData(l *leg) bool {
 	if r.o.Cluster == nil {
@@ -54,10 +91,11 @@ type captured struct {
 	mark   *clusterdata.Mark
 }
 
-func (r *Runner) capture(lastDecision uint64) (_ *captured, err error) {
+func (r *Runner) capture(ctx context.Context, lastDecision uint64) (_ *captured, err error) {
 	if r.o.Cluster == nil {
 		return nil, nil
 	}
+	r.awaitClusterLog(ctx)
 	c := &captured{spool: &spool{runner: r}}
 	w := archive.NewStreamWriter(c.spool, r.packing)
 	if c.mark, err = clusterdata.Capture(r.source(), nil, lastDecision, w); err == nil {
@@ -95,6 +133,7 @@ type clusterLog struct {
 	index   uint64            // of the last file
 	mark    *clusterdata.Mark // nil: the next file is whole
 	pending *packedCluster
+	covered storage.TxID // the stored files have the values of all documents up to this commit
 
 	// Of the last whole file, and what has followed it.
 	wholeAt    time.Time
@@ -116,13 +155,36 @@ func clusterLogOf(log *archive.LogFolder) (c clusterLog) {
 	return c
 }
 
-// packCluster makes the next file, if anything has changed and none is waiting.
-func (s *shipper) packCluster() error {
-	r, c := s.r, &s.cluster
-	if r.o.Cluster == nil || c.pending != nil {
+// sendCluster stores the cluster data as it is now. It returns an error only if the target failed,
+// in which case the log must wait. Other problems do not hold up the log, and are left in
+// s.clusterErr.
+func (s *shipper) sendCluster(ctx context.Context) error {
+	if s.r.o.Cluster == nil {
 		return nil
 	}
-	if changed, err := clusterdata.Changed(r.source(), c.mark); err != nil || !changed {
+	last := s.r.env.LastCommit().Tx
+	err := s.shipCluster(ctx) // a file whose upload failed before
+	if err == nil {
+		s.r.awaitClusterLog(ctx)
+		s.clusterErr = s.packCluster()
+		err = s.shipCluster(ctx)
+	}
+	if isSpoiled(err) {
+		s.clusterErr = err
+		return nil
+	}
+	if err == nil {
+		s.cluster.covered = last
+	}
+	return err
+}
+
+// packCluster makes the next file, if anything has changed.
+func (s *shipper) packCluster() error {
+	r, c := s.r, &s.cluster
+	source := r.source()
+	source.Changes = s.changes
+	if changed, err := clusterdata.Changed(source, c.mark); err != nil || !changed {
 		return err
 	}
 	since, now := c.mark, r.o.Now()
@@ -134,7 +196,7 @@ func (s *shipper) packCluster() error {
 		return err
 	}
 	var data bytes.Buffer
-	mark, err := clusterdata.Capture(r.source(), since, decision, &data)
+	mark, err := clusterdata.Capture(source, since, decision, &data)
 	if err != nil {
 		return fmt.Errorf("read cluster data: %w", err)
 	}
@@ -144,7 +206,7 @@ func (s *shipper) packCluster() error {
 		}
 		return nil
 	}
-	f := archive.ClusterFile{Index: mark.Index(), Previous: c.index, Delta: since != nil, Time: now, Tx: r.env.LastCommit().Tx}
+	f := archive.ClusterFile{Index: mark.Index(), Previous: c.index, Delta: since != nil, Tx: r.env.LastCommit().Tx, Time: r.o.Now()}
 	f, b, err := s.timeline.PackCluster(f, data.Bytes(), r.packing)
 	if err == nil {
 		c.pending = &packedCluster{ClusterFile: f, bytes: b, mark: mark}
@@ -170,6 +232,9 @@ func (s *shipper) shipCluster(ctx context.Context) error {
 		c.index, c.mark, c.pending, c.deltas, c.deltaBytes = p.Index, p.mark, nil, c.deltas+1, c.deltaBytes+p.Size
 	default:
 		*c = clusterLog{index: p.Index, mark: p.mark, wholeAt: p.Time, wholeBytes: p.Size}
+	}
+	if s.changes != nil {
+		s.changes.Discard(p.mark.ValuesIndex())
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -21,6 +21,8 @@ const (
 // The continuous log.
 const (
 	pollEvery = time.Second
+	// barrierTimeout bounds how long a backup waits for the cluster's log. It must also work without a majority.
+	barrierTimeout = 2 * time.Second
 	// shipEvery leaves more than half of the promised 10 seconds for the upload.
 	shipEvery    = 4 * time.Second
 	logFileBytes = 4 << 20         // of records; each target has one such file in memory

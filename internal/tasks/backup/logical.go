@@ -100,7 +100,7 @@ func (x *export) read(ctx context.Context) (logical.Result, error) {
 		x.close()
 		x.manifest.Time, x.spool = x.o.Now(), &spool{runner: x.Runner}
 		x.stream = archive.NewStreamWriter(x.spool, archive.Packing{Compression: archive.NoCompression, Key: x.c.Key})
-		x.cluster, err = x.capture(lastDecision)
+		x.cluster, err = x.capture(ctx, lastDecision)
 		return writerFunc(func(b []byte) (int, error) {
 			if err := pace.step(ctx); err != nil {
 				return 0, err

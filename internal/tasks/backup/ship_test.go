@@ -4,12 +4,14 @@ import (
 	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
@@ -343,5 +345,22 @@ func TestShip_GoesOnWhileTheTargetIsListed(t *testing.T) {
 		if w.wantProtected(); len(w.status(0).Log.Gaps) > 0 || lists.Load() > 1 {
 			w.t.Errorf("%d listings, gaps %+v", lists.Load(), w.status(0).Log.Gaps)
 		}
+	})
+}
+
+// If the node is lost between two uploads, the target must not have documents without their values.
+func TestShip_StoresClusterDataBeforeTheLog(t *testing.T) {
+	inWorld(t, 1, 1, func(w *world) {
+		w.cluster = backuptest.Cluster(w.t, dbName)
+		w.ship()
+		m := w.targets[0]
+		from := len(m.Calls())
+		backuptest.Propose(w.t, w.cluster, values.SeedIdentity{Name: dbName, Identity: "users|", Value: 7})
+		w.change(1)
+		w.wait(promised)
+		if got := puts(m, from); len(got) != 2 || !strings.HasSuffix(got[0], ".cluster") {
+			w.t.Errorf("got the uploads %q, want cluster data and then the log", got)
+		}
+		w.wantClusterData(m)
 	})
 }

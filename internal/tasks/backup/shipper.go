@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
@@ -27,15 +28,17 @@ type shipper struct {
 	r *Runner
 	d *destination
 
-	turn     turn // guards what follows
-	target   target.Target
-	writer   *archive.LogWriter
-	pending  *packedLog // sent again as it is, so that a lost answer leaves no second file
-	cluster  clusterLog
-	afterGap bool // no file of the target ends at position
-	shipped  time.Time
-	audited  time.Time    // the next audit is auditEvery after it
-	expected storage.TxID // the position at the last audit: no listing is that old
+	turn       turn // guards what follows
+	target     target.Target
+	writer     *archive.LogWriter
+	pending    *packedLog // sent again as it is, so that a lost answer leaves no second file
+	cluster    clusterLog
+	changes    *values.Recorder // nil if the runner has no cluster
+	clusterErr error            // why the current step could not store cluster data
+	afterGap   bool             // no file of the target ends at position
+	shipped    time.Time
+	audited    time.Time    // the next audit is auditEvery after it
+	expected   storage.TxID // the position at the last audit: no listing is that old
 
 	// Guarded by Runner.mu, and changed only with the turn; but lose, damage and backups need none.
 	timeline *archive.Timeline
@@ -60,7 +63,7 @@ type packedLog struct {
 }
 
 func newShipper(r *Runner, d *destination) *shipper {
-	s := &shipper{r: r, d: d, turn: newTurn()}
+	s := &shipper{r: r, d: d, turn: newTurn(), changes: r.recordChanges()}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	d.shipper = s
@@ -90,6 +93,9 @@ func (s *shipper) settle() {
 }
 
 func (s *shipper) run(ctx context.Context) {
+	if s.changes != nil {
+		defer s.changes.Close()
+	}
 	defer s.finish(ctx)
 	for ctx.Err() == nil {
 		if s.turn.take(ctx) != nil {
@@ -173,15 +179,20 @@ func (s *shipper) ship(ctx context.Context) error {
 
 // send stores what is new.
 func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
-	// Cluster data is read before the log and stored after it, so that the target never has a value without the documents that it speaks of.
-	clusterErr := s.packCluster()
+	s.clusterErr = nil
+	covered := s.cluster.covered
 	if err := s.shipRecords(ctx, hold); err != nil {
 		if gone, ok := errors.AsType[*storage.LogGoneError](err); ok {
 			s.lose(hold, gone)
 		}
 		return err
 	}
-	return cmp.Or(clusterErr, s.shipCluster(ctx))
+	if s.cluster.covered == covered { // no log file has taken the cluster data along
+		if err := s.sendCluster(ctx); err != nil {
+			return err
+		}
+	}
+	return s.clusterErr
 }
 
 func (s *shipper) connected(ctx context.Context) (*storage.LogHold, error) {
@@ -376,6 +387,13 @@ func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error 
 	r, p := s.r, s.pending
 	if p == nil {
 		return nil
+	}
+	// Cluster data goes first, so that the target never has the documents of a cluster-wide
+	// transaction without its values. A restore ignores values that are ahead of its point.
+	if s.cluster.covered < p.Last {
+		if err := s.sendCluster(ctx); err != nil {
+			return err
+		}
 	}
 	err := s.d.putBytes(ctx, s.target, p.Object, p.bytes, r.keepUntil(r.o.Now()))
 	spoiled := isSpoiled(err)

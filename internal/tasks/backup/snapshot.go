@@ -69,12 +69,17 @@ func (s *snapshot) write(ctx context.Context) error {
 		return err
 	}
 	var at time.Time
+	release := func() {}
+	defer func() { release() }()
 	documents, err := s.copyEnvironment(ctx, "", s.env, func() (fixed func() error, err error) {
+		release() // the hold of an earlier round
+		release = s.holdTransactions()
 		at = s.o.Now()
 		decision, err := s.lastDecision()
 		return func() (err error) {
+			defer release()
 			s.cluster.close()
-			s.cluster, err = s.capture(decision)
+			s.cluster, err = s.capture(ctx, decision)
 			return err
 		}, err
 	})

@@ -37,6 +37,7 @@ type entry struct {
 
 	command  database.Command
 	exchange *values.ExchangeWrite
+	guard    string       // the ID of a document that needs an atomic guard, in addition to the above
 	act      func() error // asks the cluster
 	problem  *Problem
 
@@ -54,7 +55,7 @@ func (b *batch) note(format string, args ...any) {
 }
 
 func (b *batch) add(e *entry) {
-	if e.command == nil && e.exchange == nil && e.act == nil && e.problem == nil {
+	if e.command == nil && e.exchange == nil && e.guard == "" && e.act == nil && e.problem == nil {
 		return
 	}
 	const entryBytes = 256 // about what an entry takes itself
@@ -78,6 +79,7 @@ func (e *entry) blame(item *dump.Item, err error) bool {
 		return false
 	}
 	e.command, e.exchange, e.act = nil, nil, nil
+	e.guard = ""
 	e.problem = e.problemOf(why)
 	return true
 }

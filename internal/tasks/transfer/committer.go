@@ -80,6 +80,9 @@ func (c *committer) commit(ctx context.Context, b *batch) error {
 		c.importer.report(c.told("Importing."))
 	}
 	entries := c.upToLastAllowed(b.entries)
+	if err := c.restoreGuards(ctx, entries); err != nil {
+		return err
+	}
 	if err := c.together(ctx, entries); err != nil && !isOfItem(err) {
 		return err
 	}
@@ -90,6 +93,22 @@ func (c *committer) commit(ctx context.Context, b *batch) error {
 	}
 	c.mark, c.progress = b.mark, b.progress
 	return nil
+}
+
+// restoreGuards creates the atomic guards that entries need. It runs before their documents are
+// written, because a guard without a document is harmless if the import stops in between.
+func (c *committer) restoreGuards(ctx context.Context, entries []entry) error {
+	var guards []values.MissingGuard
+	for i := range entries {
+		if id := entries[i].guard; id != "" {
+			guards = append(guards, values.MissingGuard{ID: id})
+		}
+	}
+	m := c.importer
+	if len(guards) == 0 || m.options.DryRun {
+		return nil
+	}
+	return values.RestoreGuards(ctx, m.db.Name(), guards, m.cluster.Propose)
 }
 
 // upToLastAllowed leaves out what follows the item that could not be read at which the import has to stop, whatever else is wrong.

@@ -79,6 +79,11 @@ func (m *importer) take(ctx context.Context, item *dump.Item, e *entry) error {
 	}
 }
 
+// isClusterWide reports whether a cluster-wide transaction had written a document of a dump.
+func isClusterWide(doc jsondoc.Doc) bool {
+	return strings.Contains(textOf(doc.Root(), "@metadata.@change-vector"), docstore.DecisionTag+":")
+}
+
 // takeDocument takes a document as clients load it.
 func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) (err error) {
 	doc := item.Doc
@@ -103,6 +108,9 @@ func (m *importer) takeDocument(ctx context.Context, item *dump.Item, e *entry) 
 	if docstore.IsBookkeeping(textOf(meta, "@collection")) {
 		m.batch.counts[dump.Documents].SkippedCount++
 		return nil
+	}
+	if m.file.Form() == dump.Dump && m.filter.Kinds.Has(dump.CompareExchange) && isClusterWide(item.Doc) {
+		e.guard = e.id
 	}
 	flags := docstore.ParseFlags(textOf(meta, "@flags"))
 	cmd := &database.Restore{In: bundle.Restored{
@@ -281,7 +289,7 @@ func (m *importer) takeExchange(item jsondoc.Value, e *entry) error {
 		return &dump.ShapeError{Msg: "a compare-exchange value has Key, a string, and Value, an object with Object"}
 	}
 	if values.IsGuardKey(e.id) {
-		m.batch.counts[dump.CompareExchange].SkippedCount++
+		e.guard = e.id[len(values.GuardPrefix):]
 		return nil
 	}
 	var metadata json.RawMessage

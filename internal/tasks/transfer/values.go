@@ -34,7 +34,8 @@ func (e *exporter) identities() error {
 	})
 }
 
-// exchanges leaves the guards of cluster-wide transactions out: they speak of writes that the other database does not know.
+// exchanges writes the compare-exchange values. It omits the guards that transactions wrote, which
+// an import derives from the change vectors of their documents.
 func (e *exporter) exchanges() error {
 	return e.ofCluster(dump.CompareExchange, func(v *values.View, add func(text []byte) error) error {
 		list, after := v.List(""), uint64(0)
@@ -49,7 +50,7 @@ func (e *exporter) exchanges() error {
 			if err != nil {
 				return err
 			}
-			if values.IsGuardKey(value.Key) || value.Index <= after {
+			if values.IsGuardKey(value.Key) && !value.IsRestoredGuard() || value.Index <= after {
 				continue
 			}
 			text := jsondoc.AppendString([]byte(`{"Key":`), value.Key)

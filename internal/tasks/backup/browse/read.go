@@ -21,6 +21,7 @@ type saved struct {
 	attachments []bundle.Attachment
 	counters    []counter.Op // that put them
 	series      []string
+	clusterWide bool // a cluster-wide transaction has written it
 }
 
 // reader reads the documents of a selection, some at a time.
@@ -94,6 +95,7 @@ func isConflict(err error) bool {
 
 func (r *reader) load(tx *storage.ReadTx, d docstore.Document) (s *saved, err error) {
 	s = &saved{Document: docstore.Document{ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data)}}
+	s.clusterWide = strings.Contains(d.ChangeVector, docstore.DecisionTag+":")
 	if s.attachments, err = attachment.ParseList(bytes.Clone(d.Extensions.Attachments)); err != nil {
 		return nil, err
 	}

@@ -19,6 +19,11 @@ type Recovery struct {
 	Selection
 	OnlyMissing bool         // documents that exist stay as they are
 	Progress    func(Result) // called after each transaction; may be nil
+	// Guard, if not nil, is called before each transaction with the IDs of its documents that a
+	// cluster-wide transaction had written, so that they get atomic guards again.
+	Guard func(ids []string) error
+	// HadGuard, if not nil, selects further documents for Guard, such as imported ones.
+	HadGuard func(id string) bool
 }
 
 // Result counts the documents of a recovery.
@@ -70,6 +75,7 @@ type recovery struct {
 	// Of the next transaction.
 	batch    database.Batch
 	bytes    int
+	guarded  []string   // IDs for Recovery.Guard
 	complete []*putBack // documents whose last command it has
 	uploads  *database.Uploads
 	contents map[blob.Hash]*bundle.Content
@@ -108,6 +114,9 @@ func (r *recovery) add(ctx context.Context, d *saved) error {
 		}
 	}
 	r.queue(put)
+	if r.Guard != nil && (d.clusterWide || r.HadGuard != nil && r.HadGuard(d.ID)) {
+		r.guarded = append(r.guarded, d.ID)
+	}
 	for _, name := range d.series {
 		if err := r.addSeries(ctx, put, name); err != nil {
 			return fmt.Errorf("time series %q of document %q: %w", name, d.ID, err)
@@ -195,6 +204,10 @@ func (r *recovery) commit(ctx context.Context) error {
 		contents = append(contents, c)
 	}
 	err := r.uploads.Settle(ctx, contents)
+	if err == nil && len(r.guarded) > 0 {
+		err = r.Guard(r.guarded)
+		r.guarded = nil
+	}
 	if err == nil && len(r.batch.Commands) > 0 {
 		err = r.into.Do(ctx, &r.batch)
 	}

@@ -37,6 +37,10 @@ type Into struct {
 	// State has the server-wide analyzers and sorters. Those of the original's cluster that it lacks become the database's own. Nil: it has none.
 	State       *state.State
 	SkipIndexes bool
+	// Point selects the changes of later captures that are restored; see Data.AddLater.
+	Point Point
+	// OlderNodes reports whether the cluster may have nodes from before state.DurabilityVersion.
+	OlderNodes bool
 }
 
 // Apply gives a restored database its data. Tasks are paused if they were, and backup schedules always; to pause the others is the caller's. notes tell the user what differs from
@@ -51,7 +55,11 @@ func (d *Data) Apply(ctx context.Context, into Into) (notes []string, err error)
 		what string
 		do   func(context.Context) error
 	}{
+		{"documents of cluster-wide transactions", a.takeInventory},
+		{"changes up to the restore point", a.rollForward},
 		{"cluster-wide transactions", a.transactions},
+		{"position in the original's transactions", a.learnTransactions},
+		{"atomic guards", a.guards},
 		{"change feed", a.releaseHolds},
 		{"compare-exchange values", a.values},
 		{"identities", a.identities},
@@ -75,6 +83,7 @@ type applier struct {
 	Into
 	name, id string
 	notes    []string
+	found    inventory
 	numbers  map[uint64]uint64 // the new ID of each subscription, and the new Key of each ongoing task, by its old one
 }
 

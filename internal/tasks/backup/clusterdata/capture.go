@@ -28,9 +28,12 @@ type Source struct {
 	Encrypted bool
 	// ClearText says that the user wants a backup in clear although the database is encrypted.
 	ClearText bool
+	// Changes, if not nil, supplies the individual changes that a capture lists. The caller discards
+	// them up to Mark.ValuesIndex once the capture is stored.
+	Changes *values.Recorder
 }
 
-// Mark is what the next capture has to know of one. It is immutable, and takes some 50 bytes for each compare-exchange value.
+// Mark is what the next capture has to know of one. It is immutable, and takes some 50 bytes for each compare-exchange value and atomic guard.
 type Mark struct {
 	id, sum                     string
 	index, stateIndex           uint64 // of the last entries of the cluster's log that the values and the state have
@@ -41,11 +44,14 @@ type Mark struct {
 // same instant, so it is the sum of both.
 func (m *Mark) Index() uint64 { return m.index + m.stateIndex }
 
+// ValuesIndex returns the last entry of the cluster's log whose effect on values the capture has.
+func (m *Mark) ValuesIndex() uint64 { return m.index }
+
 // versions tell by a number for each entry whether it has changed.
 type versions map[name]uint64
 
 // Capture writes the data of a database: all of it, or with since what differs from that capture. Transactions up to lastDecision are left out, as the documents of the backup have
-// them. It should follow at once when the state of the documents is fixed: the cluster forgets a transaction soon after all replicas have it.
+// them. If the state of the documents is fixed before the call, the caller needs Cluster.HoldTransactions: the cluster forgets a transaction soon after all replicas have it.
 //
 // *ClearTextError, *state.DatabaseMissingError, and errors of w.
 func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, error) {
@@ -61,8 +67,9 @@ func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, 
 		if c.mark.index, err = v.Index(); err != nil {
 			return err
 		}
-		h := entryOf(headKind, "", head{Version: version, Database: d.Name, DatabaseID: d.ID, DecisionID: d.Topology.ClusterTransactionID, Index: c.mark.index, Base: since.sum})
-		c.out.add(&h)
+		if err := c.begin(d, v, since); err != nil {
+			return err
+		}
 		small, err := src.smallEntries(now, d, v)
 		if err != nil {
 			return err
@@ -86,6 +93,9 @@ func Capture(src Source, since *Mark, lastDecision uint64, w io.Writer) (*Mark, 
 func Changed(src Source, since *Mark) (changed bool, err error) {
 	err = src.view(func(now *state.State, d *state.Database, v *values.View) error {
 		if changed = since == nil || since.id != d.ID || src.Cluster.ValuesChanged(d.ID) > since.index; changed {
+			return nil
+		}
+		if changed = src.Changes != nil && src.Changes.HasChanges(); changed {
 			return nil
 		}
 		small, err := src.smallEntries(now, d, v)
@@ -204,6 +214,29 @@ type capture struct {
 	mark *Mark
 }
 
+// begin writes the head and the recorded changes.
+func (c *capture) begin(d *state.Database, v *values.View, since *Mark) error {
+	h := head{
+		Version: version, Database: d.Name, DatabaseID: d.ID, DecisionID: d.Topology.ClusterTransactionID,
+		Index: c.mark.index, Base: since.sum, Guards: true,
+	}
+	var changes []values.Change
+	if c.Changes != nil {
+		after, list, err := v.Changes(c.Changes)
+		if err != nil {
+			return err
+		}
+		h.ChangesAfter, changes = &after, list
+	}
+	e := entryOf(headKind, "", h)
+	c.out.add(&e)
+	for i := range changes {
+		e = changeEntry(&changes[i])
+		c.out.add(&e)
+	}
+	return nil
+}
+
 // write writes how a list differs from an earlier one.
 func (c *capture) write(list []entry, before versions) versions {
 	now := versionsOf(list)
@@ -229,7 +262,7 @@ func (c *capture) writeGone(before, now versions) {
 	}
 }
 
-// values leaves atomic guards out: clients look for those of the new database's transactions, of which there are none.
+// values writes the compare-exchange values and the atomic guards.
 func (c *capture) values(v *values.View, since *Mark) error {
 	if since.values != nil && c.Cluster.ValuesChanged(since.id) <= since.index {
 		c.mark.values = since.values
@@ -240,18 +273,15 @@ func (c *capture) values(v *values.View, since *Mark) error {
 		if err != nil {
 			return err
 		}
-		if values.IsGuardKey(value.Key) {
+		e := valueName(value.Key)
+		n, revision := e.name(), value.Index
+		if e.Kind == guardKind {
+			revision = 1 // a restore needs to know only that the guard exists
+		}
+		if c.mark.values[n] = revision; since.values[n] == revision {
 			continue
 		}
-		e := entry{Kind: valueKind, Key: value.Key}
-		n := e.name()
-		if c.mark.values[n] = value.Index; since.values[n] == value.Index {
-			continue
-		}
-		if e.Value = append([]byte(`{"Value":`), value.Value...); !value.Expires.IsZero() {
-			e.Value = append(append(e.Value, `,"Expires":`...), state.MustMarshal(value.Expires.UTC())...)
-		}
-		e.Value = append(e.Value, '}')
+		e = valueEntry(&value)
 		c.out.add(&e)
 	}
 	c.writeGone(since.values, c.mark.values)

@@ -1,4 +1,16 @@
 package clusterdata
 
+import "bytes"
+
 // The lists of a record's members.
 var Carried, Secret, LeftOut = carried, secret, leftOut
+
+// CaptureWithoutGuards returns an empty capture at index, with the head that older versions wrote.
+func CaptureWithoutGuards(decisionID string, index uint64) []byte {
+	var file bytes.Buffer
+	out := newEncoder(&file)
+	h := entryOf(headKind, "", head{Version: 1, DecisionID: decisionID, Index: index})
+	out.add(&h)
+	_, _ = out.end() // a buffer does not fail
+	return file.Bytes()
+}

@@ -8,11 +8,13 @@ import (
 	"encoding/json"
 	"hash"
 	"io"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
 // version is that of what is written. A reader refuses higher ones.
@@ -38,6 +40,8 @@ const (
 	identityKind        kind = "Identity"        // the last number
 	valueKind           kind = "Value"           // an exchange
 	transactionKind     kind = "Transaction"     // a values.PendingTransaction
+	guardKind           kind = "Guard"           // its key is the lower-case ID of a document with an atomic guard
+	changeKind          kind = "Change"          // a values.Change; it belongs to its capture only, and no delta removes it
 )
 
 // entry is a line of a capture.
@@ -55,6 +59,11 @@ type head struct {
 	DecisionID string // of its cluster-wide transactions
 	Index      uint64 // of the cluster's log
 	Base       string `json:",omitempty"` // the sum of the capture before; empty when this one is whole
+
+	// Guards reports whether the capture lists the atomic guards. Older versions left them out.
+	Guards bool `json:",omitempty"`
+	// ChangesAfter is the index after which the capture lists every change. It is nil if it lists none.
+	ChangesAfter *uint64 `json:",omitempty"`
 }
 
 // ongoingTask is an ETL, queue sink or replication task without its secrets. No backup has its connection string: a restored copy must not write where the original does before somebody says so.
@@ -70,6 +79,64 @@ type ongoingTask struct {
 type exchange struct {
 	Value   json.RawMessage
 	Expires time.Time `json:",omitzero"`
+	Index   uint64    `json:",omitempty"` // in the original's log; older versions left it out
+}
+
+// valueName returns an entry without a value that names a compare-exchange value or a guard.
+func valueName(key string) entry {
+	if values.IsGuardKey(key) {
+		return guardEntry(key[len(values.GuardPrefix):])
+	}
+	return entry{Kind: valueKind, Key: key}
+}
+
+// valueEntry returns the entry of a compare-exchange value or a guard.
+func valueEntry(x *values.CompareExchange) entry {
+	e := valueName(x.Key)
+	if e.Kind == guardKind {
+		return e
+	}
+	e.Value = append([]byte(`{"Value":`), x.Value...)
+	if !x.Expires.IsZero() {
+		e.Value = append(append(e.Value, `,"Expires":`...), state.MustMarshal(x.Expires.UTC())...)
+	}
+	e.Value = strconv.AppendUint(append(e.Value, `,"Index":`...), x.Index, 10)
+	e.Value = append(e.Value, '}')
+	return e
+}
+
+func guardEntry(id string) entry {
+	return entry{Kind: guardKind, Key: strings.ToLower(id), Value: null}
+}
+
+// change is a values.Change as a capture stores it. A deleted value must have no Value property,
+// since JSON's null would be read back as a value.
+type change struct {
+	values.Change
+	Values []changedValue `json:",omitempty"`
+}
+
+type changedValue struct {
+	Key     string
+	Value   json.RawMessage `json:",omitempty"`
+	Expires time.Time       `json:",omitzero"`
+}
+
+func changeEntry(c *values.Change) entry {
+	stored := change{Change: *c}
+	for _, x := range c.Values {
+		stored.Values = append(stored.Values, changedValue{Key: x.Key, Value: x.Value, Expires: x.Expires.UTC()})
+	}
+	return entryOf(changeKind, strconv.FormatUint(c.Index, 10), stored)
+}
+
+func decodeChange(e *entry) (values.Change, error) {
+	stored, err := decode[change](e)
+	c := stored.Change
+	for _, x := range stored.Values {
+		c.Values = append(c.Values, values.CompareExchange{Key: x.Key, Index: c.Index, Value: x.Value, Expires: x.Expires})
+	}
+	return c, err
 }
 
 // name tells an entry from all others. Marks keep these in the place of keys, which may be long.

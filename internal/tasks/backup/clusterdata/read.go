@@ -10,6 +10,9 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
 // Data is what a whole capture and those after it say. All of it is in memory. The zero value is ready for Add.
@@ -17,6 +20,12 @@ type Data struct {
 	head    head
 	sum     string
 	entries map[name]entry
+	later   []*Data // see AddLater
+
+	// A later capture is read by itself, without the captures that it builds on.
+	isLater bool
+	changes []values.Change
+	gone    map[name]bool
 }
 
 // Read reads a whole capture, and those that followed it in their order. Errors are those of Add.
@@ -79,6 +88,8 @@ func (d *Data) take(e *entry) error {
 			return &NewerError{Version: h.Version}
 		case err != nil:
 			return &DamagedError{Why: "its head cannot be read"}
+		case d.isLater:
+			d.entries, d.gone = map[name]entry{}, map[name]bool{}
 		case h.Base == "":
 			d.entries = map[name]entry{}
 		case h.Base != d.sum:
@@ -91,11 +102,23 @@ func (d *Data) take(e *entry) error {
 			return &DamagedError{Why: "a removed entry has no name"}
 		}
 		delete(d.entries, name(n))
+		if d.isLater {
+			d.gone[name(n)] = true
+		}
+	case changeKind:
+		if !d.isLater {
+			return nil // the other entries contain its effect
+		}
+		c, err := decodeChange(e)
+		d.changes = append(d.changes, c)
+		return err
 	default:
-		d.entries[e.name()] = *e
+		d.put(*e)
 	}
 	return nil
 }
+
+func (d *Data) put(e entry) { d.entries[e.name()] = e }
 
 // Index returns the last entry of the original cluster's log that the data has.
 func (d *Data) Index() uint64 { return d.head.Index }
@@ -145,3 +168,6 @@ func decode[T any](e *entry) (value T, err error) {
 	}
 	return value, nil
 }
+
+// HasGuard reports whether the data lists an atomic guard for the document with the given ID.
+func (d *Data) HasGuard(id string) bool { return d.get(guardKind, strings.ToLower(id)) != nil }

@@ -73,9 +73,18 @@ func Write(ctx context.Context, src Source, after Point, begin Begin) (Result, e
 			return Result{}, err
 		}
 	}
-	result, err := src.write(ctx, src.DB, after, begin)
+	// The cluster must keep the transactions that the chosen state lacks until begin has read them.
+	release := src.Cluster.HoldTransactions(record.ID)
+	defer func() { release() }()
+	beginAndRelease := func(lastDecision uint64) (io.Writer, error) {
+		defer release()
+		return begin(lastDecision)
+	}
+	result, err := src.write(ctx, src.DB, after, beginAndRelease)
 	if _, moved := errors.AsType[*transfer.MovedError](err); moved {
-		return src.writeFromScratch(ctx, record.Topology.ClusterTransactionID, after, begin)
+		release()
+		release = src.Cluster.HoldTransactions(record.ID)
+		return src.writeFromScratch(ctx, record.Topology.ClusterTransactionID, after, beginAndRelease)
 	}
 	return result, err
 }

@@ -36,7 +36,11 @@ type Path struct {
 
 	// Cluster is the cluster data if that comes from beside the log: a whole file, then deltas. If it is empty, take Last().Cluster.
 	Cluster []archive.ClusterFile
-	Notes   []string // for the user
+	// LaterCluster are the files of cluster data that follow, which list the changes up to the point.
+	// A restore can do without them, so Objects leaves them out.
+	LaterCluster []archive.ClusterFile
+	Want         Want     // that the path was found for
+	Notes        []string // for the user
 }
 
 // Last returns the last of Backups.

@@ -10,7 +10,7 @@ import (
 
 // path collects the files on the way to a point.
 func (f *finder) path(at aim) (Path, error) {
-	p := Path{Backups: at.link.chain(), Point: at.point, Notes: f.notes}
+	p := Path{Backups: at.link.chain(), Point: at.point, Want: f.want, Notes: f.notes}
 	for _, u := range f.catalog.Unreadable {
 		p.Notes = append(p.Notes, fmt.Sprintf("Not used: %v.", u.Err))
 	}
@@ -44,7 +44,25 @@ func (f *finder) path(at aim) (Path, error) {
 		}
 		p.Notes = append(p.Notes, fmt.Sprintf("The cluster data is that of backup %s, because %v.", at.link.FileName(), err))
 	}
+	p.LaterCluster = f.laterClusterFiles(at, &p)
 	return p, nil
+}
+
+// laterClusterFiles returns the two files that follow the cluster data of p. The first was read
+// after the point. The second is needed because replication can deliver a document just after the
+// first has waited for the cluster's log.
+func (f *finder) laterClusterFiles(at aim, p *Path) (files []archive.ClusterFile) {
+	const filesMax = 2
+	after := at.link.ClusterIndex
+	if n := len(p.Cluster); n > 0 {
+		after = p.Cluster[n-1].Index
+	}
+	for _, file := range at.timeline.log.Cluster {
+		if file.Index > after && len(files) < filesMax && f.fault(file.Name) == nil {
+			files = append(files, file)
+		}
+	}
+	return files
 }
 
 // clusterFiles returns the newest cluster data that was read before the next transaction, so that no value speaks of a document that the

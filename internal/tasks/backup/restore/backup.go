@@ -139,6 +139,21 @@ func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reade
 	return nil
 }
 
+// LaterClusterData passes each file of p.LaterCluster to add. It skips damaged files, since a restore
+// reports what it lacks without them.
+func (b *Backup) LaterClusterData(ctx context.Context, p plan.Path, add func(io.Reader) error) error {
+	for _, f := range p.LaterCluster {
+		data, err := archive.ReadClusterFile(ctx, b.Target, b.keyOf(p.Last()), f)
+		if err == nil {
+			err = add(bytes.NewReader(data))
+		}
+		if _, damaged := errors.AsType[*archive.DamagedError](err); err != nil && !damaged {
+			return err
+		}
+	}
+	return nil
+}
+
 // Explain returns the error of something that has read from a backup's file. A file's hash is only known at its end: so it reads the rest, and prefers the
 // error that names a damaged file to that of whoever stumbled over the damage.
 func Explain(r io.Reader, err error) error {

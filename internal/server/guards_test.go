@@ -1,0 +1,87 @@
+package server_test
+
+import (
+	"encoding/json"
+	"errors"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// saveX writes document x in a cluster-wide transaction. An empty body deletes it.
+func saveX(t *testing.T, s *server.Server, seen, body string) error {
+	t.Helper()
+	w := values.DocumentWrite{ID: "x"}
+	if body != "" {
+		w.Document = json.RawMessage(body)
+	}
+	_, _, err := s.Transact(t.Context(), "", values.Transaction{Name: "db", Documents: []values.DocumentWrite{w}}, []string{seen})
+	return err
+}
+
+// Older versions restored databases without their guards.
+func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
+	t.Parallel()
+	const originalID = "OOOOOOOOOOOOOOOOOOOOOA"
+	const seen = "RAFT:9000-" + originalID
+	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
+	db := create(t, s, "db")
+	data, err := jsondoc.Parse([]byte(`{"v":1}`))
+	if err == nil {
+		err = db.Do(t.Context(), &database.Decided{
+			Decision: docstore.Decision{Index: 9000, ID: originalID},
+			Writes:   []database.DecidedWrite{{ID: "x", Data: data}},
+		})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := saveX(t, s, "", `{"v":2}`); fault.Of(err) != fault.Conflict {
+		t.Errorf("create over an existing document: got %v, want a conflict", err)
+	}
+	if err := saveX(t, s, seen, ""); err != nil {
+		t.Errorf("delete: %v", err)
+	}
+	if err := saveX(t, s, seen, `{"v":3}`); fault.Of(err) != fault.Conflict {
+		t.Errorf("save over a deleted version: got %v, want a conflict", err)
+	}
+}
+
+func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
+	t.Parallel()
+	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
+	db := create(t, s, "db")
+	err := db.Do(t.Context(), commandFor(db.Store(), func(tx *storage.WriteTx) error {
+		return replicateX(s, db, tx, 9000, json.RawMessage(`{"v":1}`))
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := saveX(t, s, "", `{"v":2}`); !errors.As(err, new(*server.LogBehindError)) {
+		t.Errorf("got %v and documents %v, want a LogBehindError", err, bodies(t, db))
+	}
+}
+
+func TestSettleTransactions_KeepsRowsWhileABackupHoldsThem(t *testing.T) {
+	t.Parallel()
+	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
+	db := create(t, s, "db")
+	release := s.Cluster().HoldTransactions(db.GroupID())
+	if err := saveX(t, s, "", `{}`); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []int{1, 0} {
+		s.SettleTransactions(t.Context())
+		if got, err := s.Cluster().DatabasesWithTransactions(); err != nil || len(got) != want {
+			t.Errorf("got %v, %v, want rows of %d databases", got, err, want)
+		}
+		release()
+	}
+}

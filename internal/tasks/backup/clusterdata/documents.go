@@ -1,0 +1,137 @@
+package clusterdata
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// scanRowsMax bounds the rows that one read transaction of scanDocuments visits.
+const scanRowsMax = 65_536
+
+// scanDocuments calls visit for each document and tombstone of db that a cluster-wide transaction
+// has written. The ID of a tombstone is empty.
+func scanDocuments(ctx context.Context, db *database.DB, visit func(id string, v changevector.Vector)) error {
+	var after int64
+	scan := func(tx *storage.ReadTx) (more bool, err error) {
+		rows := 0
+		for c, err := range db.Store().Feed(tx, after, bundle.KindsOf(bundle.Documents, bundle.Tombstones)) {
+			if err != nil {
+				return false, err
+			}
+			if rows++; rows > scanRowsMax {
+				return true, nil
+			}
+			after = c.Etag
+			if !bytes.Contains(c.VectorText(), []byte(docstore.DecisionTag+":")) {
+				continue
+			}
+			v, err := changevector.Parse(string(c.VectorText()))
+			if err != nil {
+				return false, err
+			}
+			if c.Kind == bundle.Documents {
+				visit(c.DocumentID(), v)
+			} else {
+				visit("", v)
+			}
+		}
+		return false, nil
+	}
+	for more := true; more && ctx.Err() == nil; {
+		err := db.View(func(tx *storage.ReadTx) (err error) {
+			more, err = scan(tx)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// GuardDocuments gives an atomic guard to each document of db that a cluster-wide transaction has
+// written. It is for backups that do not list their guards.
+func GuardDocuments(ctx context.Context, c Cluster, db *database.DB) error {
+	record, err := c.Record()
+	if err != nil {
+		return err
+	}
+	var guards []values.MissingGuard
+	err = scanDocuments(ctx, db, func(id string, _ changevector.Vector) {
+		if id != "" {
+			guards = append(guards, values.MissingGuard{ID: id})
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return values.RestoreGuards(ctx, record.Name, guards, c.Propose)
+}
+
+// inventory says which cluster-wide transactions the restored documents contain.
+type inventory struct {
+	// newest has the highest index of each transaction ID. A database has several IDs if the
+	// original was itself restored.
+	newest changevector.Vector
+	// ahead are the documents and tombstones that are newer than the cluster data.
+	ahead []writtenDocument
+}
+
+// writtenDocument is a document with the index of the last transaction that wrote it.
+type writtenDocument struct {
+	id    string // empty for a tombstone
+	index uint64
+}
+
+func (a *applier) takeInventory(ctx context.Context) error {
+	return scanDocuments(ctx, a.DB, func(id string, v changevector.Vector) {
+		for _, e := range v {
+			if e.Tag != docstore.DecisionTag {
+				continue
+			}
+			if e.Etag > a.found.newest.Etag(e.Tag, e.DatabaseID) {
+				a.found.newest = changevector.Merge(a.found.newest, docstore.DecisionsUpTo(e.DatabaseID, e.Etag))
+			}
+			if e.DatabaseID == a.head.DecisionID && uint64(e.Etag) > a.head.Index {
+				a.found.ahead = append(a.found.ahead, writtenDocument{id: id, index: uint64(e.Etag)})
+			}
+		}
+	})
+}
+
+// guards restores the atomic guards. They get new indexes, as all compare-exchange values do.
+func (a *applier) guards(ctx context.Context) error {
+	if !a.head.Guards {
+		return GuardDocuments(ctx, a.Cluster, a.DB)
+	}
+	var guards []values.MissingGuard
+	for _, e := range a.of(guardKind) {
+		guards = append(guards, values.MissingGuard{ID: e.Key})
+	}
+	return values.RestoreGuards(ctx, a.name, guards, a.Cluster.Propose)
+}
+
+// learnTransactions records that the database contains the original's transactions. No further
+// ones follow under the original's ID, and its replicas keep a tombstone until they all know every
+// entry of its change vector.
+func (a *applier) learnTransactions(ctx context.Context) error {
+	if a.OlderNodes {
+		return nil
+	}
+	known := a.found.newest
+	last, err := a.DB.LastDecision(a.head.DecisionID)
+	if last > 0 {
+		known = changevector.Merge(known, docstore.DecisionsUpTo(a.head.DecisionID, last))
+	}
+	if err != nil || len(known) == 0 {
+		return err
+	}
+	return a.DB.Do(ctx, &database.Learn{Vector: known})
+}

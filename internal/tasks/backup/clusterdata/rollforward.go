@@ -1,0 +1,155 @@
+package clusterdata
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Cluster data is captured every few seconds, but documents can be restored to any commit. A
+// restore therefore starts from the last capture before its point and replays the changes that the
+// following captures list. It stops at one index of the original's log, which is the higher of
+//
+//   - the last change that the node had applied at the point, and
+//   - the last transaction that has written one of the restored documents. Replication can deliver
+//     documents before the node applies their log entry.
+//
+// Values, identities and the documents of transactions are then all as of that index.
+
+// Point says up to when changes are restored. The zero value selects no change.
+type Point struct {
+	BeforeTx storage.TxID // the change was applied before this commit of the replica
+	Time     time.Time    // and not after this time; zero means any time
+}
+
+func (p Point) includes(m values.Moment) bool {
+	return m.Tx < p.BeforeTx && (p.Time.IsZero() || !m.Time.After(p.Time))
+}
+
+// AddLater reads a capture that follows the restore point, for the changes that it lists. The
+// caller adds captures in their order. After an error d is unchanged. Errors are those of Add.
+func (d *Data) AddLater(r io.Reader) error {
+	next := &Data{isLater: true}
+	if err := next.Add(r); err != nil {
+		return err
+	}
+	if next.head.DatabaseID == d.head.DatabaseID {
+		d.later = append(d.later, next)
+	}
+	return nil
+}
+
+// changesAfter returns the index after which the capture lists every change.
+func (d *Data) changesAfter() uint64 {
+	if d.head.ChangesAfter == nil {
+		return d.head.Index
+	}
+	return *d.head.ChangesAfter
+}
+
+// rollForward advances the data to the restore point.
+func (a *applier) rollForward(context.Context) error {
+	last, err := a.DB.LastDecision(a.head.DecisionID)
+	if err != nil {
+		return err
+	}
+	end := uint64(max(last, a.found.newest.Etag(docstore.DecisionTag, a.head.DecisionID)))
+	for _, next := range a.later {
+		for i := range next.changes {
+			if a.Point.includes(next.changes[i].Applied) {
+				end = max(end, next.changes[i].Index)
+			}
+		}
+	}
+	replayed := map[uint64]bool{}
+	at := a.head.Index
+	for _, next := range a.later {
+		if at < next.changesAfter() && at < end {
+			a.bridgeGap(next, end)
+		}
+		for i := range next.changes {
+			if c := &next.changes[i]; at < c.Index && c.Index <= end {
+				a.replay(c)
+				replayed[c.Index] = true
+			}
+		}
+		at = max(at, next.head.Index)
+	}
+	a.reportUnlisted(slices.DeleteFunc(a.found.ahead, func(d writtenDocument) bool { return replayed[d.index] }))
+	return nil
+}
+
+func (d *Data) replay(c *values.Change) {
+	for i := range c.Values {
+		if e := valueEntry(&c.Values[i]); c.Values[i].Value == nil {
+			delete(d.entries, e.name())
+		} else {
+			d.put(e)
+		}
+	}
+	for _, identity := range c.Identities {
+		d.put(entryOf(identityKind, identity.Name, identity.Last))
+	}
+	if c.Transaction != nil {
+		d.put(entryOf(transactionKind, strconv.FormatUint(c.Index, 10), c.Transaction))
+	}
+}
+
+// bridgeGap approximates the changes up to end that next does not list, because the node crashed or
+// an older version wrote the backup. The result is exact unless a key changed again before next was
+// captured, or was deleted in a gap that reaches beyond end.
+func (d *Data) bridgeGap(next *Data, end uint64) {
+	gapEnd := next.changesAfter()
+	changedLater := map[name]bool{}
+	for i := range next.changes {
+		for j := range next.changes[i].Values {
+			e := valueEntry(&next.changes[i].Values[j])
+			changedLater[e.name()] = true
+		}
+	}
+	for n, e := range next.entries {
+		switch {
+		case e.Kind == identityKind: // a number that is too high only leaves IDs unused
+			d.put(e)
+		case changedLater[n] || e.Kind != valueKind && e.Kind != guardKind:
+		case gapEnd <= end:
+			d.put(e)
+		case e.Kind == valueKind:
+			if x, err := decode[exchange](&e); err == nil && x.Index != 0 && x.Index <= end {
+				d.put(e)
+			}
+		}
+	}
+	if gapEnd > end {
+		return
+	}
+	maps.DeleteFunc(d.entries, func(n name, e entry) bool {
+		_, present := next.entries[n]
+		deleted := next.gone[n] || next.head.Base == "" && !present
+		return deleted && !changedLater[n] && (e.Kind == valueKind || e.Kind == guardKind)
+	})
+}
+
+// reportUnlisted guards the documents of transactions that no capture lists, and warns the user.
+func (a *applier) reportUnlisted(documents []writtenDocument) {
+	if len(documents) == 0 {
+		return
+	}
+	transactions := map[uint64]bool{}
+	for _, d := range documents {
+		transactions[d.index] = true
+		if d.id != "" {
+			a.put(guardEntry(d.id))
+		}
+	}
+	a.note("The backup has no record of the compare-exchange values of the last cluster-wide transactions (%d) before "+
+		"this point. Their documents were restored, but their values may be missing or older: check them, or "+
+		"restore a point that is a few seconds earlier or later.", len(transactions))
+}

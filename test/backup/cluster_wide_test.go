@@ -1,0 +1,269 @@
+package backup_test
+
+import (
+	"math/rand/v2"
+	"log/slog"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
+)
+
+func putCommand(id, seen string) object {
+	return object{"Type": "PUT", "Id": id, "OriginalChangeVector": seen, "Document": object{"@metadata": object{"@collection": "Items"}}}
+}
+
+func deleteCommand(id, seen string) object {
+	return object{"Type": "DELETE", "Id": id, "OriginalChangeVector": seen}
+}
+
+func exchangeCommand(key string, index uint64, value int) object {
+	return object{"Type": "CompareExchangePUT", "Id": key, "Index": index, "Document": object{"Object": value}}
+}
+
+// transact runs a cluster-wide transaction that must end with the given status, and returns its index.
+func (n *testNode) transact(want int, database string, commands ...object) uint64 {
+	n.t.Helper()
+	status, response, err := n.try("POST", "/databases/"+database+"/bulk_docs", object{"TransactionMode": "ClusterWide", "Commands": commands})
+	if err != nil || status != want {
+		n.t.Fatalf("%s: %v: got %d %s %v, want %d", database, commands, status, response, err, want)
+	}
+	return decode[struct{ TransactionIndex uint64 }](n.t, response).TransactionIndex
+}
+
+// changeVector loads a document. query may add parameters to its ID.
+func (n *testNode) changeVector(database, query string) string {
+	n.t.Helper()
+	type document struct {
+		Metadata struct {
+			ChangeVector string `json:"@change-vector"`
+		} `json:"@metadata"`
+	}
+	response := n.ok("GET", "/databases/"+database+"/docs?id="+query, nil)
+	return decode[struct{ Results []document }](n.t, response).Results[0].Metadata.ChangeVector
+}
+
+// createGuarded creates a database with the documents that wantGuarded needs.
+func (n *testNode) createGuarded(database string) {
+	n.t.Helper()
+	n.create(database, 1, nil)
+	n.transact(http.StatusCreated, database, putCommand("Items/1", ""), putCommand("Items/2", ""))
+}
+
+func (n *testNode) backUpOnce(database, kind, folder string) {
+	n.t.Helper()
+	request := object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
+	n.completed(database, n.ok("POST", "/databases/"+database+"/admin/backup", request))
+}
+
+// wantGuarded checks that the documents of createGuarded have atomic guards that work.
+func (n *testNode) wantGuarded(database string) {
+	n.t.Helper()
+	wantParts(n.t, n.ok("GET", "/databases/"+database+"/cmpxchg?startsWith="+values.GuardPrefix, nil), "items/1", "items/2")
+	n.transact(http.StatusConflict, database, putCommand("items/1", ""))
+
+	seen := n.changeVector(database, "items/1&txMode=ClusterWide")
+	n.transact(http.StatusCreated, database, deleteCommand("items/1", seen))
+	n.transact(http.StatusConflict, database, putCommand("items/1", seen))
+
+	seen = n.changeVector(database, "items/2") // as a query returns it, without the guard
+	n.transact(http.StatusCreated, database, putCommand("items/2", seen))
+	n.transact(http.StatusConflict, database, putCommand("items/2", seen))
+	n.transact(http.StatusCreated, database, deleteCommand("items/2", n.changeVector(database, "items/2")))
+	n.transact(http.StatusConflict, database, putCommand("items/2", seen))
+}
+
+func TestRestore_KeepsAtomicGuards(t *testing.T) {
+	for _, kind := range backupKinds {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			from, to := startNode(t), startNode(t)
+			from.create("Busy", 1, nil)
+			for i := range 50 { // the log of the other cluster stays shorter
+				from.transact(http.StatusCreated, "Busy", exchangeCommand(fmt.Sprint("keys/", i), 0, i))
+			}
+			from.createGuarded("Shop")
+			first, second := t.TempDir(), t.TempDir()
+			from.backUpOnce("Shop", kind, first)
+			to.restore("Copy", first, nil)
+			to.backUpOnce("Copy", kind, second)
+			to.wantGuarded("Copy")
+			to.restore("Encrypted", second, object{"EncryptionKey": keyOfByte(1)})
+			to.wantGuarded("Encrypted")
+		})
+	}
+}
+
+func TestRestoreDocuments_KeepsAtomicGuards(t *testing.T) {
+	t.Parallel()
+	n, folder := startNode(t), t.TempDir()
+	n.createGuarded("Shop")
+	n.backUpOnce("Shop", "Snapshot", folder)
+	n.transact(http.StatusCreated, "Shop", deleteCommand("items/1", ""), deleteCommand("items/2", ""))
+	n.completed("", n.ok("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Shop"}))
+	n.wantGuarded("Shop")
+}
+
+func TestImport_KeepsAtomicGuards(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.createGuarded("Shop")
+	from := "Shop"
+	for _, into := range []string{"First", "Second"} { // the documents of First have new change vectors
+		dump := n.ok("POST", "/databases/"+from+"/smuggler/export", object{})
+		n.create(into, 1, nil)
+		n.importDump(into, dump)
+		from = into
+	}
+	folder := t.TempDir()
+	n.backUpOnce("First", "Snapshot", folder)
+	n.create("Documents", 1, nil)
+	n.completed("", n.ok("POST", documentsPath, object{"BackupLocation": folder, "Collection": "Items", "Into": "Documents"}))
+	n.wantGuarded("Documents")
+	n.wantGuarded("First")
+	n.wantGuarded("Second")
+}
+
+func (n *testNode) importDump(database, dump string) {
+	n.t.Helper()
+	const boundary = "dump-boundary"
+	body := "--" + boundary + "\r\nContent-Disposition: form-data; name=\"file\"; filename=\"a.ravendbdump\"\r\n\r\n" +
+		dump + "\r\n--" + boundary + "--\r\n"
+	req, err := http.NewRequestWithContext(n.t.Context(), "POST", n.url+"/databases/"+database+"/smuggler/import", strings.NewReader(body))
+	must(n.t, err)
+	req.Header.Set("Content-Type", "multipart/form-data; boundary="+boundary)
+	resp, err := n.http.RoundTrip(req)
+	must(n.t, err)
+	defer resp.Body.Close()
+	if response, err := io.ReadAll(resp.Body); err != nil || resp.StatusCode >= 300 {
+		n.t.Fatalf("import: %d %s %v", resp.StatusCode, response, err)
+	}
+}
+
+// Each transaction adds a document and a value, and overwrites a shared value.
+func TestRestore_ToAnyPointKeepsTransactionsWhole(t *testing.T) {
+	for _, encrypted := range []bool{false, true} {
+		t.Run(fmt.Sprint("encrypted=", encrypted), func(t *testing.T) {
+			t.Parallel()
+			n, folder := startNode(t), t.TempDir()
+			source := object{"BackupLocation": folder}
+			if encrypted {
+				n.ok("POST", "/admin/secrets?name=Shop", keyOfByte(1))
+				source["BackupEncryptionSettings"] = object{"Key": keyOfByte(1)}
+			}
+			n.create("Shop", 1, object{"Encrypted": encrypted})
+			n.ok("POST", "/databases/Shop/admin/periodic-backup", object{
+				"Name": "log", "BackupType": "Snapshot", "Continuous": true, "SkipDrill": true, "LocalSettings": object{"FolderPath": folder},
+			})
+			awaitShipped := func() {
+				last := uint64(n.db("Shop").Env().LastCommit().Tx)
+				await(t, "the log is shipped", func() bool {
+					all := n.points(source).Databases
+					return len(all) > 0 && len(all[0].Spans) > 0 && all[0].Spans[0].To.Transaction >= last
+				})
+			}
+			awaitShipped()
+			var points []object
+			var wants []backuptest.Contents
+			var index uint64
+			for i := range 6 {
+				n.ok("PUT", "/databases/Shop/docs?id=orders%7C", object{})
+				index = n.transact(http.StatusCreated, "Shop",
+					putCommand(fmt.Sprint("users/", i), ""), exchangeCommand(fmt.Sprint("emails/", i), 0, i), exchangeCommand("count", index, i))
+				point := object{"Transaction": n.db("Shop").Env().LastCommit().Tx}
+				if i%2 == 0 {
+					point = object{"PointInTime": time.Now().UTC()}
+				}
+				points, wants = append(points, point), append(wants, n.contents("Shop"))
+			}
+			awaitShipped()
+			for i, point := range points {
+				name := fmt.Sprint("At", i)
+				if got := n.restore(name, folder, merged(point, source)); strings.Contains(fmt.Sprint(got.Notes), "cluster-wide") {
+					t.Errorf("%s: notes %q", name, got.Notes)
+				}
+				backuptest.Equal(t, n.contents(name), wants[i])
+				n.transact(http.StatusConflict, name, putCommand(fmt.Sprint("users/", i), ""))
+			}
+		})
+	}
+}
+
+// The tombstones have entries of the original's transactions and of the restored database's.
+func TestRestore_TombstonesOfClusterWideWritesAreRemoved(t *testing.T) {
+	t.Parallel()
+	nodes, folder := startCluster(t, 3), t.TempDir()
+	n := nodes[0]
+	n.ok("PUT", "/admin/databases?name=Shop", object{"DatabaseName": "Shop", "Topology": object{"Members": []string{n.Server.NodeTag()}}})
+	n.transact(http.StatusCreated, "Shop", putCommand("items/1", ""), putCommand("items/2", ""))
+	n.backUpOnce("Shop", "Snapshot", folder)
+	n.restore("Copy", folder, object{"ReplicationFactor": 3})
+	await(t, "all replicas are members", func() bool {
+		d, _ := n.Server.Cluster().State().Database("Copy")
+		return len(d.Topology.Members) == 3
+	})
+	n.transact(http.StatusCreated, "Copy", putCommand("items/3", ""), deleteCommand("items/1", ""))
+	n.ok("DELETE", "/databases/Copy/docs?id=items/2", nil)
+	n.ok("DELETE", "/databases/Copy/docs?id=items/3", nil)
+	for _, node := range nodes {
+		db := node.db("Copy")
+		await(t, "the tombstones are removed", func() bool {
+			_, err := db.CleanTombstones(t.Context(), math.MaxInt64)
+			must(t, err)
+			stats, err := db.Stats()
+			must(t, err)
+			return stats.Documents.Documents == 0 && stats.Documents.Tombstones == 0
+		})
+	}
+}
+
+// Replication has delivered a transaction whose log entry only the lost nodes had.
+func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 3)
+	n := nodes[0]
+	n.create("Shop", 3, nil)
+	n.transact(http.StatusCreated, "Shop", putCommand("items/1", ""))
+	stale := n.changeVector("Shop", "items/1")
+	now := n.Server.Cluster().State()
+	record, _ := now.Database("Shop")
+	lost := docstore.Decision{Index: int64(now.Index) + 100, ID: record.Topology.ClusterTransactionID, At: time.Now()}
+	data, err := jsondoc.Parse([]byte(`{"Lost":true,"@metadata":{"@collection":"Items"}}`))
+	must(t, err)
+	for _, id := range []string{"items/1", "items/2"} {
+		must(t, n.db("Shop").Do(t.Context(), &database.Put{In: docstore.Put{ID: id, Data: data, Decision: lost}}))
+	}
+	for _, node := range nodes {
+		node.kill()
+	}
+	_, err = server.RecoverCluster(cluster.Options{
+		FS: vfs.OS(), Dir: n.dir, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: slog.New(slog.DiscardHandler),
+	}, true)
+	must(t, err)
+	recovered := nodetest.Start(t, n.dir)
+	n = &testNode{Node: recovered.Node, t: t, url: recovered.URL, http: n.http}
+	defer n.http.CloseIdleConnections()
+
+	n.transact(http.StatusConflict, "Shop", putCommand("items/1", stale))
+	n.transact(http.StatusConflict, "Shop", putCommand("items/2", ""))
+	for _, query := range []string{"items/1&txMode=ClusterWide", "items/2"} {
+		id, _, _ := strings.Cut(query, "&")
+		n.transact(http.StatusCreated, "Shop", putCommand(id, n.changeVector("Shop", query)))
+		if got := n.ok("GET", "/databases/Shop/docs?id="+id, nil); strings.Contains(got, "Lost") {
+			t.Errorf("the save was not applied: %s", got)
+		}
+	}
+}
