@@ -30,7 +30,7 @@ type Proposal struct {
 const (
 	plainVersion   = 1
 	sealedVersion  = 2
-	commandVersion = 5 // the switch to cluster version 3 or later has that as its version. An older build must stop there: it would refuse the command, and go on with another State
+	commandVersion = 6 // the switch to cluster version 3 or later has that as its version. An older build must stop there: it would refuse the command, and go on with another State
 )
 
 // envelope is a proposal as it stands in the log; docs/format/raft.md says the same.

@@ -145,7 +145,7 @@ func TestDecodeProposal_Refuses(t *testing.T) {
 	proposal(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable) // by a newer version, which says so
 	proposal(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
 	proposal(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)
-	proposal(`{"Type":"SetDisabled","Version":6,"Command":{}}`, fault.Unavailable)
+	proposal(`{"Type":"SetDisabled","Version":7,"Command":{}}`, fault.Unavailable)
 }
 
 // entryOf is p as the log hands it over.
