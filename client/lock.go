@@ -45,7 +45,10 @@ type lockValue struct {
 	LeaseInMs int64
 }
 
-func (v lockValue) lease() time.Duration { return time.Duration(v.LeaseInMs) * time.Millisecond }
+// lease saturates, because an overflow would make a lock with a very long lease look expired.
+func (v lockValue) lease() time.Duration {
+	return time.Duration(min(max(v.LeaseInMs, 0), spanMax.Milliseconds())) * time.Millisecond
+}
 
 // LockLostError tells that a lock is not held any more: it was released, taken over, or not renewed in time.
 type LockLostError struct{ Name, Why string }

@@ -10,6 +10,9 @@ import (
 // span is a duration on the wire.
 type span time.Duration
 
+// spanMax is the longest duration that the server knows. Longer ones saturate.
+const spanMax = 36_500 * 24 * time.Hour
+
 var spanPattern = regexp.MustCompile(`^(?:(\d+)\.)?(\d+):(\d+):(\d+(?:\.\d+)?)$`)
 
 func (d span) MarshalJSON() ([]byte, error) {
@@ -33,7 +36,7 @@ func (d *span) UnmarshalJSON(text []byte) error {
 		return err
 	}
 	rest, err := time.ParseDuration(m[2] + "h" + m[3] + "m" + m[4] + "s")
-	*d = span(24*days + rest)
+	*d = span(min(24*min(days, spanMax/24)+min(rest, spanMax), spanMax))
 	return err
 }
 

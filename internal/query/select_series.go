@@ -8,7 +8,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
@@ -146,8 +146,8 @@ func (b *planner) seriesShift(v rql.Value) timeseries.Instant {
 	if strings.Count(bare, ":") == 1 {
 		bare += ":00"
 	}
-	shift := docstore.ParseTimeSpan(bare)
-	if shift == 0 && strings.Trim(bare, "0:") != "" && b.err == nil {
+	shift, ok := timespan.Parse(bare)
+	if !ok && strings.Trim(bare, "0:") != "" && b.err == nil {
 		b.wrong(v.Position(), quoted(text)+" is no offset of time", "write hours and minutes: '03:00'")
 	}
 	if negative {

@@ -48,9 +48,6 @@ const EmptyCollection = docrow.EmptyCollection
 // ParseFlags reads what @flags says; words that are no flags are passed over.
 func ParseFlags(text string) Flags { return docrow.ParseFlags(text) }
 
-// ParseTimeSpan reads [d.]hh:mm:ss[.fffffff], as clients write lengths of time; 0 when it is none.
-func ParseTimeSpan(text string) time.Duration { return docrow.ParseTimeSpan(text) }
-
 // ticksOf returns t as stored, timeOf what was stored as ticks.
 func ticksOf(t time.Time) int64    { return docrow.TicksOf(t) }
 func timeOf(ticks int64) time.Time { return docrow.TimeOf(ticks) }

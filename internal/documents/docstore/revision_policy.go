@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
 // RevisionPolicy says which revisions of a document are kept. The zero policy keeps all.
@@ -98,9 +99,23 @@ type policyJSON struct {
 	MaximumRevisionsToDeleteUponDocumentUpdate *int64
 }
 
-// ParseRevisionPolicies reads a configuration as clients put it: an object with Default and Collections. Empty and null are no
-// configuration: nil. *PolicyError.
+// spanParser is timespan.Parse for new configurations, and timespan.ParseStored for stored ones.
+type spanParser func(text string) (time.Duration, bool)
+
+// ParseRevisionPolicies reads a stored configuration: an object with Default and Collections. Empty
+// text and null give nil. The error is a *PolicyError.
 func ParseRevisionPolicies(text []byte) (*RevisionPolicies, error) {
+	return parseRevisionPolicies(text, timespan.ParseStored)
+}
+
+// CheckRevisionPolicies validates a new configuration. Unlike ParseRevisionPolicies, it refuses the
+// malformed time spans that earlier releases stored. The error is a *PolicyError.
+func CheckRevisionPolicies(text []byte) error {
+	_, err := parseRevisionPolicies(text, timespan.Parse)
+	return err
+}
+
+func parseRevisionPolicies(text []byte, parseSpan spanParser) (*RevisionPolicies, error) {
 	var in *struct {
 		Default     *policyJSON
 		Collections map[string]*policyJSON
@@ -116,7 +131,7 @@ func ParseRevisionPolicies(text []byte) (*RevisionPolicies, error) {
 	}
 	out := &RevisionPolicies{Collections: make(map[string]RevisionPolicy, len(in.Collections))}
 	if in.Default != nil {
-		p, err := in.Default.policy("Default")
+		p, err := in.Default.policy("Default", parseSpan)
 		if err != nil {
 			return nil, err
 		}
@@ -130,7 +145,7 @@ func ParseRevisionPolicies(text []byte) (*RevisionPolicies, error) {
 		if one == nil {
 			continue
 		}
-		p, err := one.policy(name)
+		p, err := one.policy(name, parseSpan)
 		if err != nil {
 			return nil, err
 		}
@@ -141,6 +156,16 @@ func ParseRevisionPolicies(text []byte) (*RevisionPolicies, error) {
 
 // ParseConflictPolicy reads the configuration of revisions for conflicts: an object as for one collection. Empty and null are none: nil. *PolicyError.
 func ParseConflictPolicy(text []byte) (*RevisionPolicy, error) {
+	return parseConflictPolicy(text, timespan.ParseStored)
+}
+
+// CheckConflictPolicy is like CheckRevisionPolicies, for the configuration of conflict revisions.
+func CheckConflictPolicy(text []byte) error {
+	_, err := parseConflictPolicy(text, timespan.Parse)
+	return err
+}
+
+func parseConflictPolicy(text []byte, parseSpan spanParser) (*RevisionPolicy, error) {
 	var in *policyJSON
 	if len(text) == 0 {
 		return nil, nil
@@ -151,11 +176,11 @@ func ParseConflictPolicy(text []byte) (*RevisionPolicy, error) {
 	if in == nil {
 		return nil, nil
 	}
-	p, err := in.policy("conflicts")
+	p, err := in.policy("conflicts", parseSpan)
 	return &p, err
 }
 
-func (in *policyJSON) policy(where string) (RevisionPolicy, error) {
+func (in *policyJSON) policy(where string, parseSpan spanParser) (RevisionPolicy, error) {
 	p := RevisionPolicy{Disabled: in.Disabled, PurgeOnDelete: in.PurgeOnDelete}
 	for name, n := range map[string]*int64{
 		"MinimumRevisionsToKeep": in.MinimumRevisionsToKeep, "MaximumRevisionsToDeleteUponDocumentUpdate": in.MaximumRevisionsToDeleteUponDocumentUpdate,
@@ -165,7 +190,7 @@ func (in *policyJSON) policy(where string) (RevisionPolicy, error) {
 		}
 	}
 	if in.MinimumRevisionAgeToKeep != nil {
-		if p.KeepAge = ParseTimeSpan(*in.MinimumRevisionAgeToKeep); p.KeepAge <= 0 {
+		if p.KeepAge, _ = parseSpan(*in.MinimumRevisionAgeToKeep); p.KeepAge <= 0 {
 			return p, &PolicyError{Where: where, Why: fmt.Sprintf("MinimumRevisionAgeToKeep is %q, expected a time span such as 14.00:00:00", *in.MinimumRevisionAgeToKeep)}
 		}
 	}

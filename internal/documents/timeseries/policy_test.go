@@ -203,6 +203,14 @@ func TestTimeValue_Before(t *testing.T) {
 	f(timeseries.Unlimited(), "2024-01-01T00:00:00", "0001-01-01T00:00:00")
 }
 
+func TestInterval_Saturates(t *testing.T) {
+	var i timeseries.Interval
+	must(t, json.Unmarshal([]byte(`"10675199.02:48:05.4775807"`), &i))
+	if got, want := i.String(), "36500.00:00:00"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestInterval_JSON(t *testing.T) {
 	f := func(text string, want time.Duration) {
 		t.Helper()
@@ -217,7 +225,7 @@ func TestInterval_JSON(t *testing.T) {
 	f(`null`, 0)
 	f(`"00:30:00"`, 30*time.Minute)
 	f(`"10.02:03:04.5000000"`, 242*time.Hour+3*time.Minute+4500*time.Millisecond)
-	for _, bad := range []string{`5`, `"x"`, `"24:00:00"`, `"00:60:00"`, `"999999.00:00:00"`, `"-00:00:01"`} {
+	for _, bad := range []string{`5`, `"x"`, `"24:00:00"`, `"00:60:00"`, `"1.-5:00:00"`, `"-00:00:01"`} {
 		var i timeseries.Interval
 		if json.Unmarshal([]byte(bad), &i) == nil {
 			t.Errorf("took %s", bad)

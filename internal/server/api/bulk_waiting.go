@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
@@ -114,9 +114,16 @@ func (e *indexWaitError) Error() string {
 // timeSpanParam reads a length of time as clients write it, [d.]hh:mm:ss[.fffffff]; 0 when it is absent or empty.
 func (r *request) timeSpanParam(name string) (time.Duration, error) {
 	text := r.params.get(name)
-	span := docstore.ParseTimeSpan(text)
-	if span < 0 || span == 0 && strings.Trim(text, "0:.") != "" || strings.HasPrefix(text, "-") {
+	span, ok := parseOptionalSpan(text)
+	if !ok {
 		return 0, &invalidError{what: "parameter " + name, value: text, want: "a time span such as 00:00:30"}
 	}
 	return span, nil
+}
+
+// parseOptionalSpan is timespan.Parse, but also reads an empty string and short forms such as "0"
+// as zero.
+func parseOptionalSpan(text string) (time.Duration, bool) {
+	span, ok := timespan.Parse(text)
+	return span, ok || strings.Trim(text, "0:.") == ""
 }

@@ -97,7 +97,7 @@ func (h *handler) postConflictRevisionsConfiguration(r *request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := docstore.ParseConflictPolicy(text); err != nil {
+	if err := docstore.CheckConflictPolicy(text); err != nil {
 		return err
 	}
 	return h.putRecordField(r, "RevisionsForConflicts", text)

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -283,14 +283,15 @@ func confirmationWait(v jsondoc.Value) time.Duration {
 		return 0
 	}
 	if f.Kind() == jsondoc.String {
-		return docstore.ParseTimeSpan(f.Str())
+		span, _ := timespan.Parse(f.Str())
+		return span
 	}
 	n, ok := f.Int64()
 	switch {
 	case !ok || n <= 0:
 		return 0
 	case n >= nanosecondsFrom:
-		return time.Duration(n)
+		return timespan.Of(n, time.Nanosecond)
 	}
 	return time.Duration(n) * time.Millisecond
 }

@@ -60,9 +60,9 @@ func (d deployment) policies() *deploy.Kind {
 func (d deployment) normalPolicy(name string, text []byte, _ *deploy.Stored) (_ []byte, err error) {
 	switch policyMembers[name] {
 	case "Revisions":
-		_, err = docstore.ParseRevisionPolicies(text)
+		err = docstore.CheckRevisionPolicies(text)
 	case "RevisionsForConflicts":
-		_, err = docstore.ParseConflictPolicy(text)
+		err = docstore.CheckConflictPolicy(text)
 	case "Expiration":
 		_, err = expiry.ParseConfiguration(docstore.Expiration, text)
 	case "Refresh":

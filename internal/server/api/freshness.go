@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
@@ -27,7 +27,7 @@ func spanOf(name string, v jsondoc.Value, sent bool) (time.Duration, error) {
 	case whole && n >= 0 && n <= int64(executor.WaitMax/time.Millisecond):
 		return time.Duration(n) * time.Millisecond, nil
 	case v.Kind() == jsondoc.String:
-		if span := docstore.ParseTimeSpan(v.Str()); span > 0 && span <= executor.WaitMax {
+		if span, _ := timespan.Parse(v.Str()); span > 0 && span <= executor.WaitMax {
 			return span, nil
 		}
 	}
@@ -39,7 +39,7 @@ func spanText(name, text string) (time.Duration, error) {
 	if n, err := time.ParseDuration(text + "ms"); err == nil && n >= 0 && n <= executor.WaitMax {
 		return n, nil
 	}
-	if span := docstore.ParseTimeSpan(text); span > 0 && span <= executor.WaitMax {
+	if span, _ := timespan.Parse(text); span > 0 && span <= executor.WaitMax {
 		return span, nil
 	}
 	return 0, &invalidError{what: "parameter " + name, value: text, want: "milliseconds or a time span such as 00:00:15, up to one day"}

@@ -176,7 +176,7 @@ func (h *handler) postRevisionsConfiguration(r *request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := docstore.ParseRevisionPolicies(text); err != nil {
+	if err := docstore.CheckRevisionPolicies(text); err != nil {
 		return err
 	}
 	return h.putRecordField(r, "Revisions", text)

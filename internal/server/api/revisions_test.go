@@ -104,7 +104,18 @@ func TestRevisions_RefusesConfigurationsThatContradict(t *testing.T) {
 	f("is listed twice", `{"Collections":{"users":{},"USERS":{}}}`)
 	f("MinimumRevisionsToKeep is -1", `{"Default":{"MinimumRevisionsToKeep":-1}}`)
 	f(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"soon"}}`)
+	f(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"1.-5:00:00"}}`)
 	f("configuration of revisions", `{"Default":[]}`)
+}
+
+func TestRevisions_HugeAgeKeepsAll(t *testing.T) {
+	n := startNode(t)
+	// In 64 bits of nanoseconds, the first age wraps around to 84 ns.
+	for i, age := range []string{"213503.23:34:33.7095517", "365000.00:00:00", "10675199.02:48:05.4775807"} {
+		n.want(http.StatusOK, "POST", keepUsers, `{"Default":{"MinimumRevisionAgeToKeep":"`+age+`"}}`)
+		n.want(http.StatusCreated, "PUT", docs+"?id=a", `{"age":"`+age+`"}`)
+		n.want(http.StatusOK, "GET", revisions+"/count?id=a", "").wantMember(t, float64(i+1), "RevisionsCount")
+	}
 }
 
 func TestBulkDocs_SavesRevisions(t *testing.T) {

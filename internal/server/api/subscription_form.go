@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server"
 )
 
@@ -80,15 +80,7 @@ func clientSpan(d time.Duration) *string {
 	if d == 0 {
 		return nil
 	}
-	const day = 24 * time.Hour
-	text := fmt.Sprintf("%02d:%02d:%02d", d%day/time.Hour, d%time.Hour/time.Minute, d%time.Minute/time.Second)
-	if d >= day {
-		text = fmt.Sprintf("%d.%s", d/day, text)
-	}
-	if rest := d % time.Second; rest > 0 {
-		text += fmt.Sprintf(".%07d", rest/100)
-	}
-	return &text
+	return new(timespan.Format(d))
 }
 
 // givenMembers reads the members of an object into what is there: one that is absent or null leaves its place alone. The first error stays.
@@ -139,10 +131,9 @@ func (m *givenMembers) span(name string, into *time.Duration) {
 	if !given {
 		return
 	}
-	text := v.Str()
-	span := docstore.ParseTimeSpan(text)
-	if m.check(v.Kind() == jsondoc.String && !strings.Contains(text, "-") && (span > 0 || strings.Trim(text, "0:.") == ""), name, v, "a time span such as 00:00:30") {
-		*into = span.Round(time.Microsecond) // it was read as a floating-point number
+	span, ok := parseOptionalSpan(v.Str())
+	if m.check(v.Kind() == jsondoc.String && ok, name, v, "a time span such as 00:00:30") {
+		*into = span.Round(time.Microsecond)
 	}
 }
 

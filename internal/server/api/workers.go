@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -197,8 +197,8 @@ func (r *request) batchParam() (string, error) {
 // secondsParam reads whole seconds or a time span; 0 when it is absent.
 func (r *request) secondsParam(name string) (time.Duration, error) {
 	text := r.params.get(name)
-	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
-		return time.Duration(seconds) * time.Second, nil
+	if seconds, err := strconv.ParseUint(text, 10, 63); err == nil {
+		return timespan.Of(int64(seconds), time.Second), nil
 	}
 	span, err := r.timeSpanParam(name)
 	if err != nil {
@@ -254,7 +254,8 @@ func readFailure(item jsondoc.Value) (f subscription.Failure, err error) {
 		return f, err
 	}
 	after, err := stringMember(item, "RetryAfter")
-	if f.RetryAfter = docstore.ParseTimeSpan(after); f.RetryAfter <= 0 && strings.Trim(after, "0:.") != "" {
+	var ok bool
+	if f.RetryAfter, ok = parseOptionalSpan(after); !ok {
 		return f, &invalidError{what: "property RetryAfter", value: clip(after), want: "a time span such as 00:00:30"}
 	}
 	return f, err

@@ -37,6 +37,9 @@ func (u Unit) String() string {
 	return [...]string{"", "milliseconds", "seconds", "minutes", "hours", "bytes", "KiB", "MiB", "GiB"}[u]
 }
 
+// isTime reports whether u is a unit of time.
+func (u Unit) isTime() bool { return u >= Milliseconds && u <= Hours }
+
 // scale is what one unit is in nanoseconds or bytes.
 func (u Unit) scale() int64 {
 	return [...]int64{

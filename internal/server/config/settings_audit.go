@@ -13,7 +13,6 @@ type Audit struct {
 }
 
 func auditSettings() []Setting {
-	const hoursMax = math.MaxInt64 / int64(time.Hour) // 292 years
 	return []Setting{
 		{
 			Key: "Security.AuditLog.FolderPath", Class: Local, Type: Text,
@@ -23,7 +22,7 @@ func auditSettings() []Setting {
 		{
 			Key: "Security.AuditLog.RetentionTimeInHrs", Class: Local, Type: Int, Unit: Hours, Default: "8760", Min: 1, Max: math.MaxInt32,
 			Doc:   "Files of the audit log are deleted when the day of their entries ended this long ago.",
-			store: func(c *Config, v value) { c.Audit.KeepFor = time.Duration(min(v.number, hoursMax)) * time.Hour },
+			store: func(c *Config, v value) { c.Audit.KeepFor = v.duration() },
 		},
 		{
 			Key: "Security.AuditLog.RetentionSizeInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "1024", Min: 1, Max: math.MaxInt32,

@@ -5,6 +5,9 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
 // read turns text into a value of the setting's type. want says what would be accepted when text is not; it is empty
@@ -43,10 +46,18 @@ func (s *Setting) readBool(v value) (value, string) {
 
 func (s *Setting) readInt(v value) (value, string) {
 	n, err := strconv.ParseInt(strings.TrimSpace(v.text), 10, 64)
-	if err != nil || n < s.Min || n > s.Max || n > math.MaxInt64/s.Unit.scale() {
+	if err != nil || n < s.Min || n > s.Max {
 		return v, s.wantInt()
 	}
-	v.number, v.scaled = n, n*s.Unit.scale()
+	v.number = n
+	switch scale := s.Unit.scale(); {
+	case s.Unit.isTime():
+		v.scaled = int64(timespan.Of(n, time.Duration(scale)))
+	case n > math.MaxInt64/scale:
+		return v, s.wantInt()
+	default:
+		v.scaled = n * scale
+	}
 	return v, ""
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
@@ -39,7 +40,8 @@ func failuresIn(body []byte, sent []subscription.Item) ([]subscription.Failure, 
 		if !ok {
 			return nil, errors.New(`each entry of Failed must be {"Id": …, "Error": …} with the ID of a document in the request`)
 		}
-		after := min(max(docstore.ParseTimeSpan(textIn(item, "RetryAfter")), 0), documentRetryAfterMax)
+		after, _ := timespan.Parse(textIn(item, "RetryAfter")) // An invalid one selects the default.
+		after = min(after, documentRetryAfterMax)
 		failed = append(failed, subscription.Failure{ID: id, Error: cmp.Or(textIn(item, "Error"), "the receiver reported a failure"), RetryAfter: after})
 	}
 	return failed, nil

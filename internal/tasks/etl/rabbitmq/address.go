@@ -10,6 +10,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -40,7 +41,7 @@ func readAddress(settings *connection.RabbitMQSettings, node load.Node) (*addres
 		switch value := query.Get(name); name {
 		case "heartbeat":
 			seconds, _ := strconv.Atoi(value) // ParseURI has checked it
-			a.heartbeat = time.Duration(seconds) * time.Second
+			a.heartbeat = timespan.Of(int64(seconds), time.Second)
 		case "auth_mechanism":
 			if !strings.EqualFold(value, "plain") {
 				return nil, cloudevent.Invalidf("ConnectionString: auth_mechanism must be plain: log in with a user and a password")

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	amqp "github.com/rabbitmq/amqp091-go"
+
+	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
 // session is one connection to the broker.
@@ -28,7 +30,7 @@ func (a *address) connect(ctx context.Context, name string) (*session, error) {
 	secure := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: a.node.RootCAs, ServerName: cmp.Or(a.ServerName, a.Host)}
 	timeout := requestTimeout
 	if a.ConnectionTimeout > 0 {
-		timeout = min(time.Duration(a.ConnectionTimeout)*time.Millisecond, confirmTimeout)
+		timeout = min(timespan.Of(int64(a.ConnectionTimeout), time.Millisecond), confirmTimeout)
 	}
 	dialing, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
