@@ -56,6 +56,7 @@ type unit struct {
 	external externalSessions
 	failures failureCounters
 	history  history
+	synced   initialSync
 
 	existed bool // the replica was on this node when the server started, or has been open since
 
@@ -211,7 +212,7 @@ func (u *unit) open(ctx context.Context, s *Server) {
 	}
 	u.db = db
 	u.links = replication.New(replication.Options{
-		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: u.keysOutside(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, HeldTombstonesMax: s.config.HeldTombstonesMax, Filled: func(from replication.Member) { u.filled(s, from) },
+		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: u.keysOutside(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, HeldTombstonesMax: s.config.HeldTombstonesMax, Filled: func(from replication.Member) { u.synced.add(from.Tag); u.filled(s, from) },
 		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return u.mentoring(s, tag) },
 		Epochs: u.epochOptions(s),
 	})

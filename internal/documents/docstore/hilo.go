@@ -1,10 +1,14 @@
 package docstore
 
 import (
+	"encoding/binary"
+	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -48,28 +52,120 @@ func (s *Store) NextHiLo(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, error) 
 	if err != nil {
 		return HiLoRange{}, err
 	}
+	floor, err := s.hiLoFloor(tx, h)
+	if err != nil {
+		return HiLoRange{}, err
+	}
 	now := timeOf(ticksOf(s.now()))
-	used, size := max(h.max, r.LastMax, 0), nextHiLoSize(r, now)
+	used, size := max(h.max, floor, r.LastMax, 0), nextHiLoSize(r, now)
 	if used > math.MaxInt64-size {
 		return HiLoRange{}, &HiLoError{ID: h.id, Why: "there are no numbers left"}
 	}
-	if err := s.putHiLo(tx, h, used+size); err != nil {
+	if err := s.putIssued(tx, h, used+1, used+size); err != nil {
 		return HiLoRange{}, err
 	}
 	return HiLoRange{Low: used + 1, High: used + size, Size: size, At: now}, nil
 }
 
-// ReturnHiLo takes back the unused end of a client's last range: last is the highest number used, end the range's High. It
-// changes nothing when somebody took another range meanwhile, or when there is nothing to give back.
+// ReturnHiLo takes back the unused end of a client's last range: last is the highest number used,
+// and end is the range's High. It changes nothing unless the range is provably the last one that
+// this replica issued.
+//
+// The two numbers do not say which node issued the range, and other nodes may have issued the same
+// numbers. So a replicated database never takes a range back. Elsewhere, last must be inside the
+// recorded range. Each range starts above the last number used of all earlier ones, so a request
+// that is repeated or arrives late cannot match a newer range with the same end.
 func (s *Store) ReturnHiLo(tx *storage.WriteTx, tag string, last, end int64) error {
 	h, err := s.loadHiLo(tx, tag)
+	if err != nil || !h.exists {
+		return err
+	}
+	issued, err := loadIssued(tx, h.id)
 	if err != nil {
 		return err
 	}
-	if !h.exists || h.max != end || last >= end || last < 0 {
+	if issued.etag != h.etag || issued.high != end || last < issued.low || last >= end {
 		return nil
 	}
-	return s.putHiLo(tx, h, last)
+	if replicated, err := s.isReplicated(tx); err != nil || replicated {
+		return err
+	}
+	return s.putIssued(tx, h, last+1, last) // An empty range cannot be returned again.
+}
+
+// hiLoFloor returns the number that the next range must start above, whatever the document says.
+// Another replica can lower the document's Max, but this one must not repeat its own numbers.
+// Deleting the document starts the numbers over.
+func (s *Store) hiLoFloor(tx storage.Tx, h hiLo) (int64, error) {
+	replicated, err := s.isReplicated(tx)
+	if err != nil || !replicated || !h.exists {
+		return 0, err
+	}
+	issued, err := loadIssued(tx, h.id)
+	return issued.high, err
+}
+
+// isReplicated reports whether other nodes accept writes for this database, or have done so.
+func (s *Store) isReplicated(tx storage.Tx) (bool, error) {
+	if s.isShared() {
+		return true, nil
+	}
+	known, err := vectorAt(tx, knownKey)
+	return slices.ContainsFunc(known, func(e changevector.Entry) bool { return e.Tag != s.tag }), err
+}
+
+// issuedRange records the last range that this replica issued for a tag. It is not replicated.
+type issuedRange struct {
+	low, high int64 // both included
+	etag      int64 // of the write that stored high in the HiLo document
+}
+
+// issuedRangeBytes is the size of a stored issuedRange: its three fields, big-endian.
+const issuedRangeBytes = 3 * 8
+
+// issuedKey returns the key of the issuedRange for the HiLo document with that ID.
+func issuedKey(id string) []byte { return append([]byte("hilo\x00"), Folded(id)...) }
+
+// loadIssued returns the zero range if this replica has recorded none.
+func loadIssued(tx storage.Tx, id string) (issuedRange, error) {
+	tree, ok := tx.Tree(storeTree)
+	if !ok {
+		return issuedRange{}, nil
+	}
+	key := issuedKey(id)
+	value, ok, err := tree.Get(key)
+	if err != nil || !ok {
+		return issuedRange{}, err
+	}
+	if len(value) != issuedRangeBytes {
+		why := fmt.Sprintf("it has %d bytes", len(value))
+		return issuedRange{}, &CorruptDocumentError{Where: storeTree, Key: string(key), Why: why}
+	}
+	return issuedRange{
+		low:  int64(binary.BigEndian.Uint64(value)),
+		high: int64(binary.BigEndian.Uint64(value[8:])),
+		etag: int64(binary.BigEndian.Uint64(value[16:])),
+	}, nil
+}
+
+// putIssued stores high in the HiLo document, and records the range as this replica's last one.
+func (s *Store) putIssued(tx *storage.WriteTx, h hiLo, low, high int64) error {
+	if err := s.putHiLo(tx, h, high); err != nil {
+		return err
+	}
+	d, _, err := s.Get(tx, h.id)
+	if err != nil {
+		return err
+	}
+	tree, err := tx.WriteTree(storeTree)
+	if err != nil {
+		return err
+	}
+	value := make([]byte, 0, issuedRangeBytes)
+	for _, n := range [...]int64{low, high, d.Etag} {
+		value = binary.BigEndian.AppendUint64(value, uint64(n))
+	}
+	return tree.Put(issuedKey(h.id), value)
 }
 
 // nextHiLoSize doubles the size for who comes back soon and halves it for who comes back late, within bounds.
@@ -92,6 +188,7 @@ type hiLo struct {
 	id     string
 	exists bool
 	max    int64
+	etag   int64
 	data   jsondoc.Doc // in a page
 }
 
@@ -105,7 +202,7 @@ func (s *Store) loadHiLo(tx storage.Tx, tag string) (hiLo, error) {
 	if err != nil || !ok {
 		return h, err
 	}
-	h.exists, h.data = true, d.Data
+	h.exists, h.etag, h.data = true, d.Etag, d.Data
 	value, _ := d.Data.Root().Field(hiLoMax)
 	if h.max, ok = value.Int64(); !ok {
 		return h, &HiLoError{ID: h.id, Why: "its property Max must be an integer; without it, IDs could be issued twice"}

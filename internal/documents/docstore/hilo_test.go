@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -132,5 +133,52 @@ func TestReturnHiLo(t *testing.T) {
 	f.returnHiLo("nobody", 1, 32) // has no document
 	if got := f.text("Raven/Hilo/nobody"); got != "" {
 		t.Errorf("got %s, want no document", got)
+	}
+}
+
+func TestReturnHiLo_IgnoresRepeatedRequest(t *testing.T) {
+	f := newFixture(t)
+	defer f.end()
+	f.wantRange(docstore.HiLoRequest{Tag: "users", LastSize: 64, LastRangeAt: f.now.Add(-time.Minute)}, 1, 64)
+	f.returnHiLo("users", 32, 64)
+	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64) // Another client gets the same end.
+	f.returnHiLo("users", 32, 64)
+	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 65, 96)
+}
+
+func TestReturnHiLo_IgnoresRangeIssuedElsewhere(t *testing.T) {
+	f := newFixture(t)
+	defer f.end()
+	f.mustPut("Raven/Hilo/users", `{"Max":32,"@metadata":{"@collection":"@hilo"}}`)
+	f.returnHiLo("users", 1, 32)
+	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
+
+	// An import says that another database has issued the same numbers.
+	f.mustPut("Raven/Hilo/users", `{"Max":64,"@metadata":{"@collection":"@hilo"}}`)
+	f.returnHiLo("users", 40, 64)
+	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 65, 96)
+}
+
+func TestHiLo_ReplicaNeverRepeatsItsNumbers(t *testing.T) {
+	for name, replicate := range map[string]func(*fixture){
+		"group":    func(f *fixture) { f.store.SetGrouped(true) },
+		"external": func(f *fixture) { f.store.SetExternal(true) },
+		"former group": func(f *fixture) {
+			other := changevector.Vector{{Tag: "Z", Etag: 1, DatabaseID: strings.Repeat("z", 22)}}
+			f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.Learn(tx, other) })
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			defer f.end()
+			replicate(f)
+			f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
+			f.returnHiLo("users", 1, 32) // The client may have got these numbers from another node.
+			f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
+
+			// A node of an earlier build accepts a returned range.
+			f.mustPut("Raven/Hilo/users", `{"Max":33,"@metadata":{"@collection":"@hilo"}}`)
+			f.wantRange(docstore.HiLoRequest{Tag: "USERS"}, 65, 96)
+		})
 	}
 }

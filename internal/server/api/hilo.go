@@ -27,6 +27,11 @@ func (h *handler) getNextHiLo(r *request) error {
 		separator = "/"
 	}
 	lastRangeAt, _ := instant.Parse(r.params.get("lastRangeAt")) // the zero time when it is none
+	// The tag comes first: it may wait for the HiLo documents of other replicas.
+	serverTag, err := h.server.HiLoTag(r.http.Context(), r.db.Name())
+	if err != nil {
+		return err
+	}
 	cmd := database.NextHiLo{In: docstore.HiLoRequest{
 		Tag: tag, LastSize: lastSize, LastMax: lastMax, LastRangeAt: lastRangeAt,
 	}}
@@ -39,7 +44,7 @@ func (h *handler) getNextHiLo(r *request) error {
 	r.member(`,"High":`, cmd.Out.High)
 	r.member(`,"LastSize":`, cmd.Out.Size)
 	r.str(`,"ServerTag":`)
-	r.quote(h.server.NodeTag())
+	r.quote(serverTag)
 	r.str(`,"LastRangeAt":"`)
 	r.body = instant.Append(r.body, cmd.Out.At)
 	r.str(`"}`)
@@ -64,6 +69,11 @@ func (h *handler) putReturnHiLo(r *request) error {
 	tag := r.params.get("tag")
 	if tag == "" {
 		return &invalidError{what: "parameter tag", want: "the ID prefix of a collection, such as users"}
+	}
+	if len(h.server.Cluster().State().Nodes) > 1 {
+		// Another node may have issued the range, even one whose replica is gone by now.
+		r.noContent()
+		return nil
 	}
 	cmd := database.ReturnHiLo{Tag: tag, Last: last, End: end}
 	if err := r.db.Do(r.http.Context(), &cmd); err != nil {

@@ -1,0 +1,108 @@
+package server
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// initialSyncWaitMax is how long a request for a HiLo range waits for a replica that was just
+	// opened to catch up. It covers connecting to the other nodes and a short backlog.
+	initialSyncWaitMax = 2 * time.Second
+
+	// hiLoTagLetters is the number of random letters in a one-time tag, which is about 37 bits.
+	// IDs are case-insensitive, so lower-case letters would add nothing.
+	hiLoTagLetters = 8
+)
+
+// HiLoTag returns the suffix for the IDs of the next HiLo range of a database. The caller must take
+// the range afterwards. Errors are those of Database.
+//
+// The suffix is normally the node's tag. But a replica cannot tell whether its files were replaced
+// by older ones, which lack ranges that were issued under that tag. Until it has caught up with a
+// majority, each range therefore gets a random tag of its own.
+func (s *Server) HiLoTag(ctx context.Context, name string) (string, error) {
+	u, err := s.settled(ctx, name)
+	if err != nil {
+		return "", err
+	}
+	tag := s.NodeTag()
+	peers := slices.DeleteFunc(confirming(&u.latest.Load().Topology), func(t string) bool { return t == tag })
+	if u.synced.wait(ctx, peers) {
+		return tag, nil
+	}
+	random := s.newRand()
+	for range hiLoTagLetters {
+		tag += string('A' + random.Int32N(26))
+	}
+	return tag, nil
+}
+
+// initialSync tracks whether a replica has caught up with a majority of its group since it was
+// opened. The zero value is ready for use.
+type initialSync struct {
+	mu       sync.Mutex
+	sources  []string      // tags of the nodes that have sent all of their changes
+	added    chan struct{} // closed when sources grows; nil if no caller is waiting
+	done     bool          // stays true when the group changes later
+	timedOut bool          // a caller has waited in vain, so later callers do not wait
+}
+
+// add records that the replica has all changes that the node with that tag had when it connected.
+func (c *initialSync) add(tag string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if slices.Contains(c.sources, tag) {
+		return
+	}
+	c.sources = append(c.sources, tag)
+	if c.added != nil {
+		close(c.added)
+		c.added = nil
+	}
+}
+
+// wait reports whether the replica has caught up with enough of its peers to form a majority with
+// them. It waits for up to initialSyncWaitMax, unless an earlier call has timed out.
+func (c *initialSync) wait(ctx context.Context, peers []string) bool {
+	timer := time.NewTimer(initialSyncWaitMax)
+	defer timer.Stop()
+	for {
+		done, added := c.check(peers)
+		if added == nil {
+			return done
+		}
+		select {
+		case <-added:
+		case <-ctx.Done():
+			return false
+		case <-timer.C:
+			c.mu.Lock()
+			c.timedOut = true
+			c.mu.Unlock()
+		}
+	}
+}
+
+// check reports whether the replica has caught up. If the caller should wait for that, it also
+// returns a channel that is closed at the next change.
+func (c *initialSync) check(peers []string) (done bool, added <-chan struct{}) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	n := 0
+	for _, tag := range peers {
+		if slices.Contains(c.sources, tag) {
+			n++
+		}
+	}
+	c.done = c.done || 2*n >= len(peers)
+	if c.done || c.timedOut {
+		return c.done, nil
+	}
+	if c.added == nil {
+		c.added = make(chan struct{})
+	}
+	return false, c.added
+}

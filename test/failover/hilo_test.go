@@ -1,0 +1,85 @@
+package failover_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+	"testing/synctest"
+)
+
+// hiLoRange is the response of GET /hilo/next.
+type hiLoRange struct {
+	Low, High int
+	ServerTag string
+}
+
+// issuedIDs is the set of all IDs that the nodes have issued.
+type issuedIDs map[string]bool
+
+// next takes a range from a node, and fails the test if one of its IDs was issued before.
+func (ids issuedIDs) next(c *nodes, host string) hiLoRange {
+	c.t.Helper()
+	var r hiLoRange
+	must(c.t, json.Unmarshal([]byte(c.ask(host, "GET", "/databases/shop/hilo/next?tag=orders", "")), &r))
+	for n := r.Low; n <= r.High; n++ {
+		id := fmt.Sprintf("orders/%d-%s", n, r.ServerTag)
+		if ids[id] {
+			c.t.Fatalf("node %s issued %s again", host, id)
+		}
+		ids[id] = true
+	}
+	return r
+}
+
+func TestHiLo_ReturnedRangeRepeatsNoID(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, ids := newCluster(t), issuedIDs{}
+		c.links.Cut("a")
+		first, second := ids.next(c, "a"), ids.next(c, "b")
+		if first.High != second.High {
+			t.Fatalf("got ranges %+v and %+v, want the same numbers", first, second)
+		}
+		// The client of node A fails over to node B, and closes.
+		c.ask("b", "PUT", "/databases/shop/hilo/return?tag=orders&last=1&end=32", "")
+		ids.next(c, "b")
+		c.settle()
+		c.ask("b", "PUT", "/databases/shop/hilo/return?tag=orders&last=33&end=64", "")
+		c.settle()
+		for _, host := range hosts {
+			ids.next(c, host)
+		}
+	})
+}
+
+func TestHiLo_LostReplicaRepeatsNoID(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, ids := newCluster(t), issuedIDs{}
+		m := c.machines["c"]
+		ids.next(c, "c")
+		c.settle()
+
+		// The node goes back to the oldest possible state of its replica.
+		m.stop()
+		must(t, m.disk.RemoveAll("data/Databases"))
+		c.links.Cut("c")
+		c.start("c")
+		ids.next(c, "c")
+		ids.next(c, "c")
+	})
+}
+
+func TestHiLo_RestartedNodeUsesItsTagAfterCatchingUp(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		c, ids := newCluster(t), issuedIDs{}
+		ids.next(c, "c")
+		c.machines["a"].stop()
+		c.machines["c"].stop()
+		c.start("c")
+		if got := ids.next(c, "c").ServerTag; got != "C" {
+			t.Errorf("got tag %q with a majority, want C", got)
+		}
+	})
+}
