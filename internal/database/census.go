@@ -23,3 +23,14 @@ func (c *TakeCensus) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 
 // SizeBytes implements Command.
 func (c *TakeCensus) SizeBytes() int { return 0 }
+
+// RemoveMissing deletes the counters that another replica has deleted while this one was away.
+type RemoveMissing struct{ Missing bundle.Probe }
+
+// Run implements Command.
+func (c *RemoveMissing) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	return store.RemoveMissing(tx, c.Missing)
+}
+
+// SizeBytes implements Command.
+func (c *RemoveMissing) SizeBytes() int { return 0 }

@@ -12,11 +12,12 @@ import (
 type Census struct {
 	After, Upto string   // lower-case ids; an empty Upto is the end
 	IDs         []string // sorted
+	Vectors     []string `json:",omitempty"` // change vectors in the order of IDs; earlier builds send none
 }
 
 // TakeCensus deletes the documents that were deleted while this copy was away, and returns how many. Of them all is settled, and the other copy does not have them.
 func (s *Store) TakeCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
-	outdated, err := s.Outdated(tx, c.After, c.Upto, c.IDs, settled)
+	outdated, err := s.Outdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
 	if err != nil || planted.Is(planted.ReturnDeleted) {
 		return 0, err
 	}
@@ -24,6 +25,9 @@ func (s *Store) TakeCensus(tx *storage.WriteTx, c *Census, settled changevector.
 		item := Item{Kind: Tombstones, ID: d.ID, ChangeVector: changevector.Merge(settled, d.Vector).String(), Ticks: docrow.TicksOf(d.LastModified) + 1, Collection: d.Collection}
 		if err := s.Apply(tx, &item, nil); err != nil {
 			return 0, err
+		}
+		if d.Recreated {
+			continue // The new document may have some of the counters. A Probe finds the others.
 		}
 		if err := s.dropSettledCounters(tx, foldID(d.ID), settled); err != nil {
 			return 0, err

@@ -36,15 +36,41 @@ func (s *Store) IDs(tx storage.Tx, after string, most int) (ids []string, more b
 	return ids[:min(len(ids), most)], len(ids) > most, nil
 }
 
+// VectorsOf returns the change vectors of the documents with the given lower-case IDs. The vector of
+// a document that is missing or in conflict is empty.
+func (s *Store) VectorsOf(tx storage.Tx, ids []string) ([]string, error) {
+	vectors := make([]string, len(ids))
+	for i, id := range ids {
+		row, ok, err := s.documents.Get(tx, []byte(id))
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			vectors[i] = string(row.Field(fieldVector))
+		}
+	}
+	return vectors, nil
+}
+
 // Outdated is a document that was deleted elsewhere.
 type Outdated struct {
 	ID, Collection string
 	LastModified   time.Time
 	Vector         changevector.Vector
+	Recreated      bool // the other replica has a new document with this ID
 }
 
 // Outdated returns the documents with ids behind after, up to upto (empty: the last one), of which all is settled and which are not among ids, the sorted ones that there are.
-func (s *Store) Outdated(tx storage.Tx, after, upto string, ids []string, settled changevector.Vector) (list []Outdated, err error) {
+//
+// It also returns settled documents that the other replica has created again. vectors has that
+// replica's change vectors in the order of ids, and may be empty.
+func (s *Store) Outdated(
+	tx storage.Tx, after, upto string, ids, vectors []string, settled changevector.Vector,
+) (list []Outdated, err error) {
+	known, err := s.Known(tx)
+	if err != nil {
+		return nil, err
+	}
 	for row, err := range s.documents.Ascend(tx, "", append([]byte(after), 0)) {
 		if err != nil {
 			return nil, err
@@ -53,16 +79,29 @@ func (s *Store) Outdated(tx storage.Tx, after, upto string, ids []string, settle
 		if upto != "" && bytes.Compare(key, []byte(upto)) > 0 {
 			break
 		}
-		if _, there := slices.BinarySearch(ids, string(key)); there {
+		i, there := slices.BinarySearch(ids, string(key))
+		if there && (i >= len(vectors) || vectors[i] == string(row.Field(fieldVector))) {
 			continue
 		}
 		vector, err := changevector.Parse(string(row.Field(fieldVector)))
 		if err != nil {
 			return nil, err
 		}
-		if Contains(settled, vector) {
-			list = append(list, Outdated{Vector: vector, ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)), LastModified: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))})
+		if Contains(settled, vector) && (!there || isRecreated(vector, vectors[i], known)) {
+			list = append(list, Outdated{Recreated: there, Vector: vector, ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)), LastModified: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))})
 		}
 	}
 	return list, nil
+}
+
+// isRecreated reports whether theirs is the change vector of a new document, given that the other
+// replica has had the version mine. Every later version of the same document would descend from mine.
+// A version that this replica already knows does not count, because it would not be sent again.
+func isRecreated(mine changevector.Vector, theirs string, known changevector.Vector) bool {
+	vector, err := changevector.Parse(theirs)
+	if err != nil || Contains(known, vector) {
+		return false
+	}
+	order, _ := changevector.CompareStates(vector, mine)
+	return order == changevector.Conflict
 }

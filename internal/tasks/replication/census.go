@@ -110,13 +110,16 @@ func (l *link) tellCensus(conn *wire) error {
 			if part.IDs, part.Upto = ids, ""; more {
 				part.Upto = ids[len(ids)-1]
 			}
+			if err != nil {
+				return err
+			}
+			part.Vectors, err = l.set.o.DB.Store().VectorsOf(tx, ids)
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		var counted struct{ Deleted int }
-		if err := ask(conn, censusKind, part, countedKind, &counted); err != nil || part.Upto == "" {
+		if err := l.sendCensusPart(conn, part); err != nil || part.Upto == "" {
 			return err
 		}
 	}
@@ -136,15 +139,22 @@ func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevec
 		if kind != censusKind {
 			return &bundle.ItemError{Why: "a message of another kind"}
 		}
-		cmd := &database.TakeCensus{Settled: settled}
-		if err := json.Unmarshal(text, &cmd.Part); err != nil {
+		var part censusPart
+		if err := json.Unmarshal(text, &part); err != nil {
 			return fmt.Errorf("which documents there are: %w", err)
 		}
+		// The last part completes the census, so an interrupted probe is repeated in the next session.
+		if part.Upto == "" && part.AnswersProbes {
+			if err := r.probeCounters(ctx, conn, settled); err != nil {
+				return err
+			}
+		}
+		cmd := &database.TakeCensus{Part: part.Census, Settled: settled}
 		if err := r.set.o.DB.Do(ctx, cmd); err != nil {
 			return err
 		}
 		deleted += cmd.Deleted
-		if text, err = json.Marshal(struct{ Deleted int }{cmd.Deleted}); err != nil {
+		if text, err = json.Marshal(censusReply{Deleted: cmd.Deleted}); err != nil {
 			return err
 		}
 		if err := conn.Send(countedKind, text); err != nil {

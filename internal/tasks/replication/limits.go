@@ -13,6 +13,8 @@ const (
 	underwayMax = 2
 	// censusMax is how many ids of documents a message has.
 	censusMax = 4096
+	// probeGroupsMax is how many counter groups, of up to about 2 KiB each, one probe covers.
+	probeGroupsMax = 256
 	// relayDelay is how long a change of another copy is held back: mostly that copy has sent it itself by then.
 	relayDelay = time.Second
 	// retryFirst and retryLast bound the pause before a link is tried again; it doubles in between.

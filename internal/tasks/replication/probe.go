@@ -1,0 +1,74 @@
+package replication
+
+import (
+	"context"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Before a returning replica confirms the last part of a census, it asks the source whether that
+// still has its counters; see bundle.Probe. Probes and their answers use the message kinds of the
+// census. The source announces that it answers probes, so they need no cluster version.
+
+// censusPart is the message with a part of a census.
+type censusPart struct {
+	bundle.Census
+	AnswersProbes bool `json:",omitempty"`
+}
+
+// censusReply is the response to a censusPart or to the answer to a probe.
+type censusReply struct {
+	Deleted int
+	Probe   *bundle.Probe `json:",omitempty"` // the source must answer it, and gets another reply
+}
+
+// sendCensusPart sends a part, and answers probes until the receiver confirms it.
+func (l *link) sendCensusPart(conn *wire, part bundle.Census) error {
+	db := l.set.o.DB
+	var message any = censusPart{Census: part, AnswersProbes: true}
+	for {
+		var reply censusReply
+		if err := ask(conn, censusKind, message, countedKind, &reply); err != nil || reply.Probe == nil {
+			return err
+		}
+		err := db.View(func(tx *storage.ReadTx) (err error) {
+			message, err = db.Store().AnswerProbe(tx, *reply.Probe)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// probeCounters removes the settled counter parts that the source has deleted. It sends empty probes
+// too, which show the source that the receiver is making progress.
+func (r *receiver) probeCounters(ctx context.Context, conn *wire, settled changevector.Vector) error {
+	db := r.set.o.DB
+	var next []byte
+	for {
+		var probe bundle.Probe
+		err := db.View(func(tx *storage.ReadTx) (err error) {
+			probe, next, err = db.Store().NextProbe(tx, next, probeGroupsMax, settled)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		cmd := &database.RemoveMissing{}
+		if err := ask(conn, countedKind, censusReply{Probe: &probe}, censusKind, &cmd.Missing); err != nil {
+			return err
+		}
+		if len(cmd.Missing.Counters) > 0 {
+			if err := db.Do(ctx, cmd); err != nil {
+				return err
+			}
+		}
+		if next == nil {
+			return nil
+		}
+	}
+}

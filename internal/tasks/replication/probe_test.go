@@ -1,0 +1,127 @@
+package replication_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+)
+
+func (c *copyOf) increment(t *testing.T, id, name string, by int64) {
+	t.Helper()
+	ops := []counter.Op{{Act: counter.Increment, Name: name, Value: by}}
+	must(t, c.db.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: ops}))
+}
+
+// appendEntries appends one entry per second, from the second first up to but excluding end.
+func (c *copyOf) appendEntries(t *testing.T, id, name string, first, end int) {
+	t.Helper()
+	var entries []timeseries.Entry
+	for i := first; i < end; i++ {
+		entries = append(entries, timeseries.Entry{At: timeseries.Instant(i * 1000), Values: []float64{1 / float64(i+3)}})
+	}
+	change := bundle.SeriesChange{ID: id, Name: name, Appends: entries}
+	if timeseries.KindOf(name) == timeseries.Incremental {
+		change.Appends, change.Increments = nil, entries
+	}
+	must(t, c.db.Do(t.Context(), &database.ChangeSeries{In: change}))
+}
+
+// whileAway cuts node C off, runs change, has the others remove their tombstones, runs recreate and
+// reconnects node C. It returns the content on which all replicas agree.
+func (g *group) whileAway(change, recreate func()) string {
+	g.t.Helper()
+	a := g.copies[0]
+	a.put(g.t, "other", `{}`)
+	g.wantSame()
+	g.network.Cut("C")
+	must(g.t, a.db.Do(g.t.Context(), &database.Delete{ID: "other"}))
+	change()
+	time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
+	if g.forget() == 0 {
+		g.t.Fatal("no tombstones were removed")
+	}
+	recreate()
+	time.Sleep(time.Minute) //nolint:forbidigo // of the bubble
+	g.network.Heal("C")
+	return g.wantSame()
+}
+
+func wantContent(t *testing.T, got string, present, absent []string) {
+	t.Helper()
+	for _, text := range present {
+		if !strings.Contains(got, text) {
+			t.Errorf("%q is missing in\n%s", text, got)
+		}
+	}
+	for _, text := range absent {
+		if strings.Contains(got, text) {
+			t.Errorf("%q is still in\n%s", text, got)
+		}
+	}
+}
+
+func TestCensus_RecreatedDocumentHasNoOldExtensions(t *testing.T) {
+	// On node A, the new change vector looks like a successor of the old one. On node B it does not.
+	for creator := range 2 {
+		t.Run(fmt.Sprint("replica ", creator), func(t *testing.T) {
+			inBubble(t, 3, func(g *group) {
+				t, a := g.t, g.copies[0]
+				g.limit(0)
+				a.put(t, "carts/1", `{}`)
+				must(t, a.attach(t, "carts/1", "old.txt", "text"))
+				a.increment(t, "carts/1", "oldCounter", 5)
+				a.increment(t, "carts/1", "both", 5)
+				a.appendEntries(t, "carts/1", "oldSeries", 0, 3)
+				a.appendEntries(t, "carts/1", "both", 0, 3)
+				a.appendEntries(t, "carts/1", "INC:both", 0, 3)
+				g.wantSame()
+				g.copies[2].increment(t, "carts/1", "both", 100)
+				got := g.whileAway(func() {
+					must(t, a.db.Do(t.Context(), &database.Delete{ID: "carts/1"}))
+				}, func() {
+					n := g.copies[creator]
+					n.put(t, "carts/1", `{"new":true}`)
+					n.increment(t, "carts/1", "both", 1)
+					n.appendEntries(t, "carts/1", "both", 2, 4)
+					n.appendEntries(t, "carts/1", "INC:both", 2, 4)
+				})
+				wantContent(t, got, []string{`"new":true`, "counter both 1\n", "series both"}, []string{"old"})
+			})
+		})
+	}
+}
+
+func TestCensus_KeepsCountersThatWereNotDeleted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("writes hundreds of documents")
+	}
+	inBubble(t, 3, func(g *group) {
+		t, a, c := g.t, g.copies[0], g.copies[2]
+		g.limit(0)
+		for i := range 300 { // more than one probe
+			id := fmt.Sprint("pages/", i)
+			a.put(t, id, `{}`)
+			a.increment(t, id, "views", 1)
+		}
+		got := g.whileAway(func() {
+			for _, id := range []string{"pages/0", "pages/99"} { // the first and the last ID
+				must(t, a.db.Do(t.Context(), &database.Delete{ID: id}))
+			}
+			c.increment(t, "pages/1", "views", 10)
+			c.increment(t, "pages/99", "views", 20)
+		}, func() {
+			a.put(t, "pages/0", `{}`)
+			a.put(t, "pages/99", `{}`)
+		})
+		wantContent(t, got, []string{"counter views 11\n", "counter views 20\n"}, nil)
+		if n := strings.Count(got, "counter views 1\n"); n != 297 {
+			t.Errorf("got %d unchanged counters, want 297", n)
+		}
+	})
+}
