@@ -16,6 +16,7 @@ type Network struct {
 	ports   map[string]*port
 	cuts    map[[2]string]bool // directions, from one address to another; "" is any
 	dials   map[string]int
+	rates   map[[2]string]int // bytes per second, by direction
 	weather Weather
 	rand    *rand.Rand
 }
@@ -62,6 +63,17 @@ func (n *Network) SetWeather(w Weather, r *rand.Rand) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.weather, n.rand = w, r
+}
+
+// LimitLink limits each connection from one node to another to a number of bytes per second.
+// Connections do not share the rate, so heartbeats are not delayed. 0 removes the limit.
+func (n *Network) LimitLink(from, to string, bytesPerSecond int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.rates == nil {
+		n.rates = map[[2]string]int{}
+	}
+	n.rates[[2]string{from, to}] = bytesPerSecond
 }
 
 // Cut cuts the node at an address off: nothing reaches it, nothing of it reaches others, and nobody is told.

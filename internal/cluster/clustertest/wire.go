@@ -83,6 +83,9 @@ func (w *wire) judge(b []byte) (v verdict) {
 	if at.Before(w.written) {
 		at = w.written
 	}
+	if rate := n.rates[[2]string{w.own.address, w.other.address}]; rate > 0 {
+		at = at.Add(time.Duration(len(b)) * time.Second / time.Duration(rate))
+	}
 	w.written = at
 	whole := packet{at: at, bytes: bytes.Clone(b)}
 	if !w.fate.posts || n.rand == nil || bytes.HasPrefix(b, []byte("ROOKERY")) {
