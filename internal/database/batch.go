@@ -90,7 +90,7 @@ func (b *batch) runIn(tx *storage.WriteTx, p *pending) (guilty bool) {
 	before := tx.Changes()
 	p.tx = tx.ID()
 	noted := b.noteWrites()
-	if p.err = b.db.runCommand(tx, p.cmd); p.err != nil {
+	if p.err = b.db.runPending(tx, p); p.err != nil {
 		b.written = b.written[:noted]
 	}
 	return p.err != nil && (tx.Changes() != before || isPanic(p.err)) && !planted.Is(planted.KeepRefused)

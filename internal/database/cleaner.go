@@ -27,6 +27,8 @@ type cleaner struct {
 	again   bool // and shall look once more
 	closed  bool
 	idle    sync.Cond // signalled when the goroutine ends; uses mu
+
+	published map[*Uploads][]blob.Blob // complete uploads that other replicas may read; guarded by mu
 }
 
 func (c *cleaner) open(db *DB) {
@@ -150,6 +152,7 @@ func (c *cleaner) beginUpload(u *Uploads, n blob.Number) {
 // endUploads says that u writes no more.
 func (c *cleaner) endUploads(u *Uploads) {
 	c.mu.Lock()
+	delete(c.published, u)
 	for _, n := range u.numbers {
 		if c.uploads[n] == u {
 			delete(c.uploads, n)

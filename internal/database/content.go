@@ -21,6 +21,10 @@ type Content struct {
 
 // OpenContent returns a reader of a content, which must be closed. *blob.MissingError when there is no such content (any more).
 func (db *DB) OpenContent(h blob.Hash) (*Content, error) {
+	// Staged uploads come first: one that is attached meanwhile is a stored content before it ends.
+	if b, ok := db.cleaner.beginReadUpload(h); ok {
+		return &Content{db: db, view: db.View, blob: b, place: -1}, nil
+	}
 	for {
 		b, err := db.lookUpContent(h, db.View)
 		if err != nil {

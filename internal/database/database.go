@@ -139,6 +139,7 @@ type DB struct {
 	awaited   awaited
 	written   awaitedCollections
 	consumers consumers
+	replicas  atomic.Pointer[Replicas] // nil until SetReplicas
 
 	changes  changes.Hub
 	outbox   outbox

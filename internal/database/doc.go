@@ -10,6 +10,9 @@
 //
 // A caller with batch after batch has two on their way with Begin (begin.go). Batches that take long are kept with their cause (stalls.go).
 //
+// Requests and operations run inside WithWriteConcern or RunLoad (replicas.go), which see their
+// commands through the context, and wait for the other replicas before the caller acknowledges them.
+//
 // A command that is refused fails alone: if it had changed nothing yet the batch simply goes on; if it had, the
 // transaction is dropped and the others run again without it.
 //

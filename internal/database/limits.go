@@ -68,6 +68,9 @@ const (
 	pieceBytes = 4 * bundle.ChunkBytes
 	// heldBytesMax bounds what the uploads of one request keep in memory until their command runs; the others are written ahead.
 	heldBytesMax = 8 << 20
+	// stagedBytesMin is the size from which a content is staged. A smaller one delays later writes no
+	// longer than a full batch of replication does.
+	stagedBytesMin = 2 << 20
 	// cleanChunksMax bounds the chunks removed by one transaction, which the commands of others wait for.
 	cleanChunksMax = 64
 )

@@ -78,7 +78,7 @@ func (u *Uploads) Settle(ctx context.Context, contents []*bundle.Content) error 
 	if len(batch.Commands) == 0 {
 		return nil
 	}
-	if err := u.db.Do(ctx, &batch); err != nil {
+	if err := u.db.Do(u.db.untracked(ctx), &batch); err != nil {
 		return err
 	}
 	i := 0
@@ -97,7 +97,7 @@ func (u *Uploads) Settle(ctx context.Context, contents []*bundle.Content) error 
 // pieces are what an upload is read into.
 var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 
-// Read reads a content to its end. Errors are those of from as they are, and those of Do.
+// Read reads a content to its end, and stages it. Errors are those of from as they are, and those of Do.
 func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, error) {
 	piece, _ := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(piece)
@@ -110,7 +110,11 @@ func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, err
 		r.hash.Write(piece[:n])
 		r.content.Length += int64(n)
 		if ended {
-			return r.finish(ctx, piece[:n])
+			content, err := r.finish(ctx, piece[:n])
+			if err == nil {
+				err = u.Stage(ctx, &content)
+			}
+			return content, err
 		}
 		if err := r.writeAhead(ctx, piece[:n]); err != nil {
 			return bundle.Content{}, err
@@ -142,7 +146,8 @@ type upload struct {
 
 func (r *upload) writeAhead(ctx context.Context, piece []byte) error {
 	cmd := writeAhead{cleaner: &r.uploads.db.cleaner, uploads: r.uploads, content: r.content, piece: piece}
-	if err := r.uploads.db.Do(ctx, &cmd); err != nil {
+	db := r.uploads.db
+	if err := db.Do(db.untracked(ctx), &cmd); err != nil {
 		return err
 	}
 	r.content = cmd.out

@@ -27,7 +27,12 @@ type Command interface {
 // Commands of concurrent callers share one transaction and one journal write. When ctx ends before the command is taken
 // into a batch, it is withdrawn and ctx's error is returned; later the outcome is waited for. Errors are the command's
 // own, *BusyError, *ClosedError, and those of storage's commit.
+//
+// If ctx comes from WithWriteConcern or RunLoad, the command is recorded there.
 func (db *DB) Do(ctx context.Context, cmd Command) error {
+	if err := db.throttle(ctx); err != nil {
+		return err
+	}
 	if p, ok := plansAhead(cmd); ok {
 		return db.doPlanned(ctx, cmd, p)
 	}
@@ -42,11 +47,13 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	if err := db.checkGuard(cmd); err != nil {
 		return err
 	}
+	tracker := db.trackerOf(ctx)
 	p, ok := db.pendings.Get().(*pending)
 	if !ok {
 		p = &pending{wake: make(chan signal, 1)}
 	}
 	p.cmd, p.err, p.tx = cmd, nil, 0
+	p.tracked = tracker != nil
 	leads, err := db.queue.add(p)
 	if err == nil && !leads {
 		leads, err = db.queue.wait(ctx, p)
@@ -57,6 +64,9 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	}
 	if err == nil {
 		err = p.err
+	}
+	if err == nil && tracker != nil {
+		tracker.add(db.writesOf(p))
 	}
 	p.cmd = nil
 	db.pendings.Put(p)
@@ -101,6 +111,21 @@ func (db *DB) commitBatch() {
 	b.answer()
 	b.learn()
 	db.returnBatch(b)
+}
+
+// runPending runs the command of p, and records its etags if p is tracked.
+func (db *DB) runPending(tx *storage.WriteTx, p *pending) (err error) {
+	if !p.tracked {
+		return db.runCommand(tx, p.cmd)
+	}
+	if p.etagBefore, err = db.store.LastEtag(tx); err != nil {
+		return err
+	}
+	if err := db.runCommand(tx, p.cmd); err != nil {
+		return err
+	}
+	p.etagAfter, err = db.store.LastEtag(tx)
+	return err
 }
 
 // runCommand runs one command. A panic becomes the command's error, because the committer also stands for others: they

@@ -22,6 +22,10 @@ type pending struct {
 	err  error
 	tx   storage.TxID // that it ran in last
 	wake chan signal  // capacity 1: the sender never waits, and each turn sends once
+
+	// If tracked is set, the writer records the last etag before and after the command.
+	tracked               bool
+	etagBefore, etagAfter int64
 }
 
 // writeQueue holds the commands that wait for a batch and says who commits the next one.

@@ -14,6 +14,7 @@ func (s *Server) services() map[string]transport.Service {
 	return map[string]transport.Service{
 		replication.ChangesService: {Run: s.receiveChanges},
 		replication.ContentService: {Run: s.sendContent},
+		replication.StagingService: {Run: s.receiveStaging},
 		positionService:            {Run: s.sendPosition},
 		drainService:               {Run: s.sendDrainProgress},
 		workersService:             {Run: s.answerOfWorkers},
@@ -57,6 +58,21 @@ func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
+// receiveStaging fetches the content of an attachment that another replica is about to attach.
+func (s *Server) receiveStaging(ctx context.Context, conn *transport.Conn) {
+	wanted, err := replication.ReadWanted(conn)
+	if err != nil {
+		return
+	}
+	u, err := s.copyOf(ctx, wanted.Database, wanted.GroupID)
+	if err == nil {
+		err = u.links.ReceiveStaging(ctx, conn, wanted)
+	}
+	if err != nil && ctx.Err() == nil {
+		s.log.Debug("failed to stage an attachment", "db", wanted.Database, "node", conn.Peer.Tag, "err", err)
+	}
+}
+
 // copyOf returns the unit that has this node's copy of a database open.
 func (s *Server) copyOf(ctx context.Context, name, id string) (*unit, error) {
 	u, err := s.settled(ctx, name)
@@ -74,6 +90,7 @@ func (s *Server) copyOf(ctx context.Context, name, id string) (*unit, error) {
 
 // link replicates the open database with the nodes that a record names.
 func (u *unit) link(s *Server, record *state.Database) {
+	u.links.SetQuorum(quorumOf(s.config, record, s.NodeTag()))
 	u.links.SetLinks(externalLinks(record))
 	var leaving []string
 	for _, l := range record.Topology.Leaving {

@@ -195,9 +195,13 @@ func (s *Server) StartDocumentsRestore(ctx context.Context, q DocumentsRequest) 
 	if err != nil {
 		return 0, err
 	}
-	id, err := s.operations.Start(operation.Spec{Kind: "DocumentsRestore", Description: d.into.Name()}, func(ctx context.Context, report func(any)) (any, error) {
+	id, err := s.operations.Start(operation.Spec{Kind: "DocumentsRestore", Description: d.into.Name()}, func(ctx context.Context, report func(any)) (result any, err error) {
 		defer d.close()
-		return s.restoreDocuments(ctx, d, report)
+		err = d.into.RunLoad(ctx, func(ctx context.Context) (err error) {
+			result, err = s.restoreDocuments(ctx, d, report)
+			return err
+		})
+		return result, err
 	})
 	if err != nil {
 		d.close()

@@ -47,6 +47,9 @@ func (s *Server) Transact(
 		return result, nil, &state.InvalidCommandError{Field: "raft-request-id", Why: "was used for a request of another kind before"}
 	}
 	db, err := s.DatabaseAt(ctx, cmd.Name, result.Index)
+	if err == nil {
+		err = db.TrackCommitted(ctx) // another goroutine may have written the documents
+	}
 	if err != nil {
 		err = &TransactionWaitsError{Name: cmd.Name, Index: result.Index, Cause: err}
 	}

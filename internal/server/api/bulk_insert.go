@@ -51,7 +51,7 @@ func (h *handler) bulkInsert(r *request) (*bulkInsert, error) {
 	}
 	spec := r.operationSpec("BulkInsert", "Bulk insert into "+r.operationScope())
 	// The context of the request ends as soon as its connection does, but what came until then is to be stored: the reader sees that end, too.
-	_, err = operations.Run(context.WithoutCancel(r.http.Context()), id, spec, b.run)
+	_, err = operations.Run(context.WithoutCancel(r.http.Context()), id, spec, asLoad(r.db, b.run))
 	return b, err
 }
 

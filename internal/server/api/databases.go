@@ -394,7 +394,7 @@ func (h *handler) setDatabaseLock(r *request) error {
 	return nil
 }
 
-// putSettings replaces the settings of a database; they take effect when it is opened the next time.
+// putSettings replaces the settings of a database; they take effect when it is opened the next time, except for the write concern, which does at once.
 func (h *handler) putSettings(r *request) error {
 	settings, err := r.recordBody()
 	if err != nil {

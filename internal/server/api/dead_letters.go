@@ -82,6 +82,9 @@ func (r *request) changeDeadLetters(find func(*request) (deadletter.List, error)
 		return err
 	}
 	count, err := change(list, selection)
+	if err == nil {
+		err = r.db.TrackCommitted(r.http.Context()) // an earlier attempt may have left nothing to change
+	}
 	if err != nil {
 		return err
 	}

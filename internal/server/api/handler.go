@@ -235,7 +235,7 @@ func (h *handler) dispatch(r *request) error {
 			return err
 		}
 	}
-	return rt.handle(h, r)
+	return h.handleWithWriteConcern(r, rt)
 }
 
 // awaitRaftIndex makes the node catch up to what the client has seen, when it says so, and returns that index.

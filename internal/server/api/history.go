@@ -105,7 +105,7 @@ func (h *handler) postEnforceRevisions(r *request) error {
 
 // startOnDatabase begins an operation of the request's database, and answers with its id.
 func (h *handler) startOnDatabase(r *request, kind, description string, work operation.Work) error {
-	id, err := h.server.Operations().Start(r.operationSpec(kind, description), work)
+	id, err := h.server.Operations().Start(r.operationSpec(kind, description), asLoad(r.db, work))
 	if err != nil {
 		return err
 	}
@@ -137,6 +137,9 @@ func (h *handler) deleteRevisions(r *request) error {
 		return err
 	}
 	n, err := history.Delete(r.http.Context(), r.db, ids, states)
+	if err == nil {
+		err = r.db.TrackCommitted(r.http.Context()) // an earlier attempt may have left nothing to delete
+	}
 	if err != nil {
 		return err
 	}

@@ -2,10 +2,13 @@ package api
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"io"
 	"mime"
 	"mime/multipart"
+
+	"github.com/rookerydb/rookery/internal/database"
 )
 
 // replayBufferBytes are read from a recording at once.
@@ -47,7 +50,11 @@ func (h *handler) postReplay(r *request) error {
 	if err != nil {
 		return err
 	}
-	done, err := r.db.Replay(r.http.Context(), bufio.NewReaderSize(content, replayBufferBytes))
+	var done database.Replayed
+	err = r.db.RunLoad(r.http.Context(), func(ctx context.Context) (err error) {
+		done, err = r.db.Replay(ctx, bufio.NewReaderSize(content, replayBufferBytes))
+		return err
+	})
 	if err != nil {
 		return err
 	}

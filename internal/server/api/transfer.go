@@ -114,6 +114,9 @@ func (h *handler) postImport(r *request) error {
 		defer interrupt(ctx, http.NewResponseController(r.w).SetReadDeadline, silenceMax)()
 		return transfer.Import(ctx, r.db, h.executor.InCluster(r.db), file, o, report)
 	}
+	if !o.DryRun {
+		work = asLoad(r.db, work)
+	}
 	var result any
 	if o.DryRun && !r.params.has("operationId") { // previews are many, and would crowd out the operations that changed something
 		result, err = work(r.http.Context(), func(transfer.Report) {})

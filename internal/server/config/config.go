@@ -37,6 +37,7 @@ type Config struct {
 	Outgoing             outgoing.Policy
 	Memory               Memory
 	Cluster              Cluster
+	Consistency          Consistency
 	Patching             Patching
 	Logs                 Logs
 

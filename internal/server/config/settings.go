@@ -8,7 +8,7 @@ import (
 
 // settings is the table: every setting this server knows. Start reading here. Those that act come first.
 func settings() []Setting {
-	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(), observerSettings(), logSettings(),
+	return slices.Concat(serverSettings(), storageSettings(), memorySettings(), patchingSettings(), clusterSettings(), observerSettings(), consistencySettings(), logSettings(),
 		encryptionSettings(), securitySettings(), certificateSettings(), apiKeySettings(), productionSettings(), auditSettings(), backupSettings(), etlSettings(), licenceSettings(), acceptedSettings())
 }
 

@@ -2,49 +2,91 @@ package replication
 
 import (
 	"context"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-// Await returns when n other copies have all that one copy has written up to a position, durably. Only those count whose tag counts accepts, at the moment at which one of them confirms. The error is that of ctx; have says how many they
-// were then.
-func (s *Set) Await(ctx context.Context, at changevector.Entry, n int, counts func(tag string) bool) (have int, err error) {
-	for {
-		s.mu.Lock()
-		if s.confirmed == nil {
-			s.confirmed = make(chan struct{})
-		}
-		next := s.confirmed
-		have = 0
-		for tag, l := range s.links {
-			if l.has(at) && counts(tag) {
-				have++
-			}
-		}
+// Await returns when n other replicas durably have all that one replica has written up to a
+// position. A replica counts only if counts accepts its tag at that moment. The error is that of
+// ctx, and have is the number of replicas that had confirmed by then.
+func (s *Set) Await(
+	ctx context.Context, at changevector.Entry, n int, counts func(tag string) bool,
+) (have int, err error) {
+	err = s.awaitConfirmation(ctx, func() bool {
+		have = s.countHoldersLocked(at, counts)
+		return have >= n
+	})
+	return have, err
+}
+
+// awaitConfirmation returns when done reports true. It calls done with s.mu held, at once and after
+// each confirmation. The wait is listed in s.waits, so that pacing does not prolong it.
+func (s *Set) awaitConfirmation(ctx context.Context, done func() bool) error {
+	since := s.o.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.waits == nil {
+		s.waits = map[*time.Time]struct{}{}
+	}
+	s.waits[&since] = struct{}{}
+	defer delete(s.waits, &since)
+	for !done() {
+		next := s.nextConfirmationLocked()
 		s.mu.Unlock()
-		if have >= n {
-			return have, nil
-		}
+		var err error
 		select {
 		case <-next:
 		case <-ctx.Done():
-			return have, ctx.Err()
+			err = ctx.Err()
 		case <-s.ctx.Done():
-			return have, s.ctx.Err()
+			err = s.ctx.Err()
+		}
+		s.mu.Lock()
+		if err != nil {
+			return err
 		}
 	}
+	return nil
 }
 
-// has tells whether the other side has confirmed a position, or is where it was written.
+// nextConfirmationLocked returns a channel that is closed when a link confirms or fails.
+func (s *Set) nextConfirmationLocked() <-chan struct{} {
+	if s.confirmed == nil {
+		s.confirmed = make(chan struct{})
+	}
+	return s.confirmed
+}
+
+// countHoldersLocked returns how many of the replicas that counts accepts have a position.
+func (s *Set) countHoldersLocked(at changevector.Entry, counts func(tag string) bool) (n int) {
+	for tag, l := range s.links {
+		if l.has(at) && counts(tag) {
+			n++
+		}
+	}
+	return n
+}
+
+// has reports whether the other replica has confirmed a position, or has written it itself.
 func (l *link) has(at changevector.Entry) bool {
+	tag, id := l.set.o.DB.Store().Owner()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if at.Tag == tag && at.DatabaseID == id && l.drained >= at.Etag {
+		return true // the etags after the last local write belong to changes of other replicas
+	}
 	return changevector.SameReplica(l.member.Replica, at.DatabaseID) || l.known.Includes(at)
 }
 
-// confirm notes what the other side knows, and tells those who wait for it.
+// confirm records what the other replica has, and wakes the callers that wait for it.
 func (l *link) confirm(theirs changevector.Vector) {
 	tag, id := l.set.o.DB.Store().Owner()
-	l.note(func(s *LinkState) { s.Durable, l.known = max(s.Durable, theirs.Etag(tag, id)), theirs })
+	now := l.set.o.Now()
+	l.note(func(s *LinkState) {
+		s.Durable, l.known = max(s.Durable, theirs.Etag(tag, id)), theirs
+		l.flow.ackedAt = now
+		l.flow.stalled = false
+	})
 	l.set.ringConfirmed()
 }

@@ -83,6 +83,11 @@ func (s *Set) behindLocked(etag int64) Behind {
 	return behind
 }
 
+// isRelaying reports whether a link passes on the changes of other replicas within relayLagMax.
+func (b *backlog) isRelaying(l *LinkState, now time.Time) bool {
+	return l.Connected && !l.Standby && !l.Feeding && b.after(l.Relayed, now).For < relayLagMax
+}
+
 func compareMark(m mark, etag int64) int { return int(min(1, max(-1, m.etag-etag))) }
 
 // Measure notes how far the database is: States compares the other copies with that. Call it each second or so.
@@ -110,7 +115,7 @@ func (s *Set) Measure() error {
 			continue
 		}
 		l.mu.Lock()
-		confirmed = min(confirmed, l.state.Confirmed)
+		confirmed = min(confirmed, l.state.Confirmed, l.state.Relayed)
 		l.mu.Unlock()
 	}
 	s.backlog.forget(confirmed)

@@ -10,6 +10,10 @@
 // A replica whose files may have been rolled back starts an epoch before it writes (epoch.go, fork.go,
 // external_rollback.go; docs/adr/0106).
 //
+// Writes can wait for a majority of the replicas (quorum.go). Loads slow down before that majority
+// lags (throttle.go), and large attachments are copied before they are attached (staging.go).
+// Set.mu is taken before link.mu.
+//
 // Databases outside the group are met in sessions (Set.Exchange, external_session.go) with a half that sends (external_export.go, external_reader.go) and one that receives (external_import.go). How far each
 // destination is, all replicas know (outside.go), and hold tombstones for it (keeper.go). docs/adr/0101 says why so, docs/format/external-replication.md has the messages.
 //

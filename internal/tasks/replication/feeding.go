@@ -16,7 +16,7 @@ import (
 // mentor is a mentor's step: at its pace, it sends a batch, or asks which of the next documents an earlier mentor has sent.
 func (s *session) mentor(ctx context.Context) error {
 	pacer, r := s.set.o.Pacer, &s.reader
-	paced := s.mentoring.Mentor != "" && pacer.wait(ctx)
+	paced := s.mentoring.Mentor != "" && s.set.pace(ctx, s.member.Tag)
 	if err := errors.Join(ctx.Err(), s.followMentoring()); err != nil { // the pause may have been long
 		return err
 	}

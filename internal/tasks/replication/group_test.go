@@ -149,6 +149,11 @@ func (g *group) start(c *copyOf) {
 					replication.Refuse(conn, set.Receive(ctx, conn, o))
 				}
 			}},
+			replication.StagingService: {Run: func(ctx context.Context, conn *transport.Conn) {
+				if w, err := replication.ReadWanted(conn); err == nil {
+					_ = set.ReceiveStaging(ctx, conn, w)
+				}
+			}},
 			replication.ContentService: {Run: func(_ context.Context, conn *transport.Conn) {
 				if w, err := replication.ReadWanted(conn); err == nil {
 					_ = set.SendContent(conn, c.contents.Load(), w)

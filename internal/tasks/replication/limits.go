@@ -17,6 +17,9 @@ const (
 	probeGroupsMax = 256
 	// relayDelay is how long a change of another copy is held back: mostly that copy has sent it itself by then.
 	relayDelay = time.Second
+	// relayLagMax is the lag up to which a link counts as passing such changes on. They wait up to
+	// twice relayDelay on a healthy link.
+	relayLagMax = 4 * relayDelay
 	// retryFirst and retryLast bound the pause before a link is tried again; it doubles in between.
 	retryFirst = 100 * time.Millisecond
 	retryLast  = 5 * time.Second
@@ -53,6 +56,26 @@ const (
 	pausePerWork = 150
 	pauseMin     = 10 * time.Millisecond
 	pauseMax     = 500 * time.Millisecond
+	// pacedWaitMax is how long a write may wait for other replicas before catch-ups go at full speed.
+	pacedWaitMax = time.Second
+
+	// loadLagTarget is how far a load may run ahead of the majority, in the time that the majority
+	// needs to catch up. It covers a round trip between regions.
+	loadLagTarget = 500 * time.Millisecond
+	// catchUpFactor is how many changes a majority that lags must receive for each one that is written.
+	catchUpFactor = 2
+	// loadIdleTimeout is the pause after which a batch begins a new load, and does not wait.
+	loadIdleTimeout = 5 * time.Second
+	// loadStallTimeout is how long a load waits for a link that acknowledges nothing. It is the time
+	// that a full batch takes at 70 kB/s.
+	loadStallTimeout = 30 * time.Second
+
+	// stagingStallTimeout is how long an upload waits for staging while no piece is sent.
+	stagingStallTimeout = 15 * time.Second
+	// stagedLifetime is how long a staged content waits for its document, and stagedMax is how many
+	// may wait in one database. Each takes a goroutine and its size on the disk.
+	stagedLifetime = 10 * time.Minute
+	stagedMax      = 1024
 )
 
 // Between groups.

@@ -30,6 +30,7 @@ type link struct {
 	state   LinkState
 	known   changevector.Vector // what the other side has confirmed last
 	drained int64               // see drain
+	flow    linkFlow
 }
 
 // LinkState says how a link is.
@@ -43,6 +44,8 @@ type LinkState struct {
 	Confirmed int64     // up to this etag the other side needs nothing any more
 	Durable   int64     // up to this etag it has all that was written here, durably
 	Whole     int64     // up to this etag it has all changes, also those of other copies
+	Relayed   int64     // up to this etag it needs no change of other replicas from this one
+	Relays    bool      // it gets the changes of other replicas from this one without much delay
 	Behind    Behind
 	HeldBack  int64 // tombstones that stay for it while it is not connected
 	Overdue   bool  // it is away for so long that none stay any more
@@ -266,7 +269,7 @@ func (s *session) run(ctx context.Context) error {
 		if !ok {
 			if s.underway == 0 { // what it has passed over the other side has, too
 				s.durable = min(s.reader.at.Own, s.reader.at.Relayed)
-				s.note(func(st *LinkState) { st.Confirmed, st.Whole = s.reader.at.Own, s.reader.whole })
+				s.note(func(st *LinkState) { st.Confirmed, st.Relayed, st.Whole = s.reader.at.Own, s.durable, s.reader.whole })
 				s.drain(s.reader.at.Own)
 			}
 			if err := s.idle(ctx); err != nil {
@@ -363,9 +366,9 @@ func (s *session) take(a ack) error {
 	if a.Hold {
 		s.reader.heldUntil = s.set.o.Now().Add(relayDelay)
 	}
-	s.confirm(known)
 	s.durable = min(a.To.Own, a.To.Relayed)
-	s.note(func(st *LinkState) { st.Confirmed = a.To.Own })
+	s.note(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.durable })
+	s.confirm(known) // last, because it wakes the loads that wait for Confirmed
 	return nil
 }
 

@@ -24,17 +24,16 @@ func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
 	return &Pacer{now: now, requests: requests, sampled: now(), count: requests()}
 }
 
-// wait returns when the next step is due or ctx has ended, and tells whether the step should be small.
-func (p *Pacer) wait(ctx context.Context) (paced bool) {
-	if p == nil {
-		return false
-	}
-	for {
-		pause, busy := p.reserve()
+// pace returns when the next step of feeding the replica on a node is due or ctx has ended, and
+// reports whether the step should be small. A replica that writes depend on is never paced.
+func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
+	for s.o.Pacer != nil && !s.isNeeded(tag) {
+		pause, busy := s.o.Pacer.reserve()
 		if pause <= 0 || !rest(ctx, min(pause, loadWindow)) {
 			return busy
 		}
 	}
+	return false
 }
 
 // reserve takes the next step, or says how long that has to wait.

@@ -225,7 +225,7 @@ func (r *receiver) fetch(ctx context.Context, uploads *database.Uploads, items [
 			if here {
 				continue
 			}
-			c, ok, err := r.fetchOne(ctx, uploads, a.Hash)
+			c, ok, err := r.claimOrFetch(ctx, uploads, a.Hash)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -304,8 +304,9 @@ func (s *Set) SendContent(clear *transport.Conn, db *database.DB, w Wanted) erro
 	}
 	defer content.Close()
 	err = sendPieces(content, conn.Send, func(n int) {
+		s.staging.piecesSent.Add(1)
 		if n == contentPieceBytes && s.isFeeding(clear.Peer.Tag) {
-			s.o.Pacer.wait(s.ctx)
+			s.pace(s.ctx, clear.Peer.Tag)
 		}
 	})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -54,6 +55,8 @@ type Set struct {
 	turn    mentorTurn
 	outside outside
 	epochs  *epochGuard
+	staging staging
+	quorum  atomic.Pointer[Quorum] // never nil
 	o       Options
 	ctx     context.Context //nolint:containedctx // of the links, which Close ends
 	end     context.CancelFunc
@@ -77,6 +80,8 @@ type Set struct {
 
 	confirmed chan struct{} // closed when another copy has more; nil while nobody waits for that
 	backlog   backlog
+	throttle  throttle
+	waits     map[*time.Time]struct{} // since when each write has waited for other replicas
 }
 
 // New returns a set without members.
@@ -86,6 +91,8 @@ func New(o Options) *Set {
 	s.ctx, s.end = context.WithCancel(context.Background())
 	s.outside.set, s.outside.wake = s, make(chan struct{}, 1)
 	s.epochs = newEpochGuard(s)
+	s.quorum.Store(&Quorum{})
+	o.DB.SetReplicas(s)
 	_ = o.DB.View(func(tx *storage.ReadTx) error { // what cannot be read here shows with the first batch
 		known, err := o.DB.Store().Known(tx)
 		s.outside.hasReceived = known.HasCrossed()
@@ -234,6 +241,7 @@ func (s *Set) States() []LinkState {
 		if len(s.backlog.marks) > 0 {
 			state.Behind = s.behindLocked(state.Confirmed)
 			state.Behind.For = min(state.Behind.For, s.o.Now().Sub(state.Since))
+			state.Relays = s.backlog.isRelaying(&state, s.o.Now())
 		}
 		list = append(list, state)
 	}

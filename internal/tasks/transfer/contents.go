@@ -81,6 +81,9 @@ func (m *importer) endContent(ctx context.Context, foreignHash bool) error {
 	c := &m.contents
 	content, err := c.open.Finish(ctx)
 	c.open = nil
+	if err == nil {
+		err = m.uploads.Stage(ctx, &content)
+	}
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,160 @@
+package database
+
+import (
+	"context"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+)
+
+// Replicas is what a database needs from the other replicas of its group. Package replication
+// implements it. The methods may be called concurrently.
+type Replicas interface {
+	// RequiresMajority reports whether the write concern of the database is Majority.
+	RequiresMajority() bool
+	// AwaitMajority returns nil when a majority of the replicas has the writes durably.
+	AwaitMajority(ctx context.Context, w Writes) error
+	// Throttle delays the next batch of a load while the majority lags. The error is that of ctx.
+	Throttle(ctx context.Context) error
+	// Stage copies an uploaded content to the other replicas before a command attaches it. It is
+	// best effort, and the error is that of ctx.
+	Stage(ctx context.Context, h blob.Hash) error
+}
+
+// SetReplicas connects the database to its group. Until then it behaves as a single replica.
+func (db *DB) SetReplicas(r Replicas) { db.replicas.Store(&r) }
+
+// RequiresMajority reports whether the write concern of the database is Majority.
+func (db *DB) RequiresMajority() bool {
+	r := db.replicas.Load()
+	return r != nil && (*r).RequiresMajority()
+}
+
+// Writes describes the commands that one request or operation has committed.
+type Writes struct {
+	// Etag is the last etag of this replica when the last command had run.
+	Etag int64
+	// HasNoOp is set if a command succeeded without changing anything, as a delete of a deleted
+	// document does. Its result may then rest on a write of another replica.
+	HasNoOp bool
+	// Replayed has the positions of earlier attempts whose receipts answered a retried write.
+	Replayed changevector.Vector
+}
+
+// WithWriteConcern calls work and then, if the write concern is Majority, waits until a majority
+// has every command that work has committed through Do with the context that it was given. It does
+// not wait if work fails or has committed nothing.
+func (db *DB) WithWriteConcern(ctx context.Context, work func(context.Context) error) error {
+	return db.runTracked(ctx, &writeTracker{replicaID: db.id}, work)
+}
+
+// RunLoad is WithWriteConcern for work that writes batch after batch, such as an import. Whatever
+// the write concern, each of its commands first waits while the majority lags.
+//
+// A load that finds nothing to do counts as a command that changed nothing: it may be the repeat of
+// a delete by query whose first attempt still lacks a majority.
+func (db *DB) RunLoad(ctx context.Context, work func(context.Context) error) error {
+	t := &writeTracker{replicaID: db.id, isLoad: true}
+	return db.runTracked(ctx, t, func(ctx context.Context) error {
+		if err := work(ctx); err != nil {
+			return err
+		}
+		if _, ok := t.result(); ok || !db.RequiresMajority() {
+			return nil
+		}
+		t.add(Writes{HasNoOp: true})
+		return db.TrackCommitted(ctx)
+	})
+}
+
+func (db *DB) runTracked(ctx context.Context, t *writeTracker, work func(context.Context) error) error {
+	if err := work(context.WithValue(ctx, trackerKey{}, t)); err != nil {
+		return err
+	}
+	writes, ok := t.result()
+	if !ok || !db.RequiresMajority() {
+		return nil
+	}
+	return (*db.replicas.Load()).AwaitMajority(ctx, writes)
+}
+
+// TrackCommitted makes the enclosing WithWriteConcern wait for everything that the database has
+// committed so far. It is for a caller whose write may have been applied by another goroutine.
+func (db *DB) TrackCommitted(ctx context.Context) error {
+	t := db.trackerOf(ctx)
+	if t == nil {
+		return nil
+	}
+	last, err := db.lastEtag()
+	if err == nil {
+		t.add(Writes{Etag: last})
+	}
+	return err
+}
+
+// trackerKey is the context key of a *writeTracker.
+type trackerKey struct{}
+
+// writeTracker collects the writes of one request or operation. It travels in the context, so that
+// no code between the request and Do can write without being tracked.
+type writeTracker struct {
+	replicaID string
+	isLoad    bool
+
+	mu        sync.Mutex // guards the fields below
+	writes    Writes
+	hasWrites bool
+}
+
+// trackerOf returns the tracker that ctx has for this database, or nil.
+func (db *DB) trackerOf(ctx context.Context) *writeTracker {
+	if t, ok := ctx.Value(trackerKey{}).(*writeTracker); ok && t.replicaID == db.id {
+		return t
+	}
+	return nil
+}
+
+func (t *writeTracker) add(w Writes) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.hasWrites = true
+	t.writes.Etag = max(t.writes.Etag, w.Etag)
+	t.writes.HasNoOp = t.writes.HasNoOp || w.HasNoOp
+	if w.Replayed != nil {
+		t.writes.Replayed = changevector.Merge(t.writes.Replayed, w.Replayed)
+	}
+}
+
+func (t *writeTracker) result() (w Writes, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.writes, t.hasWrites
+}
+
+// throttle delays a command of a load while the majority lags.
+func (db *DB) throttle(ctx context.Context) error {
+	t, r := db.trackerOf(ctx), db.replicas.Load()
+	if t == nil || !t.isLoad || r == nil {
+		return nil
+	}
+	return (*r).Throttle(ctx)
+}
+
+// writesOf describes a committed command whose etags were recorded.
+func (db *DB) writesOf(p *pending) Writes {
+	w := Writes{Etag: p.etagAfter, HasNoOp: p.etagAfter == p.etagBefore}
+	if b, ok := p.cmd.(*Batch); ok && b.Once != nil && b.Once.Replayed {
+		w.Replayed = changevector.Vector{db.PositionOf(b)}
+	}
+	return w
+}
+
+// untracked returns a context whose commands are neither tracked nor throttled. It is for commands
+// that replication does not carry, such as the pieces of an upload.
+func (db *DB) untracked(ctx context.Context) context.Context {
+	if db.trackerOf(ctx) == nil {
+		return ctx
+	}
+	return context.WithValue(ctx, trackerKey{}, nil)
+}

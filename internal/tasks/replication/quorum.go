@@ -1,0 +1,148 @@
+package replication
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Quorum says which replicas make a majority together with this one, and whether writes wait for
+// it. The zero value is the quorum of a single replica.
+type Quorum struct {
+	Tags   []string // the other nodes whose replicas count
+	Needed int      // how many of them must have a write
+
+	Required bool          // the write concern is Majority
+	Timeout  time.Duration // how long a write waits if Required is set
+}
+
+func (q *Quorum) counts(tag string) bool { return slices.Contains(q.Tags, tag) }
+
+// SetQuorum replaces the quorum. Writes that are waiting already use the new replicas.
+func (s *Set) SetQuorum(q Quorum) {
+	s.quorum.Store(&q)
+	s.ringConfirmed()
+}
+
+// RequiresMajority reports whether the write concern is Majority.
+func (s *Set) RequiresMajority() bool { return s.quorum.Load().Required }
+
+// AwaitMajority returns nil when a majority of the replicas has the writes durably. Every error is
+// an *UnconfirmedError, also if ctx ends or the database closes: the writes are committed here, so
+// the error must not make a client send them to another node.
+func (s *Set) AwaitMajority(ctx context.Context, w database.Writes) error {
+	q := s.quorum.Load()
+	ctx, cancel := context.WithTimeout(ctx, q.Timeout)
+	defer cancel()
+	began := s.o.Now()
+	have := 0
+	positions, err := s.positionsOf(ctx, w)
+	if err == nil {
+		err = s.awaitConfirmation(ctx, func() bool {
+			q = s.quorum.Load()
+			have = len(q.Tags)
+			for _, at := range positions {
+				have = min(have, s.countHoldersLocked(at, q.counts))
+			}
+			return have >= q.Needed
+		})
+	}
+	if err != nil {
+		return &UnconfirmedError{Have: have + 1, Majority: q.Needed + 1, Waited: s.o.Now().Sub(began)}
+	}
+	return nil
+}
+
+// positionsOf returns the positions that a majority must reach before the writes are acknowledged.
+//
+// A command that changed nothing may have found its work done by a write of another replica, which
+// may itself still lack a majority. It therefore also waits for all that this replica has received
+// from the current replicas. In a group of up to three, this replica and the author are a majority.
+func (s *Set) positionsOf(ctx context.Context, w database.Writes) ([]changevector.Entry, error) {
+	db := s.o.DB
+	tag, id := db.Store().Owner()
+	positions := []changevector.Entry{{Tag: tag, Etag: w.Etag, DatabaseID: id}}
+	if !w.HasNoOp || s.quorum.Load().Needed == 0 {
+		return positions, nil
+	}
+	if err := db.AwaitKnown(ctx, w.Replayed); err != nil {
+		return nil, err
+	}
+	var known changevector.Vector
+	err := db.View(func(tx *storage.ReadTx) (err error) {
+		known, err = db.Store().Known(tx)
+		return err
+	})
+	others := s.replicas()[1:]
+	for _, at := range known {
+		isAuthor := func(id string) bool { return changevector.SameReplica(id, at.DatabaseID) }
+		if slices.ContainsFunc(others, isAuthor) {
+			positions = append(positions, at)
+		}
+	}
+	return append(positions, w.Replayed...), err
+}
+
+// isNeeded reports whether writes depend on the catch-up of the replica on a node: the replicas
+// that are up to date make no majority without it, or a write has waited for replicas too long.
+func (s *Set) isNeeded(tag string) bool {
+	q := s.quorum.Load()
+	if !q.counts(tag) {
+		return false
+	}
+	now := s.o.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for since := range s.waits {
+		if now.Sub(*since) >= pacedWaitMax {
+			return true
+		}
+	}
+	return len(s.currentLinksLocked(q)) < q.Needed
+}
+
+// currentLinksLocked returns the links to the replicas of the quorum that receive new writes at
+// once, in the order of q.Tags.
+func (s *Set) currentLinksLocked(q *Quorum) (links []*link) {
+	for _, tag := range q.Tags {
+		l := s.links[tag]
+		if l == nil {
+			continue
+		}
+		l.mu.Lock()
+		if l.isActiveLocked() && !l.state.Feeding {
+			links = append(links, l)
+		}
+		l.mu.Unlock()
+	}
+	return links
+}
+
+// isActiveLocked reports whether the link is sending changes and gets acknowledgements.
+func (l *link) isActiveLocked() bool {
+	return l.state.Connected && !l.state.Standby && !l.leaves && !l.flow.stalled
+}
+
+// UnconfirmedError reports a write that this replica has committed and that no majority has
+// confirmed. The write survives unless the replicas that have it are lost.
+type UnconfirmedError struct {
+	Have, Majority int // numbers of replicas, including this one
+	Waited         time.Duration
+}
+
+// Kind returns fault.Timeout, which clients do not retry on another node.
+func (e *UnconfirmedError) Kind() fault.Kind { return fault.Timeout }
+
+func (e *UnconfirmedError) Error() string {
+	// Programs look for "could not verify that".
+	return fmt.Sprintf("the outcome of the write is unknown: could not verify that a majority of the replicas has it "+
+		"(%d of the required %d after %v). It is stored on this node and replicates when the others can be reached, "+
+		"but is lost if this node is lost first: check the data before you repeat the write",
+		e.Have, e.Majority, e.Waited.Round(time.Millisecond))
+}

@@ -1,0 +1,82 @@
+package replication_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+// requireMajority gives every replica the write concern Majority.
+func (g *group) requireMajority() {
+	for _, c := range g.copies {
+		q := replication.Quorum{Needed: len(g.copies) / 2, Required: true, Timeout: 5 * time.Second}
+		for _, other := range g.copies {
+			if other != c {
+				q.Tags = append(q.Tags, other.tag)
+			}
+		}
+		c.set.SetQuorum(q)
+	}
+}
+
+// A delete that finds its work done by another replica waits until that work has a majority.
+func TestAwaitMajority_NoOpWaitsForTheWriteThatItRestsOn(t *testing.T) {
+	inBubble(t, 5, func(g *group) {
+		t, a, b := g.t, g.copies[0], g.copies[1]
+		remove := func(c *copyOf) error {
+			return c.db.WithWriteConcern(t.Context(), func(ctx context.Context) error {
+				return c.db.Do(ctx, &database.Delete{ID: "docs/1"})
+			})
+		}
+		g.requireMajority()
+		a.put(t, "docs/1", `{}`)
+		g.wantSame()
+		for _, tag := range []string{"C", "D", "E"} {
+			g.network.Cut(tag)
+		}
+		for _, c := range []*copyOf{a, b} {
+			got, ok := errors.AsType[*replication.UnconfirmedError](remove(c))
+			if !ok || got.Have != 2 || got.Majority != 3 {
+				t.Errorf("node %s: got %v, want that 2 of 3 replicas have the delete", c.tag, got)
+			}
+		}
+		g.network.Heal("C")
+		<-time.After(20 * time.Second)
+		must(t, remove(b))
+	})
+}
+
+func TestMentor_DoesNotPaceAReplicaThatWritesDependOn(t *testing.T) {
+	f := func(name string, wantPaced bool, prepare func(g *group)) {
+		t.Run(name, func(t *testing.T) {
+			inBubble(t, 3, func(g *group) {
+				c := g.copies[2]
+				g.filling("B")
+				g.requireMajority()
+				prepare(g)
+				g.network.Heal("C")
+				g.serveUntil(func() bool { return c.set.Traffic().Changes > 0 })
+				if got := c.set.Traffic().Changes; got < 2*backlogEach != wantPaced {
+					g.t.Errorf("the mentor has sent %d of %d changes at once", got, 2*backlogEach)
+				}
+			})
+		})
+	}
+	f("the members are a majority", true, func(*group) {})
+	f("the other member is gone", false, func(g *group) {
+		g.network.CutLink("A", "")
+		g.network.CutLink("B", "A")
+		<-time.After(10 * time.Second)
+	})
+	f("a write waits for all replicas", false, func(g *group) {
+		b := g.copies[1]
+		at := changevector.Entry{Tag: b.tag, Etag: backlogEach, DatabaseID: b.db.ID()}
+		go func() { _, _ = b.set.Await(g.t.Context(), at, 2, func(string) bool { return true }) }()
+		<-time.After(2 * time.Second)
+	})
+}

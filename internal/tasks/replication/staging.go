@@ -1,0 +1,245 @@
+package replication
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/blob"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// A replica applies changes in order, and a document only with the contents of its attachments. If
+// a large content were fetched when its document arrives, all later writes would wait behind it.
+// So it is staged: the other replicas fetch it after the upload and before the command that
+// attaches it gets its etag. Only the upload waits. Staging is an optimization: a replica that
+// lacks a content when the document arrives fetches it then.
+
+// StagingService asks a replica to fetch a content that is not attached yet. The request is a
+// Wanted, which ReadWanted reads.
+const StagingService = "replicate/staging"
+
+var errNotStaged = errors.New("the content was not staged")
+
+// staging holds the contents that other replicas have announced and that no batch has claimed.
+type staging struct {
+	piecesSent atomic.Int64 // by SendContent; it shows that transfers make progress
+
+	mu       sync.Mutex // guards contents
+	contents map[blob.Hash]*stagedContent
+}
+
+// stagedContent is one content that is being fetched, or is stored and waits for its document. The
+// goroutine that removes it from staging.contents closes its uploads.
+type stagedContent struct {
+	source  string        // the tag of the node that it comes from
+	fetched chan struct{} // closed when content is set, or after a failed fetch was removed
+	claimed chan struct{} // closed when a batch has taken it
+	uploads *database.Uploads
+	content bundle.Content
+}
+
+// Stage asks the replicas that are up to date to fetch an uploaded content. It returns when a
+// majority has it, when no more replicas can get it, or when no transfer has moved for
+// stagingStallTimeout. The others continue to fetch. The error is that of ctx.
+func (s *Set) Stage(ctx context.Context, h blob.Hash) error {
+	q := s.quorum.Load()
+	s.mu.Lock()
+	links := s.currentLinksLocked(q)
+	s.mu.Unlock()
+
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	asking, cancel := context.WithCancel(ctx)
+	defer cancel()
+	results := make(chan error, len(links))
+	for _, l := range links {
+		requests.Go(func() { results <- s.requestStaging(asking, l.member.Tag, h) })
+	}
+
+	stall := time.NewTicker(stagingStallTimeout)
+	defer stall.Stop()
+	sent := s.staging.piecesSent.Load()
+	for missing, pending := q.Needed, len(links); missing > 0 && pending > 0; {
+		select {
+		case err := <-results:
+			pending--
+			if err == nil {
+				missing--
+			}
+		case <-stall.C:
+			before := sent
+			if sent = s.staging.piecesSent.Load(); sent == before {
+				return nil
+			}
+		case <-s.ctx.Done():
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// requestStaging returns nil when the replica on a node has stored a content. An older build
+// refuses the service.
+func (s *Set) requestStaging(ctx context.Context, tag string, h blob.Hash) error {
+	conn, err := s.o.Dial(ctx, tag, StagingService)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	text, err := json.Marshal(Wanted{Database: s.o.DB.Name(), GroupID: s.o.DB.GroupID(), Hash: s.nameOf(h)})
+	if err != nil {
+		return err
+	}
+	if err := conn.Send(openKind, text); err != nil {
+		return err
+	}
+	kind, _, err := conn.Receive()
+	if err == nil && kind != ackKind {
+		return errNotStaged
+	}
+	return err
+}
+
+// ReceiveStaging serves a request of StagingService. It fetches the content, confirms that, and
+// keeps the content until a batch claims it, stagedLifetime has passed or ctx ends.
+func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, w Wanted) error {
+	h, ok := s.hashOf(w.Hash)
+	if !ok {
+		return &bundle.ItemError{Why: "no hash, or one that was sealed with another key"}
+	}
+	var stored bool
+	err := s.o.DB.View(func(tx *storage.ReadTx) (err error) {
+		stored, err = s.o.DB.Store().HasContent(tx, h)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if stored {
+		return conn.Send(ackKind, nil)
+	}
+	c := &stagedContent{
+		source:  conn.Peer.Tag,
+		fetched: make(chan struct{}),
+		claimed: make(chan struct{}),
+		uploads: s.o.DB.NewUploads(),
+	}
+	if !s.staging.add(h, c) {
+		return errNotStaged
+	}
+	if err := s.fetchStaged(ctx, w, h, c); err != nil {
+		s.staging.discard(h, c)
+		close(c.fetched)
+		return err
+	}
+	close(c.fetched)
+	defer s.staging.discard(h, c)
+	_ = conn.Send(ackKind, nil) // the source stops listening once it has a majority
+	_ = conn.Close()
+	expiry := time.NewTimer(stagedLifetime)
+	defer expiry.Stop()
+	select {
+	case <-c.claimed:
+	case <-expiry.C:
+	case <-ctx.Done():
+	case <-s.ctx.Done():
+	}
+	return nil
+}
+
+// fetchStaged fetches a content from its source and writes all of it to the disk.
+func (s *Set) fetchStaged(ctx context.Context, w Wanted, h blob.Hash, c *stagedContent) error {
+	r := &receiver{set: s, source: Open{Database: w.Database, GroupID: w.GroupID, Tag: c.source}}
+	content, ok, err := r.fetchOne(ctx, c.uploads, h)
+	if err != nil {
+		return err
+	}
+	if !ok {
+		return errNotStaged
+	}
+	c.content = content
+	return c.uploads.Settle(ctx, []*bundle.Content{&c.content})
+}
+
+// add reports false if the content is being staged already, or too many are.
+func (st *staging) add(h blob.Hash, c *stagedContent) bool {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	if st.contents[h] != nil || len(st.contents) >= stagedMax {
+		return false
+	}
+	if st.contents == nil {
+		st.contents = map[blob.Hash]*stagedContent{}
+	}
+	st.contents[h] = c
+	return true
+}
+
+// remove reports whether c was still listed, in which case the caller now owns its uploads.
+func (st *staging) remove(h blob.Hash, c *stagedContent) bool {
+	st.mu.Lock()
+	defer st.mu.Unlock()
+	if st.contents[h] != c {
+		return false
+	}
+	delete(st.contents, h)
+	return true
+}
+
+// discard releases c unless a batch has claimed it.
+func (st *staging) discard(h blob.Hash, c *stagedContent) {
+	if st.remove(h, c) {
+		c.uploads.Close()
+	}
+}
+
+// claim moves a staged content into the uploads of a batch from source; ok is false if there is
+// none. It waits for a transfer that is still running only if that comes from the same node, since
+// the link to another node may be much slower.
+func (st *staging) claim(
+	ctx context.Context, source string, h blob.Hash, into *database.Uploads,
+) (content bundle.Content, ok bool) {
+	st.mu.Lock()
+	c := st.contents[h]
+	st.mu.Unlock()
+	if c == nil {
+		return content, false
+	}
+	if c.source == source {
+		select {
+		case <-c.fetched:
+		case <-ctx.Done():
+		}
+	}
+	select {
+	case <-c.fetched:
+	default:
+		return content, false
+	}
+	if !st.remove(h, c) {
+		return content, false
+	}
+	into.Adopt(c.uploads)
+	close(c.claimed)
+	return c.content, true
+}
+
+// claimOrFetch returns a content that is staged here, or else fetches it as fetchOne does.
+func (r *receiver) claimOrFetch(
+	ctx context.Context, uploads *database.Uploads, h blob.Hash,
+) (c bundle.Content, ok bool, err error) {
+	if c, ok := r.set.staging.claim(ctx, r.source.Tag, h, uploads); ok {
+		return c, true, nil
+	}
+	return r.fetchOne(ctx, uploads, h)
+}

@@ -1,0 +1,64 @@
+package replication_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// looseContents returns how many contents of a replica are uploads or garbage.
+func (c *copyOf) looseContents(t *testing.T) (n int64) {
+	t.Helper()
+	must(t, c.db.View(func(tx *storage.ReadTx) error {
+		n = int64(c.db.Store().Blobs().Stats(tx).Loose)
+		return nil
+	}))
+	return n
+}
+
+func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		t, a := g.t, g.copies[0]
+		g.requireMajority()
+		a.put(t, "docs/1", `{}`)
+		g.wantSame()
+		g.network.LimitLink("A", "B", 1<<20)
+		g.network.LimitLink("A", "C", 256<<10)
+		began := time.Now()
+		must(t, a.attach(t, "docs/1", "large", strings.Repeat("x", 2<<20+1)))
+		if took := time.Since(began); took < 2*time.Second || took > 3*time.Second {
+			t.Errorf("the upload took %v, want the time of the faster link", took)
+		}
+		a.put(t, "docs/2", `{}`)
+		if _, err := g.await(a, "docs/2", 1, 100*time.Millisecond); err != nil {
+			t.Errorf("the next write is held back: %v", err)
+		}
+		g.wantSame()
+		<-time.After(11 * time.Minute)
+		for _, c := range g.copies {
+			if n := c.looseContents(t); n != 0 {
+				t.Errorf("node %s keeps %d loose contents", c.tag, n)
+			}
+		}
+	})
+}
+
+func TestStage_ReleasesAContentThatIsNeverAttached(t *testing.T) {
+	inBubble(t, 2, func(g *group) {
+		t, a, b := g.t, g.copies[0], g.copies[1]
+		g.requireMajority()
+		g.wantSame()
+		if a.attach(t, "missing", "large", strings.Repeat("x", 2<<20)) == nil {
+			t.Fatal("a missing document got an attachment")
+		}
+		if n := b.looseContents(t); n != 1 {
+			t.Errorf("%d contents are staged, want 1", n)
+		}
+		<-time.After(11 * time.Minute)
+		if n := a.looseContents(t) + b.looseContents(t); n != 0 {
+			t.Errorf("%d contents are left", n)
+		}
+	})
+}

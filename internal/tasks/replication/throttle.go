@@ -1,0 +1,151 @@
+package replication
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// A load writes faster than a slow link can carry. Left alone, it puts every later write behind its
+// backlog, and the observer moves the replicas that lag to rehab.
+//
+// A replica confirms writes only when it has reached the end of the source's feed, because a row
+// that changes again moves to that end. The throttle must therefore let the majority catch up
+// completely again and again. It admits the next batch of a load if one of two conditions holds:
+//
+//   - The majority is about to confirm: it lacks no more than it has recently confirmed in
+//     loadLagTarget. This keeps a fast link busy.
+//   - Since the last admission, the majority has received catchUpFactor times as many changes as
+//     were written. The backlog then shrinks, and a load still moves during a long catch-up.
+//
+// Only active links count, so a node that is cut off takes loads at full speed.
+
+// throttle is the state that all loads of a database share. It is guarded by Set.mu.
+type throttle struct {
+	admittedAt   time.Time
+	admittedEtag int64      // the last etag of the database at the last admission
+	history      []progress // when the majority's etag grew, oldest first
+}
+
+// progress is the etag that the majority had confirmed at one time.
+type progress struct {
+	at   time.Time
+	etag int64
+}
+
+// linkFlow is the throttle's state of one link. It is guarded by link.mu.
+type linkFlow struct {
+	ackedAt  time.Time
+	stalled  bool  // a load has waited loadStallTimeout for an acknowledgement
+	admitted int64 // LinkState.Confirmed at the last admission
+}
+
+// Throttle returns when a load may write its next batch. The error is that of ctx.
+func (s *Set) Throttle(ctx context.Context) error {
+	if s.quorum.Load().Needed == 0 {
+		return nil
+	}
+	last, err := lastEtagOf(s.o.DB)
+	if err != nil {
+		return nil // the write fails with the same error
+	}
+	arrived := s.o.Now()
+	next := s.tryAdmit(last, arrived)
+	if next == nil {
+		return nil
+	}
+	stall := time.NewTicker(loadStallTimeout)
+	defer stall.Stop()
+	for ; next != nil; next = s.tryAdmit(last, arrived) {
+		select {
+		case <-next:
+		case <-stall.C:
+			s.markStalled(last)
+		case <-s.ctx.Done():
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// tryAdmit admits a batch that arrived when last was the last etag, and returns nil. If the batch
+// has to wait, it returns a channel that is closed when it is worth trying again.
+func (s *Set) tryAdmit(last int64, arrived time.Time) <-chan struct{} {
+	now := s.o.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := &s.throttle
+	if confirmed, received, ok := s.majorityProgressLocked(); ok {
+		isClose := last-confirmed <= t.window(now, confirmed)
+		written := last - t.admittedEtag // meaningless if an epoch has made the etags skip
+		isGaining := received >= catchUpFactor*written
+		isFirst := arrived.Sub(t.admittedAt) > loadIdleTimeout || written >= epochGapMin
+		if !isClose && !isGaining && !isFirst {
+			return s.nextConfirmationLocked()
+		}
+	}
+	t.admittedAt = now
+	t.admittedEtag = max(t.admittedEtag, last)
+	for _, l := range s.links {
+		l.note(func(st *LinkState) { l.flow.admitted = st.Confirmed })
+	}
+	return nil
+}
+
+// majorityProgressLocked returns the etag that the majority has confirmed, and how many changes it
+// has received since the last admission. If too few links are active for a majority, all of them
+// count. ok is false if none is.
+func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
+	q := s.quorum.Load()
+	var etags, counts []int64
+	for tag, l := range s.links {
+		l.mu.Lock()
+		if q.counts(tag) && l.isActiveLocked() {
+			etags = append(etags, max(l.state.Durable, l.drained))
+			counts = append(counts, l.state.Confirmed-l.flow.admitted)
+		}
+		l.mu.Unlock()
+	}
+	needed := min(q.Needed, len(etags))
+	if needed == 0 {
+		return 0, 0, false
+	}
+	slices.Sort(etags)
+	slices.Sort(counts)
+	return etags[len(etags)-needed], counts[len(counts)-needed], true
+}
+
+// window records the majority's etag, and returns how many changes the majority confirms in
+// loadLagTarget at its recent rate. That is 0 at the start of a load.
+func (t *throttle) window(now time.Time, confirmed int64) int64 {
+	if len(t.history) > 0 && confirmed-t.history[0].etag >= epochGapMin {
+		t.history = nil // the etags that an epoch skips are no progress
+	}
+	if n := len(t.history); n == 0 || confirmed > t.history[n-1].etag {
+		t.history = append(t.history, progress{at: now, etag: confirmed})
+	}
+	for len(t.history) > 1 && now.Sub(t.history[1].at) >= loadLagTarget {
+		t.history = t.history[1:]
+	}
+	base := t.history[0]
+	elapsed := max(now.Sub(base.at), loadLagTarget)
+	return int64(float64(max(0, confirmed-base.etag)) * float64(loadLagTarget) / float64(elapsed))
+}
+
+// markStalled stops counting the links that lack changes up to an etag and have not acknowledged
+// anything for loadStallTimeout, as when the other node's disk is full. They count again after
+// their next acknowledgement.
+func (s *Set) markStalled(last int64) {
+	now := s.o.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, l := range s.links {
+		l.note(func(st *LinkState) {
+			if max(st.Durable, l.drained) < last && now.Sub(l.flow.ackedAt) >= loadStallTimeout {
+				l.flow.stalled = true
+			}
+		})
+	}
+}

@@ -1,0 +1,282 @@
+package failover_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+)
+
+const (
+	unknownOutcome = "the outcome of the write is unknown"
+	majority       = `{"Consistency.WriteConcern":"Majority","Consistency.WriteTimeoutInSec":"2"}`
+	inDatabase     = "/databases/{db}"
+)
+
+// send sends a request such as "PUT /path" with pairs of header names and values. If the response
+// has started an operation, send waits for it and returns its final state as the body.
+func (c *nodes) send(host, request, body string, header ...string) (status int, response string) {
+	method, path, _ := strings.Cut(request, " ")
+	r := httptest.NewRequestWithContext(c.t.Context(), method, "http://"+host+path, strings.NewReader(body))
+	for pair := range slices.Chunk(header, 2) {
+		r.Header.Set(pair[0], pair[1])
+	}
+	w := httptest.NewRecorder()
+	c.handlers[host].ServeHTTP(w, r)
+	var started struct{ OperationID int64 }
+	if json.Unmarshal(w.Body.Bytes(), &started) != nil || started.OperationID == 0 {
+		return w.Code, w.Body.String()
+	}
+	scope := ""
+	if parts := strings.Split(path, "/"); parts[1] == "databases" {
+		scope = "/databases/" + parts[2]
+	}
+	for ; ; <-time.After(100 * time.Millisecond) {
+		state := c.ask(host, "GET", fmt.Sprint(scope, "/operations/state?id=", started.OperationID), "")
+		switch {
+		case strings.HasPrefix(state, `{"Status":"Completed"`):
+			return http.StatusOK, state
+		case !strings.HasPrefix(state, `{"Status":"InProgress"`):
+			return http.StatusInternalServerError, state
+		}
+	}
+}
+
+func (c *nodes) wantAcknowledged(host, request, body string, header ...string) {
+	c.t.Helper()
+	if status, response := c.send(host, request, body, header...); status >= 300 {
+		c.t.Errorf("%s on %s: %d %s, want success", request, host, status, response)
+	}
+}
+
+// wantUnknown also checks the status: clients would send the write to the next node after a 503.
+func (c *nodes) wantUnknown(host, request, body string, header ...string) {
+	c.t.Helper()
+	status, response := c.send(host, request, body, header...)
+	isTimeout := status == http.StatusInternalServerError && strings.Contains(response, "RavenTimeoutException")
+	if !isTimeout || !strings.Contains(response, unknownOutcome) {
+		c.t.Errorf("%s on %s: %d %.300s, want a timeout with an unknown outcome", request, host, status, response)
+	}
+}
+
+// writeSample is a request that writes to a database. {db} is the name of the database, {vector}
+// the change vector of a revision of items/1, and {recording} a recording of transactions.
+type writeSample struct{ route, query, body string }
+
+const (
+	item    = `{"N":1,"@metadata":{"@collection":"Items"}}`
+	putItem = `{"Id":"items/2","Type":"PUT","Document":` + item + `}`
+)
+
+func writeSamples() []writeSample {
+	return []writeSample{
+		{"PUT /docs", "?id=items/2", item},
+		{"PATCH /docs", "?id=items/1", `{"Patch":{"Script":"this.N++"}}`},
+		{"DELETE /docs", "?id=items/2", ""},
+		{"DELETE /docs", "?id=items/2", ""}, // a repeat changes nothing, and must still wait
+		{"POST /bulk_docs", "", `{"Commands":[` + putItem + `]}`},
+		{"POST /bulk_docs", "?numberOfReplicasToWaitFor=0", `{"Commands":[` + putItem + `]}`},
+		{"POST /bulk_docs", "", `{"TransactionMode":"ClusterWide","Commands":[{"Id":"wide","Type":"PUT","Document":{}}]}`},
+		{"POST /bulk_insert", "", `[` + putItem + `]`},
+		{"PUT /attachments", "?id=items/1&name=note", "text"},
+		{"DELETE /attachments", "?id=items/1&name=note", ""},
+		{"POST /counters", "", `{"Documents":[{"DocumentId":"items/1","Operations":[{"Type":"Increment","CounterName":"c","Delta":1}]}]}`},
+		{"POST /timeseries", "?docId=items/1", `{"Name":"s","Appends":[{"Timestamp":"2024-01-02T03:04:05Z","Values":[1]}]}`},
+		{"GET /hilo/next", "?tag=items", ""},
+		{"POST /smuggler/import", "?format=lines", `{"@metadata":{"@id":"items/3","@collection":"Items"}}`},
+		{"POST /transactions/replay", "", "{recording}"},
+		{"PATCH /queries", "", `{"Query":{"Query":"from Items update { this.N++ }"}}`},
+		{"POST /revisions/revert/docs", "", `{"IdToChangeVector":{"items/1":"{vector}"}}`},
+		{"POST /revisions/revert", "", `{"Time":"2000-01-01T00:00:01Z"}`},
+		{"POST /admin/revisions/config/enforce", "", `{}`},
+		{"DELETE /admin/revisions", "", `{"DocumentIds":["items/1"]}`},
+		{"POST /admin/restore/documents", "", `{"BackupLocation":"/backups/{db}","Into":"{db}","Ids":["items/1"]}`},
+		{"DELETE /queries", "", `{"Query":"from Items"}`},
+		{"DELETE /queries", "", `{"Query":"from Items"}`}, // likewise
+		{"POST /subscriptions/dead-letters/retry", "?name=all", `{"All":true}`},
+		{"POST /subscriptions/dead-letters/discard", "?name=all", `{"All":true}`},
+		{"POST /studio/sample-data", "?operateOnTypes=Documents", ""},
+	}
+}
+
+// path returns the route's path in the route table.
+func (s writeSample) path() (method, path string) {
+	method, path, _ = strings.Cut(s.route, " ")
+	if path == "/admin/restore/documents" {
+		return method, path
+	}
+	return method, inDatabase + path
+}
+
+// routesWithoutSample lists the routes of a database that need more than read access and have no
+// writeSample, by the reason for that.
+func routesWithoutSample() map[string]string {
+	return map[string]string{
+		"they share changeDeadLetters with the samples for subscriptions": `
+			POST /admin/etl/dead-letters/retry, POST /admin/etl/dead-letters/discard,
+			POST /admin/queue-sink/dead-letters/retry, POST /admin/queue-sink/dead-letters/discard`,
+		"they write only on a single server": `PUT /hilo/return`,
+		"they write to the Raft log": `
+			PUT /cmpxchg, DELETE /cmpxchg, POST /identity/next, POST /identity/seed,
+			POST /admin/restore/resume-tasks, POST /admin/tasks/pause, POST /admin/tasks/resume,
+			POST /admin/tasks/restart, POST /admin/tasks/assign, POST /admin/tasks/state, DELETE /admin/tasks,
+			PUT /admin/connection-strings, DELETE /admin/connection-strings, POST /admin/periodic-backup,
+			POST /admin/tasks/external-replication, PUT /admin/tasks/pull-replication/hub,
+			PUT /admin/tasks/pull-replication/hub/access, DELETE /admin/tasks/pull-replication/hub/access,
+			POST /admin/tasks/sink-pull-replication, PUT /admin/etl, RESET /admin/etl, PUT /admin/queue-sink,
+			PUT /subscriptions, POST /subscriptions/update, DELETE /subscriptions, POST /subscriptions/stream,
+			POST /subscriptions/next, POST /subscriptions/ack, POST /admin/definitions,
+			PUT /admin/configuration/settings, PUT /admin/configuration/client,
+			PUT /indexes, PUT /admin/indexes, DELETE /indexes, POST /indexes/set-lock, POST /indexes/set-priority,
+			POST /admin/indexes/disable, POST /admin/indexes/enable,
+			PUT /admin/analyzers, DELETE /admin/analyzers, PUT /admin/sorters, DELETE /admin/sorters,
+			POST /admin/revisions/config, POST /admin/revisions/conflicts/config, POST /admin/expiration/config,
+			POST /admin/refresh/config, POST /admin/documents-compression/config, POST /timeseries/names/config,
+			POST /admin/timeseries/config, PUT /admin/timeseries/policy, DELETE /admin/timeseries/policy`,
+		"they change no replicated data": `
+			POST /operations/kill, POST /debug/queries/kill, PATCH /queries/test,
+			POST /admin/connection-strings/test, POST /admin/backups/test, POST /admin/backups/drill,
+			POST /admin/backups/verify, POST /admin/backup/database, POST /admin/backup,
+			POST /admin/pull-replication/generate-certificate, POST /subscriptions/drop, POST /subscriptions/try,
+			POST /subscriptions/extend, POST /admin/etl/test, POST /admin/etl/check, POST /admin/queue-sink/test,
+			RESET /indexes, POST /admin/indexes/stop, POST /admin/indexes/start, DELETE /indexes/errors,
+			POST /admin/transactions/start-recording, POST /admin/transactions/stop-recording`,
+	}
+}
+
+// serverRoutePrefixes covers the routes outside a database that write no documents.
+const serverRoutePrefixes = `/admin/cluster/ /admin/certificates /admin/join-tokens /admin/api-keys /admin/secret
+	/admin/databases /admin/logs/ /admin/operations/ /admin/configuration/server-wide/ /admin/backup /admin/analyzers
+	/admin/sorters /admin/compact /admin/console /admin/replication/conflicts/solver /admin/restore/points
+	/admin/restore/database /login /studio-session`
+
+// A new route that may write fails this test until it has a sample, or a reason to have none.
+func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}}
+		c.start("a")
+		var table struct {
+			Routes []struct{ Method, Path, Needs string }
+		}
+		must(t, json.Unmarshal([]byte(c.ask("a", "GET", "/debug/routes", "")), &table))
+		unseen := map[string]bool{}
+		for _, s := range writeSamples() {
+			method, path := s.path()
+			unseen[method+" "+path] = true
+		}
+		for _, list := range routesWithoutSample() {
+			for route := range strings.SplitSeq(list, ",") {
+				unseen[strings.Replace(strings.TrimSpace(route), " ", " "+inDatabase, 1)] = true
+			}
+		}
+		for _, r := range table.Routes {
+			route := r.Method + " " + r.Path
+			reads := r.Needs == "database read" || r.Method == "GET" && r.Needs != "database write"
+			ofServer := slices.ContainsFunc(strings.Fields(serverRoutePrefixes), func(prefix string) bool {
+				return strings.HasPrefix(r.Path, prefix)
+			})
+			if !reads && !ofServer && !unseen[route] {
+				t.Errorf("%s may write: add it to writeSamples, or to routesWithoutSample", route)
+			}
+			delete(unseen, route)
+		}
+		for route := range unseen {
+			t.Errorf("%s is listed, but is not a route", route)
+		}
+	})
+}
+
+// preparePair creates a database on A and B with all that writeSamples need, and an empty one.
+func (c *nodes) preparePair(name string) *strings.Replacer {
+	c.t.Helper()
+	for _, name := range []string{name, name + "-empty"} {
+		record := fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]},"Settings":%s}`, name, majority)
+		c.ask("a", "PUT", "/admin/databases?name="+name, record)
+	}
+	db := "/databases/" + name
+	c.ask("a", "POST", db+"/admin/revisions/config", `{"Default":{}}`)
+	c.ask("a", "PUT", db+"/subscriptions", `{"Name":"all","Query":"from Items"}`)
+	c.ask("a", "POST", db+"/admin/transactions/start-recording", `{"File":"r"}`)
+	var put struct{ ChangeVector string }
+	must(c.t, json.Unmarshal([]byte(c.ask("a", "PUT", db+"/docs?id=items/1", item)), &put))
+	c.ask("a", "POST", db+"/admin/transactions/stop-recording", "")
+	recording, err := vfs.ReadFile(c.machines["a"].disk, "data/Databases/"+name+"/recordings/r")
+	must(c.t, err)
+	c.wantAcknowledged("a", "POST "+db+"/admin/backup", `{"BackupType":"Snapshot","LocalSettings":{"FolderPath":"/backups/`+name+`"}}`)
+	return strings.NewReplacer("{db}", name, "{vector}", put.ChangeVector, "{recording}", string(recording))
+}
+
+func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it loads the sample data twice")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		f := func(fill *strings.Replacer, want func(host, request, body string, header ...string)) {
+			for _, s := range writeSamples() {
+				method, path := s.path()
+				path = strings.Replace(path, "{db}/studio", "{db}-empty/studio", 1)
+				want("a", method+" "+fill.Replace(path)+s.query, fill.Replace(s.body))
+			}
+		}
+		healthy, broken := c.preparePair("healthy"), c.preparePair("broken")
+		f(healthy, c.wantAcknowledged)
+		c.isolate("b") // A and C are still a majority of the cluster
+		f(broken, c.wantUnknown)
+
+		// Requests that write no documents need no other replica.
+		c.wantAcknowledged("a", "GET /databases/broken/stats", "")
+		c.wantAcknowledged("a", "PUT /databases/broken/cmpxchg?key=k&index=0", `{"Object":1}`)
+		c.wantAcknowledged("a", "PATCH /databases/broken/docs?id=wide&test=true", `{"Patch":{"Script":"this.N++"}}`)
+		c.wantAcknowledged("a", "POST /databases/broken/smuggler/import?format=lines&dryRun=true", item)
+		c.wantAcknowledged("a", "PUT /databases/broken/admin/configuration/settings", `{}`)
+		c.wantAcknowledged("a", "PUT /databases/broken/docs?id=local", item)
+	})
+}
+
+func TestWriteConcern_CountsRehabsAndReceipts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		const save, batch = "POST /databases/shop/bulk_docs", `{"Commands":[` + putItem + `]}`
+		c.ask("a", "PUT", "/databases/shop/admin/configuration/settings", majority)
+		c.links.Cut("c")
+		c.groupAfter(70*time.Second, "AB ~C")
+		c.wantAcknowledged("a", save, batch, "Rookery-Write-Id", "w/1")
+		c.wantIn("b", "/databases/shop/docs?id=items/2", `"N":1`)
+
+		c.links.Cut("b")
+		c.wantUnknown("a", save, batch, "Rookery-Write-Id", "w/2")
+		c.wantUnknown("a", save, batch, "Rookery-Write-Id", "w/2") // the receipt is no better
+
+		c.links.Heal("c") // the rehab completes the majority
+		<-time.After(20 * time.Second)
+		c.wantAcknowledged("a", save, batch, "Rookery-Write-Id", "w/2")
+		c.wantAcknowledged("c", save, batch, "Rookery-Write-Id", "w/2")
+	})
+}
+
+func TestWriteConcern_DatabaseOverridesTheNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &nodes{t: t, handlers: map[string]http.Handler{}, machines: map[string]*machine{}}
+		c.settings = []string{"--Consistency.WriteConcern=majority"}
+		c.start("a")
+		c.ask("a", "PUT", "/admin/databases?name=shop", `{"DatabaseName":"shop"}`)
+		db, err := c.machines["a"].Database(t.Context(), "shop")
+		must(t, err)
+		if !db.RequiresMajority() {
+			t.Error("the database ignores the setting of the node")
+		}
+		c.wantAcknowledged("a", "PUT /databases/shop/docs?id=a", item) // one replica is its own majority
+		c.ask("a", "PUT", "/databases/shop/admin/configuration/settings", `{"Consistency.WriteConcern":"Local"}`)
+		if db.RequiresMajority() {
+			t.Error("the database ignores its own setting")
+		}
+	})
+}
