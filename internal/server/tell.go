@@ -188,6 +188,7 @@ func (l *looker) read(u *unit, r *peers.Record) (d seen, err error) {
 	r.Load.PendingWrites += u.db.WritesQueued()
 	for _, s := range u.links.States() {
 		link := peers.Link{To: s.Tag, IsDown: !s.Connected, Items: s.Behind.Items, Bytes: s.Behind.Bytes, Lag: s.Behind.For}
+		link.Relays = s.Relays
 		if s.Err != nil {
 			link.Error = s.Err.Error()
 		}

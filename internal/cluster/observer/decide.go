@@ -202,15 +202,13 @@ func (g *group) lag(tag string) (from string, lacks int64) {
 	var cutFrom string
 	var cutLacks int64
 	for _, other := range g.t.Members {
-		replica, _ := g.Nodes[other].replica(g.d.Name)
-		i := slices.IndexFunc(replica.Links, func(l peers.Link) bool { return l.To == tag })
-		if i < 0 || !g.isWell(other) {
+		l, ok := g.link(other, tag)
+		if !ok {
 			continue
 		}
-		l := replica.Links[i]
 		reached = reached || !l.IsDown
 		switch {
-		case l.Items <= g.o.DistanceMax || l.Lag < max(g.o.Stabilization, reportAgeMin):
+		case !g.isBehind(l) || g.hasDetour(other, tag):
 		case !l.IsDown:
 			return other, l.Items
 		case l.Items > cutLacks:
@@ -221,6 +219,34 @@ func (g *group) lag(tag string) (from string, lacks int64) {
 		return "", 0
 	}
 	return cutFrom, cutLacks
+}
+
+// link returns what a healthy replica reports of its link to another one.
+func (g *group) link(from, to string) (l peers.Link, ok bool) {
+	replica, _ := g.Nodes[from].replica(g.d.Name)
+	i := slices.IndexFunc(replica.Links, func(l peers.Link) bool { return l.To == to })
+	if i < 0 || !g.isWell(from) {
+		return l, false
+	}
+	return replica.Links[i], true
+}
+
+// isBehind reports whether a link lacks too many changes for too long.
+func (g *group) isBehind(l peers.Link) bool {
+	return l.Items > g.o.DistanceMax && l.Lag >= max(g.o.Stabilization, reportAgeMin)
+}
+
+// hasDetour reports whether the changes of one member reach another one in time through a third.
+// The backlog of a slow link between the two then says nothing about what the receiver lacks.
+func (g *group) hasDetour(from, to string) bool {
+	return slices.ContainsFunc(g.t.Members, func(via string) bool {
+		first, ok := g.link(from, via)
+		if !ok || first.IsDown || g.isBehind(first) {
+			return false
+		}
+		second, ok := g.link(via, to)
+		return ok && second.Relays
+	})
 }
 
 // spoken rounds a time as people would.

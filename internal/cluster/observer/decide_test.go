@@ -165,6 +165,8 @@ func (w *world) play(script string) {
 				l.Items, l.Lag = 10_001, 5*time.Second
 			}
 			w.nodes[arg[:1]].links = append(w.nodes[arg[:1]].links, l)
+		case "relays":
+			w.nodes[arg[:1]].links = append(w.nodes[arg[:1]].links, peers.Link{To: arg[1:], Relays: true})
 		case "drain":
 			w.apply(state.SetDraining{Tag: arg, Draining: true})
 		case "add":
@@ -213,6 +215,9 @@ func TestDecide(t *testing.T) {
 	f("a promotable is not", "ABC", "C", "add A; stop C; 2m C +A")
 	f("a member lags", "ABC", "ABC", "lags AC; reaches BC; 1s AB ~C")
 	f("a member gets changes by a detour", "ABC", "ABC", "cut AC; reaches BC; 1m ABC")
+	f("a detour avoids a slow link", "ABC", "ABC", "lags AC; reaches AB; relays BC; 1m ABC")
+	f("a slow link between followers", "ABC", "ABC", "lags BC; lags CB; reaches BA; reaches CA; relays AB; relays AC; 1m ABC")
+	f("a detour that lags is none", "ABC", "ABC", "lags AC; lags AB; relays BC; 1s AB ~C")
 	f("two members are cut off from each other", "ABC", "AB", "cut AB; cut BA; 1m A ~B")
 	f("a flapping node stays away", "ABC", "BC", "fix BC; "+strings.Repeat("stop B; 1s BC; start B; 3s BC; ", 15)+"stop B; 1s C ~B")
 	f("a new leader waits, and keeps counting", "ABC", "CB", "stop B; 59s CB; elect; 4s CB; 2s C ~B")

@@ -77,6 +77,7 @@ type Link struct {
 	Bytes  int64         `json:",omitempty"` // their size, about
 	Lag    time.Duration `json:",omitempty"` // how long it has lacked the oldest of them
 	Error  string        `json:",omitempty"` // why it does not go on
+	Relays bool          `json:",omitempty"` // it also passes on the changes of other replicas in time
 }
 
 // recordFormat is raised when older nodes would misunderstand a record, not when it only says more.

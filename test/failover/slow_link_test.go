@@ -1,0 +1,163 @@
+package failover_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+const (
+	saveOnMajority = "POST /databases/shop/bulk_docs?numberOfReplicasToWaitFor=majority&waitForReplicasTimeout=00:01:00"
+	loadCount      = 45_000
+)
+
+// limit slows the link between two nodes in both directions.
+func (c *nodes) limit(a, b string, bytesPerSecond int) {
+	c.links.LimitLink(a, b, bytesPerSecond)
+	c.links.LimitLink(b, a, bytesPerSecond)
+}
+
+// timeMajorityWrite returns how long one write on A waits for a majority.
+func (c *nodes) timeMajorityWrite() time.Duration {
+	c.t.Helper()
+	began := time.Now()
+	c.wantAcknowledged("a", saveOnMajority, `{"Commands":[`+putItem+`]}`)
+	return time.Since(began)
+}
+
+// during sends a request to A, and makes majority writes until some time after its response. It
+// returns the longest of them, and each state of the group that it has seen.
+func (c *nodes) during(request, body string) (longest time.Duration, groups string) {
+	c.t.Helper()
+	began := time.Now()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		c.wantAcknowledged("a", request, body)
+		c.t.Logf("%s took %v", request, time.Since(began))
+		<-time.After(15 * time.Second)
+	}()
+	for {
+		longest = max(longest, c.timeMajorityWrite())
+		if group := "[" + c.group() + "]"; !strings.HasSuffix(groups, group) {
+			groups += group
+		}
+		select {
+		case <-done:
+			c.t.Logf("the longest majority write took %v, and the group was %s", longest, groups)
+			return longest, groups
+		case <-time.After(250 * time.Millisecond):
+		}
+	}
+}
+
+func documents(count int, format, separator string) string {
+	list := make([]string, count)
+	for i := range list {
+		list[i] = fmt.Sprintf(format, i)
+	}
+	return strings.Join(list, separator)
+}
+
+func bulkInsertBody(count int) string {
+	return "[" + documents(count, `{"Id":"load/%d","Type":"PUT","Document":{"@metadata":{"@collection":"Load"}}}`, ",") + "]"
+}
+
+func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes many documents")
+	}
+	f := func(name, request, body string, prepare func(*nodes)) {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCluster(t)
+				prepare(c)
+				c.limit("a", "b", 400_000) // about 4,000 documents per second
+				c.limit("a", "c", 400_000)
+				longest, groups := c.during(request, body)
+				if longest > 5*time.Second || groups != "[ABC]" {
+					t.Errorf("a majority write took %v, and the group was %s", longest, groups)
+				}
+			})
+		})
+	}
+	lines := documents(loadCount, `{"@metadata":{"@id":"load/%d","@collection":"Load"}}`, "\n")
+	f("bulk insert", "POST /databases/shop/bulk_insert", bulkInsertBody(loadCount), func(*nodes) {})
+	f("import", "POST /databases/shop/smuggler/import?format=lines", lines, func(*nodes) {})
+	f("delete by query", "DELETE /databases/shop/queries", `{"Query":"from 'Load'"}`, func(c *nodes) {
+		c.ask("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(loadCount))
+		c.settle()
+	})
+}
+
+func TestSlowLink_DemotesNoReplicaThatHasADetour(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes many documents")
+	}
+	f := func(from, to string) {
+		t.Run(from+to, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCluster(t)
+				c.limit("a", "b", 800_000)
+				c.limit("a", "c", 800_000)
+				c.limit(from, to, 20_000)
+				longest, groups := c.during("POST /databases/shop/bulk_insert", bulkInsertBody(loadCount))
+				if longest > 5*time.Second || groups != "[ABC]" {
+					t.Errorf("a majority write took %v, and the group was %s", longest, groups)
+				}
+			})
+		})
+	}
+	f("a", "c")
+	f("b", "c")
+}
+
+// A load neither waits for replicas that are gone, nor for ever for those that have stopped.
+func TestSlowLink_LoadProceedsWithoutReplicas(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it writes many documents")
+	}
+	f := func(name string, limit time.Duration, fail func(*nodes) (heal func())) {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCluster(t)
+				defer fail(c)()
+				began := time.Now()
+				c.ask("a", "POST", "/databases/shop/bulk_insert", bulkInsertBody(20_000))
+				if took := time.Since(began); took > limit {
+					t.Errorf("the load took %v", took)
+				}
+			})
+		})
+	}
+	f("cut off", time.Second, func(c *nodes) func() { c.isolate("a"); return func() {} })
+	f("hanging disks", 31*time.Second, func(c *nodes) func() {
+		healB, healC := c.hang("b", "Databases"), c.hang("c", "Databases")
+		return func() { healB(); healC() }
+	})
+}
+
+func TestSlowLink_LargeAttachmentHoldsNothingBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it copies a large attachment")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		c.limit("a", "b", 500_000)
+		c.limit("a", "c", 400_000)
+		content := make([]byte, 3<<20+1)
+		_, _ = rand.NewChaCha8([32]byte{}).Read(content) // it never fails
+		const path = "/databases/shop/attachments?id=accounts/1&name=large"
+		if longest, _ := c.during("PUT "+path, string(content)); longest > 100*time.Millisecond {
+			t.Errorf("a majority write took %v", longest)
+		}
+		for _, host := range hosts {
+			if c.ask(host, "GET", path, "") != string(content) {
+				t.Errorf("node %s has another content", host)
+			}
+		}
+	})
+}
