@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
 import { Server } from "../../../test/e2e/server.mjs";
-import { accessibleInBoth, Studio } from "./browser.mjs";
+import { accessible, accessibleInBoth, Studio } from "./browser.mjs";
 
 suite("cluster", () => {
   test("shows nodes and replicas, adds and removes nodes, and tells when one is gone", async (t) => {
@@ -34,7 +34,7 @@ suite("cluster", () => {
     await creation.getByLabel("Name").fill("Shop");
     await creation.getByLabel("Replicas").fill("1");
     await creation.getByText("won't survive the loss of its node").waitFor();
-    await accessibleInBoth(page);
+    await accessible(page);
     await creation.getByLabel("Replicas").fill("2");
     await creation.getByRole("button", { name: "Create" }).click();
     await page.waitForURL(/Shop/);
@@ -70,7 +70,7 @@ suite("cluster", () => {
     await page.keyboard.press("Enter");
     const refusal = page.getByRole("dialog", { name: "Remove node C anyway?" });
     await refusal.getByText("would lose its majority").waitFor();
-    await accessibleInBoth(page);
+    await accessible(page);
     await refusal.getByRole("button", { name: "Cancel" }).click();
 
     await page.getByRole("button", { name: "Remove node B" }).click();

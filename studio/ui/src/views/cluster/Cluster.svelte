@@ -135,8 +135,10 @@
                 {#each status.Databases as d (d.Name)}
                   <tr>
                     <td>
-                      <a href={replicasOf(d)}>{d.Name}</a>
-                      {#if !d.SurvivesNodeLoss}<OneReplica members={d.Members} />{/if}
+                      <div class="database">
+                        <a href={replicasOf(d)}>{d.Name}</a>
+                        {#if !d.SurvivesNodeLoss}<OneReplica members={d.Members} />{/if}
+                      </div>
                     </td>
                     <td class="number">{d.Replicas.length ? count(Math.max(...d.Replicas.map((r) => r.Documents))) : "–"}</td>
                     <td>
@@ -188,6 +190,12 @@
 {/if}
 
 <style>
+  .database {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 2px 6px;
+  }
   .alone {
     padding-bottom: 14px;
   }

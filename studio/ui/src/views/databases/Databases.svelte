@@ -142,9 +142,11 @@
             {@const f = figures[d.Name]}
             <tr>
               <td>
-                {#if !isOpen(d)}<b>{d.Name}</b>{:else}<a href={link("documents", {}, d.Name)}><b>{d.Name}</b></a>{/if}
-                {#if d.IsEncrypted}<span title="Encrypted"><Lock size={13} aria-label="Encrypted" /></span>{/if}
-                {#if !d.SurvivesNodeLoss && !isRestoring(d)}<OneReplica members={d.NodesTopology.Members} />{/if}
+                <div class="database">
+                  {#if !isOpen(d)}<b>{d.Name}</b>{:else}<a href={link("documents", {}, d.Name)}><b>{d.Name}</b></a>{/if}
+                  {#if d.IsEncrypted}<span title="Encrypted"><Lock size={13} aria-label="Encrypted" /></span>{/if}
+                  {#if !d.SurvivesNodeLoss && !isRestoring(d)}<OneReplica members={d.NodesTopology.Members} />{/if}
+                </div>
               </td>
               {#if isRestoring(d)}
                 <td><span class="tag warn">Restoring</span></td>
@@ -211,6 +213,12 @@
 {/if}
 
 <style>
+  .database {
+    display: flex;
+    flex-wrap: wrap;
+    align-items: center;
+    gap: 2px 6px;
+  }
   .first {
     display: grid;
     gap: 14px;

@@ -1,0 +1,17 @@
+import{G as e,In as t,Jn as n,K as r,Kn as i,Nn as a,Rn as o,Sn as s,Tn as c,Yn as l,_n as u,at as d,b as f,bn as p,gt as m,ht as h,m as g,qn as _,xt as v,yn as y,zn as b}from"./index-QvYwlpqE.js";import{c as x}from"./subscriptions-CQHKnd2y.js";import{a as S,i as C,n as w,o as T,s as E,t as D}from"./code-2T8aNkWF.js";var O=e=>`rookery subscribe ${E(`${e.url}/${encodeURIComponent(e.database)}`)}${C(e)?` --cert client.pem --ca ca.pem`:``}`,k=(e,t)=>`${O(e)} ${E(t)}`,A=(e,t)=>D(e,`subscriptions/stream?name=${encodeURIComponent(t)}`,`-sSNL`),j=(e,t)=>[{key:`rookery`,title:`rookery`,text:`${O(e)} \\
+  --name ${E(t)}`},{key:`curl`,title:`curl`,text:A(e,t)},{key:`node`,title:`Node.js`,text:function(e,t){return`${T(e)}
+const worker = store.subscriptions.getSubscriptionWorker({
+  subscriptionName: ${S(t)},
+});
+worker.on("error", console.error);
+worker.on("batch", (batch, acknowledge) => {
+  for (const item of batch.items) console.log(item.id);
+  acknowledge();
+});`}(e,t)},{key:`go`,title:`Go`,text:function(e,t){return`${w(e)}
+return client.Consume(ctx, store, ${S(t)}, client.WorkerOptions{},
+	func(ctx context.Context, b *client.Batch[map[string]any]) error {
+		for _, item := range b.Items {
+			fmt.Println(item.ID)
+		}
+		return nil // acknowledges the batch
+	})`}(e,t)}],M=e=>e.Disabled?`Enable`:`Disable`;async function N(e){let t=M(e).toLowerCase();try{await v(x(`update`),{body:{Id:e.SubscriptionId,Disabled:!e.Disabled}}),g(`${e.SubscriptionName} ${t}d.`)}catch(n){f(n,`Couldn't ${t} ${e.SubscriptionName}`)}}var P=1e3;async function F(e,t,n){let r=async n=>(await v(x(`dead-letters/${t}`),{query:{name:e},body:n})).Count;if(n===`Dead`)return r({All:!0});let i=n===`Retrying`?await I(e):n,a=0;for(let e=0;e<i.length;e+=P)a+=await r({Ids:i.slice(e,e+P)});return a}async function I(e){let t=new Set;for(let n=0,r=1/0;n<r;){let i=await m(x(`dead-letters`),{query:{name:e,state:`Retrying`,start:n,pageSize:P}});for(let{Id:e}of i.Results)t.add(e);n+=i.Results.length,r=i.Results.length?Math.min(r,i.TotalResults):0}return[...t]}var L=s(`<p class="svelte-gyvrb0"><b> </b> <!> Your documents don't change.</p>`);function R(e,s){_(s,!0),d(e,{title:`Delete subscription?`,act:`Delete subscription`,yes:async function(){let e=s.subscription.SubscriptionName;await h(x(),{query:{taskName:e}}),g(`${e} deleted.`),await s.deleted()},get close(){return s.close},children:(e,i)=>{var d=L(),f=t(d),m=o(f,!0),h=b(f),g=b(h),_=e=>{var t=c();a(e=>y(t,`This disconnects ${e??``}.`),[()=>r(s.subscription.Workers.length,`worker`)]),p(e,t)};u(g,e=>{s.subscription.Workers.length&&e(_)}),n(),l(d),a(e=>{y(m,s.subscription.SubscriptionName),y(h,` is deleted with its position${e??``}. `)},[()=>s.subscription.DeadLetters?` and ${r(s.subscription.DeadLetters,`dead letter`)}`:``]),p(e,d)},$$slots:{default:!0}}),i()}var z=15;function B(e,t,n,r){let i=e.at(-1);if(i&&n<=i.at)return e;let a={at:n,owner:t.Owner,delivered:t.Delivered,documents:t.Lag?.Documents??null,seconds:t.Lag?.Seconds??null,rate:null},o=e.filter(e=>e===i||n-e.at<=r);if(i&&n-i.at>z)return[...o,{...i,at:i.at+1,documents:null,seconds:null,rate:null},a];let s=a;for(let e=o.length-1;e>=0&&n-s.at<5;e--){let t=o[e];if(t.owner!==a.owner||t.delivered>s.delivered||s.at-t.at>z/2)break;a.rate=(a.delivered-t.delivered)/(n-t.at),s=t}return[...o,a]}async function V(t,n){let{Time:r,Owner:i,Results:a}=await m(x(`history`),{query:{name:t},signal:n}),o=e(r)-Date.now();return a.reduce((t,n)=>B(t,{...n,Owner:i},(e(n.Time)-o)/1e3,1/0),[])}export{M as a,k as c,F as i,V as n,N as o,R as r,j as s,B as t};

@@ -1,1 +1,0 @@
-import{gt as e}from"./index-CFu6Jkzf.js";var t=(t,n)=>e(`admin/traffic-history`,{query:t,signal:n});export{t};
