@@ -39,7 +39,6 @@ suite("cluster", () => {
     await creation.getByRole("button", { name: "Create" }).click();
     await page.waitForURL(/Shop/);
     assert.equal((await studio.call("GET", "/admin/databases?name=Shop")).Topology.Members.length, 2);
-    await studio.call("DELETE", "/admin/databases", { DatabaseNames: ["Shop"], HardDelete: true });
     await page.goto(`${studio.url}/studio/#/cluster`);
 
     for (const tag of ["B", "C"]) await studio.call("PUT", `/admin/databases/node?name=Northwind&node=${tag}`);
