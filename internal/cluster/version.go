@@ -13,6 +13,11 @@ import (
 // checkVersion refuses a command that nodes of older builds would stop at. A node that is alone has nobody to wait for, and raises the version instead: no further
 // than it must, to keep the way back to older builds.
 func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
+	if state.StartsReplication(cmd) {
+		if err := c.PreferVersion(ctx, state.DurabilityVersion); err != nil {
+			return err
+		}
+	}
 	return c.RequireVersion(ctx, cmd.Type(), state.VersionFor(cmd))
 }
 
@@ -28,6 +33,12 @@ func (c *Cluster) RequireVersion(ctx context.Context, what string, needs int) er
 		return &state.VersionError{Command: what, Needs: needs, Found: found}
 	}
 	return nil
+}
+
+// PreferVersion raises the version of a node that is alone, as far as its settings allow. A larger
+// cluster keeps its version, which is not an error.
+func (c *Cluster) PreferVersion(ctx context.Context, version int) error {
+	return c.raiseIfAlone(ctx, version)
 }
 
 // raiseIfAlone switches a cluster of one node to a version, or as near to it as the node's settings allow.

@@ -6,6 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -50,7 +51,12 @@ func (c *Put) SizeBytes() int { return len(c.In.Data) }
 type Delete struct {
 	ID       string
 	Expected docstore.Expected
-	Out      Deleted
+	// Automatic says that the server decided on the delete; see docstore.Store.DeleteAutomatically.
+	Automatic bool
+	Out       Deleted
+
+	// output is set for a delete by an index; see docstore.Store.DeleteOutput.
+	output *index.Made
 }
 
 // Deleted is the outcome of a delete.
@@ -61,12 +67,23 @@ type Deleted struct {
 
 // Run implements Command.
 func (c *Delete) Run(tx *storage.WriteTx, store *bundle.Store) error {
-	tombstone, existed, err := store.Delete(tx, c.ID, c.Expected)
+	tombstone, existed, err := c.delete(tx, store)
 	if err != nil {
 		return err
 	}
 	c.Out = Deleted{Existed: existed, ChangeVector: tombstone.ChangeVector}
 	return nil
+}
+
+func (c *Delete) delete(tx *storage.WriteTx, store *bundle.Store) (docstore.Tombstone, bool, error) {
+	switch {
+	case c.output != nil:
+		return store.DeleteOutput(tx, c.ID, c.output.Collection)
+	case c.Automatic:
+		return store.DeleteAutomatically(tx, c.ID, c.Expected)
+	default:
+		return store.Delete(tx, c.ID, c.Expected)
+	}
 }
 
 // SizeBytes implements Command.

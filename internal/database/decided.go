@@ -24,6 +24,7 @@ type DecidedWrite struct {
 	ID         string
 	Data       jsondoc.Doc // nil deletes the document
 	SaveBefore bool        // as in docstore.Put
+	Base       *string     // as in docstore.Decision
 }
 
 // Run implements Command.
@@ -63,6 +64,7 @@ func (c *Decided) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 // run writes the document. One that is in another collection by now, which only an ordinary write can have done, gives way.
 func (w *DecidedWrite) run(tx *storage.WriteTx, store *bundle.Store, at docstore.Decision) error {
+	at.Base = w.Base
 	if w.Data == nil {
 		_, _, err := store.DeleteDecided(tx, w.ID, at)
 		return err

@@ -55,7 +55,7 @@ func (m maker) Make(ctx context.Context, made []index.Made) error {
 
 func commandOfMade(d *index.Made) Command {
 	if d.Data == nil {
-		return &Delete{ID: d.ID}
+		return &Delete{ID: d.ID, output: d}
 	}
 	return &Put{In: docstore.Put{ID: d.ID, Data: d.Data, Made: true, SkipUnchanged: true}}
 }

@@ -34,7 +34,7 @@ func (c *MeetSchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	c.Done, c.writes = len(ids), make([]Command, 0, len(ids))
 	for _, id := range ids {
 		if c.On == docstore.Expiration {
-			if _, _, err := store.Delete(tx, id, docstore.Any()); err != nil {
+			if _, _, err := store.DeleteAutomatically(tx, id, docstore.Any()); err != nil {
 				return err
 			}
 			c.writes = append(c.writes, &Delete{ID: id})

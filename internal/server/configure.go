@@ -10,7 +10,8 @@ import (
 // follow lets the unit's database do what a newer record says without being opened anew; one that is being opened will do so then.
 func (u *unit) follow(s *Server, decided *state.State, record *state.Database) {
 	code := u.code.Swap(decided.CodeEtag) // of analyzers that all databases have
-	if old := u.latest.Swap(record); old == nil || old.Etag != record.Etag || old.SubscriptionsEtag != record.SubscriptionsEtag || code != decided.CodeEtag {
+	upgraded := u.clusterVersion.Swap(int64(decided.ClusterVersion())) != int64(decided.ClusterVersion())
+	if old := u.latest.Swap(record); upgraded || old == nil || old.Etag != record.Etag || old.SubscriptionsEtag != record.SubscriptionsEtag || code != decided.CodeEtag {
 		u.configure(s)
 	}
 	u.external.follow(decided, record, s.NodeTag())
@@ -47,6 +48,7 @@ func (u *unit) tell(s *Server) {
 	u.configuring.Lock()
 	defer u.configuring.Unlock()
 	record, store := u.latest.Load(), u.db.Store()
+	store.SetOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
 	// A member that cannot be followed was put by another version, or with the record.
 	if policies, err := revisionPoliciesOf(record); err != nil {
 		s.log.Error("failed to apply the revisions configuration", "db", record.Name, "err", err)

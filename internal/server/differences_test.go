@@ -262,6 +262,22 @@ func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 	})
 }
 
+func TestClusterVersion_RisesWhenASingleServerStartsToReplicate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startConfigured(t, &clustertest.Network{}, "a")
+		f := func(kind string, want int) {
+			t.Helper()
+			// The version is raised before the command is refused for its missing database.
+			_, _ = n.Propose(t.Context(), "", state.PutOngoingTask{Name: "db", Task: state.OngoingTask{Kind: kind}})
+			if got := n.Cluster().State().ClusterVersion(); got != want {
+				t.Errorf("after a task of kind %s: got version %d, want %d", kind, got, want)
+			}
+		}
+		f(state.RavenEtlKind, state.OngoingVersion)
+		f(state.HubKind, state.DurabilityVersion)
+	})
+}
+
 func TestClusterVersion_OfANodeThatIsAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startConfigured(t, &clustertest.Network{}, "a", "--Cluster.MaximalAllowedClusterVersion=1")

@@ -75,6 +75,11 @@ func (s *Server) Admit(ctx context.Context, a Applicant) (*Admission, error) {
 	}
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
+	if now.ClusterVersion() < state.OngoingVersion { // the first connection; see state.StartsReplication
+		if err := s.cluster.PreferVersion(ctx, state.DurabilityVersion); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.cluster.RequireVersion(ctx, "replication from another cluster", state.OngoingVersion); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -37,6 +38,14 @@ func (s *Server) Transact(
 	if err != nil {
 		if err := s.unlessRepeated(ctx, requestID, err); err != nil {
 			return cluster.Result{}, nil, err
+		}
+	}
+	if s.cluster.State().ClusterVersion() >= state.DurabilityVersion && len(cmd.Documents) > 0 {
+		// A database that is not available here is reported after the decision.
+		if db, err := s.Database(ctx, cmd.Name); err == nil {
+			if err := recordBases(db, cmd.Documents, seen); err != nil {
+				return cluster.Result{}, nil, err
+			}
 		}
 	}
 	result, err := s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
@@ -107,6 +116,24 @@ func (e *LogBehindError) Error() string {
 	return fmt.Sprintf("database %q contains cluster-wide transaction %d, but the cluster's log ends at %d, so nothing "+
 		"was written: back up the database and restore it to use cluster-wide transactions again",
 		e.Name, e.DatabaseIndex, e.LogIndex)
+}
+
+// recordBases sets the Base of each write: the versions that this node or the caller has seen.
+func recordBases(db *database.DB, writes []values.DocumentWrite, seen []string) error {
+	return db.View(func(tx *storage.ReadTx) error {
+		for i := range writes {
+			base, err := db.Store().CurrentVector(tx, writes[i].ID)
+			if err != nil {
+				return err
+			}
+			if i < len(seen) {
+				known, _ := changevector.Parse(seen[i]) // a text that is not a change vector adds nothing
+				base = changevector.Merge(base, known)
+			}
+			writes[i].Base = new(base.String())
+		}
+		return nil
+	})
 }
 
 // unlessRepeated returns refusal, this node's reason not to propose a transaction, unless the cluster has decided on that request before: then the first
@@ -210,7 +237,7 @@ func decided(t values.PendingTransaction, id string) (*database.Decided, error) 
 		Writes:   make([]database.DecidedWrite, len(t.Documents)),
 	}
 	for i, d := range t.Documents {
-		cmd.Writes[i] = database.DecidedWrite{ID: d.ID, SaveBefore: d.SaveBefore}
+		cmd.Writes[i] = database.DecidedWrite{ID: d.ID, SaveBefore: d.SaveBefore, Base: d.Base}
 		if d.Document == nil {
 			continue
 		}

@@ -47,6 +47,8 @@ type unit struct {
 	code        atomic.Uint64                  // CodeEtag of the State that was followed last
 	configuring sync.Mutex                     // held while it is told
 
+	clusterVersion atomic.Int64 // of the State that was followed last
+
 	promoting atomic.Bool              // the cluster is being told that the copy is complete
 	checking  atomic.Bool              // the copy is finding out whether it is up to date
 	progress  atomic.Pointer[progress] // what came of that; nil if it never has

@@ -40,6 +40,20 @@ func (PutOngoingTask) ClusterVersion() int { return OngoingVersion }
 // ClusterVersion is what VersionFor asks.
 func (DeleteOngoingTask) ClusterVersion() int { return OngoingVersion }
 
+// StartsReplication reports whether cmd sets up replication with another cluster. That works at
+// OngoingVersion, but only DurabilityVersion protects users' writes from those of the server.
+func StartsReplication(cmd Command) bool {
+	switch cmd := cmd.(type) {
+	case PutOngoingTask:
+		kind := cmd.Task.Kind
+		return cmd.Task.Key == 0 && (kind == ReplicationKind || kind == HubKind || kind == SinkKind)
+	case PutServerWideReplication:
+		return true
+	default:
+		return false
+	}
+}
+
 func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, error) {
 	d, err := s.tasksOf(cmd.Name, cmd.DatabaseID)
 	if err != nil {

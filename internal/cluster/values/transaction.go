@@ -48,6 +48,9 @@ type DocumentWrite struct {
 	Guard      uint64          `json:",omitempty"`
 	AnyGuard   bool            `json:",omitempty"` // whatever its guard is
 	SaveBefore bool            `json:",omitempty"` // keep the document as it was as a revision
+	// Base is the change vector that the document had on the proposing node: see
+	// docstore.Decision.Base. It is nil below state.DurabilityVersion.
+	Base *string `json:",omitempty"`
 }
 
 // ConfirmTransactions says that the database of the node called Tag has all documents of transactions up to Index. Rows that all replicas have

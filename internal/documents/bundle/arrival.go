@@ -62,12 +62,20 @@ func (s *Store) receive(tx *storage.WriteTx, a *Arrival, began int64) error {
 	if docstore.IsHiLo(a.Owner) {
 		return s.RaiseHiLo(tx, a.ID, a.Data)
 	}
+	if a.isCleanup { // the sender's delete has lost here if the document exists
+		if exists, err := s.Exists(tx, foldID(a.Owner)); err != nil || exists {
+			return err
+		}
+	}
 	next, err := s.NextEtag(tx)
 	if err != nil {
 		return err
 	}
 	id := s.WriterID()
 	item, vector := a.Item, a.vector
+	if !s.StoresOrigins() {
+		item.DropOrigin()
+	}
 	if !planted.Is(planted.ReceiveUnmarked) {
 		vector = vector.With(changevector.ReceivedTag, next, id)
 	}

@@ -74,6 +74,11 @@ func (s *Store) credible(tx storage.Tx, f *Foreign) ([]Arrival, error) {
 			list = append(list, a)
 		case f.Trims && a.Kind != Counters:
 			a.vector, a.Attachments = b.trim(a.vector), slices.Clone(a.Attachments)
+			origin, _ := changevector.Parse(a.Origin.Vector) // Inspect has parsed it
+			if origin = b.trim(origin); len(origin) == 0 {
+				a.DropOrigin()
+			}
+			a.Origin.Vector = origin.String()
 			for j := range a.Attachments {
 				v, _ := changevector.Parse(a.Attachments[j].ChangeVector) // Inspect has read it
 				a.Attachments[j].ChangeVector = b.trim(v).String()

@@ -26,6 +26,8 @@ type Arrival struct {
 
 	vector changevector.Vector // the version, and its holders
 	writes changevector.Vector // all that it speaks of, anywhere
+
+	isCleanup bool // it completes a tentative delete in the sender's group
 }
 
 // foreignFlags are those that another group may set.
@@ -39,6 +41,7 @@ var ticksMax = docrow.TicksOf(time.Date(9000, time.January, 1, 0, 0, 0, 0, time.
 // nothing is to be stored.
 func Inspect(item Item, keepsDeleted bool) (a Arrival, ok bool, err error) {
 	a = Arrival{Item: item, Owner: item.ID}
+	a.isCleanup = item.Flags&docrow.Cleanup != 0
 	if External&(1<<item.Kind) == 0 {
 		return a, false, &ItemError{Why: "its kind does not leave a cluster"}
 	}
@@ -101,7 +104,7 @@ func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
 	case len(a.Collection) > docstore.CollectionBytesMax || strings.ContainsRune(a.Collection, 0) || !utf8.ValidString(a.Collection):
 		return false, &ItemError{Why: "its collection has no valid name"}
 	}
-	if err := errors.Join(a.settleVector(nil), a.inspectAttachments(), a.inspectRow()); err != nil {
+	if err := errors.Join(a.settleVector(nil), a.inspectOrigin(), a.inspectAttachments(), a.inspectRow()); err != nil {
 		return false, err
 	}
 	if a.Kind != Revisions {
@@ -122,6 +125,29 @@ func (a *Arrival) inspectDocument(keepsDeleted bool) (ok bool, err error) {
 		a.Data, err = docstore.WithoutSchedules(a.Data)
 	}
 	return !keepsDeleted || a.Kind != Revisions || a.Flags&docrow.DeleteRevision == 0, err
+}
+
+// inspectOrigin checks that the origin is an earlier write of the same document.
+func (a *Arrival) inspectOrigin() error {
+	if a.Origin.IsZero() {
+		return nil
+	}
+	origin, err := a.parse(a.Origin.Vector)
+	if err != nil {
+		return err
+	}
+	origin = origin.Version()
+	order := changevector.Compare(origin, a.vector.Version())
+	switch {
+	case origin.Sum() == 0 || order == changevector.After || order == changevector.Conflict:
+		return &ItemError{Why: "its origin is not part of its change vector"}
+	case a.Origin.Ticks < 0 || a.Origin.Ticks > ticksMax:
+		return &ItemError{Why: "the time of its origin is out of range"}
+	case a.Kind != Tombstones && (a.Kind != Documents || a.Origin.Tentative):
+		return &ItemError{Why: "its origin does not match its kind"}
+	}
+	a.Origin.Vector = origin.String()
+	return nil
 }
 
 func (a *Arrival) inspectAttachments() error {

@@ -139,6 +139,10 @@ func (s *Store) Outgoing(tx storage.Tx, c Change, from, to string) (item Item, o
 	} else if c.Kind == RemovedRevisions {
 		item.Row, err = docstore.ForeignGone(item.Row)
 	}
+	item.Origin.Vector = versionOf(item.Origin.Vector)
+	if err == nil {
+		err = s.markCleanup(tx, &c, &item)
+	}
 	for i := range item.Attachments {
 		item.Attachments[i].ChangeVector = versionOf(item.Attachments[i].ChangeVector)
 	}

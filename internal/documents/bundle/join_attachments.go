@@ -43,17 +43,27 @@ func (a attachedTo) asVersions() attachedTo {
 }
 
 // knownToLiving merges the change vectors of a document, or of its versions that are no deletions. A deletion in conflict takes no attachments away: it may still be overruled.
+// A tentative delete counts as a living version, because it still has all its attachments.
 func (s *Store) knownToLiving(tx storage.Tx, id string) (changevector.Vector, error) {
 	doc, _, err := s.documentThere(tx, id)
 	if err != nil {
 		return nil, err
 	}
 	known := doc.ChangeVector
+	if etag, err := s.TentativeDelete(tx, id); err != nil {
+		return nil, err
+	} else if etag != 0 {
+		tombstone, _, err := s.Tombstone(tx, id)
+		if err != nil {
+			return nil, err
+		}
+		known = tombstone.ChangeVector
+	}
 	for v, err := range s.Versions(tx, id) {
 		if err != nil {
 			return nil, err
 		}
-		if !v.Deleted {
+		if !v.Deleted || v.Origin.Tentative {
 			known = mergeTexts(known, v.ChangeVector)
 		}
 	}

@@ -26,6 +26,7 @@ type Item struct {
 	ID           string
 	ChangeVector string
 	Ticks        int64 // of the last change
+	Origin       docstore.Origin
 	Flags        docstore.Flags
 	Collection   string
 	Data         jsondoc.Doc // nil of a tombstone
@@ -34,6 +35,14 @@ type Item struct {
 
 	arrives bool // from outside the group; see Receive
 	sender  docstore.Sender
+}
+
+// DropOrigin converts the item for a database that stores no origins. The time by which the item
+// ranks becomes its time, so that both databases choose the same winner of a conflict.
+func (item *Item) DropOrigin() {
+	if !item.Origin.IsZero() {
+		item.Ticks, item.Origin = item.Origin.Ticks, docstore.Origin{}
+	}
 }
 
 // Replicated are the kinds that copies send each other. Attachments travel with their documents.
@@ -76,6 +85,7 @@ func (s *Store) ItemOf(tx storage.Tx, c Change) (item Item, ok bool, err error) 
 		item.Row = append([]byte(nil), c.Row.Field(docrow.FieldFlags)...)
 		return item, true, nil
 	}
+	item.Origin = docrow.OriginOf(c.Row.Field(docrow.FieldFlags))
 	for a, err := range s.attachments.Of(tx, foldID(d.ID)) {
 		if err != nil {
 			return item, false, err
@@ -114,6 +124,7 @@ func AppendItem(dst []byte, item *Item) []byte {
 		attached, _ = json.Marshal(list) // texts and numbers have a text
 	}
 	numbers := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, uint64(item.Ticks)), uint32(item.Flags))
+	numbers = docrow.AppendOrigin(numbers, item.Origin)
 	dst = append(dst, byte(item.Kind))
 	for _, field := range [...][]byte{[]byte(item.ID), []byte(item.ChangeVector), numbers, []byte(item.Collection), item.Data, attached, item.Row} {
 		dst = append(binary.AppendUvarint(dst, uint64(len(field))), field...)
@@ -146,8 +157,13 @@ func DecodeItem(src []byte) (item Item, rest []byte, err error) {
 		}
 		fields[i], src = src[used:used+int(n):used+int(n)], src[used+int(n):]
 	}
-	if len(fields[2]) != 12 {
+	const timeAndFlagsBytes = 12
+	if len(fields[2]) < timeAndFlagsBytes {
 		return item, nil, &ItemError{Why: "it has no time"}
+	}
+	var ok bool
+	if item.Origin, ok = docrow.DecodeOrigin(fields[2][timeAndFlagsBytes:]); !ok {
+		return item, nil, &ItemError{Why: "its origin is invalid"}
 	}
 	item.ID, item.ChangeVector, item.Collection = string(fields[0]), string(fields[1]), string(fields[3])
 	item.Ticks, item.Flags = int64(binary.BigEndian.Uint64(fields[2])), docstore.Flags(binary.BigEndian.Uint32(fields[2][8:]))
@@ -242,6 +258,7 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	in := docstore.Incoming{
 		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TimeOf(item.Ticks), Flags: item.Flags, Collection: item.Collection, Data: item.Data, Arrives: item.arrives, Sender: item.sender,
+		Origin: item.Origin,
 	}
 	if in.InConflict = item.Kind == Conflicts; in.InConflict {
 		in.Flags &^= docstore.Conflicted // if nothing concurrent is here, it is the document until the next version comes
@@ -261,7 +278,7 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 	if err != nil || j.Verdict == docstore.Passed {
 		return err
 	}
-	if here.knows = j.Here; j.Kept {
+	if here.knows = j.Here; j.Kept || j.Folded {
 		if here.knows, err = s.knownToLiving(tx, item.ID); err != nil {
 			return err
 		}
@@ -284,7 +301,7 @@ func (s *Store) applyAttached(tx *storage.WriteTx, item *Item, in docstore.Incom
 		if there.knows, err = changevector.Parse(item.ChangeVector); err != nil {
 			return err
 		}
-		if j.Kept && item.Data == nil {
+		if (j.Kept || j.Folded) && item.Data == nil && !item.Origin.Tentative {
 			there.knows = nil // see knownToLiving
 		}
 		joined = joinAttachments(here, there)

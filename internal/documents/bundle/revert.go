@@ -55,6 +55,9 @@ func (s *Store) restore(tx *storage.WriteTx, to *docstore.Document) error {
 	if err := s.restoreAttachments(tx, key, to.Extensions.Attachments); err != nil {
 		return err
 	}
+	if err := s.CompleteDelete(tx, to.ID); err != nil {
+		return err
+	}
 	outcomes, err := s.restoreCounters(tx, key, to.Extensions.Counters)
 	if err != nil {
 		return err

@@ -2,8 +2,6 @@ package docstore
 
 import (
 	"bytes"
-	"cmp"
-	"crypto/sha256"
 	"encoding/binary"
 	"time"
 
@@ -23,6 +21,7 @@ type Incoming struct {
 	ID           string
 	ChangeVector string
 	At           time.Time
+	Origin       Origin
 	Flags        Flags
 	Collection   string      // of a tombstone; a document says it itself
 	Data         jsondoc.Doc // nil: the document was deleted. It must not lie in a page of the transaction
@@ -52,7 +51,7 @@ const verbApply = "Apply"
 //
 // Errors as of Put; those that refuse the document come before anything is written.
 func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (Verdict, error) {
-	w, vector := s.startApply(tx, in)
+	w, vector, folded := s.startApply(tx, &in)
 	p := w.judge(in, vector, settled)
 	switch {
 	case w.err != nil || p.verdict == Passed:
@@ -64,7 +63,10 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 			vector, w.isJoined = p.vector, !in.Arrives
 		}
 		w.vector = vector.AppendText(w.vector[:0])
-		w.at = in.At
+		w.at, w.origin = in.At, in.Origin
+		if folded {
+			p.verdict, w.isJoined = Joined, true
+		}
 	default:
 		w.merge(in, &p)
 	}
@@ -86,17 +88,30 @@ type Judgment struct {
 	Deleted bool                // the document would be, afterwards
 	Here    changevector.Vector // of the document that is here, or its tombstone
 	Kept    bool                // it would become one of several versions
+	Folded  bool                // it would merge with some of the versions of a document in conflict
 }
 
 // Judge tells what Apply would do. It writes nothing.
 func (s *Store) Judge(tx *storage.WriteTx, in Incoming, settled changevector.Vector) (Judgment, error) {
-	w, vector := s.startApply(tx, in)
+	w, vector, folded := s.startApply(tx, &in)
 	p := w.judge(in, vector, settled)
-	return Judgment{p.verdict, p.deleted, p.previous, p.adds}, w.done()
+	if folded && p.verdict == Taken {
+		p.verdict = Joined
+	}
+	return Judgment{Verdict: p.verdict, Deleted: p.deleted, Here: p.previous, Kept: p.adds, Folded: folded}, w.done()
 }
 
-// startApply reads in, and what is here.
-func (s *Store) startApply(tx *storage.WriteTx, in Incoming) (*write, changevector.Vector) {
+// startApply reads in and the stored document. If folded is true, it has replaced in by the result
+// of foldVersions.
+func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector changevector.Vector, folded bool) {
+	w, vector = s.readIncoming(tx, in)
+	if *in, folded = w.foldVersions(*in, vector); folded {
+		w, vector = s.readIncoming(tx, in)
+	}
+	return w, vector, folded
+}
+
+func (s *Store) readIncoming(tx *storage.WriteTx, in *Incoming) (*write, changevector.Vector) {
 	w := s.startWrite(tx, verbApply, Any())
 	if in.Data != nil {
 		w.readGiven(Put{ID: in.ID, Data: in.Data})
@@ -107,6 +122,9 @@ func (s *Store) startApply(tx *storage.WriteTx, in Incoming) (*write, changevect
 	vector, err := changevector.Parse(in.ChangeVector)
 	if w.err == nil {
 		w.err = err
+	}
+	if w.err == nil {
+		_, w.err = changevector.Parse(in.Origin.Vector)
 	}
 	w.lookFor(in.ID)
 	w.keepsBody = true
@@ -139,7 +157,7 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 		return p
 	}
 	taken := plan{verdict: Taken, theirs: true, deleted: in.Data == nil}
-	if in.Arrives && w.judgeArrival(vector, p.previous) {
+	if in.Arrives && w.judgeArrival(in.Origin, vector, p.previous) {
 		return plan{}
 	}
 	order, isApart := changevector.CompareStates(vector, p.previous)
@@ -158,7 +176,7 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 	case w.conflicted, in.Arrives && order == changevector.Conflict && w.isMadeAnew(in.Sender, vector, p.previous):
 		return taken
 	case !w.exists && (!w.wasDeleted || !in.Arrives && Contains(settled, p.previous)): // others may have forgotten the tombstone
-		if known, err := w.store.isKnown(w.tx, vector); known && !in.Arrives || err != nil {
+		if known, err := w.store.isKnown(w.tx, localOrigin(in.Origin, vector)); known && !in.Arrives || err != nil {
 			w.err = err
 			return plan{} // it was here, and was deleted
 		}
@@ -168,7 +186,11 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 	case order == changevector.After:
 		return taken
 	}
-	if p = w.compare(in, vector, p); in.InConflict || w.keepsConflict(in, &p) {
+	p = w.compare(in, vector, p)
+	if p.mine.supersedes(&p.others) || p.others.supersedes(&p.mine) {
+		return p
+	}
+	if in.InConflict || w.keepsConflict(in, &p) {
 		return plan{verdict: Joined, adds: true, previous: p.previous}
 	}
 	return p
@@ -177,16 +199,20 @@ func (w *write) judge(in Incoming, vector, settled changevector.Vector) (p plan)
 // compare decides between in and what is here, which do not know of each other.
 func (w *write) compare(in Incoming, vector changevector.Vector, p plan) plan {
 	p.verdict, p.vector = Joined, mergeStates(vector, p.previous)
-	mine, theirs := decisionsIn(p.previous, vector)
-	p.mine = rank{
-		decision: mine, ticks: int64(binary.BigEndian.Uint64(w.oldTicks[:])), deleted: w.wasDeleted, body: w.oldBody, collection: w.oldCollectionKey, hiLo: hiLoOf(w.id, w.oldBody),
+	here := Incoming{
+		ID: w.id, ChangeVector: string(w.previous), Origin: w.oldOrigin,
+		At: timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
 	}
-	p.others = rank{
-		decision: theirs, ticks: ticksOf(in.At), deleted: in.Data == nil, body: in.Data, collection: append(appendFolded(nil, w.given.name()), 0), hiLo: hiLoOf(w.id, in.Data),
+	if w.exists {
+		here.Data = w.oldBody
 	}
+	p.mine = rankOf(&here, w.oldCollectionKey)
+	p.mine.output = w.wasOutput
+	p.others = rankOf(&in, append(appendFolded(nil, w.given.name()), 0))
 	if in.Data == nil {
 		p.others.collection = collectionKey(in.Collection)
 	}
+	relate(&p.mine, &p.others, p.previous, vector)
 	p.same = p.mine.sameAs(&p.others)
 	p.theirs = !p.same && p.mine.compare(&p.others) < 0
 	if p.deleted = w.wasDeleted; p.theirs {
@@ -207,7 +233,7 @@ func (w *write) addVersionOf(in Incoming) (Verdict, error) {
 	if err := w.done(); err != nil {
 		return Passed, err
 	}
-	added, err := s.AddConflict(tx, Version{Deleted: in.Data == nil, Document: Document{
+	added, err := s.AddConflict(tx, Version{Deleted: in.Data == nil, Origin: in.Origin, Document: Document{
 		ID: in.ID, ChangeVector: in.ChangeVector, LastModified: in.At, Flags: in.Flags, Collection: in.Collection, Data: in.Data,
 	}})
 	if !added || err != nil {
@@ -244,7 +270,7 @@ func (s *Store) listInConflict(tx *storage.WriteTx, id string, attachments []byt
 	flags := docrow.AllFlags(fields[fieldFlags])
 	_, lists, _ = docrow.DecodeFlags(fields[fieldFlags])
 	lists.Attachments = attachments
-	fields[fieldFlags] = docrow.AppendFlags(nil, flags, lists)
+	fields[fieldFlags] = docrow.WithOrigin(docrow.AppendFlags(nil, flags, lists), docrow.OriginOf(fields[fieldFlags]))
 	return s.conflicts.Put(tx, fields)
 }
 
@@ -252,18 +278,18 @@ func (s *Store) listInConflict(tx *storage.WriteTx, id string, attachments []byt
 func (w *write) merge(in Incoming, p *plan) {
 	w.isJoined = true
 	w.vector = p.vector.AppendText(w.vector[:0])
-	savesTheirs := in.Data != nil && (!p.theirs || !bytes.Equal(in.Attachments, in.Joined))
-	savesMine := w.exists && (p.theirs || !bytes.Equal(w.extensions.Attachments, in.Joined))
+	ticks, origin := mergeRanks(&p.mine, &p.others)
+	w.at, w.origin = timeOf(ticks), origin
+	// An obsolete loser has no body that a user could miss, but a delete may hide its attachments.
+	savesTheirs := in.Data != nil && (!p.others.obsolete || p.deleted && in.Attachments != nil)
+	savesMine := w.exists && !p.mine.output && (!p.mine.obsolete || p.deleted && w.extensions.Attachments != nil)
 	switch {
 	case p.same:
-		w.at = timeOf(max(p.mine.ticks, p.others.ticks))
 		return
 	case p.theirs:
-		w.at = in.At
-		savesTheirs = savesTheirs && w.wasDeleted
+		savesTheirs = in.Data != nil && w.wasDeleted && !bytes.Equal(in.Attachments, in.Joined) && !p.mine.obsolete
 	default:
-		w.at = timeOf(p.mine.ticks)
-		savesMine = savesMine && in.Data == nil
+		savesMine = w.exists && in.Data == nil && !bytes.Equal(w.extensions.Attachments, in.Joined) && !p.others.obsolete
 	}
 	if w.store.conflictPolicy.Load().Disabled || p.areBookkeeping() {
 		return
@@ -274,34 +300,6 @@ func (w *write) merge(in Incoming, p *plan) {
 	if savesTheirs {
 		w.saveLoser(in.ChangeVector, p.others.ticks, in.Flags, Extensions{Attachments: in.Attachments}, w.given.data, p.others.collection, w.given.name())
 	}
-}
-
-// rank says which of two versions wins. Each part grows along a document, so that the winner is the greatest of all versions, in whatever order they meet.
-type rank struct {
-	decision   int64 // index of the cluster's last decision in it
-	hiLo       int64 // the highest number that was given out: numbers must not be given twice
-	ticks      int64
-	deleted    bool
-	body       jsondoc.Doc
-	collection []byte
-}
-
-func (r *rank) sameAs(other *rank) bool {
-	return r.deleted == other.deleted && (r.deleted || bytes.Equal(r.body, other.body) && bytes.Equal(r.collection, other.collection))
-}
-
-func (r *rank) compare(other *rank) int {
-	if c := cmp.Or(cmp.Compare(r.decision, other.decision), cmp.Compare(r.hiLo, other.hiLo), cmp.Compare(r.ticks, other.ticks)); c != 0 {
-		return c
-	}
-	if r.deleted != other.deleted {
-		if r.deleted {
-			return 1
-		}
-		return -1
-	}
-	a, b := sha256.Sum256(r.body), sha256.Sum256(other.body)
-	return cmp.Or(bytes.Compare(a[:], b[:]), bytes.Compare(r.collection, other.collection))
 }
 
 func decisionIn(v changevector.Vector) (index int64) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -55,7 +56,7 @@ func (s *Store) VectorsOf(tx storage.Tx, ids []string) ([]string, error) {
 // Outdated is a document that was deleted elsewhere.
 type Outdated struct {
 	ID, Collection string
-	LastModified   time.Time
+	LastModified   time.Time // of the body; a later rollup or refresh does not count
 	Vector         changevector.Vector
 	Recreated      bool // the other replica has a new document with this ID
 }
@@ -87,8 +88,14 @@ func (s *Store) Outdated(
 		if err != nil {
 			return nil, err
 		}
-		if Contains(settled, vector) && (!there || isRecreated(vector, vectors[i], known)) {
-			list = append(list, Outdated{Recreated: there, Vector: vector, ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)), LastModified: timeOf(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))})
+		ticks := int64(binary.BigEndian.Uint64(row.Field(fieldTime)))
+		origin := effectiveOrigin(docrow.OriginOf(row.Field(fieldFlags)), string(row.Field(fieldVector)), ticks)
+		deleted := !there && Contains(settled, localOrigin(origin, vector))
+		if deleted || there && Contains(settled, vector) && isRecreated(vector, vectors[i], known) {
+			list = append(list, Outdated{
+				ID: string(row.Field(fieldID)), Collection: string(row.Field(fieldCollection)),
+				LastModified: timeOf(origin.Ticks), Vector: vector, Recreated: there,
+			})
 		}
 	}
 	return list, nil

@@ -76,7 +76,7 @@ func (w *write) join(v Version, at standing) (bool, error) {
 	}
 	w.addVersion(version{
 		vector: []byte(v.ChangeVector), ticks: ticksOf(v.LastModified), flags: docrow.AppendFlags(nil, flags|w.store.mark()|Conflicted, lists),
-		collection: []byte(v.Collection), body: w.given.data,
+		collection: []byte(v.Collection), body: w.given.data, origin: v.Origin,
 	})
 	w.putState()
 	if w.err == nil {
@@ -135,6 +135,7 @@ type version struct {
 	flags      []byte // the field
 	collection []byte
 	body       []byte // none of a deletion
+	origin     Origin
 }
 
 // moveHere makes a version of the document or tombstone that is there.
@@ -142,7 +143,7 @@ func (w *write) moveHere() {
 	if w.err != nil || !w.exists && !w.wasDeleted {
 		return
 	}
-	v := version{vector: w.previous, ticks: int64(binary.BigEndian.Uint64(w.oldTicks[:])), body: w.oldBody}
+	v := version{vector: w.previous, ticks: int64(binary.BigEndian.Uint64(w.oldTicks[:])), body: w.oldBody, origin: w.oldOrigin}
 	if w.exists {
 		w.deleteRow()
 		w.moveDates()
@@ -174,7 +175,7 @@ func (w *write) addVersion(v version) {
 	binary.BigEndian.PutUint64(etag[:], uint64(w.state.etag))
 	binary.BigEndian.PutUint64(ticks[:], uint64(v.ticks))
 	fields := [documentFields][]byte{
-		fieldKey: append(bytes.Clone(w.key), 0), fieldID: []byte(w.id), fieldEtag: etag[:], fieldVector: v.vector, fieldTime: ticks[:], fieldFlags: v.flags,
+		fieldKey: append(bytes.Clone(w.key), 0), fieldID: []byte(w.id), fieldEtag: etag[:], fieldVector: v.vector, fieldTime: ticks[:], fieldFlags: docrow.WithOrigin(v.flags, v.origin),
 		fieldCollectionKey: collectionKey(string(v.collection)), fieldCollection: v.collection, fieldData: v.body,
 	}
 	if w.err = w.store.conflicts.Put(w.tx, fields[:]); w.err == nil {
@@ -219,6 +220,7 @@ func (w *write) loadVersions() error {
 			return err
 		}
 		merged = changevector.Merge(merged, vector)
+		w.loadRank(row.Field(fieldFlags), row.Field(fieldTime))
 		w.conflicted = true
 		w.id = sameOrCopy(w.id, row.Field(fieldID))
 		w.collection = append(w.collection[:0], row.Field(fieldCollection)...)
@@ -314,7 +316,7 @@ func (s *Store) allVersions(tx storage.Tx, rows iter.Seq2[table.Row, error]) ite
 
 func (s *Store) decodeVersion(tx storage.Tx, row *table.Row) (Version, error) {
 	d, err := s.decodeDocument(tx, row, "")
-	return Version{Document: d, Deleted: len(d.Data) == 0}, err
+	return Version{Document: d, Deleted: len(d.Data) == 0, Origin: docrow.OriginOf(row.Field(fieldFlags))}, err
 }
 
 // vectorInConflict returns the change vector over which a write would decide a conflict; empty when there is none.

@@ -17,6 +17,7 @@ import (
 //
 // False: this very version is here, or the document is deleted here as well as there. Then nothing was written.
 func (s *Store) RestoreVersion(tx *storage.WriteTx, v Version) (bool, error) {
+	v.Origin = Origin{} // it refers to change vectors of another database
 	in := Put{ID: v.ID, Data: v.Data, Separator: NoSeparator, Restored: Restored{At: v.LastModified}}
 	w := s.startVersion(tx, &v)
 	if w.err == nil && !w.exists && !w.conflicted && !v.Deleted {

@@ -149,7 +149,7 @@ func (s *Store) Touch(tx *storage.WriteTx, id string, on Schedule) (Document, bo
 	if err != nil || len(body) == len(d.Data) {
 		return Document{}, false, err
 	}
-	d, err = s.Put(tx, Put{ID: d.ID, Data: body})
+	d, err = s.Put(tx, Put{ID: d.ID, Data: body, Automatic: true})
 	return d, err == nil, err
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -19,6 +20,10 @@ type Decision struct {
 	ID    string    // of the database's decisions in change vectors, 22 characters of base64
 	Nth   int       // among the documents of the decision, from 0, below DecidedWritesMax
 	At    time.Time // when it was proposed
+
+	// Base is the change vector of the document, or of its tombstone, on the node that proposed the
+	// transaction. It is empty if that node had neither, and nil if it was not recorded.
+	Base *string
 }
 
 // The tags of a decision's entries in change vectors. DecisionTag goes with the index. OrderTag tells documents of one decision from each
@@ -64,7 +69,52 @@ func (s *Store) KnowsDecision(tx *storage.WriteTx, id string, d Decision) (bool,
 
 // DeleteDecided is Delete for a decision: it expects nothing.
 func (s *Store) DeleteDecided(tx *storage.WriteTx, id string, d Decision) (Tombstone, bool, error) {
-	return s.delete(tx, id, Any(), d)
+	w := s.startDelete(tx, id, Any())
+	w.decision = d
+	return w.delete()
+}
+
+// CurrentVector returns the change vector of a document or of its tombstone, for Decision.Base. It
+// returns nil if there is neither.
+func (s *Store) CurrentVector(tx storage.Tx, id string) (changevector.Vector, error) {
+	key := appendFolded(nil, id)
+	row, ok, err := s.documents.Get(tx, key)
+	if err == nil && !ok {
+		row, ok, err = s.tombstones.Get(tx, key)
+	}
+	if err != nil || !ok {
+		return nil, err
+	}
+	return changevector.Parse(string(row.Field(fieldVector)))
+}
+
+// saveOverruled keeps the stored document as a conflict revision if a cluster-wide transaction
+// replaces an ordinary write that its proposer had not seen. The new change vector contains that
+// write, so replication would not notice the conflict.
+func (w *write) saveOverruled() {
+	if w.err != nil || w.decision.Base == nil || !w.exists || w.wasOutput || !w.store.isShared() {
+		return
+	}
+	policy := w.store.conflictPolicy.Load()
+	if policy.Disabled || containsText(*w.decision.Base, ordinaryWrites(w.previousOrigin().Vector).String()) {
+		return
+	}
+	if w.readOldBody(); w.err != nil || bytes.Equal(w.oldBody, w.given.data) {
+		return
+	}
+	flags, lists, _ := docrow.DecodeFlags(w.lists)
+	w.keepVersion(&Version{Document: Document{
+		ChangeVector: string(w.previous),
+		LastModified: timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:]))),
+		Flags:        flags,
+		Extensions:   Extensions{Attachments: lists.Attachments},
+		Data:         w.oldBody,
+	}})
+	w.newFlags |= HasRevisions
+	w.hadRevisions = true
+	if w.collectionPolicy() == nil {
+		w.purge(policy)
+	}
 }
 
 // LastDecision returns the index of the last decision of that id whose documents are in the store; 0: there was none. A store whose files came

@@ -10,6 +10,10 @@
 // with the counts of each, and state, with the last etag and the database's change vector. Every write keeps all of them
 // together, so that counts and statistics are read, never computed.
 //
+// Store.Apply (apply.go) stores versions from other replicas. Concurrent versions are decided by
+// their rank (rank.go). A write that is not a user's change of the body ranks as the write that it
+// derives from (origin.go), and a delete by the server is tentative at first (tentative.go).
+//
 // Bodies of documents may be compressed (compress.go), which nobody above can see.
 //
 // Every method works in the transaction it is given; nothing here locks or starts a goroutine. Reading methods may be

@@ -161,6 +161,10 @@ func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) 
 		w.vector, w.err = s.appendVector(w.vector[:0], cutOff(previous, end).AppendText(nil), w.state.etag+1)
 	}
 	w.at = timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
+	w.origin = w.oldOrigin
+	if origin, _ := changevector.Parse(w.origin.Vector); changevector.Compare(cutOff(origin, end), origin) != changevector.Equal {
+		w.origin.Vector = string(w.vector) // the user's write is reissued with it
+	}
 	w.keepMine(Incoming{Joined: w.extensions.Attachments}, false)
 	return w.finish(w.wasDeleted)
 }

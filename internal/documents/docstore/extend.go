@@ -7,6 +7,7 @@ const verbExtend = "Extend"
 
 // Extend changes the lists in the metadata of a document, which is how attachments, counters and time series tell of themselves.
 // It is a write of the document: it gets a new etag, change vector and time, and a revision where those are kept.
+// It is not a change of the body, and loses to a concurrent one (origin.go).
 //
 // change gets the lists as they are, and sets those that are to be others to JSON arrays of its own, or to nil for none. They must stay
 // as they are until Extend returns. What change got lies in memory that the next write uses again.

@@ -26,10 +26,13 @@ func (s *Store) isShared() bool { return s.grouped.Load() || s.external.Load() }
 // judgeArrival decides about a version from outside that is not new. It is false for one that is.
 //
 // The sender knows nothing of what is settled here, so a tombstone counts as long as it is there. After that, what this group has written itself is still recognized.
-func (w *write) judgeArrival(vector, previous changevector.Vector) (isOld bool) {
+func (w *write) judgeArrival(origin Origin, vector, previous changevector.Vector) (isOld bool) {
 	if !w.exists && !w.wasDeleted && !w.conflicted {
 		known, err := w.store.Known(w.tx)
 		w.err = err
+		if !origin.IsZero() { // a change of the lists does not bring back a body that was deleted here
+			vector, _ = changevector.Parse(origin.Vector)
+		}
 		return err != nil || hasWrites(known, vector) && !planted.Is(planted.ReviveOwn)
 	}
 	if !w.conflicted {

@@ -22,6 +22,7 @@ type trace struct {
 	key, collectionKey []byte // key is the document's id in lower case
 	etag               int64
 	bytes              int64 // of a tombstone
+	undeleted          bool  // the tombstone stays, and its tentative delete is completed first
 }
 
 // HasTraces says whether there is anything that Forget would remove.
@@ -55,6 +56,9 @@ func (s *Store) Forget(tx *storage.WriteTx, upto int64, most int) (Traces, error
 	if err != nil || len(graves)+len(left) == 0 {
 		return Traces{}, err
 	}
+	if graves, err = s.completeDeletes(tx, graves); err != nil {
+		return Traces{}, err
+	}
 	w := write{store: s, tx: tx}
 	for _, g := range graves {
 		if _, err := s.tombstones.Delete(tx, g.key); err != nil {
@@ -78,6 +82,19 @@ func (s *Store) Forget(tx *storage.WriteTx, upto int64, most int) (Traces, error
 		return Traces{}, err
 	}
 	return Traces{len(graves), len(left)}, raise(tx, forgottenKey, upto)
+}
+
+// completeDeletes completes the tentative deletes among tombstones, and returns the others.
+func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []trace) ([]trace, error) {
+	for _, t := range tombstones {
+		if !t.undeleted {
+			continue
+		}
+		if err := s.CompleteDelete(tx, string(t.key)); err != nil {
+			return nil, err
+		}
+	}
+	return slices.DeleteFunc(tombstones, func(t trace) bool { return t.undeleted }), nil
 }
 
 // ForgottenIn is the etag of the newest trace that Gone does not yield any more for that collection; 0: none is known. Whoever has
@@ -141,6 +158,12 @@ func (s *Store) gravesUpto(tx storage.Tx, upto int64, most int) (list []trace, e
 	if err != nil {
 		return nil, err
 	}
+	isSettled := func(etag int64, vector []byte) (bool, error) {
+		if etag > upto {
+			return false, nil
+		}
+		return may(vector)
+	}
 	for row, err := range s.tombstones.Ascend(tx, etagIndex, etagKey(nil, 0)) {
 		if err == nil {
 			err = checkLengths(tombstonesTable, &row)
@@ -158,8 +181,16 @@ func (s *Store) gravesUpto(tx storage.Tx, upto int64, most int) (list []trace, e
 			}
 			continue
 		}
+		remains, err := s.remainsOf(tx, &row, isSettled)
+		if err != nil {
+			return nil, err
+		}
+		if remains.Unsettled {
+			continue
+		}
 		list = append(list, trace{
-			key: bytes.Clone(row.Field(fieldKey)), collectionKey: bytes.Clone(row.Field(fieldCollectionKey)), etag: etag, bytes: int64(row.FieldBytes()),
+			undeleted: remains.Undeleted,
+			key:       bytes.Clone(row.Field(fieldKey)), collectionKey: bytes.Clone(row.Field(fieldCollectionKey)), etag: etag, bytes: int64(row.FieldBytes()),
 		})
 	}
 	return list, nil

@@ -12,6 +12,10 @@ type Parts interface {
 	// Found returns the lists of what is there before the document with this lower-case id, which is about to be made: other replicas have sent it ahead, or added it when they did
 	// not know yet that an earlier document was deleted. Attachments are not among it.
 	Found(tx storage.Tx, key []byte) (Extensions, error)
+	// AttachmentList returns the list of the attachments stored under this lower-case ID, or nil.
+	AttachmentList(tx storage.Tx, key []byte) ([]byte, error)
+	// Remains examines the counters and time series stored under this lower-case ID.
+	Remains(tx storage.Tx, key []byte, isSettled RowFilter) (Remains, error)
 	// Revived tells that there is a document again under this lower-case id, written here, which has no attachments. What other replicas had attached to the deleted one is of no use any more.
 	Revived(tx *storage.WriteTx, key []byte) error
 	// Vanished tells that the tombstone of the document with this lower-case id is removed. What tells that parts of it were deleted goes with it.

@@ -82,6 +82,9 @@ func (w *write) putDeleteRevision() {
 	switch {
 	case w.err != nil || w.policy == nil && !w.hadRevisions:
 	case w.policy != nil && w.policy.PurgeOnDelete:
+		if w.origin.Tentative {
+			return // see completeDelete
+		}
 		w.tellsRemoved = true
 		w.removeRevisions(func(*table.Row) bool { return true })
 	default:

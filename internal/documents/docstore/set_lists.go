@@ -46,6 +46,7 @@ func (w *write) stampAgain() {
 	w.vector = append(w.vector, w.previous...)
 	w.at = timeOf(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
 	w.ticks = w.oldTicks
+	w.origin = w.oldOrigin
 	binary.BigEndian.PutUint64(w.etag[:], uint64(w.state.etag))
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }

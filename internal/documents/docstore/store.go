@@ -50,6 +50,7 @@ type Store struct {
 	packing         atomic.Pointer[CompressionPolicy]
 	grouped         atomic.Bool // see SetGrouped
 	external        atomic.Bool // see SetExternal
+	origins         atomic.Bool // see SetOrigins
 	begins          bool        // see BeginCommand, of the one writer
 	touched         touched
 	session         *compression.Session // that compressed last, of the one writer; nil: none

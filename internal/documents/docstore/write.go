@@ -18,6 +18,9 @@ type Put struct {
 	SkipUnchanged bool
 	// Made says that an index has made the document. It gets flags that tell so, and no revision.
 	Made bool
+	// Automatic says that the server derived Data from the stored document, or from its conflicting
+	// versions. Such a write loses to a user's concurrent change of the body.
+	Automatic bool
 	// Separator between the parts of ids, '/' when zero.
 	Separator byte
 	// Decision says that the cluster has decided the write; zero for others.
@@ -34,7 +37,7 @@ type Put struct {
 // *InvalidDocumentError, *ConflictError, *UnsavedError, *CollectionMismatchError, *table.TooLargeError. After any other, drop tx.
 func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	w := s.startWrite(tx, "Put", in.Expected)
-	w.decision = in.Decision
+	w.decision, w.automatic = in.Decision, in.Automatic
 	w.readGiven(in)
 	w.chooseID(in)
 	w.keepsBody = in.SaveBefore || in.SkipUnchanged
@@ -48,12 +51,14 @@ func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	if in.SkipUnchanged && w.isUnchanged() {
 		return w.asItIs()
 	}
+	w.endTentativeDelete()
 	w.findParts()
 	w.takeRestored(in.Restored)
 	w.markMade(in.Made)
 	w.planRevision()
 	w.saveBefore(in.SaveBefore)
 	w.stamp()
+	w.saveOverruled()
 	w.settleConflict()
 	w.putRow()
 	w.moveDates()
@@ -67,23 +72,32 @@ func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 // Delete removes a document and leaves a tombstone. The bool tells whether there was a document: deleting a missing one
 // is no error, uses no etag, and changes nothing. *ConflictError when it is not what e expects; then nothing was written.
 func (s *Store) Delete(tx *storage.WriteTx, id string, e Expected) (Tombstone, bool, error) {
-	return s.delete(tx, id, e, Decision{})
+	return s.startDelete(tx, id, e).delete()
 }
 
-func (s *Store) delete(tx *storage.WriteTx, id string, e Expected, d Decision) (Tombstone, bool, error) {
-	w := s.startWrite(tx, "Delete", e)
-	w.decision = d
+// verbDelete identifies the write of a delete.
+const verbDelete = "Delete"
+
+func (s *Store) startDelete(tx *storage.WriteTx, id string, e Expected) *write {
+	w := s.startWrite(tx, verbDelete, e)
 	w.lookFor(id)
 	w.load()
 	w.checkExpected()
+	return w
+}
+
+func (w *write) delete() (Tombstone, bool, error) {
 	if w.err != nil || !w.exists && !w.conflicted {
 		return Tombstone{}, false, w.done()
 	}
 	w.planDeleteRevision()
 	w.saveBefore(false)
 	w.stamp()
+	w.saveOverruled()
 	w.settleConflict()
-	w.dropParts()
+	if !w.origin.Tentative {
+		w.dropParts()
+	}
 	w.deleteRow()
 	w.moveDates()
 	w.putTombstone()

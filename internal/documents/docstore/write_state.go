@@ -47,6 +47,12 @@ type write struct {
 	oldTicks     [8]byte         // of the document that is there
 	oldEtag      int64           // likewise
 
+	automatic    bool   // the server decided on the write
+	origin       Origin // of the write; zero if the write is its own origin
+	oldOrigin    Origin // as stored in the document or tombstone that is there
+	oldRankTicks int64  // the time by which that row ranks; the highest of conflicting versions
+	wasOutput    bool   // an index wrote that row
+
 	dates, oldDates dates // of the document that is written, and of the one that is there
 
 	etag, ticks [8]byte
@@ -149,6 +155,8 @@ func (w *write) reset() {
 	w.tellsRemoved, w.gone = false, nil
 	w.hadRevisions, w.policy, w.oldNeeds, w.restored = false, nil, 0, Restored{}
 	w.keepsPast, w.was = false, nil
+	w.automatic, w.wasOutput = false, false
+	w.origin, w.oldOrigin = Origin{}, Origin{}
 	w.keepsBody, w.exists, w.wasDeleted, w.removed, w.added = false, false, false, counts{}, counts{}
 	w.dates, w.oldDates, w.conflicted, w.isJoined = dates{}, dates{}, false, false
 	w.id, w.given, w.newFlags, w.extensions, w.err = "", given{}, 0, docrow.Extensions{}, nil

@@ -92,7 +92,6 @@ func (w *write) loadDocument(row *table.Row) error {
 	w.lists = append(w.lists, row.Field(fieldFlags)...) // pages move with the first change
 	flags, extensions, _ := docrow.DecodeFlags(w.lists)
 	w.newFlags, w.extensions = flags&ofDocument, extensions
-	copy(w.oldTicks[:], row.Field(fieldTime))
 	w.oldEtag = docrow.Etag(row)
 	body := row.Field(fieldData)
 	needs, savedBytes, err := lookAtBody(body)
@@ -114,8 +113,10 @@ func (w *write) loadTombstone() error {
 	if err != nil || !ok {
 		return err
 	}
+	if err := checkLengths(tombstonesTable, &row); err != nil {
+		return err
+	}
 	w.wasDeleted = true
-	copy(w.oldTicks[:], row.Field(fieldTime))
 	w.loadOld(&row)
 	w.removed = counts{tombstones: -1, tombstoneBytes: -int64(row.FieldBytes())}
 	return nil
@@ -125,6 +126,8 @@ func (w *write) loadTombstone() error {
 func (w *write) loadOld(row *table.Row) {
 	w.previous = append(w.previous, row.Field(fieldVector)...)
 	w.oldCollectionKey = append(w.oldCollectionKey, row.Field(fieldCollectionKey)...)
+	w.wasOutput = docrow.Is(row.Field(fieldFlags), FromIndex)
+	w.loadRank(row.Field(fieldFlags), row.Field(fieldTime))
 }
 
 // checkExpected refuses the write when the document is not what the caller takes for granted.
@@ -197,6 +200,7 @@ func (w *write) stamp() {
 	if w.stampVector(); w.err != nil {
 		return
 	}
+	w.stampOrigin()
 	binary.BigEndian.PutUint64(w.etag[:], uint64(w.state.etag))
 	binary.BigEndian.PutUint64(w.ticks[:], uint64(ticksOf(w.at)))
 	w.idBytes = append(w.idBytes[:0], w.id...)
@@ -220,10 +224,10 @@ func (w *write) stampVector() {
 // later returns the time of a write now. Where other copies write as well, it is after that of the version before, whatever the clock says: of versions that do not know of each other
 // the last one wins, and must win everywhere.
 func (w *write) later(now time.Time) time.Time {
-	if !w.store.isShared() || !w.exists && !w.wasDeleted {
+	if !w.replacesShared() {
 		return now
 	}
-	return timeOf(max(ticksOf(now), int64(binary.BigEndian.Uint64(w.oldTicks[:]))+1))
+	return timeOf(max(ticksOf(now), int64(binary.BigEndian.Uint64(w.oldTicks[:]))+1, w.rankTicksMin()))
 }
 
 // putRow stores the document.
@@ -287,6 +291,7 @@ func (w *write) row(collectionKey, data []byte) [][]byte {
 		flags |= docrow.Late
 	}
 	w.flags = docrow.AppendFlags(w.flags[:0], flags|w.store.mark(), w.extensions)
+	w.flags = docrow.WithOrigin(w.flags, w.origin)
 	w.fields = [documentFields][]byte{
 		fieldKey: w.key, fieldID: w.idBytes, fieldEtag: w.etag[:], fieldVector: w.vector, fieldTime: w.ticks[:],
 		fieldFlags: w.flags, fieldCollectionKey: collectionKey, fieldCollection: w.collection, fieldData: data,

@@ -16,6 +16,39 @@ func (s *Store) View(tx storage.Tx, document []byte, name string) timeseries.Vie
 	return timeseries.NewView(&source{store: s, tx: tx, place: seriesrow.AppendPlace(nil, document, name)}, timeseries.KindOf(name))
 }
 
+// RowVersion is the etag and the change vector of a segment or a deleted range. Vector points into
+// a page.
+type RowVersion struct {
+	Etag   int64
+	Vector []byte
+}
+
+// RowVersions yields the versions of all segments and deleted ranges of the document with that
+// lower-case ID. The sequence stops at the first error.
+func (s *Store) RowVersions(tx storage.Tx, document []byte) iter.Seq2[RowVersion, error] {
+	return func(yield func(RowVersion, error) bool) {
+		prefix := seriesrow.AppendDocument(nil, document)
+		for _, t := range [...]struct {
+			table        *table.Table
+			etag, vector int
+		}{
+			{s.segments, seriesrow.FieldEtag, seriesrow.FieldVector},
+			{s.deleted, seriesrow.FieldDeletedEtag, seriesrow.FieldDeletedVector},
+		} {
+			for row, err := range t.table.AscendPrefix(tx, "", prefix) {
+				if err != nil {
+					yield(RowVersion{}, err)
+					return
+				}
+				etag := int64(binary.BigEndian.Uint64(row.Field(t.etag)))
+				if !yield(RowVersion{Etag: etag, Vector: row.Field(t.vector)}, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // DeletedRange is a time of a series from which all entries were deleted, both ends included.
 type DeletedRange struct {
 	Document, Name string // in lower case

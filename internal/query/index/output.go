@@ -30,7 +30,10 @@ type Maker interface {
 type Made struct {
 	ID   string
 	Data jsondoc.Doc // nil: the document is to go
-	Err  error
+	// Collection is the index's collection for this ID. A delete spares a user's document in any
+	// other collection, and every user's document if Collection is empty.
+	Collection string
+	Err        error
 }
 
 const (
@@ -130,8 +133,12 @@ func (x *Index) nextDue() (made []Made, err error) {
 			m := Made{ID: string(cursor.Key())}
 			var err error
 			if group, ok := reduce.ParseGroup(string(cursor.Value())); ok {
+				m.Collection = x.program.output
 				m.Data, err = x.documentOf(results, group)
 			} else {
+				if l := x.program.lists; l != nil {
+					m.Collection = l.collection
+				}
 				m.Data, err = x.program.lists.document(tx, m.ID)
 			}
 			if err != nil {

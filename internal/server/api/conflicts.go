@@ -42,6 +42,7 @@ func (h *handler) getConflicts(r *request) error {
 			}
 			largest = v.Etag
 			n++
+			v.LastModified = docstore.RankTime(&v) // the time of the body, by which a person compares versions
 			r.body = v.AppendJSON(r.body)
 		}
 		r.member(`],"LargestEtag":`, largest)

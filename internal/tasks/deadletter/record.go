@@ -23,11 +23,34 @@ func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		}
 	}
 	for i := range c.Put {
-		if err := put(tx, store, c.Task, &c.Put[i]); err != nil {
+		in, err := c.putOf(tx, store, &c.Put[i])
+		if err == nil {
+			err = replace(tx, store, in)
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// putOf returns the write of e. Another failure of the same version only updates its entry, so that
+// write loses if a user has retried or discarded the entry on another replica meanwhile. The
+// failure of a new version must not be lost that way.
+func (c *Record) putOf(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.Put, error) {
+	in, err := putOf(c.Task, e)
+	if err != nil {
+		return in, err
+	}
+	d, ok, err := store.Get(tx, in.ID)
+	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
+		return in, nil
+	}
+	if ok {
+		old, ok := decode(c.Task, &d)
+		in.Automatic = ok && old.ChangeVector == e.ChangeVector && old.Input == e.Input
+	}
+	return in, err
 }
 
 // SizeBytes implements database.Command.
@@ -44,12 +67,20 @@ func (c *Record) SizeBytes() int {
 const entryBytes = 256
 
 func put(tx *storage.WriteTx, store *bundle.Store, task uint64, e *Entry) error {
-	data, err := e.encode()
+	in, err := putOf(task, e)
 	if err != nil {
 		return err
 	}
-	in := docstore.Put{ID: storedID(task, e.Key()), Data: data, SkipUnchanged: true, Separator: docstore.NoSeparator}
-	_, err = store.Put(tx, in)
+	return replace(tx, store, in)
+}
+
+func putOf(task uint64, e *Entry) (docstore.Put, error) {
+	data, err := e.encode()
+	return docstore.Put{ID: storedID(task, e.Key()), Data: data, SkipUnchanged: true, Separator: docstore.NoSeparator}, err
+}
+
+func replace(tx *storage.WriteTx, store *bundle.Store, in docstore.Put) error {
+	_, err := store.Put(tx, in)
 	if _, taken := errors.AsType[*docstore.CollectionMismatchError](err); taken { // a stray document under this ID must not stop the task for good
 		if _, _, err = store.Delete(tx, in.ID, docstore.Any()); err == nil {
 			_, err = store.Put(tx, in)

@@ -26,6 +26,8 @@ type hello struct {
 	Link              string     `json:",omitempty"`
 	Send, Receive     *allowance `json:",omitempty"`
 	Mark              *string    `json:",omitempty"` // the replica's high-water mark; nil from older builds
+	// Origins says that this side can decode items that have an origin.
+	Origins bool `json:",omitempty"`
 }
 
 // allowance is a Flow as it travels.
@@ -50,7 +52,7 @@ func (s *Set) helloOf(o *Session) (hello, error) {
 	})
 	return hello{
 		Oldest: protocolOldest, Newest: protocolNewest, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: s.o.Tag, Link: o.Link,
-		Send: allowanceOf(o.Send), Receive: allowanceOf(o.Receive), Mark: &mark,
+		Send: allowanceOf(o.Send), Receive: allowanceOf(o.Receive), Mark: &mark, Origins: true,
 	}, err
 }
 

@@ -35,11 +35,12 @@ type saga struct {
 
 func playWorld(w *world, seed uint64) {
 	s := &saga{world: w, rng: rand.New(rand.NewPCG(seed, 2))}
-	s.log.rng = s.rng
+	s.log.rng, s.log.schedules = s.rng, usesOrigins(seed)
 	shape, keepsConflicts, keepsRevisions := seed%4, s.rng.IntN(3) == 0, s.rng.IntN(2) == 0
 	for range 2 + min(shape/2, 1) {
 		w.add(1+s.rng.IntN(3), func(g *group) {
 			g.configure = func(store *docstore.Store) {
+				store.SetOrigins(usesOrigins(seed))
 				if keepsRevisions {
 					store.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
 				}
@@ -67,6 +68,8 @@ func playWorld(w *world, seed uint64) {
 	w.wantSame("", !s.hasCleaned(), w.groups...)
 	s.wantQuiet()
 	for _, g := range w.groups {
+		pass(25 * time.Second)
+		g.clean() // completes tentative deletes
 		g.wantTombstones(0)
 		g.wantSameVectors()
 	}

@@ -27,7 +27,8 @@ type externalReader struct {
 	earlier  []covered // what was sent under other paths
 	at       int64
 
-	resendUpto int64 // see exporter.beginResend
+	resendUpto   int64 // see exporter.beginResend
+	sendsOrigins bool  // the other side can decode them
 
 	waiting []moment // that at has not come to, the oldest first
 	passed  []moment // that it has
@@ -125,6 +126,9 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 		}
 		if item, ok, err = store.Outgoing(tx, *c, r.from, to); ok && len(item.Attachments) > 0 {
 			r.allowContents(&item)
+		}
+		if !r.sendsOrigins {
+			item.DropOrigin()
 		}
 		return item, ok, err
 	})

@@ -27,6 +27,8 @@ type history struct {
 	*group
 	rng  *rand.Rand
 	acts []string
+
+	schedules bool // documents also expire and are refreshed
 }
 
 func (h *history) pick(list ...string) string { return list[h.rng.IntN(len(list))] }
@@ -35,6 +37,10 @@ func (h *history) id() string { return fmt.Sprint("docs/", h.rng.IntN(6)) }
 
 // act is one write. It may be refused where there is no such document.
 func (h *history) act() (string, database.Command) {
+	if h.schedules && h.rng.IntN(6) == 0 {
+		on := docstore.Schedule(h.rng.IntN(2))
+		return fmt.Sprint("run schedule ", on), runSchedule(on)
+	}
 	id, name := h.id(), h.pick("a", "b", "A")
 	switch h.rng.IntN(16) {
 	case 0, 1, 2, 3:
@@ -70,6 +76,9 @@ func (h *history) putOf(id string) (string, database.Command) {
 	metadata := ""
 	if h.rng.IntN(4) == 0 {
 		metadata = `,"@expires":"2050-01-01T00:00:0` + strconv.Itoa(h.rng.IntN(9)) + `.0000000Z"`
+	}
+	if h.schedules {
+		metadata += `,"@refresh":"2050-01-01"`
 	}
 	text := fmt.Sprintf(`{"n":%d,"pad":%q,"@metadata":{"@collection":%q%s}}`, h.rng.IntN(5), strings.Repeat("x", h.rng.IntN(40)), h.pick("Docs", "Docs", "Docs", "Others"), metadata)
 	doc, err := jsondoc.Parse([]byte(text))
@@ -168,6 +177,7 @@ func playHistory(t *testing.T, seed uint64) {
 		policies.Default = &docstore.RevisionPolicy{Keep: &keep}
 	}
 	configure := func(s *docstore.Store) {
+		s.SetOrigins(usesOrigins(seed))
 		s.SetRevisionPolicies(policies)
 		s.SetCompressionPolicy(&docstore.CompressionPolicy{All: seed%2 == 0, Revisions: true})
 		if keepsConflicts {
@@ -175,7 +185,7 @@ func playHistory(t *testing.T, seed uint64) {
 		}
 	}
 	inBubbleWith(t, 2+rng.IntN(2), configure, func(g *group) {
-		h := &history{group: g, rng: rng}
+		h := &history{group: g, rng: rng, schedules: usesOrigins(seed)}
 		g.t.Cleanup(func() {
 			if g.t.Failed() {
 				g.t.Logf("keeps %d revisions: %v\n%s", keep, policies.Default != nil, strings.Join(h.acts, "\n"))
@@ -199,6 +209,9 @@ func playHistory(t *testing.T, seed uint64) {
 		}
 	})
 }
+
+// usesOrigins reports whether a seed plays cluster version 6. The others play earlier versions.
+func usesOrigins(seed uint64) bool { return seed%5 != 1 }
 
 func numberFrom(variable string, usual uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(variable), 10, 64); err == nil {

@@ -96,7 +96,11 @@ func New(o Options) *Set {
 	_ = o.DB.View(func(tx *storage.ReadTx) error { // what cannot be read here shows with the first batch
 		known, err := o.DB.Store().Known(tx)
 		s.outside.hasReceived = known.HasCrossed()
-		o.DB.Store().SetExternal(s.outside.hasReceived)
+		external := s.outside.hasReceived
+		for range o.DB.Store().Destinations(tx) { // a database that only sends is shared as well
+			external = true
+		}
+		o.DB.Store().SetExternal(external)
 		return err
 	})
 	return s

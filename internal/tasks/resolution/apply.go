@@ -49,7 +49,7 @@ func (r *Resolver) Pass(ctx context.Context) (done int64, failed error) {
 		if err != nil || found == nil {
 			return done, errors.Join(failed, err)
 		}
-		resolved, err := r.byScript(ctx, found)
+		resolved, err := r.resolve(ctx, found)
 		if err != nil && (ctx.Err() != nil || fault.Of(err) == fault.Unavailable) {
 			return done, err // not the script's fault: the next pass tries again
 		}
@@ -96,10 +96,32 @@ func (c *conflict) read(tx storage.Tx, store *docstore.Store) error {
 		}
 		merged = changevector.Merge(merged, vector)
 		v.Data, v.Extensions = bytes.Clone(v.Data), docstore.Extensions{}
+		v.LastModified = docstore.RankTime(&v) // a new counter or a refresh does not make a body newer
 		c.versions = append(c.versions, v)
 	}
 	c.vector = merged.String()
+	c.dropObsolete()
 	return nil
+}
+
+// dropObsolete removes the versions whose body a user has replaced in another version. Replicas
+// merge most of them on arrival, but not an earlier resolution that outranks the user's write.
+func (c *conflict) dropObsolete() {
+	for i := len(c.versions) - 1; i >= 0; i-- {
+		replaces := func(other docstore.Version) bool { return docstore.IsObsolete(&c.versions[i], &other) }
+		if slices.ContainsFunc(c.versions, replaces) {
+			c.versions = slices.Delete(c.versions, i, i+1)
+		}
+	}
+}
+
+// resolve writes the only version that is left, or else runs the script.
+func (r *Resolver) resolve(ctx context.Context, found *conflict) (resolved bool, err error) {
+	if len(found.versions) > 1 {
+		return r.byScript(ctx, found)
+	}
+	err = r.write(ctx, found, found.versions[0].Data)
+	return err == nil, err
 }
 
 // byScript lets the script of the collection decide, if there is one. A document that all have deleted stays deleted.
@@ -144,9 +166,9 @@ func inCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, error) {
 
 // write puts data in the place of all versions; without data it deletes the document.
 func (r *Resolver) write(ctx context.Context, found *conflict, data jsondoc.Doc) error {
-	var cmd database.Command = &database.Put{In: docstore.Put{ID: found.id, Expected: docstore.At(found.vector), Data: data}}
+	var cmd database.Command = &database.Put{In: docstore.Put{ID: found.id, Expected: docstore.At(found.vector), Data: data, Automatic: true}}
 	if len(data) == 0 {
-		cmd = &database.Delete{ID: found.id, Expected: docstore.At(found.vector)}
+		cmd = &database.Delete{ID: found.id, Expected: docstore.At(found.vector), Automatic: true}
 	}
 	err := r.DB.Do(ctx, cmd)
 	if _, moved := errors.AsType[*docstore.ConflictError](err); moved {

@@ -31,6 +31,40 @@ func conflict(t *testing.T, db *databasetest.DB, id, text string) {
 	}
 }
 
+// A counter that was added later does not make a body the latest one, for scripts either.
+func TestPass_ComparesTimesOfBodies(t *testing.T) {
+	engine := script.New(script.Options{})
+	defer engine.Close()
+	const newest = `const at = d => d['@metadata']['@last-modified']; return at(docs[0]) > at(docs[1]) ? docs[0] : docs[1];`
+	for _, scripts := range []map[string]resolution.Script{nil, {"Carts": {Script: newest}}} {
+		db := databasetest.OpenWith(t, time.Unix(1e9, 0), engine)
+		db.Store().SetOrigins(true)
+		db.MustPut("carts/1", `{"items":["new"],"@metadata":{"@collection":"Carts"}}`)
+		data, err := jsondoc.Parse([]byte(`{"items":["old"],"@metadata":{"@collection":"Carts"}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		db.MustDo(&database.AddConflict{In: docstore.Version{
+			Document: docstore.Document{
+				ID: "carts/1", ChangeVector: "Z:2-AAAAAAAAAAAAAAAAAAAAAA", LastModified: time.Unix(2e9, 0), Data: data,
+			},
+			Origin: docstore.Origin{Vector: "Z:1-AAAAAAAAAAAAAAAAAAAAAA", Ticks: 1},
+		}})
+		r := resolution.Resolver{DB: db.DB, Config: &resolution.Configuration{ResolveByCollection: scripts}}
+		if _, err := r.Pass(t.Context()); err != nil {
+			t.Error(err)
+		}
+		db.MustView(func(tx *storage.ReadTx) error {
+			d, ok, err := db.Store().Get(tx, "carts/1")
+			if !ok || !strings.Contains(string(d.Data.Text()), "new") {
+				t.Errorf("with scripts %v, the newer body has lost", scripts)
+			}
+			return err
+		})
+		db.MustClose()
+	}
+}
+
 func TestApply(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()

@@ -39,6 +39,9 @@ func Problem(r *row.Row) string {
 	if _, err := changevector.Parse(string(r.Field(FieldVector))); err != nil {
 		return fmt.Sprintf("its change vector is none: %v", err)
 	}
+	if _, err := changevector.Parse(OriginOf(r.Field(FieldFlags)).Vector); err != nil {
+		return fmt.Sprintf("its origin has an invalid change vector: %v", err)
+	}
 	return ""
 }
 

@@ -46,7 +46,7 @@ func (e *Extensions) Flags() Flags {
 // AppendFlags appends the field of a row with the flags and, for each that says so, its list. Flags that speak of lists are
 // taken from e, whatever f says.
 func AppendFlags(dst []byte, f Flags, e Extensions) []byte {
-	dst = binary.BigEndian.AppendUint32(dst, uint32(f&^HasExtensions|e.Flags()))
+	dst = binary.BigEndian.AppendUint32(dst, uint32(f&^(HasExtensions|HasOrigin)|e.Flags()))
 	for _, list := range e.lists() {
 		if *list != nil {
 			dst = binary.AppendUvarint(dst, uint64(len(*list)))
@@ -56,17 +56,22 @@ func AppendFlags(dst []byte, f Flags, e Extensions) []byte {
 	return dst
 }
 
-// DecodeFlags reads what AppendFlags wrote. It is false when the field is anything else.
+// DecodeFlags reads what AppendFlags and WithOrigin wrote. It is false when the field is anything else.
 func DecodeFlags(field []byte) (f Flags, e Extensions, ok bool) {
 	if len(field) < flagsBytes {
 		return 0, Extensions{}, false
 	}
 	f = Flags(binary.BigEndian.Uint32(field)) &^ own
-	if rest := field[flagsBytes:]; len(rest) > 0 || f&HasExtensions != 0 {
-		ok = e.decode(f, rest)
-		return f, e, ok
+	rest := field[flagsBytes:]
+	if f&HasExtensions != 0 {
+		if rest, ok = e.decode(f, rest); !ok {
+			return f, e, false
+		}
 	}
-	return f, e, true
+	if Is(field, HasOrigin) {
+		return f, e, isOrigin(rest)
+	}
+	return f, e, len(rest) == 0
 }
 
 // Is tells whether the field has one of the flags, which may be the store's own.
@@ -74,20 +79,20 @@ func Is(field []byte, flags Flags) bool {
 	return len(field) >= flagsBytes && Flags(binary.BigEndian.Uint32(field))&flags != 0
 }
 
-// decode reads the lists that f tells of from rest, which has nothing else in it.
-func (e *Extensions) decode(f Flags, rest []byte) bool {
+// decode reads the lists that f announces from rest, and returns the bytes after them.
+func (e *Extensions) decode(f Flags, rest []byte) ([]byte, bool) {
 	for i, list := range e.lists() {
 		if f&extensions[i].flag == 0 {
 			continue
 		}
 		length, n := binary.Uvarint(rest)
 		if n <= 0 || length < uint64(len("[]")) || length > uint64(len(rest)-n) {
-			return false
+			return nil, false
 		}
 		rest = rest[n:]
 		*list, rest = rest[:length:length], rest[length:]
 	}
-	return len(rest) == 0
+	return rest, true
 }
 
 // append appends the lists as members of the metadata of a document with these flags, each with a comma behind.

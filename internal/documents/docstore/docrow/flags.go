@@ -41,7 +41,15 @@ const (
 	// Begins is set in the first row with flags that a command writes, where there are other copies: they are to see all that it wrote at once.
 	Begins Flags = 1 << 27
 
-	own = Dated | First | Forced | Late | Begins
+	// HasOrigin is set in the row of a document, tombstone or conflicting version whose field of
+	// flags ends with an Origin.
+	HasOrigin Flags = 1 << 26
+
+	// Cleanup is never stored. It marks a change, on its way to another cluster, that completes a
+	// tentative delete.
+	Cleanup Flags = 1 << 25
+
+	own = Dated | First | Forced | Late | Begins | HasOrigin | Cleanup
 )
 
 // AllFlags returns the flags in a field, also those that are the store's own.

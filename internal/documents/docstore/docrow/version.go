@@ -10,6 +10,7 @@ import (
 type Version struct {
 	Document
 	Deleted bool
+	Origin  Origin
 }
 
 // AppendJSON appends the version as clients read it, and as it stands in dumps: Doc is null where the document was deleted.

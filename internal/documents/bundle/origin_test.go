@@ -1,0 +1,304 @@
+package bundle_test
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+const (
+	modelID = "docs/1"
+	// modelContent is the content of every attachment. All replicas store it from the start.
+	modelContent = "content"
+)
+
+// userWrite is a put or a delete by a user. Its index in originModel.writes is its body.
+type userWrite struct {
+	at       time.Time
+	deleted  bool
+	ancestor map[int]bool // the user writes that its replica had seen
+}
+
+// knowledge is what a replica has seen, or what a message carries.
+type knowledge struct {
+	writes  map[int]bool
+	expired map[int]bool
+}
+
+func (k knowledge) clone() knowledge { return knowledge{maps.Clone(k.writes), maps.Clone(k.expired)} }
+
+type modelReplica struct {
+	*replica
+	knowledge
+	now time.Time
+}
+
+type modelMessage struct {
+	items []sent
+	knowledge
+}
+
+// originModel predicts a document from the users' puts and deletes alone. No other write may have
+// an effect on the body, except that an expiration deletes the very version that it saw.
+type originModel struct {
+	t             *testing.T
+	rng           *rand.Rand
+	keepConflicts bool
+	userDeletes   bool // users delete the document and create it again; else no extension may be lost
+	replicas      []*modelReplica
+	writes        []userWrite
+	messages      []modelMessage
+	extensions    int // how often a counter, a time series entry and an attachment were added
+}
+
+func TestApply_OnlyUserWritesDecideTheBody(t *testing.T) {
+	seeds := uint64(120)
+	if testing.Short() {
+		seeds = 4
+	}
+	for seed := range seeds {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			m := newOriginModel(t, seed)
+			for range 60 {
+				m.step()
+			}
+			m.converge()
+		})
+	}
+}
+
+func newOriginModel(t *testing.T, seed uint64) *originModel {
+	t.Helper()
+	m := &originModel{t: t, rng: rand.New(rand.NewPCG(seed, 1)), keepConflicts: seed%2 == 1, userDeletes: seed%4 >= 2}
+	for i := range 3 + m.rng.IntN(2) {
+		r := &modelReplica{knowledge: knowledge{map[int]bool{}, map[int]bool{}}}
+		r.now = time.Unix(1e9+m.rng.Int64N(600), 0) // the clocks differ by up to ten minutes
+		r.replica = newReplicaAt(t, string(rune('A'+i)), fmt.Sprintf("%022d", i), func() time.Time { return r.now })
+		r.store.SetGrouped(true)
+		r.store.SetOrigins(true)
+		r.store.SetKeptConflicts(&docstore.KeptConflicts{All: m.keepConflicts})
+		r.put(t, "content")
+		r.update(t, func(tx *storage.WriteTx) error { return attachContent(tx, r.store, "content", "content") })
+		m.replicas = append(m.replicas, r)
+	}
+	m.put(m.replicas[0])
+	return m
+}
+
+func attachContent(tx *storage.WriteTx, store *bundle.Store, id, name string) error {
+	content := bundle.Content{Rest: []byte(modelContent), Hash: sha256.Sum256([]byte(modelContent)), Length: int64(len(modelContent))}
+	_, err := store.PutAttachment(tx, bundle.PutAttachment{DocumentID: id, Name: name, Content: content})
+	return err
+}
+
+// bodies returns the user write of each version of the document, sorted; -1 stands for a delete.
+func (m *originModel) bodies(r *modelReplica) (bodies []int) {
+	r.view(m.t, func(tx *storage.ReadTx) {
+		add := func(data jsondoc.Doc) {
+			n := int64(-1)
+			if len(data) > 0 {
+				field, _ := data.Root().Field("write")
+				n, _ = field.Int64()
+			}
+			bodies = append(bodies, int(n))
+		}
+		d, _, err := r.store.Get(tx, modelID)
+		if _, inConflict := errors.AsType[*docstore.InConflictError](err); !inConflict {
+			m.must(err)
+			add(d.Data)
+		}
+		for v, err := range r.store.Versions(tx, modelID) {
+			m.must(err)
+			add(v.Data)
+		}
+	})
+	slices.Sort(bodies)
+	return bodies
+}
+
+func (m *originModel) must(err error) {
+	m.t.Helper()
+	if err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+func (m *originModel) step() {
+	r := m.replicas[m.rng.IntN(len(m.replicas))]
+	r.now = r.now.Add(time.Duration(m.rng.IntN(30_000)-5_000) * time.Millisecond) // it may go back
+	bodies := m.bodies(r)
+	inConflict := len(bodies) > 1
+	exists := !inConflict && bodies[0] >= 0
+	switch n := m.rng.IntN(24); {
+	case n < 3 && (exists || inConflict || m.userDeletes):
+		m.put(r)
+	case n == 3 && m.userDeletes && (exists || inConflict):
+		r.update(m.t, func(tx *storage.WriteTx) error {
+			tombstone, _, err := r.store.Delete(tx, modelID, docstore.Any())
+			m.record(r, userWrite{at: tombstone.DeletedAt, deleted: true})
+			return err
+		})
+	case n >= 4 && n < 11 && exists:
+		r.update(m.t, func(tx *storage.WriteTx) error { return m.derive(tx, r, n-4, bodies[0]) })
+	case n < 15:
+		m.messages = append(m.messages, modelMessage{r.feed(m.t, 0), r.clone()})
+	case len(m.messages) > 0:
+		m.deliver(r, m.messages[max(0, len(m.messages)-1-m.rng.IntN(6))])
+	}
+	m.check(r)
+}
+
+func (m *originModel) put(r *modelReplica) {
+	text := fmt.Sprintf(`{"write":%d,"@metadata":{"@refresh":"2000-01-01"}}`, len(m.writes))
+	data, err := jsondoc.Parse([]byte(text))
+	m.must(err)
+	r.update(m.t, func(tx *storage.WriteTx) error {
+		d, err := r.store.Put(tx, docstore.Put{ID: modelID, Data: data})
+		m.record(r, userWrite{at: d.LastModified})
+		return err
+	})
+}
+
+func (m *originModel) record(r *modelReplica, w userWrite) {
+	w.ancestor = maps.Clone(r.writes)
+	r.writes[len(m.writes)] = true
+	m.writes = append(m.writes, w)
+}
+
+// derive makes a write that is not a user's change of the body.
+func (m *originModel) derive(tx *storage.WriteTx, r *modelReplica, kind, body int) (err error) {
+	switch kind {
+	case 0:
+		r.expired[body] = true
+		_, _, err = r.store.DeleteAutomatically(tx, modelID, docstore.Any())
+	case 1, 2:
+		_, _, err = r.store.Touch(tx, modelID, docstore.Refresh)
+	case 3:
+		_, _, err = r.store.SaveRevision(tx, modelID)
+	default:
+		m.extensions++
+		name := fmt.Sprint("n", m.extensions)
+		entries := []timeseries.Entry{{At: 1, Values: []float64{1}}}
+		_, counted := r.store.ChangeCounters(tx, modelID, []counter.Op{{Act: counter.Increment, Name: name, Value: 1}})
+		_, appended := r.store.ChangeSeries(tx, bundle.SeriesChange{ID: modelID, Name: name, Appends: entries})
+		err = errors.Join(counted, appended, attachContent(tx, r.store, modelID, name))
+	}
+	return err
+}
+
+func (m *originModel) deliver(r *modelReplica, message modelMessage) (changed bool) {
+	maps.Copy(r.writes, message.writes)
+	maps.Copy(r.expired, message.expired)
+	return r.apply(m.t, message.items...)
+}
+
+// check compares the replica with the user writes that it has seen and that no other one replaced.
+func (m *originModel) check(r *modelReplica) {
+	m.t.Helper()
+	current := maps.Clone(r.writes)
+	var latest time.Time
+	for i := range r.writes {
+		maps.DeleteFunc(current, func(j int, _ bool) bool { return m.writes[i].ancestor[j] })
+		if m.writes[i].at.After(latest) {
+			latest = m.writes[i].at
+		}
+	}
+	var want []int
+	for i := range current {
+		const tie = 200 * time.Nanosecond // either of two concurrent writes this close may win
+		switch {
+		case !m.keepConflicts && latest.Sub(m.writes[i].at) > tie:
+		case m.writes[i].deleted || r.expired[i]:
+			want = append(want, -1)
+		default:
+			want = append(want, i)
+		}
+	}
+	if len(want) == 0 {
+		want = append(want, -1)
+	}
+	slices.Sort(want)
+	got := m.bodies(r)
+	ok := len(got) == 1 && slices.Contains(want, got[0])
+	if m.keepConflicts { // concurrent deletes may merge
+		ok = slices.Equal(slices.Compact(slices.Clone(want)), dedupeDeletes(got))
+	}
+	if !ok {
+		m.t.Fatalf("the replica has the writes %v, want %v", got, want)
+	}
+}
+
+func dedupeDeletes(sorted []int) []int {
+	for len(sorted) > 1 && sorted[1] < 0 {
+		sorted = sorted[1:]
+	}
+	return sorted
+}
+
+// converge delivers everything, and wants all replicas equal, with all extensions.
+func (m *originModel) converge() {
+	m.exchange()
+	if first := m.replicas[0]; len(m.bodies(first)) > 1 {
+		m.put(first)
+		m.exchange()
+	}
+	want := m.describe(m.replicas[0])
+	for _, r := range m.replicas {
+		m.check(r)
+		r.check(m.t)
+		if got := m.describe(r); got != want {
+			m.t.Fatalf("one replica has\n%s\nand another\n%s", got, want)
+		}
+	}
+}
+
+func (m *originModel) exchange() {
+	for round, changed := 0, true; changed; round++ {
+		if round == 10 {
+			m.t.Fatal("the replicas do not stop sending each other changes")
+		}
+		changed = false
+		for _, from := range m.replicas {
+			message := modelMessage{from.feed(m.t, 0), from.clone()}
+			for _, to := range m.replicas {
+				changed = to != from && m.deliver(to, message) || changed
+			}
+		}
+	}
+}
+
+func (m *originModel) describe(r *modelReplica) (text string) {
+	r.view(m.t, func(tx *storage.ReadTx) {
+		d, exists, err := r.store.Get(tx, modelID)
+		m.must(err)
+		if !exists {
+			return
+		}
+		text = fmt.Sprintln(d.ChangeVector, d.LastModified, string(d.Data.Text()))
+		if m.userDeletes {
+			return
+		}
+		for _, list := range [][]byte{d.Extensions.Attachments, d.Extensions.Counters, d.Extensions.TimeSeries} {
+			got := 0
+			if names, err := jsondoc.Parse(list); err == nil {
+				got = names.Root().Len()
+			}
+			if got != m.extensions {
+				m.t.Fatalf("the document lists %s, want %d names", list, m.extensions)
+			}
+		}
+	})
+	return text
+}

@@ -1,0 +1,59 @@
+package bundle
+
+import (
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// AttachmentList returns the list of the attachments stored under a lower-case ID, hidden or not.
+func (s *Store) AttachmentList(tx storage.Tx, key []byte) ([]byte, error) {
+	return s.attachments.List(tx, key)
+}
+
+// Remains examines the counters and time series of a tentatively deleted document.
+func (s *Store) Remains(tx storage.Tx, key []byte, isSettled docstore.RowFilter) (r docstore.Remains, err error) {
+	for c, err := range s.counters.Known(tx, key) {
+		if err != nil {
+			return r, err
+		}
+		if settled, err := isSettled(c.Etag, []byte(c.ChangeVector)); err != nil || !settled {
+			return docstore.Remains{Unsettled: true}, err
+		}
+		r.Undeleted = r.Undeleted || c.Parts.Live()
+	}
+	for row, err := range s.series.RowVersions(tx, key) {
+		if err != nil {
+			return r, err
+		}
+		if settled, err := isSettled(row.Etag, row.Vector); err != nil || !settled {
+			return docstore.Remains{Unsettled: true}, err
+		}
+	}
+	for _, err := range s.series.Records(tx, key) {
+		r.Undeleted = true
+		return r, err
+	}
+	return r, nil
+}
+
+// markCleanup flags an item for another cluster if it completes a tentative delete. This group
+// cannot know whether the delete has lost there, so the receiver decides whether to apply it.
+func (s *Store) markCleanup(tx storage.Tx, c *Change, item *Item) error {
+	if c.Kind != Counters && c.Kind != DeletedRanges && c.Kind != RemovedRevisions {
+		return nil
+	}
+	deletedAt, err := s.TentativeDelete(tx, c.DocumentID())
+	if err != nil || deletedAt == 0 || c.Etag < deletedAt {
+		return err
+	}
+	if c.Kind == Counters {
+		for counter, err := range s.counters.OfRow(&c.Row) {
+			if err != nil || counter.Parts.Live() {
+				return err
+			}
+		}
+	}
+	item.Flags |= docrow.Cleanup
+	return nil
+}

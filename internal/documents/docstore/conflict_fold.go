@@ -1,0 +1,80 @@
+package docstore
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+)
+
+// candidate is a conflicting version with its parsed change vector.
+type candidate struct {
+	Incoming
+	vector changevector.Vector
+}
+
+func (c *candidate) rank() rank { return rankOf(&c.Incoming, collectionKey(c.Collection)) }
+
+// foldVersions merges in with each version of a document in conflict that it supersedes, or that
+// supersedes it, so that no script or person is offered an obsolete body. The result contains the
+// merged versions and therefore replaces them. It reports whether any version was merged.
+func (w *write) foldVersions(in Incoming, vector changevector.Vector) (Incoming, bool) {
+	if w.err != nil || !w.conflicted {
+		return in, false
+	}
+	stored := w.candidates()
+	if slices.ContainsFunc(stored, func(c candidate) bool { return hasWrites(c.vector, vector) }) {
+		return in, false
+	}
+	result := candidate{Incoming: in, vector: vector}
+	if in.Data != nil {
+		result.Collection = string(w.given.name())
+	}
+	folded := false
+	for i := 0; i < len(stored); i++ {
+		if result.fold(&stored[i]) {
+			folded = true
+			i = -1 // the merged vector may supersede a version that was examined before
+		}
+	}
+	return result.Incoming, folded
+}
+
+// candidates returns the stored versions, in memory of their own.
+func (w *write) candidates() (list []candidate) {
+	for v, err := range w.store.allVersions(w.tx, w.versions()) {
+		if w.err = err; err != nil {
+			return nil
+		}
+		c := candidate{Incoming: Incoming{
+			ID: v.ID, ChangeVector: v.ChangeVector, At: v.LastModified, Origin: v.Origin,
+			Flags: v.Flags &^ Conflicted, Collection: v.Collection,
+		}}
+		if !v.Deleted {
+			c.Data = bytes.Clone(v.Data)
+		}
+		c.vector, _ = changevector.Parse(v.ChangeVector) // loadVersions has parsed it
+		list = append(list, c)
+	}
+	return list
+}
+
+// fold merges other into c if they are concurrent and one supersedes the other.
+func (c *candidate) fold(other *candidate) bool {
+	if order, _ := changevector.CompareStates(c.vector, other.vector); order != changevector.Conflict {
+		return false
+	}
+	mine, theirs := c.rank(), other.rank()
+	relate(&mine, &theirs, c.vector, other.vector)
+	if !mine.supersedes(&theirs) {
+		if !theirs.supersedes(&mine) {
+			return false
+		}
+		c.Data, c.Collection, c.Flags = other.Data, other.Collection, other.Flags
+	}
+	ticks, origin := mergeRanks(&mine, &theirs)
+	c.At, c.Origin = timeOf(ticks), origin
+	c.vector = mergeStates(c.vector, other.vector)
+	c.ChangeVector = c.vector.String()
+	return true
+}

@@ -1,0 +1,75 @@
+package docrow
+
+import "encoding/binary"
+
+// Origin identifies the user's write that a version of a document derives from. Only a version
+// that is not such a write itself has one: for example, the version that lists a new counter, or
+// the tombstone of an expired document. The zero value means that the version is its own origin.
+type Origin struct {
+	// Vector is the change vector of the user's write.
+	Vector string
+	// Ticks takes the place of the version's time when concurrent versions are ranked. It is the
+	// time of the user's write, plus a few ticks if the server changed or deleted the body.
+	Ticks int64
+	// Tentative marks a delete by the server. The document's attachments, counters and time series
+	// are hidden but still stored, because a concurrent version may yet win.
+	Tentative bool
+}
+
+// An encoded origin is one byte of options, Ticks, and the text of Vector.
+const (
+	originTentative = 1
+	offOriginTicks  = 1
+	offOriginVector = 9
+)
+
+// IsZero reports whether the version has no separate origin.
+func (o Origin) IsZero() bool { return o.Vector == "" }
+
+// AppendOrigin appends the encoding of o. The zero Origin has no bytes.
+func AppendOrigin(dst []byte, o Origin) []byte {
+	if o.IsZero() {
+		return dst
+	}
+	var options byte
+	if o.Tentative {
+		options = originTentative
+	}
+	dst = binary.BigEndian.AppendUint64(append(dst, options), uint64(o.Ticks))
+	return append(dst, o.Vector...)
+}
+
+// DecodeOrigin reads an origin that takes all of src, and reports whether src is one. It does not
+// parse the change vector.
+func DecodeOrigin(src []byte) (Origin, bool) {
+	if !isOrigin(src) {
+		return Origin{}, len(src) == 0
+	}
+	return Origin{
+		Vector:    string(src[offOriginVector:]),
+		Ticks:     int64(binary.BigEndian.Uint64(src[offOriginTicks:])),
+		Tentative: src[0] == originTentative,
+	}, true
+}
+
+func isOrigin(src []byte) bool { return len(src) > offOriginVector && src[0] <= originTentative }
+
+// WithOrigin adds o to a field that AppendFlags has just written to an empty buffer.
+func WithOrigin(field []byte, o Origin) []byte {
+	if o.IsZero() {
+		return field
+	}
+	binary.BigEndian.PutUint32(field, uint32(AllFlags(field)|HasOrigin))
+	return AppendOrigin(field, o)
+}
+
+// OriginOf returns the origin in a field that DecodeFlags accepts.
+func OriginOf(field []byte) Origin {
+	if !Is(field, HasOrigin) {
+		return Origin{}
+	}
+	var lists Extensions
+	rest, _ := lists.decode(AllFlags(field), field[flagsBytes:])
+	o, _ := DecodeOrigin(rest)
+	return o
+}

@@ -1,0 +1,34 @@
+package docrow_test
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+)
+
+func FuzzDecodeFlags(f *testing.F) {
+	origin := docrow.Origin{Vector: "A:1-0123456789012345678901", Ticks: 7, Tentative: true}
+	for _, lists := range []docrow.Extensions{{}, {Counters: []byte(`["likes"]`)}} {
+		field := docrow.WithOrigin(docrow.AppendFlags(nil, docrow.Resolved, lists), origin)
+		flags, got, ok := docrow.DecodeFlags(field)
+		if !ok || flags != docrow.Resolved|lists.Flags() || !bytes.Equal(got.Counters, lists.Counters) {
+			f.Errorf("got flags %v and counters %s, valid: %v", flags, got.Counters, ok)
+		}
+		if got := docrow.OriginOf(field); got != origin {
+			f.Errorf("got origin %v, want %v", got, origin)
+		}
+		f.Add(field)
+		f.Add(field[:len(field)-len(origin.Vector)])
+	}
+	f.Fuzz(func(t *testing.T, field []byte) {
+		_, _, ok := docrow.DecodeFlags(field)
+		origin := docrow.OriginOf(field)
+		if !ok {
+			return
+		}
+		if origin.IsZero() == docrow.Is(field, docrow.HasOrigin) || !bytes.HasSuffix(field, docrow.AppendOrigin(nil, origin)) {
+			t.Errorf("%x does not end with its origin %v", field, origin)
+		}
+	})
+}

@@ -1,0 +1,183 @@
+package docstore
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+)
+
+// Some writes give a document a new change vector although no user changed its body: a new counter
+// name, an attachment, a refresh, an expiration, the result of a conflict script. They may run on
+// a replica that lacks the newest version. Such a derived version stores its Origin, and competes
+// with concurrent versions as the user's write that it derives from (docs/adr/0105).
+//
+// Invariant: every write has at least the rank of the versions that it replaces. Concurrent
+// versions are decided by rank alone, so the winner is the maximum of all versions in whatever
+// order they meet. Origin.Vector never picks a winner. It only shows that the loser is obsolete,
+// and so needs neither a conflict nor a revision.
+//
+// Example: A writes U1 at 10:00 and U2 at 10:01. B, which has only U1, adds a rollup at 10:02. B's
+// version ranks at 10:00 and loses to U2, whose change vector contains U1.
+
+// Origin identifies the user's write that a version derives from.
+type Origin = docrow.Origin
+
+// A write outranks the version before it by at least this many ticks. A change of the lists adds
+// none. A user's write leaves room for all that the server may derive from the previous version,
+// even if the writer's clock is behind.
+const (
+	automaticTicks  = 1
+	resolutionTicks = 3 // more than a refresh and an expiration of one of the conflicting versions
+	userTicks       = 100
+)
+
+// SetOrigins sets whether writes store origins. Builds before cluster version 6 cannot read rows
+// that have one.
+func (s *Store) SetOrigins(enabled bool) { s.origins.Store(enabled) }
+
+// StoresOrigins reports whether writes store origins.
+func (s *Store) StoresOrigins() bool { return s.origins.Load() }
+
+// effectiveOrigin returns the stored origin of a version, or else the version itself.
+func effectiveOrigin(stored Origin, vector string, ticks int64) Origin {
+	if stored.IsZero() {
+		return Origin{Vector: vector, Ticks: ticks}
+	}
+	return stored
+}
+
+// RankTime returns the time by which v competes with concurrent versions.
+func RankTime(v *Version) time.Time { return timeOf(originOfVersion(v).Ticks) }
+
+func originOfVersion(v *Version) Origin {
+	return effectiveOrigin(v.Origin, v.ChangeVector, ticksOf(v.LastModified))
+}
+
+// IsObsolete reports whether the writer of other had seen the user's write that v derives from,
+// and the reverse is not true.
+func IsObsolete(v, other *Version) bool {
+	return containsText(other.ChangeVector, originOfVersion(v).Vector) &&
+		!containsText(v.ChangeVector, originOfVersion(other).Vector)
+}
+
+// containsText reports whether all writes in the change vector part are in whole.
+func containsText(whole, part string) bool {
+	a, errA := changevector.Parse(whole)
+	b, errB := changevector.Parse(part)
+	return errA == nil && errB == nil && hasWrites(a, b)
+}
+
+// mergeTexts merges two change vectors that have been parsed before.
+func mergeTexts(a, b string) string {
+	x, _ := changevector.Parse(a)
+	y, _ := changevector.Parse(b)
+	return changevector.Merge(x, y).String()
+}
+
+// localOrigin returns the change vector that decides whether a missing document was deleted after
+// the given version. That is the vector of the origin if it was written in this group: otherwise a
+// rollup on a replica that missed the delete would bring the document back.
+func localOrigin(o Origin, vector changevector.Vector) changevector.Vector {
+	origin, err := changevector.Parse(o.Vector)
+	if err != nil || len(origin) == 0 || origin.HasCrossed() {
+		return vector
+	}
+	return origin
+}
+
+// loadRank notes the time and the origin of a row that the write replaces. Of conflicting
+// versions, the highest values count.
+func (w *write) loadRank(flags, timeField []byte) {
+	ticks := int64(binary.BigEndian.Uint64(timeField))
+	rankTicks := ticks
+	if w.oldOrigin = docrow.OriginOf(flags); !w.oldOrigin.IsZero() {
+		rankTicks = w.oldOrigin.Ticks
+	}
+	if w.conflicted {
+		ticks = max(ticks, int64(binary.BigEndian.Uint64(w.oldTicks[:])))
+		rankTicks = max(rankTicks, w.oldRankTicks)
+	}
+	binary.BigEndian.PutUint64(w.oldTicks[:], uint64(ticks))
+	w.oldRankTicks = rankTicks
+}
+
+// replacesShared reports whether the write replaces a version that other replicas may have.
+func (w *write) replacesShared() bool {
+	return (w.exists || w.wasDeleted || w.conflicted) && w.store.isShared()
+}
+
+// rankTicksMin returns the lowest rank that a user's write may have if replacesShared is true.
+func (w *write) rankTicksMin() int64 {
+	if w.store.origins.Load() {
+		return w.oldRankTicks + userTicks
+	}
+	return w.oldRankTicks + 1
+}
+
+// previousOrigin returns the origin of the document or tombstone that the write replaces.
+func (w *write) previousOrigin() Origin {
+	return effectiveOrigin(w.oldOrigin, string(w.previous), w.oldRankTicks)
+}
+
+// stampOrigin sets the origin of a write whose change vector and time are set.
+func (w *write) stampOrigin() {
+	if !w.store.origins.Load() {
+		return
+	}
+	derives := w.exists && !w.wasOutput // other replicas have never seen the output of an index
+	switch {
+	case w.decision.Index != 0:
+		w.origin = w.decisionOrigin()
+	case w.automatic && w.conflicted:
+		w.origin = w.resolutionOrigin()
+	case w.automatic && derives:
+		w.origin = w.previousOrigin()
+		w.origin.Ticks += automaticTicks
+	case (w.verb == verbExtend || w.verb == verbSave) && derives:
+		w.origin = w.previousOrigin()
+	case w.replacesShared() && ticksOf(w.at) < w.rankTicksMin():
+		// An import keeps the document's old time, but the user wrote it now.
+		w.origin = Origin{Vector: string(w.vector), Ticks: ticksOf(w.later(w.store.now()))}
+	}
+	w.origin.Tentative = w.automatic && w.verb == verbDelete && !w.origin.IsZero() && w.store.isShared()
+}
+
+// decisionOrigin returns the origin of a cluster-wide write. Each replica merges the change vector
+// of its own previous version into the write, but only the transaction is the user's.
+func (w *write) decisionOrigin() Origin {
+	if len(ordinaryWrites(string(w.previous))) == 0 {
+		return Origin{}
+	}
+	vector := changevector.Vector{}.With(DecisionTag, w.decision.Index, w.decision.ID)
+	return Origin{Vector: vector.String(), Ticks: ticksOf(w.at)}
+}
+
+// ordinaryWrites returns a stored change vector without this cluster's transactions.
+func ordinaryWrites(text string) changevector.Vector {
+	v, _ := changevector.Parse(text)
+	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Tag == DecisionTag || e.Tag == OrderTag })
+}
+
+// resolutionOrigin returns the origin of the server's resolution of a conflict: the origin of the
+// version that it picked, or the origins of all versions if it made a new body.
+func (w *write) resolutionOrigin() Origin {
+	var all, picked string
+	for v, err := range w.store.allVersions(w.tx, w.versions()) {
+		if w.err = err; err != nil {
+			return Origin{}
+		}
+		vector := originOfVersion(&v).Vector
+		all = mergeTexts(all, vector)
+		if bytes.Equal(v.Data, w.given.data) {
+			picked = mergeTexts(picked, vector)
+		}
+	}
+	if picked == "" {
+		picked = all
+	}
+	return Origin{Vector: picked, Ticks: w.oldRankTicks + resolutionTicks}
+}

@@ -1,0 +1,114 @@
+package docstore
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// rank decides which of two concurrent versions wins. No write lowers the rank of a document, so
+// the winner is the greatest of all versions, in whatever order they meet.
+type rank struct {
+	output   bool  // an index wrote the version; it is never replicated, and loses to any other
+	decision int64 // index of the last cluster-wide transaction in the version
+	hiLo     int64 // the highest number that was given out: numbers must not be given twice
+	origin   Origin
+	deleted  bool
+
+	body       jsondoc.Doc
+	collection []byte
+	ticks      int64 // the time of the version itself
+
+	derived  bool // origin is stored, and is not the version itself
+	obsolete bool // the writer of the other version had seen origin
+}
+
+// rankOf returns the rank of a version, without the fields that depend on the other version.
+func rankOf(in *Incoming, collectionKey []byte) rank {
+	return rank{
+		hiLo:       hiLoOf(in.ID, in.Data),
+		origin:     effectiveOrigin(in.Origin, in.ChangeVector, ticksOf(in.At)),
+		deleted:    in.Data == nil,
+		body:       in.Data,
+		collection: collectionKey,
+		ticks:      ticksOf(in.At),
+		derived:    !in.Origin.IsZero(),
+	}
+}
+
+// relate completes the ranks of two concurrent versions, given their change vectors.
+func relate(a, b *rank, vectorA, vectorB changevector.Vector) {
+	a.decision, b.decision = decisionsIn(vectorA, vectorB)
+	a.obsolete = a.derived && a.isOriginIn(vectorB)
+	b.obsolete = b.derived && b.isOriginIn(vectorA)
+}
+
+func (r *rank) isOriginIn(vector changevector.Vector) bool {
+	origin, err := changevector.Parse(r.origin.Vector)
+	return err == nil && hasWrites(vector, origin)
+}
+
+func (r *rank) sameAs(other *rank) bool {
+	if r.deleted || other.deleted {
+		return r.deleted == other.deleted
+	}
+	return bytes.Equal(r.body, other.body) && bytes.Equal(r.collection, other.collection)
+}
+
+// compare orders two versions. A build without origins picks the same body if it is given
+// origin.Ticks as the time.
+func (r *rank) compare(other *rank) int {
+	c := cmp.Or(
+		compareBools(other.output, r.output),
+		cmp.Compare(r.decision, other.decision),
+		cmp.Compare(r.hiLo, other.hiLo),
+		cmp.Compare(r.origin.Ticks, other.origin.Ticks),
+		compareBools(r.deleted, other.deleted),
+	)
+	if c != 0 {
+		return c
+	}
+	if !r.sameAs(other) {
+		a, b := sha256.Sum256(r.body), sha256.Sum256(other.body)
+		return cmp.Or(bytes.Compare(a[:], b[:]), bytes.Compare(r.collection, other.collection))
+	}
+	return cmp.Or(cmp.Compare(r.ticks, other.ticks), compareBools(r.origin.Tentative, other.origin.Tentative))
+}
+
+// supersedes reports whether r replaces other without a conflict.
+func (r *rank) supersedes(other *rank) bool {
+	return other.output || other.obsolete && r.compare(other) >= 0
+}
+
+// mergeRanks returns the time and the origin of the version that a and b merge into.
+func mergeRanks(a, b *rank) (ticks int64, origin Origin) {
+	same := a.sameAs(b)
+	if a.compare(b) < 0 {
+		a, b = b, a
+	}
+	if !a.derived && !b.derived {
+		if same {
+			return max(a.ticks, b.ticks), Origin{}
+		}
+		return a.ticks, Origin{}
+	}
+	origin = a.origin
+	if same {
+		origin.Vector = mergeTexts(a.origin.Vector, b.origin.Vector)
+	}
+	return a.ticks, origin
+}
+
+func compareBools(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	default:
+		return -1
+	}
+}

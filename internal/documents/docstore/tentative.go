@@ -1,0 +1,115 @@
+package docstore
+
+import (
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/table"
+)
+
+// Counters and time series replicate apart from their document, and a delete of them cannot be
+// undone. When the server deletes a replicated document, a newer version may exist on another
+// replica and win. So the delete is tentative: it writes the tombstone, which hides the document's
+// extensions, and leaves them stored. It is completed when every replica has the tombstone
+// (Forget), or when the document is created again.
+
+// DeleteAutomatically is Delete for a delete that the server decided on: an expiration, or the
+// resolution of a conflict. It loses to a user's concurrent change of the body.
+func (s *Store) DeleteAutomatically(tx *storage.WriteTx, id string, e Expected) (Tombstone, bool, error) {
+	w := s.startDelete(tx, id, e)
+	w.automatic = true
+	return w.delete()
+}
+
+// TentativeDelete returns the etag of the document's tombstone if the delete is tentative, else 0.
+func (s *Store) TentativeDelete(tx storage.Tx, id string) (etag int64, err error) {
+	row, ok, err := s.tombstones.Get(tx, appendFolded(nil, id))
+	if err != nil || !ok || !docrow.OriginOf(row.Field(fieldFlags)).Tentative {
+		return 0, err
+	}
+	return docrow.Etag(&row), nil
+}
+
+// CompleteDelete deletes the counters, time series and revisions that a tentative delete has left.
+// It does nothing for any other document. Attachments stay as long as the tombstone does.
+func (s *Store) CompleteDelete(tx *storage.WriteTx, id string) error {
+	w := s.startWrite(tx, "CompleteDelete", Any())
+	w.lookFor(id)
+	w.load()
+	before := w.state.etag
+	w.completeDelete()
+	if w.state.etag > before {
+		w.putState()
+	}
+	return w.done()
+}
+
+func (w *write) isTentativelyDeleted() bool {
+	return w.err == nil && w.wasDeleted && w.oldOrigin.Tentative
+}
+
+func (w *write) completeDelete() {
+	if !w.isTentativelyDeleted() {
+		return
+	}
+	w.dropParts()
+	if w.store.purgesOnDelete(w.oldCollectionKey) {
+		w.tellsRemoved = true
+		w.removeRevisions(func(*table.Row) bool { return true })
+		w.tellsRemoved = false
+	}
+}
+
+// endTentativeDelete prepares a put over a tentative delete. A new document starts without the
+// extensions of its predecessor. A cluster-wide transaction that updated the document on another
+// node overrules the delete, and keeps them.
+func (w *write) endTentativeDelete() {
+	if !w.isTentativelyDeleted() {
+		return
+	}
+	base := w.decision.Base
+	if base == nil || *base == "" || containsText(*base, string(w.previous)) {
+		w.completeDelete()
+		return
+	}
+	if w.store.parts != nil {
+		w.extensions.Attachments, w.err = w.store.parts.AttachmentList(w.tx, w.key)
+		w.newFlags |= w.extensions.Flags()
+	}
+}
+
+func (s *Store) purgesOnDelete(collectionKey []byte) bool {
+	policy := s.revisionPolicy(collectionKey)
+	return policy != nil && policy.PurgeOnDelete
+}
+
+// Remains describes what is left of a tentatively deleted document besides its tombstone.
+type Remains struct {
+	// Undeleted is true if the delete has yet to be completed.
+	Undeleted bool
+	// Unsettled is true if a replica or a consumer of the change feed may lack one of the rows. The
+	// rows may then belong to a new document that has not arrived yet.
+	Unsettled bool
+}
+
+// remainsOf examines the document of a tombstone. isSettled reports whether every replica and
+// consumer has a row.
+func (s *Store) remainsOf(tx storage.Tx, tombstone *table.Row, isSettled RowFilter) (r Remains, err error) {
+	if !docrow.OriginOf(tombstone.Field(fieldFlags)).Tentative {
+		return r, nil
+	}
+	key := tombstone.Field(fieldKey)
+	if s.parts != nil {
+		if r, err = s.parts.Remains(tx, key, isSettled); err != nil {
+			return r, err
+		}
+	}
+	if s.purgesOnDelete(tombstone.Field(fieldCollectionKey)) {
+		n, err := s.RevisionCount(tx, string(key))
+		r.Undeleted = r.Undeleted || n > 0
+		return r, err
+	}
+	return r, nil
+}
+
+// RowFilter tests a row by its etag and the text of its change vector.
+type RowFilter func(etag int64, vector []byte) (bool, error)

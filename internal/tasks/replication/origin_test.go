@@ -1,0 +1,349 @@
+package replication_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/resolution"
+)
+
+const (
+	staleBody = `{"n":"stale","@metadata":{"@collection":"Docs","@expires":"2001-01-01","@refresh":"2001-01-01"}}`
+	freshBody = `{"n":"fresh","@metadata":{"@collection":"Docs"}}`
+)
+
+func storeOrigins(s *docstore.Store) { s.SetOrigins(true) }
+
+func storingOrigins(g *group) { g.configure = storeOrigins }
+
+func runSchedule(on docstore.Schedule) database.Command {
+	return &database.MeetSchedule{On: on, Now: time.Date(2060, 1, 1, 0, 0, 0, 0, time.UTC), Most: 2}
+}
+
+// putStale writes docs/1 with an attachment, a counter and a time series. It is due to expire.
+func (c *copyOf) putStale(t *testing.T) {
+	t.Helper()
+	c.put(t, "docs/1", staleBody)
+	must(t, c.attach(t, "docs/1", "photo", "x"))
+	c.do(t, increment("docs/1"))
+	c.do(t, measure("docs/1", 1))
+}
+
+// wantFresh wants text to show the user's update, with the extensions that putStale wrote.
+func wantFresh(t *testing.T, text string) {
+	t.Helper()
+	for _, want := range []string{`"fresh"`, `"photo"`, "counter likes 1", "[60]"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("%s is missing in:\n%s", want, text)
+		}
+	}
+	if strings.Contains(text, " version ") || strings.Contains(text, "Conflicted") {
+		t.Errorf("there was a conflict:\n%s", text)
+	}
+}
+
+// derivedWrites returns the writes of docs/1 that are not a user's change of its body.
+func derivedWrites(t *testing.T) map[string]func(*copyOf) {
+	t.Helper()
+	policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Docs":{"Policies":[{"Name":"BySecond",
+		"AggregationTime":{"Value":1,"Unit":"Second"},"RetentionTime":{"Value":2147483647,"Unit":"None"}}]}}}`))
+	must(t, err)
+	return map[string]func(*copyOf){
+		"rollup": func(c *copyOf) {
+			now := timeseries.InstantOf(time.Now())
+			c.do(t, &database.ApplySeriesPolicies{ID: "docs/1", Name: "Pulse", Policies: policies, Now: now})
+		},
+		"attachment": func(c *copyOf) { must(t, c.attach(t, "docs/1", "other", "y")) },
+		"refresh":    func(c *copyOf) { c.do(t, runSchedule(docstore.Refresh)) },
+		"expiration": func(c *copyOf) { c.do(t, runSchedule(docstore.Expiration)) },
+	}
+}
+
+func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
+	for _, name := range []string{"rollup", "attachment", "refresh", "expiration"} {
+		for _, keep := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, "/keep=", keep), func(t *testing.T) {
+				if testing.Short() && !keep {
+					t.Skip("the case that keeps conflicts covers more")
+				}
+				inWorld(t, func(w *world) {
+					t := w.t
+					configure := func(g *group) {
+						g.configure = func(s *docstore.Store) {
+							s.SetOrigins(true)
+							s.SetKeptConflicts(&docstore.KeptConflicts{All: keep})
+						}
+					}
+					x, y := w.add(2, configure), w.add(1, configure)
+					x.copies[0].putStale(t)
+					l := w.sink(y, x, "docs/*").connect(0, 0)
+					settle()
+					l.cut()
+					x.network.Cut("B")
+					x.copies[0].put(t, "docs/1", freshBody)
+					pass(time.Second)
+					derive := derivedWrites(t)[name]
+					derive(x.copies[1])
+					derive(y.copies[0])
+					x.network.Heal("B")
+					l.connect(0, 1)
+					settle()
+					wantFresh(t, strings.Join(w.wantSame("", true, x, y), ""))
+				})
+			})
+		}
+	}
+}
+
+// A group that stores no origins must choose the same winner as one that does.
+func TestExchange_AgreesWithGroupWithoutOrigins(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1, storingOrigins), w.add(1)
+		x.copies[0].putStale(t)
+		l := w.sink(y, x, "docs/*").connect(0, 0)
+		settle()
+		l.cut()
+		y.copies[0].put(t, "docs/1", freshBody)
+		pass(time.Second)
+		x.copies[0].do(t, runSchedule(docstore.Refresh))
+		l.connect(0, 0)
+		settle()
+		wantFresh(t, strings.Join(w.wantSame("", false, x, y), ""))
+	})
+}
+
+// The source never learns that its expiration has lost, and completes the delete.
+func TestExchange_ExpirationSparesNewerVersionAtDestination(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1, storingOrigins), w.add(1, storingOrigins)
+		x.copies[0].putStale(t)
+		w.replicate(x, y).connect(0, 0)
+		settle()
+		y.copies[0].put(t, "docs/1", freshBody)
+		pass(time.Second)
+		x.copies[0].do(t, runSchedule(docstore.Expiration))
+		x.wantTombstones(1)
+		x.wantTombstones(0)
+		wantFresh(t, y.copies[0].text(t))
+	})
+}
+
+func TestExchange_DerivedWriteDoesNotReviveForgottenDocument(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, x, y := w.t, w.add(1, storingOrigins), w.add(1, storingOrigins)
+		x.copies[0].put(t, "docs/1", staleBody)
+		out := w.replicate(x, y).connect(0, 0)
+		settle()
+		y.copies[0].do(t, runSchedule(docstore.Refresh))
+		out.cut()
+		x.links = nil
+		x.copies[0].set.SetLinks(nil)
+		x.copies[0].do(t, &database.Delete{ID: "docs/1"})
+		x.wantTombstones(0)
+		w.replicate(y, x).connect(0, 0)
+		settle()
+		x.wantIDs()
+	})
+}
+
+func TestSet_ExpirationDeletesExtensionsInTheEnd(t *testing.T) {
+	for _, recreate := range []bool{false, true} {
+		inBubbleWith(t, 2, storeOrigins, func(g *group) {
+			t, a, b := g.t, g.copies[0], g.copies[1]
+			a.putStale(t)
+			settle()
+			b.do(t, runSchedule(docstore.Expiration))
+			settle()
+			if !recreate {
+				g.wantTombstones(1)
+				g.wantTombstones(0)
+				must(t, a.db.View(func(tx *storage.ReadTx) error {
+					stats, err := a.db.Store().AttachmentStats(tx)
+					if groups := a.db.Store().CounterGroups(tx); groups != 0 || stats.Attachments != 0 {
+						t.Errorf("%d groups of counters and %d attachments are left", groups, stats.Attachments)
+					}
+					return err
+				}))
+			}
+			a.put(t, "docs/1", freshBody)
+			if text := g.wantSame(); strings.Count(text, "\n") != 1 || strings.Contains(text, "Has") {
+				t.Errorf("the new document has extensions:\n%s", text)
+			}
+		})
+	}
+}
+
+func TestSet_ExpirationPurgesRevisionsOnlyIfItWins(t *testing.T) {
+	configure := func(s *docstore.Store) {
+		s.SetOrigins(true)
+		s.SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{PurgeOnDelete: true}})
+	}
+	inBubbleWith(t, 2, configure, func(g *group) {
+		t, a, b := g.t, g.copies[0], g.copies[1]
+		a.put(t, "docs/1", staleBody)
+		a.put(t, "docs/2", staleBody)
+		settle()
+		g.network.Cut("B")
+		a.put(t, "docs/1", freshBody)
+		b.do(t, runSchedule(docstore.Expiration))
+		g.network.Heal("B")
+		settle()
+		g.wantTombstones(0)
+		if text := g.wantSame(); strings.Count(text, "docs/1 revision") != 2 || strings.Contains(text, "docs/2") {
+			t.Errorf("want two revisions of docs/1 and none of docs/2:\n%s", text)
+		}
+	})
+}
+
+func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
+	configure := func(s *docstore.Store) {
+		s.SetOrigins(true)
+		s.SetKeptConflicts(&docstore.KeptConflicts{All: true})
+	}
+	inBubbleWith(t, 2, configure, func(g *group) {
+		t, a, b := g.t, g.copies[0], g.copies[1]
+		g.network.Cut("B")
+		b.put(t, "docs/1", `{"n":"other"}`)
+		pass(time.Second)
+		a.put(t, "docs/1", staleBody)
+		stale, _ := a.document(t, "docs/1")
+		stale.Data = parsed(t, staleBody)
+		b.do(t, &database.AddConflict{In: docstore.Version{Document: stale}})
+		a.put(t, "docs/1", freshBody)
+		pass(time.Second)
+		_, err := (&resolution.Resolver{DB: b.db, Config: &resolution.Configuration{}}).Pass(t.Context())
+		must(t, err)
+		g.network.Heal("B")
+		g.wantSame()
+		if _, body := b.document(t, "docs/1"); body != freshBody {
+			t.Errorf("got %s, want %s", body, freshBody)
+		}
+	})
+}
+
+func TestSet_ImportBeatsDerivedWrite(t *testing.T) {
+	inBubbleWith(t, 2, storeOrigins, func(g *group) {
+		t, a, b := g.t, g.copies[0], g.copies[1]
+		a.put(t, "docs/1", staleBody)
+		settle()
+		g.network.Cut("B")
+		old := docstore.Restored{At: time.Unix(1000, 0)}
+		a.do(t, &database.Put{In: docstore.Put{ID: "docs/1", Data: parsed(t, freshBody), Restored: old}})
+		b.do(t, increment("docs/1"))
+		g.network.Heal("B")
+		g.wantSame()
+		if d, body := b.document(t, "docs/1"); body != freshBody || !d.LastModified.Equal(old.At) {
+			t.Errorf("got %s of %v, want the imported document", body, d.LastModified)
+		}
+	})
+}
+
+func TestSet_IndexOutputLosesToUserWrite(t *testing.T) {
+	inBubbleWith(t, 2, storeOrigins, func(g *group) {
+		t, a, b := g.t, g.copies[0], g.copies[1]
+		g.network.Cut("B")
+		a.put(t, "docs/1", freshBody)
+		a.put(t, "docs/2", freshBody)
+		pass(time.Second)
+		for _, id := range []string{"docs/1", "docs/2"} {
+			b.do(t, &database.Put{In: docstore.Put{ID: id, Data: parsed(t, `{}`), Made: true}})
+		}
+		b.do(t, deleteOutput{"docs/2"})
+		g.network.Heal("B")
+		g.wantSame()
+		b.do(t, deleteOutput{"docs/1"})
+		if text := g.wantSame(); strings.Count(text, freshBody) != 2 {
+			t.Errorf("want both of the user's documents:\n%s", text)
+		}
+	})
+}
+
+func TestSet_FailedRetryLosesToDiscard(t *testing.T) {
+	inBubbleWith(t, 2, storeOrigins, func(g *group) {
+		t, a, b := g.t, g.copies[0], g.copies[1]
+		fail := func(tries int) {
+			entry := deadletter.Entry{ID: "docs/1", ChangeVector: "A:1-" + replicaID(0), Tries: tries}
+			b.do(t, &deadletter.Record{Task: 1, Put: []deadletter.Entry{entry}})
+		}
+		fail(1)
+		settle()
+		g.network.Cut("B")
+		_, err := deadletter.List{DB: a.db, Task: 1}.Discard(t.Context(), deadletter.Selection{IDs: []string{"docs/1"}})
+		must(t, err)
+		pass(time.Second)
+		fail(2)
+		g.network.Heal("B")
+		settle()
+		g.wantIDs()
+	})
+}
+
+// decideOver applies a cluster-wide transaction that was proposed on the first replica.
+func (g *group) decideOver(write database.DecidedWrite) {
+	g.t.Helper()
+	base, _ := g.copies[0].document(g.t, write.ID)
+	write.Base = &base.ChangeVector
+	for i := range g.copies {
+		g.decide(i, 7, write)
+	}
+}
+
+func TestSet_VersionThatLosesToTransactionIsRevision(t *testing.T) {
+	f := func(data string, concurrent bool) {
+		t.Helper()
+		inBubbleWith(t, 2, storeOrigins, func(g *group) {
+			t := g.t
+			g.copies[0].put(t, "docs/1", staleBody)
+			settle()
+			g.network.Cut("B")
+			g.copies[1].do(t, increment("docs/1"))
+			if concurrent {
+				g.copies[1].put(t, "docs/1", `{"n":"ordinary","@metadata":{"@collection":"Docs"}}`)
+			}
+			write := database.DecidedWrite{ID: "docs/1"}
+			if data != "" {
+				write.Data = parsed(t, data)
+			}
+			g.decideOver(write)
+			g.network.Heal("B")
+			text := g.wantSame()
+			if strings.Contains(text, `"ordinary"`) != concurrent || strings.Contains(text, `"stale"`) {
+				t.Errorf("want a revision of the concurrent write only:\n%s", text)
+			}
+		})
+	}
+	f(freshBody, true)
+	f("", true)
+	f(freshBody, false)
+}
+
+func TestSet_TransactionOverrulesExpiration(t *testing.T) {
+	inBubbleWith(t, 2, storeOrigins, func(g *group) {
+		t := g.t
+		g.copies[0].putStale(t)
+		settle()
+		g.network.Cut("B")
+		g.copies[1].do(t, runSchedule(docstore.Expiration))
+		g.decideOver(database.DecidedWrite{ID: "docs/1", Data: parsed(t, freshBody)})
+		g.network.Heal("B")
+		wantFresh(t, g.wantSame())
+	})
+}
+
+// deleteOutput deletes a document as an index does whose output collection is Reports.
+type deleteOutput struct{ id string }
+
+func (c deleteOutput) Run(tx *storage.WriteTx, store *bundle.Store) error {
+	_, _, err := store.DeleteOutput(tx, c.id, "Reports")
+	return err
+}
+
+func (deleteOutput) SizeBytes() int { return 0 }
