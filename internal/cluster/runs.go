@@ -12,6 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
+	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -66,9 +67,15 @@ func (c *Cluster) checkRun(from transport.Identity) error {
 	case ok && last == now:
 		return nil
 	case ok && !knowsRun(from, last):
-		return copied(from)
+		// From this version on, the copy has written in an epoch of its own (ADR 0106). While the
+		// original is connected, the two would share one replication position.
+		refused := copied(from)
+		refused.MayHandOver = c.State().ClusterVersion() >= state.DurabilityVersion && !c.endpoint.IsConnected(from.RaftID, last.Number)
+		return refused
 	case ok && c.endpoint.IsConnected(from.RaftID, last.Number):
 		return c.doubtRun(from, now)
+	case c.Failed() != nil: // This node cannot store the start, and still replicates.
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), adoptEvery)
 	defer cancel()
@@ -101,7 +108,7 @@ func (c *Cluster) doubtRun(from transport.Identity, run raftstore.Run) error {
 	}
 }
 
-func copied(from transport.Identity) error {
+func copied(from transport.Identity) *transport.RefusedError {
 	return &transport.RefusedError{
 		Reason: fmt.Sprintf("the data directory of node %s is a copy, or was restored from an old one: another start of that node is known here", from.Tag), Copied: true,
 		Remedy: "keep one of them, and stop the other one. " + remedyForCopies(from.Tag),
@@ -140,7 +147,7 @@ func (e *CopyError) Kind() fault.Kind { return fault.Conflict }
 func (e *CopyError) Unwrap() error { return e.Cause }
 
 func (e *CopyError) Error() string {
-	return fmt.Sprintf("this node does not take part in the cluster, and documents written here reach no other node: %v", e.Cause)
+	return fmt.Sprintf("this node does not take part in the cluster: %v", e.Cause)
 }
 
 // doubtFor is how long two starts of one node are seen together, at least, before the later one is taken for a copy.

@@ -12,8 +12,8 @@ import (
 // services are what other nodes ask this one for, besides what belongs to the cluster.
 func (s *Server) services() map[string]transport.Service {
 	return map[string]transport.Service{
-		replication.ChangesService: {Run: s.receiveChanges},
-		replication.ContentService: {Run: s.sendContent},
+		replication.ChangesService: {Run: s.receiveChanges, FromCopies: true},
+		replication.ContentService: {Run: s.sendContent, ToCopies: true},
 		replication.StagingService: {Run: s.receiveStaging},
 		positionService:            {Run: s.sendPosition},
 		drainService:               {Run: s.sendDrainProgress},

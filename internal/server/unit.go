@@ -216,7 +216,7 @@ func (u *unit) open(ctx context.Context, s *Server) {
 	u.links = replication.New(replication.Options{
 		DB: db, Tag: s.cluster.Tag(), Now: s.now, Logger: s.log, Keys: u.keysOutside(), Dial: s.cluster.Dial, Arrival: s.cluster.Arrival, HeldTombstonesMax: s.config.HeldTombstonesMax, Filled: func(from replication.Member) { u.synced.add(from.Tag); u.filled(s, from) },
 		Pacer: s.pacer, Mentoring: func(tag string) replication.Mentoring { return u.mentoring(s, tag) },
-		Epochs: u.epochOptions(s),
+		Epochs: u.epochOptions(s), IsExcluded: func() bool { return s.cluster.Excluded() != nil },
 	})
 	u.hub = u.newHub(s)
 	u.etl = u.newETL(s)

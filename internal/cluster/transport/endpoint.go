@@ -52,6 +52,9 @@ type Options struct {
 type Service struct {
 	// Open lets nodes of other clusters use it.
 	Open bool
+	// FromCopies lets a node use it that Admit refuses with RefusedError.MayHandOver. ToCopies
+	// lets this node use it on such a node.
+	FromCopies, ToCopies bool
 	// Run has the connection until it returns. ctx ends with the endpoint.
 	Run func(ctx context.Context, c *Conn)
 }
@@ -224,15 +227,19 @@ func (e *Endpoint) judge(g *greeting, self Identity) *RefusedError {
 	if refused := cmp.Or(g.judge(self, service.Open), e.compareSettings(g, self)); refused != nil {
 		return refused
 	}
-	return e.admit(g.From, g.Service)
+	return e.admit(g.From, g.Service, service.FromCopies)
 }
 
 // admit says why a node of this cluster takes no part in a service, or nil.
-func (e *Endpoint) admit(from Identity, service string) *RefusedError {
+func (e *Endpoint) admit(from Identity, service string, admitsCopies bool) *RefusedError {
 	if e.o.Services[service].Open || e.o.Admit == nil {
 		return nil
 	}
-	return refusalOf(e.o.Admit(from))
+	refused := refusalOf(e.o.Admit(from))
+	if refused != nil && refused.MayHandOver && admitsCopies {
+		return nil
+	}
+	return refused
 }
 
 func refusalOf(err error) *RefusedError {
@@ -446,7 +453,7 @@ func (e *Endpoint) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, g 
 	if refused := w.judge(self, g.To, address); refused != nil {
 		return w, refused
 	}
-	if refused := cmp.Or(e.identify(conn, w.From), e.admit(w.From, g.Service)); refused != nil {
+	if refused := cmp.Or(e.identify(conn, w.From), e.admit(w.From, g.Service, e.o.Services[g.Service].ToCopies)); refused != nil {
 		return w, refused
 	}
 	if refused := e.checkRevoked(conn); refused != nil && !e.o.Services[g.Service].Open { // a removed node may be told that it is

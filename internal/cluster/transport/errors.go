@@ -35,6 +35,8 @@ type RefusedError struct {
 	Behind bool
 	// Copied says that the node has the identity of a member, and not its newest data.
 	Copied bool
+	// MayHandOver says that such a copy may still send its writes. It is not sent to the other node.
+	MayHandOver bool
 	// Outdated says that the node's build does not know the cluster version.
 	Outdated bool
 

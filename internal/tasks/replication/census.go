@@ -95,7 +95,7 @@ func (l *link) greet(ctx context.Context, clear *transport.Conn) (conn *wire, th
 		return conn, there, false, err
 	}
 	// Nobody sends a census to a copy that leaves, and it needs none: a census deletes what is settled, which the other side knows, and so is not sent.
-	if err = l.set.checkBehind(theirs); errors.Is(err, errBehind) && l.set.o.HandsOver {
+	if err = l.set.checkBehind(theirs); errors.Is(err, errBehind) && l.set.handsOver() {
 		return conn, there, true, nil
 	}
 	return conn, there, false, err
@@ -169,7 +169,7 @@ func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevec
 
 // holdBack looks how many tombstones stay for the other side, which is away, and gives up on it when they are too many.
 func (l *link) holdBack(ctx context.Context, feed *database.Consumer) {
-	if l.set.o.HandsOver {
+	if l.set.handsOver() {
 		return // it is not for a copy that leaves to say what is settled
 	}
 	held, err := feed.HeldBack()

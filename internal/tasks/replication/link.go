@@ -376,7 +376,9 @@ func (s *session) take(a ack) error {
 func (s *session) register(ctx context.Context) error {
 	if now := s.set.o.Now(); s.durable > s.feed.Position() && now.Sub(s.taken) >= takeEvery {
 		s.taken = now
-		return s.feed.Take(ctx, s.durable)
+		if err := s.feed.Take(ctx, s.durable); !s.set.handsOver() { // An excluded node refuses the write.
+			return err
+		}
 	}
 	return nil
 }

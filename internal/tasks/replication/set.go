@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Options says what is replicated, and how other nodes are reached. All but Keys, Mentoring, Pacer and Epochs are required.
+// Options says what is replicated, and how other nodes are reached. All but Keys, Mentoring, Pacer, IsExcluded and Epochs are required.
 type Options struct {
 	DB     *database.DB
 	Tag    string // of this node
@@ -39,6 +39,9 @@ type Options struct {
 	Pacer *Pacer
 	// HandsOver says that this copy is being deleted: it sends what only it has, and gets nothing any more.
 	HandsOver bool
+	// IsExcluded reports whether the cluster refuses this node. The replica then hands over, too.
+	// nil: never.
+	IsExcluded func() bool
 	// Epochs protects against files that were rolled back; nil: the replica never starts an epoch.
 	Epochs *EpochOptions
 }
@@ -105,6 +108,9 @@ func New(o Options) *Set {
 	})
 	return s
 }
+
+// handsOver reports whether this replica only sends what the others lack, and receives nothing.
+func (s *Set) handsOver() bool { return s.o.HandsOver || s.o.IsExcluded != nil && s.o.IsExcluded() }
 
 // replicas returns the IDs of all copies that the group has now, this one first.
 func (s *Set) replicas() []string {

@@ -1,0 +1,115 @@
+package failover_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+)
+
+// restartOn restarts a node on another disk.
+func (c *nodes) restartOn(host string, disk *memfs.FS) {
+	m := c.machines[host]
+	m.stop()
+	<-time.After(time.Second)
+	m.disk, m.faults = disk, errorfs.New(disk)
+	c.start(host)
+}
+
+func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
+	const afterRollback = 30
+	tests := []struct {
+		name string
+		// snapshot returns the files that node C comes back with.
+		snapshot func(c *nodes) *memfs.FS
+		// isRefused means that the node sends its writes, but receives none.
+		isRefused bool
+	}{
+		{name: "disk snapshot", snapshot: func(c *nodes) *memfs.FS { return copyDisk(c.t, c.machines["c"].disk) }},
+		{name: "missing Databases folder", snapshot: func(c *nodes) *memfs.FS {
+			disk := copyDisk(c.t, c.machines["c"].disk)
+			must(c.t, disk.RemoveAll("data/Databases"))
+			return disk
+		}},
+		{name: "disk snapshot without the latest decision", snapshot: func(c *nodes) *memfs.FS {
+			disk := copyDisk(c.t, c.machines["c"].disk)
+			c.ask("a", "PUT", "/databases/shop/cmpxchg?index=0&key=later", `{"Object":1}`)
+			c.restartOn("b", c.machines["b"].disk) // Node C has to admit a start that it cannot store.
+			c.settle()
+			return disk
+		}},
+		{name: "copy from before the last start", isRefused: true, snapshot: func(c *nodes) *memfs.FS {
+			disk := copyDisk(c.t, c.machines["c"].disk)
+			c.restartOn("c", c.machines["c"].disk)
+			c.settle()
+			return disk
+		}},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				c := newCluster(t)
+				c.ask("c", "PUT", "/databases/shop/docs?id=deleted", `{}`)
+				c.settle()
+				disk := tt.snapshot(c)
+				for range 20 {
+					c.ask("c", "PUT", "/databases/shop/docs?id=orders/", `{}`)
+				}
+				c.ask("c", "DELETE", "/databases/shop/docs?id=deleted", "")
+				c.settle()
+				c.settle()
+				for _, host := range []string{"a", "b"} {
+					db, err := c.machines[host].Database(t.Context(), "shop")
+					must(t, err)
+					if n, err := db.CleanTombstones(t.Context(), 1<<60); n != 1 || err != nil {
+						t.Fatalf("node %s has removed %d tombstones, want 1: %v", host, n, err)
+					}
+				}
+
+				c.links.Cut("c")
+				c.restartOn("c", disk)
+				for range afterRollback {
+					c.ask("c", "PUT", "/databases/shop/docs?id=orders/", `{}`)
+				}
+				c.ask("c", "PUT", "/databases/shop/docs?id=album", `{}`)
+				c.ask("c", "PUT", "/databases/shop/attachments?id=album&name=photo", "content")
+				c.settle()
+				c.settle()
+
+				for _, host := range hosts {
+					if host == "c" && tt.isRefused {
+						continue
+					}
+					got := c.ask(host, "GET", "/databases/shop/docs?pageSize=100", "")
+					if n := strings.Count(got, `"@id":"orders/`); n != 20+afterRollback || strings.Contains(got, `"deleted"`) {
+						t.Errorf("node %s has %d orders, want %d and no deleted document: %.300s", host, n, 20+afterRollback, got)
+					}
+					if got := c.ask(host, "GET", "/databases/shop/attachments?id=album&name=photo", ""); got != "content" {
+						t.Errorf("node %s has the attachment %q", host, got)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestRestartedNode_KeepsItsChangeVectorEntry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t)
+		for i := range 2 {
+			c.restartOn("c", c.machines["c"].disk)
+			c.settle()
+			got := c.ask("c", "PUT", "/databases/shop/docs?id=doc", `{}`)
+			db, err := c.machines["c"].Database(t.Context(), "shop")
+			must(t, err)
+			if want := fmt.Sprintf(`-%s"`, db.ID()); !strings.Contains(got, want) || strings.Count(got, "C:") != 1 {
+				t.Errorf("after restart %d the response is %s, want one entry with the replica's ID", i+1, got)
+			}
+		}
+	})
+}
