@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -168,6 +169,26 @@ func TestKafka_ConsumerStartsWhereItShould(t *testing.T) {
 	beyond := map[string]consume.Offsets{"t": {Log: log, Next: map[int32]int64{0: 9}}}
 	first.Close()
 	brokerUnavailable(t, first.Open(t.Context(), beyond), "has lost records")
+}
+
+// The client library would continue at another offset, and the sink would not report the missing records.
+func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
+	broker := kafkaStart(t)
+	broker.ControlKey(kmsg.Fetch.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		request := r.(*kmsg.FetchRequest)
+		response := request.ResponseKind().(*kmsg.FetchResponse)
+		partition := kmsg.NewFetchResponseTopicPartition()
+		partition.ErrorCode = kerr.OffsetOutOfRange.Code
+		response.Topics = []kmsg.FetchResponseTopic{{
+			Topic: "t", TopicID: request.Topics[0].TopicID, Partitions: []kmsg.FetchResponseTopicPartition{partition},
+		}}
+		return response, nil, true
+	})
+	c := brokerOpen(t, kafka.NewConsumer, kafkaOptions(broker), nil, "t")
+	_, err := c.Receive(t.Context()) // the marker of the start offset
+	must(t, err)
+	_, err = c.Receive(t.Context())
+	brokerUnavailable(t, err, "OFFSET_OUT_OF_RANGE")
 }
 
 func TestKafka_Check(t *testing.T) {

@@ -1,6 +1,7 @@
 package etl_test
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -115,6 +116,68 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	brokerUnavailable(t, err, name)
 	c.Close()
 	brokerUnavailable(t, c.Open(t.Context(), nil), "does not exist")
+}
+
+// A queue that cannot be read must not make another queue of the script redeliver its messages.
+func TestRabbitMQ_ReturnsNoMessagesBecauseOfAnotherQueue(t *testing.T) {
+	ch, address := rabbitChannel(t)
+	stream := rabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
+	exclusive, deleted := rabbitQueue(t, ch, nil), rabbitQueue(t, ch, nil)
+	_, err := ch.Consume(exclusive, "", false, true, false, false, nil)
+	must(t, err)
+	must(t, ch.Confirm(false))
+	const messages = consume.BatchMax + 100
+	for other, want := range map[string]string{
+		"missing": "does not exist", stream: "is a stream", exclusive: "exclusive use", deleted: deleted,
+	} {
+		queue := rabbitQueue(t, ch, amqp.Table{"x-queue-type": "quorum"})
+		var confirm *amqp.DeferredConfirmation
+		for range messages {
+			confirm, err = ch.PublishWithDeferredConfirm("", queue, false, false, amqp.Publishing{Body: []byte("{}")})
+			must(t, err)
+		}
+		confirm.Wait()
+		o := rabbitOptions("amqp://all:hunter2@" + address)
+		c, err := rabbitmq.NewConsumer(consume.Options{Connection: o.Connection, Queues: []string{queue, other}, Node: o.Node})
+		must(t, err)
+		t.Cleanup(c.Close)
+		ctx, cancel := context.WithTimeout(t.Context(), outside.Patience)
+		t.Cleanup(cancel)
+		err = c.Open(ctx, nil)
+		if other == deleted {
+			_, err := ch.QueueDelete(deleted, false, false, false)
+			must(t, err)
+		}
+		received := 0
+		for err == nil {
+			var b consume.Batch
+			if b, err = c.Receive(ctx); err == nil {
+				received += len(b.Messages)
+				must(t, c.Acknowledge(ctx))
+			}
+		}
+		brokerUnavailable(t, err, want)
+		c.Close()
+
+		c = brokerOpen(t, rabbitmq.NewConsumer, o, nil, queue)
+		for received < messages {
+			b, err := c.Receive(ctx)
+			if must(t, err); b.Redelivered {
+				t.Fatalf("%s: messages were returned to their queue after %d were acknowledged", want, received)
+			}
+			received += len(b.Messages)
+		}
+	}
+}
+
+func TestRabbitMQ_RefusesAStream(t *testing.T) {
+	ch, address := rabbitChannel(t)
+	stream := rabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
+	o := rabbitOptions("amqp://all:hunter2@" + address)
+	c, err := rabbitmq.NewConsumer(consume.Options{Connection: o.Connection, Queues: []string{stream}, Node: o.Node})
+	must(t, err)
+	defer c.Close()
+	brokerUnavailable(t, c.Open(t.Context(), nil), "is a stream")
 }
 
 func TestRabbitMQ_RefusesWhatItCannotDeliver(t *testing.T) {

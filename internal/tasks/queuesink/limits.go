@@ -39,6 +39,11 @@ const (
 	failuresWindow = 500
 	failuresMax    = 450
 
+	// deliveriesMax is how many connections in a row may end before their messages are acknowledged;
+	// then the task pauses. A quorum queue of RabbitMQ 4 drops a message after 20 redeliveries, so an
+	// operator can resume once in vain without losing any.
+	deliveriesMax = 8
+
 	// backoffMin and backoffMax bound the pause after a failure, which doubles.
 	backoffMin = time.Second
 	backoffMax = time.Minute

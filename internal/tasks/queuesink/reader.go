@@ -13,6 +13,7 @@ import (
 type reader struct {
 	*sink
 	program *program
+	name    string // identifies the script in the status and in errors
 
 	recent   [failuresWindow]bool // whether each of the last messages has failed, in a ring
 	count    int                  // of all messages
@@ -27,11 +28,7 @@ func (r *reader) read(ctx context.Context, works func(backlog int64)) error {
 		return err
 	}
 	defer consumer.Close()
-	stored, err := r.storedOffsets()
-	if err != nil {
-		return err
-	}
-	if err := consumer.Open(ctx, stored); err != nil {
+	if err := r.open(ctx, consumer); err != nil {
 		return err
 	}
 	for {
@@ -42,8 +39,51 @@ func (r *reader) read(ctx context.Context, works func(backlog int64)) error {
 		if err != nil {
 			return err
 		}
-		works(b.Backlog)
+		// Redelivered messages come first, so new ones or an empty queue show that all are stored.
+		if !b.Redelivered {
+			r.status.setDeliveries(r.program.Name, 0)
+		}
+		if !b.Draining {
+			works(b.Backlog)
+		}
 	}
+}
+
+// open connects the consumer.
+func (r *reader) open(ctx context.Context, consumer consume.Consumer) error {
+	if redeliverer, ok := consumer.(consume.Redeliverer); ok {
+		return r.openLimited(ctx, redeliverer)
+	}
+	stored, err := r.storedOffsets()
+	if err != nil {
+		return err
+	}
+	return consumer.Open(ctx, stored)
+}
+
+// openLimited connects to a broker that counts deliveries. It takes no messages that this node could
+// not store, and pauses the task before the broker would drop the ones that keep coming back.
+func (r *reader) openLimited(ctx context.Context, consumer consume.Redeliverer) error {
+	if err := r.DB.CanWrite(); err != nil {
+		return err
+	}
+	if err := r.Task.Confirm(ctx); err != nil {
+		return err
+	}
+	deliveries := r.status.deliveries(r.program.Name)
+	if deliveries >= deliveriesMax {
+		r.status.setDeliveries(r.program.Name, 0) // so that the task can be resumed
+		return pauseError{fmt.Errorf("%d connections in a row ended before their messages were acknowledged, "+
+			"and the broker may drop a message that is delivered too often: "+
+			"find the cause in the logs of the node and the broker, then resume the task", deliveries)}
+	}
+	if err := consumer.Open(ctx, nil); err != nil || !consumer.HadBacklog() {
+		return err
+	}
+	r.status.setDeliveries(r.program.Name, deliveries+1)
+	// Failing here would return the messages, and the task saves its position again by itself.
+	_ = r.Task.Save(ctx)
+	return nil
 }
 
 func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
@@ -74,7 +114,7 @@ func (r *reader) take(ctx context.Context, consumer consume.Consumer, messages [
 		}
 		items[i] = item{message: m, program: r.program}
 	}
-	outcome, etag, err := r.store(ctx, items)
+	outcome, etag, err := r.storeWithRetry(ctx, items)
 	if err == nil {
 		err = r.acknowledge(ctx, consumer, etag)
 	}
@@ -94,6 +134,20 @@ func (r *reader) take(ctx context.Context, consumer consume.Consumer, messages [
 		return pauseError{fmt.Errorf("%d of the last %d messages have failed: look at the dead letters, correct the script, then resume the task", r.failures, min(r.count, failuresWindow))}
 	}
 	return nil
+}
+
+// storeWithRetry stores items, and repeats the write for as long as it fails. The connection stays
+// open meanwhile: closing it would count as a failed delivery in RabbitMQ, and would lose the start
+// offsets of a Kafka topic that is read from its end.
+func (r *reader) storeWithRetry(ctx context.Context, items []item) (all tally, etag int64, err error) {
+	err = r.persist(ctx, r.name, func(ctx context.Context, _ func(int64)) error {
+		part, last, err := r.store(ctx, items)
+		items = items[part.done:]
+		all.failed = append(all.failed, part.failed...)
+		etag = last
+		return err
+	})
+	return all, etag, err
 }
 
 // acknowledge goes on for a moment after the end of ctx, so that pausing, changing or moving a sink repeats no batch that it has stored.

@@ -44,6 +44,7 @@ type Task interface {
 	Confirm(ctx context.Context) error
 	Position() string
 	Advance(position string)
+	Save(ctx context.Context) error
 	Count(n int64)
 	Report(err error)
 	Pause(ctx context.Context, why error) error
@@ -67,6 +68,7 @@ type pauseError struct{ error }
 func Run(ctx context.Context, o Options) error {
 	s := &sink{Options: o, books: booksOf(o.Key), letters: deadletter.List{DB: o.DB, Task: o.Key}, status: newStatus(o.Task)}
 	s.restart, s.isFresh = s.status.now.Restart, s.status.now.Written == ""
+	s.status.pruneDeliveries(o.Definition.Scripts)
 	s.catchUp(ctx)
 	s.hearOthers(ctx)
 	working, stop := context.WithCancelCause(ctx)
@@ -77,8 +79,8 @@ func Run(ctx context.Context, o Options) error {
 	}
 	for i := range o.Definition.Scripts {
 		if script := &o.Definition.Scripts[i]; !script.Disabled {
-			r := &reader{sink: s, program: o.program(script)}
-			start(fmt.Sprintf("script %q", script.Name), r.read)
+			r := &reader{sink: s, program: o.program(script), name: fmt.Sprintf("script %q", script.Name)}
+			start(r.name, r.read)
 		}
 	}
 	start("retry dead letters", s.retry)
@@ -121,13 +123,17 @@ func (s *sink) hearOthers(ctx context.Context) {
 	}
 }
 
-// persist does work, and again after each failure, until ctx ends or the task has to pause. work calls works whenever it has come forward.
+// persist repeats work until it succeeds, ctx ends or the task has to pause. work calls works
+// whenever it has made progress.
 func (s *sink) persist(ctx context.Context, name string, work func(ctx context.Context, works func(backlog int64)) error) error {
 	for pause := backoffMin; ; pause = min(2*pause, backoffMax) {
 		err := work(ctx, func(backlog int64) {
 			pause = backoffMin
 			s.status.works(name, backlog)
 		})
+		if err == nil {
+			return nil
+		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}

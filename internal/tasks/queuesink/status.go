@@ -26,6 +26,9 @@ type Status struct {
 	Duplicates int64     `json:",omitempty"` // messages that were dropped for their IDs
 	Reason     string    `json:",omitempty"` // why a script waits for its next try
 	NextTry    time.Time `json:",omitzero"`
+	// Deliveries counts, by script name, the connections in a row on which the broker may have
+	// delivered the same messages. It is saved so that it also counts crashes and changes of owner.
+	Deliveries map[string]int `json:",omitempty"`
 }
 
 // StatusOf reads the position of a sink's task.
@@ -91,6 +94,38 @@ func (s *status) works(name string, backlog int64) {
 	s.change(func() {
 		delete(s.troubles, name)
 		s.backlogs[name] = backlog
+	})
+}
+
+// deliveries returns a script's entry in Status.Deliveries.
+func (s *status) deliveries(script string) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.now.Deliveries[script]
+}
+
+func (s *status) setDeliveries(script string, n int) {
+	if s.deliveries(script) == n {
+		return
+	}
+	s.change(func() {
+		if n == 0 {
+			delete(s.now.Deliveries, script)
+			return
+		}
+		if s.now.Deliveries == nil {
+			s.now.Deliveries = map[string]int{}
+		}
+		s.now.Deliveries[script] = n
+	})
+}
+
+// pruneDeliveries drops the counts of scripts that the sink no longer has.
+func (s *status) pruneDeliveries(scripts []Script) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.now.Deliveries, func(name string, _ int) bool {
+		return !slices.ContainsFunc(scripts, func(script Script) bool { return script.Name == name })
 	})
 }
 

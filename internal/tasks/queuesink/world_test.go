@@ -41,6 +41,9 @@ type world struct {
 	messages    []consume.Message
 	next, acked int
 	opens       int
+	delivered   int // messages that were delivered at least once
+	ackFailure  error
+	saved       string // the position at the last Save
 	down        error
 	connecting  bool
 	losesAcks   bool
@@ -199,6 +202,8 @@ func (w *world) Receive(ctx context.Context) (b consume.Batch, err error) {
 					m.Place = &consume.Place{Log: w.log, Offset: int64(w.next)}
 				}
 				b.Messages = append(b.Messages, m)
+				b.Redelivered = b.Redelivered || w.next < w.delivered
+				w.delivered = max(w.delivered, w.next+1)
 			}
 		})
 		if len(b.Messages) > 0 || err != nil {
@@ -212,16 +217,28 @@ func (w *world) Receive(ctx context.Context) (b consume.Batch, err error) {
 	}
 }
 
-func (w *world) Acknowledge(context.Context) error {
+func (w *world) Acknowledge(context.Context) (err error) {
 	w.locked(func() {
-		if !w.losesAcks {
+		if err = w.ackFailure; err == nil && !w.losesAcks {
 			w.acked = w.next
 		}
 	})
-	return nil
+	return err
 }
 
 func (w *world) Close() {}
+
+// countingBroker is the broker as a consume.Redeliverer.
+type countingBroker struct{ *world }
+
+func (b countingBroker) HadBacklog() (had bool) {
+	b.locked(func() { had = b.acked < len(b.messages) })
+	return had
+}
+
+func (w *world) countDeliveries() {
+	w.options.Consumer = func([]string) (consume.Consumer, error) { return countingBroker{w}, nil }
+}
 
 // The other replica.
 
@@ -274,6 +291,11 @@ func (w *world) Position() (position string) {
 func (w *world) Advance(position string) { w.locked(func() { w.position = position }) }
 func (w *world) Count(int64)             {}
 func (w *world) Report(err error)        { w.locked(func() { w.failure = err }) }
+
+func (w *world) Save(context.Context) error {
+	w.locked(func() { w.saved = w.position })
+	return nil
+}
 
 func (w *world) Pause(_ context.Context, why error) error {
 	w.locked(func() { w.paused = why })

@@ -16,6 +16,7 @@ import (
 var errContended = fmt.Errorf("other writes keep changing what the script reads, and it takes over %s, so it cannot run while they wait: make it faster", urgentTimeMax)
 
 // store commits items: in one transaction, unless they are large or slow, or a write is refused. It returns the database's last etag by then.
+// After an error, the first all.done items are committed.
 func (s *sink) store(ctx context.Context, items []item) (all tally, etag int64, err error) {
 	for most, attempts := len(items), 0; len(items) > 0; {
 		n, err := s.planAhead(ctx, items[:min(most, len(items))])
@@ -35,6 +36,7 @@ func (s *sink) store(ctx context.Context, items []item) (all tally, etag int64, 
 			continue
 		}
 		s.status.stored(&cmd)
+		all.done += cmd.done
 		all.failed, etag, items, most = append(all.failed, cmd.failed...), cmd.etag, items[cmd.done:], 2*cmd.done+1
 		if attempts++; cmd.done > 0 {
 			attempts = 0

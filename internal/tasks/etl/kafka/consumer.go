@@ -62,7 +62,9 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
 	c.reader, err = c.client(
-		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
+		// An offset that is out of range must fail, so that the next Open reports the missing records.
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxBytes(int32(c.number("fetch.max.bytes", fetchBytesDefault))), kgo.FetchMaxPartitionBytes(int32(c.number("max.partition.fetch.bytes", 1<<20))),
 		kgo.MetadataMinAge(250*time.Millisecond), kgo.MaxVersions(versions),
 	)

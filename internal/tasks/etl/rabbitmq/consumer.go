@@ -5,6 +5,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -14,25 +16,39 @@ import (
 )
 
 // consumer reads each of its queues on a channel of its own.
+//
+// Closing the connection returns all unacknowledged messages to their queues, and a quorum queue drops
+// a message that has come back too often. So when one queue fails, the consumer drains: it cancels its
+// subscriptions, returns the messages that it holds of the other queues, and only then reports the error.
 type consumer struct {
 	*address
 	o consume.Options
 
 	session    *session
+	channels   []*amqp.Channel // one for each subscription
+	active     int             // subscriptions whose end Receive has not seen yet
+	failure    error           // not nil while draining
 	arrived    chan arrival
 	stop       chan struct{}
 	forwarders sync.WaitGroup
 
-	newest    map[string]amqp.Delivery // by queue: the last that was returned and is not acknowledged
-	backlog   int64
-	countedAt time.Time
+	newest     map[string]amqp.Delivery // by queue: the last that was returned and is not acknowledged
+	hadBacklog bool
+	backlog    int64
+	countedAt  time.Time
 }
+
+var _ consume.Redeliverer = (*consumer)(nil)
+
+// consumerTag names a subscription. A tag only has to be unique within its channel.
+const consumerTag = "rookery"
 
 // arrival is a message of a queue, or why there are no more.
 type arrival struct {
 	queue    string
 	delivery amqp.Delivery
 	err      error
+	closed   bool // with err: the channel is closed, so its messages can no longer be acknowledged
 }
 
 // NewConsumer is the consume.Driver for RabbitMQ.
@@ -49,23 +65,45 @@ func NewConsumer(o consume.Options) (consume.Consumer, error) {
 	return &consumer{address: a, o: o}, nil
 }
 
-// Open implements consume.Consumer.
+// Open connects, and subscribes to the queues once it has found all of them.
 func (c *consumer) Open(ctx context.Context, _ map[string]consume.Offsets) (err error) {
 	if c.session, err = c.connect(ctx, c.o.Name); err != nil {
 		return err
 	}
-	c.arrived, c.stop, c.newest, c.countedAt = make(chan arrival), make(chan struct{}), map[string]amqp.Delivery{}, time.Time{}
+	c.arrived, c.stop, c.newest = make(chan arrival), make(chan struct{}), map[string]amqp.Delivery{}
+	c.channels, c.active, c.failure, c.hadBacklog = nil, 0, nil, false
+	waiting, err := c.count(ctx)
+	if err != nil {
+		return err
+	}
 	for _, queue := range c.o.Queues {
-		switch err := c.session.within(ctx, requestTimeout, func() error { return c.subscribe(queue) }); {
-		case isCode(err, amqp.NotFound):
-			return fmt.Errorf("queue %q does not exist in the virtual host %q: declare it in RabbitMQ", queue, c.Vhost)
-		case isCode(err, amqp.AccessRefused):
-			return fmt.Errorf("the account may not read queue %q: give it the read permission (%w)", queue, err)
-		case err != nil:
-			return fmt.Errorf("read queue %q: %w", queue, err)
+		if err := c.session.within(ctx, requestTimeout, func() error { return c.subscribe(queue) }); err != nil {
+			if c.active == 0 {
+				return c.queueError(queue, err)
+			}
+			c.drain(ctx, c.queueError(queue, err))
+			break
 		}
+		c.hadBacklog = c.hadBacklog || waiting[queue] > 0
 	}
 	return nil
+}
+
+// HadBacklog reports whether messages were waiting in a queue to which Open subscribed.
+func (c *consumer) HadBacklog() bool { return c.hadBacklog }
+
+// queueError explains why a queue cannot be read.
+func (c *consumer) queueError(queue string, err error) error {
+	switch {
+	case isCode(err, amqp.NotFound):
+		return fmt.Errorf("queue %q does not exist in the virtual host %q: declare it in RabbitMQ", queue, c.Vhost)
+	case isCode(err, amqp.AccessRefused):
+		return fmt.Errorf("the account may not read queue %q: give it the read permission (%w)", queue, err)
+	case isCode(err, amqp.PreconditionFailed) && strings.Contains(err.Error(), "rabbit_stream_queue"):
+		return fmt.Errorf("queue %q is a stream, which a queue sink cannot read without skipping messages: "+
+			"bind a quorum or classic queue to the exchange, and read that", queue)
+	}
+	return fmt.Errorf("read queue %q: %w", queue, err)
 }
 
 func (c *consumer) subscribe(queue string) error {
@@ -77,16 +115,20 @@ func (c *consumer) subscribe(queue string) error {
 	if err := ch.Qos(prefetchMax, 0, false); err != nil {
 		return err
 	}
-	deliveries, err := ch.Consume(queue, "", false, false, false, false, nil)
+	// AMQP has no way to ask for the type of a queue. Priority 0 is the default, so the argument changes
+	// nothing for classic and quorum queues, but a stream refuses it.
+	deliveries, err := ch.Consume(queue, consumerTag, false, false, false, false, amqp.Table{"x-priority": int32(0)})
 	if err != nil {
 		return err
 	}
+	c.channels = append(c.channels, ch)
+	c.active++
 	c.forwarders.Go(func() {
 		for a := (arrival{queue: queue}); a.err == nil; {
 			var open bool
 			if a.delivery, open = <-deliveries; !open {
 				a.err = fmt.Errorf("queue %q was deleted, or its node has failed", queue)
-				if ch.IsClosed() {
+				if a.closed = ch.IsClosed(); a.closed {
 					a.err = fmt.Errorf("the connection to RabbitMQ has ended: %w", reasonOf(closed, amqp.ErrClosed))
 				}
 			}
@@ -99,43 +141,92 @@ func (c *consumer) subscribe(queue string) error {
 	return nil
 }
 
+// drain records the first failure and cancels the subscriptions. Each ends after its last delivery.
+func (c *consumer) drain(ctx context.Context, failure error) {
+	if c.failure != nil {
+		return
+	}
+	c.failure = failure
+	// A cancellation fails only if the channel or the connection closes, which also ends the subscription.
+	_ = c.session.within(ctx, requestTimeout, func() error {
+		for _, ch := range c.channels {
+			_ = ch.Cancel(consumerTag, false)
+		}
+		return nil
+	})
+}
+
 // Receive implements consume.Consumer.
-func (c *consumer) Receive(ctx context.Context) (b consume.Batch, err error) {
+func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
+	for {
+		b, err := c.collect(ctx)
+		if err != nil || len(b.Messages) > 0 || !b.Draining {
+			return b, err
+		}
+	}
+}
+
+// collect waits for one batch, which may be empty.
+func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 	patience := time.NewTimer(countEvery)
 	defer patience.Stop()
-	for waits := true; waits && len(b.Messages) < consume.BatchMax; {
+	for waits := true; waits && c.active > 0 && len(b.Messages) < consume.BatchMax; {
 		select {
 		case a := <-c.arrived:
 			if a.err != nil {
-				return consume.Batch{}, a.err
+				c.endSubscription(ctx, &a, &b)
+				continue
 			}
 			if len(b.Messages) == 0 {
 				patience.Reset(gatherTime)
 			}
 			b.Messages, c.newest[a.queue] = append(b.Messages, messageOf(a.queue, &a.delivery)), a.delivery
+			b.Redelivered = b.Redelivered || a.delivery.Redelivered
 		case <-patience.C:
 			waits = false
 		case <-ctx.Done():
 			return consume.Batch{}, ctx.Err()
 		}
 	}
-	if time.Since(c.countedAt) >= countEvery {
-		err = c.session.within(ctx, requestTimeout, func() error { return c.session.aside(c.count) })
+	if c.failure == nil && time.Since(c.countedAt) >= countEvery {
+		if _, err := c.count(ctx); err != nil {
+			c.drain(ctx, err)
+		}
 	}
-	b.Backlog = c.backlog
-	return b, err
+	if c.failure != nil && (c.session.conn.IsClosed() || c.active == 0 && len(b.Messages) == 0) {
+		return consume.Batch{}, c.failure
+	}
+	b.Backlog, b.Draining = c.backlog, c.failure != nil
+	return b, nil
 }
 
-func (c *consumer) count(ch *amqp.Channel) error {
-	c.backlog, c.countedAt = 0, time.Now()
-	for _, name := range c.o.Queues {
-		queue, err := ch.QueueDeclarePassive(name, true, false, false, false, nil)
-		if err != nil {
-			return fmt.Errorf("count the messages of queue %q: %w", name, err)
-		}
-		c.backlog += int64(queue.Messages)
+// endSubscription handles the last arrival of a queue, while b is being collected.
+func (c *consumer) endSubscription(ctx context.Context, last *arrival, b *consume.Batch) {
+	c.active--
+	c.drain(ctx, last.err)
+	if last.closed {
+		b.Messages = slices.DeleteFunc(b.Messages, func(m consume.Message) bool { return m.Queue == last.queue })
+		delete(c.newest, last.queue)
 	}
-	return nil
+}
+
+// count returns how many messages wait in each queue, and updates the backlog. It takes no message.
+func (c *consumer) count(ctx context.Context) (waiting map[string]int, err error) {
+	c.backlog, c.countedAt = 0, time.Now()
+	waiting = map[string]int{}
+	declare := func(ch *amqp.Channel) error {
+		for _, name := range c.o.Queues {
+			queue, err := ch.QueueDeclarePassive(name, true, false, false, false, nil)
+			if err != nil {
+				return c.queueError(name, err)
+			}
+			waiting[name] = queue.Messages
+			c.backlog += int64(queue.Messages)
+		}
+		return nil
+	}
+	err = c.session.within(ctx, requestTimeout, func() error { return c.session.aside(declare) })
+	return waiting, err
 }
 
 func messageOf(queue string, d *amqp.Delivery) consume.Message {

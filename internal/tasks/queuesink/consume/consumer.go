@@ -20,6 +20,15 @@ type Consumer interface {
 	Close()
 }
 
+// Redeliverer is a Consumer whose broker takes back the unacknowledged messages when the connection
+// ends. The broker may drop a message after too many deliveries, as a quorum queue of RabbitMQ does,
+// so the sink limits how often it reconnects.
+type Redeliverer interface {
+	Consumer
+	// HadBacklog reports whether Open found messages waiting, which the broker then began to deliver.
+	HadBacklog() bool
+}
+
 // BatchMax bounds the messages of a batch, and so of a transaction.
 const BatchMax = 512
 
@@ -27,6 +36,12 @@ const BatchMax = 512
 type Batch struct {
 	Messages []Message
 	Backlog  int64 // about how many more wait at the broker
+	// Redelivered is set if the broker has delivered one of the messages before.
+	Redelivered bool
+	// Draining is set if the consumer has failed, and is returning the messages that it already holds.
+	// Such a batch is never empty, and Receive reports the failure after
+	// the last of them.
+	Draining bool
 }
 
 // Message is one from a broker, in memory of its own.
