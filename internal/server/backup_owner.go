@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 )
 
@@ -30,6 +31,7 @@ const (
 	askDelay     = "Delay"
 	askOperation = "Operation"
 	askCancel    = "Cancel"
+	askPins      = "Pins" // is put to every node, and names no database
 )
 
 type backupQuestion struct {
@@ -45,6 +47,9 @@ type backupAnswer struct {
 	OperationID operation.ID     `json:",omitempty"`
 	Operation   *toldOperation   `json:",omitempty"`
 	Error       *toldError       `json:",omitempty"`
+
+	Pins        []archive.ID `json:",omitempty"` // backups that restores on the node are reading
+	PinsPending bool         `json:",omitempty"` // a restore has not chosen its backup yet, so Pins is unknown
 }
 
 // toldOperation is an operation of another node.
@@ -197,6 +202,12 @@ func (s *Server) answerOfBackups(ctx context.Context, conn *transport.Conn) {
 }
 
 func (s *Server) answerBackupQuestion(ctx context.Context, q backupQuestion) (answer backupAnswer, err error) {
+	if q.Ask == askPins {
+		ctx, cancel := context.WithTimeout(ctx, pinWait)
+		defer cancel()
+		pins, err := s.pins.List(ctx)
+		return backupAnswer{Pins: pins, PinsPending: err != nil}, nil
+	}
 	if q.Ask == askOperation || q.Ask == askCancel {
 		answer.Operation = s.tellOperation(q)
 		return answer, nil

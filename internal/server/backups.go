@@ -54,6 +54,7 @@ func (u *unit) newRunner(s *Server, b state.Backup, def definition.Definition, o
 	}
 	o.DB, o.Cluster, o.NodeTag, o.Open, o.FS, o.Dir = u.db, s.cluster, s.NodeTag(), s.openTarget, s.fs, s.layout.database(u.record.Name)
 	o.Now, o.Random, o.Logger, o.Turn = s.now, s.secrets, s.log, s.backupTurn
+	o.Pinned = s.pinnedBackups
 	o.DatabaseKey, o.Keys = u.key, u.keysOutside()
 	o.TempFS, o.TempDir = s.backupTemp()
 	return schedule.NewRunner(o, c), nil

@@ -65,6 +65,10 @@ const (
 	taskEventsMax = 8
 	// ownerWait is how long the owner of subscriptions may take to tell how they stand.
 	ownerWait = 2 * time.Second
+	// pinWait is how long retention waits for a restore that is still listing its target.
+	pinWait = 5 * time.Second
+	// pinAwayMax is how long a node that is away postpones retention. A lost node must not fill the targets.
+	pinAwayMax = time.Hour
 	// lagTimeMax is how long a node counts lag for one list of tasks; well below ownerWait.
 	lagTimeMax = time.Second
 	// subscriptionTriesMax is how often a change of a subscription is tried while others change it too.

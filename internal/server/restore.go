@@ -56,12 +56,17 @@ type RestoreResult struct {
 
 // OpenBackup lists the backups that a request names, within the limits of this node's settings. It does not ask who wants them. The caller closes the result.
 func (s *Server) OpenBackup(ctx context.Context, source restore.Source) (*restore.Backup, error) {
+	return s.openBackup(ctx, source, nil)
+}
+
+// openBackup is OpenBackup. A caller that reads more than the listing passes s.pins.
+func (s *Server) openBackup(ctx context.Context, source restore.Source, pins *restore.Pins) (*restore.Backup, error) {
 	task := func(ctx context.Context, from restore.TaskSource) (target.Destination, *archive.Key, string, error) {
 		d, key, err := s.taskSource(ctx, from.Database, from.TaskID, from.Target)
 		id, _ := s.cluster.State().DatabaseID(from.Database)
 		return d, key, id, err
 	}
-	return restore.Open(ctx, restore.Options{Open: s.openTarget, Task: task}, source)
+	return restore.Open(ctx, restore.Options{Open: s.openTarget, Task: task, Pins: pins}, source)
 }
 
 // StartRestore begins an operation of the server that restores a database on this node. What can be known before the first byte is fetched is its own error. When it

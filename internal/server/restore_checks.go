@@ -72,7 +72,7 @@ func (r *restoration) find(ctx context.Context) (err error) {
 	if source.FromTask == nil { // official clients give one key for an encrypted database and its backup
 		source.BackupEncryptionSettings.Key = cmp.Or(source.BackupEncryptionSettings.Key, r.request.EncryptionKey)
 	}
-	if r.backup, err = r.s.OpenBackup(ctx, source); err != nil {
+	if r.backup, err = r.s.openBackup(ctx, source, &r.s.pins); err != nil {
 		return err
 	}
 	if r.exports, err = r.backup.FindExports(); err != nil || len(r.exports) > 0 {

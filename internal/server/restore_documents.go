@@ -86,7 +86,7 @@ func (s *Server) findDocuments(ctx context.Context, q *DocumentsRequest) (d *doc
 			return nil, err
 		}
 	}
-	if d.backup, err = s.OpenBackup(ctx, q.Source); err != nil {
+	if d.backup, err = s.openBackup(ctx, q.Source, &s.pins); err != nil {
 		return nil, err
 	}
 	if err := d.find(); err != nil {

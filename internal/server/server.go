@@ -30,6 +30,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/operation"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/storage/secret"
+	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -117,6 +118,7 @@ type Server struct {
 	backupProblems atomic.Pointer[[]peers.Problem] // of the backup tasks that this node holds
 
 	restores  restores
+	pins      restore.Pins
 	directory atomic.Pointer[directory]
 	loads     chan struct{} // holds one element for each database that is being opened
 

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 )
 
@@ -102,4 +104,43 @@ func TestRestore_AnIndexWithAnAnalyzerOfItsOwn(t *testing.T) {
 			search("copy", 2)
 		})
 	}
+}
+
+func TestRetention_SparesWhatAnotherNodeReads(t *testing.T) {
+	t.Parallel()
+	var ahead atomic.Int64
+	a, first := securedOn(t, &ahead, nil)
+	b, _ := securedOn(t, &ahead, first)
+	securedOn(t, &ahead, first)
+	first.AwaitVoters(3)
+	onA := object{"Topology": object{"Members": []string{"A"}}}
+	s := newShop(a, "Shop", t.TempDir(), "Snapshot", onA, object{"RetentionPolicy": object{"MinimumChains": 1}})
+	wantBackups := func(when string, want int) {
+		t.Helper()
+		if got := a.points(object{"BackupLocation": s.folder}).Databases[0].Backups; len(got) != want {
+			t.Fatalf("%s: got the backups %+v, want %d", when, got, want)
+		}
+	}
+	s.backUp(true)
+
+	request := server.DocumentsRequest{IDs: []string{"word"}, Preview: true}
+	request.BackupLocation = s.folder
+	must(t, b.Server.PreviewDocuments(t.Context(), request, func(_, _ *database.DB, _ server.DocumentsPoint) error {
+		s.backUp(true)
+		wantBackups("while B reads the first", 2)
+		return nil
+	}))
+	s.backUp(true)
+	wantBackups("after B has finished", 1)
+
+	b.kill()
+	s.backUp(true)
+	wantBackups("while B does not respond", 2)
+	await(t, "B is away", func() bool {
+		node, _ := a.Server.Cluster().State().Node("B")
+		return node.IsAway()
+	})
+	ahead.Store(int64(2 * time.Hour))
+	s.backUp(true)
+	wantBackups("after B has been away for long", 1)
 }

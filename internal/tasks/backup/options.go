@@ -39,6 +39,9 @@ type Options struct {
 
 	// Confirm returns nil only if this node still owns the task. It is asked before retention removes anything. Nil: it does.
 	Confirm func(ctx context.Context) error
+	// Pinned returns the backups that restores on any node are reading. Retention calls it before each
+	// removal, and stops if it fails. Nil means that there are none.
+	Pinned func(ctx context.Context) ([]archive.ID, error)
 	// Turn, if not nil, is called before each backup that Ship makes by itself and each drill of Watch, and done after it. It may wait.
 	Turn func(ctx context.Context) (done func(), err error)
 	// OnBackup, if not nil, is told of each backup that Ship has made by itself.

@@ -55,8 +55,14 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 		}
 	}
 	markDamage(catalog, m.Damaged)
-	own.Read = u.beingRestored()
 	expired := plan.Retain(catalog, u.c.Retention, own, u.o.Now())
+	if len(expired.Remove) > 0 {
+		var err error
+		if own.Read, err = u.pinned(ctx); err != nil {
+			return err
+		}
+		expired = plan.Retain(catalog, u.c.Retention, own, u.o.Now())
+	}
 	l.result.RetentionNotes = expired.Warnings
 	if len(expired.Remove) == 0 {
 		return nil
@@ -69,7 +75,22 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 	u.mu.Lock()
 	l.memory.LogSince = later(l.memory.LogSince, u.logSince())
 	u.mu.Unlock()
-	for _, removal := range expired.Remove {
+	return u.removeAll(ctx, l, expired.Remove, own.Read)
+}
+
+// removeAll carries out removals that were planned around the pinned backups. Removing can take long,
+// so it stops when a restore pins another backup; the next run of retention continues.
+func (u *run) removeAll(ctx context.Context, l *leg, removals []plan.Removal, pinned []archive.ID) error {
+	for i, removal := range removals {
+		if i > 0 {
+			now, err := u.pinned(ctx)
+			if err != nil {
+				return err
+			}
+			if slices.ContainsFunc(now, func(id archive.ID) bool { return !slices.Contains(pinned, id) }) {
+				return errors.New("a restore has begun to read a backup of this task")
+			}
+		}
 		if err := u.remove(ctx, l, removal); err != nil {
 			return err
 		}
@@ -77,7 +98,21 @@ func (u *run) removeExpired(ctx context.Context, l *leg) error {
 	return nil
 }
 
-// beingRestored returns the backups that restores in this cluster are reading, on whichever node.
+// pinned returns the backups of this task that restores in this cluster are reading, on any node.
+func (r *Runner) pinned(ctx context.Context) ([]archive.ID, error) {
+	ids := r.beingRestored()
+	if r.o.Pinned != nil {
+		more, err := r.o.Pinned(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("nothing is removed while a restore may be reading it: %w", err)
+		}
+		ids = append(ids, more...)
+	}
+	return slices.DeleteFunc(ids, func(id archive.ID) bool { return id == "" || !id.IsOf(r.owner) }), nil
+}
+
+// beingRestored returns the backups that the cluster state names for restores of whole databases.
+// Unlike pins, these are also known for nodes that are unreachable or run an older build.
 func (r *Runner) beingRestored() (ids []archive.ID) {
 	if r.o.Cluster == nil {
 		return nil

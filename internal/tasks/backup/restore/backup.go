@@ -23,6 +23,7 @@ type Backup struct {
 
 	source Source
 	file   string // that the location names, if it does
+	pin    *pin
 }
 
 // Options says how to reach a Source.
@@ -30,6 +31,8 @@ type Options struct {
 	Open target.Opener
 	// Task returns the target and the key of a backup task, and the ID of its database. Nil: FromTask is refused.
 	Task func(ctx context.Context, from TaskSource) (d target.Destination, key *archive.Key, databaseID string, err error)
+	// Pins, if not nil, protects the backup that Find chooses from retention until Close.
+	Pins *Pins
 }
 
 // Open lists the backups that s names, and reads their manifests. A folder that is empty or missing is no error.
@@ -50,6 +53,7 @@ func Open(ctx context.Context, o Options, s Source) (*Backup, error) {
 	if b.Target, err = o.Open(ctx, d); err != nil {
 		return nil, err
 	}
+	b.pin = o.Pins.acquire()
 	if b.Catalog, err = archive.List(ctx, b.Target, b.Key); err != nil {
 		return nil, errors.Join(err, b.Close())
 	}
@@ -70,8 +74,11 @@ func (b *Backup) locate(ctx context.Context, o Options) (d target.Destination, e
 	return d, err
 }
 
-// Close ends the connections to the target.
-func (b *Backup) Close() error { return b.Target.Close() }
+// Close releases the pin and ends the connections to the target.
+func (b *Backup) Close() error {
+	b.pin.release()
+	return b.Target.Close()
+}
 
 // Find returns the way to the point that the Source names. Errors are those of plan.Find.
 func (b *Backup) Find() (plan.Path, error) {
@@ -79,10 +86,14 @@ func (b *Backup) Find() (plan.Path, error) {
 	if err != nil {
 		return plan.Path{}, err
 	}
-	return plan.Find(b.Catalog, plan.Want{
+	p, err := plan.Find(b.Catalog, plan.Want{
 		Database: b.source.SourceDatabase, Timeline: b.source.Timeline, Time: at, Tx: storage.TxID(b.source.Transaction), LastFileName: b.lastFile(),
 		OrEarlier: b.source.OrEarlier,
 	})
+	if err == nil {
+		b.pin.resolve(p.Last().ID)
+	}
+	return p, err
 }
 
 // lastFile is the backup that the Source names. A location that is a file names it, unless another point is given.

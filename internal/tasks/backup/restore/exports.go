@@ -88,6 +88,7 @@ func (b *Backup) FindExports() ([]Export, error) {
 	if last < 0 || name == "" && hasOwn {
 		return nil, nil
 	}
+	b.pin.resolve("") // Exports belong to no chain.
 	if s.PointInTime != "" || s.Transaction != 0 || s.Timeline != "" {
 		return nil, Invalidf("these are export files, which cannot be restored to a time or a transaction: choose one with LastFileNameToRestore")
 	}
