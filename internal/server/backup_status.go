@@ -49,7 +49,8 @@ func (s *Server) SavedBackups(now *state.State, d *state.Database) Backups {
 				t.Status.Running = nil
 			}
 			if !d.Disabled { // which takes no writes
-				t.Status = t.Status.Unattended(s.now(), t.Task.State == job.Stopped || t.Task.State == job.Paused)
+				hasMoved := t.Status.Node != t.Task.Owner.Tag // and the new owner has saved nothing yet
+				t.Status = t.Status.Unattended(s.now(), hasMoved || t.Task.State == job.Stopped || t.Task.State == job.Paused)
 			}
 		}
 		all.Tasks = append(all.Tasks, t)

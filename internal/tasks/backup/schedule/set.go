@@ -218,7 +218,7 @@ func (s *Set) Once(operation int64, r Runner) {
 			report(Progress{Phase: waiting})
 			result, err := r.Backup(ctx, true, func(p backup.Progress) { report(progressOf(p)) })
 			var status Status
-			status.observe(r.Status())
+			status.observe(r.Status(), s.o.Now())
 			return resultOf(result, status), err
 		})
 		if err != nil {

@@ -170,6 +170,9 @@ func (r fakeRunner) Backup(ctx context.Context, full bool, _ func(backup.Progres
 
 func (r fakeRunner) Status() (s backup.Status) {
 	r.w.with(func() { s.Targets = []backup.TargetStatus{{Target: "Local", Location: "/b", Log: new(r.w.log)}} })
+	if log := s.Targets[0].Log; log.Time.IsZero() { // Unless a test says otherwise, all commits are shipped.
+		log.Time = time.Now()
+	}
 	return s
 }
 

@@ -85,6 +85,12 @@ type Target struct {
 	VerifyError               string          `json:",omitempty"`
 	SentBytes                 int64           `json:",omitempty"`
 	Error                     string          `json:",omitempty"` // of the last backup, else of the log
+
+	// UnprotectedSince is the time from which UnprotectedFor counts. It outlives the Runner, which knows
+	// only what its own node has shipped. It is zero unless the task is continuous.
+	UnprotectedSince time.Time `json:",omitzero"`
+	// runnerKnows is set once the current Runner's knowledge is at least as recent as UnprotectedSince.
+	runnerKnows bool
 }
 
 // DrillResult is what came of a restore drill in one target.
@@ -128,6 +134,7 @@ func (s Status) news() string {
 	for i := range s.Targets {
 		t := &s.Targets[i]
 		t.RestorableUntil, t.SentBytes, t.UnprotectedFor = time.Time{}, 0, min(t.UnprotectedFor/unprotectedMax, 1)
+		t.UnprotectedSince = time.Time{}
 	}
 	return s.position()
 }
@@ -138,11 +145,51 @@ func (s Status) Unattended(now time.Time, isStopped bool) Status {
 	s.Targets = slices.Clone(s.Targets)
 	for i := range s.Targets {
 		t := &s.Targets[i]
-		if age := now.Sub(t.RestorableUntil); t.Continuous && !t.RestorableUntil.IsZero() && (isStopped || s.Unopened || age > staleAfter) {
-			t.UnprotectedFor, t.Error = max(t.UnprotectedFor, age), cmp.Or(t.Error, "The task is not running, or its node cannot reach the cluster")
+		since := t.unprotectedSince()
+		if !t.Continuous || since.IsZero() {
+			continue
+		}
+		age := now.Sub(since)
+		savedAgo := age - t.UnprotectedFor
+		if t.UnprotectedSince.IsZero() { // saved by an older build
+			savedAgo = age
+		}
+		if isStopped || s.Unopened || savedAgo > staleAfter {
+			t.UnprotectedFor = max(t.UnprotectedFor, age)
+			t.Error = cmp.Or(t.Error, "The task is not running, or its node cannot reach the cluster")
+		} else if t.UnprotectedFor >= unprotectedMax { // The owner would have saved the end of that at once.
+			t.UnprotectedFor = max(t.UnprotectedFor, age)
 		}
 	}
 	return s
+}
+
+// unprotectedSince returns the time after which commits may be missing from the target, or zero if that
+// is unknown. RestorableUntil stands in for a task that was not continuous or ran on an older build.
+func (t *Target) unprotectedSince() time.Time {
+	if t.UnprotectedSince.IsZero() {
+		return t.RestorableUntil
+	}
+	return t.UnprotectedSince
+}
+
+// unprotectedSinceOfRemoved returns the earliest unprotectedSince of the targets that are no longer among
+// current, or zero. A new target continues from there: replacing a broken target protects nothing yet.
+func (s *Status) unprotectedSinceOfRemoved(current []backup.TargetStatus) (earliest time.Time) {
+	for _, t := range s.Targets {
+		since := t.unprotectedSince()
+		if since.IsZero() || slices.ContainsFunc(current, t.matches) {
+			continue
+		}
+		if earliest.IsZero() || since.Before(earliest) {
+			earliest = since
+		}
+	}
+	return earliest
+}
+
+func (t *Target) matches(is backup.TargetStatus) bool {
+	return t.Target == is.Target && t.Location == clip(is.Location)
 }
 
 // LastProven returns when a drill last passed in one of the task's targets.
@@ -184,14 +231,17 @@ func (t *Target) Newest() *backup.Summary {
 }
 
 // observe takes in what a Runner knows. That is only what its own node did, so what earlier owners did in the same place stays.
-func (s *Status) observe(now backup.Status) {
+func (s *Status) observe(now backup.Status, at time.Time) {
 	targets := make([]Target, len(now.Targets))
 	for i, is := range now.Targets {
 		t := &targets[i]
-		if j := slices.IndexFunc(s.Targets, func(t Target) bool { return t.Target == is.Target && t.Location == clip(is.Location) }); j >= 0 {
+		if j := slices.IndexFunc(s.Targets, func(t Target) bool { return t.matches(is) }); j >= 0 {
 			*t = s.Targets[j]
+		} else {
+			t.UnprotectedSince = s.unprotectedSinceOfRemoved(now.Targets)
 		}
 		t.observe(is)
+		t.observeProtection(is.Log, at)
 		if v := is.LastVerification; v != nil {
 			if t.VerifyError = clip(v.Error); s.Verification == nil || v.Time.After(s.Verification.At) {
 				s.Verification = new(verificationOf(v))
@@ -215,10 +265,10 @@ func (t *Target) observe(is backup.TargetStatus) {
 		t.LastIncremental = is.LastIncremental
 	}
 	t.RestorableUntil, t.Damaged = later(t.RestorableUntil, TimeOf(t.Newest())), firstNames(is.Damaged)
-	t.Continuous, t.UnprotectedFor, t.Gaps, t.Error, t.LogFailsSince = is.Log != nil, 0, nil, "", time.Time{}
+	t.Continuous, t.Gaps, t.Error, t.LogFailsSince = is.Log != nil, nil, "", time.Time{}
 	failure := is.Error
 	if log := is.Log; log != nil {
-		t.UnprotectedFor, t.RestorableUntil, failure = log.UnprotectedFor, later(t.RestorableUntil, log.Time), cmp.Or(failure, log.Error)
+		t.RestorableUntil, failure = later(t.RestorableUntil, log.Time), cmp.Or(failure, log.Error)
 		if log.Error != nil {
 			t.LogFailsSince = log.Error.Since
 		}
@@ -230,6 +280,30 @@ func (t *Target) observe(is backup.TargetStatus) {
 	if failure != nil {
 		t.Error = clip(failure.Message)
 	}
+}
+
+// observeProtection updates UnprotectedFor and UnprotectedSince. log is nil unless the task is continuous.
+//
+// A new Runner may have shipped nothing yet, or may remember only an earlier time when its node owned
+// the task. Until it has caught up, the time that the previous Runner left in the status counts. After
+// that the Runner decides, and it may move the time back when it finds damage in the target.
+func (t *Target) observeProtection(log *backup.LogStatus, now time.Time) {
+	if log == nil {
+		t.UnprotectedFor, t.UnprotectedSince = 0, time.Time{}
+		return
+	}
+	inherited := t.unprotectedSince()
+	if !log.Time.IsZero() && (log.UnprotectedFor == 0 || !log.Time.Before(inherited)) {
+		t.runnerKnows = true
+	}
+	if t.runnerKnows || inherited.IsZero() {
+		t.UnprotectedFor, t.UnprotectedSince = log.UnprotectedFor, now.Add(-log.UnprotectedFor)
+		return
+	}
+	if inherited.After(now) { // The clock of the previous owner was ahead.
+		inherited = now
+	}
+	t.UnprotectedFor, t.UnprotectedSince = now.Sub(inherited), inherited
 }
 
 func drillResultOf(target string, d *backup.Drill) DrillResult {

@@ -279,7 +279,7 @@ func (t *task) change(to func(*Status)) Status {
 	var own *backup.Progress // of a backup that the Runner makes by itself
 	if t.runner != nil {
 		now := t.runner.Status()
-		s.observe(now)
+		s.observe(now, t.now())
 		own = now.Running
 	}
 	to(s)

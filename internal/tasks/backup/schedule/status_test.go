@@ -1,0 +1,77 @@
+package schedule
+
+import (
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup"
+)
+
+func minute(n int) time.Time { return time.Date(2030, 1, 1, 0, n, 0, 0, time.UTC) }
+
+// reportLog has s observe, at a minute, a Runner with one target. The Runner counts from the minute
+// since. It has shipped the commits up to then, or nothing at all.
+func reportLog(s *Status, location string, now, since int, shipped bool) {
+	log := &backup.LogStatus{UnprotectedFor: minute(now).Sub(minute(since))}
+	if shipped {
+		log.Time = minute(since)
+	}
+	s.observe(backup.Status{Targets: []backup.TargetStatus{{Target: "Local", Location: location, Log: log}}}, minute(now))
+}
+
+func wantUnprotected(t *testing.T, when string, s Status, minutes time.Duration) {
+	t.Helper()
+	if got, want := s.Targets[0].UnprotectedFor, minutes*time.Minute; got != want {
+		t.Errorf("%s: unprotected for %v, want %v", when, got, want)
+	}
+}
+
+func TestStatus_UnprotectedTimeOutlivesTheRunner(t *testing.T) {
+	var s Status
+	newRunner := func() { s = ParseStatus(s.position(), 0) }
+	reportLog(&s, "/a", 1, 0, false)
+	newRunner()
+	reportLog(&s, "/a", 3, 2, false)
+	wantUnprotected(t, "after a restart during the first backup", s, 3)
+	reportLog(&s, "/a", 10, 10, true)
+	wantUnprotected(t, "after the first backup", s, 0)
+
+	newRunner()
+	reportLog(&s, "/a", 13, 12, false)
+	wantUnprotected(t, "on a new owner", s, 3)
+	newRunner()
+	reportLog(&s, "/a", 15, 15, false)
+	wantUnprotected(t, "after a compaction", s, 5)
+	newRunner()
+	reportLog(&s, "/a", 16, 4, true)
+	wantUnprotected(t, "on a former owner", s, 6)
+	newRunner()
+	reportLog(&s, "/b", 18, 18, false)
+	wantUnprotected(t, "after the target was replaced", s, 8)
+
+	reportLog(&s, "/b", 20, 20, true)
+	wantUnprotected(t, "after the full backup", s, 0)
+	reportLog(&s, "/b", 25, 19, true)
+	wantUnprotected(t, "after damage was found", s, 6)
+	newRunner()
+	reportLog(&s, "/b", 26, 26, false)
+	wantUnprotected(t, "on a new owner after damage", s, 7)
+}
+
+func TestStatus_UnprotectedTimeContinuesFromAnOlderBuild(t *testing.T) {
+	s := Status{Targets: []Target{{Target: "Local", Location: "/a", Continuous: true, RestorableUntil: minute(1)}}}
+	reportLog(&s, "/a", 5, 5, false)
+	wantUnprotected(t, "on a new owner", s, 4)
+}
+
+func TestStatus_SavedUnprotectedTimeGrows(t *testing.T) {
+	var s Status
+	reportLog(&s, "/a", 10, 0, false)
+	wantUnprotected(t, "between two saves", s.Unattended(minute(11), false), 11)
+	if got := s.Unattended(minute(11), false).Targets[0].Error; got != "" {
+		t.Errorf("got the error %q for a status that was just saved", got)
+	}
+	wantUnprotected(t, "after the owner was lost", s.Unattended(minute(30), true), 30)
+	reportLog(&s, "/a", 40, 40, true)
+	wantUnprotected(t, "while the log is shipped", s.Unattended(minute(41), false), 0)
+}
