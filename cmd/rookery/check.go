@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"iter"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server/node"
@@ -16,7 +19,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/keyring"
@@ -29,8 +35,9 @@ func newCheckCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check DIR",
 		Short: "Check the integrity of an offline data directory (read-only)",
-		Long: `Check every storage environment in DIR: page checksums, tree structure, free-space accounting, and the consistency of rows
-and indexes. Stop the server first. The command applies journals in memory only and never changes the files.
+		Long: `Check every storage environment in DIR: page checksums, tree structure, free-space accounting, and the consistency of
+documents, of the contents of indexes, and of the cluster's log and values. Stop the server first. The command applies
+journals in memory only and never changes the files. To repair a damaged index, delete its directory: the server rebuilds it.
 
 For encrypted databases, the key file must be next to the database. The master key comes from the environment
 (ROOKERY_Security_MasterKey_Path, …) or from master.key in the data directory.
@@ -55,7 +62,14 @@ func (e *problemsError) Error() string { return fmt.Sprintf("%d problems found",
 
 // check verifies all environments below dir.
 func check(out io.Writer, fsys vfs.FS, dir string) error {
-	count, err := eachEnvironment(fsys, dir, func(env *storage.Env, name string) (int, error) {
+	dirs, err := findEnvironments(fsys, dir)
+	if err == nil {
+		dirs, err = withIndexes(fsys, dirs)
+	}
+	if err != nil {
+		return err
+	}
+	count, err := visitEnvironments(fsys, dirs, func(env *storage.Env, name string) (int, error) {
 		return checkEnvironment(out, fsys, env, name)
 	})
 	if err != nil {
@@ -87,13 +101,53 @@ func checkEnvironment(out io.Writer, fsys vfs.FS, env *storage.Env, dir string) 
 			report(problem)
 		}
 		store := bundle.New(bundle.Options{NodeTag: "A", DatabaseID: noDatabaseID, Now: time.Now, Rand: node.NewRand(), Compression: packer})
-		for problem := range store.Check(tx) {
-			report(problem)
+		for _, problems := range []iter.Seq[error]{store.Check(tx), index.CheckContents(tx), cluster.Check(env)} {
+			reportAll(problems, report)
 		}
 		fmt.Fprintf(out, "%s: transaction %d, %d problems\n", dir, tx.ID(), count)
 		return nil
 	})
 	return count, err
+}
+
+// reportAll reports the problems of one check. The decoders of indexes trust bytes that have passed their
+// page checksum, and may panic on damage; that counts as a problem too, and the other checks still run.
+func reportAll(problems iter.Seq[error], report func(error)) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			report(fmt.Errorf("a structure cannot be decoded: %v", cause))
+		}
+	}()
+	for problem := range problems {
+		report(problem)
+	}
+}
+
+// withIndexes returns the directories of environments, each followed by the directories of its indexes.
+func withIndexes(fsys vfs.FS, dirs []string) ([]string, error) {
+	var all []string
+	for _, dir := range dirs {
+		indexes, err := environmentsBelow(fsys, path.Join(dir, database.IndexesDirName))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		all = append(all, dir)
+		all = append(all, slices.DeleteFunc(indexes, index.IsRemovedDirectory)...)
+	}
+	return all, nil
+}
+
+// keyDirOf returns the directory that holds the key of the environment in dir. An index is encrypted
+// with the key of its database.
+func keyDirOf(fsys vfs.FS, dir string) string {
+	parent := path.Dir(path.Clean(dir))
+	if path.Base(parent) != database.IndexesDirName {
+		return dir
+	}
+	if _, err := fsys.Stat(path.Join(path.Dir(parent), storage.DataFileName)); err != nil {
+		return dir
+	}
+	return path.Dir(parent)
 }
 
 // eachEnvironment opens every environment at or below dir, read-only, and adds up what fn counts. One that cannot
@@ -103,9 +157,11 @@ func eachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name str
 	if err != nil {
 		return 0, err
 	}
-	if len(dirs) == 0 {
-		return 0, fmt.Errorf("no environment found in %s: expected a data directory, or a directory that contains %s", dir, storage.DataFileName)
-	}
+	return visitEnvironments(fsys, dirs, fn)
+}
+
+// visitEnvironments is eachEnvironment for a list of directories.
+func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
 	total := 0
 	var failures []error
 	for _, d := range dirs {
@@ -128,7 +184,7 @@ func eachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name str
 
 // openToRead opens one environment, with its key when there is a key file.
 func openToRead(fsys vfs.FS, dir string) (*storage.Env, error) {
-	encryption, err := encryptionOf(fsys, dir)
+	encryption, err := encryptionOf(fsys, keyDirOf(fsys, dir))
 	if err != nil {
 		return nil, err
 	}
@@ -155,8 +211,19 @@ func encryptionOf(fsys vfs.FS, dir string) (*storage.Encryption, error) {
 	return &storage.Encryption{Key: key, Memory: secret.NewArena(secret.Options{}), Random: rand.Reader}, nil
 }
 
-// findEnvironments returns the directories at or below dir that hold an environment.
+// findEnvironments is environmentsBelow, but fails if there are none.
 func findEnvironments(fsys vfs.FS, dir string) ([]string, error) {
+	dirs, err := environmentsBelow(fsys, dir)
+	if err == nil && len(dirs) == 0 {
+		err = fmt.Errorf("no environment found in %s: expected a data directory, or a directory that contains %s",
+			dir, storage.DataFileName)
+	}
+	return dirs, err
+}
+
+// environmentsBelow returns the directories at or below dir that hold an environment. It does not
+// look inside of them, so it finds the indexes of a database only if dir is below the database.
+func environmentsBelow(fsys vfs.FS, dir string) ([]string, error) {
 	names, err := fsys.List(dir)
 	if err != nil {
 		return nil, err
@@ -170,11 +237,11 @@ func findEnvironments(fsys vfs.FS, dir string) ([]string, error) {
 		}
 		if !info.IsDir {
 			if name == storage.DataFileName {
-				return []string{dir}, nil // environments do not nest
+				return []string{dir}, nil
 			}
 			continue
 		}
-		below, err := findEnvironments(fsys, full)
+		below, err := environmentsBelow(fsys, full)
 		if err != nil {
 			return nil, err
 		}

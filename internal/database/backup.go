@@ -20,7 +20,7 @@ func (db *DB) Env() *storage.Env { return db.env }
 func (e Environment) Env() *storage.Env { return e.env }
 
 // IndexDir is where the database in dir has the index whose directory is called name.
-func IndexDir(dir, name string) string { return path.Join(dir, indexesName, name) }
+func IndexDir(dir, name string) string { return path.Join(dir, IndexesDirName, name) }
 
 // OpenReadOnly opens the database in o.Dir to read its documents: it has no indexes, cleans nothing, and refuses writes with
 // *storage.ReadOnlyError. Journals are applied to the data file first, as a long log does not fit into memory; nothing else changes.

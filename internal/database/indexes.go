@@ -10,13 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// indexesName is the directory of the indexes, below that of the database.
-const indexesName = "Indexes"
+// IndexesDirName is the directory of the indexes, below that of the database.
+const IndexesDirName = "Indexes"
 
 // indexes returns the options of the indexes of db.
 func (o *Options) indexes(db *DB) index.Options {
 	return index.Options{
-		Database: o.Name, DatabaseID: o.DatabaseID, FS: o.FS, Dir: path.Join(o.Dir, indexesName), Now: o.Now, Logger: o.Logger,
+		Database: o.Name, DatabaseID: o.DatabaseID, FS: o.FS, Dir: path.Join(o.Dir, IndexesDirName), Now: o.Now, Logger: o.Logger,
 		Rand: rand.New(rand.NewPCG(o.Rand.Uint64(), o.Rand.Uint64())), Documents: db, Changes: &db.changes, Encryption: o.Encryption, Scripts: o.Scripts, Maker: maker{db}, Values: o.Values,
 		BatchBytesMax: o.BatchBytesMax,
 		Storage: index.StorageOptions{
