@@ -154,6 +154,32 @@ func TestExchange_DerivedWriteDoesNotReviveForgottenDocument(t *testing.T) {
 	})
 }
 
+func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
+	inBubbleWith(t, 3, storeOrigins, func(g *group) {
+		t, a, c := g.t, g.copies[0], g.copies[2]
+		g.limit(0)
+		a.put(t, "docs/1", staleBody)
+		a.put(t, "docs/2", staleBody)
+		g.wantSame()
+		g.network.Cut("C")
+		a.do(t, &database.Delete{ID: "docs/1"})
+		a.do(t, &database.Delete{ID: "docs/2"})
+		pass(time.Minute)
+		if n := g.forget(); n != 4 {
+			t.Fatalf("%d tombstones were removed, want 4", n)
+		}
+		a.put(t, "docs/2", freshBody)
+		pass(time.Second)
+		c.do(t, runSchedule(docstore.Refresh))
+		g.network.Heal("C")
+		g.wantSame()
+		g.wantIDs("docs/2")
+		if _, body := c.document(t, "docs/2"); body != freshBody {
+			t.Errorf("got %s, want %s", body, freshBody)
+		}
+	})
+}
+
 func TestSet_ExpirationDeletesExtensionsInTheEnd(t *testing.T) {
 	for _, recreate := range []bool{false, true} {
 		inBubbleWith(t, 2, storeOrigins, func(g *group) {
