@@ -212,7 +212,7 @@ func (w *write) compare(in Incoming, vector changevector.Vector, p plan) plan {
 	if in.Data == nil {
 		p.others.collection = collectionKey(in.Collection)
 	}
-	relate(&p.mine, &p.others, p.previous, vector)
+	w.store.relate(&p.mine, &p.others, p.previous, vector)
 	p.same = p.mine.sameAs(&p.others)
 	p.theirs = !p.same && p.mine.compare(&p.others) < 0
 	if p.deleted = w.wasDeleted; p.theirs {

@@ -32,7 +32,7 @@ func (w *write) foldVersions(in Incoming, vector changevector.Vector) (Incoming,
 	}
 	folded := false
 	for i := 0; i < len(stored); i++ {
-		if result.fold(&stored[i]) {
+		if result.fold(w.store, &stored[i]) {
 			folded = true
 			i = -1 // the merged vector may supersede a version that was examined before
 		}
@@ -60,12 +60,12 @@ func (w *write) candidates() (list []candidate) {
 }
 
 // fold merges other into c if they are concurrent and one supersedes the other.
-func (c *candidate) fold(other *candidate) bool {
+func (c *candidate) fold(s *Store, other *candidate) bool {
 	if order, _ := changevector.CompareStates(c.vector, other.vector); order != changevector.Conflict {
 		return false
 	}
 	mine, theirs := c.rank(), other.rank()
-	relate(&mine, &theirs, c.vector, other.vector)
+	s.relate(&mine, &theirs, c.vector, other.vector)
 	if !mine.supersedes(&theirs) {
 		if !theirs.supersedes(&mine) {
 			return false

@@ -100,8 +100,12 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 
 // decisionsIn returns how far the decisions of clusters have come in two vectors. Indexes of different clusters cannot be compared, but their sum grows with each decision, and is the
 // same in all groups.
-func decisionsIn(a, b changevector.Vector) (inA, inB int64) {
-	if !a.HasCrossed() && !b.HasCrossed() || planted.Is(planted.RankOwnDecisions) {
+//
+// A restored database also has indexes of two logs, and the original's may be the higher ones.
+// Builds before cluster version 6 compare only the highest, and all replicas must pick the same
+// winner, so the sum applies to them from that version on.
+func (s *Store) decisionsIn(a, b changevector.Vector) (inA, inB int64) {
+	if !s.StoresOrigins() && !a.HasCrossed() && !b.HasCrossed() || planted.Is(planted.RankOwnDecisions) {
 		return decisionIn(a), decisionIn(b)
 	}
 	isWrite := func(e changevector.Entry) bool { return e.Tag != changevector.ForeignDecisionTag }

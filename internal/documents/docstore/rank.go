@@ -40,8 +40,8 @@ func rankOf(in *Incoming, collectionKey []byte) rank {
 }
 
 // relate completes the ranks of two concurrent versions, given their change vectors.
-func relate(a, b *rank, vectorA, vectorB changevector.Vector) {
-	a.decision, b.decision = decisionsIn(vectorA, vectorB)
+func (s *Store) relate(a, b *rank, vectorA, vectorB changevector.Vector) {
+	a.decision, b.decision = s.decisionsIn(vectorA, vectorB)
 	a.obsolete = a.derived && a.isOriginIn(vectorB)
 	b.obsolete = b.derived && b.isOriginIn(vectorA)
 }

@@ -1,7 +1,9 @@
 package replication_test
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -102,5 +104,31 @@ func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
 		g.decide(1, 5, create)
 		settle()
 		g.wantIDs()
+	})
+}
+
+// The document was restored from a cluster whose log was longer than this one's.
+func TestSet_ClusterWideWriteWinsInARestoredDatabase(t *testing.T) {
+	inBubbleWith(t, 2, storeOrigins, func(g *group) {
+		t := g.t
+		for _, c := range g.copies {
+			c.do(t, &database.Decided{
+				Decision: docstore.Decision{Index: 9000, ID: replicaID(300), At: time.Now()},
+				Writes:   []database.DecidedWrite{{ID: "docs/1", Data: parsed(t, `{"by":"original"}`)}},
+			})
+		}
+		settle()
+		g.network.Cut("B")
+		g.decide(0, 5, database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{"by":"transaction"}`)})
+		pass(time.Second)
+		g.copies[1].put(t, "docs/1", `{"by":"session"}`)
+		g.network.Heal("B")
+		settle()
+		g.decide(1, 5, database.DecidedWrite{ID: "docs/1", Data: parsed(t, `{"by":"transaction"}`)})
+		for i, c := range g.copies {
+			if _, body := c.document(t, "docs/1"); !strings.Contains(body, "transaction") {
+				t.Errorf("replica %d has %s, want the version of the cluster-wide transaction", i, body)
+			}
+		}
 	})
 }
