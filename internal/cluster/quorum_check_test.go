@@ -19,6 +19,7 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 	inBubble(t, func(s *several) {
 		t := s.t
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
+		passTime(time.Second) // both followers acknowledge the entry, not only a majority
 		leader := s.leader(s.nodes...)
 		follower, down := s.without(leader)[0], s.without(leader)[1]
 		refused := func(change cluster.MemberChange, want string) {
