@@ -11,7 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
-
+	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -22,16 +22,35 @@ const agreeWithin = 10 * time.Second
 // check says what is wrong with the cluster after all faults are over.
 func (w *world) check(size int) {
 	w.checkTasks(size)
-	w.until("all members have the same", agreeWithin, func() string { return w.difference(size) })
-	w.note("all have the same")
+	l := w.checkData(size)
 	ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)
 	defer cancel()
-	holders := w.holders(size)
-	l := holders[int(w.seed)%len(holders)].now()
 	if _, err := l.Propose(ctx, "", state.PutSettings{Name: dbName, Settings: []byte("{}")}); err != nil {
 		w.t.Errorf("the cluster decides nothing: %v", err)
 	}
-	db := l.db(ctx)
+	w.checkDecisions()
+	w.checkRegisters(ctx, l)
+}
+
+// checkData waits until all replicas are equal, and compares one of them with the model. It returns
+// the server of that replica.
+func (w *world) checkData(size int) *life {
+	w.until("all members have the same", agreeWithin, func() string {
+		if why := w.difference(size); why != "" {
+			return why
+		}
+		for _, n := range w.holders(size) {
+			if why := wrongTotals(n.now().db(w.t.Context())); why != "" {
+				return n.address + ": " + why
+			}
+		}
+		return ""
+	})
+	w.note("all have the same")
+	holders := w.holders(size)
+	l := holders[int(w.seed)%len(holders)].now()
+	db := l.db(w.t.Context())
+	w.checkOwned(db)
 	err := db.View(func(tx *storage.ReadTx) error {
 		w.checkFacts(reader{db.Store(), tx})
 		for c, err := range db.Store().Feed(tx, 0, bundle.Replicated) {
@@ -48,8 +67,7 @@ func (w *world) check(size int) {
 	if err != nil {
 		w.t.Error(err)
 	}
-	w.checkDecisions()
-	w.checkRegisters(ctx, l)
+	return l
 }
 
 func kindName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
@@ -64,7 +82,7 @@ func (w *world) difference(size int) string {
 			return n.address + " does not run"
 		}
 		leader := l.Cluster().Leadership().Leader
-		if leader == "" {
+		if leader == "" && w.failedLog == nil {
 			return n.address + " knows of no leader"
 		}
 		db := l.db(w.t.Context())
@@ -75,7 +93,7 @@ func (w *world) difference(size int) string {
 		if i == 0 {
 			first, state = text, now
 		}
-		if now != state {
+		if now != state && w.failedLog == nil {
 			return fmt.Sprintf("%s is at %s, %s at %s", holders[0].address, state, n.address, now)
 		}
 		if text != first {
@@ -138,8 +156,15 @@ func (w *world) contents(l *life) string {
 			if err != nil {
 				return err
 			}
+			if d.Flags&docstore.FromIndex != 0 {
+				continue // each replica writes its own; see wrongTotals
+			}
 			current := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
-			fmt.Fprintln(&b, d.ID, string(d.Extensions.Attachments), string(d.Extensions.Counters), string(d.Extensions.TimeSeries))
+			series := string(d.Extensions.TimeSeries)
+			if strings.HasSuffix(d.ID, "/"+retentionTrigger) {
+				series = "" // a series that retention empties is removed only on the node that runs the job
+			}
+			fmt.Fprintln(&b, d.ID, string(d.Extensions.Attachments), string(d.Extensions.Counters), series)
 			var versions []string // and revisions: each node has them in the order in which they came
 			for r, err := range store.Revisions(tx, d.ID) {
 				if err != nil {

@@ -135,9 +135,10 @@ func administer(c *client) error {
 
 // newDatabase leaves conflicts without a script unresolved in every fourth seed, so that replicas must agree on their versions, too.
 func (w *world) newDatabase(name string, replicas int) state.CreateDatabase {
-	record := `{"DatabaseName":%q,"Topology":{"DynamicNodesDistribution":%t},"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot"]},` +
+	record := `{"DatabaseName":%q,"Topology":{"DynamicNodesDistribution":%t},"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot","Owned"]},` +
 		`"Expiration":{"DeleteFrequencyInSec":1},` +
-		`"ConflictSolverConfig":{"ResolveToLatest":%t,"ResolveByCollection":{"Merged":{"Script":"return {v: Math.max(...docs.map(d => d.v))};"}}}}`
+		`"ConflictSolverConfig":{"ResolveToLatest":%t,"ResolveByCollection":{"Merged":{"Script":"return {v: Math.max(...docs.map(d => d.v))};"},` +
+		`"Imported":{"Script":"return {v: Math.min(...docs.map(d => d.v))};"}}}}`
 	return state.CreateDatabase{Name: name, ReplicationFactor: replicas, Record: json.RawMessage(fmt.Sprintf(record, name, w.mayMove(name), w.seed%4 != 0))}
 }
 

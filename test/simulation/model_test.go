@@ -17,6 +17,10 @@ type model struct {
 	given  map[string]map[int64]int // how often each number of an identity was given
 	failed map[*node]bool           // nodes whose disk had errors
 
+	owned        map[string]*ownedDocument // by ID
+	hiLoIDs      map[string]bool           // the IDs that clients have made from HiLo ranges
+	ledgerLength int                       // the number of acknowledged transactions in the ledger
+
 	history []histories.Op // of registers
 	stamped time.Duration  // the last time in it
 }
@@ -37,6 +41,7 @@ type sum struct {
 
 func (m *model) init() {
 	m.facts, m.sums, m.given, m.failed = map[string]*fact{}, map[string]*sum{}, map[string]map[int64]int{}, map[*node]bool{}
+	m.owned, m.hiLoIDs = map[string]*ownedDocument{}, map[string]bool{}
 }
 
 func (m *model) begin(key, value string) *fact {

@@ -41,6 +41,7 @@ type plan struct {
 	size    int
 	length  time.Duration
 	weather clustertest.Weather
+	skews   []time.Duration // of each node's clock, including the spare node
 	events  []event
 }
 
@@ -49,7 +50,7 @@ var acts = slices.Concat(documentActs, taskActs, subscriptionActs, decisionActs)
 // draw makes the plan of a seed. Each kind of fault is on or off, and frequent or rare: runs in which everything happens at once find less.
 func draw(seed uint64) plan {
 	r := rand.New(rand.NewPCG(seed, 2))
-	p := plan{size: []int{3, 3, 3, 2, 1}[r.IntN(5)], length: time.Duration(20+r.IntN(40)) * time.Second}
+	p := plan{size: []int{3, 3, 3, 2, 1}[r.IntN(5)], length: time.Duration(15+r.IntN(25)) * time.Second}
 	if r.IntN(2) == 0 {
 		p.weather = clustertest.Weather{DelayMin: time.Duration(r.IntN(10)) * time.Millisecond, Breaks: r.IntN(2) * r.IntN(2000)}
 		p.weather.DelayMax = p.weather.DelayMin + time.Duration(1+r.IntN(50))*time.Millisecond
@@ -87,6 +88,11 @@ func draw(seed uint64) plan {
 			add(event{fault: &faults[i]}, time.Duration(2+r.IntN(20))*time.Second)
 		}
 	}
+	p.events = append(p.events, divergenceEvents(seed, p, number)...)
+	skewMax := []time.Duration{50 * time.Millisecond, 5 * time.Second, time.Hour}[r.IntN(3)]
+	for range p.size + 1 {
+		p.skews = append(p.skews, time.Duration(r.Int64N(int64(2*skewMax)))-skewMax)
+	}
 	slices.SortStableFunc(p.events, func(a, b event) int { return int(a.at - b.at) })
 	return p
 }
@@ -118,23 +124,38 @@ func (c *client) live(err error) error { return c.l.live(err) }
 // work runs an act of a client.
 func (w *world) work(e event) {
 	n := w.nodes[e.node]
+	w.withClient(n, e.number, rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|3)), func(c *client) {
+		err := e.act.run(c)
+		w.note("%d %s: %s%s: %v", e.number, n.address, e.act.name, c.about, err)
+	})
+}
+
+// perform runs an act that is not in the plan, and waits for it.
+func (w *world) perform(n *node, a *act) {
+	const first = 10_000 // above the number of any planned event
+	w.performed++
+	w.work(event{number: first + w.performed, node: slices.Index(w.nodes, n), act: a})
+}
+
+// withClient calls run with a client of a node, unless the node is down.
+func (w *world) withClient(n *node, number int, r *rand.Rand, run func(*client)) {
 	l := n.now()
 	if l == nil || l.Server == nil || l.over.Load() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)
 	defer cancel()
-	c := &client{w: w, l: l, ctx: ctx, rand: rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|3)), number: e.number}
+	c := &client{w: w, l: l, ctx: ctx, rand: r, number: number}
 	c.db = l.db(ctx)
-	err := e.act.run(c)
-	w.note("%d %s: %s%s: %v", e.number, n.address, e.act.name, c.about, err)
+	run(c)
 }
 
 // trouble is a fault that befalls a node.
 type trouble struct {
-	w    *world
-	n    *node
-	rand *rand.Rand
+	w      *world
+	n      *node
+	rand   *rand.Rand
+	number int // of its event
 }
 
 // soon draws a time up to most.
@@ -248,7 +269,7 @@ func (w *world) run(p plan) {
 			w.clients.Go(func() { w.work(e) })
 			continue
 		}
-		f := &trouble{w: w, n: w.nodes[e.node], rand: rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|5))}
+		f := &trouble{w: w, n: w.nodes[e.node], number: e.number, rand: rand.New(rand.NewPCG(w.seed, uint64(e.number)<<8|5))}
 		w.clients.Go(func() {
 			w.note("%d %s: %s", e.number, f.n.address, e.fault.name)
 			e.fault.run(f)
@@ -278,5 +299,5 @@ func (m *model) failDisk(n *node) {
 }
 
 func (p plan) String() string {
-	return fmt.Sprintf("%d nodes, %v, %d events, %+v", p.size, p.length, len(p.events), p.weather)
+	return fmt.Sprintf("%d nodes, %v, %d events, %+v, skews %v", p.size, p.length, len(p.events), p.weather, p.skews)
 }

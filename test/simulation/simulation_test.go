@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,6 +26,7 @@ var (
 	seedsFlag = flag.Int("seeds", 0, "how many seeds to run")
 	firstFlag = flag.Uint64("first", 1, "the first of them")
 	tellFlag  = flag.Bool("tell", false, "with -seed, tell all that happens")
+	skipFlag  = flag.String("skip-stages", "", "the stages to leave out, of restore, rollback and recovery, with commas")
 )
 
 // TestSeed runs one seed in this process: go test ./test/simulation -run TestSeed -v -args -seed 7 -tell
@@ -35,9 +37,11 @@ func TestSeed(t *testing.T) {
 	simulate(t, func(w *world) {
 		p := draw(w.seed)
 		w.note("%v", p)
+		w.skews = p.skews
 		w.form(p.size)
 		w.addNode().start() // somebody who may join
 		w.prepare()
+		w.startJobs(p.size)
 		c := w.subscribe()
 		defer c.stop()
 		w.run(p)
@@ -45,7 +49,29 @@ func TestSeed(t *testing.T) {
 		w.checkGroups()
 		w.check(p.size)
 		w.checkSubscription(c, p.size)
+
+		w.runStage(restorePart, func() { w.restoreLedger(p.size) })
+		w.runStage(rollbackPart, func() { w.rollBack(p.size, c) })
+		c.stop()
+		w.runStage(recoveryPart, func() { w.recoverCluster(p.size) })
 	})
+}
+
+// The stages that follow the random faults.
+const (
+	restorePart  = "restore"
+	rollbackPart = "rollback"
+	recoveryPart = "recovery"
+)
+
+// runStage runs a stage, unless -skip-stages names it.
+func (w *world) runStage(name string, run func()) {
+	if slices.Contains(strings.Split(*skipFlag, ","), name) {
+		return
+	}
+	w.stage = name
+	w.note("stage %s begins", name)
+	run()
 }
 
 // simulate runs a story in a world of the seed, and prints what runSeed reads.
@@ -83,6 +109,7 @@ var printed = regexp.MustCompile(`result: virtual=(\S+) trace=(\S+)`)
 func runSeed(t *testing.T, test string, seed uint64) (o outcome) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=1m", "-seed="+strconv.FormatUint(seed, 10))
+	cmd.Args = append(cmd.Args, "-skip-stages="+*skipFlag)
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB", "GODEBUG=memprofilerate=0")
 	var text bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &text, &text
@@ -131,7 +158,7 @@ func TestSimulation(t *testing.T) {
 			virtual, real = virtual+o.virtual, real+o.real
 			maps.Copy(parts, o.parts)
 			if o.failed {
-				t.Errorf("seed %d fails: run TestSeed with -seed %d\n%s", seed, seed, tail(o.text))
+				t.Errorf("seed %d fails: run TestSeed with -seed %d\n%s", seed, seed, summary(o.text))
 			}
 		})
 	}
@@ -163,12 +190,22 @@ const enoughSeeds = 40
 // wantedParts are all commands of the cluster's log, and all kinds of changes that replicas send each other.
 func wantedParts() []string {
 	list := append(cluster.CommandTypes(), wantedDecisions()...)
+	list = append(list, restorePart, rollbackPart, recoveryPart)
 	for k := bundle.Documents; bundle.AllKinds&bundle.KindsOf(k) != 0; k++ {
 		if bundle.Replicated&bundle.KindsOf(k) != 0 {
 			list = append(list, kindName(k))
 		}
 	}
 	return list
+}
+
+// summary returns the errors of a seed that failed, and the end of its output.
+func summary(text string) string {
+	errs, trace, ok := strings.Cut(text, " a starts\n")
+	if !ok {
+		return tail(text)
+	}
+	return errs[:min(len(errs), 4000)] + "\n...\n" + tail(trace)
 }
 
 // tail returns the end of a long text. Of a seed that hangs it returns the goroutines that keep virtual time from passing.

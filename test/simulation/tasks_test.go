@@ -17,8 +17,8 @@ var taskActs = []act{
 	{"change task", 4, changeTask},
 }
 
-// taskNames are the tasks that newDatabase configures.
-var taskNames = []string{"Expiration", "ConflictResolution"}
+// taskNames are the tasks that newDatabase and startJobs configure.
+var taskNames = []string{"Expiration", "ConflictResolution", "Refresh", "TimeSeriesPolicies"}
 
 func putExpiring(c *client) error {
 	return c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint("expiring/", c.number), Data: c.text(`{"@metadata":{"@collection":"Expiring","@expires":"1990-01-01T00:00:00Z"}}`)}})

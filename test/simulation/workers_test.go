@@ -30,7 +30,8 @@ type consumer struct {
 	lastFrom  *life                 // that sent the last batch
 	arrived   chan struct{}         // closed at the next batch
 	items     int
-	repeats   int // of what was not confirmed
+	repeats   int  // of what was not confirmed
+	mayRepeat bool // a node was rolled back, so confirmed versions may be delivered again
 }
 
 // delivered is what a consumer knows of a document.
@@ -117,6 +118,9 @@ func (c *consumer) receive(l *life, batch *subscription.Batch) (versions []versi
 	defer c.mu.Unlock()
 	var told []string
 	for _, item := range batch.Items {
+		if strings.HasPrefix(item.ID, "Totals/") {
+			continue // each replica writes its own, so a new owner delivers them again
+		}
 		vector, err := changevector.Parse(item.ChangeVector)
 		if err != nil {
 			c.w.t.Error(err)
@@ -128,6 +132,7 @@ func (c *consumer) receive(l *life, batch *subscription.Batch) (versions []versi
 			c.documents[v.id] = d
 		}
 		switch {
+		case c.mayRepeat:
 		case d.confirmed[v.item]:
 			c.w.t.Errorf("%s: %s %s was confirmed, and comes again from %s", c.name, v.id, vector, l.node.address)
 		case changevector.Compare(vector, d.newest) == changevector.Before:
@@ -143,6 +148,13 @@ func (c *consumer) receive(l *life, batch *subscription.Batch) (versions []versi
 	close(c.arrived)
 	c.arrived = make(chan struct{})
 	return versions
+}
+
+// allowRepeats ends the checks against repeated deliveries. The workers must still miss nothing.
+func (c *consumer) allowRepeats() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.mayRepeat = true
 }
 
 func (c *consumer) confirm(versions []version) {
@@ -207,6 +219,9 @@ func (c *consumer) missed(l *life, collection string) (why string) {
 			if collection != "" && doc.Collection != collection {
 				continue
 			}
+			if doc.Collection == docstore.HiLoCollection || doc.Flags&docstore.FromIndex != 0 {
+				continue // the first are not delivered, and the second differ between replicas
+			}
 			vector, err := changevector.Parse(doc.ChangeVector)
 			if d := c.documents[doc.ID]; err != nil || d == nil || !d.given[doc.ChangeVector] {
 				return errors.Join(err, fmt.Errorf("%s %s was missed", doc.ID, doc.ChangeVector))
@@ -215,7 +230,7 @@ func (c *consumer) missed(l *life, collection string) (why string) {
 			}
 		}
 		for _, id := range sortedKeys(c.documents) {
-			if there, err := db.Store().Exists(tx, docstore.Folded(id)); err != nil || !there && !c.documents[id].isGone {
+			if there, err := db.Store().Exists(tx, docstore.Folded(id)); err != nil || !there && !c.documents[id].isGone && !mayVanish(id) {
 				return errors.Join(err, fmt.Errorf("the delete of %s was missed", id))
 			}
 		}

@@ -32,6 +32,9 @@ import (
 // dbName is the database whose documents are checked.
 const dbName = "db"
 
+// dataDir is the data directory on the disk of each node.
+const dataDir = "data"
+
 // world is a cluster with all that can happen to it. Its goroutines run in one bubble, on one processor.
 type world struct {
 	t       *testing.T
@@ -50,6 +53,45 @@ type world struct {
 
 	isPatient bool // the observer demotes and replaces nothing
 	orders    int  // how many writeOrders has written
+
+	skews     []time.Duration // the initial clock skew of each node; nil means none
+	stage     string          // the running stage; empty during the random faults
+	performed int             // the number of acts that perform has run
+	failedLog *node           // the node whose Raft log has failed after a rollback, or nil
+}
+
+// invariant names a guarantee in the error that reports its violation.
+type invariant string
+
+const (
+	lostUpdate       invariant = "lost update"
+	repeatedID       invariant = "repeated HiLo ID"
+	brokenGuard      invariant = "broken atomic guard"
+	splitTransaction invariant = "split transaction"
+	unappliedSave    invariant = "acknowledged save not applied"
+)
+
+// violate fails the seed, and marks the place in the trace.
+func (w *world) violate(i invariant, format string, args ...any) {
+	w.t.Helper()
+	text := fmt.Sprintf("%s%s: %s", w.stagePrefix(), i, fmt.Sprintf(format, args...))
+	w.t.Error(text)
+	w.note("%s", text)
+}
+
+// must ends the seed if a step fails that no fault can disturb.
+func (w *world) must(step string, err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatalf("%s%s: %v", w.stagePrefix(), step, err)
+	}
+}
+
+func (w *world) stagePrefix() string {
+	if w.stage == "" {
+		return ""
+	}
+	return w.stage + ": "
 }
 
 // trace has what happened, in its order: two runs of one seed have the same.
@@ -76,6 +118,8 @@ type node struct {
 	starts  int
 	turn    chan struct{} // holds an element while somebody starts or ends a process here; guards what is above
 	doom    *doom         // nil, or how the disk ends the life that is on it
+
+	rollbacks int // how often old state was put on its disk
 
 	mu   sync.Mutex // guards what follows
 	life *life      // nil while it is down
@@ -108,6 +152,9 @@ func newWorld(t *testing.T, seed uint64) *world {
 // addNode adds a machine that is down.
 func (w *world) addNode() *node {
 	n := &node{w: w, address: string(rune('a' + len(w.nodes))), disk: memfs.New(), turn: make(chan struct{}, 1)}
+	if len(w.nodes) < len(w.skews) {
+		n.skew = w.skews[len(w.nodes)]
+	}
 	w.nodes = append(w.nodes, n)
 	return n
 }
@@ -122,7 +169,7 @@ func (n *node) now() *life {
 // start starts a process on n's disk. It may die at once.
 func (n *node) start() {
 	w := n.w
-	cfg, _, err := config.Parse(append(w.observerTimes(), "--DataDir=data", "--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300", "--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"), nil, nil)
+	cfg, _, err := config.Parse(append(w.observerTimes(), "--DataDir="+dataDir, "--Security.UnsecuredAccessAllowed=Local", "--Cluster.ElectionTimeoutInMs=300", "--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=5"), nil, nil)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -133,16 +180,12 @@ func (n *node) start() {
 	l := &life{node: n, port: w.network.Join(n.address), disk: errorfs.New(n.disk), ended: make(chan struct{})}
 	w.note("%s starts", n.address)
 	skew := n.skew // one life measures time as it passes: jumps do not touch the monotonic clock
-	handler := slog.DiscardHandler
-	if *tellFlag {
-		handler = logger{w: w, node: n.address, min: slog.LevelDebug}
-	}
 	n.mu.Lock()
 	n.life = l
 	n.mu.Unlock()
 	s, err := server.Open(server.Options{
 		Config: cfg, FS: l.disk, Now: func() time.Time { return time.Now().Add(skew) },
-		Rand: rand.New(rand.NewPCG(w.seed, uint64(n.starts)<<8|uint64(n.address[0]))), Logger: slog.New(handler), Version: "simulated",
+		Rand: rand.New(rand.NewPCG(w.seed, uint64(n.starts)<<8|uint64(n.address[0]))), Logger: w.logger(n), Version: "simulated",
 		URL: "http://" + n.address, Network: l.port, Decided: func(d cluster.Decision) { w.log.note(w, l, d) },
 		Drivers: load.Drivers{load.Rookery: w.exported.Driver},
 		Sizes:   server.Sizes{JournalBytesMin: 8 << 10, JournalBytesMax: 64 << 10, SnapshotEvery: 16},
@@ -263,7 +306,7 @@ func (w *world) until(what string, limit time.Duration, missing func() string) {
 			return
 		}
 		if time.Now().After(end) {
-			w.t.Fatalf("not after %v: %s: %s", limit, what, why)
+			w.t.Fatalf("%snot after %v: %s: %s", w.stagePrefix(), limit, what, why)
 		}
 		pause(100 * time.Millisecond)
 	}
@@ -281,6 +324,14 @@ func (w *world) end() {
 		}
 	}
 	w.dead.Wait()
+}
+
+// logger returns the logger of a node, which is silent without -tell.
+func (w *world) logger(n *node) *slog.Logger {
+	if !*tellFlag {
+		return slog.New(slog.DiscardHandler)
+	}
+	return slog.New(logger{w: w, node: n.address, min: slog.LevelDebug})
 }
 
 // logger puts what a node logs into the trace.
@@ -351,6 +402,14 @@ func (g *log) note(w *world, l *life, d cluster.Decision) {
 	if d.Err == nil {
 		g.seen[d.Command.Type()]++
 	}
+}
+
+// forget drops the recorded entries, because a recovered cluster may use their indexes again.
+func (g *log) forget() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	clear(g.at)
+	clear(g.tickets)
 }
 
 var errSkipped = errors.New("there is nothing to do it with")

@@ -1,0 +1,96 @@
+package simulation_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+)
+
+// Random faults rarely separate two replicas at the moment at which both work on the same
+// document. Every seed therefore has a few short partitions that are timed to do so.
+
+// divergenceActs are mixed into every plan at a fixed rate.
+var divergenceActs = []act{
+	{name: "race a job", run: raceJob},
+	{name: "extend owned", run: extendOwned},
+	{name: "use HiLo", run: useHiLo},
+}
+
+var divergenceFault = fault{"replicas diverge", diverge}
+
+// replicationTime is enough for a write to reach the other replicas over working links.
+const replicationTime = 150 * time.Millisecond
+
+// reconnectTime is enough for replication to resume after a link has healed.
+const reconnectTime = 7 * time.Second
+
+// divergenceEvents returns the events that every plan has. They are numbered from first.
+func divergenceEvents(seed uint64, p plan, first int) (events []event) {
+	r := rand.New(rand.NewPCG(seed, 10))
+	add := func(e event, latest time.Duration) {
+		e.at = time.Duration(r.Int64N(int64(latest)))
+		e.number = first + len(events)
+		e.node = r.IntN(p.size)
+		events = append(events, e)
+	}
+	for i := range int(p.length / (3 * time.Second)) {
+		add(event{act: &divergenceActs[i%len(divergenceActs)]}, p.length)
+	}
+	for range 2 {
+		add(event{fault: &divergenceFault}, p.length-reconnectTime)
+	}
+	return events
+}
+
+// diverge gives all jobs work on the documents that a node owns, and then blocks what the node
+// sends. The node updates the documents while the jobs on other nodes see the old versions.
+// Meanwhile, it and another node hand out the same HiLo range, which is returned afterwards.
+//
+// The trace has the errors of the steps. Other faults may make any of them fail.
+func diverge(f *trouble) {
+	prefix := fmt.Sprint("items", f.number)
+	founders := f.w.nodes[:len(f.w.nodes)-1]
+	other := founders[(slices.Index(founders, f.n)+1)%len(founders)]
+	updateAll := func(armed bool) {
+		f.as(f.n, func(c *client) {
+			for _, t := range triggers {
+				_ = c.updateOwned(t, armed)
+			}
+		})
+	}
+	useRange := func(c *client) { _, _ = c.takeRange(prefix, rangeSize) }
+	var held hiLoRange
+
+	updateAll(true)
+	pause(replicationTime)
+	f.w.network.CutLink(f.n.address, "")
+	updateAll(false)
+	f.as(f.n, useRange)
+	f.as(other, func(c *client) { held, _ = c.takeRange(prefix, 1) })
+	pause(time.Second + f.soon(time.Second))
+	f.w.network.Heal(f.n.address)
+
+	f.as(f.n, awaitReplicas)
+	if held.high > 0 {
+		f.as(other, func(c *client) { _ = c.returnRange(held) })
+	}
+	f.as(other, awaitReplicas)
+	f.as(f.n, useRange)
+	f.as(other, useRange)
+}
+
+// awaitReplicas waits up to reconnectTime until the other members have the node's writes.
+func awaitReplicas(c *client) {
+	ctx, cancel := context.WithTimeout(c.ctx, reconnectTime)
+	defer cancel()
+	if others, err := c.l.OtherMembers(ctx, dbName); err == nil {
+		_, _ = c.l.AwaitMembers(ctx, dbName, changevector.Entry{}, others) // other faults may prevent it
+	}
+}
+
+// as runs a client on a node, unless the node is down.
+func (f *trouble) as(n *node, run func(*client)) { f.w.withClient(n, f.number, f.rand, run) }

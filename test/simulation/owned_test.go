@@ -1,0 +1,310 @@
+package simulation_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	kind "github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// An owned document is one whose body only the clients of one node write. Each update raises the
+// version in its field v. The invariant is that no acknowledged update is lost, although background
+// jobs and clients on other nodes, which may have an old version, change everything else about it.
+
+// ownedDocument is the model of an owned document. Only the client that has set busy uses it.
+type ownedDocument struct {
+	busy         bool
+	replica      string // identifies the files that took the last update
+	attempted    int    // the last version that a client sent
+	acknowledged int    // the last version that the node acknowledged
+	mayExpire    bool   // the acknowledged version or a later one has expired
+	mayConflict  bool   // the acknowledged version or a later one was put in conflict
+}
+
+// trigger is a way to make a background job write to a document. Each node owns one document for
+// each trigger.
+type trigger struct {
+	name       string
+	collection string
+	metadata   string // further properties of @metadata
+	// command, unless it is nil, returns a command that is committed with the update.
+	command func(c *client, id string, version int) database.Command
+}
+
+const (
+	expirationTrigger = "expiration"
+	conflictTrigger   = "conflict"
+	rollupTrigger     = "rollup"
+	retentionTrigger  = "retention"
+)
+
+// The clock of a bubble starts on 1 January 2000. These times are due whatever the skew of a node.
+var triggers = []trigger{
+	{name: rollupTrigger, collection: "Owned", command: newSeries(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC))},
+	{name: retentionTrigger, collection: "Owned", command: newSeries(time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC))},
+	{name: "refresh", collection: "Owned", metadata: `,"@refresh":"1990-01-01T00:00:00Z"`},
+	{name: expirationTrigger, collection: "Owned", metadata: `,"@expires":"1990-01-01T00:00:00Z"`},
+	{name: conflictTrigger, collection: "Imported", command: importConflict},
+}
+
+// newSeries appends to a series with a new name, so that a policy adds or removes a name in the
+// metadata of the document.
+func newSeries(at time.Time) func(*client, string, int) database.Command {
+	return func(_ *client, id string, version int) database.Command {
+		entries := []timeseries.Entry{{At: timeseries.InstantOf(at), Values: []float64{1}}}
+		return &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: fmt.Sprint("s", version), Appends: entries}}
+	}
+}
+
+// importConflict adds a conflicting version with the same v. The script of the collection keeps the
+// lowest v, so an update is lost if it has to compete with the resolution of an older conflict.
+func importConflict(c *client, id string, version int) database.Command {
+	return &database.AddConflict{In: docstore.Version{Document: docstore.Document{
+		ID:           id,
+		ChangeVector: fmt.Sprintf("Y:1-AAAAAAAAAAAAAAAA%s%05d", c.l.node.address, version),
+		LastModified: time.Now(),
+		Collection:   "Imported",
+		Data:         c.text(`{"v":%d,"imported":true,"@metadata":{"@collection":"Imported"}}`, version),
+	}}}
+}
+
+func ownedID(n *node, triggerName string) string { return "owned/" + n.address + "/" + triggerName }
+
+// acquireOwned returns the model of a document, or nil while another client updates it.
+func (m *model) acquireOwned(id string) *ownedDocument {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.owned[id] == nil {
+		m.owned[id] = &ownedDocument{}
+	}
+	d := m.owned[id]
+	if d.busy {
+		return nil
+	}
+	d.busy = true
+	return d
+}
+
+func (m *model) releaseOwned(d *ownedDocument) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	d.busy = false
+}
+
+// Results of readVersion for a document that has no single version.
+const (
+	versionMissing    = 0
+	versionInConflict = -1
+)
+
+// readVersion returns the field v of a document.
+func readVersion(db *database.DB, id string) (version int, err error) {
+	err = db.View(func(tx *storage.ReadTx) error {
+		doc, ok, err := db.Store().Get(tx, id)
+		if err != nil || !ok {
+			return err
+		}
+		v, _ := doc.Data.Root().Field("v")
+		n, _ := v.Int64()
+		version = int(n)
+		return nil
+	})
+	if err != nil && kind.Of(err) == kind.Conflict {
+		return versionInConflict, nil
+	}
+	return version, err
+}
+
+// violation describes how a version that was read breaks the invariant, or returns "".
+func (d *ownedDocument) violation(version int) string {
+	switch {
+	case version == versionMissing && d.mayExpire, version == versionInConflict && d.mayConflict:
+		return ""
+	case version == versionInConflict:
+		return "it is in conflict"
+	case version == versionMissing && d.acknowledged > 0:
+		return fmt.Sprintf("it is missing, want version %d", d.acknowledged)
+	case version < d.acknowledged:
+		return fmt.Sprintf("it has version %d, want %d", version, d.acknowledged)
+	}
+	return ""
+}
+
+// updateOwned writes the next version of the document that the client's node owns for a trigger.
+// If armed is set, that version gives the background job work.
+func (c *client) updateOwned(t trigger, armed bool) error {
+	if c.db == nil {
+		return errSkipped
+	}
+	id := ownedID(c.l.node, t.name)
+	d := c.w.model.acquireOwned(id)
+	if d == nil {
+		return errSkipped
+	}
+	defer c.w.model.releaseOwned(d)
+
+	version, err := readVersion(c.db, id)
+	if err = c.live(err); err != nil {
+		return err
+	}
+	_, replicaID := c.db.Store().Owner()
+	replica := fmt.Sprint(replicaID, " ", c.l.node.rollbacks)
+	if replica != d.replica && version != d.attempted {
+		return errSkipped // a new or rolled-back replica has yet to get the updates of its predecessor
+	}
+	if why := d.violation(version); why != "" {
+		c.w.violate(lostUpdate, "%s on its own node: %s", id, why)
+	}
+
+	d.replica = replica
+	d.attempted++
+	expires, conflicts := armed && t.name == expirationTrigger, armed && t.name == conflictTrigger
+	d.mayExpire = d.mayExpire || expires
+	d.mayConflict = d.mayConflict || conflicts
+	err = c.do(c.ownedUpdate(t, d.attempted, armed))
+	c.w.note("%s: %s gets version %d, armed %t: %v", c.l.node.address, id, d.attempted, armed, err)
+	if err == nil {
+		d.acknowledged, d.mayExpire, d.mayConflict = d.attempted, expires, conflicts
+	}
+	return err
+}
+
+// ownedUpdate returns the batch that updateOwned commits. The padding is there to be compressed.
+func (c *client) ownedUpdate(t trigger, version int, armed bool) *database.Batch {
+	id, metadata := ownedID(c.l.node, t.name), ""
+	if armed {
+		metadata = t.metadata
+	}
+	data := c.text(`{"v":%d,"node":%q,"padding":%q,"@metadata":{"@collection":%q%s}}`,
+		version, c.l.node.address, strings.Repeat("padding ", 20), t.collection, metadata)
+	batch := &database.Batch{Commands: []database.Command{&database.Put{In: docstore.Put{ID: id, Data: data}}}}
+	if armed && t.command != nil {
+		batch.Commands = append(batch.Commands, t.command(c, id, version))
+	}
+	return batch
+}
+
+// raceJob gives a job work on an owned document, and updates the document at about the time at
+// which the job runs.
+func raceJob(c *client) error {
+	t := triggers[c.rand.IntN(len(triggers))]
+	if err := c.updateOwned(t, true); err != nil {
+		return err
+	}
+	pause(time.Duration(c.rand.IntN(1200)) * time.Millisecond)
+	return c.updateOwned(t, false)
+}
+
+// extendOwned adds a counter, a time series or an attachment to a document that any node owns.
+func extendOwned(c *client) error {
+	id, name := ownedID(c.w.nodes[c.rand.IntN(len(c.w.nodes))], rollupTrigger), fmt.Sprint("x", c.number)
+	if !c.has(id) {
+		return errSkipped
+	}
+	c.about = " " + id
+	switch c.rand.IntN(3) {
+	case 0:
+		return c.do(&database.ChangeCounters{ID: id, Ops: []counter.Op{{Act: counter.Increment, Name: name, Value: 1}}})
+	case 1:
+		entries := []timeseries.Entry{{At: instant(c.number), Values: []float64{1}}}
+		return c.do(&database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: name, Appends: entries}})
+	}
+	uploads := c.db.NewUploads()
+	defer uploads.Close()
+	read, err := uploads.Read(c.ctx, strings.NewReader(name))
+	if err != nil {
+		return err
+	}
+	return c.do(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: name, Content: read}})
+}
+
+// jobsRecord configures the jobs that only owned documents need.
+const jobsRecord = `{
+	"Refresh": {"RefreshFrequencyInSec": 1},
+	"TimeSeries": {"PolicyCheckFrequency": "00:00:01", "Collections": {"Owned": {
+		"RawPolicy": {"RetentionTime": {"Value": 2592000, "Unit": "Second"}},
+		"Policies": [{
+			"Name": "ByMinute",
+			"AggregationTime": {"Value": 60, "Unit": "Second"},
+			"RetentionTime": {"Value": 2147483647, "Unit": "None"}
+		}]
+	}}}
+}`
+
+// totalsIndex writes a document for each node, with the sum of the versions that the node owns.
+const totalsIndex = `{"Totals": {
+	"Name": "Totals",
+	"Maps": ["from d in docs.Owned select new { d.node, d.v }"],
+	"Reduce": "from r in results group r by r.node into g select new { node = g.Key, v = g.Sum(x => x.v) }",
+	"OutputReduceToCollection": "Totals"
+}}`
+
+// startJobs configures the background jobs, and assigns each task to a node other than the
+// preferred one, if there is one.
+func (w *world) startJobs(size int) {
+	ctx, l := w.t.Context(), w.nodes[0].now()
+	_, err := l.PutRecordFields(ctx, "", state.PutRecordFields{Name: dbName, Fields: json.RawMessage(jobsRecord)})
+	w.must("configure the jobs", err)
+	_, err = l.PutIndexes(ctx, "", state.PutIndexes{Name: dbName, Static: json.RawMessage(totalsIndex)})
+	w.must("create the index", err)
+	if size == 1 {
+		return
+	}
+	d, _ := l.Cluster().State().Database(dbName)
+	others := d.Topology.Members[1:]
+	for _, name := range taskNames {
+		change := server.TaskChange{Assign: &state.Assignment{Mentor: others[w.rand.IntN(len(others))]}}
+		_, err := l.ChangeTask(ctx, "", dbName, name, change)
+		w.must("assign "+name, err)
+	}
+}
+
+// checkOwned checks the final version of each owned document.
+func (w *world) checkOwned(db *database.DB) {
+	for _, id := range sortedKeys(w.model.owned) {
+		version, err := readVersion(db, id)
+		w.must("read "+id, err)
+		if why := w.model.owned[id].violation(version); why != "" {
+			w.violate(lostUpdate, "%s: %s", id, why)
+		}
+	}
+}
+
+// wrongTotals describes how the output of totalsIndex differs from the documents, or returns "".
+func wrongTotals(db *database.DB) string {
+	sums := map[string]map[string]int{"Owned": {}, "Totals": {}}
+	err := db.View(func(tx *storage.ReadTx) (err error) {
+		for doc, readErr := range db.Store().Since(tx, 0, 0) {
+			if readErr != nil {
+				return readErr
+			}
+			if byNode := sums[doc.Collection]; byNode != nil {
+				var body struct {
+					Node string
+					V    int
+				}
+				err = errors.Join(err, json.Unmarshal(doc.Data.Text(), &body))
+				byNode[body.Node] += body.V
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return err.Error()
+	}
+	if got, want := fmt.Sprint(sums["Totals"]), fmt.Sprint(sums["Owned"]); got != want {
+		return fmt.Sprintf("the output of the map-reduce index is %s, want %s", got, want)
+	}
+	return ""
+}

@@ -1,0 +1,167 @@
+package simulation_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+// unreplicatedPrefix starts the IDs of documents that exist only on the part of a disk that is
+// rolled back. They may be lost, but the replicas must agree on that.
+const unreplicatedPrefix = "unreplicated/"
+
+// rollbackActs are the writes around a rollback. Each of them is recorded in the model.
+var rollbackActs = []act{
+	{name: "put", run: putOnce},
+	{name: "delete", run: deleteOnce},
+	{name: "increment", run: increment},
+	{name: "append", run: appendEntry},
+	{name: "delete range", run: deleteEntry},
+	{name: "attach", run: attach},
+	{name: "detach", run: detach},
+	{name: "update owned", run: func(c *client) error { return c.updateOwned(triggers[0], false) }},
+	{name: "take range", run: func(c *client) error {
+		_, err := c.takeRange(sharedPrefix, rangeSize)
+		return err
+	}},
+}
+
+// oldState is a way in which a node comes back with older files.
+type oldState string
+
+const (
+	oldDisk          oldState = "an old snapshot of its disk"
+	oldDatabases     oldState = "an old copy of its folder Databases"
+	missingDatabases oldState = "no folder Databases"
+)
+
+// rollBack puts old state under one node of a healthy cluster. The node then takes writes before it
+// reaches a peer. Every write that had reached a peer, and every write after the rollback, must end
+// up on all replicas.
+//
+// This is a stage of its own, not one of the random faults. A node that forgets its Raft log uses up
+// the cluster's tolerance, so a second fault at the same time may lose committed entries.
+func (w *world) rollBack(size int, workers *consumer) {
+	holders := w.holders(size)
+	if len(holders) < 2 {
+		return
+	}
+	i := w.rand.IntN(len(holders))
+	n, peer := holders[i], holders[(i+1)%len(holders)]
+	old := []oldState{oldDisk, oldDisk, oldDatabases, missingDatabases}[w.rand.IntN(4)]
+	if old == oldDisk { // the observer's times are so short that it would replace the replica at once
+		_, err := n.now().Propose(w.t.Context(), "", state.SuspendObserver{Suspended: true})
+		w.must("suspend the observer", err)
+	}
+	// Without latency, two nodes that keep rejecting each other's messages would stop virtual time.
+	latency := clustertest.Weather{DelayMin: time.Millisecond, DelayMax: time.Duration(2+w.rand.IntN(20)) * time.Millisecond}
+	w.network.SetWeather(latency, rand.New(rand.NewPCG(w.seed, 12)))
+
+	snapshot := n.disk.AfterCrash(memfs.AllWritten, 0)
+	w.note("%s: disk snapshot taken", n.address)
+	w.writeAround(n)
+	w.perform(n, &act{name: "transaction", run: transact})
+	w.until("the peers have all writes", agreeWithin, func() string { return w.difference(size) })
+	if w.rand.IntN(2) == 0 {
+		for _, holder := range holders {
+			w.perform(holder, &act{name: "clean tombstones", run: cleanTombstones})
+		}
+	}
+	w.network.Cut(n.address)
+	for range w.rand.IntN(3) {
+		w.perform(n, &act{name: "put unreplicated", run: putUnreplicated})
+	}
+
+	workers.allowRepeats()
+	n.kill(memfs.AllWritten, 0)
+	n.putBack(old, snapshot)
+	for range 1 + w.rand.IntN(4)/3 {
+		n.kill(memfs.SyncedOnly, 0)
+		n.start()
+		for range 1 + w.rand.IntN(2) { // fewer writes than were rolled back, or more
+			w.writeAround(n)
+		}
+	}
+	w.writeAround(peer)
+	w.network.Heal(n.address)
+	pause(time.Duration(w.rand.IntN(1000)) * time.Millisecond)
+	w.writeAround(n) // perhaps while it catches up
+	w.log.seen[rollbackPart]++
+
+	if old == oldDisk && w.hasLogFailed(n) {
+		w.failedLog = n
+	} else {
+		w.checkGroups()
+	}
+	w.checkData(size)
+	if w.failedLog == nil {
+		w.checkSubscription(workers, size)
+	}
+}
+
+// putBack replaces the files of a node that is down.
+func (n *node) putBack(old oldState, snapshot *memfs.FS) {
+	w, folder := n.w, path.Join(dataDir, "Databases")
+	w.note("%s comes back with %s", n.address, old)
+	n.rollbacks++
+	if old == oldDisk {
+		n.disk = snapshot
+		return
+	}
+	w.must("remove the databases", n.disk.RemoveAll(folder))
+	w.must("sync the data directory", n.disk.SyncDir(dataDir))
+	if old == missingDatabases {
+		return
+	}
+	for _, name := range snapshot.Files() {
+		if strings.HasPrefix(name, folder+"/") {
+			data, err := vfs.ReadFile(snapshot, name)
+			w.must("read "+name, err)
+			w.must("create the folder of "+name, n.disk.MkdirAll(path.Dir(name)))
+			w.must("write "+name, vfs.WriteFileDurable(n.disk, name, data))
+		}
+	}
+}
+
+// hasLogFailed waits until a node follows the cluster's log again, or reports that it cannot because
+// it has lost entries that it had acknowledged. Its databases must replicate in both cases.
+func (w *world) hasLogFailed(n *node) (failed bool) {
+	w.until("the node follows the log, or reports that it cannot", regroupWithin, func() string {
+		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
+		defer cancel()
+		err := n.now().Cluster().Barrier(ctx)
+		if failed = errors.As(err, new(*raft.LibraryError)); err != nil && !failed {
+			return err.Error()
+		}
+		return ""
+	})
+	return failed
+}
+
+// writeAround runs a put and about half of the other rollbackActs on a node.
+func (w *world) writeAround(n *node) {
+	for i := range rollbackActs {
+		if i == 0 || w.rand.IntN(2) == 0 {
+			w.perform(n, &rollbackActs[i])
+		}
+	}
+}
+
+func putUnreplicated(c *client) error {
+	return c.do(&database.Put{In: docstore.Put{ID: fmt.Sprint(unreplicatedPrefix, c.number), Data: c.text(`{}`)}})
+}
+
+// mayVanish reports whether a document may disappear without a deletion.
+func mayVanish(id string) bool { return strings.HasPrefix(id, unreplicatedPrefix) }
