@@ -80,6 +80,9 @@ func (s *Store) Outdated(
 		if upto != "" && bytes.Compare(key, []byte(upto)) > 0 {
 			break
 		}
+		if docrow.Is(row.Field(fieldFlags), FromIndex) {
+			continue // It is not replicated, and only this replica's index deletes it.
+		}
 		i, there := slices.BinarySearch(ids, string(key))
 		if there && (i >= len(vectors) || vectors[i] == string(row.Field(fieldVector))) {
 			continue

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -46,5 +48,37 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 				t.Errorf("in parts of %d: %v, want %v", most, got, want)
 			}
 		}
+	})
+}
+
+// Each replica's index writes its own output, so another replica may lack it or have a concurrent
+// version. The index would not write a deleted output again until its group changes.
+func TestOutdated_SparesIndexOutput(t *testing.T) {
+	f := newFixture(t)
+	defer f.end()
+	f.mustPut("orders/1", `{}`)
+	f.MustUpdate(t, func(tx *storage.WriteTx) error {
+		data, err := jsondoc.Parse([]byte(`{"@metadata":{"@collection":"Totals"}}`))
+		if err != nil {
+			return err
+		}
+		for _, id := range []string{"totals/concurrent", "totals/missing"} {
+			if _, err := f.store.Put(tx, docstore.Put{ID: id, Data: data, Made: true}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	f.MustUpdate(t, func(tx *storage.WriteTx) error {
+		settled, err := f.store.Known(tx)
+		if err != nil {
+			return err
+		}
+		theirs := changevector.Vector{}.With("Z", 1, "AAAAAAAAAAAAAAAAAAAAAA").String()
+		got, err := f.store.Outdated(tx, "", "", []string{"totals/concurrent"}, []string{theirs}, settled)
+		if len(got) != 1 || got[0].ID != "orders/1" {
+			t.Errorf("got %+v, want only orders/1", got)
+		}
+		return err
 	})
 }
