@@ -21,7 +21,7 @@ var decisionActs = []act{
 	{"transaction", 3, transact},
 	{"administer", 24, administer},
 	{"direct the observer", 6, directObserver},
-	{"change members", 3, changeMembers},
+	{"change members", 8, changeMembers},
 }
 
 func takeNumber(c *client) error {
