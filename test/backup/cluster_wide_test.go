@@ -1,24 +1,24 @@
 package backup_test
 
 import (
-	"math/rand/v2"
-	"log/slog"
 	"fmt"
 	"io"
+	"log/slog"
 	"math"
+	"math/rand/v2"
 	"net/http"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server/node/nodetest"
-	"github.com/rookerydb/rookery/internal/server"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
-	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 )
 

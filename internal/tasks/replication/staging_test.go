@@ -12,7 +12,7 @@ import (
 func (c *copyOf) looseContents(t *testing.T) (n int64) {
 	t.Helper()
 	must(t, c.db.View(func(tx *storage.ReadTx) error {
-		n = int64(c.db.Store().Blobs().Stats(tx).Loose)
+		n = c.db.Store().Blobs().Stats(tx).Loose
 		return nil
 	}))
 	return n
