@@ -12,7 +12,7 @@ func TestChangeFeed_ListsConsumers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := db.Follow(t.Context(), `etl/"a"`)
+	c, err := db.Follow(t.Context(), `test/"a"`)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -20,7 +20,7 @@ func TestChangeFeed_ListsConsumers(t *testing.T) {
 	n.want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
 	n.want(http.StatusNoContent, "DELETE", "/databases/db1/docs?id=a", "")
 	c.Stand("disk full")
-	want := `{"Consumers":[{"Name":"etl/\"a\"","Position":0,"TombstonesHeldBack":1,"Status":"disk full"}]}`
+	want := `{"Consumers":[{"Name":"test/\"a\"","Position":0,"TombstonesHeldBack":1,"Status":"disk full"}]}`
 	if a := n.want(http.StatusOK, "GET", "/databases/db1/debug/change-feed", ""); a.body != want {
 		t.Errorf("got  %s\nwant %s", a.body, want)
 	}

@@ -97,7 +97,10 @@ func (g *epochGuard) decide() (docstore.Epoch, bool) {
 // had, which keeps positions in the change feed valid and generated document IDs unique.
 func (g *epochGuard) newEpochLocked() docstore.Epoch {
 	o := &g.set.o
-	g.epochAfter = max(min(o.Now().UnixMicro(), epochClockMax), max(g.opened, g.lost)+epochGapMin)
+	g.epochAfter = min(o.Now().UnixMicro(), epochClockMax)
+	if used := max(g.opened, g.lost); g.epochAfter <= used { // The clock was set back.
+		g.epochAfter = used + epochGapMin
+	}
 	return docstore.Epoch{ID: changevector.NewEpochID(o.DB.ID(), o.Epochs.Rand), After: g.epochAfter}
 }
 

@@ -16,7 +16,7 @@ import (
 // last position that the peer had acknowledged, and reissues what it has written since.
 
 // errForked ends a handshake whose response was made before the replica forked.
-var errForked = errors.New("this replica was reverted while it was running, and is being repaired")
+var errForked = errors.New("this replica was rolled back, and is being repaired")
 
 // fork is the command that repairs a replica which has reused etags.
 type fork struct {
@@ -42,12 +42,34 @@ func (c *fork) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes returns 0 because the command carries no documents.
 func (c *fork) SizeBytes() int { return 0 }
 
+// isOvertakenLocked reports whether a peer's vector implies the epoch that this process has started.
+// The peer then has lost epochs with higher etags, because the clock was set back after them. It
+// would take the new writes for known, and a census would delete them.
+func (g *epochGuard) isOvertakenLocked(theirs changevector.Vector) bool {
+	last, err := lastEtagOf(g.set.o.DB)
+	if err != nil || g.epochAfter == 0 || last <= g.epochAfter {
+		return false
+	}
+	tag, id := g.set.o.DB.Store().Owner()
+	return theirs.Etag(tag, id) == 0 && theirs.Includes(changevector.Entry{Tag: tag, Etag: last, DatabaseID: id})
+}
+
+// awaitsFork reports whether the replica has to fork before it accepts a source with this settled vector.
+func (g *epochGuard) awaitsFork(settled changevector.Vector) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.fork != nil || g.isOvertakenLocked(settled)
+}
+
 // planForkLocked plans a fork if a peer that is ahead has writes of the current epoch which the
-// replica never sent to it. received is the peer's position.
+// replica never sent to it, or has overtaken that epoch. received is the peer's position.
 func (g *epochGuard) planForkLocked(peer Member, received int64, theirs changevector.Vector) {
 	tag, id := g.set.o.DB.Store().Owner()
 	common := max(g.opened, g.acknowledged[peer.Replica])
 	isReused := g.decided && received > g.epochAfter && theirs.Etag(tag, id) > common
+	if g.isOvertakenLocked(theirs) {
+		common, isReused = 0, true
+	}
 	if !isReused || g.fork != nil || g.set.o.Epochs == nil || !g.set.o.Epochs.Allowed() {
 		return
 	}
@@ -77,7 +99,7 @@ func (g *epochGuard) runFork(ctx context.Context) error {
 		return err
 	}
 	g.fork = nil
-	g.set.o.Logger.Error("the replica was reverted while it was running: reissued its recent writes, but counter increments may be lost",
+	g.set.o.Logger.Error("the replica was reverted with its memory or its clock: reissued its recent writes, but counter increments may be lost",
 		"db", g.set.o.DB.Name(), "after_etag", planned.end.Etag)
 	return errForked
 }

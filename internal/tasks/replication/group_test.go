@@ -42,6 +42,7 @@ type copyOf struct {
 	port     interface{ Close() error }
 
 	starts    uint64
+	clockSkew time.Duration // of its replication set, from the next start on
 	handsOver bool
 	requests  atomic.Uint64                      // that its node has served
 	filledBy  atomic.Pointer[replication.Member] // first
@@ -115,8 +116,10 @@ func (g *group) start(c *copyOf) {
 	c.port = port
 	mentoring := g.mentoring
 	c.starts++
+	skew := c.clockSkew
+	now := func() time.Time { return time.Now().Add(skew) }
 	set := replication.New(replication.Options{
-		DB: c.db, Tag: c.tag, Now: time.Now, Logger: slog.New(slog.DiscardHandler), Filled: func(from replication.Member) { c.filledBy.CompareAndSwap(nil, &from) },
+		DB: c.db, Tag: c.tag, Now: now, Logger: slog.New(slog.DiscardHandler), Filled: func(from replication.Member) { c.filledBy.CompareAndSwap(nil, &from) },
 		HeldTombstonesMax: g.heldMax, Keys: c.keys, HandsOver: c.handsOver, Pacer: replication.NewPacer(time.Now, c.requests.Load),
 		Epochs: &replication.EpochOptions{
 			Allowed: func() bool { return true }, IsNew: c.starts == 1, Rand: rand.New(rand.NewPCG(c.starts, uint64(g.base+c.number))),

@@ -25,8 +25,9 @@ const (
 	retryLast  = 5 * time.Second
 	// handshakeWaitMax is how long incoming sessions wait for the first handshakes after the open.
 	handshakeWaitMax = time.Second
-	// epochGapMin is the least number of etags that an epoch skips, whatever the clock says.
-	epochGapMin = 1 << 24
+	// epochGapMin is how many etags an epoch skips if the clock is behind. As microseconds it is
+	// a second, so the clock can catch up. A larger difference of etags is taken for such a gap.
+	epochGapMin = 1 << 20
 	// epochClockMax bounds the clock's influence on etags, which stay below 2^52 between groups.
 	// As microseconds, it is in the year 2103.
 	epochClockMax = 1<<52 - 1<<48

@@ -103,6 +103,10 @@ func (r *receiver) accept(ctx context.Context, conn *wire) error {
 		done()
 		return err
 	}
+	if r.set.epochs.awaitsFork(theirs) {
+		done()
+		return errForked
+	}
 	db := r.set.o.DB
 	answer := accept{Replica: db.ID(), Nonce: r.set.drawNonce(), Feed: r.feeds, Busy: busy}
 	err = db.View(func(tx *storage.ReadTx) error {

@@ -184,6 +184,45 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 	})
 }
 
+// The lost history has more epochs than a vector lists, and they follow each other quickly.
+func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
+	const epochs = changevector.EpochsMax + 3
+	for _, skew := range []time.Duration{0, -time.Hour} {
+		for _, writesAlone := range []int{0, 1} {
+			t.Run(fmt.Sprintf("clock %v, %d writes", skew, writesAlone), func(t *testing.T) {
+				inBubble(t, 2, func(g *group) {
+					t, b := g.t, g.copies[1]
+					g.network.Cut("B")
+					g.rollBack(b, b.snapshot())
+					b.put(t, "docs/first", `{}`)
+					b.put(t, "docs/deleted", `{}`)
+					snapshot := b.snapshot()
+					b.do(t, &database.Delete{ID: "docs/deleted"})
+					for i := range epochs {
+						g.rollBack(b, b.snapshot())
+						b.put(t, fmt.Sprint("docs/", i), `{}`)
+					}
+					g.network.Heal("B")
+					g.wantSame()
+					pass(time.Minute)
+					g.forget()
+					g.network.Cut("B")
+					b.clockSkew = skew
+					g.rollBack(b, snapshot)
+					for range writesAlone {
+						b.put(t, "docs/after", `{}`)
+					}
+					g.network.Heal("B")
+					g.wantSame()
+					if got, want := b.count(t, "docs"), 1+epochs+writesAlone; got != want {
+						t.Errorf("there are %d documents, want %d", got, want)
+					}
+				})
+			})
+		}
+	}
+}
+
 // A process cannot be reverted in a test, so the peer gets the writes that the replica forgets from
 // a twin of the replica, while the replica itself is cut off.
 func TestSet_ForksAfterRevertWithMemory(t *testing.T) {
