@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/script"
 )
 
 // definition returns what people see of an index as its definition. That of an automatic one tells what it has; it cannot be put.
@@ -148,4 +150,19 @@ func (s *Set) reset(name string, beside bool) error {
 	s.publish(slices.DeleteFunc(all, func(other *Index) bool { return other == old }))
 	s.retire(old)
 	return nil
+}
+
+// CheckDefinition returns the error that Set.Check would return for d in an empty database with the
+// given analyzers, a JSON object as for TakeAnalyzers. It is for databases that may not exist yet.
+func CheckDefinition(d *Definition, analyzers []byte, scripts *script.Engine) error {
+	if len(d.AdditionalAssemblies) > 0 {
+		return d.refuseAssembly()
+	}
+	// The compiler requires Values and a Maker to be present, but never calls them.
+	s := &Set{o: Options{Scripts: scripts, Values: struct{ Values }{}, Maker: struct{ Maker }{}}}
+	s.list.Store(&list{})
+	_ = s.TakeAnalyzers(analyzers) // an invalid analyzer is reported as missing if d uses it
+	p, err := s.compile(s.specOf(d))
+	p.close()
+	return err
 }

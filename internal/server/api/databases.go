@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
@@ -164,6 +166,7 @@ func (h *handler) checkRecord(r *request, check dbrecord.Request) (dbrecord.Resu
 			return dbrecord.Result{}, nil // the cluster refuses the update, unless it is a repeated request
 		}
 		check.Stored, check.Shown = stored, server.WithShownTasks(stored)
+		check.ShownIndexes = index.ShownMembers(stored.Field("Indexes"))
 	}
 	check.Config = h.server.Config()
 	check.CheckPolicy = func(property string, value []byte) error {
@@ -175,7 +178,43 @@ func (h *handler) checkRecord(r *request, check dbrecord.Request) (dbrecord.Resu
 		}
 		return nil
 	}
+	check.CheckDefinition = h.definitionChecker(r.http.Context(), check.Record)
 	return dbrecord.Check(check)
+}
+
+// definitionChecker returns a function that validates the definitions in record as their own routes do.
+func (h *handler) definitionChecker(ctx context.Context, record []byte) func(property, name string, value []byte) error {
+	// Indexes can use the server-wide analyzers and those of the record. Malformed ones are left out.
+	var own struct{ Analyzers map[string]state.Code }
+	analyzers := map[string]state.Code{}
+	_ = json.Unmarshal(record, &own)
+	_ = json.Unmarshal(h.server.Cluster().State().Code(nil, state.Analyzers), &analyzers)
+	maps.Copy(analyzers, own.Analyzers)
+
+	return func(property, name string, value []byte) error {
+		switch property {
+		case "AutoIndexes":
+			_, err := index.ParseAutomatic(value)
+			return err
+		case "Indexes":
+			d, err := index.ParseDefinition(value)
+			if err != nil {
+				return err
+			}
+			if !strings.EqualFold(d.Name, name) {
+				return &index.DefinitionError{Name: d.Name, Why: "its key in Indexes must be its name"}
+			}
+			return index.CheckDefinition(d, state.MustMarshal(analyzers), h.server.Scripts())
+		}
+		var c state.Code
+		if json.Unmarshal(value, &c) != nil || c.Code == "" || name == "" || !strings.EqualFold(c.Name, name) {
+			return &invalidError{what: "the definition", want: "an object with Code, and with its key as Name"}
+		}
+		if property == string(state.Analyzers) {
+			return index.CheckAnalyzer(name, c.Code)
+		}
+		return query.CheckSorter(ctx, h.server.Scripts(), name, c.Code)
+	}
 }
 
 // logIgnored logs the parts of a record that have no effect: client libraries do not show warnings.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -22,10 +23,15 @@ type Request struct {
 	// Stored is the database whose record is replaced, and Shown is the same with its tasks in the
 	// record, as clients read it. Both are nil for a new database.
 	Stored, Shown *state.Database
-	Config        config.Config
+	// ShownIndexes is the stored property Indexes as clients read it, with the defaults filled in.
+	ShownIndexes []byte
+	Config       config.Config
 	// CheckPolicy validates a property that this version implements, such as Revisions. It returns nil
 	// for a property that it does not know.
 	CheckPolicy func(property string, value []byte) error
+	// CheckDefinition validates the entry with the given name in Indexes, AutoIndexes, Analyzers or
+	// Sorters.
+	CheckDefinition func(property, name string, value []byte) error
 }
 
 // Result describes a record that may be stored.
@@ -61,7 +67,7 @@ func Check(r Request) (Result, error) {
 	var properties map[string]json.RawMessage
 	_ = json.Unmarshal(r.Record, &properties) // an empty record has none
 	if r.Shown != nil {
-		c.shown, _ = decode(r.Shown.AppendRecord(nil, nil)).(map[string]any)
+		c.shown, _ = decode(r.Shown.AppendRecord(nil, r.ShownIndexes)).(map[string]any)
 	}
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
 		if err := c.property(name, properties[name]); err != nil {
@@ -95,8 +101,11 @@ func (c *checker) property(name string, text json.RawMessage) error {
 	}
 	switch {
 	case !known:
-		if !isEmpty(value) {
-			c.warnf("property %s of the database record is unknown to this version: it is stored, and has no effect", name)
+		c.unknown("", name, value, knownProperties())
+		return nil
+	case slices.Contains(statusProperties, canonical):
+		if !isDefaultStatus(value) && !addsNothing(value, stored) {
+			c.warnf("property %s of the database record has no effect: only the server sets it", name)
 		}
 		return nil
 	case canonical == "DatabaseName":
@@ -116,13 +125,55 @@ func (c *checker) property(name string, text json.RawMessage) error {
 		return nil
 	case taskRoutes[name] != "":
 		return c.tasks(name, value)
-	case stored != nil && addsNothing(value, stored):
+	case slices.Contains(definitionProperties, name):
+		return c.definitions(name, text, stored)
+	case name == "Client":
+		c.separator(text)
+	}
+	c.nested(name, value, policySchemas()[name])
+	if stored != nil && addsNothing(value, stored) {
 		return nil
 	}
 	if err := c.CheckPolicy(name, text); err != nil {
 		return &state.InvalidCommandError{Field: "Record." + name, Why: "is not valid: " + err.Error()}
 	}
 	return nil
+}
+
+// definitions refuses new and changed definitions that are invalid.
+func (c *checker) definitions(property string, text json.RawMessage, stored any) error {
+	var entries map[string]json.RawMessage
+	if json.Unmarshal(text, &entries) != nil && !addsNothing(decode(text), stored) {
+		return &state.InvalidCommandError{Field: "Record." + property, Why: "is not an object of definitions by name"}
+	}
+	storedEntries, _ := stored.(map[string]any)
+	for _, name := range slices.Sorted(maps.Keys(entries)) {
+		value, old := decode(entries[name]), lookup(storedEntries, name)
+		if reflect.DeepEqual(value, old) {
+			continue
+		}
+		err := c.CheckDefinition(property, name, entries[name])
+		switch {
+		case err == nil:
+		case property == "AutoIndexes": // queries create these again, so losing one is harmless
+			c.warnf("AutoIndexes.%s is ignored: %v", name, err)
+		case old != nil && addsNothing(value, old) && c.CheckDefinition(property, name, state.MustMarshal(old)) != nil:
+			// The stored definition is invalid too, and the client has only encoded it differently.
+		default:
+			return &state.InvalidCommandError{Field: "Record." + property + "." + name, Why: "is not valid: " + err.Error()}
+		}
+	}
+	return nil
+}
+
+// separator warns about an IdentityPartsSeparator that the server would not use.
+func (c *checker) separator(text json.RawMessage) {
+	client, _ := decode(text).(map[string]any)
+	wanted, _ := lookup(client, "IdentityPartsSeparator").(string)
+	used := (&state.ClientConfiguration{JSON: text}).Separator()
+	if wanted != "" && wanted != string(used) && !isEmpty(client) {
+		c.warnf("Client.IdentityPartsSeparator %q is ignored: use one visible ASCII character other than |", wanted)
+	}
 }
 
 func (c *checker) unsupported(name, feature string, value, stored any) error {

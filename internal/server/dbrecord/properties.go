@@ -39,21 +39,32 @@ var taskRoutes = map[string]string{
 	"SinkPullReplications": "POST /databases/{db}/admin/tasks/sink-pull-replication",
 }
 
-// otherProperties are those that take effect, and those that only the server writes.
+// definitionProperties are the objects that hold definitions by name.
+var definitionProperties = []string{"Indexes", "AutoIndexes", "Sorters", "Analyzers"}
+
+// statusProperties report the state of a database. A client cannot change that state through them.
+var statusProperties = []string{
+	"EtagForBackup", "DatabaseState", "DeletionInProgress", "RestoredFrom",
+	"TruncatedClusterTransactionIndex", "TruncatedClusterTransactionCommandsCount",
+}
+
+// otherProperties are the remaining properties that this version implements.
 var otherProperties = []string{
 	"DatabaseName", "Disabled", "Encrypted", "LockMode", "Topology", "Settings", "Client",
-	"Indexes", "AutoIndexes", "Sorters", "Analyzers",
+	"Etag", "IndexesHistory",
 	"Revisions", "RevisionsForConflicts", "ConflictSolverConfig", "DocumentsCompression", "TimeSeries", "Expiration", "Refresh",
 	"RavenConnectionStrings", "SqlConnectionStrings", "OlapConnectionStrings", "ElasticSearchConnectionStrings", "QueueConnectionStrings",
+}
 
-	"Etag", "EtagForBackup", "DatabaseState", "DeletionInProgress", "RestoredFrom", "IndexesHistory",
-	"TruncatedClusterTransactionIndex", "TruncatedClusterTransactionCommandsCount",
+// knownProperties returns the names of all properties that this version knows.
+func knownProperties() []string {
+	features, tasks := slices.Sorted(maps.Keys(unsupportedFeatures)), slices.Sorted(maps.Keys(taskRoutes))
+	return slices.Concat(otherProperties, definitionProperties, statusProperties, features, tasks)
 }
 
 // canonicalName returns the usual spelling of a property's name, and whether the property is known.
 func canonicalName(name string) (string, bool) {
-	known := slices.AppendSeq(slices.Collect(maps.Keys(unsupportedFeatures)), maps.Keys(taskRoutes))
-	for _, candidate := range append(known, otherProperties...) {
+	for _, candidate := range knownProperties() {
 		if strings.EqualFold(name, candidate) {
 			return candidate, true
 		}
@@ -79,4 +90,17 @@ func isActive(name string, value any) bool {
 		}
 	}
 	return !isEmpty(value)
+}
+
+// isDefaultStatus reports whether the value of a status property describes a database in normal use.
+func isDefaultStatus(value any) bool {
+	if byNode, ok := value.(map[string]any); ok {
+		for _, status := range byNode {
+			if status != "No" && !isEmpty(status) { // DeletionInProgress has "No" for a node that stays
+				return false
+			}
+		}
+		return true
+	}
+	return value == "Normal" || isEmpty(value)
 }

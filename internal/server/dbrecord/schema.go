@@ -1,0 +1,81 @@
+package dbrecord
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/spelling"
+)
+
+// schema lists the properties of an object, or of each object in an array. The contents of a
+// property with a nil schema are not checked.
+type schema map[string]schema
+
+// anyName is the only key in the schema of an object whose keys are chosen by the user.
+const anyName = "*"
+
+// policySchemas returns the schema of each policy in a record. A schema has the properties that the
+// server reads, and those that the official clients add by themselves, such as LastModifiedTime.
+func policySchemas() map[string]schema {
+	revisions := schema{
+		"Disabled": nil, "PurgeOnDelete": nil, "MinimumRevisionsToKeep": nil, "MinimumRevisionAgeToKeep": nil,
+		"MaximumRevisionsToDeleteUponDocumentUpdate": nil,
+	}
+	period := schema{"Value": nil, "Unit": nil}
+	rollup := schema{"Name": nil, "RetentionTime": period, "AggregationTime": period}
+	return map[string]schema{
+		"Revisions":             {"Default": revisions, "Collections": {anyName: revisions}},
+		"RevisionsForConflicts": revisions,
+		"Expiration":            {"Disabled": nil, "DeleteFrequencyInSec": nil, "MaxItemsToProcess": nil},
+		"Refresh":               {"Disabled": nil, "RefreshFrequencyInSec": nil, "MaxItemsToProcess": nil},
+		"DocumentsCompression":  {"Collections": nil, "CompressRevisions": nil, "CompressAllCollections": nil},
+		"ConflictSolverConfig": {
+			"ResolveToLatest":     nil,
+			"ResolveByCollection": {anyName: {"Script": nil, "LastModifiedTime": nil}},
+		},
+		"TimeSeries": {
+			"PolicyCheckFrequency": nil, "NamedValues": nil,
+			"Collections": {anyName: {"Disabled": nil, "Policies": rollup, "RawPolicy": rollup}},
+		},
+		"Client": {
+			"Etag": nil, "Disabled": nil, "IdentityPartsSeparator": nil, "MaxNumberOfRequestsPerSession": nil,
+			"ReadBalanceBehavior": nil, "LoadBalanceBehavior": nil, "LoadBalancerContextSeed": nil,
+		},
+	}
+}
+
+// nested warns about the properties below path that are not in s. Like the parsers of the policies,
+// it ignores the case of names.
+func (c *checker) nested(path string, value any, s schema) {
+	if s == nil {
+		return
+	}
+	list, _ := value.([]any)
+	for _, item := range list {
+		c.nested(path, item, s)
+	}
+	object, _ := value.(map[string]any)
+	known := slices.Sorted(maps.Keys(s))
+	for _, name := range slices.Sorted(maps.Keys(object)) {
+		i := slices.IndexFunc(known, func(k string) bool { return k == anyName || strings.EqualFold(k, name) })
+		if i < 0 {
+			c.unknown(path+".", name, object[name], known)
+			continue
+		}
+		c.nested(path+"."+name, object[name], s[known[i]])
+	}
+}
+
+// unknown warns about a property that is not among the known ones. An empty value may be the default
+// of a newer client, so it is only reported if the name looks misspelled: "Default":{} has an effect.
+func (c *checker) unknown(prefix, name string, value any, known []string) {
+	const editsMax = 2
+	const message = "property %s%s of the database record is unknown to this version: it is stored, and has no effect"
+	switch nearest := spelling.Nearest(name, editsMax, known...); {
+	case value != nil && nearest != "":
+		c.warnf(message+"; did you mean %s?", prefix, name, nearest)
+	case !isEmpty(value):
+		c.warnf(message, prefix, name)
+	}
+}
