@@ -101,7 +101,7 @@ func TestBackup_UnderLoadIsOneState(t *testing.T) {
 			if w.encrypted = seed%2 == 1; w.encrypted {
 				w.config.Key = testKey()
 			}
-			w.tuning.tailBytesMax, w.config.BytesPerSecond = 16<<10, 50_000
+			w.tuning.tailBytesMax, w.config.BytesPerSecond = 4<<10, 50_000
 			w.start()
 			for _, full := range []bool{true, false} {
 				w.change(8)
