@@ -283,8 +283,8 @@ histories: ## check what clients of three real nodes see in HISTORY_ROUNDS of ki
 		-binary $(CURDIR)/bin/histories/rookery -out $(CURDIR)/bin/histories -rounds $(HISTORY_ROUNDS) $(if $(SEED),-seed $(SEED))
 	go test -count=1 -vet=off $(TAGS) -run TestMatrix_SeveralNodes ./test/isolation
 
-# The first commit that builds and replicates databases, and one each with cluster version 2, 3 and 4.
-OLD ?= 9d545a88 207e5875 e486281f 83ada59b
+# The first commit that builds and replicates databases, and one each with cluster version 2, 3, 4 and 5.
+OLD ?= 9d545a88 207e5875 e486281f 83ada59b bdcf38bf
 
 .PHONY: upgrade
 upgrade: ## upgrade three real nodes under load from each commit in OLD, roll back, and switch on; prints the longest pause of each step
