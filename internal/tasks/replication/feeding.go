@@ -56,7 +56,7 @@ func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, theirs cha
 		b.rowsMax, b.items = b.itemsMax*skippedPerItem, r.buffer[:0]
 		defer func() { r.buffer = b.items }()
 	}
-	ended, err = r.collect(tx, b, &r.at.Relayed, upto, func(v changevector.Vector) bool { return !docstore.Contains(theirs, v) })
+	ended, err = r.collect(tx, b, &r.at.Relayed, upto, func(_ *bundle.Change, v changevector.Vector) bool { return !docstore.Contains(theirs, v) })
 	r.at.Own = max(r.at.Own, r.at.Relayed)
 	return ended && upto == last, err
 }

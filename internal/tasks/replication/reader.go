@@ -77,17 +77,19 @@ func (r *reader) next(theirs changevector.Vector) (b batch, ok bool, err error) 
 			}
 			return r.tell(tx, &b, all, all)
 		}
-		own, err := r.collect(tx, &b, &r.at.Own, last, func(v changevector.Vector) bool {
+		own, err := r.collect(tx, &b, &r.at.Own, last, func(c *bundle.Change, v changevector.Vector) bool {
 			isOwn := r.isOwn(v, theirs)
 			b.hasOwn = b.hasOwn || isOwn && !isDecided(v)
-			return isOwn
+			return isOwn || isHiLo(c) && !docstore.Contains(theirs, v)
 		})
 		if err != nil {
 			return err
 		}
 		relayed := false
 		if own && !r.now().Before(r.heldUntil) {
-			relayed, err = r.collect(tx, &b, &r.at.Relayed, r.ripe, func(v changevector.Vector) bool { return !r.isOwn(v, theirs) && !docstore.Contains(theirs, v) })
+			relayed, err = r.collect(tx, &b, &r.at.Relayed, r.ripe, func(_ *bundle.Change, v changevector.Vector) bool {
+				return !r.isOwn(v, theirs) && !docstore.Contains(theirs, v)
+			})
 			if err != nil {
 				return err
 			}
@@ -161,15 +163,22 @@ func isDecided(v changevector.Vector) bool {
 	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag != docstore.DecisionTag && e.Tag != docstore.OrderTag })
 }
 
+// isHiLo reports whether a change is a HiLo document. These are relayed without delay, so a complete
+// batch includes them even if they were rewritten after the session began. The receiver relies on
+// that when it issues ranges under its plain tag again.
+func isHiLo(c *bundle.Change) bool {
+	return c.Kind == bundle.Documents && docstore.IsHiLo(c.DocumentID())
+}
+
 // collect adds what wanted takes of the changes after *at and up to an etag, and moves *at on. It is false when the batch is full.
-func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(changevector.Vector) bool) (ended bool, err error) {
+func (r *reader) collect(tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool) (ended bool, err error) {
 	store := r.db.Store()
 	return walk(store.Feed(tx, *at, bundle.Replicated), b, at, upto, func(c *bundle.Change) (item bundle.Item, ok bool, err error) {
 		v, err := changevector.Parse(string(c.VectorText()))
 		if err != nil {
 			return item, false, err
 		}
-		if !wanted(v) && (!c.IsLate() || at == &r.at.Own) || r.hasOffered(c.Etag) || c.Etag <= r.stale && (c.IsLate() || isDecided(v)) {
+		if !wanted(c, v) && (!c.IsLate() || at == &r.at.Own) || r.hasOffered(c.Etag) || c.Etag <= r.stale && (c.IsLate() || isDecided(v)) {
 			return item, false, nil
 		}
 		if r.early && (c.Kind == bundle.Receipts || c.Kind == bundle.RemovedRevisions) {

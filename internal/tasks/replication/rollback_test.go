@@ -486,3 +486,19 @@ func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
 		destination.copies[0].wantOrders(t, 40)
 	})
 }
+
+// A replica issues ranges under its plain tag once a peer reports that it has sent everything. That
+// must include a HiLo document which the peer has received or merged only a moment ago.
+func TestSet_RelaysHiLoDocumentsAtOnce(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		t, a, c := g.t, g.copies[0], g.copies[2]
+		a.put(t, "docs/1", `{}`)
+		g.wantSame()
+		g.network.CutLink("A", "C")
+		a.do(t, &database.NextHiLo{In: docstore.HiLoRequest{Tag: "orders"}})
+		pass(100 * time.Millisecond)
+		if _, body := c.document(t, "Raven/Hilo/orders"); !strings.Contains(body, `"Max":32`) {
+			t.Errorf("got %q, want a document with Max 32", body)
+		}
+	})
+}
