@@ -116,6 +116,7 @@ func (n *node) putBack(old oldState, snapshot *memfs.FS) {
 	w, folder := n.w, path.Join(dataDir, "Databases")
 	w.note("%s comes back with %s", n.address, old)
 	n.rollbacks++
+	n.skew = n.skewMax // the manual demands a clock that is later than the lost writes
 	if old == oldDisk {
 		n.disk = snapshot
 		return

@@ -119,7 +119,8 @@ type node struct {
 	turn    chan struct{} // holds an element while somebody starts or ends a process here; guards what is above
 	doom    *doom         // nil, or how the disk ends the life that is on it
 
-	rollbacks int // how often old state was put on its disk
+	rollbacks int           // how often old state was put on its disk
+	skewMax   time.Duration // the highest skew with which it has started
 
 	mu   sync.Mutex // guards what follows
 	life *life      // nil while it is down
@@ -177,6 +178,9 @@ func (n *node) start() {
 		n.disk, n.doom = n.disk.AfterCrash(memfs.SyncedOnly, n.doom.seed), nil
 	}
 	n.starts++
+	if n.starts == 1 || n.skew > n.skewMax {
+		n.skewMax = n.skew
+	}
 	l := &life{node: n, port: w.network.Join(n.address), disk: errorfs.New(n.disk), ended: make(chan struct{})}
 	w.note("%s starts", n.address)
 	skew := n.skew // one life measures time as it passes: jumps do not touch the monotonic clock
