@@ -24,7 +24,8 @@ func (c *TakeCensus) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // SizeBytes implements Command.
 func (c *TakeCensus) SizeBytes() int { return 0 }
 
-// RemoveMissing deletes the counters that another replica has deleted while this one was away.
+// RemoveMissing deletes the counters and time series entries that another replica has deleted while
+// this one was away.
 type RemoveMissing struct{ Missing bundle.Probe }
 
 // Run implements Command.

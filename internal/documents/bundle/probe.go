@@ -2,29 +2,44 @@ package bundle
 
 import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/documents/seriesstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Probe asks another replica whether it still has some counters.
+// Probe asks another replica whether it still has some counters or time series entries.
 //
 // The deletion of a document's counters is forgotten with its tombstone, and a list of IDs does not
 // show a returning replica that the document was deleted and created again. A probe has only parts
 // that are settled, so the other replica has had them. A part that it lacks now was therefore deleted.
 //
-// Time series need no probe, because deleted ranges are kept for a replica however long it is away.
+// Deleted ranges of time series are kept for a replica however long it is away, but a replica that
+// returns with older files has lost ranges that it had already confirmed.
 type Probe struct {
-	Counters []counter.PartRef `json:",omitempty"`
+	Counters []counter.PartRef          `json:",omitempty"`
+	Segments []seriesstore.SegmentProbe `json:",omitempty"`
 }
 
-// NextProbe returns the settled parts, which may be none, in up to groupsMax counter groups from the
-// key from on. It also returns the key to continue at, or nil at the end.
-func (s *Store) NextProbe(tx storage.Tx, from []byte, groupsMax int, settled changevector.Vector) (Probe, []byte, error) {
+// NextCounterProbe returns the settled parts, which may be none, in up to groupsMax counter groups
+// from the key from on. It also returns the key to continue at, or nil at the end.
+func (s *Store) NextCounterProbe(
+	tx storage.Tx, from []byte, groupsMax int, settled changevector.Vector,
+) (Probe, []byte, error) {
 	parts, next, err := s.counters.SettledParts(tx, from, groupsMax, settled)
 	return Probe{Counters: parts}, next, err
 }
 
-// AnswerProbe returns the parts in another replica's probe that this replica lacks.
+// NextSeriesProbe is like NextCounterProbe for up to segmentsMax segments of time series.
+func (s *Store) NextSeriesProbe(
+	tx storage.Tx, from []byte, segmentsMax int, settled changevector.Vector,
+) (Probe, []byte, error) {
+	segments, next, err := s.series.SettledSegments(tx, from, segmentsMax, settled)
+	return Probe{Segments: segments}, next, err
+}
+
+// AnswerProbe returns the parts and entries in another replica's probe that this replica lacks.
 func (s *Store) AnswerProbe(tx storage.Tx, p Probe) (missing Probe, err error) {
 	for _, ref := range p.Counters {
 		has, err := s.counters.HasPart(tx, ref)
@@ -35,11 +50,23 @@ func (s *Store) AnswerProbe(tx storage.Tx, p Probe) (missing Probe, err error) {
 			missing.Counters = append(missing.Counters, ref)
 		}
 	}
+	for _, probe := range p.Segments {
+		segment, err := openProbed(probe)
+		if err != nil {
+			return Probe{}, err
+		}
+		if probe.Missing, err = s.series.View(tx, probe.Document, probe.Name).Missing(segment); err != nil {
+			return Probe{}, err
+		}
+		if probe.Missing != nil {
+			missing.Segments = append(missing.Segments, probe)
+		}
+	}
 	return missing, nil
 }
 
-// RemoveMissing deletes the parts that another replica's AnswerProbe has returned. Increments that
-// were made here since NextProbe stay. After an error, the caller must drop tx.
+// RemoveMissing deletes the parts and entries that another replica's AnswerProbe has returned. Writes
+// that were made here since the probe was read stay. After an error, the caller must drop tx.
 func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 	stamp := func() (int64, []byte, error) { return s.TakeEtag(tx) }
 	for _, ref := range missing.Counters {
@@ -61,5 +88,47 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 			s.NoteTouched(doc.Collection)
 		}
 	}
+	for _, probe := range missing.Segments {
+		if err := s.removeMissingEntries(tx, probe); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+func (s *Store) removeMissingEntries(tx *storage.WriteTx, probe seriesstore.SegmentProbe) error {
+	segment, err := openProbed(probe)
+	if err != nil {
+		return err
+	}
+	at := seriesstore.Place{Document: probe.Document, Name: probe.Name}
+	out, err := s.series.RemoveMissing(tx, at, segment, probe.Missing)
+	if err != nil || !out.Changed {
+		return err
+	}
+	id := string(probe.Document)
+	if out.Went {
+		if err := s.Relist(tx, id); err != nil {
+			return err
+		}
+	}
+	doc, exists, err := s.documentThere(tx, id)
+	if err != nil || !exists {
+		return err
+	}
+	s.NoteTouched(doc.Collection)
+	s.Note(noteOfSeries(&doc, out, changes.Delete, SeriesRange{From: segment.Start(), To: segment.End()}))
+	return nil
+}
+
+// openProbed validates a segment that another replica has sent in a probe or in its answer.
+func openProbed(probe seriesstore.SegmentProbe) (timeseries.Segment, error) {
+	segment, err := timeseries.Open(probe.Segment)
+	if err == nil {
+		err = segment.Check()
+	}
+	if err != nil {
+		return timeseries.Segment{}, &ItemError{Why: "a probe has an invalid segment: " + err.Error()}
+	}
+	return segment, nil
 }

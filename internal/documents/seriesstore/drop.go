@@ -61,7 +61,7 @@ func (s *Store) remove(tx *storage.WriteTx, w *writer, r *Record, how manner) (O
 		return Outcome{}, err
 	}
 	out := Outcome{Changed: true, Went: true, Name: r.Name, Vector: string(vector)}
-	if how != ages {
+	if !how.keepsRollups() {
 		r.touched = r.touched.and(span{from: r.Start, to: r.End})
 	}
 	return out, s.leave(tx, w.place, r, how)
@@ -73,7 +73,7 @@ func (s *Store) leave(tx *storage.WriteTx, place []byte, r *Record, how manner) 
 	if err := s.dropSegments(tx, place); err != nil {
 		return err
 	}
-	stays := how != ages
+	stays := !how.keepsRollups()
 	if stays && r.mark == 0 {
 		var err error
 		if stays, err = hasRollups(tx, place); err != nil {

@@ -103,7 +103,11 @@ const (
 	ages                  // entries go, because they are old: what was made of them stays
 	rolls                 // entries come and go
 	takes                 // likewise, as another replica has written and deleted them
+	repairs               // entries go, because another replica no longer has them
 )
+
+// keepsRollups reports whether the change leaves the rollups of the series as they are.
+func (m manner) keepsRollups() bool { return m == ages || m == repairs }
 
 func (m manner) onlyRemoves() bool { return m == deletes || m == ages }
 
@@ -153,7 +157,7 @@ func (s *Store) change(tx *storage.WriteTx, at Place, touched span, how manner, 
 		after = change.Live
 	}
 	r.Entries += after - before
-	if how != ages {
+	if !how.keepsRollups() {
 		r.touched = r.touched.and(touched)
 	}
 	out := Outcome{Changed: true, Came: !there && r.Entries > 0, Went: there && r.Entries == 0, Name: r.Name, Vector: string(w.vector)}

@@ -145,7 +145,7 @@ func (r *receiver) takeCensus(ctx context.Context, conn *wire, settled changevec
 		}
 		// The last part completes the census, so an interrupted probe is repeated in the next session.
 		if part.Upto == "" && part.AnswersProbes {
-			if err := r.probeCounters(ctx, conn, settled); err != nil {
+			if err := r.probeExtensions(ctx, conn, settled); err != nil {
 				return err
 			}
 		}

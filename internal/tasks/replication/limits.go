@@ -15,6 +15,8 @@ const (
 	censusMax = 4096
 	// probeGroupsMax is how many counter groups, of up to about 2 KiB each, one probe covers.
 	probeGroupsMax = 256
+	// probeSegmentsMax is how many time series segments, of thousands of entries each, one probe covers.
+	probeSegmentsMax = 64
 	// relayDelay is how long a change of another copy is held back: mostly that copy has sent it itself by then.
 	relayDelay = time.Second
 	// relayLagMax is the lag up to which a link counts as passing such changes on. They wait up to

@@ -10,8 +10,9 @@ import (
 )
 
 // Before a returning replica confirms the last part of a census, it asks the source whether that
-// still has its counters; see bundle.Probe. Probes and their answers use the message kinds of the
-// census. The source announces that it answers probes, so they need no cluster version.
+// still has its counters and time series entries; see bundle.Probe. Probes and their answers use the
+// message kinds of the census. The source announces that it answers probes, so they need no cluster
+// version.
 
 // censusPart is the message with a part of a census.
 type censusPart struct {
@@ -44,15 +45,33 @@ func (l *link) sendCensusPart(conn *wire, part bundle.Census) error {
 	}
 }
 
-// probeCounters removes the settled counter parts that the source has deleted. It sends empty probes
-// too, which show the source that the receiver is making progress.
-func (r *receiver) probeCounters(ctx context.Context, conn *wire, settled changevector.Vector) error {
+// probeExtensions removes the settled counter parts and time series entries that the source has
+// deleted.
+func (r *receiver) probeExtensions(ctx context.Context, conn *wire, settled changevector.Vector) error {
+	store := r.set.o.DB.Store()
+	err := r.sendProbes(ctx, conn, func(tx storage.Tx, from []byte) (bundle.Probe, []byte, error) {
+		return store.NextCounterProbe(tx, from, probeGroupsMax, settled)
+	})
+	if err != nil {
+		return err
+	}
+	return r.sendProbes(ctx, conn, func(tx storage.Tx, from []byte) (bundle.Probe, []byte, error) {
+		return store.NextSeriesProbe(tx, from, probeSegmentsMax, settled)
+	})
+}
+
+// probeReader returns the probe that starts at a key, and the key of the next one, or nil at the end.
+type probeReader func(tx storage.Tx, from []byte) (probe bundle.Probe, next []byte, err error)
+
+// sendProbes sends all probes of a reader, and removes the data that the source lacks. It sends empty
+// probes too, which show the source that the receiver is making progress.
+func (r *receiver) sendProbes(ctx context.Context, conn *wire, read probeReader) error {
 	db := r.set.o.DB
 	var next []byte
 	for {
 		var probe bundle.Probe
 		err := db.View(func(tx *storage.ReadTx) (err error) {
-			probe, next, err = db.Store().NextProbe(tx, next, probeGroupsMax, settled)
+			probe, next, err = read(tx, next)
 			return err
 		})
 		if err != nil {
@@ -62,7 +81,7 @@ func (r *receiver) probeCounters(ctx context.Context, conn *wire, settled change
 		if err := ask(conn, countedKind, censusReply{Probe: &probe}, censusKind, &cmd.Missing); err != nil {
 			return err
 		}
-		if len(cmd.Missing.Counters) > 0 {
+		if len(cmd.Missing.Counters) > 0 || len(cmd.Missing.Segments) > 0 {
 			if err := db.Do(ctx, cmd); err != nil {
 				return err
 			}

@@ -1,0 +1,93 @@
+package seriesstore
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// SegmentProbe is a segment that one replica compares with the series of another.
+type SegmentProbe struct {
+	Document []byte // lower-case ID
+	Name     string // in lower case
+	Segment  []byte
+	Missing  []byte `json:",omitempty"` // set in the answer; see timeseries.View.Missing
+}
+
+// SettledSegments reads up to segmentsMax segments from the key from on, and returns those that have
+// live entries and are settled. It also returns the key to continue at, or nil at the end.
+//
+// Entries have no change vectors of their own. One write that is not settled therefore excludes its
+// whole segment.
+func (s *Store) SettledSegments(
+	tx storage.Tx, from []byte, segmentsMax int, settled changevector.Vector,
+) (probes []SegmentProbe, next []byte, err error) {
+	for row, err := range s.segments.Ascend(tx, "", from) {
+		if err != nil {
+			return nil, nil, err
+		}
+		place, data := row.Field(seriesrow.FieldPlace), row.Field(seriesrow.FieldData)
+		if segmentsMax--; segmentsMax < 0 {
+			return probes, slices.Concat(place, row.Field(seriesrow.FieldKey)), nil
+		}
+		vector, err := changevector.Parse(string(row.Field(seriesrow.FieldVector)))
+		if err != nil {
+			return nil, nil, err
+		}
+		segment, err := timeseries.Open(data)
+		if err != nil {
+			return nil, nil, err
+		}
+		local := vector.Local()
+		order := changevector.Compare(local, settled)
+		isSettled := len(local) > 0 && (order == changevector.Before || order == changevector.Equal)
+		if isSettled && segment.Live() > 0 {
+			document, name, _ := seriesrow.SplitPlace(place)
+			probes = append(probes, SegmentProbe{Document: []byte(document), Name: name, Segment: bytes.Clone(data)})
+		}
+	}
+	return probes, nil, nil
+}
+
+// RemoveMissing removes the entries of a settled segment that another replica lacks; see
+// timeseries.Series.RemoveMissing.
+//
+// It adds no write to change vectors and stores no deleted range, which would also delete concurrent
+// entries. Rollups are not computed again: the other replica may have removed the entries for their
+// age, and the segments of rollups are probed like any others.
+func (s *Store) RemoveMissing(tx *storage.WriteTx, at Place, probed timeseries.Segment, bitmap []byte) (Outcome, error) {
+	if _, exists, err := s.Record(tx, at.Document, at.Name); err != nil || !exists {
+		return Outcome{Name: at.Name}, err
+	}
+	touched := span{from: probed.Start(), to: probed.End()}
+	return s.change(tx, at, touched, repairs, func(series *timeseries.Series) (timeseries.Change, error) {
+		s.writing.taken = []byte{} // Segments keep their change vectors.
+		change, err := series.RemoveMissing(probed, bitmap)
+		if err == nil && change.Segments > 0 {
+			err = s.writing.putAround(touched)
+		}
+		return change, err
+	})
+}
+
+// putAround writes the segments in a span again, and the one before it, or else the first one of the
+// series. Indexes notice a removed segment only when its neighbor gets a new etag.
+func (w *writer) putAround(within span) error {
+	key, segment, err := w.Before(timeseries.Key{At: within.from})
+	if err == nil && segment == nil {
+		key, segment, err = w.After(timeseries.Key{At: timeseries.InstantMin - 1})
+	}
+	for err == nil && segment != nil {
+		if err := w.Put(key, bytes.Clone(segment)); err != nil {
+			return err
+		}
+		if key, segment, err = w.After(key); key.At > within.to {
+			break
+		}
+	}
+	return err
+}

@@ -1,0 +1,72 @@
+package timeseries
+
+import "slices"
+
+// Missing returns a bitmap of the live entries in another replica's segment that this series lacks,
+// or nil if it lacks none. Entry i of the segment is bit i%8 of byte i/8.
+//
+// The series has an entry if it has a live one with the same key that a merge would not change.
+func (v View) Missing(other Segment) ([]byte, error) {
+	entries, err := other.decode()
+	if err != nil {
+		return nil, err
+	}
+	var bitmap []byte
+	var current found
+	var own []Entry // the entries of current
+	for i, e := range entries {
+		if e.Dead {
+			continue
+		}
+		key := v.kind.key(e)
+		if !current.ok || current.lastKey(v.kind).Compare(key) < 0 {
+			next, err := covering(v.source, key)
+			if err != nil {
+				return nil, err
+			}
+			if next.ok && (!current.ok || next.key != current.key) {
+				if own, err = next.segment.decode(); err != nil {
+					return nil, err
+				}
+				current = next
+			}
+		}
+		if at, ok := v.kind.search(own, key); ok && v.kind.supersedes(own[at], e) {
+			continue
+		}
+		if bitmap == nil {
+			bitmap = make([]byte, (len(entries)+7)/8)
+		}
+		bitmap[i/8] |= 1 << (i % 8)
+	}
+	return bitmap, nil
+}
+
+// search finds a key in sorted entries.
+func (k Kind) search(entries []Entry, key Key) (int, bool) {
+	return slices.BinarySearchFunc(entries, key, func(e Entry, key Key) int { return k.key(e).Compare(key) })
+}
+
+// supersedes reports whether a is live, and is the result of merging it with b.
+func (k Kind) supersedes(a, b Entry) bool {
+	merge := newer
+	if k == Incremental {
+		merge = further
+	}
+	return !a.Dead && merge(a, b).Equal(a)
+}
+
+// RemoveMissing removes the entries of probed that are set in a bitmap from Missing, and leaves no
+// dead entries in their place. An entry that has changed since probed was read stays.
+func (s *Series) RemoveMissing(probed Segment, bitmap []byte) (Change, error) {
+	entries, err := probed.decode()
+	if err != nil {
+		return Change{}, err
+	}
+	return s.edit(probed.Start(), probed.End(), func(stored []Entry) []Entry {
+		return slices.DeleteFunc(stored, func(e Entry) bool {
+			i, ok := s.kind.search(entries, s.kind.key(e))
+			return ok && i/8 < len(bitmap) && bitmap[i/8]&(1<<(i%8)) != 0 && entries[i].Equal(e)
+		})
+	})
+}

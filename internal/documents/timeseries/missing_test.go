@@ -1,0 +1,56 @@
+package timeseries_test
+
+import (
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+)
+
+// An entry is removed if the source lacks it and it was not changed after the probe. Times are so
+// far apart that the two replicas have different segment bounds.
+func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
+	const days = 24 * 3600 * second
+	slots := rapid.SliceOfN(rapid.IntRange(0, 12), 0, 10)
+	for _, kind := range []timeseries.Kind{timeseries.Plain, timeseries.Incremental} {
+		rapid.Check(t, func(t *rapid.T) {
+			write := func(store *memory, slots []int, value float64) {
+				for _, slot := range slices.Compact(slices.Sorted(slices.Values(slots))) {
+					entries := []timeseries.Entry{{At: start + timeseries.Instant(slot)*6*days, Values: []float64{value}}}
+					var err error
+					if series := timeseries.NewSeries(store, kind); kind == timeseries.Plain {
+						_, err = series.Append(entries)
+					} else {
+						_, err = series.Increment("A", entries)
+					}
+					mustDraw(t, err)
+				}
+			}
+			source, replica := &memory{}, &memory{}
+			inSource, inReplica, later := slots.Draw(t, "source"), slots.Draw(t, "replica"), slots.Draw(t, "later")
+			write(source, inSource, 1)
+			write(replica, inReplica, 1)
+			var probes []timeseries.Segment
+			for _, r := range replica.rows {
+				segment, err := timeseries.Open(slices.Clone(r.data))
+				mustDraw(t, err)
+				probes = append(probes, segment)
+			}
+			write(replica, later, 2)
+			want := slices.DeleteFunc(replica.all(t), func(e timeseries.Entry) bool {
+				slot := int((e.At - start) / (6 * days))
+				return !slices.Contains(inSource, slot) && !slices.Contains(later, slot)
+			})
+			for _, probe := range probes {
+				missing, err := timeseries.NewView(source, kind).Missing(probe)
+				mustDraw(t, err)
+				_, err = timeseries.NewSeries(replica, kind).RemoveMissing(probe, missing)
+				mustDraw(t, err)
+			}
+			wantSound(t, replica)
+			wantEntries(t, replica.all(t), want)
+		})
+	}
+}

@@ -1,0 +1,188 @@
+package replication_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+const sensor = "sensors/1"
+
+// deleteEntries deletes the entries from the second first up to but excluding end.
+func (c *copyOf) deleteEntries(t *testing.T, name string, first, end int) {
+	t.Helper()
+	within := bundle.SeriesRange{From: timeseries.Instant(first * 1000), To: timeseries.Instant(end*1000 - 1)}
+	c.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensor, Name: name, Deletes: []bundle.SeriesRange{within}}})
+}
+
+func (c *copyOf) wantEntries(t *testing.T, name string, want int) {
+	t.Helper()
+	must(t, c.db.View(func(tx *storage.ReadTx) error {
+		_, record, _, err := c.db.Store().Series(tx, sensor, name)
+		if record.Entries != want {
+			t.Errorf("node %s has %d entries in %s, want %d", c.tag, record.Entries, name, want)
+		}
+		return err
+	}))
+}
+
+// rollBackPast runs lost, has all replicas forget their tombstones and deleted ranges, and restores
+// the files that node C had before. It runs alone while node C is still cut off, and returns the
+// content on which all replicas agree afterwards.
+func (g *group) rollBackPast(lost, alone func()) string {
+	g.t.Helper()
+	c := g.copies[2]
+	g.wantSame()
+	snapshot := c.snapshot()
+	lost()
+	pass(time.Minute)
+	g.forget()
+	must(g.t, g.copies[0].db.View(func(tx *storage.ReadTx) error {
+		if n := g.copies[0].db.Store().SeriesStats(tx).DeletedRanges; n != 0 {
+			g.t.Errorf("%d deleted ranges were not removed", n)
+		}
+		return nil
+	}))
+	g.network.Cut("C")
+	g.rollBack(c, snapshot)
+	alone()
+	g.network.Heal("C")
+	return g.wantSame()
+}
+
+func TestCensus_DeletesTimeSeriesAgainAfterRollback(t *testing.T) {
+	names := []string{"Heat", "INC:Heat"}
+	tests := []struct {
+		name string
+		lost func(t *testing.T, a *copyOf)
+		want int
+	}{
+		{"range", func(t *testing.T, a *copyOf) {
+			for _, name := range names {
+				a.deleteEntries(t, name, 2, 5)
+			}
+		}, 7},
+		{"whole series", func(t *testing.T, a *copyOf) {
+			for _, name := range names {
+				a.deleteEntries(t, name, 0, 10)
+			}
+		}, 0},
+		{"recreated series", func(t *testing.T, a *copyOf) {
+			for _, name := range names {
+				a.deleteEntries(t, name, 0, 10)
+				a.appendEntries(t, sensor, name, 4, 6)
+			}
+		}, 2},
+		{"recreated document", func(t *testing.T, a *copyOf) {
+			a.do(t, &database.Delete{ID: sensor})
+			a.put(t, sensor, `{}`)
+		}, 0},
+		{"deleted document", func(t *testing.T, a *copyOf) { a.do(t, &database.Delete{ID: sensor}) }, 0},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			inBubble(t, 3, func(g *group) {
+				t, a, c := g.t, g.copies[0], g.copies[2]
+				a.put(t, sensor, `{}`)
+				for _, name := range names {
+					a.appendEntries(t, sensor, name, 0, 10)
+				}
+				g.rollBackPast(func() { tt.lost(t, a) }, func() {})
+
+				// An append sends the whole segment to the others.
+				c.put(t, sensor, `{}`)
+				for _, name := range names {
+					c.appendEntries(t, sensor, name, 20, 21)
+				}
+				g.wantSame()
+				for _, name := range names {
+					a.wantEntries(t, name, tt.want+1)
+				}
+			})
+		})
+	}
+}
+
+func TestCensus_KeepsEntriesWrittenAfterRollback(t *testing.T) {
+	const nextYear = 365 * 24 * 3600 // too far away to share a segment with the first entries
+	inBubble(t, 3, func(g *group) {
+		t, a, c := g.t, g.copies[0], g.copies[2]
+		a.put(t, sensor, `{}`)
+		names := []string{"Shared", "INC:Shared", "Apart", "INC:Apart"}
+		for _, name := range names {
+			a.appendEntries(t, sensor, name, 0, 10)
+		}
+		g.rollBackPast(func() {
+			for _, name := range names {
+				a.deleteEntries(t, name, 0, 10)
+			}
+		}, func() {
+			c.appendEntries(t, sensor, "Shared", 20, 21)
+			c.appendEntries(t, sensor, "INC:Shared", 9, 11)
+			c.appendEntries(t, sensor, "Apart", nextYear, nextYear+1)
+			c.appendEntries(t, sensor, "INC:Apart", nextYear, nextYear+1)
+			c.appendEntries(t, sensor, "New", 0, 3)
+		})
+		for name, want := range map[string]int{"Shared": 11, "INC:Shared": 11, "Apart": 1, "INC:Apart": 1, "New": 3} {
+			a.wantEntries(t, name, want)
+		}
+	})
+}
+
+func TestCensus_ProbesAllSegments(t *testing.T) {
+	const month, months = 30 * 24 * 3600, 150 // Each entry has its own segment, so there are several probes.
+	inBubble(t, 3, func(g *group) {
+		t, a := g.t, g.copies[0]
+		a.put(t, sensor, `{}`)
+		var entries []timeseries.Entry
+		for i := range months {
+			entries = append(entries, timeseries.Entry{At: timeseries.Instant(i * month * 1000), Values: []float64{1}})
+		}
+		for _, name := range []string{"Deleted", "Kept"} {
+			a.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensor, Name: name, Appends: entries}})
+		}
+		g.rollBackPast(func() {
+			a.deleteEntries(t, "Deleted", 0, months*month)
+			a.appendEntries(t, sensor, "Deleted", 70*month, 70*month+1)
+		}, func() {})
+		a.wantEntries(t, "Deleted", 1)
+		a.wantEntries(t, "Kept", months)
+	})
+}
+
+func TestCensus_RepairsRollupsAfterRollback(t *testing.T) {
+	policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Sensors":{
+		"RawPolicy":{"RetentionTime":{"Value":3600,"Unit":"Second"}},
+		"Policies":[{"Name":"Minute","AggregationTime":{"Value":60,"Unit":"Second"},
+			"RetentionTime":{"Value":2147483647,"Unit":"None"}}]}}}`))
+	must(t, err)
+	inBubble(t, 3, func(g *group) {
+		t, a, c := g.t, g.copies[0], g.copies[2]
+		apply := func(replica *copyOf, second timeseries.Instant) {
+			for _, name := range []string{"Deleted", "Expired"} {
+				replica.do(t, &database.ApplySeriesPolicies{ID: sensor, Name: name, Policies: policies, Now: second * 1000})
+			}
+		}
+		a.put(t, sensor, `{"@metadata":{"@collection":"Sensors"}}`)
+		a.appendEntries(t, sensor, "Deleted", 0, 120)
+		a.appendEntries(t, sensor, "Expired", 0, 120)
+		apply(a, 600)
+		a.wantEntries(t, "Deleted@Minute", 2)
+		got := g.rollBackPast(func() {
+			a.deleteEntries(t, "Deleted", 0, 120)
+			apply(a, 600)
+			apply(a, 7200)
+			pass(time.Minute)
+			apply(g.copies[1], 7200)
+		}, func() {})
+		wantContent(t, got, nil, []string{"Deleted"})
+		apply(c, 7200)
+		g.wantSame()
+		c.wantEntries(t, "Expired", 0)
+		c.wantEntries(t, "Expired@Minute", 2)
+	})
+}
