@@ -144,7 +144,7 @@ forEachClient((client) => {
       await session.store(fay);
       session.advanced.patch("users/1", "age", 36);
       await session.saveChanges();
-      assert.match(fay.id, /-C$/);
+      assert.match(fay.id, /-C[A-Z]{8}$/); // without a majority, the range has a tag of its own
       assert.equal(await users().whereGreaterThan("age", 0).count(), 3);
 
       const streaming = store.openSession();

@@ -93,7 +93,7 @@ func TestPutDatabase_WarnsAboutPartsWithoutEffect(t *testing.T) {
 	}
 	f(`"Revisons":{"Default":{}}`, "did you mean Revisions?")
 	f(`"Revisions":{"DefaultConfig":{"Disabled":false}}`, "name it Default")
-	f(`"Revisions":{"Defualt":{}}`, "did you mean Default?")
+	f(`"Revisions":{"Defaulz":{}}`, "did you mean Default?")
 	f(`"Revisions":{"Default":{"MinimumRevisionToKeep":2}}`, "property Revisions.Default.MinimumRevisionToKeep")
 	f(`"Revisions":{"Collections":{"Users":{"Keep":2}}}`, "property Revisions.Collections.Users.Keep")
 	f(`"Expiration":{"RefreshFrequencyInSec":5}`, "property Expiration.RefreshFrequencyInSec")

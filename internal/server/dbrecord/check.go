@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -149,7 +148,7 @@ func (c *checker) definitions(property string, text json.RawMessage, stored any)
 	storedEntries, _ := stored.(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
 		value, old := decode(entries[name]), lookup(storedEntries, name)
-		if reflect.DeepEqual(value, old) {
+		if isEqual(value, old) {
 			continue
 		}
 		err := c.CheckDefinition(property, name, entries[name])

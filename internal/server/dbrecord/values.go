@@ -88,3 +88,10 @@ func isSameTask(a, b any) bool {
 	}
 	return addsNothing(a, b)
 }
+
+// isEqual reports whether two decoded values are the same JSON.
+func isEqual(a, b any) bool {
+	x, errA := json.Marshal(a) // Marshal sorts the properties.
+	y, errB := json.Marshal(b)
+	return errA == nil && errB == nil && string(x) == string(y)
+}
