@@ -62,26 +62,33 @@ func TestCensus_DeletesTimeSeriesAgainAfterRollback(t *testing.T) {
 		want int
 	}{
 		{"range", func(t *testing.T, a *copyOf) {
+			t.Helper()
 			for _, name := range names {
 				a.deleteEntries(t, name, 2, 5)
 			}
 		}, 7},
 		{"whole series", func(t *testing.T, a *copyOf) {
+			t.Helper()
 			for _, name := range names {
 				a.deleteEntries(t, name, 0, 10)
 			}
 		}, 0},
 		{"recreated series", func(t *testing.T, a *copyOf) {
+			t.Helper()
 			for _, name := range names {
 				a.deleteEntries(t, name, 0, 10)
 				a.appendEntries(t, sensor, name, 4, 6)
 			}
 		}, 2},
 		{"recreated document", func(t *testing.T, a *copyOf) {
+			t.Helper()
 			a.do(t, &database.Delete{ID: sensor})
 			a.put(t, sensor, `{}`)
 		}, 0},
-		{"deleted document", func(t *testing.T, a *copyOf) { a.do(t, &database.Delete{ID: sensor}) }, 0},
+		{"deleted document", func(t *testing.T, a *copyOf) {
+			t.Helper()
+			a.do(t, &database.Delete{ID: sensor})
+		}, 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
