@@ -115,7 +115,10 @@ func TestTransactionInfo_ListsWhatIsOpen(t *testing.T) {
 		a := n.want(http.StatusOK, "GET", "/databases/db1/debug/txinfo", "")
 		a.wantMember(t, "Read", "Environments", 0, "Transactions", 0, "Kind")
 		a.wantMember(t, float64(tx.ID()), "Environments", 0, "Transactions", 0, "Id")
-		a.wantMember(t, 1.0, "Environments", 0, "Transactions", 0, "Count")
+		// Background work of the new database may read the same snapshot.
+		if count, _ := a.get(t, "Environments", 0, "Transactions", 0, "Count").(float64); count < 1 {
+			t.Errorf("count %v", count)
+		}
 		if age, _ := a.get(t, "Environments", 0, "Transactions", 0, "Age").(float64); age <= 0 {
 			t.Errorf("age %v", age)
 		}
