@@ -99,3 +99,21 @@ func TestRemoval_ReadsNothingOld(t *testing.T) {
 		}
 	})
 }
+
+// A sole voter does not store its commit index, so it must commit its log again before Open
+// returns. That includes a node whose snapshot still lists the voters that it has removed since.
+func TestRemoval_LastNodeRestartsWithAllItsCommits(t *testing.T) {
+	inBubble(t, func(s *several) {
+		t := s.t
+		last := s.leader(s.nodes...)
+		for _, n := range s.without(last) {
+			if err := s.change(last, cluster.MemberChange{Remove: n.Tag()}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.decide(last, state.CreateDatabase{Name: "db"})
+		s.stop(last)
+		s.start(last)
+		mustDatabase(t, last.Cluster, "db")
+	})
+}

@@ -117,12 +117,7 @@ func Open(o Options) (l *Log, err error) {
 	if err := l.start(max(index, o.Decided)); err != nil {
 		return nil, err
 	}
-	if l.isAlone() {
-		if err := l.node.Campaign(); err != nil {
-			return nil, fmt.Errorf("campaign: %w", err)
-		}
-	}
-	if err := l.Settle(); err != nil {
+	if err := l.replay(); err != nil {
 		return nil, err
 	}
 	if l.room.pause > 0 { // there is no room to apply all that was decided
@@ -131,6 +126,19 @@ func Open(o Options) (l *Log, err error) {
 		}
 	}
 	return l, nil
+}
+
+// replay applies the entries that are known to be committed. A sole voter does not store its commit
+// index, so it then elects itself, which commits the rest of its log. Whether this node is the sole
+// voter is known only after the first step: the log may change the snapshot's configuration.
+func (l *Log) replay() error {
+	if err := l.Settle(); err != nil || !l.isAlone() {
+		return err
+	}
+	if err := l.node.Campaign(); err != nil {
+		return fmt.Errorf("campaign: %w", err)
+	}
+	return l.Settle()
 }
 
 // start gives the library the log as it is in the store, of which all up to committed is known to be decided.
