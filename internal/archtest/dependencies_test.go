@@ -11,7 +11,10 @@ import (
 // direct finds the modules that go.mod requires for our own imports.
 var direct = regexp.MustCompile(`(?m)^(?:require )?\s*([\w./-]+\.[\w./-]+) v\S+$`)
 
-// Every module that we import has a line that says why.
+// documented finds the Go modules that have a row in docs/dependencies.md.
+var documented = regexp.MustCompile("(?m)^\\| `([\\w.-]+\\.[a-z]+/[\\w./-]+)`")
+
+// The dependencies page lists exactly the modules that the code imports.
 func TestDependencies_AreExplained(t *testing.T) {
 	read := func(name string) string {
 		t.Helper()
@@ -22,9 +25,16 @@ func TestDependencies_AreExplained(t *testing.T) {
 		return string(text)
 	}
 	explained := read("docs/dependencies.md")
+	required := map[string]bool{}
 	for _, found := range direct.FindAllStringSubmatch(read("go.mod"), -1) {
+		required[found[1]] = true
 		if !strings.Contains(explained, "| `"+found[1]+"`") {
-			t.Errorf("go.mod requires %s, of which docs/dependencies.md says nothing: add a line that says why, and who else could do it", found[1])
+			t.Errorf("go.mod requires %s, but docs/dependencies.md does not list it: add a row with its purpose and alternatives", found[1])
+		}
+	}
+	for _, found := range documented.FindAllStringSubmatch(explained, -1) {
+		if !required[found[1]] {
+			t.Errorf("docs/dependencies.md lists %s, but go.mod does not require it directly: remove the row", found[1])
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -63,6 +64,7 @@ func stateText(s *state.State) string {
 }
 
 func TestOpen_NewNodeLeadsAClusterOfOne(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	defer goleak.VerifyNone(t)
 	c, err := cluster.Open(options(memfs.New()))
 	if err != nil {
@@ -81,6 +83,7 @@ func TestOpen_NewNodeLeadsAClusterOfOne(t *testing.T) {
 }
 
 func TestOpen_RefusesABadTag(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	o := options(memfs.New())
 	o.NodeTag = "node1"
 	_, err := cluster.Open(o)
@@ -161,6 +164,7 @@ func mustDatabase(t testing.TB, c *cluster.Cluster, name string) *state.Database
 }
 
 func TestOpen_RestoresTheState(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
 	var want string
 	var index uint64
@@ -188,6 +192,7 @@ func TestOpen_RestoresTheState(t *testing.T) {
 
 // With snapshots at every few entries the log stays short.
 func TestCluster_CompactsItsLog(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	fs := memfs.New()
 	o := options(fs)
 	o.SnapshotEvery = 10
@@ -290,6 +295,7 @@ func isClosed(err error) bool {
 
 // A log entry of a newer server stops the node with a clear error instead of a guess.
 func TestOpen_RefusesNewerSnapshots(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
 	c := open(t, options(fs))
 	if err := c.Close(); err != nil {
@@ -318,6 +324,7 @@ func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 // After a power cut at any operation, every acknowledged decision is there, the State is one that was published or the
 // one after it, and the node leads again.
 func TestCluster_SurvivesPowerCuts(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	const decisions = 8
 	command := func(i int) state.Command {
 		if i == 5 {

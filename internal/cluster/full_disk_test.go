@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -33,6 +34,7 @@ func exists(c *cluster.Cluster, name string) bool {
 // What a full disk has refused does not come back when there is room: neither in the running node, nor after a restart. Nobody waits for the clock,
 // which stands still here.
 func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	disk, random := memfs.New(memfs.WithoutCrashes()), rand.New(rand.NewPCG(3, 4))
 	c := open(t, options(disk))
 	propose(t, c, state.CreateDatabase{Name: "kept"})
@@ -88,6 +90,7 @@ func TestPropose_RefusedByAFullDiskStaysRefused(t *testing.T) {
 
 // A node that starts on a full disk knows all that was decided, and takes commands when there is room.
 func TestOpen_KnowsAllOnAFullDisk(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	c := open(t, options(disk))
 	for i := range 5 {
@@ -116,6 +119,7 @@ func TestOpen_KnowsAllOnAFullDisk(t *testing.T) {
 
 // Among several nodes, others may have what a leader could not save. Its proposer is told so at once; the others go on, and the node follows them.
 func TestPropose_SaysThatOthersMayHaveIt(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
@@ -136,6 +140,7 @@ func TestPropose_SaysThatOthersMayHaveIt(t *testing.T) {
 
 // Who waits no longer hears whether the command may still take effect.
 func TestPropose_SaysWhetherItsOutcomeIsOpen(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
@@ -166,6 +171,7 @@ func TestPropose_SaysWhetherItsOutcomeIsOpen(t *testing.T) {
 
 // When a first try may have reached the others, a second one that finds no leader must not say that nothing was changed.
 func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
 		leader := s.leader(s.nodes...)

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
@@ -48,6 +49,7 @@ func forgetIdentity(t *testing.T, disk *memfs.FS) (before string) {
 
 // Data of a cluster of one that was written before there was an identity opens with the one it always had.
 func TestOpen_GivesOldDataItsIdentity(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	o := options(disk)
 	o.NodeTag = "BC"
@@ -72,6 +74,7 @@ func TestOpen_GivesOldDataItsIdentity(t *testing.T) {
 
 // A node that has joined a cluster may hear of an election, and restart, before the log reaches it.
 func TestOpen_KnowsItsClusterBeforeItsLog(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	env, err := storage.Open(storage.Options{FS: disk, Dir: "System", Logger: slog.New(slog.DiscardHandler), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 1))})
 	if err != nil {
@@ -95,6 +98,7 @@ func TestOpen_KnowsItsClusterBeforeItsLog(t *testing.T) {
 
 // Among several nodes nobody can guess who this one is.
 func TestOpen_RefusesSeveralNodesWithoutIdentity(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	clustertest.Found(t, disk, "System", "B", state.Node{Tag: "A"}, state.Node{Tag: "B"})
 	forgetIdentity(t, disk)

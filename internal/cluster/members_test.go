@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -26,6 +27,7 @@ func (s *several) change(n *node, c cluster.MemberChange) error {
 
 // Six nodes that join at the same moment, by way of different members, all get in. Seven vote then.
 func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
@@ -123,6 +125,7 @@ func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
 
 // A leader that stops as planned has another one lead first: nobody waits for an election.
 func TestHandOver_LeavesALeader(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	for phase := range time.Duration(20) { // some fall right after a quorum check, when no follower counts as active
 		inBubble(t, func(s *several) {
 			t := s.t

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/values"
@@ -189,6 +190,7 @@ func drawCommand(t *rapid.T) state.Command {
 // The same commands give the same State and results, whether the State was kept, or written and read in between, and
 // whether the commands were handed over or went through the log's bytes.
 func TestApply_IsDeterministic(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		start, err := state.DecodeState([]byte(`{"Version":1,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A"}]}`))
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -44,6 +45,7 @@ func decideForNobody(s *several) *node {
 
 // Who has lost the majority goes on alone, with all that is in its log. The others are refused, and can join again.
 func TestRecover_GoesOnAlone(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		last := decideForNobody(s)
@@ -100,6 +102,7 @@ func TestRecover_GoesOnAlone(t *testing.T) {
 
 // A power cut during a recovery leaves the node as it was, or alone.
 func TestRecover_IsOneStep(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		last := decideForNobody(s)
@@ -137,6 +140,7 @@ func TestRecover_IsOneStep(t *testing.T) {
 
 // The lost nodes may have committed more entries, whose indexes others remember.
 func TestRecover_DoesNotReuseIndexes(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		behind := s.without(s.leader(s.nodes...))[0]
 		s.stop(behind)

@@ -6,12 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
 // Whoever waits for a cluster on a node that was removed from it meanwhile hears so. What was proposed is not done in the node's own cluster instead.
 func TestRemoval_AnswersWhoWaits(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
@@ -50,6 +52,7 @@ func isMoved(err error) bool {
 
 // A node that is removed while it is down is not looked for without end: that would hold up everything else that the leader does for members.
 func TestRemoval_LeavesTheDeadAlone(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		gone := s.without(s.leader(s.nodes...))[0]
@@ -73,6 +76,7 @@ func TestRemoval_LeavesTheDeadAlone(t *testing.T) {
 
 // Who was removed from a cluster of two, and has not heard so, does not answer reads as if it decided alone.
 func TestRemoval_ReadsNothingOld(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		leader := s.leader(s.nodes...)
@@ -103,6 +107,7 @@ func TestRemoval_ReadsNothingOld(t *testing.T) {
 // A sole voter does not store its commit index, so it must commit its log again before Open
 // returns. That includes a node whose snapshot still lists the voters that it has removed since.
 func TestRemoval_LastNodeRestartsWithAllItsCommits(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		last := s.leader(s.nodes...)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -31,6 +32,7 @@ func (n *node) image() *memfs.FS { return n.disk.AfterCrash(memfs.SyncedOnly, 1)
 
 // A copy of a data directory never acts as the node that it was copied from, whoever of the two starts first.
 func TestCluster_RefusesACopyOfANode(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
@@ -57,6 +59,7 @@ func TestCluster_RefusesACopyOfANode(t *testing.T) {
 
 // A node that was restored from an old copy has forgotten votes. It is refused however often it starts, until it is removed and joins anew.
 func TestCluster_RefusesAnOldCopy(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		s.decide(s.nodes[0], state.CreateDatabase{Name: "db"})
@@ -132,6 +135,7 @@ func damaged(t *testing.T, left *memfs.FS) *memfs.FS {
 
 // Who gives up the damaged end of a log may have forgotten votes: the others take the node for a copy.
 func TestOpen_ForgetsWhoItIsWithADamagedLog(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, func(s *several) {
 		t := s.t
 		last := s.nodes[2]

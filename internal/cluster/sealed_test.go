@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -163,6 +164,7 @@ func TestSealed_ForAnotherDatabase(t *testing.T) {
 
 // Names that are put in order in several runs are all there, in order, once.
 func TestSealed_ListsMoreThanOneRun(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	c := openWithSecret(t, memfs.New(memfs.WithoutCrashes()))
 	const n = values.SealedNamesMax*2 + 100
 	all := make([]string, n)

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/clustertest"
@@ -259,6 +260,7 @@ func TestBarrier_KnowsWhatOthersWereTold(t *testing.T) {
 
 // A follower hears only later that something is decided. What it has shown, it knows after a power cut, though nobody else is there.
 func TestOpen_KnowsWhatItHadShown(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	next := values.NextIdentities{Name: "db", Takes: []values.IdentityTake{{Identity: "users|", Count: 1}}}
 	for name, last := range map[string]state.Command{"a database": state.CreateDatabase{Name: "last"}, "a value": next} {
 		t.Run(name, func(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -148,6 +149,7 @@ func answerText(r cluster.Result) string {
 // Random commands, some of them repeated, with restarts, snapshots after every few entries and databases made anew, leave what maps
 // would hold.
 func TestValues_MatchMaps(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		encrypted := rapid.Bool().Draw(t, "encrypted")
 		fs := memfs.New(memfs.WithoutCrashes())
@@ -219,6 +221,7 @@ func TestValues_MatchMaps(t *testing.T) {
 // After a power cut at any operation every acknowledged change of a value is there, once, and a client that repeats its last request gets what it would
 // have got.
 func TestValues_SurvivePowerCuts(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	command := func(i int) state.Command {
 		switch i % 3 {
 		case 0:

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -219,6 +220,7 @@ func TestIdentities_GiveEachNumberOnce(t *testing.T) {
 }
 
 func TestValues_RepeatedRequestActsOnce(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	fs := memfs.New()
 	o := options(fs)
 	c := openWithDatabase(t, o)
@@ -307,6 +309,7 @@ func TestCompareExchange_Expires(t *testing.T) {
 
 // The rows of a database go with it, also when it is made anew at once, and when there are more than one step takes.
 func TestValues_GoWithTheirDatabase(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	const rows = 2500
 	fs := memfs.New()
 	o := options(fs)
@@ -356,6 +359,7 @@ func TestValues_GoWithTheirDatabase(t *testing.T) {
 
 // The log is read again after a restart; what it did to rows is not done again. Nor is it after a snapshot.
 func TestValues_RestartActsOnNothingAgain(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	for _, every := range []int{1, 3, 1000} {
 		o := options(memfs.New())
 		o.SnapshotEvery = every

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
@@ -124,6 +125,7 @@ func open2(t *testing.T, disk vfs.FS) *database.DB {
 
 // TestDo_FullDiskTakesTheNextBatchWithIt: a journal that cannot be made drops both batches, and the database works on.
 func TestDo_FullDiskTakesTheNextBatchWithIt(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
 	db := open2(t, disk)
 	must(t, db.Do(t.Context(), put("a", `{"v":0}`)))

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/blob"
@@ -19,6 +20,7 @@ import (
 
 // A power cut in the middle of an upload leaves the attachment whole, when it was acknowledged, or no trace of it once the cleaner has run.
 func TestUpload_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)

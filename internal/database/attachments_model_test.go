@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
@@ -291,6 +292,7 @@ func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 }
 
 func TestAttachments_MatchModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := newAttachmentMachine(t)
 		defer func() { mustRapid(t, m.db.Close()) }()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
@@ -32,6 +33,7 @@ func TestBatches_CountWhatWasMerged(t *testing.T) {
 
 // TestBatches_KeepsTheNewest: in their order, however many there were.
 func TestBatches_KeepsTheNewest(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	const kept, more = 512, 100
 	for i := range kept + more {

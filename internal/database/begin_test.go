@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -62,6 +63,7 @@ func TestBegin_AppliesInOrderUpToTheFirstRefused(t *testing.T) {
 
 // The first has run without an error, and only its commit has failed. There would be room for the second.
 func TestBegin_AppliesNothingBehindAFailedCommit(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
 	db := open2(t, disk)
 	must(t, db.Do(t.Context(), put("a", `{}`)))

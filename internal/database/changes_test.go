@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -157,6 +158,7 @@ func TestChanges_AWatchInTheMiddleOfABatch(t *testing.T) {
 
 // TestChanges_OfAReplay are those of the commands that were recorded.
 func TestChanges_OfAReplay(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := open(t, disk)
 	must(t, db.StartRecording("r"))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -77,6 +78,7 @@ func wantSame(t *testing.T, name string, disk *memfs.FS, want *model) {
 }
 
 func TestCompact_KeepsAllAndGivesBackSpace(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	seeds := uint64(6)
 	if testing.Short() {
 		seeds = 2
@@ -118,6 +120,7 @@ func wantProgress(t *testing.T, steps []database.CompactionProgress) {
 }
 
 func TestCompact_StoppedLeavesTheOriginal(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	for stopAt := 1; ; stopAt++ {
 		disk := memfs.New()
 		want := filled(t, disk, 1, 60)
@@ -144,6 +147,7 @@ func TestCompact_StoppedLeavesTheOriginal(t *testing.T) {
 
 // TestCompact_SurvivesPowerCut cuts the power at each operation of a compaction: what is found is what was there before.
 func TestCompact_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	seeds, perOp := uint64(2), 4
 	if testing.Short() {
 		seeds, perOp = 1, 1
@@ -218,6 +222,7 @@ func cutAgain(t *testing.T, name string, left *memfs.FS, random *rand.Rand) *mem
 // TestCompact_AnySingleOperationMayFail fails each operation once, with an error and with a full disk: the original works on, or the
 // copy in its place.
 func TestCompact_AnySingleOperationMayFail(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	step, cuts := 1, uint64(4)
 	if testing.Short() {
 		step, cuts = 7, 1
@@ -262,6 +267,7 @@ func TestCompact_AnySingleOperationMayFail(t *testing.T) {
 
 // TestCompact_StaleMarkerIsDropped: a marker whose removal was lost must not undo what was written since.
 func TestCompact_StaleMarkerIsDropped(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	filled(t, disk, 1, 20)
 	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
@@ -306,6 +312,7 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 }
 
 func TestCompact_ReadOnlyOpenSaysWhatToDo(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	filled(t, disk, 1, 20)
 	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
@@ -333,6 +340,7 @@ func TestCompact_ReadOnlyOpenSaysWhatToDo(t *testing.T) {
 }
 
 func TestCompact_Refuses(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	_, err := database.Compact(t.Context(), manyBatches(disk), nil)
 	if _, ok := errors.AsType[*storage.MissingError](err); !ok {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -92,6 +93,7 @@ func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]stri
 // A power cut at any time leaves documents that can be read, with the dictionaries that they need: also while these are trained, registered,
 // and replaced by others.
 func TestCompression_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	p := openPacked(t, smallOptions(disk))
 	p.learn(t, 1)
@@ -134,6 +136,7 @@ func reopened(t *testing.T, disk *memfs.FS) *packed {
 // Compacting copies compressed documents as they are, with their dictionaries, which serve the writes that follow. So it does in an encrypted
 // database, whose files beside the environment are sealed with another key from then on.
 func TestCompact_KeepsCompressedDocuments(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	for _, encrypted := range []bool{false, true} {
 		disk := memfs.New(memfs.WithoutCrashes())
 		o := smallOptions(disk)

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
@@ -146,6 +147,7 @@ func TestTake_WritesWithOthers(t *testing.T) {
 
 // TestCrash_KeepsPositions cuts the power at each operation of the disk: a consumer is where it last said, or where it was about to say.
 func TestCrash_KeepsPositions(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
@@ -187,6 +189,7 @@ func TestCrash_KeepsPositions(t *testing.T) {
 
 // A compaction keeps consumers where they are.
 func TestCompact_KeepsPositions(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
 	db, err := database.Open(o)
 	must(t, err)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
@@ -48,6 +49,7 @@ func totals(t *testing.T, db *database.DB) map[string]int64 {
 // TestChangeCounters_SurvivesPowerCut: after a power cut there is every change that had its answer, at most one more, and counters agree
 // with their documents.
 func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	commands, images := 300, 300
 	if testing.Short() {
 		images = 60
@@ -105,6 +107,7 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 
 // TestReplay_CountsAgain: a recording leads to the same counters.
 func TestReplay_CountsAgain(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := open(t, disk)
 	must(t, db.StartRecording("first.rec"))

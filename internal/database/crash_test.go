@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -207,6 +208,7 @@ func (r *rare) want(t *testing.T) {
 // the storage floor tries; a tenth of them is this floor's share, because each is read whole. ROOKERY_CRASH_SEED
 // replays a run.
 func TestDo_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	images := 600
 	if testing.Short() {
 		images = 200

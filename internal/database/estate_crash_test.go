@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -67,6 +68,7 @@ func (c *chronicle) note(l *landlord) {
 // and no content that nobody needs once the cleaner has run. ROOKERY_CRASH_IMAGES and ROOKERY_CRASH_SEED are those of TestDo_SurvivesPowerCut; a fiftieth of the
 // images is this test's share.
 func TestDatabase_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	images := 300
 	if testing.Short() {
 		images = 100

@@ -18,6 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
@@ -274,6 +275,7 @@ func (l *landlord) clear() {
 // All commands, alone, in batches and together, leave in each database what maps hold: under any settings, over restarts and compactions, and
 // for whoever reads an old snapshot. rapid prints how to run a failure again.
 func TestDatabase_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	engine := script.New(script.Options{})
 	defer engine.Close()
 	rapid.Check(t, func(t *rapid.T) {
@@ -291,6 +293,7 @@ func TestDatabase_MatchesModel(t *testing.T) {
 
 // Any history can be recorded and run again: what cannot be, such as attachments, is passed over without an end to the rest. Documents, counters and series come out equal.
 func TestDatabase_IsReplayed(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	engine := script.New(script.Options{})
 	defer engine.Close()
 	for seed := range uint64(12) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -37,6 +38,7 @@ func (v variant) apply(l *landlord) {
 // journals are must not change a byte of what is read, etags and change vectors included. ROOKERY_SAME_ANSWER_RUNS is how many runs the storage floor
 // tries; this one takes a quarter. ROOKERY_SAME_ANSWER_SEED is the history to begin with.
 func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	const steps = 120
 	variants := allVariants()
 	runs := 2 * len(variants)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
@@ -65,6 +66,7 @@ func wantFailed(t *testing.T, what string, err error) {
 
 // A full disk refuses writes and nothing else; when there is room again they go on, again and again.
 func TestDo_FullDiskIsAPassingTrouble(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -194,6 +195,7 @@ func indexed(t testing.TB, db *database.DB, field string, names bool) map[string
 
 // After a power cut at any operation, the indexes say the same as the documents, whatever the cut has left of both.
 func TestIndexes_SurvivePowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	images := 60
 	if !testing.Short() {
 		images = 300

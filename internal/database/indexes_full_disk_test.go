@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -17,6 +18,7 @@ import (
 // An index that met a full disk, or had too many files open, goes on when that has passed, without a reset: whether it was about to be
 // made or to write.
 func TestIndexes_GoOnAfterAFullDisk(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	for _, cause := range []error{vfs.ErrNoSpace, vfs.ErrExhausted} {
 		synctest.Test(t, func(t *testing.T) {
 			disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/counter"
@@ -76,6 +77,7 @@ func nextPartsCommand(t *testing.T, random *rand.Rand, n int) database.Command {
 
 // Indexes over counters and series have, after any history, what is made of the documents from scratch.
 func TestIndexes_OverPartsMatchDocuments(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	seeds := uint64(4)
 	if !testing.Short() {
 		seeds = 16
@@ -221,6 +223,7 @@ func partsOf(t *testing.T, db *database.DB) map[string][]string {
 
 // One changed counter costs its own rows, and one appended entry those of its segment.
 func TestIndexes_MapOnlyWhatHasChanged(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	db := open(t, memfs.New(memfs.WithoutCrashes()))
 	must(t, db.Do(t.Context(), put("users/1", `{"@metadata":{"@collection":"Users"}}`)))
 	series := func(from, n int) *database.ChangeSeries {

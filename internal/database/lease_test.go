@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -99,6 +100,7 @@ func TestLease_CountIsBounded(t *testing.T) {
 
 // Leases are for convenience, writes are not: before one is refused for want of memory, all leases go.
 func TestLease_MakesRoomForWrites(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	now := time.Unix(1_700_000_000, 0)
 	db := openAt(t, &now, func(o *database.Options) { o.Storage.MaxUnflushedBytes = 4 << 20 })
 	must(t, db.Do(t.Context(), put("a", `{"v":1}`)))

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -13,6 +14,7 @@ import (
 
 // On a full disk documents can be deleted, also in one batch with writes that are refused, and what they leave is written again.
 func TestDo_DeletesOnAFullDisk(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	options := smallOptions(disk)
 	options.Storage.ManualFlush = true

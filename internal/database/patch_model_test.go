@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query/script"
@@ -62,6 +63,7 @@ var smallChanges = []change{
 
 // Batches of patches, where some follow others on one document, leave what the same in Go leaves.
 func TestPatch_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 		defer func() { _ = db.Close() }()

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -49,6 +50,7 @@ func (m *model) withoutVectors() *model {
 // TestReplay_GivesEqualDocuments: whatever was run, alone, together or refused, an empty database with
 // another id gets the same by the recording.
 func TestReplay_GivesEqualDocuments(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	seeds := 6
 	if testing.Short() {
 		seeds = 2
@@ -90,6 +92,7 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 
 // TestReplay_TakesOverIdsThatWereMade: an id by chance cannot be made again.
 func TestReplay_TakesOverIdsThatWereMade(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := open(t, disk)
 	must(t, db.StartRecording("first.rec"))
@@ -191,6 +194,7 @@ func TestRecording_OneAtATime(t *testing.T) {
 
 // TestRecording_StopsOnAFullDisk, once and with a warning, and commands go on as if there was none.
 func TestRecording_StopsOnAFullDisk(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inner := memfs.New(memfs.WithoutCrashes())
 	disk := errorfs.New(inner)
 	disk.Fail(func(op errorfs.Op) error {
@@ -296,6 +300,7 @@ func TestStopRecording_WaitsForWhatRuns(t *testing.T) {
 
 // TestReplay_RefusesWhatIsNoRecording, and says how far it came.
 func TestReplay_RefusesWhatIsNoRecording(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := open(t, disk)
 	must(t, db.StartRecording("first.rec"))

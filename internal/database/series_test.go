@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -82,6 +83,7 @@ func seriesOf(t *testing.T, name string, db *database.DB) string {
 
 // TestSeries_SurvivePowerCut: after a power cut at any operation there is what was answered, whole, and perhaps what had begun.
 func TestSeries_SurvivePowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	random := rand.New(rand.NewPCG(5, 6))
 	db, err := database.Open(smallOptions(disk))
@@ -116,6 +118,7 @@ func TestSeries_SurvivePowerCut(t *testing.T) {
 
 // TestSeries_AreReplayedAndCompacted: both give the same series as there were.
 func TestSeries_AreReplayedAndCompacted(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	random := rand.New(rand.NewPCG(7, 8))
 	db := open2(t, disk)

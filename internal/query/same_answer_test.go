@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/query"
 	"github.com/rookerydb/rookery/internal/query/index"
@@ -23,6 +24,8 @@ import (
 // TestSameAnswer_ByIndexAndByLook asks an index and looks at each document, before and after documents change and the index is opened
 // again. Both must find the same, in an order that is right. make answers asks more.
 func TestSameAnswer_ByIndexAndByLook(t *testing.T) {
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
 	asked := 0
 	defer func() { t.Logf("%d questions", asked) }()
 	rapid.Check(t, func(t *rapid.T) {

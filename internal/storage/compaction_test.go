@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
@@ -124,6 +125,7 @@ func digestIn(t *testing.T, disk *memfs.FS) uint64 {
 }
 
 func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	shuffled(t, disk, 20_000, 1)
 	before := digestIn(t, disk)
@@ -151,6 +153,7 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 }
 
 func TestCompaction_KeepsAnything(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		disk := memfs.New(memfs.WithoutCrashes())
 		env, err := storage.Open(storagetest.Options(disk))
@@ -203,6 +206,7 @@ func wantEntries(t *rapid.T, disk *memfs.FS, want map[string][]byte) {
 
 // TestCompaction_OrderOfOperations: nothing moves before the marker is durable, and it goes when the moves are.
 func TestCompaction_OrderOfOperations(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	shuffled(t, disk, 10, 1)
 	_, err := compact(smallBatches(disk), trees())
@@ -248,6 +252,7 @@ func TestCopy_Refuses(t *testing.T) {
 }
 
 func TestCompaction_SealCanBeStopped(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	shuffled(t, disk, 2000, 1)
 	before := digestIn(t, disk)
@@ -278,6 +283,7 @@ func TestCompaction_SealCanBeStopped(t *testing.T) {
 
 // TestCompaction_DamageIsNotCopied: a page that is not what was written stops the copy.
 func TestCompaction_DamageIsNotCopied(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	shuffled(t, disk, 2000, 1)
 	leaf := uint64(0)
@@ -302,6 +308,7 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 // TestCompaction_SurvivesPowerCut cuts the power at each operation. Package database does so with documents; this also runs where
 // pages are encrypted.
 func TestCompaction_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	perOp := 3
 	if testing.Short() {
 		perOp = 1
@@ -334,6 +341,7 @@ func TestCompaction_SurvivesPowerCut(t *testing.T) {
 
 // TestCompaction_NeedsLittleMemory copies and reports more than a transaction may hold in memory.
 func TestCompaction_NeedsLittleMemory(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	shuffled(t, disk, 20_000, 1)
 	want := digestIn(t, disk)
@@ -354,6 +362,7 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 
 // TestCompaction_OfEncryptedIsEncrypted: under the same key, with an id and so with page keys of its own.
 func TestCompaction_OfEncryptedIsEncrypted(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	const text = "a text that no file may hold as it is"
 	for _, a := range algorithms {
 		disk := memfs.New(memfs.WithoutCrashes())

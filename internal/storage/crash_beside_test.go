@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
@@ -16,6 +17,7 @@ import (
 // TestCommit_SurvivesPowerCutBesideFlushAndSync cuts the power while the goroutines of the environment run: operations of
 // commits, flushes and syncs come between each other as they never do in a recorded run.
 func TestCommit_SurvivesPowerCutBesideFlushAndSync(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	images := 400
 	if testing.Short() {
 		images = 60

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
@@ -114,6 +115,7 @@ type rare struct {
 }
 
 func TestCommit_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	images := 2000
 	if testing.Short() {
 		images = 300

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -105,6 +106,7 @@ func (*patient) close(opts storage.Options) {
 //
 // ROOKERY_DAMAGE_FAULTS is the number of faults, ROOKERY_DAMAGE_SEED replays a run.
 func TestDamage_IsFoundOrHarmless(t *testing.T) {
+	tiertest.Medium(t)
 	faults := 4000
 	if testing.Short() {
 		faults = 600

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
@@ -162,6 +163,8 @@ func (b *brief) allowed(op int) []string {
 // TestShortSequences_SurvivePowerCut plays every sequence of at most two acts, and cuts the power at every operation of the last
 // act and of closing, in every mode; cuts before it are those of the shorter sequence. ROOKERY_SEQUENCE_LENGTH=3 plays longer ones.
 func TestShortSequences_SurvivePowerCut(t *testing.T) {
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
 	start := briefStart(t)
 	length := numberOr("ROOKERY_SEQUENCE_LENGTH", 2)
 	images, replayed := 0, 0

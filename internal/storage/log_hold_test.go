@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -153,6 +154,7 @@ func TestHoldLog_KnowsAnotherHistory(t *testing.T) {
 }
 
 func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	b := newBackedUp(t, 5, memfs.New(memfs.Record()), asItIs)
 	b.write(2)
 	b.hold("log")
@@ -179,6 +181,7 @@ func shortly(short, long int) int {
 }
 
 func TestCompaction_TellsOfUnshippedLog(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	b := newBackedUp(t, 6, memfs.New(), asItIs)
 	b.export()
 	before := b.env.Identity()
@@ -292,6 +295,7 @@ func TestExport_NamesDamageExactlyWhereCheckDoes(t *testing.T) {
 }
 
 func TestAssembly_IsWholeOrNothingAfterAPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	b := newBackedUp(t, 9, memfs.New(), asItIs)
 	b.write(6)
 	b.export()

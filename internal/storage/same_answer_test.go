@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
@@ -87,6 +88,8 @@ func (s *sameSeen) want(t *testing.T) {
 // TestOptions_GiveTheSameAnswer runs histories under many options: each step must leave the state that it leaves under all
 // others. ROOKERY_SAME_ANSWER_RUNS is how many runs there are, ROOKERY_SAME_ANSWER_SEED the history to begin with.
 func TestOptions_GiveTheSameAnswer(t *testing.T) {
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
 	const variants = 8 // of options for one history
 	runs, steps := numberOr("ROOKERY_SAME_ANSWER_RUNS", 40), 2000
 	if testing.Short() {

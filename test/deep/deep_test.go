@@ -2,28 +2,31 @@ package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 )
 
-// A package owns its test data and the folders below it, but not the packages there; the root owns its Go files only.
+// A package owns its test data and subdirectories, but not the packages in them. The root package
+// owns only its Go files.
 func TestCovered_FollowsPackages(t *testing.T) {
 	files := []string{
 		"Makefile", "README.md", "doc.go", "docs/docs.go", "docs/page.md", "go.mod", "go.sum",
 		"internal/a/a.go", "internal/a/b/b.go", "internal/a/b/testdata/fuzz/1", "internal/a/testdata/x.golden",
 		"studio/dist/app.js", "studio/studio.go", "studio/ui/src/App.svelte",
 	}
-	f := func(packages, folders []string, want ...string) {
+	f := func(packages, paths []string, want ...string) {
 		t.Helper()
 		set := map[string]bool{}
 		for _, p := range packages {
 			set[p] = true
 		}
-		if diff := cmp.Diff(covered(files, set, folders), want); diff != "" {
-			t.Errorf("covered by %v and %v (-got +want):\n%s", packages, folders, diff)
+		if diff := cmp.Diff(covered(files, set, paths), want); diff != "" {
+			t.Errorf("covered by %v and %v (-got +want):\n%s", packages, paths, diff)
 		}
 	}
 	f([]string{"internal/a"}, nil, "go.mod", "go.sum", "internal/a/a.go", "internal/a/testdata/x.golden")
@@ -31,11 +34,13 @@ func TestCovered_FollowsPackages(t *testing.T) {
 		t.Errorf("covered by a package that is only imported: %q, want it without its test data", got)
 	}
 	f([]string{"internal/a/b"}, nil, "go.mod", "go.sum", "internal/a/b/b.go", "internal/a/b/testdata/fuzz/1")
+	f(nil, []string{"docs/page.md"}, "docs/page.md", "go.mod", "go.sum")
 	f([]string{"docs"}, nil, "docs/docs.go", "go.mod", "go.sum")
 	f([]string{"."}, []string{"studio/ui"}, "doc.go", "go.mod", "go.sum", "studio/ui/src/App.svelte")
 }
 
-func TestHash_ChangesWithWhatAPackageImports(t *testing.T) {
+func TestHasChanged_FollowsImportsAndRecentCommits(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, text string) {
 		t.Helper()
@@ -47,67 +52,76 @@ func TestHash_ChangesWithWhatAPackageImports(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	write("go.mod", "module example.org/m\n\ngo 1.26\n")
-	write("a/a.go", "package a\n\nimport _ \"example.org/m/b\"\n")
-	write("b/b.go", "package b\n")
-	write("c/c.go", "package c\n")
-	hash := func() string {
+	commit := func(date string) {
 		t.Helper()
-		h, err := tree{dir, []string{"a/a.go", "b/b.go", "c/c.go", "go.mod"}}.hash(t.Context(), part{packages: []string{"./a"}})
+		for _, args := range []string{"init", "add .", "-c user.name=t -c user.email=t@example.org commit --no-gpg-sign -m change"} {
+			cmd := exec.CommandContext(t.Context(), "git", strings.Fields(args)...)
+			cmd.Dir, cmd.Env = dir, append(os.Environ(), "GIT_COMMITTER_DATE="+date)
+			if out, err := cmd.CombinedOutput(); err != nil {
+				t.Fatalf("git %s: %v\n%s", args, err, out)
+			}
+		}
+	}
+	check := func(situation string, want bool) {
+		t.Helper()
+		repo, err := openRepository(t.Context(), dir)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return h
-	}
-	first := hash()
-	write("c/c.go", "package c // changed\n")
-	if hash() != first {
-		t.Error("a package that is not imported changed the hash")
-	}
-	write("b/b.go", "package b // changed\n")
-	if hash() == first {
-		t.Error("a package that is imported did not change the hash")
-	}
-}
-
-func TestPasses_AreReadAsWritten(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "passed.tsv")
-	want := passes{"fuzz": {"0a1b", 83 * time.Second}, "crash": {"ff", time.Second}}
-	if err := want.write(file); err != nil {
-		t.Fatal(err)
-	}
-	got, err := readPasses(file)
-	if diff := cmp.Diff(got, want, cmp.AllowUnexported(pass{})); err != nil || diff != "" {
-		t.Errorf("read %v (-got +want):\n%s", err, diff)
-	}
-	if none, err := readPasses(file + ".gone"); err != nil || len(none) != 0 {
-		t.Errorf("without a file: %v, %v", none, err)
-	}
-	if err := (passes{}).write(file); err != nil {
-		t.Fatal(err)
-	}
-	if none, err := readPasses(file); err != nil || len(none) != 0 {
-		t.Errorf("an empty file: %v, %v", none, err)
-	}
-	if err := os.WriteFile(file, []byte("crash\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := readPasses(file); err == nil {
-		t.Error("a line without a hash was read")
-	}
-}
-
-func TestFits_GoesByTheLastTime(t *testing.T) {
-	now := time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
-	f := func(took, left time.Duration, want bool) {
-		t.Helper()
-		if got := fits(took, now, now.Add(left)); got != want {
-			t.Errorf("%s within %s: got %v", took, left, got)
+		if got, err := repo.hasChanged(t.Context(), part{packages: []string{"./a"}}); err != nil || got != want {
+			t.Errorf("%s: got %v, %v, want %v", situation, got, err, want)
 		}
 	}
-	f(4*time.Minute, 5*time.Minute, true)
-	f(4*time.Minute, 4*time.Minute, false) // it may take a little longer than last time
-	if !fits(time.Hour, now, time.Time{}) {
-		t.Error("there was no limit")
+	write("go.mod", "module example.org/m\n\ngo 1.26\n")
+	write("a/a.go", "package a\n\nimport _ \"example.org/m/b\"\n")
+	write("b/b.go", "package b\n")
+	commit("2024-05-01T12:00:00Z")
+	write("c/c.go", "package c\n")
+	commit("2024-05-03T12:00:00Z")
+	check("a commit to a package that is not imported", false)
+	write("b/b.go", "package b // changed\n")
+	check("an uncommitted change to an imported package", true)
+	commit("2024-05-03T13:00:00Z")
+	write("c/c.go", "package c // changed\n")
+	commit("2024-05-04T12:00:00Z")
+	check("a change to an imported package 23 hours before the last commit", true)
+}
+
+func TestPrioritize_RotatesUnchangedParts(t *testing.T) {
+	all := []part{{name: "a"}, {name: "b"}, {name: "c"}, {name: "d"}}
+	for rotation, want := range []string{"cabd", "cbda", "cdab", "cabd"} {
+		got := ""
+		for _, p := range prioritize(all, map[string]bool{"c": true}, uint64(rotation)) {
+			got += p.name
+		}
+		if got != want {
+			t.Errorf("rotation %d: got %s, want %s", rotation, got, want)
+		}
+	}
+}
+
+func TestFits_LeavesAMargin(t *testing.T) {
+	now := time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
+	f := func(p part, deadline time.Time, want bool) {
+		t.Helper()
+		if got := p.fits(now, deadline); got != want {
+			t.Errorf("%+v before %v: got %v, want %v", p, deadline, got, want)
+		}
+	}
+	f(part{duration: 4 * time.Minute}, now.Add(5*time.Minute), true)
+	f(part{duration: 4 * time.Minute}, now.Add(4*time.Minute), false)
+	f(part{duration: time.Minute, installs: true}, now.Add(time.Hour), false)
+	f(part{duration: time.Hour, installs: true}, time.Time{}, true)
+}
+
+func TestNightlyWorkflow_RunsEveryPart(t *testing.T) {
+	workflow, err := os.ReadFile("../../.github/workflows/nightly.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range parts {
+		if !strings.Contains(string(workflow), " - "+p.name+"\n") {
+			t.Errorf("the matrix of nightly.yml lacks the part %s", p.name)
+		}
 	}
 }

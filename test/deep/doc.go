@@ -1,6 +1,7 @@
-// Command deep runs the tests that take too long for every change, in parts: "make deep PARTS='crash fuzz'".
+// Command deep runs the tests that take too long for every change. They are grouped into parts:
+// "make deep PARTS='crash fuzz'".
 //
-// Start at parts (parts.go), the table of what there is. The file passed.tsv beside it keeps, for each part, a hash of the sources that it covers as they were
-// when it last passed, and how long it took. With -stale only parts whose sources have changed since are run; with -within only as many as fit into that time,
-// and the others are named. CI does both after "make test", so that whoever has run a part and committed passed.tsv need not wait for it there.
+// Start at parts (parts.go), the table of parts. With -within, as in CI, the command runs as many
+// parts as fit into the time: first the parts whose sources changed in the last day of commits, then
+// the others. The commit hash rotates the others, so that successive commits cover all of them.
 package main

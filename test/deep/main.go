@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -16,129 +15,113 @@ import (
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	if err := run(ctx, os.Stdout, os.Args[1:]); err != nil {
+	err := run(ctx, os.Stdout, os.Args[1:])
+	stop()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "deep:", err)
-		os.Exit(1) //nolint:gocritic // stop only gives the signal back
+		os.Exit(1)
 	}
 }
 
-// run reads the flags and runs the parts that they ask for.
+// run parses the arguments and runs the parts that they select. The working directory must be the
+// root of the repository.
 func run(ctx context.Context, out io.Writer, args []string) error {
 	flags := flag.NewFlagSet("deep", flag.ContinueOnError)
-	list := flags.Bool("list", false, "list the parts, which have changed sources, and which have no recorded pass")
-	stale := flags.Bool("stale", false, "leave out parts whose sources are as they were when they last passed")
-	within := flags.Duration("within", 0, "begin only parts that fit into this time, going by how long they took last; 0 for all")
+	list := flags.Bool("list", false, "list the parts, and show which have recently changed sources")
+	within := flags.Duration("within", 0, "start only parts that usually finish within this time; 0 means no limit")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	chosen, err := choose(flags.Args())
+	selected, err := selectParts(flags.Args())
 	if err != nil {
 		return err
 	}
-	root, err := output(ctx, ".", "git", "rev-parse", "--show-toplevel")
+	if !*list && *within == 0 {
+		return runParts(ctx, out, selected, time.Time{})
+	}
+
+	deadline := time.Now().Add(*within)
+	repo, err := openRepository(ctx, ".")
 	if err != nil {
 		return err
 	}
-	files, err := readTree(ctx, strings.TrimSpace(root))
-	if err != nil {
-		return err
-	}
-	s := session{out: out, tree: files, record: filepath.Join(files.root, "test", "deep", "passed.tsv"), stale: *stale}
-	if *within != 0 {
-		s.until = time.Now().Add(*within)
-	}
-	if s.passes, err = readPasses(s.record); err != nil {
-		return err
+	changed := map[string]bool{}
+	for _, p := range selected {
+		if changed[p.name], err = repo.hasChanged(ctx, p); err != nil {
+			return err
+		}
 	}
 	if *list {
-		return s.list(ctx, chosen)
+		listParts(out, selected, changed)
+		return nil
 	}
-	return s.runAll(ctx, chosen)
+	return runParts(ctx, out, prioritize(selected, changed, repo.rotation), deadline)
 }
 
-// choose returns the parts of these names, in the order of the table; all for none.
-func choose(names []string) ([]part, error) {
+// selectParts returns the named parts in the order of the table, or all parts if names is empty.
+func selectParts(names []string) ([]part, error) {
 	for _, name := range names {
 		if !slices.ContainsFunc(parts, func(p part) bool { return p.name == name }) {
 			return nil, fmt.Errorf("there is no part %q: -list shows them", name)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(parts), func(p part) bool { return len(names) > 0 && !slices.Contains(names, p.name) }), nil
+	return slices.DeleteFunc(slices.Clone(parts), func(p part) bool {
+		return len(names) > 0 && !slices.Contains(names, p.name)
+	}), nil
 }
 
-// session is one call of the command.
-type session struct {
-	out    io.Writer
-	tree   tree
-	record string // the file with passes
-	passes passes
-	stale  bool
-	until  time.Time // zero for no limit
-}
-
-func (s *session) list(ctx context.Context, chosen []part) error {
-	for _, p := range chosen {
-		hash, err := s.tree.hash(ctx, p)
-		if err != nil {
-			return err
+// prioritize returns the changed parts in their order, followed by the others, rotated.
+func prioritize(all []part, changed map[string]bool, rotation uint64) []part {
+	var first, rest []part
+	for _, p := range all {
+		if changed[p.name] {
+			first = append(first, p)
+		} else {
+			rest = append(rest, p)
 		}
-		state := "changed"
-		switch s.passes[p.name].hash {
-		case hash:
-			state = "passed"
-		case "":
-			state = "unknown"
-		}
-		fmt.Fprintf(s.out, "%-10s %-8s %5.0f s  %s\n", p.name, state, s.passes[p.name].took.Seconds(), p.proves)
 	}
-	return nil
+	if len(rest) == 0 {
+		return first
+	}
+	start := rotation % uint64(len(rest))
+	return slices.Concat(first, rest[start:], rest[:start])
 }
 
-// runAll runs what is to be run, and ends at the first part that fails.
-func (s *session) runAll(ctx context.Context, chosen []part) error {
-	var left, unknown []string
-	for _, p := range chosen {
-		hash, err := s.tree.hash(ctx, p)
-		if err != nil {
-			return err
+func listParts(out io.Writer, all []part, changed map[string]bool) {
+	for _, p := range all {
+		state := ""
+		if changed[p.name] {
+			state = "changed"
 		}
-		last := s.passes[p.name]
-		if s.stale && last.hash == hash {
-			fmt.Fprintf(s.out, "deep: %s: sources unchanged since it passed\n", p.name)
+		fmt.Fprintf(out, "%-13s %-7s %5.0f s  %s\n", p.name, state, p.duration.Seconds(), p.proves)
+	}
+}
+
+// runParts runs the parts that fit before the deadline, and stops at the first failure.
+func runParts(ctx context.Context, out io.Writer, all []part, deadline time.Time) error {
+	var skipped []string
+	for _, p := range all {
+		if !p.fits(time.Now(), deadline) {
+			skipped = append(skipped, p.name)
 			continue
 		}
-		if !s.until.IsZero() && last.took == 0 {
-			unknown = append(unknown, p.name)
-			continue
-		}
-		if !fits(last.took+p.compiles, time.Now(), s.until) {
-			left = append(left, p.name)
-			continue
-		}
-		fmt.Fprintf(s.out, "deep: %s: %s\n", p.name, p.proves)
-		began := time.Now()
-		cmd := exec.CommandContext(ctx, p.run[0], p.run[1:]...)
-		cmd.Dir, cmd.Stdout, cmd.Stderr = s.tree.root, s.out, os.Stderr
+		fmt.Fprintf(out, "deep: %s: %s\n", p.name, p.proves)
+		start := time.Now()
+		cmd := exec.CommandContext(ctx, "make", p.targets...)
+		cmd.Stdout, cmd.Stderr = out, os.Stderr
 		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("part %s failed (%w): run it alone with make deep PARTS=%s", p.name, err, p.name)
+			return fmt.Errorf("part %s failed (%w): run it alone with make deep PARTS=%[1]s", p.name, err)
 		}
-		s.passes[p.name] = pass{hash, time.Since(began)}
-		if err := s.passes.write(s.record); err != nil {
-			return err
-		}
-		fmt.Fprintf(s.out, "deep: %s passed in %.0f s\n", p.name, time.Since(began).Seconds())
+		fmt.Fprintf(out, "deep: %s passed in %.0f s\n", p.name, time.Since(start).Seconds())
 	}
-	if len(left) > 0 {
-		fmt.Fprintf(s.out, "deep: no time for %s, whose sources have changed: run make deep PARTS='%[1]s'\n", strings.Join(left, " "))
-	}
-	if len(unknown) > 0 {
-		fmt.Fprintf(s.out, "deep: left out %s: no pass is recorded that tells how long they take: run make deep PARTS='%[1]s'\n", strings.Join(unknown, " "))
+	if len(skipped) > 0 {
+		fmt.Fprintf(out, "deep: not run: make deep PARTS='%s'\n", strings.Join(skipped, " "))
 	}
 	return nil
 }
 
-// fits says whether a part that took so long last time ends before until.
-func fits(took time.Duration, now, until time.Time) bool {
-	return until.IsZero() || !now.Add(took+took/4).After(until)
+// fits reports whether p, started at now, finishes before the deadline even if it takes a quarter
+// longer than usual. The zero deadline means no limit.
+func (p part) fits(now, deadline time.Time) bool {
+	return deadline.IsZero() || !p.installs && !now.Add(p.duration+p.duration/4).After(deadline)
 }

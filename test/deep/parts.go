@@ -5,141 +5,209 @@ import "time"
 // part is a group of tests that can be run alone.
 type part struct {
 	name     string
-	proves   string        // for the list
-	packages []string      // whose sources, with all that they import, it covers
-	folders  []string      // what else it covers
-	run      []string      // its command
-	compiles time.Duration // how much longer it may take than last time, as it compiles everything for itself, which a build cache may have saved then
+	proves   string   // what a pass shows, for -list
+	packages []string // the part covers these packages and everything that they import
+	paths    []string // other files and directories that it covers
+	targets  []string // the arguments for make; the commands are in deep.mk
+
+	// duration is the usual time on two cores after "make test", including the builds that only
+	// this part needs.
+	duration time.Duration
+	// installs is set if the part downloads servers or needs root. -within never selects such a part.
+	installs bool
 }
 
-// binary is what tests of the whole program cover, besides themselves.
+// binary is the package that tests of the whole program cover.
 const binary = "./cmd/rookery"
 
-// parts are in the order in which they are run: where time is short, those that have found most come first. "lint" is before them, as every change concerns it.
+// parts lists the parts in the order in which they run. The linter is first because every change
+// affects it. The parts that have found the most bugs follow.
 var parts = []part{
 	{
-		name: "lint", proves: "the slow rules of the linters find nothing",
-		packages: []string{"./..."}, folders: []string{"tools/lint"},
-		run: []string{"make", "lint-deep"}, compiles: time.Minute,
+		name:     "lint",
+		proves:   "the slow linter rules find nothing",
+		packages: []string{"./..."},
+		paths:    []string{"tools/lint"},
+		targets:  []string{"lint-deep"},
+		duration: 100 * time.Second,
 	},
 	{
-		name: "crash", proves: "nothing acknowledged is lost in 100,000 power cuts; histories end alike under every option",
-		packages: []string{"./internal/storage/...", "./internal/database/..."},
-		run:      []string{"make", "crash"},
+		name:     "crash",
+		proves:   "100,000 power cuts lose no acknowledged write; histories give the same result under every option",
+		packages: []string{"./internal/storage/...", "./internal/database/...", "./test/model", "./test/salvage"},
+		targets:  []string{"crash"},
+		duration: 440 * time.Second,
 	},
 	{
-		name: "backups", proves: "every restore point gives the database as it was, whatever happens to nodes and targets; damaged files are found",
+		name:     "backups",
+		proves:   "every restore point gives the database as it was, whatever happens to nodes and targets; damaged files are found",
 		packages: []string{"./internal/tasks/backup/...", "./test/backup"},
-		run:      []string{"make", "backups"},
+		targets:  []string{"backups"},
+		duration: 90 * time.Second,
 	},
 	{
-		name: "answers", proves: "200,000 queries get the results that a scan without indexes gives",
+		name:     "answers",
+		proves:   "200,000 queries get the results that a scan without indexes gives",
 		packages: []string{"./internal/query", "./internal/server/api"},
-		run:      []string{"make", "answers"},
+		targets:  []string{"answers"},
+		duration: 250 * time.Second,
 	},
 	{
-		name: "simulation", proves: "2,000 simulated clusters keep what was confirmed, whatever happens to their nodes",
+		name:     "simulation",
+		proves:   "2,000 simulated clusters lose no acknowledged write, whatever happens to their nodes",
 		packages: []string{"./test/simulation/..."},
-		run:      []string{"make", "simulation", "etl-failovers"}, compiles: time.Minute,
+		targets:  []string{"simulation", "etl-failovers"},
+		duration: 15 * time.Minute,
 	},
 	{
-		name: "histories", proves: "clients of three real nodes see no anomalies while these are killed, paused and cut off",
+		name:     "histories",
+		proves:   "clients of three real nodes see no anomalies while the nodes are killed, paused and partitioned",
 		packages: []string{binary, "./test/histories", "./test/isolation"},
-		run:      []string{"make", "histories"},
+		targets:  []string{"histories"},
+		duration: 3 * time.Minute,
 	},
 	{
-		name: "external", proves: "clusters replicate both ways without echo, also through a firewall or a tunnel, and while nodes fail; sinks get only what their hub allows",
-		packages: []string{binary, "./test/replication"}, folders: []string{"docs/firewall.md"},
-		run: []string{"make", "external"},
+		name:     "external",
+		proves:   "clusters replicate both ways without echo, also through a firewall or a tunnel, and while nodes fail; sinks get only what their hub allows",
+		packages: []string{binary, "./test/replication"},
+		paths:    []string{"docs/firewall.md"},
+		targets:  []string{"external"},
+		duration: 2 * time.Minute,
 	},
 	{
-		name: "upgrade", proves: "nodes of this build and of older ones work together under load, and lose nothing in upgrades and rollbacks",
+		name:     "upgrade",
+		proves:   "nodes of this build and of older ones work together under load, and lose nothing in upgrades and rollbacks",
 		packages: []string{binary, "./test/upgrade"},
-		run:      []string{"make", "upgrade"}, compiles: 6 * time.Minute,
+		targets:  []string{"upgrade"},
+		duration: 10 * time.Minute,
 	},
 	{
-		name: "chaos", proves: "after a minute of kills, pauses and cuts, replicas are equal, no acknowledged write is lost, and each task has one owner",
+		name:     "chaos",
+		proves:   "after a minute of kills, pauses and cuts, replicas are equal, no acknowledged write is lost, and each task has one owner",
 		packages: []string{binary, "./test/chaos"},
-		run:      []string{"make", "chaos", "MINUTES=1"},
+		targets:  []string{"chaos", "MINUTES=1"},
+		duration: 100 * time.Second,
 	},
 	{
-		name: "subscriptions", proves: "workers miss nothing, and get nothing again that was confirmed, in 2,000 simulated failovers and 30 real ones",
+		name:     "subscriptions",
+		proves:   "workers miss no document and repeat no confirmed one in 2,000 simulated failovers and 30 real ones",
 		packages: []string{binary, "./test/simulation/...", "./test/chaos"},
-		run:      []string{"make", "subscription-failovers", "subscription-kills"}, compiles: time.Minute,
+		targets:  []string{"subscription-failovers", "subscription-kills"},
+		duration: 4 * time.Minute,
 	},
 	{
-		name: "clients", proves: "both official Node.js clients, servers killed 30 times, and the commands work with the real binary",
+		name:     "clients",
+		proves:   "both official Node.js clients, servers killed 30 times, and the commands work with the real binary",
 		packages: []string{binary, "./test/e2e"},
-		run:      []string{"make", "e2e", "KILL_LOOPS=30"},
+		targets:  []string{"e2e", "KILL_LOOPS=30"},
+		duration: 450 * time.Second,
 	},
 	{
-		name: "released", proves: "programs, commands and settings of earlier releases still work",
+		name:     "released",
+		proves:   "programs, commands and settings of earlier releases still work",
 		packages: []string{binary, "./test/released/..."},
-		run:      []string{"make", "released"},
+		targets:  []string{"released"},
+		duration: 150 * time.Second,
 	},
 	{
-		name: "acme", proves: "public certificates are ordered, resumed after a stop at each step, and renewed, against a test authority",
-		packages: []string{binary, "./internal/server/acme/...", "./internal/server/security", "./test/e2e"}, folders: []string{"tools/pebble"},
-		run: []string{"make", "acme"},
+		name:     "acme",
+		proves:   "public certificates are ordered, resumed after a stop at each step, and renewed, against a test authority",
+		packages: []string{binary, "./internal/server/acme/...", "./internal/server/security", "./test/e2e"},
+		paths:    []string{"tools/pebble"},
+		targets:  []string{"acme"},
+		duration: 90 * time.Second,
 	},
 	{
-		name: "targets", proves: "backups reach real S3, Azure and SFTP servers through cut connections, and are restored from each",
-		packages: []string{binary, "./test/targets"}, folders: []string{"tools/targets.sh"},
-		run: []string{"make", "targets"}, compiles: time.Minute, // and it installs the servers
+		name:     "targets",
+		proves:   "backups reach real S3, Azure and SFTP servers through cut connections, and are restored from each",
+		packages: []string{binary, "./test/targets"},
+		paths:    []string{"tools/targets.sh"},
+		targets:  []string{"targets"},
+		duration: 3 * time.Minute,
+		installs: true,
 	},
 	{
-		name: "etl", proves: "ETL keeps its guarantees with real servers, through lost commits, outages and a killed owner",
-		packages: []string{binary, "./test/etl"}, folders: []string{"tools/etl.sh", "test/etl"},
-		run: []string{"make", "etl"}, compiles: 2 * time.Minute, // and it installs the servers
+		name:     "etl",
+		proves:   "ETL keeps its guarantees with real servers, through lost commits, outages and a killed owner",
+		packages: []string{binary, "./test/etl"},
+		paths:    []string{"tools/etl.sh", "test/etl"},
+		targets:  []string{"etl"},
+		duration: 7 * time.Minute,
+		installs: true,
 	},
 	{
-		name: "whole", proves: "unit tests at their whole size",
+		name:     "whole",
+		proves:   "the unit tests pass at full size",
 		packages: []string{"./internal/...", "./client/...", "./cmd/...", ".", "./examples/...", "./test/failover"},
-		run:      []string{"make", "unit"},
+		targets:  []string{"unit"},
+		duration: 10 * time.Minute,
 	},
 	{
-		name: "race", proves: "no data races in any package",
+		name:     "race",
+		proves:   "no data races in any package",
 		packages: []string{"./internal/...", "./client/...", "."},
-		run:      []string{"make", "race"},
+		targets:  []string{"race"},
+		duration: 25 * time.Minute,
 	},
 	{
-		name: "studio", proves: "all views of the Studio work in a browser",
-		packages: []string{binary}, folders: []string{"studio/ui"},
-		run: []string{"make", "studio-test"},
+		name:     "studio",
+		proves:   "all views of the Studio work in a browser",
+		packages: []string{binary},
+		paths:    []string{"studio/ui"},
+		targets:  []string{"studio-test"},
+		duration: 700 * time.Second,
 	},
 	{
-		name: "variants", proves: "storage works without memory mappings, and encrypted",
+		name:     "variants",
+		proves:   "storage works without memory mappings, and encrypted",
 		packages: []string{"./internal/storage/...", "./internal/documents/docstore", "./internal/database", "./internal/query"},
-		run:      []string{"make", "variants"}, compiles: time.Minute,
+		targets:  []string{"variants"},
+		duration: 200 * time.Second,
 	},
 	{
-		name: "words32", proves: "32-bit programs read and write the same data",
+		name:     "words32",
+		proves:   "32-bit programs read and write the same data",
 		packages: []string{"./internal/storage/...", "./internal/documents/...", "./internal/database"},
-		run:      []string{"make", "test32"}, compiles: time.Minute,
+		targets:  []string{"test32"},
+		duration: 4 * time.Minute,
 	},
 	{
-		name: "small", proves: "storage and a server under load work in 256 MB of memory",
+		name:     "small",
+		proves:   "storage and a server under load work in 256 MB of memory",
 		packages: []string{binary, "./test/e2e", "./internal/storage/..."},
-		run:      []string{"make", "small"},
+		targets:  []string{"small"},
+		duration: 2 * time.Minute,
 	},
 	{
-		name: "fuzz", proves: "decoders and parsers withstand 5 s of random input each",
+		name:     "fuzz",
+		proves:   "decoders and parsers withstand 5 s of random input each",
 		packages: []string{"./internal/...", "./client/..."},
-		run:      []string{"make", "fuzz", "FUZZTIME=5s"},
+		targets:  []string{"fuzz", "FUZZTIME=5s"},
+		duration: 1000 * time.Second,
 	},
 	{
-		name: "cross", proves: "it builds for the other systems",
+		name:     "cross",
+		proves:   "it builds for the other systems",
 		packages: []string{"./cmd/..."},
-		run:      []string{"make", "cross"}, compiles: 6 * time.Minute,
+		targets:  []string{"cross"},
+		duration: 12 * time.Minute,
 	},
 	{
-		name: "packages", proves: "the Debian package, the tar file, the image and the systemd unit install, serve and are reproducible; every build knows its version",
-		packages: []string{binary, "./test/packages"}, folders: []string{"packaging"},
-		run: []string{"make", "packages-test"}, compiles: 4 * time.Minute, // and it installs a Debian
+		name:     "packages",
+		proves:   "the Debian package, the tar file, the image and the systemd unit install, serve and are reproducible; every build knows its version",
+		packages: []string{binary, "./test/packages"},
+		paths:    []string{"packaging"},
+		targets:  []string{"packages-test"},
+		duration: 10 * time.Minute,
+		installs: true,
 	},
 	{
-		name: "peers", proves: "the benchmarks run, of Rookery and of its peers",
-		packages: []string{"./cmd/..."}, folders: []string{"bench/peers"},
-		run: []string{"make", "peers", "bench-smoke"}, compiles: 3 * time.Minute,
+		name:     "peers",
+		proves:   "the benchmarks run, of Rookery and of its peers",
+		packages: []string{"./cmd/..."},
+		paths:    []string{"bench/peers"},
+		targets:  []string{"peers", "bench-smoke"},
+		duration: 400 * time.Second,
+		installs: true,
 	},
 }

@@ -3,92 +3,119 @@ package main
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
-	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 )
 
-// tree is what the repository has, as git and go see it.
-type tree struct {
-	root  string
-	files []string // from the root, with "/"; what .gitignore names is not among them
+// recentChanges is how far before the last commit a change still counts as recent.
+const recentChanges = 24 * time.Hour
+
+// repository describes a Git working tree. File names are relative to root, with forward slashes.
+type repository struct {
+	root     string
+	files    []string        // tracked and untracked files, without the ignored ones
+	changed  map[string]bool // files with recent or uncommitted changes
+	rotation uint64          // the first digits of the commit hash
 }
 
-func readTree(ctx context.Context, root string) (tree, error) {
-	out, err := output(ctx, root, "git", "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+func openRepository(ctx context.Context, dir string) (*repository, error) {
+	root, err := output(ctx, dir, "git", "rev-parse", "--show-toplevel")
 	if err != nil {
-		return tree{}, err
+		return nil, err
 	}
-	files := strings.Split(strings.TrimRight(out, "\x00"), "\x00")
-	slices.Sort(files)
-	return tree{root, slices.Compact(files)}, nil
+	r := &repository{root: strings.TrimSpace(root), changed: map[string]bool{}}
+	head, err := output(ctx, r.root, "git", "log", "-1", "--no-show-signature", "--format=%ct %H")
+	if err != nil {
+		return nil, err
+	}
+	var committed int64
+	if _, err := fmt.Sscanf(head, "%d %8x", &committed, &r.rotation); err != nil {
+		return nil, fmt.Errorf("parse the last commit %q: %w", head, err)
+	}
+	if r.files, err = r.gitFiles(ctx, "ls-files", "--cached", "--others", "--exclude-standard"); err != nil {
+		return nil, err
+	}
+	since := strconv.FormatInt(committed-int64(recentChanges.Seconds()), 10)
+	for _, args := range [][]string{
+		{"log", "--max-age=" + since, "--no-show-signature", "--format=", "--name-only", "--no-renames"},
+		{"diff", "--name-only", "--no-renames", "HEAD"},
+		{"ls-files", "--others", "--exclude-standard"},
+	} {
+		names, err := r.gitFiles(ctx, args...)
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range names {
+			r.changed[name] = true
+		}
+	}
+	return r, nil
 }
 
-// hash returns one hash for all sources that p covers: its packages with their tests, what they import of this module, its folders, and its command.
-func (t tree) hash(ctx context.Context, p part) (string, error) {
+// gitFiles runs a Git command that prints file names.
+func (r *repository) gitFiles(ctx context.Context, args ...string) ([]string, error) {
+	out, err := output(ctx, r.root, "git", append(args, "-z")...)
+	return strings.FieldsFunc(out, func(c rune) bool { return c == 0 || c == '\n' }), err
+}
+
+// hasChanged reports whether a file that p covers has changed recently: a file of its packages,
+// including their tests, of a package of this module that they import, or of its other paths.
+func (r *repository) hasChanged(ctx context.Context, p part) (bool, error) {
 	packages := map[string]bool{}
-	for _, tests := range []bool{false, true} {
-		list := []string{"list", "-tags", "invariants", "-f", "{{if and .Module .Module.Main}}{{.Dir}}{{end}}"}
-		if !tests {
-			list = append(list, "-deps", "-test")
+	for _, withTests := range []bool{false, true} {
+		args := []string{"list", "-tags", "invariants", "-f", "{{if and .Module .Module.Main}}{{.Dir}}{{end}}"}
+		if !withTests {
+			args = append(args, "-deps", "-test")
 		}
-		out, err := output(ctx, t.root, "go", append(list, p.packages...)...)
+		out, err := output(ctx, r.root, "go", append(args, p.packages...)...)
 		if err != nil {
-			return "", err
+			return false, err
 		}
 		for dir := range strings.FieldsSeq(out) {
-			relative, err := filepath.Rel(t.root, dir)
+			relative, err := filepath.Rel(r.root, dir)
 			if err != nil {
-				return "", err
+				return false, err
 			}
-			packages[filepath.ToSlash(relative)] = tests
+			packages[filepath.ToSlash(relative)] = withTests
 		}
 	}
-	sum := sha256.New()
-	fmt.Fprintln(sum, p.run)
-	for _, name := range covered(t.files, packages, p.folders) {
-		text, err := os.ReadFile(filepath.Join(t.root, filepath.FromSlash(name)))
-		if os.IsNotExist(err) {
-			continue // removed, but not yet from git's index
-		}
-		if err != nil {
-			return "", err
-		}
-		fmt.Fprintf(sum, "%s %x\n", name, sha256.Sum256(text))
-	}
-	return hex.EncodeToString(sum.Sum(nil)[:12]), nil
+	return slices.ContainsFunc(covered(r.files, packages, p.paths), func(name string) bool { return r.changed[name] }), nil
 }
 
-// covered returns the files of folders and of packages, whose values say whether their tests count. A package owns what lies below it, such as testdata, down to
-// the next package; the root owns its Go files and the list of modules only. So does docs: the binary carries its pages, but editing one doesn't call for long tests.
-func covered(files []string, packages map[string]bool, folders []string) []string {
-	owners := map[string]bool{}
+// covered returns the files that belong to paths or to packages. The value for a package says
+// whether its tests count. A package owns the files below it, such as testdata, down to the next
+// package. The root package and docs own only their Go files: the binary embeds the manual, but
+// editing a page does not call for long tests.
+func covered(files []string, packages map[string]bool, paths []string) []string {
+	packageDirs := map[string]bool{}
 	for _, name := range files {
 		if strings.HasSuffix(name, ".go") {
-			owners[path.Dir(name)] = true
+			packageDirs[path.Dir(name)] = true
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(files), func(name string) bool {
-		if name == "go.mod" || name == "go.sum" || slices.ContainsFunc(folders, func(f string) bool { return strings.HasPrefix(name, f+"/") }) {
+		inPath := slices.ContainsFunc(paths, func(p string) bool { return name == p || strings.HasPrefix(name, p+"/") })
+		if inPath || name == "go.mod" || name == "go.sum" {
 			return false
 		}
 		owner := path.Dir(name)
-		for owner != "." && !owners[owner] {
+		for owner != "." && !packageDirs[owner] {
 			owner = path.Dir(owner)
 		}
-		tests, imported := packages[owner]
+		withTests, imported := packages[owner]
 		isTest := strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/")
-		return !imported || isTest && !tests || (owner == "." || owner == "docs") && !strings.HasSuffix(name, ".go")
+		isPage := (owner == "." || owner == "docs") && !strings.HasSuffix(name, ".go")
+		return !imported || isTest && !withTests || isPage
 	})
 }
 
-// output runs a command in dir and returns what it prints.
+// output runs a command in dir and returns its standard output.
 func output(ctx context.Context, dir, name string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	var stderr bytes.Buffer

@@ -112,6 +112,7 @@ func firstDifference(all []string) string {
 
 // Each node takes writes while one is killed, again and again. Nothing that was acknowledged is lost, and in the end all nodes have the same.
 func TestCluster_KeepsAcknowledgedWritesWhenNodesAreKilled(t *testing.T) {
+	smokeTest(t)
 	loops := killLoops(t)
 	const seed = 11
 	t.Logf("seed %d, %d loops", seed, loops)

@@ -28,6 +28,7 @@ const blockTime = time.Minute
 // Every command in README.md and in the guides does what is shown there. One server is enough for all: README.md comes first and needs a new one; each guide
 // finds the database Northwind as `rookery demo` makes it, whatever others did to theirs.
 func TestGuides_AreTrue(t *testing.T) {
+	smokeTest(t)
 	for _, program := range []string{"bash", "curl"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("the guides need %s", program)

@@ -39,6 +39,7 @@ const killWriters = 16
 
 // Whatever was acknowledged before the process was killed is there after it starts again, whole, and in no half of a batch.
 func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
+	smokeTest(t)
 	loops := killLoops(t)
 	const seed = 7
 	t.Logf("seed %d, %d loops", seed, loops)

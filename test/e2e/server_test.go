@@ -48,10 +48,22 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
+// smokeTests holds the names of the top-level tests that have called smokeTest.
+var smokeTests sync.Map
+
+// smokeTest lets t run under -short if ROOKERY_BIN names a binary, as it does in "make test".
+func smokeTest(t *testing.T) {
+	t.Helper()
+	if os.Getenv("ROOKERY_BIN") != "" {
+		smokeTests.Store(t.Name(), true)
+	}
+}
+
 // command prepares the binary with args.
 func command(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
-	if testing.Short() {
+	name, _, _ := strings.Cut(t.Name(), "/")
+	if _, smoke := smokeTests.Load(name); testing.Short() && !smoke {
 		t.Skip("runs the real binary")
 	}
 	bin, err := rookeryBinary()

@@ -35,6 +35,7 @@ func wantRefusal(t *testing.T, args []string, words ...string) {
 }
 
 func TestStart_RefusesASecondServerOnTheSameData(t *testing.T) {
+	smokeTest(t)
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	s.createDatabase(t, "One")
@@ -47,6 +48,7 @@ func TestStart_RefusesASecondServerOnTheSameData(t *testing.T) {
 }
 
 func TestStart_NamesTheSettingThatWasMeant(t *testing.T) {
+	smokeTest(t)
 	f := func(argument, meant string) {
 		t.Helper()
 		wantRefusal(t, append(serveArgs(t.TempDir()), argument), strings.TrimLeft(strings.SplitN(argument, "=", 2)[0], "-"), meant)
@@ -57,6 +59,7 @@ func TestStart_NamesTheSettingThatWasMeant(t *testing.T) {
 }
 
 func TestStart_RefusesValuesThatCannotBeMeant(t *testing.T) {
+	smokeTest(t)
 	f := func(argument string) {
 		t.Helper()
 		wantRefusal(t, append(serveArgs(t.TempDir()), argument), strings.TrimLeft(strings.SplitN(argument, "=", 2)[0], "-"))
@@ -66,6 +69,7 @@ func TestStart_RefusesValuesThatCannotBeMeant(t *testing.T) {
 }
 
 func TestStart_RefusesToBeReachableFromOutsideUnlessToldTwice(t *testing.T) {
+	smokeTest(t)
 	args := slices.DeleteFunc(serveArgs(t.TempDir()), func(a string) bool { return strings.HasPrefix(a, "--ServerUrl=") })
 	wantRefusal(t, append(args, "--ServerUrl=http://0.0.0.0:0"), "Security.UnsecuredAccessAllowed")
 
@@ -77,6 +81,7 @@ func TestStart_RefusesToBeReachableFromOutsideUnlessToldTwice(t *testing.T) {
 
 // A directory written by a later version is left as it is: every byte.
 func TestStart_RefusesDataOfANewerFormat(t *testing.T) {
+	smokeTest(t)
 	dir := t.TempDir()
 	s := startServer(t, dir)
 	s.createDatabase(t, "One")
@@ -149,6 +154,7 @@ func walk(t *testing.T, dir string, visit func(name string)) {
 }
 
 func TestVersion_SaysWhatItIs(t *testing.T) {
+	smokeTest(t)
 	code, out := runToEnd(t, "version")
 	if code != 0 || !regexp.MustCompile(`(?i)rookery.*go1\.`).MatchString(strings.ReplaceAll(out, "\n", " ")) {
 		t.Errorf("got exit code %d and %q", code, out)
@@ -156,6 +162,7 @@ func TestVersion_SaysWhatItIs(t *testing.T) {
 }
 
 func TestHealthcheck_SaysWhetherAServerAnswers(t *testing.T) {
+	smokeTest(t)
 	s := startServer(t, t.TempDir())
 	if code, out := runToEnd(t, "healthcheck", "--url", s.url); code != 0 {
 		t.Errorf("healthcheck of a running server: got exit code %d\n%s", code, out)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 const (
@@ -71,6 +72,7 @@ func TestRetry_OfAReplicatedWriteGetsItsResponse(t *testing.T) {
 }
 
 func TestRetry_OfAWriteThatOnlyItsNodeHas(t *testing.T) {
+	tiertest.Medium(t)
 	for name, w := range writes {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

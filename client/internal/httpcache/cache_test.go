@@ -7,10 +7,12 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/client/internal/httpcache"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 // The cache keeps its bound, never gives what was not put last, and forgets the least used first.
 func TestCache_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	const bytesMax, overhead = 8 << 10, 256
 	rapid.Check(t, func(t *rapid.T) {
 		cache := httpcache.New(bytesMax)

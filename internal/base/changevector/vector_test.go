@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	cv "github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 // id returns a database id for tests: one for each name.
@@ -138,6 +139,7 @@ func drawVector(t *rapid.T, label string) cv.Vector {
 }
 
 func TestCompare_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	opposite := map[cv.Order]cv.Order{cv.Equal: cv.Equal, cv.Before: cv.After, cv.After: cv.Before, cv.Conflict: cv.Conflict}
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawVector(t, "a"), drawVector(t, "b")

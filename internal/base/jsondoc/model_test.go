@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 // node is the obvious form of a JSON value, to compare documents with.
@@ -312,6 +313,7 @@ func TestParse_AgreesWithEncodingJSON(t *testing.T) {
 }
 
 func TestParse_CompactsLikeEncodingJSON(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		doc, err := jsondoc.Parse(drawText(t))
 		if err != nil {

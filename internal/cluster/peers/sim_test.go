@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 )
 
@@ -223,6 +224,8 @@ func forSeeds(t *testing.T, scenario func(t *testing.T, seed uint64)) {
 
 // What a node says reaches 100 nodes within 12 rounds although each tenth message is lost; crashes, restarts and partitions delay it only while they last.
 func TestTable_HundredNodes(t *testing.T) {
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
 	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		t.Helper()

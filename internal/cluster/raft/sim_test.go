@@ -17,6 +17,7 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
@@ -529,6 +530,8 @@ func run(t *testing.T, seed uint64, steps int, seen *rare) string {
 // Whatever happens to messages, nodes and disks: what was acknowledged is on all nodes in the same order, once, and no node forgets what it
 // has shown. What was refused is nowhere. The same seed gives the same run.
 func TestLog_KeepsItsPromises(t *testing.T) {
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
 	seeds, steps := 30, 4000
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_RAFT_SEEDS")); err == nil {
 		seeds = n

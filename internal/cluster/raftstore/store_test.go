@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
@@ -242,6 +243,7 @@ func (m *machine) wantEntries(t *rapid.T, lo, hi uint64) {
 // A Ready is one transaction: after a power cut at any operation, all of a confirmed batch is there, and of the one that
 // was under way all or nothing.
 func TestStore_SurvivesPowerCuts(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	batch := func(i uint64) raftstore.Batch {
 		index := 3*i + 2
 		b := raftstore.Batch{HardState: hardState(i+1, 1, index-1)}

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
@@ -238,6 +239,7 @@ func (m *machine) wantSame(t *rapid.T) {
 }
 
 func TestStore_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &machine{
 			env: storagetest.NewEnv(t), store: blob.New(), uploads: map[blob.Number][]byte{}, blobs: map[blob.Hash]held{}, garbage: map[blob.Number]bool{},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
@@ -29,6 +30,7 @@ func vectorOf(t rapid.TB, text string) changevector.Vector {
 
 // TestAddConflict_MatchesModel that knows the change vectors of all states of a document: one where somebody has decided, several in a conflict.
 func TestAddConflict_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		h := &household{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), keeps: rapid.Bool().Draw(t, "revisions")}
 		h.open(t)

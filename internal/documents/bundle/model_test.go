@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/changes"
@@ -257,6 +258,7 @@ func parse(t *rapid.T, text []byte, to any) {
 
 // TestCounters_MatchModel compares documents, their counters, and revisions of both with maps, over deletes and restarts.
 func TestCounters_MatchModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		h := &household{
 			disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), keeps: rapid.Bool().Draw(t, "keeps revisions"),

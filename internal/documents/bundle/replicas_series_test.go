@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -151,6 +152,7 @@ func lower(series map[string][]timeseries.Entry) map[string][]timeseries.Entry {
 
 // TestReplicas_TakeTurns has one replica at a time write, when it has heard of everything, and all of them add at once. Then there is no doubt what all have to show: what one map has.
 func TestReplicas_TakeTurns(t *testing.T) {
+	tiertest.Medium(t)
 	const id = "users/1"
 	rapid.Check(t, func(rt *rapid.T) {
 		replicas := newReplicas(t)

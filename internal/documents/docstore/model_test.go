@@ -15,6 +15,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -336,6 +337,7 @@ func (s *machine) change(t *rapid.T, tx *storage.WriteTx) {
 }
 
 func TestStore_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	forms(t, func(t *rapid.T, f *fixture) {
 		s := &machine{fixture: f, model: model{
 			documents: map[string]docstore.Document{}, tombstones: map[string]docstore.Tombstone{}, names: map[string]string{},

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -272,6 +273,7 @@ func wantRevisions(t *rapid.T, what string, got func(yield func(docstore.Documen
 }
 
 func TestRevisions_MatchModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	forms(t, func(t *rapid.T, f *fixture) {
 		s := &trail{fixture: f, documents: map[string]kept{}}
 		defer s.MustClose(t)

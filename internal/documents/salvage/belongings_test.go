@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
 	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/storage/page"
@@ -26,6 +27,7 @@ func salvageEstate(t testing.TB, e *salvagetest.Estate, shape salvagetest.Estate
 
 // What salvage writes of a sound database is imported as the same database, with all that belongs to its documents.
 func TestRun_SavesWhatBelongsToDocuments(t *testing.T) {
+	tiertest.Medium(t)
 	for seed := range uint64(count(t, 16, 2)) {
 		shape := estateShapes(seed, 250)
 		e := salvagetest.BuildEstate(t, shape)
@@ -63,6 +65,7 @@ func wantSameFacts(t testing.TB, want []string, got salvagetest.Facts) {
 
 // Of a wrecked database all is saved that lies on sound pages, and nothing else comes out than what was true once.
 func TestRun_SavesWhatIsSoundOfBelongings(t *testing.T) {
+	tiertest.Medium(t)
 	saved, lost, whole := map[string]int{}, map[string]int{}, 0
 	unseen := func() string { // a kind of which nothing was saved yet, or nothing lost: then the test shows less than it should
 		for _, kind := range []string{"document", "revision", "attachment", "counter", "entry"} {

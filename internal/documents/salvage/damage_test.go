@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
 	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
@@ -126,6 +127,7 @@ func removeJournals(t testing.TB, disk *memfs.FS) {
 
 // A data file cut anywhere, with garbage behind or not, and one of which only the name is left.
 func TestRun_TakesWhatIsLeftOfTheDataFile(t *testing.T) {
+	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(3, 4))
 	for i := range count(t, 20, 10) {
 		d := salvagetest.Build(t, smallShape(uint64(i)%5))
@@ -179,6 +181,7 @@ func TestRun_ReadsJournalsAlone(t *testing.T) {
 
 // A journal damaged anywhere costs what was changed since, and no more; the report says that something is missing.
 func TestRun_UsesWhatIsValidOfJournals(t *testing.T) {
+	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(5, 6))
 	outdated, missing := 0, 0
 	for i := range count(t, 15, 9) {

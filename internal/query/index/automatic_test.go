@@ -7,6 +7,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 func TestAutomatic_Names(t *testing.T) {
@@ -108,6 +110,7 @@ func TestAutomatic_WideningServesAllBefore(t *testing.T) {
 
 // However many fields are asked for, no index takes in all of them, and there are not many.
 func TestAutomatic_WideningEnds(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	var have []*Automatic
 	for i := range 3 * widthMax {
 		n := Need{Collection: "Orders", Fields: []NeedField{{Path: fmt.Sprintf("Attributes.k%03d", i)}}}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -89,6 +90,7 @@ func (s *shop) order(id, day string, total int) {
 
 // Results and the documents that list them follow the orders, and after a power cut at any time they are what the orders say: none is missing, and none is left over.
 func TestLists_SurvivePowerCuts(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	s := openShopOn(t, disk)
 	must(t, s.indexes.Follow([]byte(daysRecord), nil))

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/query/index"
 )
@@ -31,6 +32,7 @@ func builtByAnother(t *testing.T) (*memfs.FS, *index.Index) {
 
 // One that was disabled stays so, and is built anew when it is enabled.
 func TestOpen_KeepsIndexesOfOtherVersionsDisabled(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	fs, _ := builtByAnother(t)
 	s := openShopOn(t, fs)
 	defer s.close()
@@ -48,6 +50,7 @@ func TestOpen_KeepsIndexesOfOtherVersionsDisabled(t *testing.T) {
 
 // An index whose entries an earlier version has made answers until it is built anew.
 func TestOpen_RebuildsIndexesOfOtherVersions(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	const record = `{"A":{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}}`
 	fs, x := builtByAnother(t)
 	s := openShopOn(t, fs)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
@@ -22,6 +23,7 @@ const hostilePatience = time.Minute
 // TestRun_ContainsHostileScripts runs each script of testdata/hostile. Its first line says how it must end. The run after
 // it, on the same pool, has to be right and to see nothing of it.
 func TestRun_ContainsHostileScripts(t *testing.T) {
+	tiertest.Medium(t)
 	files, err := filepath.Glob("testdata/hostile/*.js")
 	if err != nil || len(files) < 60 {
 		t.Fatalf("%d hostile scripts, %v", len(files), err)
@@ -96,6 +98,7 @@ func wantUntouched(t *testing.T, e *script.Engine) {
 
 // TestRun_GoesOnBesideHostileScripts: while one runtime is stopped again and again, another keeps answering.
 func TestRun_GoesOnBesideHostileScripts(t *testing.T) {
+	tiertest.Medium(t)
 	e := newEngine(t, 2)
 	done := make(chan struct{})
 	go func() {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -164,6 +165,7 @@ func TestLog_IsOneChainForManyWriters(t *testing.T) {
 }
 
 func TestLog_SurvivesPowerCuts(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	// run returns how many entries were confirmed.
 	run := func(w *world) (confirmed uint64) {
 		w.keepBytes = 8 << 10

@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -63,6 +64,7 @@ func TestLog_KeepsTheNewestInAFixedSize(t *testing.T) {
 }
 
 func TestLog_SurvivesPowerCuts(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		for _, before := range []int{0, EventsMax - 3} { // a new file, and the end of the ring
 			base := memfs.New()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/keyring"
@@ -177,6 +178,7 @@ func TestCreate_AnyStepMayFail(t *testing.T) {
 
 // TestCreate_SurvivesPowerCut: a key that was handed out is there afterwards, and opens.
 func TestCreate_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	for op := 0; ; op++ {
 		disk := newDisk(t)
 		start := disk.OpCount()

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -64,6 +65,7 @@ func TestRotate_ChangesTheMasterKeyAndNoOther(t *testing.T) {
 // TestRotate_SurvivesPowerCut: whenever power is cut, the master key that is in the file afterwards opens every database, and
 // rotating once more succeeds.
 func TestRotate_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	build := func(opts ...memfs.Option) (*memfs.FS, map[string][32]byte, int) {
 		disk := newDisk(t, opts...)
 		keys := createAll(t, open(t, options(disk)))

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/login/logintest"
 )
 
@@ -89,6 +90,7 @@ func TestLogin_MessagesHaveOneSizeAndNoSecret(t *testing.T) {
 }
 
 func TestLogin_RefusesReplaysAndChanges(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	v := known()
 	s := v.server()
 	for i := range v.Request {

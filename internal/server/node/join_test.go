@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/join"
@@ -193,6 +194,7 @@ func TestRotation_WaitsForANodeThatIsAway(t *testing.T) {
 }
 
 func TestRotation_NowLocksOutWhoIsAway(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)
 	a, c := nodes[0], nodes[2]

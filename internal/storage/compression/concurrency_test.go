@@ -12,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
@@ -193,6 +194,7 @@ func TestSession_FailsWithTheCommitItBuildsOn(t *testing.T) {
 
 // More names than encoders and decoders are kept: each has its dictionary all the same, and memory is bounded.
 func TestService_KeepsABoundedNumberOfCoders(t *testing.T) {
+	tiertest.Medium(t)
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)
 	orders := compressiontest.NewOrders(1)

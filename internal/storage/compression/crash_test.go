@@ -5,6 +5,7 @@ import (
 	"maps"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
@@ -81,6 +82,7 @@ func (h *history) allowed(op int) (from, to int) {
 // TestCommit_DictionariesSurvivePowerCut: whatever commit is found after a power cut, every value in it can be read, with the
 // registry, and with either file of copies as it stands beside the environment.
 func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	h := record(t)
 	images := 2000
 	if testing.Short() {

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/compression"
@@ -18,6 +19,7 @@ import (
 // TestService_MatchesMap runs histories of puts, moves, deletes, rollbacks, restarts, trainings and drift, against a map. All that
 // was committed is readable, counts and copies are right, and older snapshots read what they read before.
 func TestService_MatchesMap(t *testing.T) {
+	tiertest.Medium(t)
 	var seen struct{ trained, registered, rolledBack, dropped, old int }
 	rapid.Check(t, func(t *rapid.T) {
 		m := newModel(t)

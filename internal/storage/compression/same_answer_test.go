@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage/compression"
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
@@ -14,6 +15,8 @@ import (
 // TestOptions_GiveTheSameAnswer writes the same orders with dictionaries, without, and with wiped memory: after each
 // transaction the same values are read.
 func TestOptions_GiveTheSameAnswer(t *testing.T) {
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
 	seeds := uint64(6)
 	if testing.Short() {
 		seeds = 1

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage/journal"
@@ -62,6 +63,7 @@ func replay(opts journal.Options, from journal.Start) (lines []string, end journ
 }
 
 func TestReplay_FindsWhatWasAppended(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := create(t, options(disk))
 	var want []string
@@ -91,6 +93,7 @@ func TestReplay_FindsWhatWasAppended(t *testing.T) {
 }
 
 func TestReplay_BeginsWhereItIsTold(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := create(t, options(disk))
 	var middle journal.Appended
@@ -110,6 +113,7 @@ func TestReplay_BeginsWhereItIsTold(t *testing.T) {
 }
 
 func TestReplay_EndsAtATornRecord(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := create(t, options(disk))
 	for tx := 1; tx <= 4; tx++ {
@@ -130,6 +134,7 @@ func TestReplay_EndsAtATornRecord(t *testing.T) {
 }
 
 func TestReplay_RefusesAHoleInTheMiddle(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	f := func(name string, damage func(disk *memfs.FS)) {
 		t.Helper()
 		disk := newDisk(t)
@@ -275,6 +280,7 @@ func TestAppend_RefusesWhatNoRecordHolds(t *testing.T) {
 
 // TestReplay_AfterPowerCut: whatever a power cut leaves, the confirmed records are found, and at most the one in flight.
 func TestReplay_AfterPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	workload := func(disk *memfs.FS) (acked int) {
 		if disk.MkdirAll(dir) != nil {
 			return 0
@@ -336,6 +342,7 @@ func TestRetire_KeepsNoFileOfAHugeRecord(t *testing.T) {
 // TestReplay_TakesNoRecordOfAnotherChain: a valid record of the next transaction that does not name the hash of the one before
 // it belongs to a log that was begun anew elsewhere, after a header that is not this one.
 func TestReplay_TakesNoRecordOfAnotherChain(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := create(t, options(disk))
 	write(t, log, 1, 100)

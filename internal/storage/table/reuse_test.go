@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 	"github.com/rookerydb/rookery/internal/storage/table"
@@ -78,6 +79,7 @@ func (c *churn) check(t rapid.TB) {
 // needs no more than half as many pages again as at first (trees fill to two thirds under keys in no order, and a page of rows
 // takes only what fits its holes), and one section more, which is as large as all before it, and 512 pages at most.
 func TestTable_ReusesFreedSpace(t *testing.T) {
+	tiertest.Medium(t)
 	rapid.Check(t, func(t *rapid.T) {
 		sizes := rapid.SliceOfN(rapid.OneOf(rapid.IntRange(0, 300), rapid.IntRange(0, 4000), rapid.IntRange(0, 40_000)), 1, 5).Draw(t, "sizes")
 		seed := rapid.Uint64().Draw(t, "seed")

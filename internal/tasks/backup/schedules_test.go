@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -192,6 +193,8 @@ func (x *trouble) wantOffer(m *targettest.Memory) {
 
 // ROOKERY_BACKUP_SCHEDULES says how many, and SEED which is the first.
 func TestRunner_KeepsItsPromisesUnderFaults(t *testing.T) {
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
 	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
 	schedules, seen := count(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
 	for seed := first; seed < first+uint64(schedules) && !t.Failed(); seed++ {

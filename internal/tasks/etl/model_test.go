@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
@@ -24,6 +25,7 @@ const modelDocuments = 24
 // Under writes, edits, resets, retries, changes of the owner and faults of the destination: each document ends at the destination as it is, or as a dead letter. A fenced
 // destination gets no version twice, and none after a newer one. SEED=… plays one again.
 func TestModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	first, count := uint64(1), uint64(100)
 	if testing.Short() {
 		count = 2

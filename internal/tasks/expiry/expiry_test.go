@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -66,6 +67,7 @@ func in(seconds int) time.Time { return begin.Add(time.Duration(seconds) * time.
 
 // TestApply_MatchesModel: each document goes once, at the time that it named last, and is touched once likewise, whatever happens in between.
 func TestApply_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	type dates struct{ expires, refresh time.Time }
 	rapid.Check(t, func(t *rapid.T) {
 		n := start(t)

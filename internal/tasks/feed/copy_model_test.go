@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -22,6 +23,7 @@ import (
 // A consumer keeps a copy of two collections with their counters and time series, as an ETL task does, and commits the position with each batch. Its owner changes among replicas
 // that lag and are lost. In the end the copy has what the database has.
 func TestModel_Copy(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	seeds := *seedsFlag / 3
 	if testing.Short() {
 		seeds = 2

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -27,6 +28,7 @@ var seedsFlag = flag.Uint64("seeds", 150, "how many seeds TestModel runs")
 // Three replicas take writes, exchange them in pieces and by detours, and are lost for good. The owner of a task changes among them, and its consumer handles rows in any order. In the end
 // the consumer has handled the last state of each document, and was never given again what a saved position had.
 func TestModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	seeds := *seedsFlag
 	if testing.Short() {
 		seeds = 6

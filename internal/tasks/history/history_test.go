@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/database/databasetest"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -129,6 +130,7 @@ func contentOf(a bundle.Attachment) string {
 
 // TestRevertTo_MatchesModel that remembers every state: whatever happened, also reverts, the database is again as it was.
 func TestRevertTo_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := start(t)
 		defer m.MustClose()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/tasks/job"
@@ -276,6 +277,7 @@ func TestTask_SavesOnRequest(t *testing.T) {
 
 // A node that is alone claims only when somebody needs a term. Others wait for that claim, but no longer than they want to.
 func TestTerm_CanBeGivenUpBehindAnotherClaim(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A")
 		held := make(chan *job.Task, 1)

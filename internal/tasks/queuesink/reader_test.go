@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
@@ -86,6 +87,7 @@ func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
 }
 
 func TestRun_CountsDeliveriesAcrossCrashes(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	run(t, counting, func(w *world) {
 		w.countDeliveries()
 		w.copied = 0 // No batch is ever acknowledged.

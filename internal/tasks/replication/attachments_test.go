@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -99,6 +100,7 @@ func TestSet_ContentsOfOneBatch(t *testing.T) {
 
 // A source that restarts while a long attachment is under way sends it again, and what was written after it.
 func TestSet_LongAttachmentOfASourceThatRestarts(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {
 		t, a, b := g.t, g.copies[0], g.copies[1]
 		a.put(t, "docs/1", `{}`)

@@ -6,11 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
 // A copy that is cut off falls behind by what is written meanwhile, and is up to date when it is back.
 func TestStates_Behind(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {
 		t, a := g.t, g.copies[0]
 		measure := func(seconds int) replication.LinkState {
@@ -50,6 +52,7 @@ func TestStates_Behind(t *testing.T) {
 
 // Hours of writes take a bounded number of marks, and what they tell stays about right.
 func TestStates_LongBehind(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {
 		t, a := g.t, g.copies[0]
 		g.network.Cut("B")

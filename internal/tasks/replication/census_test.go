@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 )
@@ -64,6 +65,7 @@ func TestSet_AwayForTooLong(t *testing.T) {
 
 // Whoever is away, and however often tombstones go: copies end with the same, and what was deleted by one who knew it is gone.
 func TestSet_RandomAbsences(t *testing.T) {
+	tiertest.Medium(t)
 	runs, first := numberFrom("ROOKERY_REPLICATION_RUNS", 20), numberFrom("ROOKERY_REPLICATION_SEED", 1)
 	for seed := first; seed < first+runs; seed++ {
 		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) {

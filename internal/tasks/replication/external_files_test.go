@@ -6,10 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 )
 
 func TestExchange_GoesOnAfterCompaction(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	inWorld(t, func(w *world) {
 		t, x, y := w.t, w.add(1), w.add(1)
 		a, l := x.copies[0], w.replicate(x, y).connect(0, 0)

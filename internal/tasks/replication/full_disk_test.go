@@ -4,10 +4,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 // A copy whose disk is full when it starts replicates once there is room.
 func TestSet_BeginsOnAFullDisk(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {
 		t := g.t
 		c := g.copies[0]

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
@@ -67,6 +68,7 @@ func (g *group) wantFilledOnceBy(tag string, changes int) {
 }
 
 func TestMentor_FeedsAloneAndAtFullSpeedWhenIdle(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, 3, func(g *group) {
 		g.filling("B")
 		g.copies[2].put(g.t, "docs/own", `{}`) // as a rehab may have
@@ -82,6 +84,7 @@ func TestMentor_FeedsAloneAndAtFullSpeedWhenIdle(t *testing.T) {
 }
 
 func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, 3, func(g *group) {
 		a, b, c := g.copies[0], g.copies[1], g.copies[2]
 		g.filling("B")
@@ -101,6 +104,7 @@ func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 }
 
 func TestMentor_AnotherGoesOnWhereItWas(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	f := func(name string, end func(g *group, mentor *atomic.Pointer[string])) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 3, func(g *group) {

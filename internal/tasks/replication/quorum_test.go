@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
@@ -52,6 +53,7 @@ func TestAwaitMajority_NoOpWaitsForTheWriteThatItRestsOn(t *testing.T) {
 }
 
 func TestMentor_DoesNotPaceAReplicaThatWritesDependOn(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	f := func(name string, wantPaced bool, prepare func(g *group)) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, 3, func(g *group) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -162,6 +163,7 @@ func (h *history) check(err error) {
 
 // TestSet_RandomHistories wants copies equal after anything. ROOKERY_REPLICATION_RUNS is how many histories are played, ROOKERY_REPLICATION_SEED the first.
 func TestSet_RandomHistories(t *testing.T) {
+	tiertest.Medium(t)
 	runs, first := numberFrom("ROOKERY_REPLICATION_RUNS", 40), numberFrom("ROOKERY_REPLICATION_SEED", 1)
 	for seed := first; seed < first+runs; seed++ {
 		t.Run(fmt.Sprint("ROOKERY_REPLICATION_SEED=", seed), func(t *testing.T) { playHistory(t, seed) })

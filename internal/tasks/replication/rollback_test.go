@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -306,6 +307,7 @@ func deliverFromTwin(t *testing.T, c, peer *copyOf, write func(twin *copyOf)) {
 
 // An order must survive unless the only disk that had it was rolled back.
 func TestSet_RandomRollbacks(t *testing.T) {
+	tiertest.Medium(t)
 	usual := uint64(100)
 	if testing.Short() {
 		usual = 4

@@ -5,12 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 )
 
 // While all copies reach each other, less than one change in a hundred comes to a copy that has it, and as few bytes.
 func TestSet_NothingCrossesTwice(t *testing.T) {
+	tiertest.Medium(t)
 	inBubble(t, 3, func(g *group) {
 		t := g.t
 		for i := range 1800 {

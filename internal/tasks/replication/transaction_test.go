@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -39,6 +40,7 @@ func (c *copyOf) count(t *testing.T, prefix string) (n int) {
 
 // What one transaction has written is there at once on the others, also where batches end because they are long. Beyond 16 MiB it comes in parts.
 func TestSet_TransactionsArriveWhole(t *testing.T) {
+	tiertest.MediumUnderRace(t)
 	inBubble(t, 2, func(g *group) {
 		t, a, b := g.t, g.copies[0], g.copies[1]
 		g.network.Cut("B")

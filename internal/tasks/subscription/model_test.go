@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
@@ -50,6 +51,7 @@ type world struct {
 
 // Several workers, writes while batches are out, failures, lost workers, and new owners that know only the position and the records.
 func TestQueue_MatchesModel(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	first, last := uint64(1), *modelRuns
 	if testing.Short() {
 		last = 100

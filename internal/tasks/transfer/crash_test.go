@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
@@ -15,6 +16,7 @@ import (
 
 // An import that ends with a power cut, and goes on in the files that are left where its last report came to, ends as if nothing had happened.
 func TestImport_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	images := 60
 	if testing.Short() {
 		images = 20
@@ -61,6 +63,7 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 
 // Rows without IDs are there once, whether the import goes on at its last report or starts over.
 func TestImport_DoublesNoRowAfterPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	file, o := "a,b\n"+strings.Repeat("1,x\n2,y\n1,x\n", 4), optionsOf(t, "source=p.csv&collection=P")
 	disk := memfs.New(memfs.Record())
 	whole := newTarget(t, disk, nil)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
@@ -86,6 +87,7 @@ func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
 // A client that takes its time must not stop writes: the export goes on with a newer state, and an import of the file has every document.
 func TestExport_GivesWayToWrites(t *testing.T) {
+	tiertest.Medium(t)
 	for _, o := range []database.StorageOptions{{MaxUnflushedBytes: 8 << 20}, {MaxUnflushedBytes: 8 << 20, NoMapping: true}} {
 		if testing.Short() && o.NoMapping {
 			continue

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
@@ -107,6 +108,7 @@ func settled(t failer, size int, opts ...memfs.Option) *memfs.FS {
 }
 
 func TestAfterCrash_SyncedStays(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := settled(t, 5000)
 	for _, mode := range memfs.CrashModes() {
 		wantOutcomes(t, disk, mode, "f: 5000×\"o\"\n")
@@ -114,6 +116,7 @@ func TestAfterCrash_SyncedStays(t *testing.T) {
 }
 
 func TestAfterCrash_UnsyncedBlocksAreLostOrKeptEachForItself(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := settled(t, 8192)
 	f := open(t, disk, "f", vfs.Write)
 	write(t, f, fill('a', 4096), 0)
@@ -126,6 +129,7 @@ func TestAfterCrash_UnsyncedBlocksAreLostOrKeptEachForItself(t *testing.T) {
 }
 
 func TestAfterCrash_TornTearsAtSectors(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := settled(t, 1024)
 	write(t, open(t, disk, "f", vfs.Write), fill('n', 1024), 0)
 	wantOutcomes(t, disk, memfs.RandomSubset, "f: 1024×\"o\"\n", "f: 1024×\"n\"\n")
@@ -134,6 +138,7 @@ func TestAfterCrash_TornTearsAtSectors(t *testing.T) {
 }
 
 func TestAfterCrash_BlockMayBeAtAnyStateSinceSync(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := settled(t, 512)
 	f := open(t, disk, "f", vfs.Write)
 	write(t, f, fill('1', 512), 0)
@@ -144,6 +149,7 @@ func TestAfterCrash_BlockMayBeAtAnyStateSinceSync(t *testing.T) {
 }
 
 func TestAfterCrash_UnsyncedGrowthMayBeMissing(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := settled(t, 512)
 	f := open(t, disk, "f", vfs.Write)
 	must(t, f.Truncate(1024))
@@ -152,6 +158,7 @@ func TestAfterCrash_UnsyncedGrowthMayBeMissing(t *testing.T) {
 }
 
 func TestAfterCrash_CuttingHappensWholeOrNot(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := settled(t, 2048)
 	f := open(t, disk, "f", vfs.Write)
 	must(t, f.Truncate(512))
@@ -160,6 +167,7 @@ func TestAfterCrash_CuttingHappensWholeOrNot(t *testing.T) {
 }
 
 func TestAfterCrash_WriteThroughIsDurable(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := settled(t, 4096)
 	through := open(t, disk, "f", vfs.Write|vfs.WriteThrough)
 	block := vfs.AlignedBytes(4096)
@@ -178,6 +186,7 @@ func TestAfterCrash_WriteThroughIsDurable(t *testing.T) {
 }
 
 func TestAfterCrash_WriteThroughInFlightMayBeTorn(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	writeOne := func(disk *memfs.FS) error {
 		block := vfs.AlignedBytes(4096)
 		copy(block, fill('t', 4096))
@@ -197,6 +206,7 @@ func TestAfterCrash_WriteThroughInFlightMayBeTorn(t *testing.T) {
 }
 
 func TestAfterCrash_CutBeforeWriteThroughIsDurable(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := settled(t, 8192)
 	through := open(t, disk, "f", vfs.Write|vfs.WriteThrough)
 	must(t, through.Truncate(4096))
@@ -209,6 +219,7 @@ func TestAfterCrash_CutBeforeWriteThroughIsDurable(t *testing.T) {
 }
 
 func TestAfterCrash_CallersMayReuseTheirBytes(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	for name, opts := range map[string][]memfs.Option{"plain": nil, "recording": {memfs.Record()}, "dying": {memfs.DieAtOp(4)}} {
 		for _, mode := range []vfs.Mode{vfs.Write, vfs.Write | vfs.WriteThrough} {
 			disk := settled(t, 4096, opts...)
@@ -227,6 +238,7 @@ func TestAfterCrash_CallersMayReuseTheirBytes(t *testing.T) {
 }
 
 func TestAfterCrash_NamesAreDurableInOrder(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	for _, name := range []string{"a", "b"} {
 		f := create(t, disk, name)
@@ -243,6 +255,7 @@ func TestAfterCrash_NamesAreDurableInOrder(t *testing.T) {
 }
 
 func TestAfterCrash_RenameBetweenDirectoriesIsWholeOrNot(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	must(t, disk.MkdirAll("from"))
 	must(t, disk.MkdirAll("to"))
@@ -257,6 +270,7 @@ func TestAfterCrash_RenameBetweenDirectoriesIsWholeOrNot(t *testing.T) {
 }
 
 func TestAfterCrash_DirectoriesAreDurableAtOnce(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	must(t, disk.MkdirAll("a/b"))
 	must(t, create(t, disk, "a/b/file").Close())
@@ -267,6 +281,7 @@ func TestAfterCrash_DirectoriesAreDurableAtOnce(t *testing.T) {
 // TestAfterCrash_EachSectorIsOneOfItsPast compares with an oracle that remembers the whole file after each operation: a
 // length must be one that the file had since it was synced, and so must each sector.
 func TestAfterCrash_EachSectorIsOneOfItsPast(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	const sizeMax = 8 * 1024
 	rapid.Check(t, func(t *rapid.T) {
 		disk := settled(t, rapid.IntRange(0, sizeMax).Draw(t, "size"), memfs.Record())

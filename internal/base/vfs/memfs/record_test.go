@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
@@ -65,6 +66,7 @@ func recorded(t *testing.T) *memfs.FS {
 }
 
 func TestCrashAt_LeavesWhatDieAtOpLeaves(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := recorded(t)
 	for i := range disk.OpCount() + 1 {
 		dying := memfs.New(memfs.DieAtOp(i))
@@ -86,6 +88,7 @@ func TestCrashAt_LeavesWhatDieAtOpLeaves(t *testing.T) {
 }
 
 func TestCrashAt_GoesBack(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := recorded(t)
 	var forward []string
 	for i := range disk.OpCount() + 1 {
@@ -99,6 +102,7 @@ func TestCrashAt_GoesBack(t *testing.T) {
 }
 
 func TestCrashAt_RecordsAgainAfterCrash(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	again := recorded(t).CrashAt(9, memfs.AllWritten, 0, memfs.Record())
 	before := dump(t, again)
 	if got := dump(t, again.CrashAt(0, memfs.SyncedOnly, 0)); got != before {
@@ -114,6 +118,7 @@ func TestCrashAt_RecordsAgainAfterCrash(t *testing.T) {
 }
 
 func TestAfterCrash_ImagesAreIndependent(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	disk := settled(t, 4096)
 	first, second := disk.AfterCrash(memfs.SyncedOnly, 0), disk.AfterCrash(memfs.SyncedOnly, 0)
 	f := open(t, first, "f", vfs.Write)
@@ -140,6 +145,7 @@ func TestAfterCrash_ImagesAreIndependent(t *testing.T) {
 // Every crash point of WriteFileDurable leaves the old bytes or the new ones, and the new ones once it returned. To trust this,
 // the same check must catch writers that leave out a step.
 func TestWriteFileDurable_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	if got := brokenAt(t, vfs.WriteFileDurable); got != "" {
 		t.Error(got)
 	}

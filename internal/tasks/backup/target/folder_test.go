@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -58,6 +59,7 @@ func wantStory(t *testing.T, disk vfs.FS, confirmed int) {
 }
 
 func TestFolder_SurvivesPowerCut(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	for op := 0; ; op++ {
 		disk := memfs.New(memfs.DieAtOp(op))
 		confirmed, err := story(t, disk)

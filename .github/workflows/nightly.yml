@@ -1,0 +1,55 @@
+name: Long tests
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  part:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: # the parts of test/deep/parts.go
+          - lint
+          - crash
+          - backups
+          - answers
+          - simulation
+          - histories
+          - external
+          - upgrade
+          - chaos
+          - subscriptions
+          - clients
+          - released
+          - acme
+          - targets
+          - etl
+          - whole
+          - race
+          - studio
+          - variants
+          - words32
+          - small
+          - fuzz
+          - cross
+          - packages
+          - peers
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the upgrade test builds earlier releases
+      - uses: ./.github/actions/setup
+      - name: Install the servers that the ETL tests start
+        if: matrix.part == 'etl'
+        run: sudo apt-get update && sudo apt-get install -y postgresql mariadb-server rabbitmq-server kcat
+      - if: matrix.part != 'packages'
+        run: make deep PARTS=${{ matrix.part }}
+      - if: matrix.part == 'packages'
+        run: sudo env "PATH=$PATH" make deep PARTS=packages

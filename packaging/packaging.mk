@@ -1,0 +1,33 @@
+# Packages for installation. The Makefile includes this file; see docs/install.md.
+
+IMAGE ?= rookery:latest
+MAINTAINER ?= Rookery maintainers <maintainers@rookery.invalid>
+SOURCE_DATE_EPOCH ?= $(or $(shell { echo '$(COMMIT)'; cat internal/base/release/archive.txt; } | grep -oE -m1 '^[0-9]+'),0)
+# Packages are for Linux and tar files for the host, unless GOOS is set. The programs that write the
+# packages and the man pages are always built for the host.
+FOR_HOST := env -u GOOS -u GOARCH
+PACKED_OS = $(or $(GOOS),linux)
+tar: PACKED_OS = $(or $(GOOS),$(shell go env GOOS))
+PACKED = bin/$(PACKED_OS)-$(or $(GOARCH),$(shell go env GOARCH))
+HOST = bin/$(shell go env GOHOSTOS)-$(shell go env GOHOSTARCH)
+PACK = $(FOR_HOST) go run -C packaging . -out '$(CURDIR)/bin/packages'
+
+.PHONY: deb tar image
+deb: ## a Debian package in bin/packages; GOARCH=arm64 for another processor
+tar: ## a tar file for /usr/local in bin/packages; also with GOOS=darwin or windows
+image: ## an OCI image archive for Docker and Podman in bin/packages, named IMAGE
+deb tar image:
+	$(FOR_HOST) go build -ldflags '$(LDFLAGS)' -o $(HOST)/ ./cmd/rookery
+	GOOS=$(PACKED_OS) go build -ldflags '$(LDFLAGS)' -o $(PACKED)/ ./cmd/rookery
+	$(PACK) -binary '$(CURDIR)/$(PACKED)'/rookery* -host '$(CURDIR)/$(HOST)'/rookery* -time $(SOURCE_DATE_EPOCH) -image '$(IMAGE)' -maintainer '$(MAINTAINER)' $@
+
+.PHONY: systemd
+systemd: ## the systemd unit for /usr/local/bin/rookery, its user and its settings, in bin/packages
+	$(PACK) systemd
+
+# The tests run in their own network namespace, so that servers can use their default addresses.
+.PHONY: packages-test
+packages-test: ## install, run, upgrade and remove each package in a scratch root, and check the version of each kind of build; needs root
+	tools/packages.sh
+	go mod download && go -C packaging mod download && go -C packaging vet .
+	ROOKERY_DEBIAN=$(CURDIR)/bin/debian go test -count=1 -vet=off -timeout 20m -exec 'unshare --net' ./test/packages

@@ -1,0 +1,174 @@
+# The commands of the long tests. The Makefile includes this file, and parts.go groups the targets
+# into the parts of "make deep".
+
+FUZZTIME ?= 10s
+SEEDS ?= 2000
+FIRST ?= 1
+CRASH_IMAGES ?= 100000
+SAME_ANSWER_RUNS ?= 200
+QUESTIONS ?= 200000
+CHECKS ?= 1000
+KILL_LOOPS ?= 20
+HISTORY_ROUNDS ?= 4
+MINUTES ?= 30
+# The memory limit of "make small", and an optional command that enforces it, such as
+# "systemd-run --user --scope -p MemoryMax=256M".
+SMALL_MIB ?= 256
+SMALL_RUN ?=
+WORDS32 ?= ./internal/base/... ./internal/storage/... ./internal/documents/... ./internal/database
+CROSS ?= linux/arm64 linux/386 linux/arm darwin/arm64 windows/amd64
+# The first commit that replicates databases, and one commit for each of cluster versions 2 to 5.
+OLD ?= 9d545a88 207e5875 e486281f 83ada59b bdcf38bf
+
+LONG_TEST := go test -count=1 -vet=off $(TAGS)
+UNIT_PACKAGES = $$(go list ./... | grep -vE '/test/(e2e|released)')
+QUIET := grep -vE '^=== (RUN|PAUSE|CONT)'
+
+.PHONY: lint-deep
+lint-deep: ## the slow linter rules
+	$(LINT) run --config tools/lint/deep.yml
+	tools/inlining.sh
+
+.PHONY: unit
+unit: ## all unit tests at full size
+	go test $(TAGS) -timeout 20m $(UNIT_PACKAGES)
+
+.PHONY: race
+race: ## the short and medium tests of all packages with the race detector
+	CGO_ENABLED=1 $(MEDIUM) go test $(RACE_FLAGS) -short -vet=off -timeout 40m $(UNIT_PACKAGES)
+
+.PHONY: variants
+variants: ## storage and the layers above it without memory mappings, and encrypted storage
+	$(MEDIUM) go test -short -tags "invariants nomapping" ./internal/storage/... ./internal/documents/docstore ./internal/database ./internal/query
+	$(MEDIUM) go test -short -tags "invariants encrypted" ./internal/storage ./internal/storage/journal ./internal/storage/table
+
+.PHONY: crash
+crash: ## CRASH_IMAGES power cuts, and SAME_ANSWER_RUNS histories under many options
+	ROOKERY_CRASH_IMAGES=$(CRASH_IMAGES) ROOKERY_SAME_ANSWER_RUNS=$(SAME_ANSWER_RUNS) \
+		$(LONG_TEST) -timeout 30m -run 'Crash|PowerCut|SameAnswer' -v ./internal/storage/... ./internal/database/... ./test/model ./test/salvage | $(QUIET)
+
+.PHONY: answers
+answers: ## compare the results of QUESTIONS queries with those of a scan; SEED replays one history
+	ask() { $(LONG_TEST) -timeout 30m -run "$$2" -v ./internal/$$1 -rapid.checks=$$(( $(QUESTIONS) / $$3 + 1 )) $(if $(SEED),-rapid.seed=$(SEED)) | $(QUIET); }; \
+	ask query SameAnswer 80 & first=$$!; \
+	ask server/api SameAnswer_WholeDatabases 400; ask server/api SameAnswer_Shops 200; wait $$first
+
+.PHONY: sim
+sim: ## model tests with CHECKS histories each; SEED replays one
+	$(LONG_TEST) -timeout 60m $(call packages-with,"pgregory.net/rapid") -rapid.checks=$(CHECKS) $(if $(SEED),-rapid.seed=$(SEED))
+
+.PHONY: scorecard
+scorecard: ## plant each known fault of storage and documents, and report which test finds it; FAULTS selects some
+	FAULTS="$(FAULTS)" tools/scorecard.sh
+
+.PHONY: fuzz
+fuzz: ## run each fuzz target for FUZZTIME
+	FUZZTIME=$(FUZZTIME) tools/fuzz.sh
+
+.PHONY: small
+small: ## the storage suite, and a node under load, within SMALL_MIB of memory
+	for tests in TestSmall TestServer_WorksWithin; do \
+		ROOKERY_SMALL_MIB=$(SMALL_MIB) ROOKERY_SMALL_RUN='$(SMALL_RUN)' go test -count=1 -timeout 10m -v -run $$tests ./test/e2e | $(QUIET); \
+	done
+
+.PHONY: test32
+test32: ## the unit tests of the lower layers as 32-bit programs
+	if GOARCH=386 go test ./internal/base/fault >/dev/null 2>&1; then \
+		GOARCH=386 $(MEDIUM) go test -short -timeout 5m $(TAGS) $(WORDS32); \
+	else \
+		echo "this machine cannot run 32-bit programs: the tests are only compiled"; \
+		GOARCH=386 go vet $(TAGS) $(WORDS32); \
+	fi
+
+.PHONY: cross
+cross: ## build for the other systems
+	for target in $(CROSS); do \
+		echo "build for $$target"; \
+		GOOS=$${target%/*} GOARCH=$${target#*/} go build ./...; \
+	done
+
+.PHONY: e2e
+e2e: $(BUILT) $(NODE_CLIENTS) ## the real binary with both official clients
+	rm -rf bin/traffic
+	cd test/e2e && ROOKERY_TRAFFIC=$(CURDIR)/bin/traffic ROOKERY_BIN=$(BIN) npm test
+	ROOKERY_TRAFFIC=$(CURDIR)/bin/traffic $(LONG_TEST) -run TestTraffic -v ./internal/server/api
+	ROOKERY_BIN=$(BIN) ROOKERY_KILL_LOOPS=$(KILL_LOOPS) $(LONG_TEST) -timeout 20m ./test/e2e
+
+.PHONY: clients
+clients: $(BUILT) $(NODE_CLIENTS) ## the newest official client, the guides, and a server that is killed KILL_LOOPS times
+	cd test/e2e && ROOKERY_CLIENTS=newest ROOKERY_BIN=$(BIN) npm run test:together
+	ROOKERY_BIN=$(BIN) ROOKERY_KILL_LOOPS=$(KILL_LOOPS) $(LONG_TEST) -short -timeout 10m ./test/e2e
+
+.PHONY: released-data
+released-data: $(BUILT) ## check that the data of earlier releases opens intact
+	ROOKERY_BIN=$(BIN) $(LONG_TEST) -run Data ./test/released
+
+.PHONY: released
+released: $(BUILT) $(NODE_CLIENTS) ## check that data, programs, commands and settings of earlier releases still work
+	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 15m ./test/released
+
+.PHONY: backups
+backups: $(BUILT) ## back up and restore random databases, with power cuts and failing targets
+	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 20m ./internal/tasks/backup/... ./test/backup
+
+.PHONY: targets
+targets: $(BUILT) ## back up to MinIO, Azurite and OpenSSH, with object lock, minimal permissions and cut connections
+	tools/targets.sh
+	ROOKERY_TARGETS=$(CURDIR)/bin/targets ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -parallel 4 ./test/targets
+
+.PHONY: etl
+etl: $(BUILT) ## ETL to real servers, with repeated batches, refused documents, outages and a killed owner
+	tools/etl.sh
+	ROOKERY_ETL=$(CURDIR)/bin/etl ROOKERY_BIN=$(BIN) go test -count=1 -vet=off -tags 'invariants kfake' -timeout 15m -parallel 4 ./test/etl
+
+.PHONY: external
+external: $(BUILT) ## replication between real clusters: both ways, hubs, failover, an SSH tunnel, and as root a firewall
+	ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -parallel 4 ./test/replication
+
+.PHONY: acme
+acme: $(BUILT) ## order and renew certificates from Pebble, a test authority
+	go build -C tools/pebble -o $(CURDIR)/bin/acme/ tool
+	ROOKERY_PEBBLE=$(CURDIR)/bin/acme ROOKERY_BIN=$(BIN) $(LONG_TEST) -timeout 10m -run Pebble ./internal/server/acme ./internal/server/security ./internal/server/node ./test/e2e
+
+.PHONY: histories
+histories: ## check client histories of three nodes over HISTORY_ROUNDS of faults; SEED repeats them, PLANTED names a bug to find
+	go build $(if $(PLANTED),-tags 'invariants planted' -ldflags '-X github.com/rookerydb/rookery/internal/storage/planted.active=$(PLANTED)',$(TAGS)) -o bin/histories/ ./cmd/rookery
+	$(LONG_TEST) -timeout $$((10 + 2 * $(HISTORY_ROUNDS)))m -v -run TestHistories ./test/histories \
+		-binary $(CURDIR)/bin/histories/rookery -out $(CURDIR)/bin/histories -rounds $(HISTORY_ROUNDS) $(if $(SEED),-seed $(SEED))
+	$(LONG_TEST) -run TestMatrix_SeveralNodes ./test/isolation
+
+.PHONY: upgrade
+upgrade: ## upgrade three nodes under load from each commit in OLD, and roll back; prints the longest pauses
+	go build $(TAGS) -o bin/upgrade/ ./cmd/rookery
+	$(LONG_TEST) -timeout 20m -v ./test/upgrade -binary $(CURDIR)/bin/upgrade/rookery -old '$(OLD)' -out $(CURDIR)/bin/upgrade
+
+.PHONY: chaos
+chaos: checked ## kill, pause and partition three nodes under load for MINUTES, then check the data; SEED repeats the faults
+	$(LONG_TEST) -timeout 0 -v -run TestChaos ./test/chaos \
+		-binary $(CURDIR)/bin/checked/rookery -out $(CURDIR)/bin/chaos -minutes $(MINUTES) $(if $(SEED),-seed $(SEED))
+
+.PHONY: subscription-kills
+subscription-kills: $(BUILT) ## kill the owner of a subscription KILLS times; prints gaps, and missed and repeated documents
+	$(LONG_TEST) -timeout 20m -v -run TestSubscriptionKills ./test/chaos -binary $(BIN) -kills $(or $(KILLS),30)
+
+.PHONY: failover-times
+failover-times: ## measure failover after a stalled disk and after a host disappears
+	$(LONG_TEST) -v -run TestFailoverTimes ./test/chaos -times 5
+
+# Set BRIEF for a run that is shorter than the time that inlining adds to the build.
+.PHONY: bin/simulation.test
+bin/simulation.test:
+	go run ./test/simulation/repeatable bin/repeatable
+	go test -vet=off $(if $(BRIEF),$(NO_INLINING)) -overlay=bin/repeatable/overlay.json $(if $(PLANTED),-tags planted) -c -o $@ ./test/simulation
+
+.PHONY: simulation
+simulation: bin/simulation.test ## simulate whole clusters with faults in virtual time: SEEDS seeds from FIRST; PLANTED names a bug to find
+	ROOKERY_PLANTED=$(PLANTED) $< -test.v -test.timeout 1h $(if $(PLANTED),-test.failfast) -test.run 'TestSimulation|TestRepeats' -seeds $(SEEDS) -first $(FIRST)
+
+.PHONY: subscription-failovers
+subscription-failovers: bin/simulation.test ## simulate FAILOVERS losses of a subscription's owner; prints the gaps
+	$< -test.v -test.timeout 1h -test.run 'TestFailovers$$' -failovers $(or $(FAILOVERS),2000) -first $(FIRST)
+
+.PHONY: etl-failovers
+etl-failovers: bin/simulation.test ## simulate ten losses of an ETL task's owner for each of ETL_SEEDS seeds
+	$< -test.timeout 1h -test.run 'TestETLFailovers$$' -etl-seeds $(or $(ETL_SEEDS),50) -first $(FIRST)
