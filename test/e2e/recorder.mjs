@@ -1,5 +1,5 @@
 // Stands between clients and a server and keeps what they say to each other: a line of JSON for each request with its answer, in the members of
-// roundTrip in internal/server/api/contract_test.go, which reads them.
+// RoundTrip in internal/server/api/apitest/contract.go, which reads them.
 //
 // The bytes go through as they come, in both directions, so that neither side can tell that somebody listens: a server may answer a bulk insert while the client still sends. What is kept is read
 // from a copy. All that happens in a thread of its own, as clients may be busy for seconds.

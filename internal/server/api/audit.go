@@ -1,84 +1,81 @@
 package api
 
 import (
-	"cmp"
+	"errors"
+	"net/http"
 	"slices"
+	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
-const auditPageSize = 100
+// What the audit log gets of requests. Handlers have no part in it, so none can forget it.
 
-// auditResult is an entry as the API has it: with all of its members, and without the chain.
-type auditResult struct {
-	Number                                              uint64
-	Time, Caller, Credential, Via, From, Action, Target string
-	Outcome                                             audit.Outcome
-	Status                                              int
-	Reason                                              string
-	Count                                               uint64
+// alsoAudited are the routes in the audit log that are no change by an administrator: they hand out data in bulk, a key or the server's insides, define indexes or subscriptions, end their workers, or decide about dead letters.
+var alsoAudited = []string{
+	"GET /databases/{db}/smuggler/export", "POST /databases/{db}/smuggler/export", "PUT /databases/{db}/indexes",
+	"PUT /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/update", "DELETE /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/drop",
+	"POST /databases/{db}/subscriptions/dead-letters/retry", "POST /databases/{db}/subscriptions/dead-letters/discard",
+	"GET /admin/secrets/generate", "GET /admin/debug/info-package", "GET /databases/{db}/debug/info-package", "GET /admin/logs/download",
 }
 
-func (h *handler) auditLog() (*audit.Log, error) {
-	if log := h.server.AuditLog(); log != nil {
-		return log, nil
+// beginAudit records what a request is about to do. Operators can delete whatever becomes of the log: that frees the disk, and locks callers out.
+func (h *Handler) beginAudit(r *web.Request) error {
+	log := h.server.AuditLog()
+	if log == nil || !isAudited(r.Route) {
+		return nil
 	}
-	return nil, &unsupportedError{what: "an audit log on an unsecured server without a directory for it", hint: "start the server with --secure, or set Security.AuditLog.FolderPath"}
+	e := r.AuditEntry()
+	start, err := log.Begin(e, r.Method == http.MethodDelete && r.Route.Permission >= access.Operate)
+	if err == nil {
+		e.Start, r.Audit = start, &e
+	}
+	return err
 }
 
-// getAudit lists this node's audit log, newest first.
-func (h *handler) getAudit(r *request) error {
-	log, err1 := h.auditLog()
-	size, err2 := r.intParam("pageSize", auditPageSize)
-	before, err3 := r.intParam("before", 0)
-	if err := cmp.Or(err1, err2, err3); err != nil {
-		return err
+// endAudit records the outcome of a request that has begun, and any refusal. Other errors may quote the request, so only their status is recorded.
+func (h *Handler) endAudit(r *web.Request, err error) {
+	if r.Audit == nil && err == nil || h.server.AuditLog() == nil {
+		return
 	}
-	list, err := log.List(r.http.Context(), uint64(before), size)
-	if err != nil {
-		return err
+	kind := fault.Of(err)
+	refused := kind == fault.Forbidden || kind == fault.Unauthenticated
+	var e audit.Entry
+	switch {
+	case r.Audit != nil:
+		e = *r.Audit
+	case refused:
+		e = r.AuditEntry()
+	default:
+		return
 	}
-	results := make([]auditResult, len(list))
-	for i, e := range list {
-		results[i] = auditResult{
-			Number: e.Number, Time: string(instant.Append(nil, e.Time)), Caller: e.Caller, Credential: e.Credential, Via: e.Via, From: e.From,
-			Action: e.Action, Target: e.Target, Outcome: e.Outcome, Status: e.Status, Reason: e.Reason, Count: max(e.Count, 1),
-		}
+	switch {
+	case err == nil:
+		e.Outcome, e.Status = audit.Succeeded, r.SentStatus()
+	case refused:
+		e.Outcome, e.Status, e.Reason = audit.Refused, statusFor(err).Code, refusalReason(err)
+	default:
+		e.Outcome, e.Status = audit.Failed, statusFor(err).Code
 	}
-	return r.json(map[string]any{"Results": results})
+	h.server.Audit(e)
 }
 
-// getAuditVerification checks this node's audit log.
-func (h *handler) getAuditVerification(r *request) error {
-	log, err := h.auditLog()
-	if err != nil {
-		return err
+// refusalReason returns what happened, without the advice that follows it.
+func refusalReason(err error) string {
+	if m, ok := errors.AsType[*mistake.Error](err); ok {
+		return m.Mistake.Code + ": " + m.What
 	}
-	report, err := log.Verify(r.http.Context())
-	if err != nil {
-		return err
-	}
-	return r.json(map[string]any{
-		"Valid": len(report.Problems) == 0, "Entries": report.Entries, "Anchored": report.Anchored, "Problems": append([]string{}, report.Problems...),
-	})
+	return err.Error()
 }
 
-// getAuditAnchors lists the anchors of all nodes, so that the files of one can be verified without trusting it.
-func (h *handler) getAuditAnchors(r *request) error {
-	type result struct {
-		NodeTag string
-		NodeID  string `json:"NodeId"`
-		audit.Anchor
+// isAudited reports whether every use of a route is recorded in the audit log.
+func isAudited(rt *web.Route) bool {
+	if rt.Permission >= access.AdminDatabase && rt.Method != http.MethodGet && rt.Method != http.MethodHead {
+		return true
 	}
-	results := []result{}
-	if sec := h.server.Security(); sec != nil {
-		for id, a := range sec.AuditAnchors().All() {
-			results = append(results, result{a.NodeTag, id, a.Anchor})
-		}
-	}
-	slices.SortFunc(results, func(a, b result) int {
-		return cmp.Or(cmp.Compare(a.NodeTag, b.NodeTag), cmp.Compare(a.NodeID, b.NodeID))
-	})
-	return r.json(map[string]any{"Results": results})
+	return slices.ContainsFunc(alsoAudited, func(at string) bool { return strings.HasSuffix(at, rt.Path) && at == rt.Method+" "+rt.Path })
 }

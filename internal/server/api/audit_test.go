@@ -9,49 +9,53 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/audit"
 )
 
-// audited returns the newest entries of the audit log.
-func (n *node) audited(most int) []audit.Entry {
-	n.t.Helper()
-	list, err := n.server.AuditLog().List(n.t.Context(), 0, most)
+// lastAuditEntries returns the newest entries of the audit log.
+func lastAuditEntries(n *apitest.Node, most int) []audit.Entry {
+	n.T.Helper()
+	list, err := n.Server.AuditLog().List(n.T.Context(), 0, most)
 	if err != nil {
-		n.t.Fatal(err)
+		n.T.Fatal(err)
 	}
 	return list
 }
 
 func TestAudit_IsOffWithoutTLSOrADirectory(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
-	n := startNodeOn(t, disk)
-	n.server.Audit(audit.Entry{Action: "join"})
-	n.want(http.StatusNotImplemented, "GET", "/admin/audit", "").wantError(t, "NotSupportedException", "Security.AuditLog.FolderPath")
+	n := apitest.StartOn(t, disk)
+	n.Server.Audit(audit.Entry{Action: "join"})
+	n.Want(http.StatusNotImplemented, "GET", "/admin/audit", "").WantError(t, "NotSupportedException", "Security.AuditLog.FolderPath")
 	if files := strings.Join(disk.Files(), " "); strings.Contains(files, "audit") {
 		t.Error(files)
 	}
 }
 
 func TestAudit_HasTheStartBeforeTheWork(t *testing.T) {
-	var n *node
+	t.Parallel()
+	var n *apitest.Node
 	var during audit.Entry
-	n = startNodeWith(t, memfs.New(memfs.WithoutCrashes()), func(o api.Options) http.Handler {
-		o.Stop = func() { during = n.audited(1)[0]; panic("a defect") }
+	n = apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o api.Options) *api.Handler {
+		o.Stop = func() { during = lastAuditEntries(n, 1)[0]; panic("a defect") }
 		return api.New(o)
 	}, "--Security.AuditLog.FolderPath=elsewhere")
-	n.want(http.StatusInternalServerError, "POST", "/admin/console?serverScript=true", `{"Script":"server.Dispose();"}`)
-	if after := n.audited(1)[0]; during.Outcome != audit.Started || after.Outcome != audit.Failed || after.Start != during.Number || after.Via != "unsecured" {
+	n.Want(http.StatusInternalServerError, "POST", "/admin/console?serverScript=true", `{"Script":"server.Dispose();"}`)
+	if after := lastAuditEntries(n, 1)[0]; during.Outcome != audit.Started || after.Outcome != audit.Failed || after.Start != during.Number || after.Via != "unsecured" {
 		t.Errorf("during: %+v\nafter: %+v", during, after)
 	}
-	if err := n.server.AuditLog().Maintain(t.Context()); err != nil || n.server.Cluster().State().Secured() {
+	if err := n.Server.AuditLog().Maintain(t.Context()); err != nil || n.Server.Cluster().State().Secured() {
 		t.Errorf("the log of an unsecured node has secured its state, or failed: %v", err)
 	}
 }
 
 func TestAudit_OperatorsCanDeleteOnAFullDisk(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
 	full := errorfs.New(disk)
-	n := startNodeWith(t, full, api.New, "--Security.AuditLog.FolderPath=audit")
+	n := apitest.StartWith(t, full, api.New, "--Security.AuditLog.FolderPath=audit")
 	full.Fail(func(op errorfs.Op) error {
 		if op.Kind == errorfs.WriteAt && strings.HasPrefix(op.Name, "audit/") {
 			return vfs.ErrNoSpace
@@ -59,19 +63,19 @@ func TestAudit_OperatorsCanDeleteOnAFullDisk(t *testing.T) {
 		return nil
 	})
 	const stop = "/databases/db1/admin/indexes/stop"
-	n.want(http.StatusNoContent, "POST", stop, "")
+	n.Want(http.StatusNoContent, "POST", stop, "")
 	for range audit.BacklogMax {
-		n.server.Audit(audit.Entry{Action: "join", Outcome: audit.Succeeded})
+		n.Server.Audit(audit.Entry{Action: "join", Outcome: audit.Succeeded})
 	}
-	n.want(http.StatusServiceUnavailable, "POST", stop, "").wantError(t, "DatabaseLoadFailureException", "free disk space")
-	n.want(http.StatusCreated, "PUT", docs+"?id=a", `{}`)
-	n.want(http.StatusOK, "GET", "/admin/audit/verify", "").wantMember(t, false, "Valid")
+	n.Want(http.StatusServiceUnavailable, "POST", stop, "").WantError(t, "DatabaseLoadFailureException", "free disk space")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusOK, "GET", "/admin/audit/verify", "").WantField(t, false, "Valid")
 	disk.SetSizeBytesMax(disk.UsedBytes())
-	n.want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
+	n.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
 
 	full.Fail(nil)
 	disk.SetSizeBytesMax(1 << 40)
-	n.want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
-	n.want(http.StatusOK, "GET", "/admin/audit?pageSize=2", "").wantMember(t, "DELETE /admin/databases", "Results", 1, "Action")
-	n.want(http.StatusOK, "GET", "/admin/audit/verify", "").wantMember(t, true, "Valid")
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
+	n.Want(http.StatusOK, "GET", "/admin/audit?pageSize=2", "").WantField(t, "DELETE /admin/databases", "Results", 1, "Action")
+	n.Want(http.StatusOK, "GET", "/admin/audit/verify", "").WantField(t, true, "Valid")
 }

@@ -4,34 +4,35 @@ import (
 	"net"
 
 	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
 // authorize finds out who sends r, and refuses it unless they may use the route. Until done is called, the request loses its connection when they may not any more.
-func (h *handler) authorize(r *request, rt *route, database string) (done func(), err error) {
-	sec, asked := h.server.Security(), r.http
-	if h.isUnsecured(asked) {
-		r.caller = access.Unsecured()
+func (h *Handler) authorize(r *web.Request, rt *web.Route, database string) (done func(), err error) {
+	sec, asked := h.server.Security(), r.HTTP
+	if h.env.IsUnsecured(asked) {
+		r.Caller = access.Unsecured()
 		return func() {}, nil
 	}
-	if r.caller, err = h.identify(asked, rt.needs); rt.needs == anyone {
+	if r.Caller, err = h.env.Identify(asked, rt.Permission); rt.Permission == access.Anyone {
 		return func() {}, nil
 	}
 	if err == nil {
-		err = r.caller.Check(rt.needs, database)
+		err = r.Caller.Check(rt.Permission, database)
 	}
 	if err != nil {
 		return nil, err
 	}
-	conn, ok := asked.Context().Value(connKey{}).(net.Conn)
+	conn, ok := asked.Context().Value(web.ConnKey{}).(net.Conn)
 	if !ok {
 		return func() {}, nil
 	}
-	via, id := r.caller.Via, r.caller.ID
+	via, id := r.Caller.Via, r.Caller.ID
 	return sec.Watch(conn, func() error {
-		caller, err := h.identifyAgain(asked, via, id)
+		caller, err := h.env.Reidentify(asked, via, id)
 		if err != nil {
 			return err
 		}
-		return caller.Check(rt.needs, database)
+		return caller.Check(rt.Permission, database)
 	}), nil
 }

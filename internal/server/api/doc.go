@@ -1,14 +1,14 @@
-// Package api is the HTTP door: it decodes a request, calls one thing below, and encodes the answer. What is behind queries, changes by query
-// and ids that the server completes is not here but in package executor, which tasks ask as well.
+// Package api serves the HTTP API of a node. It joins the routes of the subject packages (docapi,
+// queryapi, taskapi, clusterapi, monitorapi and securityapi), and does what every route needs.
+// Package web has the types that handlers work with.
 //
-// Start at routes (routes.go): the whole surface as one table. ServeHTTP (handler.go) does what every route needs, once:
-// match, find the database, check the permission, call the handler, turn its error into a status (errors.go), send.
+// Start at Handler.dispatch: it checks the host and the origin, finds the route, authorizes the
+// caller, writes the audit log, opens the database and calls the route's handler. statusFor turns
+// the handler's error into a status. multi_get is here because it dispatches other routes.
 //
-// One request is one transaction or one snapshot. A handler writes its answer into the request's reply, which is
-// held back until it is complete or has grown past a bound; an error found before that discards it.
+// One request is one transaction or one snapshot. A response is buffered until it is complete or
+// large, so an early error replaces it.
 //
-// A route may turn its connection into a WebSocket (socket.go); such a handler talks until the client goes.
-//
-// The package keeps nothing between requests but buffers. It starts no goroutine but one for each WebSocket, which listens, and one for
-// each bulk insert, which reads, and those that watch the connection of a subscription's worker.
+// A Handler keeps memory budgets and traffic statistics between requests. The package starts no
+// goroutines and has no locks.
 package api

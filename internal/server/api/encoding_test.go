@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
@@ -50,39 +51,41 @@ func packed(t *testing.T, encoding, text string) string {
 
 // Every route reads compressed bodies: those that are parsed whole, forms, and streams.
 func TestBodies_MayBeCompressed(t *testing.T) {
-	n := startNode(t)
+	t.Parallel()
+	n := apitest.Start(t)
 	for _, encoding := range []string{"gzip", "deflate", "bare deflate", "zstd"} {
 		header := []string{"Content-Encoding", strings.TrimPrefix(encoding, "bare ")}
 		send := func(status int, method, path, body string, more ...string) {
 			t.Helper()
-			n.want(status, method, path, packed(t, encoding, body), append(more, header...)...)
+			n.Want(status, method, path, packed(t, encoding, body), append(more, header...)...)
 		}
-		send(http.StatusCreated, "PUT", docs+"?id=a", `{"Name":"`+encoding+`"}`)
-		n.want(http.StatusOK, "GET", docs+"?id=a", "").wantMember(t, encoding, "Results", 0, "Name")
+		send(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"Name":"`+encoding+`"}`)
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, encoding, "Results", 0, "Name")
 		send(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"b","Document":{}}]}`)
 		send(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from @all_docs"}`)
 		send(http.StatusNoContent, "POST", "/databases/db1/bulk_insert", `[{"Type":"PUT","Id":"c","Document":{}}]`)
 		send(http.StatusCreated, "PUT", "/databases/db1/attachments?id=a&name=x", "content")
-		if got := n.want(http.StatusOK, "GET", "/databases/db1/attachments?id=a&name=x", "").body; got != "content" {
+		if got := n.Want(http.StatusOK, "GET", "/databases/db1/attachments?id=a&name=x", "").Body; got != "content" {
 			t.Errorf("%s: the attachment is %q", encoding, got)
 		}
-		n.want(http.StatusBadRequest, "PUT", docs+"?id=a", "{}", header...)
+		n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a", "{}", header...)
 	}
 	twice := packed(t, "zstd", packed(t, "gzip", `{"Name":"twice"}`))
-	n.want(http.StatusCreated, "PUT", docs+"?id=a", twice, "Content-Encoding", "gzip, zstd")
-	n.want(http.StatusCreated, "PUT", docs+"?id=a", `{}`, "Content-Encoding", "identity")
-	n.want(http.StatusNotImplemented, "PUT", docs+"?id=a", `{}`, "Content-Encoding", "br").wantError(t, "NotSupportedException", "zstd")
-	n.want(http.StatusBadRequest, "PUT", docs+"?id=a", `{}`, "Content-Encoding", "gzip, gzip, gzip")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", twice, "Content-Encoding", "gzip, zstd")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`, "Content-Encoding", "identity")
+	n.Want(http.StatusNotImplemented, "PUT", apitest.DocsPath+"?id=a", `{}`, "Content-Encoding", "br").WantError(t, "NotSupportedException", "zstd")
+	n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a", `{}`, "Content-Encoding", "gzip, gzip, gzip")
 }
 
 // A small body that becomes large is refused when it has the part of the server's memory that one may have.
 func TestBodies_RefusedBeyondTheirPartOfMemory(t *testing.T) {
+	t.Parallel()
 	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Memory.LimitInMb=256"}, nil, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	machine := memory.Look(os.DirFS("/")).Within(cfg.Memory.LimitBytes)
-	n := startNodeOf(t, api.New, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
+	n := apitest.StartWithOptions(t, api.New, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
 	bomb := packed(t, "gzip", `{"x":"`+strings.Repeat("x", 40<<20)+`"}`)
-	n.want(http.StatusRequestEntityTooLarge, "PUT", docs+"?id=a", bomb, "Content-Encoding", "gzip").wantError(t, "BadRequestException", "Memory.LimitInMb")
+	n.Want(http.StatusRequestEntityTooLarge, "PUT", apitest.DocsPath+"?id=a", bomb, "Content-Encoding", "gzip").WantError(t, "BadRequestException", "Memory.LimitInMb")
 }

@@ -4,19 +4,24 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
 // An error says what is wrong in the words of who sent it: the name of the member or parameter, its value, and what was expected.
 func TestErrors_SayWhatIsWrong(t *testing.T) {
-	n := startNode(t)
+	t.Parallel()
+	n := apitest.Start(t)
 	const db = "/databases/db1"
-	n.want(http.StatusCreated, "PUT", docs+"?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	for _, x := range []struct{ method, path, body, want string }{
-		{"PUT", docs + "?id=b", `{"a":}`, `line 1, column 6: expected a value`},
-		{"PUT", docs + "?id=b", `{"@metadata":{"@expires":"soon"}}`, `@expires must be a date such as`},
-		{"GET", docs + "?pageSize=x", ``, `parameter pageSize is "x": expected a non-negative integer`},
-		{"PATCH", docs + "?id=a", `{}`, `property Patch is missing`},
-		{"POST", bulk, `{"Commands":[{"Type":"ZAP"}]}`, `entry 0 of Commands: property Type is "ZAP": expected one of PUT, DELETE`},
+		{"PUT", apitest.DocsPath + "?id=b", `{"a":}`, `line 1, column 6: expected a value`},
+		{"PUT", apitest.DocsPath + "?id=b", `{"@metadata":{"@expires":"soon"}}`, `@expires must be a date such as`},
+		{"GET", apitest.DocsPath + "?pageSize=x", ``, `parameter pageSize is "x": expected a non-negative integer`},
+		{"PATCH", apitest.DocsPath + "?id=a", `{}`, `property Patch is missing`},
+		{"POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"ZAP"}]}`, `entry 0 of Commands: property Type is "ZAP": expected one of PUT, DELETE`},
 		{"POST", db + "/queries", `{"Query":"fro Users"}`, `did you mean from?`},
 		{"POST", db + "/timeseries?docId=a", `{"Name":"HR","Appends":[{"Timestamp":"x","Values":[1]}]}`, `property Timestamp is "x": expected a date`},
 		{"GET", db + "/timeseries?docId=a&name=HR&from=x", ``, `parameter from is "x": expected a date`},
@@ -27,9 +32,27 @@ func TestErrors_SayWhatIsWrong(t *testing.T) {
 		{"PUT", db + "/cmpxchg?key=a&index=x", `{"Object":1}`, `parameter index is "x": expected an integer`},
 		{"POST", "/admin/databases/set-lock", `{"DatabaseNames":["db1"],"Mode":"Zap"}`, `is not Unlock, PreventDeletesIgnore or PreventDeletesError`},
 	} {
-		message, _ := n.want(http.StatusBadRequest, x.method, x.path, x.body).get(t, "Message").(string)
+		message, _ := n.Want(http.StatusBadRequest, x.method, x.path, x.body).Get(t, "Message").(string)
 		if !strings.Contains(message, x.want) {
 			t.Errorf("%s %s %s: %q does not say %q", x.method, x.path, x.body, message, x.want)
+		}
+	}
+}
+
+// Clients take another status for a node that is down, and go to the next one.
+func TestStatusFor_ChangesByQuery(t *testing.T) {
+	t.Parallel()
+	for _, x := range []struct {
+		err    error
+		status int
+		class  string
+	}{
+		{&executor.OthersFoundError{}, http.StatusTooManyRequests, "RavenException"},
+		{&executor.TooManyFoundError{}, http.StatusRequestEntityTooLarge, "BadRequestException"},
+		{&executor.GroupsError{}, http.StatusBadRequest, "BadRequestException"},
+	} {
+		if status, class := api.StatusFor(x.err); status != x.status || class != "Raven.Client.Exceptions."+x.class {
+			t.Errorf("%T is answered by %d %s", x.err, status, class)
 		}
 	}
 }

@@ -1,6 +1,10 @@
 package api
 
-import "github.com/rookerydb/rookery/internal/cluster"
+import (
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
 
 // checkExclusion refuses a request that should go to another node because the cluster refuses this
 // one. excluded is the result of Cluster.Excluded, and database is the name in the request's path.
@@ -9,45 +13,45 @@ import "github.com/rookerydb/rookery/internal/cluster"
 // started with status 200 by then, and its client would not fail over. Client libraries are refused
 // reads too, because the replica gets no more updates. Other callers may read, so that an operator
 // can export the writes that only this node has.
-func (r *request) checkExclusion(excluded error, database string) error {
+func checkExclusion(r *web.Request, excluded error, database string) error {
 	if excluded == nil {
 		return nil
 	}
-	if r.asksForHealth() {
-		if r.isStranger() {
+	if asksForHealth(r) {
+		if r.IsAnonymous() {
 			return &cluster.ExcludedError{Reason: "see its log"}
 		}
 		return excluded
 	}
-	if database != "" && (r.changesData() || r.header["Raven-Client-Version"] != nil) {
+	if database != "" && (changesData(r) || r.Header["Raven-Client-Version"] != nil) {
 		return excluded
 	}
 	return nil
 }
 
 // asksForHealth reports whether the request is a health check of the node or of a database.
-func (r *request) asksForHealth() bool {
-	switch r.route.path {
+func asksForHealth(r *web.Request) bool {
+	switch r.Route.Path {
 	case "/databases/{db}/healthcheck":
 		return true
 	case "/databases/{db}/stats":
-		return r.params.get("failure") == "check"
+		return r.Params.Get("failure") == "check"
 	case "/info/tcp", "/databases/{db}/info/tcp":
-		return r.params.get("tcp") == "health-check"
+		return r.Params.Get("tcp") == "health-check"
 	case "/build/version":
-		return r.params.get("health") == "check"
+		return r.Params.Get("health") == "check"
 	}
 	return false
 }
 
 // changesData reports whether the route writes documents or their extensions. Killing an operation
 // or a query needs the same permission, but must remain possible.
-func (r *request) changesData() bool {
-	switch r.route.path {
+func changesData(r *web.Request) bool {
+	switch r.Route.Path {
 	case "/databases/{db}/operations/kill", "/databases/{db}/debug/queries/kill":
 		return false
 	case "/databases/{db}/smuggler/import":
 		return true
 	}
-	return r.route.needs == mayWrite
+	return r.Route.Permission == access.WriteDatabase
 }

@@ -10,15 +10,17 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
 func TestFault_FailedJournal(t *testing.T) {
+	t.Parallel()
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
-	n := startNodeOn(t, disk)
-	n.mayFail = true
-	n.want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{"DatabaseName":"db2"}`)
-	n.want(http.StatusCreated, "PUT", docs+"?id=a", `{"v":1}`)
-	n.want(http.StatusNoContent, "GET", "/databases/db1/healthcheck", "")
+	n := apitest.StartOn(t, disk)
+	n.CloseMayFail = true
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{"DatabaseName":"db2"}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	n.Want(http.StatusNoContent, "GET", "/databases/db1/healthcheck", "")
 	disk.Fail(func(op errorfs.Op) error {
 		if op.In(errorfs.WriteAt) && strings.Contains(op.Name, "Databases/db1/journals") {
 			return errors.New("input/output error")
@@ -27,52 +29,53 @@ func TestFault_FailedJournal(t *testing.T) {
 	})
 	f := func(method, path, body string) {
 		t.Helper()
-		n.want(http.StatusInternalServerError, method, path, body).wantError(t, "VoronUnrecoverableErrorException", "no more writes")
+		n.Want(http.StatusInternalServerError, method, path, body).WantError(t, "VoronUnrecoverableErrorException", "no more writes")
 	}
-	f("PUT", docs+"?id=a", `{"v":2}`)
+	f("PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
 	disk.Fail(nil) // the journal stays as it is: nobody knows what it holds
-	f("PUT", docs+"?id=a", `{"v":2}`)
-	f("DELETE", docs+"?id=a", "")
-	f("POST", bulk, `{"Commands":[{"Type":"PUT","Id":"b","Document":{}}]}`)
+	f("PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
+	f("DELETE", apitest.DocsPath+"?id=a", "")
+	f("POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"b","Document":{}}]}`)
 	f("GET", "/databases/db1/hilo/next?tag=users", "")
 	f("GET", "/databases/db1/healthcheck", "")
 	// reads go on
-	n.want(http.StatusOK, "GET", docs+"?id=a", "").wantMember(t, 1.0, "Results", 0, "v")
-	n.want(http.StatusNotFound, "GET", docs+"?id=b", "")
-	n.want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from @all_docs"}`).wantMember(t, 1.0, "TotalResults")
-	n.want(http.StatusOK, "GET", "/databases/db1/stats", "").wantMember(t, 1.0, "LastDatabaseEtag")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
+	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from @all_docs"}`).WantField(t, 1.0, "TotalResults")
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "LastDatabaseEtag")
 	// and so do other databases
-	n.want(http.StatusCreated, "PUT", "/databases/db2/docs?id=a", `{}`)
-	n.want(http.StatusNoContent, "GET", "/databases/db2/healthcheck", "")
+	n.Want(http.StatusCreated, "PUT", "/databases/db2/docs?id=a", `{}`)
+	n.Want(http.StatusNoContent, "GET", "/databases/db2/healthcheck", "")
 }
 
 func TestFault_FullDisk(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
-	n := startNodeOn(t, disk)
+	n := apitest.StartOn(t, disk)
 	body := `{"s":"` + noise(100_000) + `"}`
 	stored := 0
 	for range 2 {
 		disk.SetSizeBytesMax(disk.UsedBytes() + 2<<20)
-		var a answer
-		for a.status = http.StatusCreated; a.status == http.StatusCreated && stored < 1000; stored++ {
-			a = n.ask("PUT", fmt.Sprint(docs, "?id=doc/", stored), body)
+		var a apitest.Response
+		for a.Status = http.StatusCreated; a.Status == http.StatusCreated && stored < 1000; stored++ {
+			a = n.Do("PUT", fmt.Sprint(apitest.DocsPath, "?id=doc/", stored), body)
 		}
 		stored--
-		if a.status != http.StatusInternalServerError {
-			t.Fatalf("status %d: %s", a.status, a.body)
+		if a.Status != http.StatusInternalServerError {
+			t.Fatalf("status %d: %s", a.Status, a.Body)
 		}
-		a.wantError(t, "DiskFullException", "disk full")
-		n.want(http.StatusOK, "GET", docs+"?id=doc/0", "")
-		n.want(http.StatusNotFound, "GET", fmt.Sprint(docs, "?id=doc/", stored), "")
-		n.want(http.StatusInternalServerError, "GET", "/databases/db1/healthcheck", "").wantError(t, "DiskFullException", "disk full")
+		a.WantError(t, "DiskFullException", "disk full")
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=doc/0", "")
+		n.Want(http.StatusNotFound, "GET", fmt.Sprint(apitest.DocsPath, "?id=doc/", stored), "")
+		n.Want(http.StatusInternalServerError, "GET", "/databases/db1/healthcheck", "").WantError(t, "DiskFullException", "disk full")
 		disk.SetSizeBytesMax(0)
-		n.ahead.Add(int64(time.Minute))
-		n.want(http.StatusNoContent, "GET", "/databases/db1/healthcheck", "") // before anybody writes
-		n.want(http.StatusCreated, "PUT", fmt.Sprint(docs, "?id=doc/", stored), body)
+		n.ClockOffset.Add(int64(time.Minute))
+		n.Want(http.StatusNoContent, "GET", "/databases/db1/healthcheck", "") // before anybody writes
+		n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=doc/", stored), body)
 		stored++
 	}
-	n.want(http.StatusOK, "GET", "/databases/db1/stats", "").wantMember(t, float64(stored), "CountOfDocuments")
-	n.check()
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, float64(stored), "CountOfDocuments")
+	n.CheckStorage()
 }
 
 // noise is a text that does not compress.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
@@ -40,7 +41,7 @@ func (g *hostGuard) check(r *http.Request) error {
 	if g.all || r.Host == "" || r.TLS != nil && !g.embedded { // no browser leaves it out, or takes the certificate for another name
 		return nil
 	}
-	host := hostOf(r.Host)
+	host := web.HostOf(r.Host)
 	if g.names[host] { // as most write it
 		return nil
 	}
@@ -59,15 +60,6 @@ func (g *hostGuard) check(r *http.Request) error {
 func (g *hostGuard) isElsewhere(r *http.Request, name string) bool {
 	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
 	return !ok || !local.IP.IsLoopback() && (g.embedded || !strings.Contains(name, "."))
-}
-
-// hostOf returns the host of a Host header without port and brackets.
-func hostOf(header string) string {
-	if end := strings.LastIndexByte(header, ']'); end > 0 && header[0] == '[' {
-		return header[1:end]
-	}
-	host, _, _ := strings.Cut(header, ":")
-	return host
 }
 
 func canonicalHost(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }

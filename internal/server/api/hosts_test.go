@@ -11,23 +11,25 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
 // A web page whose own name was made to resolve to this node is of the same origin as the node, as far as its browser sees. What it sends names its host.
 func TestHosts_RefusesThoseThatAreNotThisNode(t *testing.T) {
-	n := startNodeWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--PublicServerUrl=http://public.example", "--Security.AllowedHosts=proxy.example; Other.Example.")
+	t.Parallel()
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--PublicServerUrl=http://public.example", "--Security.AllowedHosts=proxy.example; Other.Example.")
 	machine, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
 	}
 	f := func(status int, host string) {
 		t.Helper()
-		c := n.dial(t)
-		c.say("GET /databases HTTP/1.1\r\nHost: " + host + "\r\n\r\n")
-		a := c.want(status, "GET")
+		c := n.Dial(t)
+		c.Send("GET /databases HTTP/1.1\r\nHost: " + host + "\r\n\r\n")
+		a := c.Want(status, "GET")
 		if status == http.StatusForbidden {
-			a.wantError(t, "AuthorizationException", "Security.AllowedHosts")
+			a.WantError(t, "AuthorizationException", "Security.AllowedHosts")
 		}
 	}
 	for _, host := range []string{
@@ -39,36 +41,38 @@ func TestHosts_RefusesThoseThatAreNotThisNode(t *testing.T) {
 	for _, host := range []string{"page.example:8080", "127.0.0.1.page.example", "localhost.page.example", "sub.public.example", "db", "notlocalhost"} {
 		f(http.StatusForbidden, host)
 	}
-	c := n.dial(t)
-	c.say("PUT /admin/databases?name=planted HTTP/1.1\r\nHost: page.example:8080\r\nOrigin: http://page.example:8080\r\nSec-Fetch-Site: same-origin\r\nContent-Length: 2\r\n\r\n{}")
-	c.want(http.StatusForbidden, "PUT")
-	c.say("GET /databases/db1/changes HTTP/1.1\r\nHost: page.example:8080\r\nOrigin: http://page.example:8080\r\nConnection: Upgrade\r\n" +
+	c := n.Dial(t)
+	c.Send("PUT /admin/databases?name=planted HTTP/1.1\r\nHost: page.example:8080\r\nOrigin: http://page.example:8080\r\nSec-Fetch-Site: same-origin\r\nContent-Length: 2\r\n\r\n{}")
+	c.Want(http.StatusForbidden, "PUT")
+	c.Send("GET /databases/db1/changes HTTP/1.1\r\nHost: page.example:8080\r\nOrigin: http://page.example:8080\r\nConnection: Upgrade\r\n" +
 		"Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n")
-	c.want(http.StatusForbidden, "GET")
+	c.Want(http.StatusForbidden, "GET")
 }
 
 func TestHosts_StarAllowsAll(t *testing.T) {
-	n := startNodeWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--Security.AllowedHosts=*")
-	c := n.dial(t)
-	c.say("GET /databases HTTP/1.1\r\nHost: any.example\r\n\r\n")
-	c.want(http.StatusOK, "GET")
+	t.Parallel()
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--Security.AllowedHosts=*")
+	c := n.Dial(t)
+	c.Send("GET /databases HTTP/1.1\r\nHost: any.example\r\n\r\n")
+	c.Want(http.StatusOK, "GET")
 }
 
 // Where a container is reached by its name, and a program offers its node under names of its own, all goes on; unless a page could come by loopback.
 func TestHosts_AllowsNamesThatOnlyOthersKnow(t *testing.T) {
+	t.Parallel()
 	inProgram, err := config.ParseSettings(map[string]string{"RunInMemory": "true"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	alone, embedded := startNode(t), startNodeOf(t, api.New, server.Options{Config: inProgram})
-	f := func(status int, n *node, local net.Addr, host string) {
+	alone, embedded := apitest.Start(t), apitest.StartWithOptions(t, api.New, server.Options{Config: inProgram})
+	f := func(status int, n *apitest.Node, local net.Addr, host string) {
 		t.Helper()
 		ctx := t.Context()
 		if local != nil {
 			ctx = context.WithValue(ctx, http.LocalAddrContextKey, local)
 		}
 		r, got := httptest.NewRequestWithContext(ctx, "GET", "http://"+host+"/databases", http.NoBody), httptest.NewRecorder()
-		n.handler.ServeHTTP(got, r)
+		n.Handler.ServeHTTP(got, r)
 		if got.Code != status {
 			t.Errorf("%s by %v: status %d, want %d", host, local, got.Code, status)
 		}

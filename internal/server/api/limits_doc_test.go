@@ -18,6 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
 const limitsPage = "../../../docs/limits.md"
@@ -36,17 +38,17 @@ func limits() []limit {
 	long := func(n int) string { return strings.Repeat("x", n+1) }
 	many := func(n int, item string) string { return strings.Repeat(item+",", n) + item }
 	return []limit{
-		{"id of a document", docstore.IDBytesMax, "bytes", "PUT", docs + "?id=" + long(docstore.IDBytesMax), `{}`},
-		{"name of a collection", docstore.CollectionBytesMax, "bytes", "PUT", docs + "?id=a", `{"@metadata":{"@collection":"` + long(docstore.CollectionBytesMax) + `"}}`},
-		{"arrays and objects inside each other", jsondoc.DepthMax, "", "PUT", docs + "?id=a", `{"a":` + strings.Repeat("[", jsondoc.DepthMax) + strings.Repeat("]", jsondoc.DepthMax) + `}`},
+		{"id of a document", docstore.IDBytesMax, "bytes", "PUT", apitest.DocsPath + "?id=" + long(docstore.IDBytesMax), `{}`},
+		{"name of a collection", docstore.CollectionBytesMax, "bytes", "PUT", apitest.DocsPath + "?id=a", `{"@metadata":{"@collection":"` + long(docstore.CollectionBytesMax) + `"}}`},
+		{"arrays and objects inside each other", jsondoc.DepthMax, "", "PUT", apitest.DocsPath + "?id=a", `{"a":` + strings.Repeat("[", jsondoc.DepthMax) + strings.Repeat("]", jsondoc.DepthMax) + `}`},
 		{"requests in a `multi_get`", api.MultiGetCountMax, "", "POST", db + "/multi_get", `{"Requests":[` + many(api.MultiGetCountMax, "null") + `]}`},
 		{
-			"documents, prefixes and collections in a `ReadSet`", database.ReadSetMax, "", "POST", bulk,
+			"documents, prefixes and collections in a `ReadSet`", database.ReadSetMax, "", "POST", apitest.BulkDocsPath,
 			`{"Commands":[],"ReadSet":{"Documents":[` + many(database.ReadSetMax, `{"Id":"a"}`) + `]}}`,
 		},
 		{"text of a query", rql.TextBytesMax, "bytes", "POST", db + "/queries", `{"Query":"from X where id() = '` + long(rql.TextBytesMax) + `'"}`},
 		{"conditions of a query inside each other", rql.DepthMax, "", "POST", db + "/queries", `{"Query":"from X where ` + strings.Repeat("(", rql.DepthMax+1) + `"}`},
-		{"text of a script", script.SourceBytesMax, "bytes", "PATCH", docs + "?id=a", `{"Patch":{"Script":"//` + long(script.SourceBytesMax) + `"}}`},
+		{"text of a script", script.SourceBytesMax, "bytes", "PATCH", apitest.DocsPath + "?id=a", `{"Patch":{"Script":"//` + long(script.SourceBytesMax) + `"}}`},
 		{"name of an attachment", attachment.NameBytesMax, "bytes", "PUT", db + "/attachments?id=a&name=" + long(attachment.NameBytesMax), "x"},
 		{"content type of an attachment", attachment.ContentTypeBytesMax, "bytes", "PUT", db + "/attachments?id=a&name=n&contentType=" + long(attachment.ContentTypeBytesMax), "x"},
 		{
@@ -76,18 +78,19 @@ func limits() []limit {
 
 // docs/limits.md tells of each limit what is answered beyond it: that is asked here.
 func TestLimits_AreToldAsTheyAre(t *testing.T) {
-	n := startNode(t)
-	n.want(http.StatusCreated, "PUT", docs+"?id=a", `{}`)
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
 	for range database.LeasesMax {
-		n.want(http.StatusCreated, "POST", "/databases/db1/snapshots?seconds=30", "")
+		n.Want(http.StatusCreated, "POST", "/databases/db1/snapshots?seconds=30", "")
 	}
 	b := &strings.Builder{}
 	b.WriteString("| what | at most | beyond it | |\n|---|---|---|---|\n")
-	fmt.Fprintf(b, "| body of a request | %s | %s |\n", amount(api.BodyBytesMax, "bytes"), refusal(t, askHuge(n)))
+	fmt.Fprintf(b, "| body of a request | %s | %s |\n", amount(web.BodyBytesMax, "bytes"), refusal(t, askHuge(n)))
 	for _, l := range limits() {
-		a := n.ask(l.method, l.path, l.body)
-		if a.status < 400 || a.status >= 500 && !strings.Contains(a.body, "JavaScriptException") {
-			t.Errorf("%s: status %d beyond the limit: %.300s", l.what, a.status, a.body)
+		a := n.Do(l.method, l.path, l.body)
+		if a.Status < 400 || a.Status >= 500 && !strings.Contains(a.Body, "JavaScriptException") {
+			t.Errorf("%s: status %d beyond the limit: %.300s", l.what, a.Status, a.Body)
 			continue
 		}
 		fmt.Fprintf(b, "| %s | %s | %s |\n", l.what, amount(l.bound, l.unit), refusal(t, a))
@@ -108,23 +111,23 @@ func TestLimits_AreToldAsTheyAre(t *testing.T) {
 }
 
 // askHuge announces a body that is too long, and sends none of it.
-func askHuge(n *node) answer {
-	r := httptest.NewRequestWithContext(n.t.Context(), "PUT", docs+"?id=a", http.NoBody)
-	r.ContentLength = api.BodyBytesMax + 1
+func askHuge(n *apitest.Node) apitest.Response {
+	r := httptest.NewRequestWithContext(n.T.Context(), "PUT", apitest.DocsPath+"?id=a", http.NoBody)
+	r.ContentLength = web.BodyBytesMax + 1
 	w := httptest.NewRecorder()
-	n.handler.ServeHTTP(w, r)
-	return answer{w.Code, w.Header(), w.Body.String()}
+	n.Handler.ServeHTTP(w, r)
+	return apitest.Response{Status: w.Code, Header: w.Header(), Body: w.Body.String()}
 }
 
 // refusal is status, class and text of an error, as cells of a table.
-func refusal(t *testing.T, a answer) string {
+func refusal(t *testing.T, a apitest.Response) string {
 	t.Helper()
-	class, _ := a.get(t, "Type").(string)
-	message, _ := a.get(t, "Message").(string)
+	class, _ := a.Get(t, "Type").(string)
+	message, _ := a.Get(t, "Message").(string)
 	for strings.Contains(message, "xxxxxxxxx") {
 		message = strings.ReplaceAll(message, "xxxxxxxxx", "xxxx")
 	}
-	return fmt.Sprintf("%d `%s` | %s", a.status, class[strings.LastIndexByte(class, '.')+1:], cell(strings.ReplaceAll(message, "\n", " ")))
+	return fmt.Sprintf("%d `%s` | %s", a.Status, class[strings.LastIndexByte(class, '.')+1:], cell(strings.ReplaceAll(message, "\n", " ")))
 }
 
 func amount(n int, unit string) string {

@@ -1,10 +1,9 @@
 package api
 
 import (
-	"fmt"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
 // missingFeatures says of paths that clients know, and all below them, which feature of RavenDB this version does not have. "{db}" stands before paths of a database.
@@ -53,7 +52,7 @@ var missingFeatures = map[string]string{
 
 // missingFeature returns the feature that a path would belong to; empty when it is none that is known.
 func missingFeature(path string) string {
-	if _, rest, ok := splitDatabase(path); ok {
+	if _, rest, ok := web.SplitDatabase(path); ok {
 		path = "{db}" + rest
 	}
 	for path = strings.ToLower(path); path != ""; path = path[:max(0, strings.LastIndexByte(path, '/'))] {
@@ -67,16 +66,7 @@ func missingFeature(path string) string {
 // noRoute returns the error of a request that no route matches.
 func noRoute(method, path, allowed string) error {
 	if feature := missingFeature(path); feature != "" && allowed == "" {
-		return &missingFeatureError{feature: feature, method: method, path: path}
+		return &web.MissingFeatureError{Feature: feature, Method: method, Path: path}
 	}
 	return &routeError{method: method, path: path, allowed: allowed}
-}
-
-// missingFeatureError reports a request for a feature that this version does not have.
-type missingFeatureError struct{ feature, method, path string }
-
-func (e *missingFeatureError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *missingFeatureError) Error() string {
-	return fmt.Sprintf("this version does not support %s: there is no route for %s %s", e.feature, e.method, e.path)
 }

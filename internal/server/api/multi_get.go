@@ -5,27 +5,32 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/docapi"
+	"github.com/rookerydb/rookery/internal/server/api/queryapi"
+	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
 // postMultiGet answers several reads in one request, on one snapshot. Each element is answered as if it had come alone; one that fails
 // does not stop the others.
-func (h *handler) postMultiGet(r *request) error {
-	body, err := r.readObject()
+func (h *Handler) postMultiGet(r *web.Request) error {
+	body, err := r.ReadObject()
 	if err != nil {
 		return err
 	}
-	list, err := arrayMember(body, "Requests", "requests")
+	list, err := web.ArrayField(body, "Requests", "requests")
 	if err != nil {
 		return err
 	}
 	if list.Len() > multiGetCountMax {
-		return &invalidError{what: "the length of Requests", value: itoa(list.Len()), want: "at most " + itoa(multiGetCountMax)}
+		return &web.InvalidError{What: "the length of Requests", Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(multiGetCountMax)}
 	}
 	var indexes executor.Bundle
 	defer indexes.Close()
@@ -34,43 +39,43 @@ func (h *handler) postMultiGet(r *request) error {
 		opened[i] = h.openIndex(r, &indexes, list.At(i))
 	}
 	ids := clusterWideIDs(r, list)
-	return h.viewLoaded(r, ids, len(ids) > 0, func(tx *storage.ReadTx, _ *loadGuards) error {
-		r.tx = tx
-		r.str(`{"Results":[`)
+	return docapi.ViewWithGuards(h.env, r, ids, len(ids) > 0, func(tx *storage.ReadTx, _ *docapi.LoadGuards) error {
+		r.Tx = tx
+		r.Str(`{"Results":[`)
 		for i := range list.Len() {
 			if i > 0 {
-				r.str(`,`)
+				r.Str(`,`)
 			}
 			if err := h.multiGetElement(r, list.At(i), opened[i]); err != nil {
 				return err
 			}
 			tx.Forget() // its answer is copied: the next one may hold as many pages again
 		}
-		r.str(`]}`)
+		r.Str(`]}`)
 		return nil
 	})
 }
 
 // openIndex opens the index that an inner request needs; nil for none. What is wrong with the request is told when it is answered.
-func (h *handler) openIndex(outer *request, indexes *executor.Bundle, v jsondoc.Value) (o *executor.Opened) {
-	inner, err := innerRequest(outer, v, &reply{})
-	rt, name, _ := h.router.find(inner.method, inner.path)
-	if err != nil || outer.lease != "" || rt == nil || rt.needs != mayRead || !strings.HasSuffix(rt.path, "/queries") ||
-		!strings.EqualFold(name, outer.dbName) || inner.params.get("debug") == "explain" {
+func (h *Handler) openIndex(outer *web.Request, indexes *executor.Bundle, v jsondoc.Value) (o *executor.Opened) {
+	inner, err := innerRequest(outer, v, &web.Response{})
+	rt, name, _ := h.router.Find(inner.Method, inner.Path)
+	if err != nil || outer.SnapshotToken != "" || rt == nil || rt.Permission != access.ReadDatabase || !strings.HasSuffix(rt.Path, "/queries") ||
+		!strings.EqualFold(name, outer.DBName) || inner.Params.Get("debug") == "explain" {
 		return nil
 	}
-	_ = guarded(inner, func(r *request) error {
-		read := r.queryInBody
-		if r.method == http.MethodGet {
-			read = r.queryInURL
+	_ = web.CallWithRecover(inner, func(r *web.Request) error {
+		read := queryapi.ReadQueryFromBody
+		if r.Method == http.MethodGet {
+			read = queryapi.ReadQueryFromURL
 		}
-		in, err := read()
+		in, err := read(r)
 		if err != nil {
 			return err
 		}
-		q, err := h.plan(r, in)
+		q, err := queryapi.PlanQuery(h.env, r, in)
 		if err == nil {
-			o = indexes.Open(r.http.Context(), q)
+			o = indexes.Open(r.HTTP.Context(), q)
 		}
 		return err
 	})
@@ -78,87 +83,87 @@ func (h *handler) openIndex(outer *request, indexes *executor.Bundle, v jsondoc.
 }
 
 // multiGetElement runs one inner request and appends its answer.
-func (h *handler) multiGetElement(outer *request, v jsondoc.Value, opened *executor.Opened) error {
-	buf := takeBody()
-	rep := reply{body: *buf}
-	defer func() { giveBody(buf, rep.body) }()
+func (h *Handler) multiGetElement(outer *web.Request, v jsondoc.Value, opened *executor.Opened) error {
+	buf := web.GetBuffer()
+	rep := web.Response{Buf: *buf}
+	defer func() { web.PutBuffer(buf, rep.Buf) }()
 	inner, err := innerRequest(outer, v, &rep)
-	inner.opened = opened
+	inner.QueryIndex = opened
 	if err == nil {
-		err = guarded(inner, h.serveInner)
+		err = web.CallWithRecover(inner, h.serveInner)
 	}
 	if err != nil {
 		h.fail(inner, err)
 	}
-	outer.str(`{"Result":`)
-	if rep.status == http.StatusNotModified || len(rep.body) == 0 || is[*index.MissingError](err) { // which clients tell by an answer without a result
-		outer.str(`null`)
+	outer.Str(`{"Result":`)
+	if rep.Status == http.StatusNotModified || len(rep.Buf) == 0 || web.IsError[*index.MissingError](err) { // which clients tell by an answer without a result
+		outer.Str(`null`)
 	} else {
-		outer.raw(rep.body)
+		outer.Raw(rep.Buf)
 	}
-	outer.str(`,"StatusCode":`)
-	if rep.status == 0 {
-		rep.status = http.StatusOK
+	outer.Str(`,"StatusCode":`)
+	if rep.Status == 0 {
+		rep.Status = http.StatusOK
 	}
-	outer.int(int64(rep.status))
-	outer.str(`,"Headers":{`)
-	if rep.etag != "" {
-		outer.str(`"ETag":`)
-		outer.quote(`"` + rep.etag + `"`)
+	outer.Int(int64(rep.Status))
+	outer.Str(`,"Headers":{`)
+	if rep.ETag != "" {
+		outer.Str(`"ETag":`)
+		outer.Quote(`"` + rep.ETag + `"`)
 	}
-	outer.str(`}}`)
-	return outer.spill()
+	outer.Str(`}}`)
+	return outer.FlushIfFull()
 }
 
 // serveInner answers a request inside multi_get. Only reads of the same database are served: what lies inside shares the permission
 // of the outer request.
-func (h *handler) serveInner(r *request) error {
-	rt, name, allowed := h.router.find(r.method, r.path)
+func (h *Handler) serveInner(r *web.Request) error {
+	rt, name, allowed := h.router.Find(r.Method, r.Path)
 	switch {
 	case rt == nil:
-		return noRoute(r.method, r.path, allowed)
-	case rt.needs != mayRead || !strings.EqualFold(name, r.dbName) || strings.HasSuffix(rt.path, "/multi_get"):
-		return &unsupportedError{what: r.method + " " + r.path + " inside multi_get", hint: "reads of the same database can be bundled"}
-	case first(r.header[snapshotHeader]) != "":
-		return &invalidError{what: "header " + snapshotHeader + " inside multi_get", want: "it on multi_get itself, for all that it bundles"}
-	case r.lease != "" && !readsSnapshot(rt):
-		return &snapshotRouteError{method: r.method, path: r.path}
+		return noRoute(r.Method, r.Path, allowed)
+	case rt.Permission != access.ReadDatabase || !strings.EqualFold(name, r.DBName) || strings.HasSuffix(rt.Path, "/multi_get"):
+		return &web.UnsupportedError{What: r.Method + " " + r.Path + " inside multi_get", Hint: "reads of the same database can be bundled"}
+	case web.FirstValue(r.Header[web.SnapshotHeader]) != "":
+		return &web.InvalidError{What: "header " + web.SnapshotHeader + " inside multi_get", Want: "it on multi_get itself, for all that it bundles"}
+	case r.SnapshotToken != "" && !readsSnapshot(rt):
+		return &web.SnapshotRouteError{Method: r.Method, Path: r.Path}
 	}
-	r.route = rt
-	return rt.handle(h, r)
+	r.Route = rt
+	return rt.Handler(r)
 }
 
 // innerRequest builds the request that one element stands for. It is there for the answer even when the element is broken.
-func innerRequest(outer *request, v jsondoc.Value, rep *reply) (*request, error) {
-	r := &request{
-		reply: rep, method: http.MethodGet, http: outer.http, db: outer.db, dbName: outer.dbName, header: http.Header{},
-		caller: outer.caller, lease: outer.lease, tx: outer.tx,
+func innerRequest(outer *web.Request, v jsondoc.Value, rep *web.Response) (*web.Request, error) {
+	r := &web.Request{
+		Response: rep, Method: http.MethodGet, HTTP: outer.HTTP, DB: outer.DB, DBName: outer.DBName, Header: http.Header{},
+		Caller: outer.Caller, SnapshotToken: outer.SnapshotToken, Tx: outer.Tx,
 	}
 	if v.Kind() != jsondoc.Object {
-		return r, &invalidError{what: "an entry of Requests", json: clip(string(v.Raw())), want: "a JSON object"}
+		return r, &web.InvalidError{What: "an entry of Requests", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object"}
 	}
-	method, err1 := stringMember(v, "Method")
-	url, err2 := stringMember(v, "Url")
-	query, err3 := stringMember(v, "Query")
+	method, err1 := web.StringField(v, "Method")
+	url, err2 := web.StringField(v, "Url")
+	query, err3 := web.StringField(v, "Query")
 	if err := cmp.Or(err1, err2, err3); err != nil {
 		return r, err
 	}
 	if url == "" {
-		return r, &invalidError{what: "property Url", want: "a path, such as /databases/" + outer.dbName + "/docs"}
+		return r, &web.InvalidError{What: "property Url", Want: "a path, such as /databases/" + outer.DBName + "/docs"}
 	}
 	if method != "" {
-		r.method = strings.ToUpper(method)
+		r.Method = strings.ToUpper(method)
 	}
 	url, inURL, _ := strings.Cut(url, "?")
-	r.path, r.query = decodePath(url), cmp.Or(strings.TrimPrefix(query, "?"), inURL)
-	if !strings.HasPrefix(strings.ToLower(r.path), "/databases/") { // the path may begin behind the database
-		r.path = "/databases/" + outer.dbName + r.path
+	r.Path, r.RawQuery = decodePath(url), cmp.Or(strings.TrimPrefix(query, "?"), inURL)
+	if !strings.HasPrefix(strings.ToLower(r.Path), "/databases/") { // the path may begin behind the database
+		r.Path = "/databases/" + outer.DBName + r.Path
 	}
-	r.params = parseParams(r.query)
+	r.Params = web.ParseParams(r.RawQuery)
 	if headers, ok := v.Field("Headers"); ok && headers.Kind() == jsondoc.Object {
 		for name, value := range headers.Fields() {
 			if value.Kind() == jsondoc.String {
-				r.header.Set(name, value.Str())
+				r.Header.Set(name, value.Str())
 			}
 		}
 	}
@@ -167,7 +172,7 @@ func innerRequest(outer *request, v jsondoc.Value, rep *reply) (*request, error)
 		if content.Kind() == jsondoc.String {
 			text = content.Bytes(nil)
 		}
-		r.content, r.length = bytes.NewReader(text), int64(len(text))
+		r.Body, r.ContentLength = bytes.NewReader(text), int64(len(text))
 	}
 	return r, nil
 }
@@ -178,4 +183,23 @@ func decodePath(s string) string {
 		return decoded
 	}
 	return s
+}
+
+// clusterWideIDs returns the IDs that the requests of a multi_get load for a cluster-wide session. A broken request is reported when it is answered.
+func clusterWideIDs(outer *web.Request, requests jsondoc.Value) (ids []string) {
+	for v := range requests.Items() {
+		inner, err := innerRequest(outer, v, &web.Response{})
+		if err != nil || !docapi.IsClusterWide(inner) {
+			continue
+		}
+		ids = append(ids, inner.Params.All("id")...)
+		if inner.Method == http.MethodPost {
+			_ = web.CallWithRecover(inner, func(r *web.Request) error {
+				posted, err := docapi.PostedIDs(r)
+				ids = append(ids, posted...)
+				return err
+			})
+		}
+	}
+	return ids
 }

@@ -3,21 +3,24 @@ package api_test
 import (
 	"net/http"
 	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
 // A browser sends what a page of somebody else tells it to, with the certificate of its user. Such a page may read nothing, by the browser's own rules, and write nothing, by ours.
 func TestHandler_RefusesWritesOfOtherOrigins(t *testing.T) {
-	n := startNode(t)
-	defer n.check()
+	t.Parallel()
+	n := apitest.Start(t)
+	defer n.CheckStorage()
 	const doc = "/databases/db1/docs?id=a"
-	f := func(status int, method string, headers ...string) answer {
+	f := func(status int, method string, headers ...string) apitest.Response {
 		t.Helper()
-		return n.want(status, method, doc, map[string]string{"PUT": `{}`}[method], headers...)
+		return n.Want(status, method, doc, map[string]string{"PUT": `{}`}[method], headers...)
 	}
 	f(http.StatusCreated, "PUT")
-	f(http.StatusCreated, "PUT", "Sec-Fetch-Site", "same-origin", "Origin", n.url)
-	f(http.StatusCreated, "PUT", "Origin", n.url)
-	f(http.StatusForbidden, "PUT", "Sec-Fetch-Site", "cross-site", "Origin", "http://evil.example").wantError(t, "AuthorizationException", "http://evil.example")
+	f(http.StatusCreated, "PUT", "Sec-Fetch-Site", "same-origin", "Origin", n.URL)
+	f(http.StatusCreated, "PUT", "Origin", n.URL)
+	f(http.StatusForbidden, "PUT", "Sec-Fetch-Site", "cross-site", "Origin", "http://evil.example").WantError(t, "AuthorizationException", "http://evil.example")
 	f(http.StatusForbidden, "DELETE", "Sec-Fetch-Site", "same-site", "Origin", "http://127.0.0.1:1")
 	f(http.StatusForbidden, "DELETE", "Origin", "http://evil.example")
 	f(http.StatusOK, "GET", "Sec-Fetch-Site", "cross-site")

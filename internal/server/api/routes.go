@@ -1,361 +1,86 @@
 package api
 
-import "github.com/rookerydb/rookery/internal/server/access"
+import (
+	"slices"
 
-// What routes ask of their callers. On a listener without TLS every caller has all of these.
-const (
-	anyone         = access.Anyone
-	anyUser        = access.AnyUser
-	mayRead        = access.ReadDatabase // of the database in the path
-	mayWrite       = access.WriteDatabase
-	mayAdmin       = access.AdminDatabase
-	isOperator     = access.Operate
-	isClusterAdmin = access.AdminCluster
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/clusterapi"
+	"github.com/rookerydb/rookery/internal/server/api/docapi"
+	"github.com/rookerydb/rookery/internal/server/api/monitorapi"
+	"github.com/rookerydb/rookery/internal/server/api/queryapi"
+	"github.com/rookerydb/rookery/internal/server/api/securityapi"
+	"github.com/rookerydb/rookery/internal/server/api/taskapi"
+	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// route is one line of the surface. Paths match without regard to case; {db} stands for one path segment.
-type route struct {
-	method string
-	path   string
-	needs  access.Permission
-	handle func(*handler, *request) error
+// routes returns every route of the API. The order of routes with the same path is the order of the
+// methods in the Allow header.
+func (h *Handler) routes(stop func(), monitor monitorapi.Options) []web.Route {
+	return slices.Concat(
+		docapi.Routes(h.env),
+		h.documentRoutes(),
+		queryapi.Routes(h.env),
+		taskapi.Routes(h.env),
+		clusterapi.Routes(h.env, stop),
+		h.nodeRoutes(),
+		monitorapi.Routes(h.env, monitor),
+		securityapi.Routes(h.env),
+	)
 }
 
-// routes is the whole HTTP surface. Start reading the API here.
-func routes() []route {
-	return []route{
-		{"GET", "/", anyone, (*handler).getRoot},
-		{"GET", "/build/version", anyone, (*handler).getBuildVersion},
-		{"GET", "/debug/routes", anyone, (*handler).getRoutes},
-		{"GET", "/openapi.json", anyone, (*handler).getOpenAPI},
-		{"GET", "/info/tcp", anyUser, (*handler).getInfoTCP},
-		{"GET", "/info/remote-task/tcp", anyUser, (*handler).getRemoteTaskTCP},
+// Routes returns every route of the API, for inspection. The handlers belong to no node and must not
+// be called.
+func Routes() []web.Route {
+	h := &Handler{env: new(web.Env)}
+	return h.routes(nil, monitorapi.Options{})
+}
 
-		{"GET", "/admin/stats", isOperator, (*handler).getNodeFigures},
-		{"GET", "/admin/stats/live", isOperator, (*handler).getLiveNodeFigures},
-		{"GET", "/admin/stats/history", isOperator, (*handler).getStatsHistory},
-		{"GET", "/admin/traffic-watch", isOperator, (*handler).getTrafficWatch},
-		{"GET", "/admin/traffic-history", isOperator, (*handler).getTrafficHistory},
-		{"GET", "/admin/logs/watch", isOperator, (*handler).getLogWatch},
-		{"GET", "/admin/logs/download", isOperator, (*handler).getLogDownload},
-		{"GET", "/admin/logs/configuration", isOperator, (*handler).getLogConfiguration},
-		{"POST", "/admin/logs/configuration", isOperator, (*handler).postLogConfiguration},
-		{"GET", "/admin/configuration/settings", isOperator, (*handler).getNodeSettings},
-		{"GET", "/admin/debug/info-package", isOperator, (*handler).getInfoPackage},
-		{"GET", "/admin/debug/memory/stats", isOperator, (*handler).getMemoryStats},
-		{"GET", "/debug/queries/running", isOperator, (*handler).getRunningQueries},
-		{"GET", "/debug/queries/running/live", isOperator, (*handler).getLiveRunningQueries},
-
-		{"GET", "/topology", anyUser, (*handler).getDatabaseTopology},
-		{"GET", "/cluster/topology", anyUser, (*handler).getClusterTopology},
-		{"GET", "/cluster/node-info", anyUser, (*handler).getNodeInfo},
-		{"GET", "/rachis/waitfor", anyUser, (*handler).awaitIndex},
-		{"GET", "/admin/cluster/status", isOperator, (*handler).getClusterStatus},
-		{"GET", "/admin/cluster/events", isOperator, (*handler).getEvents},
-		{"GET", "/admin/cluster/log", isOperator, (*handler).getClusterLog},
-		{"GET", "/admin/debug/node/ping", isOperator, (*handler).pingNodes},
-		{"PUT", "/admin/cluster/node", isClusterAdmin, (*handler).putNode},
-		{"POST", "/admin/cluster/node", isClusterAdmin, (*handler).moveNode},
-		{"DELETE", "/admin/cluster/node", isClusterAdmin, (*handler).deleteNode},
-		{"GET", "/admin/cluster/drain", isOperator, (*handler).getDrain},
-		{"POST", "/admin/cluster/drain", isClusterAdmin, (*handler).drainNode},
-		{"DELETE", "/admin/cluster/drain", isClusterAdmin, (*handler).resumeNode},
-		{"POST", "/admin/cluster/replace", isClusterAdmin, (*handler).replaceNode},
-		{"POST", "/admin/cluster/promote", isClusterAdmin, (*handler).promoteNode},
-		{"POST", "/admin/cluster/demote", isClusterAdmin, (*handler).demoteNode},
-		{"GET", "/admin/cluster/upgrade", isOperator, (*handler).getUpgrade},
-		{"POST", "/admin/cluster/upgrade", isClusterAdmin, (*handler).finishUpgrade},
-		{"POST", "/admin/cluster/bootstrap", isClusterAdmin, (*handler).bootstrapCluster},
-		{"POST", "/admin/cluster/reelect", isClusterAdmin, (*handler).reelectLeader},
-		{"GET", "/admin/cluster/observer/decisions", isOperator, (*handler).getDecisions},
-		{"POST", "/admin/cluster/observer/suspend", isClusterAdmin, (*handler).suspendObserver},
-		{"GET", "/admin/cluster/maintenance-stats", isOperator, (*handler).getMaintenanceStats},
-		{"POST", "/admin/cluster/timeout", isClusterAdmin, (*handler).startElection},
-		{"POST", consolePath, isClusterAdmin, (*handler).postConsole},
-
-		{"GET", "/admin/certificates", isOperator, (*handler).getCertificates},
-		{"POST", "/admin/certificates", isOperator, (*handler).postCertificate},
-		{"PUT", "/admin/certificates", isOperator, (*handler).putCertificate},
-		{"DELETE", "/admin/certificates", isOperator, (*handler).deleteCertificate},
-		{"POST", "/admin/certificates/edit", isOperator, (*handler).editCertificate},
-		{"GET", "/admin/certificates/authority", isOperator, (*handler).getAuthority},
-		{"POST", "/admin/certificates/authority/rotate", isClusterAdmin, (*handler).rotateAuthority},
-		{"GET", "/admin/join-tokens", isClusterAdmin, (*handler).getJoinTokens},
-		{"POST", "/admin/join-tokens", isClusterAdmin, (*handler).postJoinToken},
-		{"DELETE", "/admin/join-tokens", isClusterAdmin, (*handler).deleteJoinToken},
-		{"GET", "/admin/certificates/server", isOperator, (*handler).getServerCertificates},
-		{"POST", "/admin/certificates/replace-cluster-cert", isClusterAdmin, (*handler).replaceServerCertificate},
-		{"POST", "/admin/certificates/refresh", isClusterAdmin, (*handler).refreshServerCertificate},
-		{"GET", "/certificates/whoami", anyUser, (*handler).getWhoAmI},
-
-		{"GET", "/admin/api-keys", isOperator, (*handler).getAPIKeys},
-		{"POST", "/admin/api-keys", isOperator, (*handler).postAPIKey},
-		{"DELETE", "/admin/api-keys", isOperator, (*handler).deleteAPIKey},
-		{"POST", "/admin/api-keys/edit", isOperator, (*handler).editAPIKey},
-		{"GET", "/.well-known/rookery-login", anyone, (*handler).getLoginKey},
-		{"POST", "/login", anyone, (*handler).postLogin},
-		{"POST", "/studio-session", anyone, (*handler).postStudioSession},
-		{"DELETE", "/studio-session", anyone, (*handler).deleteStudioSession},
-		{"GET", "/admin/audit", isOperator, (*handler).getAudit},
-		{"GET", "/admin/audit/verify", isOperator, (*handler).getAuditVerification},
-		{"GET", "/admin/audit/anchors", isOperator, (*handler).getAuditAnchors},
-		{"GET", "/admin/secret-store", isClusterAdmin, (*handler).getStoredSecrets},
-		{"PUT", "/admin/secret-store", isClusterAdmin, (*handler).putStoredSecret},
-		{"DELETE", "/admin/secret-store", isClusterAdmin, (*handler).deleteStoredSecret},
-
-		{"GET", "/databases", anyUser, (*handler).getDatabases},
-		{"GET", "/admin/databases", isOperator, (*handler).getDatabaseRecord},
-		{"PUT", "/admin/databases", isOperator, (*handler).putDatabase},
-		{"DELETE", "/admin/databases", isOperator, (*handler).deleteDatabases},
-		{"POST", "/admin/databases/enable", isOperator, (*handler).enableDatabases},
-		{"POST", "/admin/databases/disable", isOperator, (*handler).disableDatabases},
-		{"POST", "/admin/databases/set-lock", isOperator, (*handler).setDatabaseLock},
-		{"PUT", "/admin/databases/node", isOperator, (*handler).putReplica},
-		{"POST", "/admin/databases/promote", isOperator, (*handler).promoteReplica},
-		{"POST", "/admin/replication/conflicts/solver", isOperator, (*handler).postConflictSolver},
-		{"POST", "/admin/databases/dynamic-node-distribution", isOperator, (*handler).setDynamicDistribution},
-		{"POST", "/admin/databases/reorder", isOperator, (*handler).reorderMembers},
-		{"POST", "/admin/databases/topology/modify", isOperator, (*handler).modifyTopology},
-		{"POST", "/admin/compact", isOperator, (*handler).postCompact},
-		{"POST", "/admin/restore/points", isOperator, (*handler).postRestorePoints},
-		{"POST", "/admin/restore/database", isOperator, (*handler).postRestore},
-		{"POST", "/admin/restore/documents", isOperator, (*handler).postRestoreDocuments},
-		{"POST", "/databases/{db}/admin/restore/resume-tasks", mayAdmin, (*handler).resumeRestoredTasks},
-
-		{"GET", "/operations/state", isOperator, (*handler).getOperationState},
-		{"GET", "/admin/operations", isOperator, (*handler).getOperations},
-		{"GET", "/admin/operations/next-operation-id", isOperator, (*handler).getNextOperationID},
-		{"POST", "/admin/operations/kill", isOperator, (*handler).killOperation},
-		{"GET", "/databases/{db}/operations", mayRead, (*handler).getOperations},
-		{"GET", "/databases/{db}/operations/state", mayRead, (*handler).getOperationState},
-		{"GET", "/databases/{db}/operations/next-operation-id", mayRead, (*handler).getNextOperationID},
-		{"POST", "/databases/{db}/operations/kill", mayWrite, (*handler).killOperation},
-		{"POST", "/admin/secrets", isOperator, (*handler).postSecret},
-		{"GET", "/admin/secrets/generate", isOperator, (*handler).getNewSecret},
-
-		{"GET", "/admin/cluster/tasks", isOperator, (*handler).getClusterTasks},
-		{"GET", "/databases/{db}/tasks/status", mayRead, (*handler).getTasks},
-		{"POST", "/databases/{db}/admin/tasks/pause", mayAdmin, (*handler).pauseTask},
-		{"POST", "/databases/{db}/admin/tasks/resume", mayAdmin, (*handler).resumeTask},
-		{"POST", "/databases/{db}/admin/tasks/restart", mayAdmin, (*handler).restartTask},
-		{"POST", "/databases/{db}/admin/tasks/assign", mayAdmin, (*handler).assignTask},
-		{"GET", "/databases/{db}/admin/tasks/history", mayAdmin, (*handler).getTaskHistory},
-		{"PUT", "/databases/{db}/admin/connection-strings", mayAdmin, (*handler).putConnectionString}, // a folder, a file or the certificate of the server needs more
-		{"GET", "/databases/{db}/admin/connection-strings", mayAdmin, (*handler).getConnectionStrings},
-		{"DELETE", "/databases/{db}/admin/connection-strings", mayAdmin, (*handler).deleteConnectionString},
-		{"POST", "/databases/{db}/admin/connection-strings/test", mayAdmin, (*handler).testConnectionString},
-		{"GET", "/databases/{db}/tasks", mayRead, (*handler).getOngoingTasks},
-		{"GET", "/databases/{db}/task", mayRead, (*handler).getOngoingTask},
-		{"POST", "/databases/{db}/admin/tasks/state", mayAdmin, (*handler).switchOngoingTask},
-		{"DELETE", "/databases/{db}/admin/tasks", mayAdmin, (*handler).deleteOngoingTask},
-
-		{"POST", "/databases/{db}/admin/periodic-backup", mayAdmin, (*handler).putBackupTask}, // a folder, a program or a secret of the server needs more
-		{"GET", "/databases/{db}/admin/periodic-backup/config", mayAdmin, (*handler).getBackupLimits},
-		{"GET", "/databases/{db}/admin/backups", mayAdmin, (*handler).getBackups},
-		{"POST", "/databases/{db}/admin/backups/test", mayAdmin, (*handler).tryBackup},
-		{"POST", "/databases/{db}/admin/backups/drill", mayAdmin, (*handler).startDrill},
-		{"POST", "/databases/{db}/admin/backups/verify", mayAdmin, (*handler).startVerification},
-		{"POST", "/databases/{db}/admin/backup/database", mayAdmin, (*handler).startBackup},
-		{"POST", "/databases/{db}/admin/backup", mayAdmin, (*handler).backUpOnce},
-		{"GET", "/periodic-backup", anyUser, (*handler).getBackupTask}, // these two check the database in their parameters
-		{"GET", "/periodic-backup/status", anyUser, (*handler).getPeriodicBackupStatus},
-		{"POST", "/admin/backup-task/delay", isOperator, (*handler).delayBackup},
-		{"POST", "/admin/backups/test", isOperator, (*handler).tryBackup},
-		{"PUT", "/admin/configuration/server-wide/backup", isOperator, (*handler).putServerWideBackup},
-		{"DELETE", "/admin/configuration/server-wide/backup", isOperator, (*handler).deleteServerWideBackup},
-		{"DELETE", "/admin/configuration/server-wide/task", isOperator, (*handler).deleteServerWideTask},
-		{"GET", "/admin/configuration/server-wide/tasks", isOperator, (*handler).getServerWideTasks},
-		{"POST", "/admin/configuration/server-wide/state", isOperator, (*handler).switchServerWideTask},
-
-		{"PUT", "/admin/configuration/server-wide/external-replication", isOperator, (*handler).putServerWideReplication},
-		{"POST", "/databases/{db}/admin/tasks/external-replication", mayAdmin, (*handler).putExternalReplication},
-		{"PUT", "/databases/{db}/admin/tasks/pull-replication/hub", mayAdmin, (*handler).putHub},
-		{"GET", "/databases/{db}/tasks/pull-replication/hub", mayRead, (*handler).getHub},
-		{"GET", "/databases/{db}/admin/tasks/pull-replication/hub/access", mayAdmin, (*handler).getHubAccesses},
-		{"PUT", "/databases/{db}/admin/tasks/pull-replication/hub/access", mayAdmin, (*handler).putHubAccess},
-		{"DELETE", "/databases/{db}/admin/tasks/pull-replication/hub/access", mayAdmin, (*handler).deleteHubAccess},
-		{"POST", "/databases/{db}/admin/pull-replication/generate-certificate", mayAdmin, (*handler).generateSinkCertificate},
-		{"POST", "/databases/{db}/admin/tasks/sink-pull-replication", mayAdmin, (*handler).putSink},
-		{"GET", "/replication/connect", anyone, (*handler).connectReplication}, // it authorizes by itself
-
-		{"PUT", "/databases/{db}/subscriptions", mayWrite, (*handler).putSubscription}, // a webhook needs mayAdmin, here and in the next two
-		{"POST", "/databases/{db}/subscriptions/update", mayWrite, (*handler).updateSubscription},
-		{"DELETE", "/databases/{db}/subscriptions", mayWrite, (*handler).deleteSubscription},
-		{"GET", "/databases/{db}/subscriptions", mayRead, (*handler).getSubscriptions},
-		{"GET", "/databases/{db}/subscriptions/state", mayRead, (*handler).getSubscriptionState},
-		{"GET", "/databases/{db}/subscriptions/status", mayRead, (*handler).getSubscriptionStatus},
-		{"GET", "/databases/{db}/subscriptions/history", mayRead, (*handler).getSubscriptionHistory},
-		{"GET", "/databases/{db}/subscriptions/connection-details", mayRead, (*handler).getSubscriptionConnections},
-		{"POST", "/databases/{db}/subscriptions/drop", mayWrite, (*handler).dropSubscriptionWorkers},
-		{"POST", "/databases/{db}/subscriptions/try", mayWrite, (*handler).trySubscription},
-		{"POST", "/databases/{db}/subscriptions/stream", mayWrite, (*handler).streamSubscription},
-		{"POST", "/databases/{db}/subscriptions/next", mayWrite, (*handler).nextBatch},
-		{"POST", "/databases/{db}/subscriptions/ack", mayWrite, (*handler).ackBatch},
-		{"POST", "/databases/{db}/subscriptions/extend", mayWrite, (*handler).extendBatch},
-		{"GET", "/databases/{db}/subscriptions/dead-letters", mayRead, (*handler).getDeadLetters},
-		{"POST", "/databases/{db}/subscriptions/dead-letters/retry", mayWrite, (*handler).retryDeadLetters},
-		{"POST", "/databases/{db}/subscriptions/dead-letters/discard", mayWrite, (*handler).discardDeadLetters},
-
-		{"PUT", "/databases/{db}/admin/etl", mayAdmin, (*handler).putETL},
-		{"RESET", "/databases/{db}/admin/etl", mayAdmin, (*handler).resetETL},
-		{"POST", "/databases/{db}/admin/etl/test", mayAdmin, (*handler).tryETL},
-		{"POST", "/databases/{db}/admin/etl/check", mayAdmin, (*handler).checkETL},
-		{"GET", "/databases/{db}/etl/stats", mayRead, (*handler).getETLStats},
-		{"GET", "/databases/{db}/etl/dead-letters", mayRead, (*handler).getETLDeadLetters},
-		{"POST", "/databases/{db}/admin/etl/dead-letters/retry", mayAdmin, (*handler).retryETLDeadLetters},
-		{"POST", "/databases/{db}/admin/etl/dead-letters/discard", mayAdmin, (*handler).discardETLDeadLetters},
-
-		{"PUT", "/databases/{db}/admin/queue-sink", mayAdmin, (*handler).putQueueSink},
-		{"POST", "/databases/{db}/admin/queue-sink/test", mayAdmin, (*handler).tryQueueSink},
-		{"GET", "/databases/{db}/queue-sink/dead-letters", mayRead, (*handler).getQueueSinkDeadLetters},
-		{"POST", "/databases/{db}/admin/queue-sink/dead-letters/retry", mayAdmin, (*handler).retryQueueSinkDeadLetters},
-		{"POST", "/databases/{db}/admin/queue-sink/dead-letters/discard", mayAdmin, (*handler).discardQueueSinkDeadLetters},
-
-		{"GET", "/databases/{db}/healthcheck", mayRead, (*handler).getHealth},
-		{"GET", "/databases/{db}/info/tcp", mayRead, (*handler).getInfoTCP},
-		{"GET", "/databases/{db}/admin/record", mayAdmin, (*handler).getOwnRecord},
-		{"GET", "/databases/{db}/admin/definitions", mayAdmin, (*handler).getDefinitions},
-		{"POST", "/databases/{db}/admin/definitions", mayAdmin, (*handler).postDefinitions}, // each definition needs what its own route does
-		{"GET", "/databases/{db}/admin/configuration/settings", mayAdmin, (*handler).getDatabaseSettings},
-		{"PUT", "/databases/{db}/admin/configuration/settings", mayAdmin, (*handler).putSettings},
-		{"GET", "/databases/{db}/configuration/client", mayRead, (*handler).getClientConfiguration},
-		{"PUT", "/databases/{db}/admin/configuration/client", mayAdmin, (*handler).putClientConfiguration},
-
-		{"GET", "/databases/{db}/stats", mayRead, (*handler).getStats},
-		{"GET", "/databases/{db}/stats/essential", mayRead, (*handler).getStats},
-		{"GET", "/databases/{db}/stats/detailed", mayRead, (*handler).getDetailedStats},
-		{"GET", "/databases/{db}/stats/live", mayRead, (*handler).getLiveStats},
-		{"GET", "/databases/{db}/stats/history", mayRead, (*handler).getDatabaseHistory},
-		{"GET", "/databases/{db}/collections/stats", mayRead, (*handler).getCollectionStats},
-		{"GET", "/databases/{db}/collections/stats/detailed", mayRead, (*handler).getDetailedCollectionStats},
-		{"GET", "/databases/{db}/collections/schema", mayRead, (*handler).getSchema},
-
-		{"GET", "/databases/{db}/debug/io-metrics", mayRead, (*handler).getIOMetrics},
-		{"GET", "/databases/{db}/debug/io-metrics/live", mayRead, (*handler).getLiveIOMetrics},
-		{"GET", "/databases/{db}/debug/perf-metrics", mayRead, (*handler).getPerfMetrics},
-		{"GET", "/databases/{db}/debug/performance-hints", mayRead, (*handler).getPerformanceHints},
-		{"GET", "/databases/{db}/debug/txinfo", mayAdmin, (*handler).getTransactionInfo},
-		{"GET", "/databases/{db}/debug/jobs", mayRead, (*handler).getJobs},
-		{"GET", "/databases/{db}/debug/change-feed", mayRead, (*handler).getChangeFeed},
-		{"GET", "/databases/{db}/debug/replication", mayRead, (*handler).getReplication},
-		{"GET", "/databases/{db}/debug/info-package", mayAdmin, (*handler).getDatabaseInfoPackage},
-		{"GET", "/databases/{db}/debug/queries/running", mayRead, (*handler).getRunningQueries},
-		{"GET", "/databases/{db}/debug/queries/running/live", mayRead, (*handler).getLiveRunningQueries},
-		{"POST", "/databases/{db}/debug/queries/kill", mayWrite, (*handler).killQuery},
-		{"GET", "/databases/{db}/debug/storage/report", mayRead, (*handler).getStorageReport},
-		{"GET", "/databases/{db}/debug/storage/all-environments/report", mayRead, (*handler).getStorageReport},
-
-		{"GET", "/databases/{db}/changes", mayRead, (*handler).getChanges},
-
-		{"GET", "/databases/{db}/docs", mayRead, (*handler).getDocuments},
-		{"POST", "/databases/{db}/docs", mayRead, (*handler).postDocuments},
-		{"HEAD", "/databases/{db}/docs", mayRead, (*handler).headDocument},
-		{"PUT", "/databases/{db}/docs", mayWrite, (*handler).putDocument},
-		{"DELETE", "/databases/{db}/docs", mayWrite, (*handler).deleteDocument},
-		{"PATCH", "/databases/{db}/docs", mayWrite, (*handler).patchDocument},
-		{"POST", "/databases/{db}/bulk_docs", mayWrite, (*handler).postBulkDocs},
-		{"POST", "/databases/{db}/bulk_insert", mayWrite, (*handler).postBulkInsert},
-		{"POST", "/databases/{db}/multi_get", mayRead, (*handler).postMultiGet},
-		{"POST", "/databases/{db}/snapshots", mayRead, (*handler).postSnapshot},
-		{"PUT", "/databases/{db}/snapshots", mayRead, (*handler).putSnapshot},
-		{"DELETE", "/databases/{db}/snapshots", mayRead, (*handler).deleteSnapshot},
-		{"GET", "/databases/{db}/queries", mayRead, (*handler).getQuery},
-		{"POST", "/databases/{db}/queries", mayRead, (*handler).postQuery},
-		{"PATCH", "/databases/{db}/queries", mayWrite, (*handler).patchByQuery},
-		{"PATCH", "/databases/{db}/queries/test", mayWrite, (*handler).testByQuery},
-		{"DELETE", "/databases/{db}/queries", mayWrite, (*handler).deleteByQuery},
-
-		{"PUT", "/databases/{db}/indexes", mayWrite, (*handler).putIndexes},
-		{"PUT", "/databases/{db}/admin/indexes", mayAdmin, (*handler).putIndexes},
-		{"GET", "/databases/{db}/indexes", mayRead, (*handler).getIndexes},
-		{"DELETE", "/databases/{db}/indexes", mayAdmin, (*handler).deleteIndex},
-		{"RESET", "/databases/{db}/indexes", mayAdmin, (*handler).resetIndex},
-		{"POST", "/databases/{db}/indexes/has-changed", mayRead, (*handler).postIndexChanged},
-		{"POST", "/databases/{db}/indexes/test", mayRead, (*handler).postIndexTest},
-		{"POST", "/databases/{db}/indexes/set-lock", mayAdmin, (*handler).postIndexLock},
-		{"POST", "/databases/{db}/indexes/set-priority", mayAdmin, (*handler).postIndexPriority},
-		{"POST", "/databases/{db}/admin/indexes/stop", mayAdmin, (*handler).postStopIndexes},
-		{"POST", "/databases/{db}/admin/indexes/start", mayAdmin, (*handler).postStartIndexes},
-		{"POST", "/databases/{db}/admin/indexes/disable", mayAdmin, (*handler).postDisableIndex},
-		{"POST", "/databases/{db}/admin/indexes/enable", mayAdmin, (*handler).postEnableIndex},
-		{"GET", "/databases/{db}/indexes/status", mayRead, (*handler).getIndexStatus},
-		{"GET", "/databases/{db}/indexes/stats", mayRead, (*handler).getIndexStats},
-		{"GET", "/databases/{db}/indexes/errors", mayRead, (*handler).getIndexErrors},
-		{"DELETE", "/databases/{db}/indexes/errors", mayWrite, (*handler).deleteIndexErrors},
-		{"GET", "/databases/{db}/indexes/performance", mayRead, (*handler).getIndexPerformance},
-		{"GET", "/databases/{db}/indexes/performance/live", mayRead, (*handler).getLiveIndexPerformance},
-		{"GET", "/databases/{db}/indexes/map-reduce", mayRead, (*handler).getMapReduce},
-		{"GET", "/databases/{db}/indexes/terms", mayRead, (*handler).getIndexTerms},
-		{"GET", "/databases/{db}/analyzers", mayRead, (*handler).getAnalyzers},
-		{"POST", "/databases/{db}/analyzers/test", mayRead, (*handler).postAnalyzerTest},
-		{"PUT", "/databases/{db}/admin/analyzers", mayAdmin, (*handler).putAnalyzers},
-		{"DELETE", "/databases/{db}/admin/analyzers", mayAdmin, (*handler).deleteAnalyzer},
-		{"GET", "/databases/{db}/sorters", mayRead, (*handler).getSorters},
-		{"PUT", "/databases/{db}/admin/sorters", mayAdmin, (*handler).putSorters},
-		{"DELETE", "/databases/{db}/admin/sorters", mayAdmin, (*handler).deleteSorter},
-		{"GET", "/admin/analyzers", isOperator, (*handler).getAnalyzers}, // those of all databases
-		{"PUT", "/admin/analyzers", isOperator, (*handler).putAnalyzers},
-		{"DELETE", "/admin/analyzers", isOperator, (*handler).deleteAnalyzer},
-		{"GET", "/admin/sorters", isOperator, (*handler).getSorters},
-		{"PUT", "/admin/sorters", isOperator, (*handler).putSorters},
-		{"DELETE", "/admin/sorters", isOperator, (*handler).deleteSorter},
-
-		{"GET", "/databases/{db}/attachments", mayRead, (*handler).getAttachment},
-		{"POST", "/databases/{db}/attachments", mayRead, (*handler).postAttachment},
-		{"PUT", "/databases/{db}/attachments", mayWrite, (*handler).putAttachment},
-		{"DELETE", "/databases/{db}/attachments", mayWrite, (*handler).deleteAttachment},
-		{"POST", "/databases/{db}/attachments/bulk", mayRead, (*handler).postAttachments},
-		{"GET", "/databases/{db}/streams/docs", mayRead, (*handler).getDocumentStream},
-		{"GET", "/databases/{db}/streams/queries", mayRead, (*handler).getQueryStream},
-		{"POST", "/databases/{db}/streams/queries", mayRead, (*handler).postQueryStream},
-
-		{"GET", "/databases/{db}/revisions", mayRead, (*handler).getRevisions},
-		{"GET", "/databases/{db}/revisions/bin", mayRead, (*handler).getRevisionsBin},
-		{"GET", "/databases/{db}/revisions/count", mayRead, (*handler).getRevisionCount},
-		{"GET", "/databases/{db}/revisions/config", mayRead, (*handler).getRevisionsConfiguration},
-		{"POST", "/databases/{db}/admin/revisions/config", mayAdmin, (*handler).postRevisionsConfiguration},
-		{"POST", "/databases/{db}/admin/revisions/config/enforce", mayAdmin, (*handler).postEnforceRevisions},
-		{"DELETE", "/databases/{db}/admin/revisions", mayAdmin, (*handler).deleteRevisions},
-		{"POST", "/databases/{db}/revisions/revert", mayAdmin, (*handler).postRevert},
-		{"POST", "/databases/{db}/revisions/revert/docs", mayWrite, (*handler).postRevertDocuments},
-		{"GET", "/databases/{db}/revisions/conflicts/config", mayRead, (*handler).getConflictRevisionsConfiguration},
-		{"POST", "/databases/{db}/admin/revisions/conflicts/config", mayAdmin, (*handler).postConflictRevisionsConfiguration},
-		{"GET", "/databases/{db}/replication/conflicts", mayRead, (*handler).getConflicts},
-		{"GET", "/databases/{db}/expiration/config", mayRead, (*handler).getExpirationConfiguration},
-		{"POST", "/databases/{db}/admin/expiration/config", mayAdmin, (*handler).postExpirationConfiguration},
-		{"GET", "/databases/{db}/refresh/config", mayRead, (*handler).getRefreshConfiguration},
-		{"POST", "/databases/{db}/admin/refresh/config", mayAdmin, (*handler).postRefreshConfiguration},
-		{"GET", "/databases/{db}/documents-compression/config", mayRead, (*handler).getCompressionConfiguration},
-		{"POST", "/databases/{db}/admin/documents-compression/config", mayAdmin, (*handler).postCompressionConfiguration},
-
-		{"GET", "/databases/{db}/timeseries", mayRead, (*handler).getTimeSeries},
-		{"POST", "/databases/{db}/timeseries", mayWrite, (*handler).postTimeSeries},
-		{"GET", "/databases/{db}/timeseries/ranges", mayRead, (*handler).getTimeSeriesRanges},
-		{"GET", "/databases/{db}/timeseries/stats", mayRead, (*handler).getTimeSeriesStats},
-		{"GET", "/databases/{db}/timeseries/config", mayRead, (*handler).getTimeSeriesConfiguration},
-		{"POST", "/databases/{db}/timeseries/names/config", mayAdmin, (*handler).postTimeSeriesNames},
-		{"POST", "/databases/{db}/admin/timeseries/config", mayAdmin, (*handler).postTimeSeriesConfiguration},
-		{"PUT", "/databases/{db}/admin/timeseries/policy", mayAdmin, (*handler).putTimeSeriesPolicy},
-		{"DELETE", "/databases/{db}/admin/timeseries/policy", mayAdmin, (*handler).deleteTimeSeriesPolicy},
-		{"GET", "/databases/{db}/counters", mayRead, (*handler).getCounters},
-		{"POST", "/databases/{db}/counters", mayWrite, (*handler).postCounters},
-
-		{"GET", "/databases/{db}/hilo/next", mayWrite, (*handler).getNextHiLo},
-		{"PUT", "/databases/{db}/hilo/return", mayWrite, (*handler).putReturnHiLo},
-		{"POST", "/databases/{db}/identity/next", mayWrite, (*handler).postNextIdentity},
-		{"POST", "/databases/{db}/identity/seed", mayWrite, (*handler).postSeedIdentity},
-		{"GET", "/databases/{db}/debug/identities", mayRead, (*handler).getIdentities},
-		{"GET", "/databases/{db}/cmpxchg", mayRead, (*handler).getCompareExchange},
-		{"PUT", "/databases/{db}/cmpxchg", mayWrite, (*handler).putCompareExchange},
-		{"DELETE", "/databases/{db}/cmpxchg", mayWrite, (*handler).deleteCompareExchange},
-		{"POST", "/databases/{db}/admin/transactions/start-recording", mayAdmin, (*handler).postStartRecording},
-		{"POST", "/databases/{db}/admin/transactions/stop-recording", mayAdmin, (*handler).postStopRecording},
-		{"POST", "/databases/{db}/transactions/replay", mayAdmin, (*handler).postReplay},
-		{"GET", "/databases/{db}/smuggler/export", mayRead, (*handler).getExport},
-		{"POST", "/databases/{db}/smuggler/export", mayRead, (*handler).postExport},
-		{"POST", "/databases/{db}/smuggler/import", mayAdmin, (*handler).postImport}, // a file may hold the database's settings
-		{"POST", "/databases/{db}/studio/sample-data", mayWrite, (*handler).postSampleData},
-		{"GET", "/databases/{db}/studio/collections/preview", mayRead, (*handler).getPreview},
-		{"GET", "/databases/{db}/studio/collections/fields", mayRead, (*handler).getCollectionFields},
+// getRoutes lists every route with what it asks of its caller.
+func (h *Handler) getRoutes(r *web.Request) error {
+	r.Str(`{"Routes":[`)
+	for i, rt := range h.list {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Str(`{"Method":`)
+		r.Quote(rt.Method)
+		r.Str(`,"Path":`)
+		r.Quote(rt.Path)
+		r.Str(`,"Needs":`)
+		r.Quote(rt.Permission.String())
+		r.Str(`}`)
 	}
+	r.Str(`]}`)
+	return nil
+}
+
+func (h *Handler) nodeRoutes() []web.Route {
+	return web.InGroup("Node and cluster", []web.Route{
+		{
+			Method: "GET", Path: "/debug/routes", Permission: access.Anyone,
+			Handler:   h.getRoutes,
+			Summary:   "Lists all routes and the access level they require.",
+			Responses: []string{"200 {Routes: {Method: string, Path: string, Needs: string}[]}"},
+		},
+		{
+			Method: "GET", Path: "/openapi.json", Permission: access.Anyone,
+			Handler:   h.getOpenAPI,
+			Summary:   "Returns this API description as OpenAPI 3.1.",
+			Headers:   []string{"If-None-Match"},
+			Responses: []string{"200 object", "304"},
+		},
+	})
+}
+
+func (h *Handler) documentRoutes() []web.Route {
+	return web.InGroup("Documents", []web.Route{
+		{
+			Method: "POST", Path: "/databases/{db}/multi_get", Permission: access.ReadDatabase,
+			Handler:   h.postMultiGet,
+			Summary:   "Runs several read requests on one snapshot.",
+			Headers:   []string{"Rookery-Snapshot"},
+			Bodies:    []string{"{Requests: ({Url: string, Query?: string | null, Method?: string | null, Headers?: object | null, Content?: any} | null)[]}"},
+			Responses: []string{"200 {Results: {Result: any, StatusCode: int, Headers: {[name]: string}}[]}"},
+		},
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
@@ -18,14 +19,12 @@ const httpPage = "../../../docs/http.md"
 
 // docs/http.md has a section for each route: what is generated from its description, between marks, and what people have written behind it.
 func TestDocument_TellsOfEveryRoute(t *testing.T) {
+	t.Parallel()
 	content, err := os.ReadFile(httpPage)
 	if err != nil {
 		t.Fatal(err)
 	}
-	surface, err := api.Surface()
-	if err != nil {
-		t.Fatal(err)
-	}
+	surface := api.Describe(api.Routes(), "test")
 	page := strings.ReplaceAll(string(content), "\r\n", "\n")
 	want := between(t, page, "routes", routeList(surface))
 	want = between(t, want, "types", typeList(surface))
@@ -39,10 +38,10 @@ func TestDocument_TellsOfEveryRoute(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if page != want {
-		t.Error(`docs/http.md does not say what internal/server/api/describe_*.go says: run "make golden", or go test ./internal/server/api -run TestDocument -update`)
+		t.Error(`docs/http.md does not say what the route table says: run "make golden", or go test ./internal/server/api -run TestDocument -update`)
 	}
 	for _, m := range regexp.MustCompile("(?m)^### `(.+)`$").FindAllStringSubmatch(page, -1) {
-		if api.FindRoute(strings.Fields(m[1])[0], strings.Fields(m[1])[1]) != m[1] {
+		if apitest.FindRoute(strings.Fields(m[1])[0], strings.Fields(m[1])[1]) != m[1] {
 			t.Errorf("section %s tells of no route", m[1])
 		}
 	}
@@ -132,7 +131,7 @@ func routeList(s *openapi.Surface) string {
 		}
 	}
 	for _, r := range api.Routes() {
-		fmt.Fprintf(b, "| %s | `%s` | %s | %s |\n", r[0], r[1], r[2], about[r[0]+" "+r[1]])
+		fmt.Fprintf(b, "| %s | `%s` | %s | %s |\n", r.Method, r.Path, r.Permission.String(), about[r.Method+" "+r.Path])
 	}
 	return b.String()
 }

@@ -1,75 +1,30 @@
 package api_test
 
 import (
-	"encoding/json"
-	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 )
 
-// An index of counters or time series answers with its own rows: there is no document that looks like them. What is changed by such a query is documents.
-func TestQueries_OfCountersAndTimeSeriesFindTheirRows(t *testing.T) {
-	n := startNode(t)
-	n.want(http.StatusCreated, "PUT", docs+"?id=cats/1", `{"x":1,"@metadata":{"@collection":"Cats"}}`)
-	n.want(http.StatusCreated, "PUT", docs+"?id=dogs/1", `{"@metadata":{"@collection":"Dogs"}}`)
-	n.want(http.StatusOK, "POST", counters, countOps("cats/1", `{"Type":"Increment","CounterName":"A","Delta":7},{"Type":"Increment","CounterName":"B","Delta":9}`))
-	n.want(http.StatusOK, "POST", counters, countOps("dogs/1", `{"Type":"Increment","CounterName":"A","Delta":1}`))
-	n.want(http.StatusNoContent, "POST", seriesPath+"?docId=cats/1", `{"Name":"H","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[3]},{"Timestamp":"2024-01-01T00:01:00Z","Values":[4]}]}`)
-	n.want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[
-		{"Name":"Counters","Maps":["counters.map(c => ({v: c.Value, name: c.Name}))"]},
-		{"Name":"Entries","Maps":["from s in timeSeries from e in s.Entries select new { e.Value }"]}]}`)
-	settle(n, "Counters")
-	settle(n, "Entries")
-	f := func(query string, want ...string) {
-		t.Helper()
-		a := n.want(http.StatusOK, "POST", queries, `{"Query":"`+query+`"}`)
-		a.wantMember(t, float64(len(want)), "TotalResults")
-		rows, _ := a.get(t, "Results").([]any)
-		if len(rows) != len(want) {
-			t.Fatalf("%s: got %s", query, a.body)
+// Handlers that read through the database would not know that a snapshot was asked for.
+func TestHandlers_ReadThroughTheRequest(t *testing.T) {
+	t.Parallel()
+	subjects, _ := filepath.Glob("*/*.go") // the pattern is valid
+	own, _ := filepath.Glob("*.go")
+	for _, name := range slices.Concat(own, subjects) {
+		name = filepath.ToSlash(name)
+		// render.DocumentOrNull reads a backup, which has no leased snapshots.
+		if strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "apitest/") || name == "render/documents.go" {
+			continue
 		}
-		for i, row := range rows {
-			row, _ := row.(map[string]any)
-			metadata, _ := row["@metadata"].(map[string]any)
-			delete(row, "@metadata")
-			if got := textOf(t, row); got != want[i] || metadata["@projection"] != true || metadata["@id"] == nil {
-				t.Errorf("%s: row %d is %s, want %s, with %v", query, i, got, want[i], metadata)
-			}
+		text, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(strings.ToLower(string(text)), "db.view(") {
+			t.Errorf("%s calls DB.View: call Request.View, which reads the snapshot that the request names", name)
 		}
 	}
-	f("from index 'Counters' order by v as long", `{"name":"A","v":1}`, `{"name":"A","v":7}`, `{"name":"B","v":9}`)
-	f("from index 'Counters' as c where v > 5 order by v as long select c", `{"name":"A","v":7}`, `{"name":"B","v":9}`)
-	f("from index 'Entries' order by Value as long", `{"Value":3}`, `{"Value":4}`)
-
-	n.ended(n.want(http.StatusAccepted, "PATCH", queries, `{"Query":{"Query":"from index 'Counters' where v > 5 update { this.seen = (this.seen || 0) + 1 }"}}`)).
-		wantMember(t, 1.0, "Result", "Total")
-	n.want(http.StatusOK, "GET", docs+"?id=cats/1", "").wantMember(t, 1.0, "Results", 0, "seen")
-}
-
-func TestIndexTerms_TellOfArrays(t *testing.T) {
-	n := startNode(t)
-	n.want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[{"Name":"I","Maps":["map('Cats', c => ({names: c.names, one: c.one, few: c.few}))"]}]}`)
-	f := func(field, want string) {
-		t.Helper()
-		settle(n, "I")
-		if got := textOf(t, n.want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=I&field="+field, "").get(t, "Terms")); got != want {
-			t.Errorf("terms of %s: %s, want %s", field, got, want)
-		}
-	}
-	n.want(http.StatusCreated, "PUT", docs+"?id=cats/1", `{"names":[],"one":"x","few":"y","@metadata":{"@collection":"Cats"}}`)
-	f("names_IsArray", `["true"]`)
-	f("few_IsArray", `[]`)
-	n.want(http.StatusCreated, "PUT", docs+"?id=cats/2", `{"few":["z"],"@metadata":{"@collection":"Cats"}}`)
-	f("few_IsArray", `["true"]`)
-	f("few", `["y","z"]`)
-	f("one_IsArray", `[]`)
-	f("none_IsArray", `[]`)
-}
-
-func textOf(t *testing.T, v any) string {
-	t.Helper()
-	text, err := json.Marshal(v)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
 }

@@ -6,40 +6,35 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/taskapi"
+	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
 const subscriptionExceptions = exceptions + "Documents.Subscriptions."
 
-// answerOfSubscription is the part of answerTo for the errors of subscriptions.
-func answerOfSubscription(err error) (a answer, ok bool) {
+// subscriptionStatusFor is the part of statusFor for the errors of subscriptions.
+func subscriptionStatusFor(err error) (a web.ErrorStatus, ok bool) {
 	a = statuses[fault.Of(err)]
 	switch {
-	case is[*state.SubscriptionMissingError](err), is[*subscription.MissingError](err): // not 404, of which clients make a null
-		a = answer{http.StatusBadRequest, subscriptionExceptions + "SubscriptionDoesNotExistException"}
-	case is[*state.SubscriptionExistsError](err), is[*server.InvalidSubscriptionError](err): // not 409, whose type clients do not read
-		a = answer{http.StatusBadRequest, subscriptionExceptions + "SubscriptionException"}
-	case is[*subscription.InvalidError](err):
-		a.typ = subscriptionExceptions + "SubscriptionInvalidStateException"
-	case is[*subscription.InUseError](err):
-		a.typ = subscriptionExceptions + "SubscriptionInUseException"
-	case is[*subscription.ClosedError](err):
-		a.typ = subscriptionExceptions + "SubscriptionClosedException"
-	case is[*otherOwnerError](err):
-		a = answer{http.StatusTemporaryRedirect, subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"}
-	case is[*subscription.ElsewhereError](err), is[*server.OwnerUnreachedError](err):
-		a.typ = subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"
-	case is[*subscription.BatchExpiredError](err):
-		a.typ = subscriptionExceptions + "SubscriptionBatchExpiredException"
+	case web.IsError[*state.SubscriptionMissingError](err), web.IsError[*subscription.MissingError](err): // not 404, of which clients make a null
+		a = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptions + "SubscriptionDoesNotExistException"}
+	case web.IsError[*state.SubscriptionExistsError](err), web.IsError[*server.InvalidSubscriptionError](err): // not 409, whose type clients do not read
+		a = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptions + "SubscriptionException"}
+	case web.IsError[*subscription.InvalidError](err):
+		a.Type = subscriptionExceptions + "SubscriptionInvalidStateException"
+	case web.IsError[*subscription.InUseError](err):
+		a.Type = subscriptionExceptions + "SubscriptionInUseException"
+	case web.IsError[*subscription.ClosedError](err):
+		a.Type = subscriptionExceptions + "SubscriptionClosedException"
+	case web.IsError[*taskapi.RedirectError](err):
+		a = web.ErrorStatus{Code: http.StatusTemporaryRedirect, Type: subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"}
+	case web.IsError[*subscription.ElsewhereError](err), web.IsError[*server.OwnerUnreachedError](err):
+		a.Type = subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"
+	case web.IsError[*subscription.BatchExpiredError](err):
+		a.Type = subscriptionExceptions + "SubscriptionBatchExpiredException"
 	default:
 		return a, false
 	}
 	return a, true
 }
-
-// noTaskError reports a task that is asked for and is not there: to clients it is null then.
-type noTaskError struct{ why string }
-
-func (e *noTaskError) Kind() fault.Kind { return fault.NotFound }
-
-func (e *noTaskError) Error() string { return e.why }

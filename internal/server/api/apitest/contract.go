@@ -1,0 +1,304 @@
+package apitest
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"mime"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/santhosh-tekuri/jsonschema/v6"
+
+	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/openapi"
+)
+
+// RoundTrip is a request and its response. The recorder of test/e2e writes it as JSON.
+type RoundTrip struct {
+	Method, Target string // Target is path and query
+	Type, Body     string
+	Status         int
+	AnswerType     string
+	Answer         string
+	BodyCut, Cut   bool // a body was not kept, or is compressed
+}
+
+// Contract checks requests and responses against the OpenAPI document. A request may have
+// undescribed fields, which the server ignores, and enum values in any case. A response may not.
+type Contract struct {
+	mu       sync.Mutex
+	doc      map[string]any
+	requests *jsonschema.Compiler
+	answers  *jsonschema.Compiler
+	seen     map[string]bool // routes that have given a good answer
+}
+
+// NewContract returns the contract of all routes.
+func NewContract() (*Contract, error) {
+	surface := api.Describe(api.Routes(), "test")
+	text, err := openapi.Document(surface)
+	if err != nil {
+		return nil, err
+	}
+	c := &Contract{seen: map[string]bool{}}
+	if err := json.Unmarshal(text, &c.doc); err != nil {
+		return nil, err
+	}
+	if c.requests, err = compiler(text, false); err != nil {
+		return nil, err
+	}
+	c.answers, err = compiler(text, true)
+	return c, err
+}
+
+// compiler reads the document; closed objects have no other members than those that they list.
+func compiler(text []byte, closed bool) (*jsonschema.Compiler, error) {
+	doc, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	if closed {
+		closeObjects(doc)
+	} else {
+		foldLists(doc)
+	}
+	c := jsonschema.NewCompiler()
+	c.AssertFormat()
+	return c, c.AddResource("openapi.json", doc)
+}
+
+func closeObjects(v any) {
+	switch v := v.(type) {
+	case []any:
+		for _, item := range v {
+			closeObjects(item)
+		}
+	case map[string]any:
+		if _, open := v["additionalProperties"]; v["type"] == "object" && v["properties"] != nil && !open {
+			v["additionalProperties"] = false
+		}
+		for _, item := range v {
+			closeObjects(item)
+		}
+	}
+}
+
+// foldLists lets the texts of every list of values be written in any case.
+func foldLists(v any) {
+	switch v := v.(type) {
+	case []any:
+		for _, item := range v {
+			foldLists(item)
+		}
+	case map[string]any:
+		if values, ok := v["enum"].([]any); ok {
+			var texts []string
+			for _, value := range values {
+				if text, ok := value.(string); ok {
+					texts = append(texts, regexp.QuoteMeta(text))
+				}
+			}
+			delete(v, "enum")
+			v["pattern"] = "^(?i:" + strings.Join(texts, "|") + ")$"
+		}
+		for _, item := range v {
+			foldLists(item)
+		}
+	}
+}
+
+// Check returns the ways in which x differs from the document.
+func (c *Contract) Check(x *RoundTrip) (problems []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	path, query, _ := strings.Cut(x.Target, "?")
+	path, _ = url.PathUnescape(path)
+	at := FindRoute(x.Method, path)
+	if at == "" {
+		if x.Status < http.StatusBadRequest {
+			problems = append(problems, "no route is described")
+		}
+		return problems
+	}
+	method, template, _ := strings.Cut(at, " ")
+	op, ok := lookup(c.doc, "paths", template, openapi.MethodMember(method)).(map[string]any)
+	if !ok {
+		return []string{"the route is not in the document"}
+	}
+	pointer := "/paths/" + escapePointer(template) + "/" + openapi.MethodMember(method)
+	if x.Status < http.StatusBadRequest {
+		c.seen[at] = true
+		problems = append(problems, c.checkQuery(op, query)...)
+		problems = append(problems, c.checkBody(op, pointer, x)...)
+	}
+	return append(problems, c.checkAnswer(op, pointer, x)...)
+}
+
+func (c *Contract) checkQuery(op map[string]any, query string) (problems []string) {
+	given := map[string][]string{}
+	for _, p := range web.ParseParams(query) {
+		name := strings.ToLower(p.Name)
+		given[name] = append(given[name], p.Value)
+	}
+	params, _ := op["parameters"].([]any)
+	for i := range params {
+		p, _ := params[i].(map[string]any)
+		if p["in"] != "query" {
+			continue
+		}
+		name, _ := p["name"].(string)
+		values, sent := given[strings.ToLower(name)]
+		delete(given, strings.ToLower(name))
+		if !sent && p["required"] == true {
+			problems = append(problems, fmt.Sprintf("parameter %s is missing, and the request went well", name))
+		}
+		s, _ := p["schema"].(map[string]any)
+		if s["type"] == "array" {
+			s, _ = s["items"].(map[string]any)
+		}
+		for _, v := range values {
+			if v != "" && !fits(s, v) {
+				problems = append(problems, fmt.Sprintf("parameter %s is %q, which is no %v", name, v, s))
+			}
+		}
+	}
+	for name := range given {
+		problems = append(problems, fmt.Sprintf("parameter %s is not described", name))
+	}
+	return problems
+}
+
+// fits tells whether a value of a query string has the type that s says.
+func fits(s map[string]any, v string) bool {
+	switch s["type"] {
+	case "integer":
+		_, err := strconv.ParseInt(v, 10, 64)
+		return err == nil
+	case "boolean":
+		_, err := strconv.ParseBool(strings.ToLower(v))
+		return err == nil
+	}
+	values, ok := s["enum"].([]any)
+	return !ok || slices.Contains(values, any(v))
+}
+
+func (c *Contract) checkBody(op map[string]any, pointer string, x *RoundTrip) []string {
+	if x.Body == "" || x.BodyCut {
+		return nil
+	}
+	content, ok := lookup(op, "requestBody", "content").(map[string]any)
+	if !ok {
+		return nil // it is not read
+	}
+	return validate(c.requests, "the body of the request", content, pointer+"/requestBody/content", x.Type, x.Body)
+}
+
+func (c *Contract) checkAnswer(op map[string]any, pointer string, x *RoundTrip) []string {
+	status := strconv.Itoa(x.Status)
+	answer, ok := lookup(op, "responses", status).(map[string]any)
+	if !ok && x.Status < http.StatusBadRequest {
+		return []string{"status " + status + " is not described"}
+	}
+	if x.Answer == "" || x.Cut {
+		return nil
+	}
+	if !ok || x.Status >= http.StatusBadRequest && strings.Contains(x.Answer, `"Type":`) {
+		status = "default"
+		answer, _ = lookup(op, "responses", status).(map[string]any)
+	}
+	content, _ := answer["content"].(map[string]any)
+	return validate(c.answers, "the answer", content, pointer+"/responses/"+status+"/content", x.AnswerType, x.Answer)
+}
+
+// validate holds a body against the schema of its media type, when that has one.
+func validate(c *jsonschema.Compiler, what string, content map[string]any, pointer, contentType, body string) []string {
+	media, _, _ := mime.ParseMediaType(contentType)
+	known, ok := content[media].(map[string]any)
+	if !ok && content["*/*"] != nil {
+		return nil
+	}
+	if !ok { // clients do not always say what they send
+		media = "application/json"
+		if known, ok = content[media].(map[string]any); !ok && contentType == "" && len(content) > 0 {
+			return nil
+		}
+	}
+	if !ok {
+		return []string{fmt.Sprintf("%s is %q, which is not described", what, contentType)}
+	}
+	if known["schema"] == nil || media != "application/json" {
+		return nil
+	}
+	schema, err := c.Compile("openapi.json#" + pointer + "/" + escapePointer(media) + "/schema")
+	if err != nil {
+		return []string{err.Error()}
+	}
+	value, err := jsonschema.UnmarshalJSON(strings.NewReader(body))
+	if err != nil {
+		return []string{what + " is no JSON: " + err.Error()}
+	}
+	if err := schema.Validate(value); err != nil {
+		return []string{what + ": " + err.Error()}
+	}
+	return nil
+}
+
+func escapePointer(s string) string {
+	return url.PathEscape(strings.ReplaceAll(strings.ReplaceAll(s, "~", "~0"), "/", "~1"))
+}
+
+// lookup walks down a JSON object.
+func lookup(v any, path ...string) any {
+	for _, name := range path {
+		m, ok := v.(map[string]any)
+		if !ok {
+			return nil
+		}
+		v = m[name]
+	}
+	return v
+}
+
+var router = sync.OnceValue(func() *web.Router { return web.NewRouter(api.Routes()) })
+
+// FindRoute returns the route that serves a request, as in "GET /databases/{db}/docs", or "" if
+// there is none.
+func FindRoute(method, path string) string {
+	rt, _, _ := router().Find(method, path)
+	if rt == nil {
+		return ""
+	}
+	return rt.Method + " " + rt.Path
+}
+
+// SeenCount returns the number of routes from which Check has seen a successful response.
+func (c *Contract) SeenCount() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.seen)
+}
+
+var sharedContract = sync.OnceValues(NewContract)
+
+// checkRoundTrip holds what a test asks, and what it is answered, against the OpenAPI document.
+func checkRoundTrip(t testing.TB, x *RoundTrip) {
+	t.Helper()
+	if t.Name() == "TestMultiGet_BrokenElementsFailAlone" { // answers 200 to requests that are wrong on purpose
+		return
+	}
+	c, err := sharedContract()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, problem := range c.Check(x) {
+		t.Errorf("%s %s: %d is not what the route table says: %s", x.Method, x.Target, x.Status, problem)
+	}
+}

@@ -1,0 +1,139 @@
+package apitest
+
+import (
+	"archive/zip"
+	"context"
+	"encoding/json"
+	"io"
+	"net"
+	"net/http"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api"
+)
+
+// WebSocketHeaders are the names and values of the headers of a WebSocket handshake.
+var WebSocketHeaders = []string{
+	"Connection", "Upgrade", "Upgrade", "websocket", "Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==",
+}
+
+// ReadUntil returns the first message from next that contains part.
+func ReadUntil(next func() string, part string) string {
+	for {
+		if text := next(); strings.Contains(text, part) {
+			return text
+		}
+	}
+}
+
+// GetArchive downloads a ZIP archive and returns its files by name.
+func (n *Node) GetArchive(path string) map[string]string {
+	n.T.Helper()
+	body := n.Want(http.StatusOK, "GET", path, "").Body
+	archive, err := zip.NewReader(strings.NewReader(body), int64(len(body)))
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	files := map[string]string{}
+	for _, f := range archive.File {
+		if f.Modified.Year() < 2000 {
+			n.T.Errorf("%s is of %v", f.Name, f.Modified)
+		}
+		r, err := f.Open()
+		if err != nil {
+			n.T.Fatal(err)
+		}
+		text, err := io.ReadAll(r)
+		if err != nil {
+			n.T.Fatal(err)
+		}
+		files[f.Name] = string(text)
+	}
+	return files
+}
+
+// StartWithFastFeeds is Start with feeds that are quick to send and quick to drop a client.
+func StartWithFastFeeds(t testing.TB) *Node {
+	t.Helper()
+	return StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o api.Options) *api.Handler {
+		return NewWithFeedTiming(o, 5*time.Millisecond, 50*time.Millisecond, 2*time.Second)
+	})
+}
+
+// OpenStalledSocket opens the WebSocket of path and never reads from it.
+func (n *Node) OpenStalledSocket(path string) net.Conn {
+	n.T.Helper()
+	conn, err := (&net.Dialer{}).DialContext(n.T.Context(), "tcp", strings.TrimPrefix(n.URL, "http://"))
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	n.T.Cleanup(func() { _ = conn.Close() })
+	before := n.Handler.OpenSockets()
+	_, err = io.WriteString(conn, "GET "+path+" HTTP/1.1\r\nHost: node\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"+
+		"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n")
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	n.WantSockets(before + 1)
+	return conn
+}
+
+// WantSockets waits until exactly want WebSockets are open.
+func (n *Node) WantSockets(want int) {
+	n.T.Helper()
+	deadline := time.Now().Add(20 * time.Second)
+	for n.Handler.OpenSockets() != want {
+		if time.Now().After(deadline) {
+			n.T.Fatalf("%d WebSockets are open, want %d", n.Handler.OpenSockets(), want)
+		}
+		runtime.Gosched()
+	}
+}
+
+// HoldQuery starts a query that waits for a stopped index, and returns the channel that receives
+// its response.
+func (n *Node) HoldQuery() <-chan Response {
+	n.T.Helper()
+	n.Want(http.StatusCreated, "PUT", DocsPath+"?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)
+	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users where Name = 'Ada'","WaitForNonStaleResults":true}`)
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "")
+	n.Want(http.StatusCreated, "PUT", DocsPath+"?id=users/2", `{"Name":"Grace","@metadata":{"@collection":"Users"}}`)
+	answered := make(chan Response, 1)
+	go func() {
+		answered <- n.Do("POST", "/databases/db1/queries",
+			`{"Query":"from Users where Name = $name","QueryParameters":{"name":"Ada"},"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"01:00:00"}`)
+	}()
+	return answered
+}
+
+// OpenSocket opens a WebSocket, and returns a function that reads its next JSON message. That
+// function fails the test if the socket closes.
+func (n *Node) OpenSocket(path string) (next func() string) {
+	n.T.Helper()
+	conn, resp, err := websocket.Dial(n.T.Context(), n.URL+path, &websocket.DialOptions{HTTPClient: n.Client})
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	if resp.Body != nil {
+		_ = resp.Body.Close()
+	}
+	checkRoundTrip(n.T, &RoundTrip{Method: http.MethodGet, Target: path, Status: resp.StatusCode})
+	conn.SetReadLimit(4 << 20)
+	n.T.Cleanup(func() { _ = conn.CloseNow() })
+	return func() string {
+		n.T.Helper()
+		ctx, cancel := context.WithTimeout(n.T.Context(), time.Minute)
+		defer cancel()
+		_, text, err := conn.Read(ctx)
+		if err != nil || !json.Valid(text) {
+			n.T.Fatalf("%s ends with %v, %q", path, err, text)
+		}
+		return string(text)
+	}
+}

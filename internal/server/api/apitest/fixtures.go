@@ -1,0 +1,161 @@
+package apitest
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+)
+
+// Paths of routes that tests of several packages use.
+const (
+	BulkDocsPath      = "/databases/db1/bulk_docs"
+	CountersPath      = "/databases/db1/counters"
+	DocsPath          = "/databases/db1/docs"
+	QueriesPath       = "/databases/db1/queries"
+	SnapshotsPath     = "/databases/db1/snapshots"
+	SubscriptionsPath = "/databases/db1/subscriptions"
+	SeriesPath        = "/databases/db1/timeseries"
+	CertificatesPath  = "/admin/certificates"
+)
+
+// OrderJSON returns a typical document of about 1 KB.
+func OrderJSON(i int) string {
+	var lines strings.Builder
+	for l := range 5 {
+		if l > 0 {
+			lines.WriteByte(',')
+		}
+		fmt.Fprintf(&lines, `{"Product":"products/%d-A","ProductName":"Some product with a name %d","PricePerUnit":%d.50,"Quantity":%d,"Discount":0.05}`, l*7, l, l+3, l+1)
+	}
+	return fmt.Sprintf(`{"Company":"companies/%d-A","Employee":"employees/5-A","OrderedAt":"1997-03-04T00:00:00.0000000","Freight":45.03,`+
+		`"ShipTo":{"Line1":"12 Harbour Road","City":"Bristol","PostalCode":"BS1 4ZZ","Country":"UK"},"Lines":[%s],"@metadata":{"@collection":"Orders"}}`, i%91, lines.String())
+}
+
+// DiscardWriter is an http.ResponseWriter that keeps nothing, so that only the handler is measured.
+type DiscardWriter struct{ Headers http.Header }
+
+func (s *DiscardWriter) Header() http.Header         { return s.Headers }
+func (s *DiscardWriter) Write(p []byte) (int, error) { return len(p), nil }
+func (s *DiscardWriter) WriteHeader(int)             {}
+
+// NextOperationID reserves an operation ID in db1.
+func (n *Node) NextOperationID() string {
+	n.T.Helper()
+	return fmt.Sprintf("%.0f", n.Want(http.StatusOK, "GET", "/databases/db1/operations/next-operation-id", "").Get(n.T, "Id"))
+}
+
+// Put stores an empty document in a collection of db1.
+func (n *Node) Put(id, collection string) {
+	n.T.Helper()
+	n.Want(http.StatusCreated, "PUT", DocsPath+"?id="+id, `{"@metadata":{"@collection":"`+collection+`"}}`)
+}
+
+// SizesSorter is the body of a request that defines the sorter Sizes.
+const SizesSorter = `{"Sorters":[{"Name":"Sizes","Code":"// small ones first\nsize => ['s', 'm', 'l'].indexOf(size)"}]}`
+
+// ForeignVector is the change vector of a write on another replica.
+const ForeignVector = "B:1-1123456789012345678901"
+
+// AddConflict adds a conflicting version of a document, as if another replica had sent it.
+func (n *Node) AddConflict(t testing.TB, id string) {
+	t.Helper()
+	n.AddVersion(t, id, `{"v":2}`)
+}
+
+// AddVersion is like AddConflict, but the version has this text. An empty text is a deletion.
+func (n *Node) AddVersion(t testing.TB, id, text string) {
+	t.Helper()
+	db, err := n.Server.Database(t.Context(), "db1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := docstore.Version{Document: docstore.Document{ID: id, ChangeVector: ForeignVector, LastModified: time.Unix(1e9, 0)}, Deleted: text == ""}
+	if text != "" {
+		if in.Data, err = jsondoc.Parse([]byte(text)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cmd := database.AddConflict{In: in}
+	if err := db.Do(t.Context(), &cmd); err != nil || !cmd.Added {
+		t.Fatalf("added: %v, %v", cmd.Added, err)
+	}
+}
+
+// CounterOps returns the body of a request that applies ops to the counters of a document.
+func CounterOps(id, ops string) string {
+	return `{"Documents":[{"DocumentId":"` + id + `","Operations":[` + ops + `]}]}`
+}
+
+// UsersByName is the definition of an index on the documents of PutUsers.
+const UsersByName = `{"Name":"Users/ByName","Maps":["from u in docs.Users select new { u.name, Double = u.age * 2 }"],"Fields":{"name":{"Storage":"Yes"}}}`
+
+// PutUsers stores users with these names.
+func PutUsers(n *Node, names ...string) {
+	n.T.Helper()
+	for i, name := range names {
+		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("/databases/db1/docs?id=users/%d", i+1), fmt.Sprintf(`{"name":%q,"age":%d,"@metadata":{"@collection":"Users"}}`, name, i))
+	}
+}
+
+// WaitForIndex waits until the index is no longer stale.
+func WaitForIndex(n *Node, name string) {
+	n.T.Helper()
+	n.Want(http.StatusOK, "POST", "/databases/db1/queries", fmt.Sprintf(`{"Query":"from index '%s'","WaitForNonStaleResults":true}`, name)).WantField(n.T, false, "IsStale")
+}
+
+// AwaitOperation polls an operation below path until it ends, and returns its last state.
+func (n *Node) AwaitOperation(path string, id any) Response {
+	n.T.Helper()
+	for {
+		a := n.Want(http.StatusOK, "GET", fmt.Sprintf("%s/state?id=%.0f", path, id), "")
+		if a.Get(n.T, "Status") != "InProgress" {
+			return a
+		}
+		if err := n.T.Context().Err(); err != nil {
+			n.T.Fatal(err)
+		}
+	}
+}
+
+// StartWithShops is like Start, but also stores three shops and their owner.
+func StartWithShops(t *testing.T) *Node {
+	t.Helper()
+	n := Start(t)
+	for id, text := range map[string]string{
+		"shops/1":  `{"City":"Ulm","Size":7,"Owner":"people/1","Tags":["a","b"],"@metadata":{"@collection":"Shops"}}`,
+		"shops/2":  `{"City":"Bonn","Size":30,"Owner":"people/1","Tags":[],"@metadata":{"@collection":"Shops"}}`,
+		"shops/3":  `{"City":"ulm","Size":12,"Tags":["b"],"@metadata":{"@collection":"Shops"}}`,
+		"people/1": `{"Name":"Ada","@metadata":{"@collection":"People"}}`,
+	} {
+		n.Want(http.StatusCreated, "PUT", DocsPath+"?id="+id, text)
+	}
+	return n
+}
+
+// AwaitStarted is like AwaitOperation for the operation of db1 whose ID is in the response begun.
+func (n *Node) AwaitStarted(begun Response) Response {
+	n.T.Helper()
+	id, _ := begun.Get(n.T, "OperationId").(float64)
+	for {
+		a := n.Want(http.StatusOK, "GET", fmt.Sprintf("/databases/db1/operations/state?id=%.0f", id), "")
+		if a.Get(n.T, "Status") != "InProgress" {
+			return a
+		}
+	}
+}
+
+// LeaseSnapshot leases a snapshot of db1, and returns the header that selects it and the name of
+// its state.
+func (n *Node) LeaseSnapshot() (header []string, state string) {
+	n.T.Helper()
+	a := n.Want(http.StatusCreated, "POST", SnapshotsPath, "")
+	token, _ := a.Get(n.T, "Token").(string)
+	state, _ = a.Get(n.T, "State").(string)
+	return []string{"Rookery-Snapshot", token}, state
+}

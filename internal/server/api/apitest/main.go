@@ -1,0 +1,42 @@
+package apitest
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// Main runs the tests of a package and returns the exit code. If all tests ran, it also fails for
+// each of routes that never responded with success, unless exempt lists it as "METHOD path".
+func Main(m *testing.M, routes []web.Route, exempt ...string) int {
+	code := m.Run()
+	if code != 0 || !ranAllTests() {
+		return code
+	}
+	c, err := sharedContract()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 1
+	}
+	for _, rt := range routes {
+		at := rt.Method + " " + rt.Path
+		if !c.seen[at] && !slices.Contains(exempt, at) {
+			fmt.Fprintf(os.Stderr, "no test of this package gets a successful response from %s: add one\n", at)
+			code = 1
+		}
+	}
+	return code
+}
+
+func ranAllTests() bool {
+	for _, name := range []string{"test.run", "test.skip", "test.fuzz", "test.list"} {
+		if flag.Lookup(name).Value.String() != "" {
+			return false
+		}
+	}
+	return !testing.Short()
+}

@@ -1,0 +1,193 @@
+package apitest
+
+import (
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Node is a server on an in-memory disk, behind an HTTP listener. It closes when the test ends.
+type Node struct {
+	T   testing.TB
+	URL string
+	// Client is this node's own client. Closing any httptest.Server closes the idle connections
+	// of http.DefaultClient, which would break parallel tests.
+	Client       *http.Client
+	Handler      *api.Handler
+	Server       *server.Server
+	Log          *slog.Logger // the handler's logger
+	ClockOffset  atomic.Int64 // nanoseconds by which the node's clock is ahead of real time
+	CloseMayFail bool         // Close may fail, because the test has broken the disk
+}
+
+// Start starts a node with one empty database, db1.
+func Start(t testing.TB) *Node {
+	t.Helper()
+	return StartOn(t, memfs.New(memfs.WithoutCrashes()))
+}
+
+// StartOn is like Start, but uses disk.
+func StartOn(t testing.TB, disk vfs.FS) *Node {
+	t.Helper()
+	return StartWith(t, disk, api.New)
+}
+
+// StartWith is like StartOn, but calls newHandler to create the handler, and applies settings.
+func StartWith(t testing.TB, disk vfs.FS, newHandler func(api.Options) *api.Handler, settings ...string) *Node {
+	t.Helper()
+	given := append([]string{"--DataDir=data", "--Security.AllowedHosts=h;node;other"}, settings...) // so do connections of tests call it
+	cfg, _, err := config.Parse(given, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return StartWithOptions(t, newHandler, server.Options{Config: cfg, FS: disk})
+}
+
+// StartWithOptions is like StartWith, but takes the server's options. It sets the clock, the
+// logger, the version and the URL.
+func StartWithOptions(t testing.TB, newHandler func(api.Options) *api.Handler, o server.Options) *Node {
+	t.Helper()
+	n := &Node{T: t}
+	now := func() time.Time { return time.Now().Add(time.Duration(n.ClockOffset.Load())) }
+	listener := httptest.NewUnstartedServer(nil)
+	if o.Rand == nil {
+		o.Rand = rand.New(rand.NewPCG(1, 2))
+	}
+	o.Now, o.Logger, o.Version, o.URL = now, slog.New(slog.DiscardHandler), "test", "http://"+listener.Listener.Addr().String()
+	s, err := server.Open(o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	book := logbook.New(slog.DiscardHandler, slog.LevelWarn)
+	n.Log = slog.New(book)
+	handler := newHandler(api.Options{Server: s, Now: now, Logger: n.Log, Logs: book})
+	listener.Config.Handler = handler
+	listener.Start()
+	n.URL, n.Handler, n.Server = listener.URL, handler, s
+	n.Client = listener.Client()
+	t.Cleanup(func() {
+		listener.Close()
+		if err := s.Close(); err != nil && !n.CloseMayFail {
+			t.Error(err)
+		}
+	})
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1&replicationFactor=1", `{"DatabaseName":"db1"}`)
+	return n
+}
+
+// CheckStorage fails the test if the consistency checks of db1 find a problem.
+func (n *Node) CheckStorage() {
+	n.T.Helper()
+	db, err := n.Server.Database(n.T.Context(), "db1")
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	err = db.View(func(tx *storage.ReadTx) error {
+		for problem := range storage.Check(tx) {
+			n.T.Errorf("check: %v", problem)
+		}
+		for problem := range db.Store().Check(tx) {
+			n.T.Errorf("check of documents: %v", problem)
+		}
+		return nil
+	})
+	if err != nil {
+		n.T.Fatal(err)
+	}
+}
+
+// Do sends a request, and checks it and its response against the route's description. headers are
+// pairs of name and value.
+func (n *Node) Do(method, path, body string, headers ...string) Response {
+	n.T.Helper()
+	var content io.Reader
+	if body != "" {
+		content = strings.NewReader(body)
+	}
+	req, err := http.NewRequestWithContext(n.T.Context(), method, n.URL+path, content)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	for i := 0; i+1 < len(headers); i += 2 {
+		req.Header.Set(headers[i], headers[i+1])
+	}
+	resp, err := n.Client.Do(req)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	defer func() { _ = resp.Body.Close() }()
+	text, err := io.ReadAll(resp.Body)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	checkRoundTrip(n.T, &RoundTrip{
+		Method: method, Target: path, Type: req.Header.Get("Content-Type"), Body: body, BodyCut: req.Header.Get("Content-Encoding") != "",
+		Status: resp.StatusCode, AnswerType: resp.Header.Get("Content-Type"), Answer: string(text),
+	})
+	return Response{resp.StatusCode, resp.Header, string(text)}
+}
+
+// Want is like Do, but fails the test unless the response has this status.
+func (n *Node) Want(status int, method, path, body string, headers ...string) Response {
+	n.T.Helper()
+	a := n.Do(method, path, body, headers...)
+	if a.Status != status {
+		n.T.Fatalf("%s %s: status %d, want %d: %s", method, path, a.Status, status, a.Body)
+	}
+	return a
+}
+
+// Options and Handler let the tests of a subject package configure the API without importing
+// package api, which is a layer above them.
+type (
+	Options = api.Options
+	Handler = api.Handler
+)
+
+// NewHandler returns the API with all routes.
+func NewHandler(o Options) *Handler { return api.New(o) }
+
+// NewWithFeedTiming is like NewHandler, but sets the timing of feeds.
+func NewWithFeedTiming(o api.Options, batchInterval, pingInterval, writeTimeout time.Duration) *api.Handler {
+	o.FeedTiming = web.FeedTiming{BatchInterval: batchInterval, PingInterval: pingInterval, WriteTimeout: writeTimeout}
+	return api.New(o)
+}
+
+// What these routes do is tested with whole nodes, in package node and under test/. This holds their good answers against their descriptions.
+
+// WantAsAdmin sends a request to a full node as its administrator, and checks the response as
+// Node.Want does.
+func WantAsAdmin(t *testing.T, n *nodetest.Node, status int, method, path, body string) Response {
+	t.Helper()
+	x := &RoundTrip{Method: method, Target: path, Body: body, Status: status, Answer: n.Want(n.Admin, status, method, path, body)}
+	if x.Answer != "" {
+		x.AnswerType = "application/json"
+	}
+	checkRoundTrip(t, x)
+	return Response{Status: status, Body: x.Answer}
+}
+
+// StartFullNode starts a secured node on the real disk. It skips the test in short mode.
+func StartFullNode(t *testing.T, settings ...string) *nodetest.Node {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("starts secured nodes on the disk")
+	}
+	return nodetest.Start(t, t.TempDir(), settings...)
+}

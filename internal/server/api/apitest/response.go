@@ -1,0 +1,70 @@
+package apitest
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+// Response is an HTTP response whose body has been read.
+type Response struct {
+	Status int
+	Header http.Header
+	Body   string
+}
+
+// Get returns the value at a path of field names and array indexes in the body.
+func (a Response) Get(t testing.TB, path ...any) any {
+	t.Helper()
+	var v any
+	if err := json.Unmarshal([]byte(a.Body), &v); err != nil {
+		t.Fatalf("body is no JSON: %v: %s", err, a.Body)
+	}
+	for _, p := range path {
+		switch p := p.(type) {
+		case string:
+			m, ok := v.(map[string]any)
+			if !ok {
+				t.Fatalf("%v: not an object at %q: %s", path, p, a.Body)
+			}
+			v = m[p]
+		case int:
+			l, ok := v.([]any)
+			if !ok || p >= len(l) {
+				t.Fatalf("%v: no entry %d: %s", path, p, a.Body)
+			}
+			v = l[p]
+		}
+	}
+	return v
+}
+
+// WantField fails the test unless the value at path equals want. Numbers are float64.
+func (a Response) WantField(t testing.TB, want any, path ...any) {
+	t.Helper()
+	if got := a.Get(t, path...); got != want {
+		t.Errorf("%v = %#v, want %#v in %s", path, got, want, a.Body)
+	}
+}
+
+// WantError fails the test unless the body is an error of this class whose text contains part.
+func (a Response) WantError(t testing.TB, class, part string) {
+	t.Helper()
+	typ, _ := a.Get(t, "Type").(string)
+	if !strings.HasSuffix(typ, "."+class) {
+		t.Errorf("Type = %q, want the class %s", typ, class)
+	}
+	text, _ := a.Get(t, "Error").(string)
+	if !strings.Contains(text, part) || !strings.HasPrefix(text, typ) {
+		t.Errorf("Error = %q, want it to begin with the type and hold %q", text, part)
+	}
+}
+
+// RecordETag returns the first Etag field of the body, quoted for a header.
+func (a Response) RecordETag(t *testing.T) string {
+	t.Helper()
+	_, rest, _ := strings.Cut(a.Body, `"Etag":`)
+	digits, _, _ := strings.Cut(rest, ",")
+	return `"` + digits + `"`
+}

@@ -1,0 +1,99 @@
+package apitest
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+// CallerKind is a kind of caller, and a column of testdata/access.tsv.
+type CallerKind struct {
+	Name       string
+	Permission string              // its permission for the database db1
+	Sign       func(*http.Request) // adds its credentials to a request that came over TLS
+}
+
+// CallerKinds registers and returns every kind of caller. A new kind of credential needs a line
+// here, and "make golden". The last caller must be allowed everything, because tests look for its
+// entry in the audit log.
+func (n *Node) CallerKinds(t *testing.T) []CallerKind {
+	t.Helper()
+	revoked := n.RegisterCertificate(0, "ClusterAdmin", "")
+	n.Want(http.StatusNoContent, "DELETE", CertificatesPath+"?thumbprint="+cert.Thumbprint(revoked), "")
+	_, key := n.CreateAPIKey(`"Name":"scoped","SecurityClearance":"ValidUser","Permissions":{"db1":"ReadWrite"}`)
+	token := n.NewRemoteClient(t).Token(key)
+	return []CallerKind{
+		{"none", "anyone", func(*http.Request) {}},
+		{"unknown", "anyone", WithCertificate(nodetest.Stranger(n.T, time.Now()).Leaf)},
+		{"expired", "anyone", WithCertificate(n.RegisterCertificate(-2*time.Hour, "ClusterAdmin", ""))},
+		{"not yet valid", "anyone", WithCertificate(n.RegisterCertificate(time.Hour, "ClusterAdmin", ""))},
+		{"revoked", "anyone", WithCertificate(revoked)},
+		{"no database", "valid user", WithCertificate(n.RegisterCertificate(0, "ValidUser", ""))},
+		{"other admin", "valid user", WithCertificate(n.RegisterCertificate(0, "ValidUser", `"db2":"Admin"`))},
+		{"read", "database read", WithCertificate(n.RegisterCertificate(0, "ValidUser", `"db1":"Read","db2":"Admin"`))},
+		{"read-write", "database write", WithCertificate(n.RegisterCertificate(0, "ValidUser", `"db1":"ReadWrite"`))},
+		{"read-write key", "database write", func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+token) }},
+		{"admin", "database admin", WithCertificate(n.RegisterCertificate(0, "ValidUser", `"db1":"Admin"`))},
+		{"operator", "operator", WithCertificate(n.RegisterCertificate(0, "Operator", ""))},
+		{"cluster admin", "cluster admin", WithCertificate(n.RegisterCertificate(0, "ClusterAdmin", ""))},
+		{"node", "cluster admin", WithCertificate(n.RegisterCertificate(0, "ClusterNode", ""))},
+	}
+}
+
+// WithCertificate returns a function that makes a TLS request present c.
+func WithCertificate(c *x509.Certificate) func(*http.Request) {
+	return func(r *http.Request) { r.TLS.PeerCertificates = []*x509.Certificate{c} }
+}
+
+// DoTLS calls h with a request that appears to have come over TLS. headers are pairs of name and
+// value.
+func (n *Node) DoTLS(h http.Handler, sign func(*http.Request), method, path, body string, headers ...string) Response {
+	req, w := httptest.NewRequestWithContext(n.T.Context(), method, path, strings.NewReader(body)), httptest.NewRecorder()
+	req.TLS = new(tls.ConnectionState)
+	for i := 0; i+1 < len(headers); i += 2 {
+		req.Header.Set(headers[i], headers[i+1])
+	}
+	sign(req)
+	h.ServeHTTP(w, req)
+	return Response{w.Code, w.Header(), w.Body.String()}
+}
+
+// StartSecured starts a secured node. Node.Do and Node.Want use its unsecured address.
+func StartSecured(t *testing.T) *Node {
+	t.Helper()
+	return StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.UnsecuredAccessAllowed=Local")
+}
+
+// CertificateBody returns the body of a request that registers c.
+func CertificateBody(c *x509.Certificate, clearance, permissions string) string {
+	return fmt.Sprintf(`{"Name":"user","Certificate":%q,"SecurityClearance":%q,"Permissions":{%s}}`, base64.StdEncoding.EncodeToString(c.Raw), clearance, permissions)
+}
+
+// RegisterCertificate registers a new certificate that becomes valid after the given duration, for
+// one hour.
+func (n *Node) RegisterCertificate(after time.Duration, clearance, permissions string) *x509.Certificate {
+	c := nodetest.Stranger(n.T, time.Now().Add(after)).Leaf
+	n.Want(http.StatusNoContent, "PUT", CertificatesPath, CertificateBody(c, clearance, permissions))
+	return c
+}
+
+// StatusWithCertificate sends a request as if it came over TLS with a certificate, which may be nil.
+func (n *Node) StatusWithCertificate(h http.Handler, who *x509.Certificate, method, path, body string) int {
+	req, w := httptest.NewRequestWithContext(n.T.Context(), method, path, strings.NewReader(body)), httptest.NewRecorder()
+	if req.TLS = new(tls.ConnectionState); who != nil {
+		req.TLS.PeerCertificates = []*x509.Certificate{who}
+	}
+	h.ServeHTTP(w, req)
+	return w.Code
+}

@@ -1,0 +1,60 @@
+package clusterapi
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// getClusterLog shows how far this node's Raft log reaches. It shows no entries, which hold users' data.
+func (h *handler) getClusterLog(r *web.Request) error {
+	c := h.server.Cluster()
+	lead, applied := c.Leadership(), c.State().Index
+	first, last, err := c.LogRange(r.HTTP.Context())
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Role":`)
+	r.Quote(string(lead.Role))
+	r.IntField(`,"Term":`, int64(lead.Term))
+	r.IntField(`,"FirstEntryIndex":`, int64(first))
+	r.IntField(`,"LastLogEntryIndex":`, int64(last))
+	r.IntField(`,"AppliedIndex":`, int64(applied))
+	r.Str(`}`)
+	return nil
+}
+
+// pingResult is the outcome of connecting to one node.
+type pingResult struct {
+	NodeTag      string
+	URL          string `json:"Url"`
+	DurationInMs int64
+	Error        string `json:",omitempty"`
+}
+
+// pingNodes connects to the other nodes. The parameters only choose among them: a request cannot make the server connect anywhere else.
+func (h *handler) pingNodes(r *web.Request) error {
+	c, tag, nodeURL := h.server.Cluster(), r.Params.Get("node"), strings.TrimRight(r.Params.Get("url"), "/")
+	nodes := slices.DeleteFunc(slices.Clone(c.State().Nodes), func(n state.Node) bool {
+		return n.Tag == c.Tag() || tag != "" && n.Tag != tag || nodeURL != "" && n.URL != nodeURL
+	})
+	if len(nodes) == 0 && tag+nodeURL != "" {
+		return &web.InvalidError{What: "parameters node and url", Want: "the tag or URL of another node of this cluster"}
+	}
+	results := make([]pingResult, len(nodes))
+	var pings sync.WaitGroup
+	for i, n := range nodes {
+		pings.Go(func() {
+			took, err := c.Ping(r.HTTP.Context(), n)
+			results[i] = pingResult{NodeTag: n.Tag, URL: n.URL, DurationInMs: took.Milliseconds()}
+			if err != nil {
+				results[i].Error = err.Error()
+			}
+		})
+	}
+	pings.Wait()
+	return r.JSON(struct{ Result []pingResult }{results})
+}

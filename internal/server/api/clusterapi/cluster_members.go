@@ -1,0 +1,336 @@
+package clusterapi
+
+import (
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// getClusterTopology lists the nodes, who leads, and how this node is connected to the others.
+func (h *handler) getClusterTopology(r *web.Request) error {
+	st, lead := h.server.Cluster().State(), h.server.Cluster().Leadership()
+	r.Str(`{"Topology":{"TopologyId":`)
+	r.Quote(st.ClusterID)
+	r.Str(`,"AllNodes":`)
+	h.nodeMap(r, st, func(state.Role) bool { return true })
+	for _, of := range []struct {
+		name string
+		role state.Role
+	}{{`,"Members":`, state.Member}, {`,"Promotables":`, state.Promotable}, {`,"Watchers":`, state.Watcher}} {
+		r.Str(of.name)
+		h.nodeMap(r, st, func(role state.Role) bool { return role == of.role })
+	}
+	r.Str(`,"LastNodeId":`)
+	r.Quote(st.Nodes[len(st.Nodes)-1].Tag)
+	r.IntField(`,"Etag":`, int64(st.TopologyEtag))
+	r.IntField(`},"Etag":`, int64(st.TopologyEtag))
+	r.Str(`,"Leader":`)
+	if lead.Leader == "" {
+		r.Str(`null`)
+	} else {
+		r.Quote(lead.Leader)
+	}
+	r.IntField(`,"LeaderShipDuration":`, h.now().Sub(lead.Since).Milliseconds())
+	r.Str(`,"CurrentState":`)
+	r.Quote(string(lead.Role))
+	r.Str(`,"NodeTag":`)
+	r.Quote(h.server.NodeTag())
+	r.Str(`,"ServerRole":`)
+	r.Quote(roleName(st, h.server.NodeTag()))
+	r.IntField(`,"CurrentTerm":`, int64(lead.Term))
+	r.Str(`,"NodeLicenseDetails":{},"LastStateChangeReason":`)
+	r.Quote(clusterStatus(st, lead))
+	r.Str(`,"Status":{`)
+	for i, p := range h.server.Cluster().Peers(r.HTTP.Context()) {
+		writePeerStatus(r.Response, i, p)
+	}
+	r.Str(`}}`)
+	return nil
+}
+
+func writePeerStatus(r *web.Response, i int, p cluster.Peer) {
+	if i > 0 {
+		r.Str(`,`)
+	}
+	r.Quote(p.Tag)
+	r.Str(`:{"Name":`)
+	r.Quote(p.Tag)
+	r.Str(`,"Connected":`)
+	r.Bool(p.Connected)
+	r.TimeField(`,"LastSent":`, p.LastSent)
+	r.TimeField(`,"LastReply":`, p.LastReply)
+	r.IntField(`,"LastMatchingIndex":`, int64(p.Matches))
+	r.Str(`,"ErrorDetails":`)
+	if p.Err == nil {
+		r.Str(`null}`)
+		return
+	}
+	r.Quote(p.Err.Error())
+	r.Str(`}`)
+}
+
+// nodeMap writes the JSON object from tags to addresses of the nodes with some role.
+func (h *handler) nodeMap(r *web.Request, st *state.State, has func(state.Role) bool) {
+	r.Str(`{`)
+	first := true
+	for _, n := range st.Nodes {
+		if !has(n.Role) {
+			continue
+		}
+		if !first {
+			r.Str(`,`)
+		}
+		first = false
+		r.Quote(n.Tag)
+		r.Str(`:`)
+		r.Quote(h.nodeURL(r, st, n.Tag))
+	}
+	r.Str(`}`)
+}
+
+// roleName returns the role of a node as clients know it.
+func roleName(st *state.State, tag string) string {
+	n, ok := st.Node(tag)
+	switch {
+	case !ok:
+		return "None"
+	case n.Role == state.Member:
+		return "Member"
+	}
+	return string(n.Role)
+}
+
+// clusterStatus says in a few words how things stand.
+func clusterStatus(st *state.State, lead cluster.Leadership) string {
+	switch {
+	case len(st.Nodes) == 1:
+		return "leader of a single node cluster"
+	case lead.Leader == "":
+		return "no leader"
+	}
+	return "node " + lead.Leader + " leads"
+}
+
+// putNode lets a node join.
+func (h *handler) putNode(r *web.Request) error {
+	nodeURL := r.Params.Get("url")
+	if nodeURL == "" {
+		return &web.InvalidError{What: "parameter url", Want: "the URL of the node that shall join"}
+	}
+	watcher, err := r.BoolParam("watcher")
+	if err != nil {
+		return err
+	}
+	result, err := h.server.AddNode(r.HTTP.Context(), r.RaftRequestID(), nodeURL, r.Params.Get("tag"), watcher)
+	return h.memberResult(r, result, err)
+}
+
+// moveNode says where a node is now.
+func (h *handler) moveNode(r *web.Request) error {
+	tag, nodeURL := r.Params.Get("nodeTag"), r.Params.Get("url")
+	if tag == "" || nodeURL == "" {
+		return &web.InvalidError{What: "parameters nodeTag and url", Want: "the tag of a node and the new URL of its HTTP API"}
+	}
+	result, err := h.server.MoveNode(r.HTTP.Context(), r.RaftRequestID(), tag, nodeURL)
+	return h.memberResult(r, result, err)
+}
+
+func (h *handler) deleteNode(r *web.Request) error {
+	removal, err := readRemoval(r)
+	if err != nil {
+		return err
+	}
+	result, warnings, err := h.server.RemoveNode(r.HTTP.Context(), removal)
+	return h.memberResult(r, result, err, warnings...)
+}
+
+// readRemoval reads the parameters of a route that removes a node.
+func readRemoval(r *web.Request) (server.Removal, error) {
+	tag, err := nodeTagParam(r)
+	if err != nil {
+		return server.Removal{}, err
+	}
+	force, err := r.BoolParam("force")
+	return server.Removal{Tag: tag, RequestID: r.RaftRequestID(), Force: force}, err
+}
+
+func (h *handler) promoteNode(r *web.Request) error { return h.changeRole(r, state.Member) }
+
+func (h *handler) demoteNode(r *web.Request) error { return h.changeRole(r, state.Watcher) }
+
+func (h *handler) changeRole(r *web.Request, role state.Role) error {
+	tag, err := nodeTagParam(r)
+	if err != nil {
+		return err
+	}
+	force, err := r.BoolParam("force")
+	if err != nil {
+		return err
+	}
+	change := cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: role}, Request: r.RaftRequestID(), Force: force}
+	result, err := h.server.ChangeMembers(r.HTTP.Context(), change)
+	return h.memberResult(r, result, err)
+}
+
+func nodeTagParam(r *web.Request) (string, error) {
+	tag := r.Params.Get("nodeTag")
+	if tag == "" {
+		return "", &web.InvalidError{What: "parameter nodeTag", Want: "the tag of a node, such as B"}
+	}
+	return tag, nil
+}
+
+// wantsNoAnswer tells whether an official client asks: where these expect an empty answer, they fail at any other.
+func wantsNoAnswer(r *web.Request) bool { return r.Header["Raven-Client-Version"] != nil }
+
+// memberResult tells what became of a change of members, and which databases have left the cluster with a node.
+func (h *handler) memberResult(r *web.Request, result cluster.MemberResult, err error, warnings ...string) error {
+	if err != nil {
+		return err
+	}
+	if wantsNoAnswer(r) {
+		r.NoContent()
+		return nil
+	}
+	r.IntField(`{"RaftCommandIndex":`, int64(result.Index))
+	r.Str(`,"NodeTag":`)
+	r.Quote(result.Tag)
+	r.Str(`,"RemovedDatabases":[`)
+	for i, o := range result.Outcomes {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(o.Name)
+	}
+	r.Str(`]`)
+	r.Warnings(warnings)
+	r.Str(`}`)
+	return nil
+}
+
+// bootstrapCluster does nothing: a node is a cluster of one from its first start.
+func (h *handler) bootstrapCluster(r *web.Request) error {
+	r.NoContent()
+	return nil
+}
+
+// awaitIndex answers when this node has applied the cluster's log up to an index.
+func (h *handler) awaitIndex(r *web.Request) error {
+	index, err := r.Int64Param("index")
+	if err != nil {
+		return err
+	}
+	if index <= 0 {
+		return &web.InvalidError{What: "parameter index", Value: r.Params.Get("index"), Want: "a RaftCommandIndex that a node has answered"}
+	}
+	if err := h.env.WaitIndex(r, uint64(index)); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+func (h *handler) reelectLeader(r *web.Request) error {
+	if err := h.server.Reelect(r.HTTP.Context()); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+func (h *handler) startElection(r *web.Request) error {
+	if err := h.server.Cluster().Campaign(r.HTTP.Context()); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// putReplica puts a copy of a database on another node.
+func (h *handler) putReplica(r *web.Request) error {
+	return h.changeGroup(r, func(name string) (state.Command, error) {
+		if mentor := r.Params.Get("mentor"); mentor != "" {
+			return state.AddMentoredReplica{Name: name, Tag: r.Params.Get("node"), Mentor: mentor}, nil
+		}
+		return state.AddReplica{Name: name, Tag: r.Params.Get("node")}, nil
+	})
+}
+
+func (h *handler) promoteReplica(r *web.Request) error {
+	return h.changeGroup(r, func(name string) (state.Command, error) {
+		return state.PromoteReplica{Name: name, Tag: r.Params.Get("node")}, nil
+	})
+}
+
+// reorderMembers sets the order in which clients prefer the nodes of a database.
+func (h *handler) reorderMembers(r *web.Request) error {
+	err := h.changeGroup(r, func(name string) (state.Command, error) {
+		body, err := r.ReadObject()
+		if err != nil {
+			return nil, err
+		}
+		order, err := namesField(body, "MembersOrder")
+		if err != nil {
+			return nil, err
+		}
+		fixed, err := web.BoolField(body, "Fixed")
+		return state.ReorderMembers{Name: name, Order: order, Fixed: fixed}, err
+	})
+	if err == nil && wantsNoAnswer(r) {
+		r.Reset()
+		r.NoContent()
+	}
+	return err
+}
+
+// modifyTopology puts a database on the nodes that the body names, and on no others. New replicas become members when they have all data.
+func (h *handler) modifyTopology(r *web.Request) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
+	}
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	var nodes []string
+	for _, role := range []string{"Members", "Promotables", "Rehabs"} {
+		if f, ok := body.Field(role); role != "Members" && (!ok || f.Kind() == jsondoc.Null) {
+			continue
+		}
+		list, err := web.ArrayField(body, role, "node tags")
+		if err != nil {
+			return err
+		}
+		tags, err := texts(list, role)
+		if err != nil {
+			return err
+		}
+		nodes = append(nodes, tags...)
+	}
+	index, err := h.server.MoveDatabase(r.HTTP.Context(), r.RaftRequestID(), name, nodes)
+	if err != nil {
+		return err
+	}
+	r.IntField(`{"RaftCommandIndex":`, int64(index))
+	r.Str(`}`)
+	return nil
+}
+
+func (h *handler) changeGroup(r *web.Request, command func(name string) (state.Command, error)) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
+	}
+	cmd, err := command(name)
+	if err != nil {
+		return err
+	}
+	result, err := h.server.Propose(r.HTTP.Context(), r.RaftRequestID(), cmd)
+	if err != nil {
+		return err
+	}
+	return h.putResult(r, name, result)
+}

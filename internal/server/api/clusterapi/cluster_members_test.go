@@ -1,0 +1,112 @@
+package clusterapi_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/config"
+)
+
+// startMember starts a node that connects to others. Each needs a seed of its own.
+func startMember(t *testing.T, seed uint64) *apitest.Node {
+	t.Helper()
+	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Network: &transport.TCP{}, Rand: rand.New(rand.NewPCG(seed, 1))})
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.Server.TellAddress(n.URL, l.Addr().String())
+	served := make(chan struct{})
+	go func() {
+		defer close(served)
+		_ = n.Server.Cluster().Serve(l) // it ends with l
+	}()
+	t.Cleanup(func() {
+		_ = l.Close() // nobody connects any more
+		<-served
+	})
+	return n
+}
+
+// until waits for the cluster to decide what is wanted, as n sees it.
+func until(n *apitest.Node, what string, is func(*state.State) bool) {
+	n.T.Helper()
+	for {
+		now, changed := n.Server.Cluster().Changed()
+		if is(now) {
+			return
+		}
+		select {
+		case <-changed:
+		case <-n.T.Context().Done():
+			n.T.Fatalf("never: %s", what)
+		}
+	}
+}
+
+// TestCluster_Members lets a node join, change its part in the cluster and in a database, and go, as an operator does it.
+func TestCluster_Members(t *testing.T) {
+	t.Parallel()
+	a, b := startMember(t, 1), startMember(t, 2)
+	b.Want(http.StatusOK, "DELETE", "/admin/databases", `{"DatabaseNames":["db1"],"HardDelete":true}`)
+	until(b, "b is empty", func(s *state.State) bool { return s.DatabaseCount() == 0 })
+	role := func(want state.Role) func(*state.State) bool {
+		return func(s *state.State) bool { n, _ := s.Node("B"); return n.Role == want }
+	}
+	members := func(want int) func(*state.State) bool {
+		return func(s *state.State) bool {
+			d, _ := s.Database("db1")
+			return d != nil && len(d.Topology.Members) == want
+		}
+	}
+
+	a.Want(http.StatusBadRequest, "PUT", "/admin/cluster/node?tag=FRGN&url="+b.URL, "")
+	a.Want(http.StatusOK, "PUT", "/admin/cluster/node?url="+b.URL, "").WantField(t, "B", "NodeTag")
+	until(a, "B votes", role(state.Member))
+	a.Want(http.StatusOK, "POST", "/admin/cluster/demote?nodeTag=B", "")
+	until(a, "B follows", role(state.Watcher))
+	a.Want(http.StatusOK, "POST", "/admin/cluster/promote?nodeTag=B", "")
+	until(a, "B votes again", role(state.Member))
+	a.Want(http.StatusBadRequest, "POST", "/admin/cluster/node?nodeTag=B&url="+a.URL, "")
+	a.Want(http.StatusOK, "POST", "/admin/cluster/node?nodeTag=B&url="+b.URL, "").WantField(t, "B", "NodeTag")
+
+	a.Want(http.StatusCreated, "PUT", "/admin/databases/node?name=db1&node=B", "")
+	a.Want(http.StatusCreated, "POST", "/admin/databases/promote?name=db1&node=B", "")
+	until(a, "B has db1", members(2))
+	a.Want(http.StatusCreated, "POST", "/admin/databases/reorder?name=db1", `{"MembersOrder":["B","A"]}`)
+	until(a, "B comes first", func(s *state.State) bool { d, _ := s.Database("db1"); return d.Topology.Members[0] == "B" })
+	for i := range 20 { // what a client wanted on two nodes is on both when it is answered
+		a.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor="+[]string{"1", "majority"}[i%2], fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"both/%d","Document":{}}]}`, i))
+		b.Want(http.StatusOK, "GET", fmt.Sprintf("%s?id=both/%d", apitest.DocsPath, i), "")
+	}
+	a.Want(http.StatusInternalServerError, "POST", apitest.BulkDocsPath+"?numberOfReplicasToWaitFor=2", `{"Commands":[]}`).WantError(t, "RavenTimeoutException", "only 1 other")
+	a.Want(http.StatusOK, "GET", "/databases/db1/debug/replication", "")
+	a.Want(http.StatusOK, "GET", "/admin/cluster/status", "").WantField(t, "A", "NodeTag")
+	a.Want(http.StatusOK, "GET", "/admin/cluster/log", "")
+	a.Want(http.StatusOK, "GET", "/admin/cluster/events?pageSize=1&after=0&kind=node,Membership", "").WantField(t, true, "More")
+	for _, bad := range []string{"kind=node,", "severity=bad", "since=yesterday", "after=-1"} {
+		a.Want(http.StatusBadRequest, "GET", "/admin/cluster/events?"+bad, "")
+	}
+	a.Want(http.StatusOK, "GET", "/admin/debug/node/ping?node=B", "")
+	a.Want(http.StatusBadRequest, "GET", "/admin/debug/node/ping?url=nowhere", "")
+
+	a.Want(http.StatusOK, "GET", "/admin/cluster/upgrade", "")
+	a.Want(http.StatusOK, "POST", "/admin/cluster/upgrade", "")
+	a.Want(http.StatusNoContent, "POST", "/admin/cluster/bootstrap", "")
+	a.Want(http.StatusNoContent, "POST", "/admin/cluster/reelect", "")
+	a.Want(http.StatusNoContent, "POST", "/admin/cluster/timeout", "")
+	a.Want(http.StatusOK, "DELETE", "/admin/cluster/node?nodeTag=B", "")
+	until(a, "A is alone", func(s *state.State) bool { return len(s.Nodes) == 1 })
+}

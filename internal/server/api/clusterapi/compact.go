@@ -1,0 +1,133 @@
+package clusterapi
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/api/dbdef"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/operation"
+)
+
+// postCompact begins to compact a database of this node.
+func (h *handler) postCompact(r *web.Request) error {
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	c, err := readCompaction(body)
+	if err != nil {
+		return err
+	}
+	record, ok := h.server.Cluster().State().Database(c.database)
+	if !ok {
+		return &state.DatabaseMissingError{Name: c.database}
+	}
+	c.database = record.Name
+	if len(c.indexes) > 0 {
+		db, err := h.server.Database(r.HTTP.Context(), c.database)
+		if err != nil {
+			return err
+		}
+		if _, err := db.Indexes().Named(c.indexes); err != nil {
+			return dbdef.MapMissingIndex(err)
+		}
+	}
+	id, err := h.server.Operations().Start(
+		operation.Spec{Kind: "DatabaseCompact", Description: record.Name},
+		func(ctx context.Context, report func(any)) (any, error) { return h.compact(ctx, c, report) },
+	)
+	if err != nil {
+		return err
+	}
+	h.env.WriteOperationStarted(r, id)
+	return nil
+}
+
+// compaction is what is to be compacted: of a database its documents, some of its indexes, or both.
+type compaction struct {
+	database  string
+	documents bool
+	indexes   []string
+}
+
+func readCompaction(body jsondoc.Value) (c compaction, err error) {
+	if c.database, err = web.StringField(body, "DatabaseName"); err != nil {
+		return c, err
+	}
+	if c.database == "" {
+		return c, &web.InvalidError{What: "property DatabaseName", Want: "the name of a database"}
+	}
+	if c.documents, err = web.BoolField(body, "Documents"); err != nil {
+		return c, err
+	}
+	if c.indexes, err = web.StringsField(body, "Indexes"); err != nil {
+		return c, err
+	}
+	if !c.documents && len(c.indexes) == 0 {
+		return c, &web.InvalidError{What: "property Documents", JSON: "false", Want: "true, or names in Indexes: there is nothing else to compact"}
+	}
+	return c, nil
+}
+
+// compactionProgress is what is told of a compaction on its way.
+type compactionProgress struct {
+	Message                  string
+	TreeName                 string
+	GlobalProgress           uint64 // entries
+	GlobalTotal              uint64
+	BytesBefore, BytesCopied int64
+}
+
+// compactionResult is what is told of one that has completed.
+type compactionResult struct {
+	Message                                           string
+	SizeBeforeCompactionInMb, SizeAfterCompactionInMb int64
+	BytesBefore, BytesAfter                           int64
+}
+
+func (h *handler) compact(ctx context.Context, c compaction, report func(any)) (any, error) {
+	var told compactionResult
+	if c.documents {
+		result, err := h.server.Compact(ctx, c.database, func(p database.CompactionProgress) {
+			report(compactionProgress{
+				Message: string(p.Stage), TreeName: p.Structure, GlobalProgress: p.Entries, GlobalTotal: p.Total,
+				BytesBefore: p.BytesBefore, BytesCopied: p.Bytes,
+			})
+		})
+		if err != nil {
+			return nil, err
+		}
+		told = compactionResult{
+			Message:                  fmt.Sprintf("database %q now takes %d bytes, before it took %d", c.database, result.BytesAfter, result.BytesBefore),
+			SizeBeforeCompactionInMb: result.BytesBefore >> 20, SizeAfterCompactionInMb: result.BytesAfter >> 20,
+			BytesBefore: result.BytesBefore, BytesAfter: result.BytesAfter,
+		}
+	}
+	if len(c.indexes) == 0 {
+		return told, nil
+	}
+	if told.Message != "" {
+		told.Message += "; "
+	}
+	told.Message += "indexes being rebuilt: " + strings.Join(c.indexes, ", ")
+	return told, h.compactIndexes(ctx, c)
+}
+
+// compactIndexes has indexes built in new files; as they were they go on to answer until then.
+func (h *handler) compactIndexes(ctx context.Context, c compaction) error {
+	db, err := h.server.Database(ctx, c.database)
+	if err != nil {
+		return err
+	}
+	for _, name := range c.indexes {
+		if err := db.Indexes().ResetBeside(name); err != nil {
+			return dbdef.MapMissingIndex(err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,157 @@
+package clusterapi
+
+import (
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// Test drivers of official clients form a cluster, and break it, with scripts for the administrator's console. A node knows the few that they send, does what they
+// mean, and refuses all others.
+
+// ConsolePath is the path of the administrator's console, the only route that a silenced node
+// serves.
+const ConsolePath = "/admin/console"
+
+// consoleStatement is a statement that scripts may have.
+type consoleStatement struct {
+	shape string
+	do    func(h *handler, r *web.Request, args []string) error
+	// result is what "return" gives, as JSON.
+	result string
+}
+
+var consoleStatements = []consoleStatement{
+	{shape: `server.ServerStore.EnsureNotPassiveAsync(null, VALUE).Wait()`, do: (*handler).consoleBootstrap},
+	{shape: `server.ServerStore.ValidateFixedPort = false`, do: doNothing}, // nodes never ask for fixed ports
+	{shape: `server.ServerStore.AddNodeToClusterAsync(VALUE, VALUE, BOOL, BOOL, server.ServerStore.ServerShutdown).Wait()`, do: (*handler).consoleAddNode},
+	{shape: `server.ServerStore.WaitForTopology(VALUE, server.ServerStore.ServerShutdown).Wait()`, do: (*handler).consoleAwaitTopology},
+	{shape: `server.ServerStore.Cluster.WaitForIndexNotification(VALUE).Wait()`, do: (*handler).consoleAwaitIndex},
+	{shape: `return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, do: doNothing, result: "true"}, // there are no licenses
+	{shape: `server.Dispose()`, do: (*handler).consoleStop},
+	{shape: `server.ServerStore.InitializationCompleted.Reset(true)`, do: doNothing}, // comes with the next one
+	{shape: `server.ServerStore.Initialized = false`, do: (*handler).consoleSilence},
+	{shape: `var leader = server.ServerStore.Engine.CurrentLeader`, do: doNothing},
+	{shape: `if (leader) leader.StepDown()`, do: (*handler).consoleStepDown},
+}
+
+func doNothing(*handler, *web.Request, []string) error { return nil }
+
+// postConsole does what a script means. It reads the whole script first: one that has a statement which nobody knows does nothing.
+func (h *handler) postConsole(r *web.Request) error {
+	ofServer, err := r.BoolParam("serverScript")
+	if err != nil {
+		return err
+	}
+	if !ofServer {
+		return &web.InvalidError{What: "parameter serverScript", Want: "true; there are no scripts for databases"}
+	}
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	script, err := web.StringField(body, "Script")
+	if err != nil {
+		return err
+	}
+	statements, err := readStatements(script)
+	if err != nil {
+		return err
+	}
+	if len(statements) == 0 {
+		return &web.InvalidError{What: "property Script of the body", Want: "a script"}
+	}
+	type call struct {
+		*consoleStatement
+		args []string
+	}
+	calls := make([]call, len(statements))
+	for i, s := range statements {
+		at, args := matchStatement(s.words)
+		if at < 0 {
+			return &web.UnsupportedError{
+				What: "the statement " + web.Truncate(s.text), Hint: "the console runs no code; it knows what test drivers send to form a cluster",
+			}
+		}
+		calls[i] = call{&consoleStatements[at], args}
+	}
+	result := "null"
+	for _, c := range calls {
+		if err := c.do(h, r, c.args); err != nil {
+			return err
+		}
+		if c.result != "" {
+			result = c.result
+		}
+	}
+	r.Str(`{"Result":`)
+	r.Str(result)
+	r.Str(`}`)
+	return nil
+}
+
+// consoleBootstrap makes sure that the node is in a cluster. It is from its first start, as node A.
+func (h *handler) consoleBootstrap(_ *web.Request, args []string) error {
+	if own := h.server.NodeTag(); args[0] != own && len(h.server.Cluster().State().Nodes) == 1 {
+		return &web.InvalidError{What: "the tag of the first node", Value: args[0], Want: own + ", as which it has started"}
+	}
+	return nil
+}
+
+func (h *handler) consoleAddNode(r *web.Request, args []string) error {
+	url, tag, mustBeNew, watcher := args[0], args[1], args[2] == "true", args[3] == "true"
+	if mustBeNew {
+		for _, n := range h.server.Cluster().State().Nodes {
+			if n.URL == url {
+				return &state.NodeExistsError{Tag: n.Tag, Same: true}
+			}
+		}
+	}
+	_, err := h.server.AddNode(r.HTTP.Context(), "", url, tag, watcher)
+	return err
+}
+
+// consoleAwaitTopology waits until the node has heard from its cluster: one that has just joined knows only itself.
+func (h *handler) consoleAwaitTopology(r *web.Request, _ []string) error {
+	return h.server.AwaitIndex(r.HTTP.Context(), 1)
+}
+
+func (h *handler) consoleAwaitIndex(r *web.Request, args []string) error {
+	index, err := strconv.ParseUint(args[0], 10, 64)
+	if err != nil {
+		return &web.InvalidError{What: "the argument of WaitForIndexNotification", Value: args[0], Want: "a RaftCommandIndex"}
+	}
+	return h.server.AwaitIndex(r.HTTP.Context(), index)
+}
+
+func (h *handler) consoleStepDown(r *web.Request, _ []string) error {
+	return h.server.Cluster().StepDown(r.HTTP.Context())
+}
+
+// consoleStop ends the process, as it would end by itself when an operator stops it.
+func (h *handler) consoleStop(*web.Request, []string) error {
+	if h.stop == nil {
+		return &web.UnsupportedError{What: "server.Dispose() on a node that is part of a program", Hint: "end the program"}
+	}
+	h.stop()
+	return nil
+}
+
+// consoleSilence has the node refuse all other requests from now on, until it is started again. It stays in the cluster.
+func (h *handler) consoleSilence(*web.Request, []string) error {
+	h.log.Warn("the node answers no requests until it is restarted: a script for the console says so")
+	h.env.Silenced.Store(true)
+	return nil
+}
+
+// SilencedError reports a request to a node that a console script has silenced.
+type SilencedError struct{}
+
+// Kind implements the fault package's contract.
+func (e *SilencedError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *SilencedError) Error() string {
+	return "a script for the console has told this node to answer no requests: restart it"
+}

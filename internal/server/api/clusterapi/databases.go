@@ -1,0 +1,484 @@
+package clusterapi
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timespan"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/dbdef"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/dbrecord"
+)
+
+// getDatabases lists the names of the databases, in their order.
+func (h *handler) getDatabases(r *web.Request) error {
+	start, err := r.IntParam("start", 0)
+	if err != nil {
+		return err
+	}
+	size, err := r.IntParam("pageSize", int(web.MaxInt))
+	if err != nil {
+		return err
+	}
+	namesOnly, err := r.BoolParam("namesOnly")
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Databases":[`)
+	i, written := 0, 0
+	now := h.server.Cluster().State()
+	for db := range now.Databases() {
+		if !r.Caller.May(access.ReadDatabase, db.Name) {
+			continue
+		}
+		if i++; i <= start {
+			continue
+		}
+		if written == size {
+			break
+		}
+		if written > 0 {
+			r.Str(`,`)
+		}
+		written++
+		if namesOnly {
+			r.Quote(db.Name)
+		} else {
+			writeDatabaseEntry(r.Response, db, h.summaryOfBackups(now, db))
+		}
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+func writeDatabaseEntry(r *web.Response, db *state.Database, backups []byte) {
+	r.Str(`{"Name":`)
+	r.Quote(db.Name)
+	r.Str(`,"Disabled":`)
+	r.Bool(db.Disabled)
+	r.Str(`,"IsEncrypted":`)
+	r.Bool(db.Encrypted)
+	r.Str(`,"LockMode":`)
+	r.Quote(string(db.LockMode))
+	r.Str(`,"SurvivesNodeLoss":`)
+	r.Bool(survivesNodeLoss(db))
+	r.Str(`,"Backup":`)
+	r.Raw(backups)
+	r.Str(`,"NodesTopology":`)
+	r.Buf = db.AppendRestore(db.Topology.AppendJSON(r.Buf))
+	r.Str(`}`)
+}
+
+// survivesNodeLoss reports whether a complete replica of db is left after the loss of any one node.
+// Promotables and rehabs do not count, since they lack data.
+func survivesNodeLoss(db *state.Database) bool { return len(db.Topology.Members) > 1 }
+
+// getDatabaseRecord answers with a database's record; 404, which clients read as null, when there is none.
+func (h *handler) getDatabaseRecord(r *web.Request) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
+	}
+	db, ok := h.server.Cluster().State().Database(name)
+	if !ok {
+		return &noRecordError{name: name}
+	}
+	writeDatabaseRecord(r.Response, db)
+	return nil
+}
+
+func writeDatabaseRecord(r *web.Response, db *state.Database) {
+	indexes := db.Field("Indexes")
+	if indexes != nil {
+		indexes = index.ShownMembers(indexes)
+	}
+	r.Buf = server.WithShownTasks(db).AppendRecord(r.Buf, indexes)
+}
+
+// getOwnRecord answers with the record of the database in the path.
+func (h *handler) getOwnRecord(r *web.Request) error {
+	db, ok := h.server.Cluster().State().Database(r.DBName)
+	if !ok {
+		return &state.DatabaseMissingError{Name: r.DBName}
+	}
+	writeDatabaseRecord(r.Response, db)
+	return nil
+}
+
+// putDatabase creates a database, or, with the etag of a record in the header, changes its record.
+func (h *handler) putDatabase(r *web.Request) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
+	}
+	record, err := r.ReadRawObject()
+	if err != nil {
+		return err
+	}
+	factor, err := r.IntParam("replicationFactor", 0)
+	if err != nil {
+		return err
+	}
+	checked, err := h.checkRecord(r, dbrecord.Request{Name: name, Record: record, ReplicationFactor: factor})
+	if err != nil {
+		return err
+	}
+	var result cluster.Result
+	if etag, ok := recordEtag(r.Header); ok {
+		result, err = h.server.UpdateDatabase(r.HTTP.Context(), r.RaftRequestID(), state.UpdateDatabase{
+			Name: name, Record: record, Expected: etag,
+		})
+	} else {
+		result, err = h.server.CreateDatabase(r.HTTP.Context(), r.RaftRequestID(), state.CreateDatabase{
+			Name: name, Record: record, ReplicationFactor: checked.ReplicationFactor,
+		})
+	}
+	if err != nil {
+		return err
+	}
+	h.logIgnored(name, checked.Warnings)
+	return h.putResult(r, name, result, checked.Warnings...)
+}
+
+// checkRecord completes a request for dbrecord.Check with the record that is replaced, and runs it.
+func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.Result, error) {
+	if etag, updates := recordEtag(r.Header); updates {
+		stored, ok := h.server.Cluster().State().Database(check.Name)
+		if !ok || stored.Etag != etag { // the client may have read the record on a node that is ahead
+			ctx, cancel := context.WithTimeout(r.HTTP.Context(), h.server.Config().Cluster.OperationTimeout)
+			defer cancel()
+			if err := h.server.Cluster().Barrier(ctx); err != nil {
+				return dbrecord.Result{}, err
+			}
+			stored, ok = h.server.Cluster().State().Database(check.Name)
+		}
+		if !ok || stored.Etag != etag {
+			return dbrecord.Result{}, nil // the cluster refuses the update, unless it is a repeated request
+		}
+		check.Stored, check.Shown = stored, server.WithShownTasks(stored)
+		check.ShownIndexes = index.ShownMembers(stored.Field("Indexes"))
+	}
+	check.Config = h.server.Config()
+	check.CheckPolicy = func(property string, value []byte) error {
+		for file, member := range dbdef.PolicyFields {
+			if member == property {
+				_, err := dbdef.CheckPolicy(h.env, file, value)
+				return err
+			}
+		}
+		return nil
+	}
+	check.CheckDefinition = h.definitionChecker(r.HTTP.Context(), check.Record)
+	return dbrecord.Check(check)
+}
+
+// definitionChecker returns a function that validates the definitions in record as their own routes do.
+func (h *handler) definitionChecker(ctx context.Context, record []byte) func(property, name string, value []byte) error {
+	// Indexes can use the server-wide analyzers and those of the record. Malformed ones are left out.
+	var own struct{ Analyzers map[string]state.Code }
+	analyzers := map[string]state.Code{}
+	_ = json.Unmarshal(record, &own)
+	_ = json.Unmarshal(h.server.Cluster().State().Code(nil, state.Analyzers), &analyzers)
+	maps.Copy(analyzers, own.Analyzers)
+
+	return func(property, name string, value []byte) error {
+		switch property {
+		case "AutoIndexes":
+			_, err := index.ParseAutomatic(value)
+			return err
+		case "Indexes":
+			d, err := index.ParseDefinition(value)
+			if err != nil {
+				return err
+			}
+			if !strings.EqualFold(d.Name, name) {
+				return &index.DefinitionError{Name: d.Name, Why: "its key in Indexes must be its name"}
+			}
+			return index.CheckDefinition(d, state.MustMarshal(analyzers), h.server.Scripts())
+		}
+		var c state.Code
+		if json.Unmarshal(value, &c) != nil || c.Code == "" || name == "" || !strings.EqualFold(c.Name, name) {
+			return &web.InvalidError{What: "the definition", Want: "an object with Code, and with its key as Name"}
+		}
+		if property == string(state.Analyzers) {
+			return index.CheckAnalyzer(name, c.Code)
+		}
+		return query.CheckSorter(ctx, h.server.Scripts(), name, c.Code)
+	}
+}
+
+// logIgnored logs the parts of a record that have no effect: client libraries do not show warnings.
+func (h *handler) logIgnored(database string, warnings []string) {
+	if len(warnings) > 0 {
+		h.log.Warn("parts of a database record have no effect", "db", database, "warnings", warnings)
+	}
+}
+
+// putResult tells what became of a created or changed database.
+func (h *handler) putResult(r *web.Request, name string, result cluster.Result, warnings ...string) error {
+	st := h.server.Cluster().State()
+	db, ok := st.Database(name)
+	if !ok {
+		return &state.DatabaseMissingError{Name: name} // deleted again meanwhile
+	}
+	r.Status = http.StatusCreated
+	r.IntField(`{"RaftCommandIndex":`, int64(result.Index))
+	r.Str(`,"Name":`)
+	r.Quote(db.Name)
+	r.Str(`,"Topology":`)
+	r.Buf = db.Topology.AppendJSON(r.Buf)
+	r.Str(`,"NodesAddedTo":[`)
+	for i, tag := range db.Topology.Members {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(h.nodeURL(r, st, tag))
+	}
+	r.Str(`]`)
+	r.Warnings(warnings)
+	r.Str(`}`)
+	return nil
+}
+
+// recordEtag reads the etag of a record; clients that create send none, or the word undefined.
+func recordEtag(header http.Header) (uint64, bool) {
+	n, err := strconv.ParseUint(web.Unquote(web.FirstValue(header["Etag"])), 10, 64)
+	return n, err == nil && n > 0
+}
+
+// deleteDatabases deletes databases and waits until this node has removed them.
+func (h *handler) deleteDatabases(r *web.Request) error {
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	var cmd state.DeleteDatabases
+	if cmd.HardDelete, err = web.BoolField(body, "HardDelete"); err != nil {
+		return err
+	}
+	if cmd.Names, err = namesField(body, "DatabaseNames"); err != nil {
+		return err
+	}
+	if cmd.FromNodes, err = nodesField(body); err != nil {
+		return err
+	}
+	result, pending, err := h.server.DeleteDatabases(r.HTTP.Context(), r.RaftRequestID(), cmd, confirmationWait(body))
+	if err != nil {
+		return err
+	}
+	index := int64(-1) // when a lock kept all of them
+	for _, o := range result.Outcomes {
+		if o.Done {
+			index = int64(result.Index)
+		}
+	}
+	r.IntField(`{"RaftCommandIndex":`, index)
+	r.Str(`,"PendingDeletes":[`)
+	for i, tag := range pending {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(tag)
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// confirmationWait reads TimeToWaitForConfirmation: a number of milliseconds (or, far above any sense for them, of nanoseconds,
+// as one client counts), or a time span; 0 when there is none.
+func confirmationWait(v jsondoc.Value) time.Duration {
+	const nanosecondsFrom = 100_000_000
+	f, ok := v.Field("TimeToWaitForConfirmation")
+	if !ok {
+		return 0
+	}
+	if f.Kind() == jsondoc.String {
+		span, _ := timespan.Parse(f.Str())
+		return span
+	}
+	n, ok := f.Int64()
+	switch {
+	case !ok || n <= 0:
+		return 0
+	case n >= nanosecondsFrom:
+		return timespan.Of(n, time.Nanosecond)
+	}
+	return time.Duration(n) * time.Millisecond
+}
+
+// namesField reads an array of texts that must not be empty.
+func namesField(v jsondoc.Value, name string) ([]string, error) {
+	f, err := web.ArrayField(v, name, "names")
+	if err != nil {
+		return nil, err
+	}
+	if f.Len() == 0 {
+		return nil, web.FieldError(name, f, "at least one name")
+	}
+	return texts(f, name)
+}
+
+// nodesField reads FromNodes, which clients send as null, one tag, or an array of tags.
+func nodesField(v jsondoc.Value) ([]string, error) {
+	f, ok := v.Field("FromNodes")
+	switch {
+	case !ok || f.Kind() == jsondoc.Null:
+		return nil, nil
+	case f.Kind() == jsondoc.String:
+		return []string{f.Str()}, nil
+	case f.Kind() == jsondoc.Array:
+		return texts(f, "FromNodes")
+	}
+	return nil, &web.InvalidError{What: "property FromNodes of the body", JSON: web.Truncate(string(f.Raw())), Want: "node tags"}
+}
+
+func texts(list jsondoc.Value, name string) ([]string, error) {
+	out := make([]string, 0, list.Len())
+	for item := range list.Items() {
+		if item.Kind() != jsondoc.String {
+			return nil, &web.InvalidError{What: "an entry of " + name, JSON: web.Truncate(string(item.Raw())), Want: "a string"}
+		}
+		out = append(out, item.Str())
+	}
+	return out, nil
+}
+
+func (h *handler) enableDatabases(r *web.Request) error { return h.setDisabled(r, false) }
+
+func (h *handler) disableDatabases(r *web.Request) error { return h.setDisabled(r, true) }
+
+// setDisabled opens or closes databases for use. One that does not exist fails alone.
+func (h *handler) setDisabled(r *web.Request, disabled bool) error {
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	names, err := namesField(body, "DatabaseNames")
+	if err != nil {
+		return err
+	}
+	result, err := h.server.SetDisabled(r.HTTP.Context(), r.RaftRequestID(), state.SetDisabled{Names: names, Disabled: disabled})
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Status":[`)
+	for i, o := range result.Outcomes {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Str(`{"Name":`)
+		r.Quote(o.Name)
+		r.Str(`,"Success":`)
+		r.Bool(o.Done)
+		r.Str(`,"Disabled":`)
+		r.Bool(disabled && o.Done)
+		r.Str(`,"Reason":`)
+		r.Quote(o.Reason)
+		r.Str(`}`)
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// setDatabaseLock protects databases from deletion, or not: all of those named, or none.
+func (h *handler) setDatabaseLock(r *web.Request) error {
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	names, err := namesField(body, "DatabaseNames")
+	if err != nil {
+		return err
+	}
+	mode, err := web.StringField(body, "Mode")
+	if err != nil {
+		return err
+	}
+	_, err = h.server.SetLockMode(r.HTTP.Context(), r.RaftRequestID(), state.SetLockMode{
+		Names: names, Mode: state.LockMode(mode),
+	})
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// putSettings replaces the settings of a database; they take effect when it is opened the next time, except for the write concern, which does at once.
+func (h *handler) putSettings(r *web.Request) error {
+	settings, err := r.ReadRawObject()
+	if err != nil {
+		return err
+	}
+	own, err := state.ParseSettings(settings)
+	if err != nil {
+		return &web.InvalidError{What: "the body", Want: "an object of texts: " + err.Error()}
+	}
+	if _, err := h.server.Config().OfDatabase(own); err != nil {
+		return err
+	}
+	if _, err := h.server.PutSettings(r.HTTP.Context(), r.RaftRequestID(), state.PutSettings{Name: r.DBName, Settings: settings}); err != nil {
+		return err
+	}
+	if warnings := config.IgnoredInDatabase(own); len(warnings) > 0 {
+		h.logIgnored(r.DBName, warnings)
+		r.SetHeader("Rookery-Warning", strings.Map(web.SanitizeHeaderRune, clipWarnings(warnings)))
+	}
+	r.NoContent()
+	return nil
+}
+
+// clipWarnings joins warnings for a header, which proxies limit to a few KiB.
+func clipWarnings(warnings []string) string {
+	const bytesMax = 2 << 10
+	text := strings.Join(warnings, "; ")
+	if len(text) > bytesMax {
+		text = strings.ToValidUTF8(text[:bytesMax], "") + "..."
+	}
+	return text
+}
+
+// putClientConfiguration replaces what the clients of a database are told.
+func (h *handler) putClientConfiguration(r *web.Request) error {
+	configuration, err := r.ReadRawObject()
+	if err != nil {
+		return err
+	}
+	_, err = h.server.PutClientConfiguration(r.HTTP.Context(), r.RaftRequestID(), state.PutClientConfiguration{
+		Name: r.DBName, Configuration: configuration,
+	})
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// backupSummary is what the list of databases tells of the backups of each.
+type backupSummary struct {
+	HasSchedule bool
+	LastProven  *time.Time
+	Warning     *string
+}
+
+func (h *handler) summaryOfBackups(now *state.State, d *state.Database) []byte {
+	all := h.server.SavedBackups(now, d)
+	summary := backupSummary{HasSchedule: all.HasSchedule, LastProven: web.NilIfZero(all.LastProven)}
+	if len(all.Warnings) > 0 {
+		summary.Warning = &all.Warnings[0].Text
+	}
+	return state.MustMarshal(summary)
+}

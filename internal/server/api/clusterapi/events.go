@@ -1,0 +1,95 @@
+package clusterapi
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+)
+
+const (
+	eventsPageSize = 100
+	// statusEvents is how many events the status of the cluster comes with.
+	statusEvents = 200
+)
+
+// eventPage is a part of this node's event log.
+type eventPage struct {
+	NodeTag string
+	Started time.Time // numbers above Saved are given again after a crash, so who follows the log has to know of one
+	Last    uint64
+	Saved   uint64
+	Error   *string
+	More    bool
+	Results []server.Event
+}
+
+// getEvents lists this node's event log.
+func (h *handler) getEvents(r *web.Request) error {
+	q, err := eventQuery(r)
+	if err != nil {
+		return err
+	}
+	size := q.Limit
+	q.Limit++
+	list, status := h.server.Events(q)
+	page := eventPage{
+		NodeTag: h.server.NodeTag(), Started: h.server.StartedAt().UTC(), Last: status.Last, Saved: status.Saved, More: len(list) > size, Results: list[:min(size, len(list))],
+	}
+	if status.Err != nil {
+		page.Error = web.NilIfEmpty(status.Err.Error())
+	}
+	return r.JSON(page)
+}
+
+func eventQuery(r *web.Request) (eventlog.Query, error) {
+	size, err1 := r.IntParam("pageSize", eventsPageSize)
+	before, err2 := r.IntParam("before", 0)
+	after, err3 := r.IntParam("after", 0)
+	q := eventlog.Query{
+		After: uint64(after), Before: uint64(before), OldestFirst: r.Params.Get("after") != "", Limit: min(size, eventlog.EventsMax),
+		Node: r.Params.Get("node"), Database: r.Params.Get("database"), Text: r.Params.Get("text"),
+	}
+	if err := cmp.Or(err1, err2, err3); err != nil {
+		return q, err
+	}
+	var err error
+	if kinds := r.Params.Get("kind"); kinds != "" {
+		for text := range strings.SplitSeq(kinds, ",") {
+			kind, err := wordAmong("kind", text, server.EventKinds())
+			if err != nil {
+				return q, err
+			}
+			if !slices.Contains(q.Kinds, kind) {
+				q.Kinds = append(q.Kinds, kind)
+			}
+		}
+	}
+	if text := r.Params.Get("severity"); text != "" {
+		if q.Severity, err = wordAmong("severity", text, []eventlog.Severity{server.Info, server.Good, server.Warning}); err != nil {
+			return q, err
+		}
+	}
+	if text := r.Params.Get("since"); text != "" {
+		if q.Since, err = time.Parse(time.RFC3339, text); err != nil {
+			return q, &web.InvalidError{What: "parameter since", Value: text, Want: "a time such as 2030-01-01T12:00:00Z"}
+		}
+	}
+	return q, nil
+}
+
+// wordAmong returns the word that a parameter names, whatever its case.
+func wordAmong[W ~string](param, text string, words []W) (W, error) {
+	names := make([]string, len(words))
+	for i, w := range words {
+		if names[i] = string(w); strings.EqualFold(text, names[i]) {
+			return w, nil
+		}
+	}
+	return "", &web.InvalidError{What: "parameter " + param, Value: text, Want: fmt.Sprint("one of ", strings.Join(names, ", "))}
+}

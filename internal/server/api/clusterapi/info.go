@@ -1,0 +1,93 @@
+package clusterapi
+
+import (
+	"cmp"
+	"runtime"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// getRoot tells a person with a browser where he is.
+func (h *handler) getRoot(r *web.Request) error {
+	r.Str(`{"Product":"Rookery"`)
+	if !r.IsAnonymous() {
+		r.Str(`,"Version":`)
+		r.Quote(h.server.Version())
+		r.Str(`,"NodeTag":`)
+		r.Quote(h.server.NodeTag())
+	}
+	r.Str(`,"Links":["/openapi.json","/debug/routes","/databases","/build/version","/cluster/topology"]}`)
+	return nil
+}
+
+// getBuildVersion answers in the shape that clients know.
+func (h *handler) getBuildVersion(r *web.Request) error {
+	writeBuildInfo(r.Response)
+	r.Buf = r.Buf[:len(r.Buf)-1]
+	r.Str(`,"AssemblyVersion":"` + web.ProductVersion + `.0.0","Product":"Rookery","RookeryVersion":`)
+	if r.IsAnonymous() {
+		r.Quote(web.PublicVersion(h.server))
+	} else {
+		r.Quote(h.server.Version())
+	}
+	r.Str(`}`)
+	return nil
+}
+
+func writeBuildInfo(r *web.Response) {
+	r.Str(`{"ProductVersion":"` + web.ProductVersion + `"`)
+	r.IntField(`,"BuildVersion":`, web.BuildNumber)
+	r.Str(`,"CommitHash":"rookery","FullVersion":"` + web.CompatibleVersion + `"}`)
+}
+
+// getHealth says that the database is open and takes writes.
+func (h *handler) getHealth(r *web.Request) error {
+	if err := h.server.DiskProblem(); err != nil {
+		return err
+	}
+	if err := r.DB.CanWrite(); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// writeGigabytes appends a number of bytes in the unit that clients know.
+func writeGigabytes(r *web.Response, bytes int64) {
+	r.Str(strconv.FormatFloat(float64(bytes)/(1<<30), 'f', 1, 64))
+}
+
+// getNodeInfo describes this node.
+func (h *handler) getNodeInfo(r *web.Request) error {
+	st := h.server.Cluster().State()
+	r.Str(`{"NodeTag":`)
+	r.Quote(h.server.NodeTag())
+	r.Str(`,"TopologyId":`)
+	r.Quote(st.ClusterID)
+	lead := h.server.Cluster().Leadership()
+	r.Str(`,"Certificate":null,"ClusterStatus":`)
+	r.Quote(clusterStatus(st, lead))
+	r.IntField(`,"NumberOfCores":`, int64(runtime.NumCPU()))
+	installed, usable := h.server.InstalledMemory(), h.server.MemoryLimit().Bytes
+	r.Str(`,"InstalledMemoryInGb":`)
+	writeGigabytes(r.Response, cmp.Or(installed, usable))
+	r.Str(`,"UsableMemoryInGb":`)
+	writeGigabytes(r.Response, usable)
+	r.Str(`,"BuildInfo":`)
+	writeBuildInfo(r.Response)
+	r.Str(`,"OsInfo":{"Type":`)
+	r.Quote(runtime.GOOS)
+	r.Str(`},"ServerId":`)
+	r.Quote(h.server.Cluster().NodeID())
+	r.Str(`,"CurrentState":`)
+	r.Quote(string(lead.Role))
+	r.Str(`,"ServerRole":`)
+	r.Quote(roleName(st, h.server.NodeTag()))
+	r.Str(`,"Production":`)
+	r.Bool(h.server.Config().Production)
+	r.Str(`,"HasFixedPort":true`)
+	r.IntField(`,"ServerSchemaVersion":`, 1)
+	r.Str(`}`)
+	return nil
+}

@@ -1,0 +1,92 @@
+package clusterapi
+
+import (
+	"encoding/base64"
+	"net"
+	"net/http"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+// getInfoTCP tells workers and other nodes where to connect to this node. Clients also use it as a health check.
+func (h *handler) getInfoTCP(r *web.Request) error {
+	h.tellPort(r, h.server.OwnWorkerPort(localAddr(r)))
+	return nil
+}
+
+// getRemoteTaskTCP tells a worker where the owner of its subscription is, so that it needs no redirect. What is wrong with the subscription, it is told over TCP.
+func (h *handler) getRemoteTaskTCP(r *web.Request) error {
+	database := r.Params.Get("database")
+	if database == "" {
+		return &web.InvalidError{What: "parameter database", Want: "the database's name"}
+	}
+	if err := r.Caller.Check(access.WriteDatabase, database); err != nil {
+		return err
+	}
+	if h.server.Security() != nil && r.HTTP.TLS == nil {
+		return mistake.WorkerWithoutCertificate.Errorf("this server accepts TCP workers only with TLS")
+	}
+	owner, err := h.server.SubscriptionOwner(r.HTTP.Context(), database, r.Params.Get("remote-task"))
+	if err != nil {
+		return err
+	}
+	port := h.server.WorkerPortOf(r.HTTP.Context(), owner, localAddr(r))
+	if port.Address == "" {
+		return &web.UnsupportedError{What: "a TCP worker on a node without a TCP port, such as an embedded one,", Hint: "use HTTP streaming (POST /databases/{db}/subscriptions/stream)"}
+	}
+	h.tellPort(r, port)
+	return nil
+}
+
+// tellPort leaves Urls empty: clients try those first, and hide their errors.
+func (h *handler) tellPort(r *web.Request, p server.WorkerPort) {
+	r.Str(`{"Url":`)
+	if p.Address == "" {
+		r.Str(`null`)
+	} else {
+		r.Quote("tcp://" + h.addressFor(r, p))
+	}
+	r.Str(`,"Urls":[],"Certificate":`)
+	if p.Certificate == nil {
+		r.Str(`null`)
+	} else {
+		r.Quote(base64.StdEncoding.EncodeToString(p.Certificate))
+	}
+	r.Str(`,"NodeAddress":`)
+	r.Quote(p.Address)
+	r.Str(`,"NodeTag":`)
+	r.Quote(p.NodeTag)
+	r.Str(`,"ServerId":`)
+	r.Quote(p.ServerID)
+	r.Str(`}`)
+}
+
+// addressFor returns the address of a port as this client reaches it. Without public addresses, a node does not know its name in a container or behind NAT,
+// but the request does.
+func (h *handler) addressFor(r *web.Request, p server.WorkerPort) string {
+	settings := h.server.Config()
+	if p.NodeTag != h.server.NodeTag() || settings.PublicURL != "" || settings.PublicTCPURL != "" || r.HTTP.Host == "" {
+		return p.Address
+	}
+	if settings.SharesTLSPort() && r.HTTP.TLS != nil {
+		if address, err := server.TLSAddressOf("https://" + r.HTTP.Host); err == nil {
+			return address
+		}
+	}
+	host, port, _ := net.SplitHostPort(p.Address)
+	if asked := web.HostOf(r.HTTP.Host); security.IsLoopback(host) && !security.IsLoopback(asked) && !strings.HasSuffix(asked, ".localhost") {
+		return net.JoinHostPort(asked, port)
+	}
+	return p.Address
+}
+
+// localAddr is this node's end of the connection; nil for a request that came by none.
+func localAddr(r *web.Request) net.Addr {
+	local, _ := r.HTTP.Context().Value(http.LocalAddrContextKey).(net.Addr)
+	return local
+}

@@ -1,0 +1,54 @@
+package clusterapi_test
+
+import (
+	"log/slog"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/clustertest"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/logbook"
+)
+
+// A node without a leader says so with a status after which clients ask another node.
+func TestCluster_WithoutALeader(t *testing.T) {
+	t.Parallel()
+	disk := memfs.New()
+	clustertest.Found(t, disk, "data/System", "A", state.Node{Tag: "A"}, state.Node{Tag: "B"}, state.Node{Tag: "C"})
+	cfg, _, err := config.Parse([]string{"--DataDir=data", "--Cluster.OperationTimeoutInSec=1"}, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := server.Open(server.Options{Config: cfg, FS: disk, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = s.Close() }()
+	book := logbook.New(slog.DiscardHandler, slog.LevelWarn)
+	handler, got := apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: slog.New(book), Logs: book}), httptest.NewRecorder()
+	handler.ServeHTTP(got, httptest.NewRequest(http.MethodPut, "/admin/databases?name=db", strings.NewReader(`{"DatabaseName":"db"}`)))
+	if got.Code != http.StatusServiceUnavailable || !strings.Contains(got.Body.String(), "Cluster.NoLeaderException") {
+		t.Errorf("got %d %s", got.Code, got.Body)
+	}
+}
+
+// A client may set the nodes of a database as a whole; the only one that there is stays.
+func TestModifyTopology(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const path = "/admin/databases/topology/modify?name=db1"
+	if index, _ := n.Want(http.StatusOK, "POST", path, `{"Members":["A"],"Promotables":null}`).Get(t, "RaftCommandIndex").(float64); index < 1 {
+		t.Errorf("RaftCommandIndex is %v", index)
+	}
+	n.Want(http.StatusBadRequest, "POST", path, `{"Members":["A","B"]}`).WantError(t, "BadRequestException", `the cluster has no node "B"`)
+	n.Want(http.StatusBadRequest, "POST", path, `{"Members":[]}`).WantError(t, "BadRequestException", "delete the database instead")
+	n.Want(http.StatusBadRequest, "POST", path, `{}`).WantError(t, "BadRequestException", "Members")
+}

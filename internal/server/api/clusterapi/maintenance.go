@@ -1,0 +1,54 @@
+package clusterapi
+
+import "github.com/rookerydb/rookery/internal/server/api/web"
+
+// drainNode takes a node out of service.
+func (h *handler) drainNode(r *web.Request) error {
+	tag, err := nodeTagParam(r)
+	if err != nil {
+		return err
+	}
+	moves, err := r.BoolParam("moveReplicas")
+	if err != nil {
+		return err
+	}
+	if err := h.server.Drain(r.HTTP.Context(), r.RaftRequestID(), tag, moves); err != nil {
+		return err
+	}
+	return h.getDrain(r)
+}
+
+// resumeNode puts a drained node back into service.
+func (h *handler) resumeNode(r *web.Request) error {
+	tag, err := nodeTagParam(r)
+	if err != nil {
+		return err
+	}
+	if err := h.server.Resume(r.HTTP.Context(), r.RaftRequestID(), tag); err != nil {
+		return err
+	}
+	return h.getDrain(r)
+}
+
+// getDrain says how far the drain of a node is.
+func (h *handler) getDrain(r *web.Request) error {
+	tag, err := nodeTagParam(r)
+	if err != nil {
+		return err
+	}
+	progress, err := h.server.DrainProgress(r.HTTP.Context(), tag)
+	if err != nil {
+		return err
+	}
+	return r.JSON(progress)
+}
+
+// replaceNode keeps the place of a node that is down for an empty one.
+func (h *handler) replaceNode(r *web.Request) error {
+	removal, err := readRemoval(r)
+	if err != nil {
+		return err
+	}
+	result, warnings, err := h.server.ReplaceNode(r.HTTP.Context(), removal, r.Params.Get("url"))
+	return h.memberResult(r, result, err, warnings...)
+}

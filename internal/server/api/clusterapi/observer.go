@@ -1,0 +1,156 @@
+package clusterapi
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/observer"
+	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// getDecisions lists what the observer has decided, newest first.
+func (h *handler) getDecisions(r *web.Request) error {
+	type decision struct {
+		Index, Term     uint64
+		Date            time.Time
+		Action          state.Action
+		Database, Node  *string
+		Reason, Message string
+	}
+	now, lead, only := h.server.Cluster().State(), h.server.Cluster().Leadership(), r.Params.Get("database")
+	list := []decision{}
+	for _, d := range slices.Backward(now.Decisions()) {
+		if only == "" || state.Key(only) == state.Key(d.Database) {
+			list = append(list, decision{
+				Index: d.Index, Term: d.Term, Date: d.At, Action: d.Action, Database: web.NilIfEmpty(d.Database), Node: web.NilIfEmpty(d.Node), Reason: d.Reason, Message: d.Text(),
+			})
+		}
+	}
+	return r.JSON(struct {
+		LeaderNode  *string
+		Term        uint64
+		Suspended   bool
+		ObserverLog []decision
+	}{web.NilIfEmpty(lead.Leader), lead.Term, now.ObserverSuspended(), list})
+}
+
+// suspendObserver stops the observer from changing database groups, or lets it go on.
+func (h *handler) suspendObserver(r *web.Request) error {
+	suspended, err := switchParam(r, "value")
+	if err != nil {
+		return err
+	}
+	if _, err := h.server.Propose(r.HTTP.Context(), r.RaftRequestID(), state.SuspendObserver{Suspended: suspended}); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// setDynamicDistribution says whether lost replicas of a database are replaced.
+func (h *handler) setDynamicDistribution(r *web.Request) error {
+	name, param := r.Params.Get("name"), "enabled"
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
+	}
+	if !r.Params.Has(param) && r.Params.Has("enable") { // clients differ
+		param = "enable"
+	}
+	enabled, err := switchParam(r, param)
+	if err != nil {
+		return err
+	}
+	if _, err := h.server.Propose(r.HTTP.Context(), r.RaftRequestID(), state.SetDynamicDistribution{Name: name, Enabled: enabled}); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// switchParam is BoolParam for a parameter that has no default.
+func switchParam(r *web.Request, name string) (bool, error) {
+	if r.Params.Get(name) == "" {
+		return false, &web.InvalidError{What: "parameter " + name, Want: "true or false"}
+	}
+	return r.BoolParam(name)
+}
+
+// getMaintenanceStats tells what the observer decides by: how each node is, and each replica on it.
+func (h *handler) getMaintenanceStats(r *web.Request) error {
+	type replica struct {
+		Role                string
+		Status              state.ReplicaStatus
+		LastEtag, Documents int64
+		Error               *string
+	}
+	type node struct {
+		Status     string
+		ReportedAt *time.Time
+		Databases  map[string]replica
+	}
+	o, told := h.server.ClusterOverview(), map[string]node{}
+	for i, n := range o.Nodes {
+		one := node{Status: "Ok", ReportedAt: web.NilIfZero(n.Heard), Databases: map[string]replica{}}
+		switch {
+		case o.State.Nodes[i].IsAway():
+			one.Status = "Away"
+		case h.server.IsSuspect(n):
+			one.Status = "Suspect"
+		}
+		for d := range o.State.Databases() {
+			if !d.Topology.Has(n.Tag) {
+				continue
+			}
+			status, problem := replicaStatus(&o, d, n.Tag)
+			rep := replica{Role: replicaRole(d, n.Tag), Status: status, Error: web.NilIfEmpty(problem)}
+			if j := slices.IndexFunc(n.Record.Databases, func(said peers.Database) bool { return said.Name == d.Name }); j >= 0 {
+				rep.LastEtag, rep.Documents = n.Record.Databases[j].Etag, n.Record.Databases[j].Documents
+			}
+			one.Databases[d.Name] = rep
+		}
+		told[n.Tag] = one
+	}
+	return r.JSON(told)
+}
+
+func replicaRole(d *state.Database, tag string) string {
+	switch {
+	case slices.Contains(d.Topology.Promotables, tag):
+		return "Promotable"
+	case slices.Contains(d.Topology.Rehabs, tag):
+		return "Rehab"
+	}
+	return "Member"
+}
+
+func replicaStatus(o *server.ClusterOverview, d *state.Database, tag string) (status state.ReplicaStatus, problem string) {
+	decided, _ := o.State.Node(tag)
+	n, _ := o.Node(tag)
+	if !n.Responds || decided.IsAway() && !n.Heard.After(decided.AwaySince) {
+		return state.StatusNotResponding, ""
+	}
+	return observer.StatusOf(d, tag, &n.Record)
+}
+
+// catchingUp is a promotable or a rehab in the status of the cluster.
+type catchingUp struct {
+	Node, Role       string
+	Mentor, Replaces *string
+	Status           state.ReplicaStatus
+	Reason           *string // why it was demoted
+}
+
+func catchingUpIn(o *server.ClusterOverview, d *state.Database) []catchingUp {
+	list := []catchingUp{}
+	for _, tag := range slices.Concat(d.Topology.Promotables, d.Topology.Rehabs) {
+		status, _ := replicaStatus(o, d, tag)
+		list = append(list, catchingUp{
+			Node: tag, Role: replicaRole(d, tag), Mentor: web.NilIfEmpty(o.State.Mentor(d, tag)), Replaces: web.NilIfEmpty(d.Topology.Replacements[tag]),
+			Status: status, Reason: web.NilIfEmpty(d.Topology.Demotions[tag].Reason),
+		})
+	}
+	return list
+}

@@ -1,0 +1,152 @@
+package clusterapi_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/operation"
+)
+
+// start begins an operation of database db1, or of the server.
+func start(n *apitest.Node, database string, work operation.Work) string {
+	n.T.Helper()
+	id, err := n.Server.Operations().Start(operation.Spec{Database: database, Kind: "Test", Description: "of a test"}, work)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	return fmt.Sprint(int64(id))
+}
+
+func TestCompact_ThroughTheAPI(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for i := range 50 {
+		n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=users/", i), `{"pad":"`+strings.Repeat("x", 5000)+`"}`)
+	}
+	before := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/7", "")
+	a := n.Want(http.StatusAccepted, "POST", "/admin/compact", `{"DatabaseName":"DB1","Documents":true,"Indexes":[],"SkipOptimizeIndexes":false}`)
+	a.WantField(t, "A", "OperationNodeTag")
+	s := n.AwaitOperation("/operations", a.Get(t, "OperationId"))
+	s.WantField(t, "Completed", "Status")
+	got, _ := s.Get(t, "Result", "BytesAfter").(float64)
+	if had, _ := s.Get(t, "Result", "BytesBefore").(float64); got <= 0 || got >= had {
+		t.Errorf("sizes %v and %v in %s", had, got, s.Body)
+	}
+	s.WantField(t, "putting the copy in place", "Progress", "Message")
+	if after := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/7", ""); after.Body != before.Body || after.Header.Get("ETag") != before.Header.Get("ETag") {
+		t.Errorf("the document was %s, is %s", before.Body, after.Body)
+	}
+	n.CheckStorage()
+	n.Want(http.StatusOK, "GET", "/admin/operations", "").WantField(t, "DatabaseCompact", "Results", 0, "Kind")
+	for _, bad := range []string{
+		`{}`, `{"DatabaseName":"db1"}`, `{"DatabaseName":"db1","Documents":false,"Indexes":[]}`,
+		`{"DatabaseName":7,"Documents":true}`, `{"DatabaseName":"db1","Documents":true,"Indexes":"all"}`,
+	} {
+		n.Want(http.StatusBadRequest, "POST", "/admin/compact", bad).WantError(t, "BadRequestException", "")
+	}
+	n.Want(http.StatusServiceUnavailable, "POST", "/admin/compact", `{"DatabaseName":"nope","Documents":true}`).WantError(t, "DatabaseDoesNotExistException", "nope")
+}
+
+func TestCompact_BuildsIndexesInNewFiles(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"pad":"x"}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[{"Name":"ByPad","Maps":["from d in docs select new { d.pad }"]}]}`)
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "") // so the new one does not take its place yet
+	a := n.Want(http.StatusAccepted, "POST", "/admin/compact", `{"DatabaseName":"db1","Documents":false,"Indexes":["bypad"]}`)
+	n.AwaitOperation("/operations", a.Get(t, "OperationId")).WantField(t, "Completed", "Status")
+	n.Want(http.StatusOK, "GET", "/databases/db1/indexes?namesOnly=true", "").WantField(t, "ReplacementOf/ByPad", "Results", 1)
+	n.Want(http.StatusBadRequest, "POST", "/admin/compact", `{"DatabaseName":"db1","Documents":true,"Indexes":["ByTotal"]}`).
+		WantError(t, "IndexDoesNotExistException", "ByTotal")
+}
+
+// Requests during a compaction are sent away with a time to come back.
+func TestCompact_RequestsMeanwhileAreToldToComeBack(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
+	release, held := holdCompaction(n, "db1")
+	a := n.Want(http.StatusServiceUnavailable, "GET", apitest.DocsPath+"?id=a", "")
+	a.WantError(t, "DatabaseLoadFailureException", "compacted")
+	if got := a.Header.Get("Retry-After"); got != "5" {
+		t.Errorf("Retry-After = %q", got)
+	}
+	n.Want(http.StatusCreated, "PUT", "/databases/db2/docs?id=a", `{}`)
+	close(release)
+	if err := <-held; err != nil {
+		t.Error(err)
+	}
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+}
+
+// holdCompaction begins a compaction that goes on when release is closed, and then gives its outcome.
+func holdCompaction(n *apitest.Node, name string) (release chan struct{}, outcome chan error) {
+	release, outcome = make(chan struct{}), make(chan error, 1)
+	begun := make(chan struct{})
+	var once sync.Once
+	go func() {
+		_, err := n.Server.Compact(context.Background(), name, func(database.CompactionProgress) {
+			once.Do(func() { close(begun); <-release })
+		})
+		outcome <- err
+	}()
+	<-begun
+	return release, outcome
+}
+
+func TestOperations_EndsAsClientsReadThem(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const path = "/databases/db1/operations"
+	broken := start(n, "db1", func(context.Context, func(any)) (any, error) { return nil, errors.New("why") })
+	wantEnd(n, path, broken, "Faulted")
+	a := n.Want(http.StatusOK, "GET", path+"/state?id="+broken, "")
+	a.WantField(t, 500.0, "Result", "StatusCode")
+	a.WantField(t, "Raven.Client.Exceptions.RavenException: why", "Result", "Error")
+	a.WantField(t, "Raven.Client.Documents.Operations.OperationExceptionResult, Raven.Client", "Result", "$type")
+
+	endless := start(n, "db1", func(ctx context.Context, report func(any)) (any, error) {
+		report(map[string]int{"Processed": 3, "Total": 10})
+		<-ctx.Done()
+		return nil, ctx.Err()
+	})
+	n.Want(http.StatusNotFound, "GET", "/operations/state?id="+endless, "")
+	n.Want(http.StatusNotFound, "POST", "/admin/operations/kill?id="+endless, "")
+	n.Want(http.StatusNoContent, "POST", path+"/kill?id="+endless, "")
+	wantEnd(n, path, endless, "Canceled")
+	n.Want(http.StatusOK, "GET", path+"/state?id="+endless, "", "Raven-Client-Version", "4.2.103").WantField(t, "Cancelled", "Status")
+	n.Want(http.StatusOK, "GET", path+"/state?id="+endless, "", "Raven-Client-Version", "5.4.3").WantField(t, 3.0, "Progress", "Processed")
+
+	next := n.Want(http.StatusOK, "GET", path+"/next-operation-id", "")
+	next.WantField(t, "A", "NodeTag")
+	reserved := fmt.Sprintf("%.0f", next.Get(t, "Id"))
+	n.Want(http.StatusOK, "GET", path+"/state?id="+reserved, "").WantField(t, "InProgress", "Status")
+	n.Want(http.StatusOK, "GET", path, "").WantField(t, "of a test", "Results", 1, "Description")
+	n.Want(http.StatusOK, "GET", "/admin/operations/next-operation-id", "").WantField(t, "A", "NodeTag")
+	for _, bad := range []string{"", "x", "1.5"} {
+		n.Want(http.StatusBadRequest, "GET", path+"/state?id="+bad, "")
+	}
+	n.Want(http.StatusNotFound, "GET", path+"/state?id=1", "")
+}
+
+// wantEnd waits until the operation has ended so.
+func wantEnd(n *apitest.Node, path, id, want string) {
+	n.T.Helper()
+	for {
+		a := n.Want(http.StatusOK, "GET", path+"/state?id="+id, "")
+		if got := a.Get(n.T, "Status"); got != "InProgress" {
+			if got != want {
+				n.T.Errorf("operation %s ended %v, want %s: %s", id, got, want, a.Body)
+			}
+			return
+		}
+	}
+}

@@ -1,0 +1,33 @@
+package clusterapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestDescriptions_OfASecuredCluster(t *testing.T) {
+	t.Parallel()
+	a := apitest.StartFullNode(t)
+	apitest.WantAsAdmin(t, a, http.StatusCreated, "PUT", "/admin/databases?name=db1", `{}`)
+	apitest.WantAsAdmin(t, a, http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":"feed","Query":"from Orders"}`)
+	if port := apitest.WantAsAdmin(t, a, http.StatusOK, "GET", "/info/remote-task/tcp?database=db1&remote-task=feed", ""); !strings.Contains(port.Body, `"tcp://127.0.0.1:`) {
+		t.Errorf("the port is %s", port.Body)
+	}
+
+	last := a.Grow(2)[2]
+	tag := last.Server.NodeTag()
+	drain := "/admin/cluster/drain?nodeTag=" + tag
+	apitest.WantAsAdmin(t, a, http.StatusOK, "POST", drain, "").WantField(t, true, "Draining")
+	apitest.WantAsAdmin(t, a, http.StatusOK, "GET", drain, "").WantField(t, true, "Draining")
+	apitest.WantAsAdmin(t, a, http.StatusOK, "DELETE", drain, "").WantField(t, false, "Draining")
+	last.Close()
+	apitest.WantAsAdmin(t, a, http.StatusOK, "POST", "/admin/cluster/replace?nodeTag="+tag, "").WantField(t, tag, "NodeTag")
+}
+
+func TestRoot_NamesTheProduct(t *testing.T) {
+	t.Parallel()
+	apitest.Start(t).Want(http.StatusOK, "GET", "/", "").WantField(t, "Rookery", "Product")
+}

@@ -1,0 +1,73 @@
+package clusterapi
+
+import (
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// getDatabaseTopology tells a client which nodes hold a database. It is the first request of every client.
+func (h *handler) getDatabaseTopology(r *web.Request) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
+	}
+	if err := r.Caller.Check(access.ReadDatabase, name); err != nil {
+		return err
+	}
+	st := h.server.Cluster().State()
+	db, ok := st.Database(name)
+	if !ok {
+		return &state.DatabaseMissingError{Name: name}
+	}
+	r.IntField(`{"Etag":`, int64(st.DatabaseTopologyEtag(db)))
+	r.Str(`,"Nodes":[`)
+	for i, tag := range slices.Concat(db.Topology.Members, db.Topology.Rehabs) { // clients use a rehab only when no member responds
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Str(`{"Url":`)
+		r.Quote(h.nodeURL(r, st, tag))
+		r.Str(`,"Database":`)
+		r.Quote(db.Name)
+		r.Str(`,"ClusterTag":`)
+		r.Quote(tag)
+		r.Str(`,"ServerRole":`)
+		r.Quote(replicaRole(db, tag))
+		r.Str(`}`)
+	}
+	r.Str(`],"RetryableWrites":true}`)
+	return nil
+}
+
+// nodeURL is the address of a node. Our own is the one by which this client came, unless a public one is set: clients
+// compare it with the address they were given.
+func (h *handler) nodeURL(r *web.Request, st *state.State, tag string) string {
+	if tag == h.server.NodeTag() {
+		return h.env.BaseURL(r)
+	}
+	n, _ := st.Node(tag)
+	return n.URL
+}
+
+// getClientConfiguration answers with what clients shall do. The etag comes first and nothing stands between: clients
+// look for it in the text.
+func (h *handler) getClientConfiguration(r *web.Request) error {
+	st := h.server.Cluster().State()
+	db, ok := st.Database(r.DBName)
+	if !ok {
+		return &state.DatabaseMissingError{Name: r.DBName}
+	}
+	c := st.ClientConfiguration(db)
+	if c == nil {
+		r.Str(`{"Etag":-2,"Configuration":null}`)
+		return nil
+	}
+	r.IntField(`{"Etag":`, int64(c.Etag))
+	r.Str(`,"Configuration":`)
+	r.Raw(c.JSON)
+	r.Str(`}`)
+	return nil
+}

@@ -1,0 +1,54 @@
+package dbdef
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/expiry"
+	"github.com/rookerydb/rookery/internal/tasks/resolution"
+)
+
+// The kinds of definitions that are members of a database's record.
+
+// PolicyFields maps the name of each policy's file to its field in the database record.
+var PolicyFields = map[string]string{
+	"revisions": "Revisions", "conflict-revisions": "RevisionsForConflicts", "conflict-resolution": "ConflictSolverConfig", "expiration": "Expiration", "refresh": "Refresh",
+	"time-series": "TimeSeries", "compression": "DocumentsCompression",
+}
+
+// CheckPolicy validates the policy that has this name in PolicyFields, and returns it in normal form.
+func CheckPolicy(env *web.Env, name string, text []byte) (_ []byte, err error) {
+	switch PolicyFields[name] {
+	case "Revisions":
+		err = docstore.CheckRevisionPolicies(text)
+	case "RevisionsForConflicts":
+		err = docstore.CheckConflictPolicy(text)
+	case "Expiration":
+		_, err = expiry.ParseConfiguration(docstore.Expiration, text)
+	case "Refresh":
+		_, err = expiry.ParseConfiguration(docstore.Refresh, text)
+	case "DocumentsCompression":
+		_, err = docstore.ParseCompressionPolicy(text)
+	case "ConflictSolverConfig":
+		c, err := resolution.Parse(text)
+		if err == nil && c != nil {
+			err = c.Check(env.Server.Scripts())
+		}
+		return text, err
+	case "TimeSeries":
+		c, err := timeseries.ParseConfiguration(text)
+		if err != nil {
+			return nil, err
+		}
+		return json.Marshal(c)
+	default:
+		err = fmt.Errorf("there is no such setting: the files are %s.json", strings.Join(slices.Sorted(maps.Keys(PolicyFields)), ".json, "))
+	}
+	return text, err
+}

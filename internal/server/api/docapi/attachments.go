@@ -1,0 +1,215 @@
+package docapi
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// attachmentName reads which attachment the URL is about.
+func attachmentName(r *web.Request) (id, name string, err error) {
+	if id, err = needID(r); err != nil {
+		return "", "", err
+	}
+	if name = r.Params.Get("name"); name == "" {
+		err = &web.InvalidError{What: "parameter name", Want: "the attachment's name"}
+	}
+	return id, name, err
+}
+
+// putAttachment attaches the request's body, of any length, to a document.
+func (h *handler) putAttachment(r *web.Request) error {
+	id, name, err := attachmentName(r)
+	if err != nil {
+		return err
+	}
+	body, err := r.BodyStream()
+	if err != nil {
+		return err
+	}
+	uploads := r.DB.NewUploads()
+	defer uploads.Close()
+	content, err := uploads.Read(r.HTTP.Context(), body)
+	if err != nil {
+		return err
+	}
+	cmd := database.PutAttachment{In: bundle.PutAttachment{
+		DocumentID: id, Name: name, ContentType: r.Params.Get("contentType"), Expected: readExpected(r), Content: content,
+	}}
+	if err := r.DB.Do(r.HTTP.Context(), &cmd); err != nil {
+		return err
+	}
+	r.Status = http.StatusCreated
+	writeAttachmentDetails(r.Response, cmd.Out.DocumentID, &cmd.Out.Attachment)
+	return nil
+}
+
+// writeAttachmentDetails appends an object with all that is known of an attachment.
+func writeAttachmentDetails(r *web.Response, documentID string, a *bundle.Attachment) {
+	r.Str(`{"ChangeVector":`)
+	r.Quote(a.ChangeVector)
+	r.Str(`,"ContentType":`)
+	r.Quote(a.ContentType)
+	r.Str(`,"DocumentId":`)
+	r.Quote(documentID)
+	r.Str(`,"Hash":`)
+	r.Quote(a.Hash.String())
+	r.Str(`,"Name":`)
+	r.Quote(a.Name)
+	r.IntField(`,"Size":`, a.Length)
+	r.Str(`}`)
+}
+
+// deleteAttachment removes an attachment; a missing one is no error.
+func (h *handler) deleteAttachment(r *web.Request) error {
+	id, name, err := attachmentName(r)
+	if err != nil {
+		return err
+	}
+	if err := r.DB.Do(r.HTTP.Context(), &database.DeleteAttachment{DocumentID: id, Name: name, Expected: readExpected(r)}); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// getAttachment answers with the content of an attachment, or a range of it.
+func (h *handler) getAttachment(r *web.Request) error {
+	id, name, err := attachmentName(r)
+	if err != nil {
+		return err
+	}
+	return sendAttachment(r, attachmentRef{id: id, name: name})
+}
+
+// postAttachment is getAttachment that can ask for what a revision holds.
+func (h *handler) postAttachment(r *web.Request) error {
+	id, name, err := attachmentName(r)
+	if err != nil {
+		return err
+	}
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	ref, err := attachmentRefOf(body, id, name)
+	if err != nil {
+		return err
+	}
+	return sendAttachment(r, ref)
+}
+
+// attachmentRef calls an attachment of a document, or of one of its revisions.
+type attachmentRef struct {
+	id, name   string
+	ofRevision bool
+	vector     string // of the revision
+}
+
+// attachmentRefOf reads the members Type and ChangeVector, which say whose attachment is meant.
+func attachmentRefOf(v jsondoc.Value, id, name string) (attachmentRef, error) {
+	ref := attachmentRef{id: id, name: name}
+	typ, err := web.StringField(v, "Type")
+	if err != nil {
+		return ref, err
+	}
+	switch typ {
+	case "", "Document":
+		return ref, nil
+	case "Revision":
+		ref.ofRevision = true
+		ref.vector, err = web.StringField(v, "ChangeVector")
+		return ref, err
+	}
+	return ref, &web.InvalidError{What: "property Type", Value: typ, Want: "Document or Revision"}
+}
+
+// find looks the attachment up.
+func (ref *attachmentRef) find(tx *storage.ReadTx, store *bundle.Store) (a bundle.Attachment, ok bool, err error) {
+	if ref.ofRevision {
+		return store.AttachmentOfRevision(tx, ref.id, ref.name, ref.vector)
+	}
+	return store.Attachment(tx, ref.id, ref.name)
+}
+
+// An attachment can be a page. A browser that opens it runs none of its scripts: they would speak with the server as the one who looks at them.
+var (
+	noSniff          = []string{"nosniff"}
+	attachmentPolicy = []string{"script-src 'none'; object-src 'none'; base-uri 'none'; form-action 'none'"}
+)
+
+// sendAttachment answers with a content, or with 404. The standard library knows what is to be said of ranges and conditions.
+func sendAttachment(r *web.Request, ref attachmentRef) error {
+	if r.Writer == nil {
+		return &web.UnsupportedError{What: "an attachment inside multi_get", Hint: "POST attachments/bulk answers with many"}
+	}
+	var a bundle.Attachment
+	var ok bool
+	if err := r.View(func(tx *storage.ReadTx) (err error) {
+		a, ok, err = ref.find(tx, r.DB.Store())
+		return err
+	}); err != nil {
+		return err
+	}
+	if !ok {
+		return &noAttachmentError{id: ref.id, name: ref.name}
+	}
+	if r.NotModified(a.ChangeVector) {
+		return nil
+	}
+	content, err := r.DB.OpenContent(a.Hash)
+	if fault.Of(err) == fault.NotFound { // it went since then
+		return &noAttachmentError{id: ref.id, name: ref.name}
+	}
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	r.SetHeader("Attachment-Hash", a.Hash.String())
+	r.SetHeader("Attachment-Size", itoa64(a.Length))
+	r.CopyHeaders()
+	header := r.Writer.Header()
+	header["X-Content-Type-Options"], header["Content-Security-Policy"] = noSniff, attachmentPolicy
+	header["Content-Type"] = nil // an empty one is not guessed
+	if a.ContentType != "" {
+		header["Content-Type"] = []string{a.ContentType}
+	}
+	wanted := r.HTTP.Header.Get("Range")
+	if !strings.HasPrefix(wanted, "bytes=") { // RFC 9110, 14.2: one in other units is as good as none
+		r.HTTP.Header.Del("Range")
+	}
+	r.HeadersSent = true
+	w := rangeWriter{ResponseWriter: r.Writer}
+	http.ServeContent(&w, r.HTTP, "", time.Time{}, content)
+	if w.refused {
+		r.HeadersSent = false
+		return &RangeError{wanted: wanted, length: a.Length}
+	}
+	return content.Err()
+}
+
+// rangeWriter passes an answer on, unless it is the standard library's text about a range that cannot be had.
+type rangeWriter struct {
+	http.ResponseWriter
+	refused bool
+}
+
+func (w *rangeWriter) WriteHeader(status int) {
+	if w.refused = status == http.StatusRequestedRangeNotSatisfiable; !w.refused {
+		w.ResponseWriter.WriteHeader(status)
+	}
+}
+
+func (w *rangeWriter) Write(b []byte) (int, error) {
+	if w.refused {
+		return len(b), nil
+	}
+	return w.ResponseWriter.Write(b)
+}

@@ -1,0 +1,134 @@
+package docapi
+
+import (
+	"io"
+	"mime/multipart"
+	"net/textproto"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// postAttachments answers with many attachments as one stream of parts: first a JSON object that says of each what it is, null where there is none, then a part
+// for each that is there.
+func (h *handler) postAttachments(r *web.Request) error {
+	if r.Writer == nil {
+		return &web.UnsupportedError{What: "attachments inside multi_get"}
+	}
+	refs, err := readAttachmentRefs(r)
+	if err != nil {
+		return err
+	}
+	found := make([]*bundle.Attachment, len(refs))
+	if err := r.View(func(tx *storage.ReadTx) error { // one state for all
+		for i := range refs {
+			a, ok, err := refs[i].find(tx, r.DB.Store())
+			if err != nil {
+				return err
+			}
+			if ok {
+				found[i] = &a
+			}
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	list := web.Response{}
+	list.Str(`{"Attachments":[`)
+	for i, a := range found {
+		if i > 0 {
+			list.Str(`,`)
+		}
+		if a == nil {
+			list.Str(`null`)
+			continue
+		}
+		writeAttachmentDetails(&list, refs[i].id, a)
+	}
+	list.Str(`]}`)
+
+	parts := multipart.NewWriter(r.Writer)
+	r.ContentType = parts.FormDataContentType()
+	r.WriteHeader(-1)
+	r.HeadersSent = true
+	if err := writePart(parts, "main", "application/json; charset=utf-8", func(w io.Writer) error {
+		_, err := w.Write(list.Buf)
+		return err
+	}); err != nil {
+		return err
+	}
+	for i, a := range found {
+		if a == nil {
+			continue
+		}
+		if err := writePart(parts, "attachment"+strconv.Itoa(i), a.ContentType, func(w io.Writer) error { return copyContent(r, w, a) }); err != nil {
+			return err
+		}
+	}
+	return parts.Close()
+}
+
+// readAttachmentRefs reads the list of what is asked for.
+func readAttachmentRefs(r *web.Request) ([]attachmentRef, error) {
+	body, err := r.ReadObject()
+	if err != nil {
+		return nil, err
+	}
+	list, err := web.ArrayField(body, "Attachments", "objects with DocumentId and Name")
+	if err != nil {
+		return nil, err
+	}
+	if list.Len() > attachmentsCountMax {
+		return nil, &web.InvalidError{What: "the length of Attachments", Value: strconv.Itoa(list.Len()), Want: "at most " + strconv.Itoa(attachmentsCountMax)}
+	}
+	refs := make([]attachmentRef, 0, list.Len())
+	for item := range list.Items() {
+		if item.Kind() != jsondoc.Object {
+			return nil, &web.InvalidError{What: "an entry of Attachments", JSON: web.Truncate(string(item.Raw())), Want: "an object with DocumentId and Name"}
+		}
+		id, err := web.StringField(item, "DocumentId")
+		if err != nil {
+			return nil, err
+		}
+		name, err := web.StringField(item, "Name")
+		if err != nil {
+			return nil, err
+		}
+		if id == "" || name == "" {
+			return nil, &web.InvalidError{What: "an entry of Attachments", JSON: web.Truncate(string(item.Raw())), Want: "an object with DocumentId and Name"}
+		}
+		ref, err := attachmentRefOf(item, id, name)
+		if err != nil {
+			return nil, err
+		}
+		refs = append(refs, ref)
+	}
+	return refs, nil
+}
+
+func writePart(parts *multipart.Writer, name, contentType string, write func(io.Writer) error) error {
+	header := textproto.MIMEHeader{"Content-Disposition": {`form-data; name="` + name + `"`}}
+	if contentType != "" {
+		header.Set("Content-Type", contentType)
+	}
+	w, err := parts.CreatePart(header)
+	if err != nil {
+		return err
+	}
+	return write(w)
+}
+
+// copyContent writes the content of a. Where it went since it was looked up the answer breaks off: its place was announced.
+func copyContent(r *web.Request, w io.Writer, a *bundle.Attachment) error {
+	content, err := r.DB.OpenContent(a.Hash)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	_, err = io.Copy(w, content)
+	return err
+}

@@ -1,0 +1,31 @@
+package docapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// Many attachments come as one stream: what each is, then the contents of those that are there.
+func TestAttachments_ManyAtOnce(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const path = "/databases/db1/attachments"
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", path+"?id=a&name=one", "first content")
+	n.Want(http.StatusCreated, "PUT", path+"?id=a&name=two", "second content")
+	a := n.Want(http.StatusOK, "POST", path+"/bulk",
+		`{"Attachments":[{"DocumentId":"a","Name":"two"},{"DocumentId":"a","Name":"none"},{"DocumentId":"a","Name":"one"}]}`)
+	at := 0
+	for _, part := range []string{`"Name":"two"`, `,null,`, `"Name":"one"`, "second content", "first content"} {
+		i := strings.Index(a.Body[at:], part)
+		if i < 0 {
+			t.Fatalf("no %q behind byte %d of %s", part, at, a.Body)
+		}
+		at += i
+	}
+	on, _ := n.LeaseSnapshot()
+	n.Want(http.StatusBadRequest, "GET", path+"?id=a&name=one", "", on...).WantError(t, "BadRequestException", "Rookery-Snapshot")
+}

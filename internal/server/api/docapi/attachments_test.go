@@ -1,0 +1,153 @@
+package docapi_test
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"mime"
+	"mime/multipart"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const attachments = "/databases/db1/attachments"
+
+// form builds a multipart body with the commands and then the contents.
+func form(commands string, contents ...string) (body, contentType string) {
+	var b bytes.Buffer
+	w := multipart.NewWriter(&b)
+	_ = w.WriteField("main", `{"Commands":[`+commands+`]}`) // a buffer takes all
+	for _, c := range contents {
+		_ = w.WriteField("any name", c)
+	}
+	_ = w.Close()
+	return b.String(), w.FormDataContentType()
+}
+
+// A form that makes no sense stores nothing, and its error says why.
+func TestBulkDocs_RefusesOddForms(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	defer n.CheckStorage()
+	const commands = `{"Type":"PUT","Id":"a","Document":{}},{"Type":"AttachmentPUT","Id":"a","Name":"x"}`
+	f := func(status int, class, part, body, contentType string) {
+		t.Helper()
+		n.Want(status, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType).WantError(t, class, part)
+		n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfDocuments")
+		n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfUniqueAttachments")
+	}
+	const bad = "BadRequestException"
+	body, contentType := form(commands)
+	f(400, bad, "contents for 0 of 1", body, contentType)
+	body, contentType = form(commands, "x", "y")
+	f(400, bad, "more parts than its 1", body, contentType)
+	body, contentType = form(commands, strings.Repeat("long", 300_000))
+	f(400, bad, "read request body", body[:len(body)-90], contentType) // cut in the content
+	f(400, bad, "form-data", body[:20], contentType)                   // and in the head of the first part
+	f(400, bad, "no boundary", body, "multipart/form-data")
+	f(400, bad, "no first part", body, "multipart/form-data; boundary=other")
+	f(400, bad, "not main", strings.Replace(body, `"main"`, `"other"`, 1), contentType)
+	f(400, bad, "a part of a multipart/form-data body", `{"Commands":[`+commands+`]}`, "text/json")
+	body, contentType = form(commands+`,{"Type":"AttachmentPUT","Id":"nobody","Name":"x"}`, "x", "y")
+	f(500, "DocumentDoesNotExistException", "nobody", body, contentType)
+}
+
+// A copy takes no name that is in use, and its error says so.
+func TestBulkDocs_CopiesOntoNothing(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	body, contentType := form(`{"Type":"PUT","Id":"a","Document":{}},{"Type":"AttachmentPUT","Id":"a","Name":"x"}`, "content")
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType)
+	n.Want(http.StatusConflict, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"AttachmentCOPY","Id":"a","Name":"x","DestinationId":"a","DestinationName":"X"}]}`).
+		WantError(t, "ConcurrencyException", "but was expected not to be there")
+}
+
+// An attachment can name a document of the same batch whose id the server completes.
+func TestBulkDocs_AttachesToCompletedIDs(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	defer n.CheckStorage()
+	body, contentType := form(`{"Type":"PUT","Id":"users/","Document":{}},{"Type":"AttachmentPUT","Id":"users/","Name":"x"}`, "content")
+	a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", contentType)
+	id, _ := a.Get(t, "Results", 0, "@id").(string)
+	a.WantField(t, id, "Results", 1, "Id")
+	if got := n.Want(http.StatusOK, "GET", attachments+"?name=X&id="+id, ""); got.Body != "content" || got.Header["Content-Type"] != nil {
+		t.Errorf("got %q, %v", got.Body, got.Header)
+	}
+}
+
+// What others have attached may be a page with scripts.
+func TestAttachments_RunNothingInABrowser(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	defer n.CheckStorage()
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x.html&contentType=text/html", "<script>1</script>")
+	got := n.Want(http.StatusOK, "GET", attachments+"?id=a&name=x.html", "").Header
+	if policy := got.Get("Content-Security-Policy"); !strings.Contains(policy, "script-src 'none'") || got.Get("X-Content-Type-Options") != "nosniff" {
+		t.Errorf("got %v", got)
+	}
+}
+
+// Parts of a content are as RFC 9110 has them; one that cannot be had is an error like others.
+func TestAttachments_Ranges(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x", `0123456789`)
+	f := func(status int, wanted, body string) {
+		t.Helper()
+		a := n.Want(status, "GET", attachments+"?id=a&name=x", "", "Range", wanted)
+		if status == http.StatusRequestedRangeNotSatisfiable {
+			a.WantError(t, "BadRequestException", body)
+		} else if a.Body != body {
+			t.Errorf("%s: got %q, want %q", wanted, a.Body, body)
+		}
+	}
+	f(206, "bytes=2-4", "234")
+	f(206, "bytes=8-", "89")
+	f(206, "bytes=-1", "9")
+	f(200, "pages=1-2", "0123456789")
+	f(416, "bytes=10-", "10 bytes")
+	f(416, "bytes=4-2", "bytes=4-2")
+}
+
+// Many attachments come as one stream: what they are, and then the contents of those that are there.
+func TestAttachments_ComeTogether(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x&contentType=text/x", `first`)
+	n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=y", ``)
+	a := n.Want(http.StatusOK, "POST", attachments+"/bulk", `{"Attachments":[{"DocumentId":"a","Name":"x"},{"DocumentId":"a","Name":"z"},{"DocumentId":"a","Name":"y"}]}`)
+	n.Want(http.StatusBadRequest, "POST", attachments+"/bulk", `{"Attachments":[{"DocumentId":"a"}]}`).WantError(t, "BadRequestException", "DocumentId and Name")
+	_, params, err := mime.ParseMediaType(a.Header.Get("Content-Type"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for r := multipart.NewReader(strings.NewReader(a.Body), params["boundary"]); ; {
+		part, err := r.NextPart()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := io.ReadAll(part)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = append(got, string(text))
+	}
+	if len(got) != 3 || got[1] != "first" || got[2] != "" {
+		t.Fatalf("got %q", got)
+	}
+	list := apitest.Response{Body: got[0]}
+	list.WantField(t, "text/x", "Attachments", 0, "ContentType")
+	list.WantField(t, nil, "Attachments", 1)
+	list.WantField(t, 0.0, "Attachments", 2, "Size")
+}

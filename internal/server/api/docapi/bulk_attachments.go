@@ -1,0 +1,121 @@
+package docapi
+
+import (
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// The commands of a batch that are about attachments.
+
+// attachmentMembers reads what all of them have.
+func attachmentMembers(v jsondoc.Value) (id, name string, expected docstore.Expected, err error) {
+	if id, err = neededMember(v, "Id", "the document ID"); err != nil {
+		return
+	}
+	if name, err = neededMember(v, "Name", "the attachment's name"); err != nil {
+		return
+	}
+	expected, err = expectedMember(v)
+	return
+}
+
+// decodePutAttachment reads an AttachmentPUT, whose content is a part of the form behind the commands.
+func (b *bulk) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) {
+	id, name, expected, err := attachmentMembers(v)
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	contentType, err := web.StringField(v, "ContentType")
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	if b.form == nil {
+		return bulkCommand{}, &web.InvalidError{What: "the content of attachment " + name, Want: "a part of a multipart/form-data body, behind the one with the commands"}
+	}
+	c := &database.PutAttachment{
+		In: bundle.PutAttachment{DocumentID: id, Name: name, ContentType: contentType, Expected: expected}, Of: b.completed[id],
+	}
+	b.contents = append(b.contents, &c.In.Content)
+	return bulkCommand{c, func(r *web.Response) { writeAttachedResult(r, "AttachmentPUT", &c.Out) }}, nil
+}
+
+// decodeDeleteAttachment reads an AttachmentDELETE.
+func (*bulk) decodeDeleteAttachment(v jsondoc.Value) (bulkCommand, error) {
+	id, name, expected, err := attachmentMembers(v)
+	c := &database.DeleteAttachment{DocumentID: id, Name: name, Expected: expected}
+	return bulkCommand{c, func(r *web.Response) {
+		r.Str(`{"Type":"AttachmentDELETE","@id":`)
+		r.Quote(id)
+		r.Str(`,"Name":`)
+		r.Quote(name)
+		if c.DocumentVector != "" {
+			r.Str(`,"DocumentChangeVector":`)
+			r.Quote(c.DocumentVector)
+		}
+		r.Str(`}`)
+	}}, err
+}
+
+// takeMembers reads what is copied or moved, and where to.
+func takeMembers(v jsondoc.Value) (in bundle.TakeAttachment, err error) {
+	if in.DocumentID, in.Name, in.Expected, err = attachmentMembers(v); err != nil {
+		return in, err
+	}
+	if in.ToID, err = neededMember(v, "DestinationId", "the ID of the target document"); err != nil {
+		return in, err
+	}
+	in.ToName, err = neededMember(v, "DestinationName", "the name of the new attachment")
+	return in, err
+}
+
+// decodeCopyAttachment reads an AttachmentCOPY.
+func (*bulk) decodeCopyAttachment(v jsondoc.Value) (bulkCommand, error) {
+	in, err := takeMembers(v)
+	c := &database.CopyAttachment{In: in}
+	return bulkCommand{c, func(r *web.Response) { writeAttachedResult(r, "AttachmentCOPY", &c.Out) }}, err
+}
+
+// decodeMoveAttachment reads an AttachmentMOVE.
+func (*bulk) decodeMoveAttachment(v jsondoc.Value) (bulkCommand, error) {
+	in, err := takeMembers(v)
+	c := &database.MoveAttachment{In: in}
+	return bulkCommand{c, func(r *web.Response) {
+		r.Str(`{"Type":"AttachmentMOVE","Id":`)
+		r.Quote(in.DocumentID)
+		r.Str(`,"Name":`)
+		r.Quote(in.Name)
+		r.Str(`,"DestinationId":`)
+		r.Quote(c.Out.DocumentID)
+		r.Str(`,"DestinationName":`)
+		r.Quote(c.Out.Name)
+		writeAttached(r, &c.Out)
+	}}, err
+}
+
+// writeAttachedResult tells of an attachment in the place where it is now.
+func writeAttachedResult(r *web.Response, typ string, a *bundle.Attached) {
+	r.Str(`{"Type":`)
+	r.Quote(typ)
+	r.Str(`,"Id":`)
+	r.Quote(a.DocumentID)
+	r.Str(`,"Name":`)
+	r.Quote(a.Name)
+	writeAttached(r, a)
+}
+
+// writeAttached appends what all results that attached something have in common, with the end of the object.
+func writeAttached(r *web.Response, a *bundle.Attached) {
+	r.Str(`,"ChangeVector":`)
+	r.Quote(a.ChangeVector)
+	r.Str(`,"Hash":`)
+	r.Quote(a.Hash.String())
+	r.Str(`,"ContentType":`)
+	r.Quote(a.ContentType)
+	r.IntField(`,"Size":`, a.Length)
+	r.Str(`,"DocumentChangeVector":`)
+	r.Quote(a.DocumentVector)
+	r.Str(`}`)
+}

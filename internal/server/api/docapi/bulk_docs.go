@@ -1,0 +1,199 @@
+package docapi
+
+import (
+	"fmt"
+	"mime/multipart"
+	"net/http"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// bulkCommand is one entry of Commands: what it runs, and how its outcome is told, once it has one.
+type bulkCommand struct {
+	run    database.Command
+	answer func(r *web.Response)
+}
+
+// bulk is what the entries of one batch share while they are read.
+type bulk struct {
+	h      *handler
+	r      *web.Request
+	memory *bulkMemory
+
+	completed map[string]*database.Put // by an id that the server completes: the last put of it, which later commands mean when they name it
+
+	form     *multipart.Reader // behind the commands; nil when the body is JSON alone
+	contents []*bundle.Content // of the attachments that are put, in the order of the form's parts
+	uploads  *database.Uploads
+}
+
+// bulkKind is a type of command: its name, in any casing, and what reads such an entry.
+type bulkKind struct {
+	name   string
+	decode func(b *bulk, v jsondoc.Value) (bulkCommand, error)
+}
+
+// newBulkKinds are the types of commands that a batch can have.
+func newBulkKinds() []bulkKind {
+	return []bulkKind{
+		{"PUT", (*bulk).decodePut},
+		{"DELETE", (*bulk).decodeDelete},
+		{"ForceRevisionCreation", (*bulk).decodeSaveRevision},
+		{"PATCH", (*bulk).decodePatch},
+		{"BatchPATCH", (*bulk).decodeBatchPatch},
+		{"JsonPatch", (*bulk).decodeJSONPatch},
+		{"TimeSeries", (*bulk).decodeSeries},
+		{"TimeSeriesWithIncrements", (*bulk).decodeSeries},
+		{"TimeSeriesCopy", (*bulk).decodeSeriesCopy},
+		{"AttachmentPUT", (*bulk).decodePutAttachment},
+		{"AttachmentDELETE", (*bulk).decodeDeleteAttachment},
+		{"AttachmentCOPY", (*bulk).decodeCopyAttachment},
+		{"AttachmentMOVE", (*bulk).decodeMoveAttachment},
+		{"Counters", (*bulk).decodeCounters},
+	}
+}
+
+// postBulkDocs runs a batch of commands as one transaction: all of them, or none.
+func (h *handler) postBulkDocs(r *web.Request) error {
+	memory, _ := bulkMemories.Get().(*bulkMemory)
+	b := &bulk{h: h, r: r, memory: memory, completed: map[string]*database.Put{}, uploads: r.DB.NewUploads()}
+	defer b.uploads.Close()
+	body, err := b.readBody()
+	if err != nil {
+		return err
+	}
+	mode, err := web.StringField(body, "TransactionMode")
+	if err != nil {
+		return err
+	}
+	waiting, err := h.checkWaiting(r)
+	if err != nil {
+		return err
+	}
+	reads, hasRead, err := decodeReadSet(r, body)
+	if err != nil {
+		return err
+	}
+	if err := maySave(r, hasRead); err != nil {
+		return err
+	}
+	switch {
+	case mode == "" || mode == "SingleNode":
+	case mode != "ClusterWide":
+		return &web.InvalidError{What: "property TransactionMode", Value: mode, Want: "SingleNode or ClusterWide"}
+	case r.Header[web.WriteIDHeader] != nil:
+		return &web.UnsupportedError{What: "the header " + web.WriteIDHeader + " in a cluster-wide transaction", Hint: "use the parameter raft-request-id"}
+	case hasRead:
+		return &web.UnsupportedError{What: "a ReadSet in a cluster-wide transaction", Hint: "atomic guards check the documents that it writes"}
+	default:
+		if err := h.postClusterWide(r, body); err != nil {
+			return err
+		}
+		return waiting.await(r, nil)
+	}
+	commands, err := b.decodeCommands(body)
+	if err != nil {
+		return err
+	}
+	if err := b.readContents(); err != nil {
+		return err
+	}
+	if err := b.run(commands, reads, hasRead, &waiting); err != nil {
+		return err
+	}
+	b.memory.release() // not after an error: somebody may still be at work for a client that has gone
+	return nil
+}
+
+// run commits commands, waits for what the client has asked for, and answers.
+func (b *bulk) run(commands []bulkCommand, reads database.ReadSet, hasRead bool, waiting *batchWait) error {
+	r := b.r
+	once, err := readOnce(r, func(kept *web.Response) { writeBatchResults(kept, commands) })
+	if err != nil {
+		return err
+	}
+	batch := database.Batch{Reads: reads, Once: once, Commands: make([]database.Command, len(commands))}
+	for i, c := range commands {
+		batch.Commands[i] = c.run
+	}
+	if len(commands) > 0 || hasRead || once != nil {
+		if err := b.h.executor.Do(r.HTTP.Context(), r.DB, &batch); err != nil {
+			return err
+		}
+		collections := writtenIn(batch.Commands)
+		if once != nil && once.Replayed {
+			collections = nil
+		}
+		waiting.replicas.position = r.DB.PositionOf(&batch)
+		if err := waiting.await(r, collections); err != nil {
+			return err
+		}
+	}
+	r.Status = http.StatusCreated
+	if once != nil {
+		return respondOnce(r, once)
+	}
+	writeBatchResults(r.Response, commands)
+	return nil
+}
+
+func writeBatchResults(r *web.Response, commands []bulkCommand) {
+	r.Str(`{"Results":[`)
+	for i, c := range commands {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		c.answer(r)
+	}
+	r.Str(`]}`)
+}
+
+// decodeCommands reads the entries of Commands.
+func (b *bulk) decodeCommands(body jsondoc.Value) ([]bulkCommand, error) {
+	list, err := web.ArrayField(body, "Commands", "commands")
+	if err != nil {
+		return nil, err
+	}
+	commands := make([]bulkCommand, 0, list.Len())
+	for item := range list.Items() {
+		c, err := b.decodeCommand(item)
+		if err != nil {
+			return nil, fmt.Errorf("entry %d of Commands: %w", len(commands), err)
+		}
+		commands = append(commands, c)
+	}
+	return commands, nil
+}
+
+// decodeCommand reads one entry of "Commands".
+func (b *bulk) decodeCommand(v jsondoc.Value) (bulkCommand, error) {
+	if v.Kind() != jsondoc.Object {
+		return bulkCommand{}, &web.InvalidError{What: "a command", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object"}
+	}
+	typ, err := web.StringField(v, "Type")
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	for i := range b.h.bulkKinds {
+		if strings.EqualFold(b.h.bulkKinds[i].name, typ) {
+			return b.h.bulkKinds[i].decode(b, v)
+		}
+	}
+	if strings.HasPrefix(strings.ToLower(typ), "compareexchange") {
+		return bulkCommand{}, &web.InvalidError{What: "property Type", Value: typ, Want: "TransactionMode ClusterWide for a batch with such a command"}
+	}
+	return bulkCommand{}, &web.InvalidError{What: "property Type", Value: typ, Want: "one of " + b.h.bulkKindNames()}
+}
+
+// bulkKindNames lists the types of commands for an error.
+func (h *handler) bulkKindNames() string {
+	names := make([]string, len(h.bulkKinds))
+	for i, k := range h.bulkKinds {
+		names[i] = k.name
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,114 @@
+package docapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestBulkDocs_AnswersInTheShapeOfClients(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?", `{"Commands":[
+		{"Id":"users/1-A","Document":{"name":"x","@metadata":{"@collection":"Users","Raven-Node-Type":"User","@nested-object-types":{}}},"Type":"PUT"},
+		{"ChangeVector":null,"Id":"users/","Document":{"@metadata":{"@collection":"Users"}},"Type":"PUT"},
+		{"Id":"users/1-A","ChangeVector":null,"Type":"DELETE"},
+		{"Id":"nobody","Type":"DELETE"}]}`)
+	a.WantField(t, "PUT", "Results", 0, "Type")
+	a.WantField(t, "users/1-A", "Results", 0, "@id")
+	a.WantField(t, "Users", "Results", 0, "@collection")
+	a.WantField(t, "users/0000000000000000002-A", "Results", 1, "@id")
+	a.WantField(t, "users/1-A", "Results", 2, "Id")
+	a.WantField(t, true, "Results", 2, "Deleted")
+	a.WantField(t, false, "Results", 3, "Deleted")
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=users/1-A", "")
+}
+
+func TestBulkDocs_IsAllOrNothing(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	f := func(status int, class, commands string) {
+		t.Helper()
+		n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`]}`).WantError(t, class, "")
+		n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
+	}
+	putB := `{"Type":"PUT","Id":"b","Document":{}}`
+	f(409, "ConcurrencyException", putB+`,{"Type":"PUT","Id":"a","ChangeVector":"","Document":{"v":2}}`)
+	f(409, "ConcurrencyException", putB+`,{"Type":"DELETE","Id":"a","ChangeVector":"A:99-x"}`)
+	f(400, "BadRequestException", putB+`,{"Type":"PUT","Id":"a"}`)
+	f(400, "BadRequestException", putB+`,{"Type":"Fly","Id":"a"}`)
+	f(500, "JavaScriptException", putB+`,{"Type":"PATCH","Id":"a","Patch":{"Script":"this.v=2; throw 5"}}`)
+	n.Want(400, "POST", apitest.BulkDocsPath, `{"Commands":[`+putB+`],"TransactionMode":"Wider"}`).WantError(t, "BadRequestException", "ClusterWide")
+	n.Want(400, "POST", apitest.BulkDocsPath, `{"commands":[]}`).WantError(t, "BadRequestException", "Commands")
+}
+
+func TestBulkDocs_DeletesByPrefix(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for i := range 10 {
+		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=users/%d", apitest.DocsPath, i), `{}`)
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=other", `{}`)
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Id":"USERS/","IdPrefixed":true,"Type":"DELETE"}]}`).
+		WantField(t, true, "Results", 0, "Deleted")
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfDocuments")
+}
+
+// One guilty command among many at once fails alone; what shared its transaction is stored.
+func TestBulkDocs_GuiltyCommandFailsAlone(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=taken", `{}`)
+	const writers = 100
+	status := make([]int, writers)
+	var wg sync.WaitGroup
+	for i := range writers {
+		wg.Go(func() {
+			id, expect := fmt.Sprintf("doc/%d", i), "null"
+			if i == 37 {
+				id, expect = "taken", `"A:99-x"`
+			}
+			// The first put of each batch is good, so that the guilty one fails after it has changed something.
+			body := fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"first/%d","Document":{}},{"Type":"PUT","Id":%q,"ChangeVector":%s,"Document":{}}]}`, i, id, expect)
+			req, err := http.NewRequestWithContext(t.Context(), "POST", n.URL+apitest.BulkDocsPath, strings.NewReader(body))
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			resp, err := n.Client.Do(req)
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			_ = resp.Body.Close()
+			status[i] = resp.StatusCode
+		})
+	}
+	wg.Wait()
+	for i, s := range status {
+		want := http.StatusCreated
+		if i == 37 {
+			want = http.StatusConflict
+		}
+		if s != want {
+			t.Errorf("writer %d: status %d, want %d", i, s, want)
+		}
+	}
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=first/37", "")
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, float64(1+2*(writers-1)), "CountOfDocuments")
+}
+
+// A cluster-wide batch stores documents.
+func TestBulkDocs_ClusterWidePut(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"users/1","Document":{"Name":"Ada"}}],"TransactionMode":"ClusterWide"}`).
+		WantField(t, "users/1", "Results", 0, "@id")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, "Ada", "Results", 0, "Name")
+}

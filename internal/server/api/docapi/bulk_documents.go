@@ -1,0 +1,132 @@
+package docapi
+
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// The commands of a batch that are about documents themselves.
+
+// decodePut reads a PUT.
+func (b *bulk) decodePut(v jsondoc.Value) (bulkCommand, error) {
+	strategy, err := web.StringField(v, "ForceRevisionCreationStrategy")
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	if strategy != "" && strategy != "None" && strategy != "Before" {
+		return bulkCommand{}, &web.InvalidError{What: "property ForceRevisionCreationStrategy", Value: strategy, Want: "None or Before"}
+	}
+	id, err := web.StringField(v, "Id")
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	expected, err := expectedMember(v)
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	doc, ok := v.Field("Document")
+	if !ok || doc.Kind() == jsondoc.Null {
+		return bulkCommand{}, &web.InvalidError{What: "property Document of a PUT", Want: "a JSON object"}
+	}
+	if doc.Kind() != jsondoc.Object {
+		return bulkCommand{}, web.FieldError("Document", doc, "a JSON object")
+	}
+	c := &database.Put{In: docstore.Put{ID: id, Expected: expected, Data: b.memory.document(doc), SaveBefore: strategy == "Before"}}
+	if strings.HasSuffix(id, "/") || strings.HasSuffix(id, "|") {
+		b.completed[id] = c
+	}
+	return bulkCommand{c, func(r *web.Response) { writePutResult(r, c) }}, nil
+}
+
+// decodeDelete reads a DELETE, of one document or of all with a prefix.
+func (*bulk) decodeDelete(v jsondoc.Value) (bulkCommand, error) {
+	id, err := web.StringField(v, "Id")
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	if id == "" {
+		return bulkCommand{}, &web.InvalidError{What: "property Id of a DELETE", Want: "the document ID"}
+	}
+	expected, err := expectedMember(v)
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	prefixed, err := web.BoolField(v, "IdPrefixed")
+	switch {
+	case err != nil:
+		return bulkCommand{}, err
+	case prefixed && expected != docstore.Any():
+		return bulkCommand{}, &web.UnsupportedError{What: "a change vector with a delete by prefix", Hint: "delete the documents one by one"}
+	case prefixed:
+		c := &database.DeletePrefix{Prefix: id}
+		return bulkCommand{c, func(r *web.Response) { writeDeleteResult(r, c.Prefix, c.Count > 0, "") }}, nil
+	}
+	c := &database.Delete{ID: id, Expected: expected}
+	return bulkCommand{c, func(r *web.Response) { writeDeleteResult(r, c.ID, c.Out.Existed, c.Out.ChangeVector) }}, nil
+}
+
+// decodeSaveRevision reads a ForceRevisionCreation.
+func (*bulk) decodeSaveRevision(v jsondoc.Value) (bulkCommand, error) {
+	id, err := web.StringField(v, "Id")
+	if err == nil && id == "" {
+		err = &web.InvalidError{What: "property Id of a ForceRevisionCreation", Want: "the document ID"}
+	}
+	c := &database.SaveRevision{ID: id}
+	return bulkCommand{c, func(r *web.Response) { writeRevisionResult(r, c) }}, err
+}
+
+// expectedMember reads "ChangeVector": null and absent mean no check.
+func expectedMember(v jsondoc.Value) (docstore.Expected, error) {
+	cv, given, err := web.LookupStringField(v, "ChangeVector")
+	return expectedOf(cv, given), err
+}
+
+// Members of results beyond those that stand here would come back as metadata of the document.
+
+func writePutResult(r *web.Response, c *database.Put) {
+	r.Str(`{"Type":"PUT","@id":`)
+	r.Quote(c.Out.ID)
+	r.Str(`,"@collection":`)
+	r.Quote(c.Out.Collection)
+	writeVersion(r, &c.Out)
+	r.Str(`}`)
+}
+
+func writeRevisionResult(r *web.Response, c *database.SaveRevision) {
+	r.Str(`{"Type":"ForceRevisionCreation","@id":`)
+	r.Quote(c.Out.ID)
+	writeVersion(r, &c.Out)
+	r.Str(`,"RevisionCreated":`)
+	r.Bool(c.Saved)
+	r.Str(`}`)
+}
+
+func writeDeleteResult(r *web.Response, id string, existed bool, changeVector string) {
+	r.Str(`{"Type":"DELETE","Id":`)
+	r.Quote(id)
+	r.Str(`,"Deleted":`)
+	r.Bool(existed)
+	if changeVector != "" {
+		r.Str(`,"ChangeVector":`)
+		r.Quote(changeVector)
+	}
+	r.Str(`}`)
+}
+
+// writeVersion appends the members that say in which version a document is.
+func writeVersion(r *web.Response, w *database.Written) {
+	r.Str(`,"@change-vector":`)
+	r.Quote(w.ChangeVector)
+	r.Str(`,"@last-modified":"`)
+	r.Buf = instant.Append(r.Buf, w.LastModified)
+	r.Str(`"`)
+	if w.Flags != 0 {
+		r.Str(`,"@flags":`)
+		r.Quote(w.Flags.String())
+	}
+}

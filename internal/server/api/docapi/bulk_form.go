@@ -1,0 +1,80 @@
+package docapi
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"mime/multipart"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// A batch with contents comes as multipart/form-data (RFC 7578): the part "main" with the commands, then a part for each AttachmentPUT, in the order of
+// the commands. The names of these parts mean nothing.
+
+// readBody reads the commands: the whole body, or the first part of a form.
+func (b *bulk) readBody() (jsondoc.Value, error) {
+	mediaType, params, err := mime.ParseMediaType(web.FirstValue(b.r.Header["Content-Type"]))
+	if err != nil || mediaType != "multipart/form-data" {
+		var v jsondoc.Value
+		err := b.r.ParseBody(func(text []byte) (err error) {
+			v, err = b.memory.parseObject(text)
+			return err
+		})
+		return v, err
+	}
+	body, err := b.r.BodyStream()
+	if err != nil {
+		return jsondoc.Value{}, err
+	}
+	if params["boundary"] == "" {
+		return jsondoc.Value{}, &web.FormError{Reason: "its Content-Type has no boundary"}
+	}
+	b.form = multipart.NewReader(body, params["boundary"])
+	part, err := b.form.NextRawPart()
+	if err != nil {
+		return jsondoc.Value{}, web.WrapFormError("it has no first part", err)
+	}
+	if part.FormName() != "main" {
+		return jsondoc.Value{}, &web.FormError{Reason: fmt.Sprintf("its first part is called %q, not main", web.Truncate(part.FormName()))}
+	}
+	text, err := b.r.ReadAll(part, nil)
+	if read, ok := errors.AsType[*web.BodyReadError](err); ok {
+		return jsondoc.Value{}, web.WrapFormError("its part main", read.Cause)
+	}
+	if err != nil {
+		return jsondoc.Value{}, err
+	}
+	if err := b.r.ReserveParseMemory(len(text)); err != nil {
+		return jsondoc.Value{}, err
+	}
+	return b.memory.parseObject(text)
+}
+
+// readContents reads the parts with contents, of any length, into the database.
+func (b *bulk) readContents() error {
+	if b.form == nil {
+		return nil
+	}
+	for i, content := range b.contents {
+		part, err := b.form.NextRawPart()
+		if errors.Is(err, io.EOF) {
+			return &web.FormError{Reason: fmt.Sprintf("it has contents for %d of %d AttachmentPUT commands", i, len(b.contents))}
+		}
+		if err != nil {
+			return web.WrapFormError(fmt.Sprintf("the part with content %d", i+1), err)
+		}
+		if *content, err = b.uploads.Read(b.r.HTTP.Context(), web.ClientReader{Reader: part}); err != nil {
+			return err
+		}
+	}
+	switch _, err := b.form.NextRawPart(); {
+	case err == nil:
+		return &web.FormError{Reason: fmt.Sprintf("it has more parts than its %d AttachmentPUT commands", len(b.contents))}
+	case !errors.Is(err, io.EOF):
+		return web.WrapFormError("its end", err)
+	}
+	return nil
+}

@@ -1,0 +1,151 @@
+package docapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// A command that says something else than its writer can have meant is refused, with its place, and nothing is written.
+func TestBulkDocs_RefusesOddCommands(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(status int, class, part, commands string) {
+		t.Helper()
+		n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"first","Document":{}},`+commands+`]}`).WantError(t, class, part)
+		n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=first", "")
+	}
+	const bad = "BadRequestException"
+	f(400, bad, `entry 1 of Commands: a command is null`, `null`)
+	f(400, bad, "entry 1 of Commands", `[]`)
+	f(400, bad, `property Type is missing`, `{}`)
+	f(400, bad, `property Type is 5`, `{"Type":5}`)
+	f(400, bad, `property Type is "Put it"`, `{"Type":"Put it"}`)
+	f(400, bad, `entry 2 of Commands: property Id is 7`, `{"Type":"DELETE","Id":"x"},{"Type":"PUT","Id":7,"Document":{}}`)
+	f(400, bad, "property Id", `{"Type":"DELETE"}`)
+	f(400, bad, "property Id", `{"Type":"DELETE","Id":null}`)
+	f(400, bad, "property Id", `{"Type":"DELETE","Id":["x"]}`)
+	f(400, bad, "property ChangeVector", `{"Type":"PUT","Id":"x","Document":{},"ChangeVector":12}`)
+	f(400, bad, "property ChangeVector", `{"Type":"DELETE","Id":"x","ChangeVector":{}}`)
+	f(400, bad, "property IdPrefixed", `{"Type":"DELETE","Id":"x","IdPrefixed":"true"}`)
+	f(501, "NotSupportedException", "prefix", `{"Type":"DELETE","Id":"x","IdPrefixed":true,"ChangeVector":"A:1-x"}`)
+	f(400, bad, "property Document", `{"Type":"PUT","Id":"x","Document":null}`)
+	f(400, bad, "property Document", `{"Type":"PUT","Id":"x","Document":[]}`)
+	f(400, bad, "@metadata", `{"Type":"PUT","Id":"x","Document":{"@metadata":"y"}}`)
+	f(400, bad, "identity", `{"Type":"PUT","Id":"|","Document":{}}`)
+	f(400, bad, `property ForceRevisionCreationStrategy is "After"`, `{"Type":"PUT","Id":"x","Document":{},"ForceRevisionCreationStrategy":"After"}`)
+	f(400, bad, "property Id of a ForceRevisionCreation", `{"Type":"ForceRevisionCreation"}`)
+	const unsaved = "Can't force revision creation - the document was not saved on the server yet"
+	f(400, "RavenException", unsaved, `{"Type":"ForceRevisionCreation","Id":"x"}`)
+	f(400, "RavenException", unsaved, `{"Type":"PUT","Id":"x","Document":{},"ForceRevisionCreationStrategy":"Before"}`)
+	f(400, bad, "ForceRevisionCreationStrategy", `{"Type":"PUT","Id":"x","Document":{},"ForceRevisionCreationStrategy":1}`)
+	f(400, bad, "property Patch is missing", `{"Type":"PATCH","Id":"x"}`)
+	f(400, bad, "property Id of a patch", `{"Type":"PATCH","Patch":{"Script":"this.a = 1"}}`)
+	f(400, bad, "property CreateIfMissing is 5", `{"Type":"PATCH","Id":"x","Patch":{"Script":"this.a = 1"},"CreateIfMissing":5}`)
+	f(400, bad, "property Ids", `{"Type":"BatchPATCH","Patch":{"Script":"this.a = 1"}}`)
+	f(400, bad, "property Ids is 5", `{"Type":"BatchPATCH","Patch":{"Script":"this.a = 1"},"Ids":[5]}`)
+	f(400, bad, "TransactionMode ClusterWide", `{"Type":"CompareExchangePUT","Id":"x","Index":0,"Document":{"Object":1}}`)
+	f(400, bad, "TransactionMode ClusterWide", `{"Type":"CompareExchangeDELETE","Id":"x","Index":7}`)
+	whole := func(status int, class, part, body string) {
+		t.Helper()
+		n.Want(status, "POST", apitest.BulkDocsPath, body).WantError(t, class, part)
+	}
+	const parse = "Documents.DocumentParseException"
+	whole(400, parse, "empty", ``)
+	whole(400, bad, "a JSON object", `[]`)
+	whole(400, bad, "property Commands is missing", `{"Commands":null}`)
+	whole(400, bad, `property Commands is {}`, `{"Commands":{}}`)
+	whole(400, bad, "property TransactionMode", `{"Commands":[],"TransactionMode":1}`)
+	whole(400, parse, `line 1, column 16: property "Commands" appears twice`, `{"Commands":[],"Commands":[]}`)
+	whole(400, parse, "line 2, column 3", "{\"Commands\":\n[ }")
+}
+
+func TestBulkDocs_TakesWhatClientsSend(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(results int, body string) apitest.Response {
+		t.Helper()
+		a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, body, "Content-Type", "text/plain;charset=UTF-8")
+		if got, _ := a.Get(t, "Results").([]any); len(got) != results {
+			t.Errorf("%d results, want %d: %s", len(got), results, a.Body)
+		}
+		return a
+	}
+	f(0, `{"Commands":[]}`)
+	f(0, `{"Commands":[],"TransactionMode":"SingleNode","Unknown":{"a":[1]}}`)
+	f(0, `{"Commands":[],"TransactionMode":null}`)
+	f(1, `{"Commands":[{"Unknown":[{}],"Document":{"v":1},"OriginalChangeVector":"A:1-x","ChangeVector":null,"Id":"a","ForceRevisionCreationStrategy":"None","Type":"put"}]}`)
+	f(1, `{"Commands":[{"Document":{"v":1},"Id":"gone","Type":"Delete"}]}`).WantField(t, false, "Results", 0, "Deleted")
+	if id, _ := f(1, `{"Commands":[{"Id":null,"Document":{},"Type":"PUT"}]}`).Get(t, "Results", 0, "@id").(string); strings.Count(id, "-") != 4 {
+		t.Errorf("the id for null is %q, want a GUID", id)
+	}
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?&waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor=majority&waitForIndexesTimeout=00:00:03"+
+		"&waitForIndexThrow=true", `{"Commands":[{"Type":"DELETE","Id":"a"}]}`)
+	n.Want(http.StatusInternalServerError, "POST", apitest.BulkDocsPath+"?&waitForReplicasTimeout=00:00:30&numberOfReplicasToWaitFor=2", `{"Commands":[]}`).
+		WantError(t, "RavenTimeoutException", "no replicas")
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath+"?waitForReplicasTimeout=1.00:00:00&numberOfReplicasToWaitFor=2&throwOnTimeoutInWaitForReplicas=false", `{"Commands":[]}`)
+	for _, wrong := range []string{
+		"numberOfReplicasToWaitFor=most", "numberOfReplicasToWaitFor=-1", "waitForReplicasTimeout=soon", "throwOnTimeoutInWaitForReplicas=1",
+		"waitForIndexesTimeout=-00:00:03", "waitForIndexesTimeout=3", "waitForIndexThrow=perhaps",
+	} {
+		name, _, _ := strings.Cut(wrong, "=")
+		n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath+"?"+wrong, `{"Commands":[{"Type":"PUT","Id":"waiting","Document":{}}]}`).WantError(t, "BadRequestException", name)
+	}
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=waiting", "")
+}
+
+// Later commands see what earlier ones of the same batch did.
+func TestBulkDocs_SameIDTwice(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(status int, commands string) apitest.Response {
+		t.Helper()
+		return n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`]}`)
+	}
+	put := func(v int, more string) string {
+		return fmt.Sprintf(`{"Type":"PUT","Id":"a","Document":{"v":%d}%s}`, v, more)
+	}
+	const remove = `{"Type":"DELETE","Id":"A"}`
+	first, _ := f(201, put(1, `,"ChangeVector":""`)+","+put(2, "")).Get(t, "Results", 0, "@change-vector").(string)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
+	f(409, put(3, `,"ChangeVector":"`+first+`"`)).WantError(t, "ConcurrencyException", first)
+	second := strings.Trim(n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "").Header.Get("ETag"), `"`)
+	f(409, put(3, `,"ChangeVector":"`+second+`"`)+","+put(4, `,"ChangeVector":"`+second+`"`)) // the first put made it another
+	f(409, put(3, "")+","+put(4, `,"ChangeVector":""`))
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
+
+	a := f(201, remove+","+put(5, `,"ChangeVector":""`)+","+remove+","+remove)
+	a.WantField(t, true, "Results", 0, "Deleted")
+	a.WantField(t, true, "Results", 2, "Deleted")
+	a.WantField(t, false, "Results", 3, "Deleted")
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=a", "")
+
+	// another collection needs a delete before, in the same batch if need be
+	inOrders := `{"Type":"PUT","Id":"a","Document":{"@metadata":{"@collection":"Orders"}}}`
+	f(201, `{"Type":"PUT","Id":"a","Document":{"@metadata":{"@collection":"Users"}}}`)
+	f(400, inOrders).WantError(t, "DocumentCollectionMismatchException", "Users")
+	f(201, remove+","+inOrders).WantField(t, "Orders", "Results", 1, "@collection")
+}
+
+func TestBulkDocs_TenThousandCommands(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	var body strings.Builder
+	const count = 10_000
+	for i := range count {
+		fmt.Fprintf(&body, `,{"Document":{"i":%d,"@metadata":{"@collection":"Many"}},"Id":"many/%d","Type":"PUT"}`, i, i)
+	}
+	commands := body.String()[1:]
+	n.Want(http.StatusConflict, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`,{"Type":"DELETE","Id":"many/7","ChangeVector":"A:1-x"}]}`)
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfDocuments")
+	a := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`]}`)
+	a.WantField(t, "many/9999", "Results", count-1, "@id")
+	n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats", "").WantField(t, float64(count), "Collections", "Many")
+	page := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith=many/&start=9990&pageSize=1000000", "")
+	if got, _ := page.Get(t, "Results").([]any); len(got) != 10 {
+		t.Errorf("%d results, want 10", len(got))
+	}
+}

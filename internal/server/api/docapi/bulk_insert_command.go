@@ -1,0 +1,208 @@
+package docapi
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/bulkinsert"
+)
+
+// insertBatch is commands that are stored together. Its memory is used again.
+type insertBatch struct {
+	commands []database.Command
+	places   []insertPlace  // of each command
+	puts     []database.Put // those of commands that are; never grows, as commands point into it
+	data     []byte         // where the documents of puts lie
+	parser   jsondoc.Parser
+	bytes    int                 // that the commands carry
+	uploads  []*database.Uploads // of attachments, to be closed when the batch is stored or given up
+}
+
+// insertPlace says where a command stood in its stream.
+type insertPlace struct {
+	no   int
+	off  int64
+	id   string
+	kind insertKind
+}
+
+func (p *insertPlace) wrap(err error) error {
+	return fmt.Errorf("command %d of the stream (%s of %q, byte %d): %w", p.no, p.kind, p.id, p.off, err)
+}
+
+// insertKind is what a command of a bulk insert writes.
+type insertKind uint8
+
+const (
+	insertsDocument insertKind = iota
+	insertsCounters
+	insertsTimeSeries
+	insertsAttachment
+)
+
+// String names the kind as the commands do.
+func (k insertKind) String() string {
+	return [...]string{"PUT", "Counters", "TimeSeriesBulkInsert", "AttachmentPUT"}[k]
+}
+
+// count returns where commands of the kind are counted.
+func (k insertKind) count(p *insertProgress) *int64 {
+	return [...]*int64{&p.DocumentsProcessed, &p.CountersProcessed, &p.TimeSeriesProcessed, &p.AttachmentsProcessed}[k]
+}
+
+func newInsertBatch() *insertBatch {
+	return &insertBatch{puts: make([]database.Put, 0, insertCountMax), data: make([]byte, 0, insertBytesMax+insertBytesMax/4)}
+}
+
+// isFull says that the batch is to be stored.
+func (b *insertBatch) isFull() bool {
+	return len(b.commands) >= insertCountMax || b.bytes >= insertBytesMax
+}
+
+// reset empties the batch, and lets go of what a huge document needed.
+func (b *insertBatch) reset() {
+	for _, u := range b.uploads {
+		u.Close()
+	}
+	clear(b.uploads)
+	b.uploads, b.bytes = b.uploads[:0], 0
+	clear(b.commands)
+	clear(b.places)
+	clear(b.puts)
+	b.commands, b.places, b.puts, b.data = b.commands[:0], b.places[:0], b.puts[:0], b.data[:0]
+	if cap(b.data) > 2*insertBytesMax {
+		b.data = make([]byte, 0, insertBytesMax+insertBytesMax/4)
+	}
+}
+
+func (b *insertBatch) add(c bulkinsert.Command, kind insertKind, id string, run database.Command) {
+	b.commands = append(b.commands, run)
+	b.bytes += run.SizeBytes()
+	b.places = append(b.places, insertPlace{no: c.No, off: c.Off, id: id, kind: kind})
+}
+
+// decode adds a command to the batch that is being filled.
+func (b *bulkInsert) decode(in *bulkinsert.Reader, c bulkinsert.Command) error {
+	if id, document, ok := cutPut(c.Text); ok && b.put(c, string(id), document) == nil {
+		return nil
+	}
+	doc, err := parseLenient(c.Text)
+	if err != nil {
+		return fmt.Errorf("command %d of the stream, byte %d: %w", c.No, c.Off, err)
+	}
+	if err := b.decodeObject(in, c, doc.Root()); err != nil {
+		id, _ := web.StringField(doc.Root(), "Id")
+		return fmt.Errorf("command %d of the stream (%q, byte %d): %w", c.No, id, c.Off, err)
+	}
+	return nil
+}
+
+// decodeObject is decode for commands that are not written as the clients write a PUT.
+func (b *bulkInsert) decodeObject(in *bulkinsert.Reader, c bulkinsert.Command, v jsondoc.Value) error {
+	typ, err := web.StringField(v, "Type")
+	if err != nil {
+		return err
+	}
+	id, err := web.StringField(v, "Id")
+	if err != nil {
+		return err
+	}
+	switch strings.ToLower(typ) {
+	case "heartbeat":
+		return nil
+	case "put":
+		document, ok := v.Field("Document")
+		if !ok {
+			return &web.InvalidError{What: "property Document of a PUT", Want: "a JSON object"}
+		}
+		return b.put(c, id, document.Raw())
+	case "counters":
+		return b.putCounters(c, id, v)
+	case "timeseriesbulkinsert":
+		return b.putSeries(c, id, v)
+	case "attachmentput":
+		return b.putAttachment(in, c, id, v)
+	}
+	return &web.InvalidError{What: "property Type", Value: typ, Want: "PUT, Counters, TimeSeriesBulkInsert, AttachmentPUT or HeartBeat"}
+}
+
+// put adds a document.
+func (b *bulkInsert) put(c bulkinsert.Command, id string, document []byte) error {
+	batch := b.filling
+	start := len(batch.data)
+	data, err := batch.parser.Append(batch.data, document)
+	if err != nil {
+		return err
+	}
+	batch.data = data
+	batch.puts = append(batch.puts, database.Put{In: docstore.Put{
+		ID: id, Expected: docstore.Any(), Data: data[start:len(data):len(data)], SkipUnchanged: b.skipUnchanged, Separator: b.separator,
+	}})
+	batch.add(c, insertsDocument, id, &batch.puts[len(batch.puts)-1])
+	return nil
+}
+
+// How the clients write a PUT: an id, and the document to the end.
+var (
+	putBegins = []byte(`{"Id":"`)
+	putGoesOn = []byte(`","Type":"PUT","Document":`)
+)
+
+// cutPut takes a PUT apart without parsing it, if it is written as the clients write it. Whether the document is one is for others to see.
+func cutPut(text []byte) (id, document []byte, ok bool) {
+	rest, ok := bytes.CutPrefix(text, putBegins)
+	if !ok {
+		return nil, nil, false
+	}
+	n := bytes.IndexByte(rest, '"')
+	if n < 0 || bytes.IndexByte(rest[:n], '\\') >= 0 || !utf8.Valid(rest[:n]) {
+		return nil, nil, false
+	}
+	document, ok = bytes.CutPrefix(rest[n:], putGoesOn)
+	return rest[:n], document[:max(0, len(document)-1)], ok
+}
+
+// parseLenient parses a command. In ids and names clients escape nothing but quotes, so control characters and single backslashes
+// are taken for what they are where the text is no JSON otherwise.
+func parseLenient(text []byte) (jsondoc.Doc, error) {
+	doc, err := jsondoc.Parse(text)
+	if err == nil {
+		return doc, nil
+	}
+	if mended, mendErr := jsondoc.Parse(escapeStrings(text)); mendErr == nil {
+		return mended, nil
+	}
+	return nil, err
+}
+
+// escapeStrings escapes control characters in strings, and backslashes that begin no escape.
+func escapeStrings(text []byte) []byte {
+	out := make([]byte, 0, len(text)+16)
+	quoted := false
+	for i := 0; i < len(text); i++ {
+		c := text[i]
+		switch {
+		case c == '"':
+			quoted = !quoted
+		case quoted && c < ' ':
+			out = fmt.Appendf(out, `\u%04x`, c)
+			continue
+		case quoted && c == '\\' && i+1 < len(text):
+			if strings.IndexByte(`"\/bfnrtu`, text[i+1]) < 0 {
+				out = append(out, '\\', '\\')
+				continue
+			}
+			i++
+			out = append(out, c, text[i])
+			continue
+		}
+		out = append(out, c)
+	}
+	return out
+}

@@ -1,0 +1,114 @@
+package docapi
+
+import (
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/bulkinsert"
+)
+
+// The commands of a bulk insert that write what belongs to documents.
+
+// putCounters changes counters, with the command that a batch has, too.
+func (b *bulkInsert) putCounters(c bulkinsert.Command, id string, v jsondoc.Value) error {
+	counters, ok := v.Field("Counters")
+	if !ok {
+		return &web.InvalidError{What: "property Counters", Want: "an object with DocumentId and Operations"}
+	}
+	run, err := decodeCounterOps(counters)
+	if err == nil {
+		b.filling.add(c, insertsCounters, id, run)
+	}
+	return err
+}
+
+// putSeries appends to a time series. Entries are arrays here: milliseconds since 1970, how many values, the values, and perhaps a tag.
+func (b *bulkInsert) putSeries(c bulkinsert.Command, id string, v jsondoc.Value) error {
+	series, ok := v.Field("TimeSeries")
+	if !ok || series.Kind() != jsondoc.Object {
+		return &web.InvalidError{What: "property TimeSeries", Want: "an object with Name and Appends"}
+	}
+	format, err := web.StringField(series, "TimeFormat")
+	if err != nil {
+		return err
+	}
+	if format != "" && format != "UnixTimeInMs" {
+		return &web.UnsupportedError{What: "time format " + format, Hint: "UnixTimeInMs is there"}
+	}
+	run := &database.ChangeSeries{In: bundle.SeriesChange{ID: id}}
+	if run.In.Name, err = neededMember(series, "Name", "the name of the time series"); err != nil {
+		return err
+	}
+	list, err := web.ArrayField(series, "Appends", "arrays")
+	if err != nil {
+		return err
+	}
+	run.In.Appends = make([]timeseries.Entry, 0, list.Len())
+	for item := range list.Items() {
+		e, ok := decodeShortEntry(item)
+		if !ok {
+			return &web.InvalidError{What: "an entry of Appends", JSON: web.Truncate(string(item.Raw())), Want: "[milliseconds, number of values, values …, tag]"}
+		}
+		run.In.Appends = append(run.In.Appends, e)
+	}
+	b.filling.add(c, insertsTimeSeries, id, run)
+	return nil
+}
+
+func decodeShortEntry(v jsondoc.Value) (e timeseries.Entry, ok bool) {
+	if v.Kind() != jsondoc.Array || v.Len() < 3 {
+		return e, false
+	}
+	at, ok1 := v.At(0).Int64()
+	n, ok2 := v.At(1).Int64()
+	rest := v.Len() - 2
+	if !ok1 || !ok2 || n < 1 || int64(rest) != n && int64(rest) != n+1 {
+		return e, false
+	}
+	e.At, e.Values = timeseries.Instant(at), make([]float64, n)
+	for i := range e.Values {
+		if e.Values[i], ok = seriesNumber(v.At(2 + i)); !ok {
+			return e, false
+		}
+	}
+	if int64(rest) > n {
+		tag := v.At(v.Len() - 1)
+		e.Tag, ok = tag.Str(), tag.Kind() == jsondoc.String || tag.IsNull()
+		return e, ok
+	}
+	return e, true
+}
+
+// putAttachment attaches the bytes that follow the command in the stream. What is long is written to the database as it comes.
+func (b *bulkInsert) putAttachment(in *bulkinsert.Reader, c bulkinsert.Command, id string, v jsondoc.Value) error {
+	name, err := neededMember(v, "Name", "the attachment's name")
+	if err != nil {
+		return err
+	}
+	contentType, err := web.StringField(v, "ContentType")
+	if err != nil {
+		return err
+	}
+	if remote, ok := v.Field("RemoteParameters"); ok && !remote.IsNull() {
+		return &web.UnsupportedError{What: "an attachment that is kept elsewhere", Hint: "leave out RemoteParameters"}
+	}
+	length, ok := v.Field("ContentLength")
+	n, isWhole := length.Int64()
+	if !ok || !isWhole || n < 0 {
+		return &web.InvalidError{What: "property ContentLength", JSON: web.Truncate(string(length.Raw())), Want: "the number of bytes behind the command"}
+	}
+	uploads := b.db.NewUploads()
+	content, err := uploads.Read(b.r.HTTP.Context(), in.Raw(n))
+	if err != nil {
+		uploads.Close()
+		return err
+	}
+	b.filling.uploads = append(b.filling.uploads, uploads) // another batch, perhaps, than before the content was read
+	b.filling.add(c, insertsAttachment, id, &database.PutAttachment{In: bundle.PutAttachment{
+		DocumentID: id, Name: name, ContentType: contentType, Expected: docstore.Any(), Content: content,
+	}})
+	return nil
+}

@@ -1,0 +1,281 @@
+package docapi_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const insert = "/databases/db1/bulk_insert"
+
+// ids returns the ids of all documents, in their order.
+func ids(n *apitest.Node) []string {
+	n.T.Helper()
+	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith=&pageSize=100000&metadataOnly=true", "")
+	list, _ := a.Get(n.T, "Results").([]any)
+	var ids []string
+	for i := range list {
+		id, _ := a.Get(n.T, "Results", i, "@metadata", "@id").(string)
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+func insertPut(id string) string {
+	return fmt.Sprintf(`{"Id":%q,"Type":"PUT","Document":{"name":%q,"@metadata":{"@collection":"Users"}}}`, id, id)
+}
+
+func TestBulkInsert_StoresDocuments(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	id := n.NextOperationID()
+	a := n.Want(http.StatusNoContent, "POST", insert+"?id="+id, "["+insertPut("a")+insertPut("b")+`,{"Type":"HeartBeat"},`+
+		` { "Type" : "put", "Document":{"x" : [1, 2]}, "Id": "c"} ]`)
+	if a.Body != "" {
+		t.Errorf("a body: %s", a.Body)
+	}
+	if diff := cmp.Diff([]string{"a", "b", "c"}, ids(n)); diff != "" {
+		t.Error(diff)
+	}
+	s := n.Want(http.StatusOK, "GET", "/databases/db1/operations/state?id="+id, "")
+	s.WantField(t, "Completed", "Status")
+	s.WantField(t, 3.0, "Result", "DocumentsProcessed")
+	s.WantField(t, "c", "Progress", "LastProcessedId")
+	n.CheckStorage()
+}
+
+// What came before a command that is refused is stored; the client learns which one it was, from the answer and from the operation.
+func TestBulkInsert_ErrorsTellWhere(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(status int, class, body, want string, stored ...string) {
+		t.Helper()
+		id := n.NextOperationID()
+		a := n.Want(status, "POST", insert+"?id="+id, body)
+		a.WantError(t, class, want)
+		s := n.Want(http.StatusOK, "GET", "/databases/db1/operations/state?id="+id, "")
+		s.WantField(t, "Faulted", "Status")
+		s.WantField(t, a.Get(t, "Error"), "Result", "Error")
+		if diff := cmp.Diff(stored, ids(n)); diff != "" {
+			t.Errorf("%s: %s", body, diff)
+		}
+		for _, id := range stored {
+			n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id="+id, "")
+		}
+	}
+	two := "[" + insertPut("a") + "," + insertPut("b") + ","
+	f(400, "DocumentParseException", two+`{"Id":"c","Type":"PUT","Document":{"x":}}]`, `command 3 of the stream, byte 1`, "a", "b")
+	f(400, "BadRequestException", two+`{"Id":"c","Type":"PUT","Document":7}]`, `command 3 of the stream (PUT of "c", byte 1`, "a", "b")
+	f(400, "BadRequestException", two+`{"Id":"c","Type":"DELETE"}]`, `"DELETE"`, "a", "b")
+	f(500, "DocumentDoesNotExistException", two+`{"Id":"c","Type":"Counters","Counters":{"DocumentId":"c","Operations":[{"Type":"Increment","CounterName":"n","Delta":1}]}}]`,
+		`commands stored before the error: 2`, "a", "b")
+	f(400, "BadRequestException", two+insertPut("c"), `closing bracket`, "a", "b", "c")
+	f(400, "BadRequestException", `{}`, `begins with a bracket`)
+}
+
+// The answer comes with the end of the array, though the client keeps its request open.
+func TestBulkInsert_AnswersAtTheEndOfTheArray(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits five seconds for an idle connection to close")
+	}
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(status int, body string) *apitest.RawConn {
+		t.Helper()
+		c := n.Dial(t)
+		c.Send("POST " + insert + "?id=" + n.NextOperationID() + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
+		c.Send(fmt.Sprintf("%x\r\n%s\r\n", len(body), body))
+		c.Want(status, "POST")
+		return c
+	}
+	silent := f(204, "["+insertPut("a")+"]")
+	f(400, "["+insertPut("a")+",7")
+	f(400, "["+insertPut("b")+`,{"Id":"b","Type":"PUT","Document":{"@metadata":{"@collection":"Others"}}}`+strings.Repeat(" ", 1000))
+	if _, err := silent.Reader.ReadByte(); err != io.EOF { // after a while
+		t.Errorf("the connection of a client that says nothing is not closed: %v", err)
+	}
+}
+
+// Who goes on to send after the answer is not stopped, and can use the connection again.
+func TestBulkInsert_ReadsWhatComesAfterTheAnswer(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	c, _ := openInsert(n, t, "")
+	body := "[" + insertPut("a") + ",7"
+	c.Send(fmt.Sprintf("%x\r\n%s\r\n", len(body), body))
+	c.Want(http.StatusBadRequest, "POST")
+	chunk := fmt.Sprintf("%x\r\n%s\r\n", 1<<20, strings.Repeat("x", 1<<20))
+	for range 30 { // more than all buffers on the way hold
+		c.Send(chunk)
+	}
+	c.Send("0\r\n\r\nGET /build/version HTTP/1.1\r\nHost: h\r\n\r\n")
+	c.Want(http.StatusOK, "GET")
+}
+
+// openInsert begins a bulk insert whose body stays open, and returns the connection and the id of its operation.
+func openInsert(n *apitest.Node, t *testing.T, query string) (c *apitest.RawConn, id string) {
+	t.Helper()
+	c, id = n.Dial(t), n.NextOperationID()
+	c.Send("POST " + insert + "?id=" + id + query + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
+	return c, id
+}
+
+// awaitDocument asks until the document is there.
+func awaitDocument(n *apitest.Node, id string) {
+	n.T.Helper()
+	for n.Do("GET", apitest.DocsPath+"?id="+id, "").Status != http.StatusOK {
+		if err := n.T.Context().Err(); err != nil {
+			n.T.Fatal(err)
+		}
+	}
+}
+
+// A connection that breaks off anywhere leaves all commands that came whole, and nothing of the next.
+func TestBulkInsert_CutAnywhereLeavesWholeCommands(t *testing.T) {
+	if testing.Short() {
+		t.Skip("cuts a request at every byte")
+	}
+	t.Parallel()
+	n := apitest.Start(t)
+	parts := []string{"[", insertPut("a") + ",", `{"Type":"HeartBeat"}`, insertPut("b"), "," + insertPut("c"), "]"}
+	stream := strings.Join(parts, "")
+	ends := map[string]int{ // of the commands in the stream
+		"a": len(parts[0]+parts[1]) - 1, "b": len(strings.Join(parts[:4], "")), "c": len(stream) - 1,
+	}
+	for cut := range len(stream) {
+		c, id := openInsert(n, t, "")
+		if cut > 0 {
+			c.SendChunk(stream[:cut])
+		}
+		_ = c.Conn.Close()
+		if s := n.AwaitOperation("/databases/db1/operations", mustFloat(t, id)); s.Get(t, "Status") != "Faulted" {
+			t.Fatalf("cut at byte %d: %s", cut, s.Body)
+		}
+		var want []string
+		for _, id := range []string{"a", "b", "c"} {
+			if ends[id] <= cut {
+				want = append(want, id)
+			}
+		}
+		if diff := cmp.Diff(want, ids(n)); diff != "" {
+			t.Fatalf("cut at byte %d: -want +got:\n%s", cut, diff)
+		}
+		for _, id := range want {
+			n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id="+id, "")
+		}
+	}
+	n.CheckStorage()
+}
+
+func mustFloat(t *testing.T, text string) float64 {
+	t.Helper()
+	f, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+// What came is stored though the client says nothing more; and an operation that is killed answers its client at once.
+func TestBulkInsert_KillEndsASilentOne(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	c, id := openInsert(n, t, "")
+	c.SendChunk("[" + insertPut("a") + `,{"Id":"half`)
+	awaitDocument(n, "a")
+	s := n.Want(http.StatusOK, "GET", "/databases/db1/operations/state?id="+id, "")
+	s.WantField(t, "InProgress", "Status")
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/operations/kill?id="+id, "")
+	c.Want(http.StatusInternalServerError, "POST").WantError(t, "BulkInsertAbortedException", "commands stored: 1")
+	n.Want(http.StatusOK, "GET", "/databases/db1/operations/state?id="+id, "").WantField(t, "Canceled", "Status")
+	if diff := cmp.Diff([]string{"a"}, ids(n)); diff != "" {
+		t.Error(diff)
+	}
+}
+
+// A database that is being closed does not wait for a client that may stay for ever.
+func TestBulkInsert_EndsWithItsDatabase(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	c, _ := openInsert(n, t, "")
+	c.SendChunk("[" + insertPut("a"))
+	awaitDocument(n, "a")
+	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
+	c.Want(http.StatusServiceUnavailable, "POST").WantError(t, "DatabaseLoadFailureException", "closed")
+}
+
+func TestBulkInsert_SkipsWhatIsThere(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(query string, etag float64) {
+		t.Helper()
+		n.Want(http.StatusNoContent, "POST", insert+"?id="+n.NextOperationID()+query, "["+insertPut("a")+","+insertPut("b")+"]")
+		n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, etag, "LastDocEtag")
+	}
+	f("&skipOverwriteIfUnchanged=true", 2)
+	f("&skipOverwriteIfUnchanged=true", 2)
+	f("&skipOverwriteIfUnchanged=false", 4)
+	f("", 6)
+}
+
+func TestBulkInsert_Compressed(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	var body bytes.Buffer
+	w := gzip.NewWriter(&body)
+	if _, err := io.WriteString(w, "["+insertPut("a")+"]"); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	n.Want(http.StatusNoContent, "POST", insert, body.String(), "Content-Encoding", "gzip")
+	n.Want(http.StatusBadRequest, "POST", insert, "[]", "Content-Encoding", "gzip")
+	n.Want(http.StatusNotImplemented, "POST", insert, "[]", "Content-Encoding", "br").WantError(t, "NotSupportedException", "encoding br")
+	n.Want(http.StatusConflict, "POST", insert+"?id=7", "[]")
+	if diff := cmp.Diff([]string{"a"}, ids(n)); diff != "" {
+		t.Error(diff)
+	}
+}
+
+// What belongs to documents comes in the same stream: raw bytes behind their command, and no commas where clients leave them out.
+func TestBulkInsert_StoresWhatBelongsToDocuments(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	long := strings.Repeat(`]},{"`, 100_000)
+	n.Want(http.StatusNoContent, "POST", insert, "["+insertPut("a")+","+
+		`{"Id":"a","Type":"AttachmentPUT","Name":"short","ContentType":"text/plain","ContentLength":5}]},{[`+
+		fmt.Sprintf(`{"Id":"a","Type":"AttachmentPUT","Name":"long","ContentLength":%d}%s`, len(long), long)+
+		`{"Id":"a","Type":"TimeSeriesBulkInsert","TimeSeries":{"Name":"HR","TimeFormat":"UnixTimeInMs","Appends":[[0,2,1,2,"tag"],[1000,1,5]]}}`+
+		`{"Id":"a","Type":"Counters","Counters":{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"likes","Delta":5}]}}]`)
+	if got := n.Want(http.StatusOK, "GET", "/databases/db1/attachments?id=a&name=short", "").Body; got != "]},{[" {
+		t.Errorf("attachment %q", got)
+	}
+	if got := n.Want(http.StatusOK, "GET", "/databases/db1/attachments?id=a&name=long", "").Body; got != long {
+		t.Errorf("an attachment of %d bytes, want %d", len(got), len(long))
+	}
+	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+	a.WantField(t, "likes", "Results", 0, "@metadata", "@counters", 0)
+	a.WantField(t, "HR", "Results", 0, "@metadata", "@timeseries", 0)
+	s := n.Want(http.StatusOK, "GET", "/databases/db1/timeseries?docId=a&name=HR", "")
+	s.WantField(t, "tag", "Entries", 0, "Tag")
+	s.WantField(t, 5.0, "Entries", 1, "Values", 0)
+	n.CheckStorage()
+	n.Want(http.StatusBadRequest, "POST", insert, `[{"Id":"a","Type":"AttachmentPUT","Name":"x","ContentLength":9}abc]`).
+		WantError(t, "BadRequestException", `command 1 of the stream ("a", byte 1): the stream ends in the content behind the command, of which 5 bytes are missing`)
+	for _, wrong := range []string{
+		`{"Id":"a","Type":"AttachmentPUT","Name":"x","ContentLength":-1}`,
+		`{"Id":"a","Type":"TimeSeriesBulkInsert","TimeSeries":{"Name":"HR","Appends":[[0,2,1]]}}`, `{"Id":"a","Type":"Counters"}`,
+	} {
+		n.Want(http.StatusBadRequest, "POST", insert, "["+wrong+"]").WantError(t, "BadRequestException", "command 1 of the stream")
+	}
+}

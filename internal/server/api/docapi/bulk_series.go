@@ -1,0 +1,78 @@
+package docapi
+
+import (
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// The commands of a batch that are about time series.
+
+// decodeSeries reads a TimeSeries, with appends or with increments.
+func (*bulk) decodeSeries(v jsondoc.Value) (bulkCommand, error) {
+	id, err := neededMember(v, "Id", "the document ID")
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	change, ok := v.Field("TimeSeries")
+	if !ok || change.Kind() != jsondoc.Object {
+		return bulkCommand{}, &web.InvalidError{What: "property TimeSeries", Want: "a JSON object"}
+	}
+	c := &database.ChangeSeries{}
+	if c.In, err = decodeSeriesChange(id, change); err != nil {
+		return bulkCommand{}, err
+	}
+	return bulkCommand{c, func(r *web.Response) { writeSeriesResult(r, "TimeSeries", id, c.Out) }}, nil
+}
+
+// decodeSeriesCopy reads a TimeSeriesCopy.
+func (*bulk) decodeSeriesCopy(v jsondoc.Value) (bulkCommand, error) {
+	c := &database.CopySeries{}
+	for name, member := range map[string]*string{
+		"Id": &c.In.ID, "Name": &c.In.Name, "DestinationId": &c.In.TargetID, "DestinationName": &c.In.TargetName,
+	} {
+		var err error
+		if *member, err = neededMember(v, name, "a string"); err != nil {
+			return bulkCommand{}, err
+		}
+	}
+	var err error
+	c.In.Range, err = decodeSeriesRange(v)
+	return bulkCommand{c, func(r *web.Response) { writeSeriesResult(r, "TimeSeriesCopy", c.In.TargetID, c.Out) }}, err
+}
+
+// neededMember reads a text that must not be empty.
+func neededMember(v jsondoc.Value, name, want string) (string, error) {
+	text, err := web.StringField(v, name)
+	if err == nil && text == "" {
+		err = &web.InvalidError{What: "property " + name, Want: want}
+	}
+	return text, err
+}
+
+func writeSeriesResult(r *web.Response, typ, id string, out bundle.SeriesChanged) {
+	r.Str(`{"Type":`)
+	r.Quote(typ)
+	r.Str(`,"Id":`)
+	r.Quote(id)
+	if out.ChangeVector != "" {
+		r.Str(`,"ChangeVector":`)
+		r.Quote(out.ChangeVector)
+	}
+	if out.DocumentChangeVector != "" {
+		writeDocumentMoved(r, out.Previous, out.DocumentChangeVector)
+	}
+	r.Str(`}`)
+}
+
+// writeDocumentMoved tells which version of its document a command has left, and from which it has made that; previous is empty when it made none. Who had that previous version can go
+// on with the new one, and miss nothing that others have written.
+func writeDocumentMoved(r *web.Response, previous, now string) {
+	r.Str(`,"DocumentChangeVector":`)
+	r.Quote(now)
+	if previous != "" {
+		r.Str(`,"PreviousDocumentChangeVector":`)
+		r.Quote(previous)
+	}
+}

@@ -1,0 +1,45 @@
+package docapi_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// TestChanges_TellWhatBecomesOfAnIndex: from its definition to its end, its priority and lock mode too.
+func TestChanges_TellWhatBecomesOfAnIndex(t *testing.T) {
+	t.Parallel()
+	n := startPatientNode(t)
+	apitest.PutUsers(n, "Ada")
+	w := newWatcher(n)
+	w.do("watch-index", "users/byname")
+	f := func(status int, method, path, body string, told ...string) {
+		t.Helper()
+		n.Want(status, method, "/databases/db1/"+path, body)
+		w.until(told[len(told)-1])
+		w.want(told...)
+	}
+	f(http.StatusCreated, "PUT", "indexes", `{"Indexes":[`+apitest.UsersByName+`]}`, "IndexAdded Users/ByName", "BatchCompleted Users/ByName")
+	f(http.StatusNoContent, "POST", "indexes/set-priority", `{"IndexNames":["Users/ByName"],"Priority":"High"}`, "PriorityChanged Users/ByName")
+	f(http.StatusNoContent, "POST", "indexes/set-lock", `{"IndexNames":["Users/ByName"],"Mode":"LockedError"}`, "LockModeChanged Users/ByName")
+	f(http.StatusNoContent, "POST", "admin/indexes/disable?name=Users/ByName", "", "IndexDemotedToDisabled Users/ByName")
+	f(http.StatusNoContent, "POST", "admin/indexes/enable?name=Users/ByName", "", "IndexPromotedFromIdle Users/ByName")
+	f(http.StatusNoContent, "POST", "admin/indexes/stop?name=Users/ByName", "", "IndexPaused Users/ByName")
+	f(http.StatusNoContent, "POST", "admin/indexes/start?name=Users/ByName", "", "IndexPromotedFromIdle Users/ByName")
+	f(http.StatusNoContent, "DELETE", "indexes?name=Users/ByName", "", "IndexRemoved Users/ByName")
+}
+
+// TestChanges_TellWhoCachesAnswers that something has changed, once for all that was written together, and not what.
+func TestChanges_TellWhoCachesAnswers(t *testing.T) {
+	t.Parallel()
+	n := startPatientNode(t)
+	w := newWatcher(n)
+	w.do("watch-aggressive-caching")
+	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"a/1","Document":{}},{"Type":"PUT","Id":"a/2","Document":{}}]}`)
+	w.want("AggressiveCacheChange")
+	w.want()
+	w.do("unwatch-aggressive-caching")
+	n.Put("a/1", "")
+	w.want()
+}

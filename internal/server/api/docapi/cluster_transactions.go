@@ -1,0 +1,323 @@
+package docapi
+
+import (
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// clusterBatch is a batch with the transaction mode ClusterWide: one decision of the cluster.
+type clusterBatch struct {
+	separator byte // of ids
+	cmd       values.Transaction
+	seen      []string // change vectors in which the caller knows the documents of cmd; empty where it knows none
+	answers   []func(*clusterOutcome) error
+}
+
+// clusterOutcome is what the answers to a cluster-wide batch are told from.
+type clusterOutcome struct {
+	*web.Response
+	index  uint64
+	vector string // of documents that have nothing but this transaction in theirs
+	at     time.Time
+	tx     *storage.ReadTx
+	store  *docstore.Store
+}
+
+// clusterKind is a type of command of cluster-wide batches.
+type clusterKind struct {
+	name   string
+	decode func(b *clusterBatch, v jsondoc.Value) error
+}
+
+var clusterKinds = [...]clusterKind{
+	{"PUT", (*clusterBatch).decodePut},
+	{"DELETE", (*clusterBatch).decodeDelete},
+	{"CompareExchangePUT", (*clusterBatch).decodeExchangePut},
+	{"CompareExchangeDELETE", (*clusterBatch).decodeExchangeDelete},
+}
+
+// postClusterWide runs the batch in body as one cluster-wide transaction.
+func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error) {
+	b := clusterBatch{separator: h.executor.Separator(r.DB), cmd: values.Transaction{Name: r.DBName}}
+	if b.cmd.Unguarded, err = r.BoolParam("disableAtomicDocumentWrites"); err != nil {
+		return err
+	}
+	if err := b.decode(body); err != nil {
+		return err
+	}
+	result, db, err := h.server.Transact(r.HTTP.Context(), r.RaftRequestID(), b.cmd, b.seen)
+	if err != nil {
+		return err
+	}
+	r.DB, r.Status = db, http.StatusCreated
+	return r.View(func(tx *storage.ReadTx) error {
+		o := clusterOutcome{
+			Response: r.Response, index: result.Index, vector: h.decisionVector(r, result.Index), at: h.now(), tx: tx, store: r.DB.Store().Documents(),
+		}
+		o.Str(`{"Results":[`)
+		for i, answer := range b.answers {
+			if i > 0 {
+				o.Str(`,`)
+			}
+			if err := answer(&o); err != nil {
+				return err
+			}
+		}
+		o.IntField(`],"TransactionIndex":`, int64(result.Index))
+		o.Str(`}`)
+		return nil
+	})
+}
+
+// decisionVector is the change vector of what was written at an index of the cluster's log.
+func (h *handler) decisionVector(r *web.Request, index uint64) string {
+	return docstore.DecisionTag + ":" + strconv.FormatUint(index, 10) + "-" + render.CompareExchangeVector(h.env, r)
+}
+
+func (b *clusterBatch) decode(body jsondoc.Value) error {
+	list, err := web.ArrayField(body, "Commands", "commands")
+	if err != nil {
+		return err
+	}
+	n := 0
+	for item := range list.Items() {
+		if err := b.decodeCommand(item); err != nil {
+			return fmt.Errorf("entry %d of Commands: %w", n, err)
+		}
+		n++
+	}
+	return nil
+}
+
+func (b *clusterBatch) decodeCommand(v jsondoc.Value) error {
+	if v.Kind() != jsondoc.Object {
+		return &web.InvalidError{What: "a command", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object"}
+	}
+	typ, err := web.StringField(v, "Type")
+	if err != nil {
+		return err
+	}
+	names := make([]string, len(clusterKinds))
+	for i, k := range clusterKinds {
+		if strings.EqualFold(k.name, typ) {
+			return k.decode(b, v)
+		}
+		names[i] = k.name
+	}
+	return &web.InvalidError{What: "property Type", Value: typ, Want: "one of " + strings.Join(names, ", ") + " in a cluster-wide transaction"}
+}
+
+// id reads the id of a document or the key of a value. Such names are complete: nobody could say what a number would be on another node.
+func (b *clusterBatch) id(v jsondoc.Value) (string, error) {
+	id, err := web.StringField(v, "Id")
+	if err != nil {
+		return "", err
+	}
+	if id == "" {
+		return "", &web.InvalidError{What: "property Id", Want: "a complete id in a cluster-wide transaction"}
+	}
+	if last := id[len(id)-1]; last == '|' || last == b.separator {
+		return "", &IncompleteIDError{id: id, separator: b.separator}
+	}
+	return id, nil
+}
+
+// seenVector reads OriginalChangeVector. A ChangeVector has no meaning here: a caller who gives one expects something that is not looked at.
+func (b *clusterBatch) seenVector(v jsondoc.Value) (string, error) {
+	if _, given, err := web.LookupStringField(v, "ChangeVector"); given || err != nil {
+		if err == nil {
+			err = &web.InvalidError{What: "property ChangeVector", JSON: "set", Want: "none in a cluster-wide transaction, whose documents have atomic guards"}
+		}
+		return "", err
+	}
+	return web.StringField(v, "OriginalChangeVector")
+}
+
+func (b *clusterBatch) decodePut(v jsondoc.Value) error {
+	id, err := b.id(v)
+	if err != nil {
+		return err
+	}
+	seen, err := b.seenVector(v)
+	if err != nil {
+		return err
+	}
+	own := bulk{memory: new(bulkMemory), completed: map[string]*database.Put{}} // the cluster's log may hold the text longer than the request lasts
+	put, err := own.decodePut(v)
+	if err != nil {
+		return err
+	}
+	in := put.run.(*database.Put).In //nolint:forcetypeassert // it is what decodePut makes
+	if err := docstore.CheckPut(id, in.Data); err != nil {
+		return err
+	}
+	b.add(values.DocumentWrite{ID: id, Document: in.Data.Text(), SaveBefore: in.SaveBefore}, seen, func(o *clusterOutcome) error {
+		w, err := o.written(id)
+		writePutResult(o.Response, &database.Put{Out: w})
+		return err
+	})
+	return nil
+}
+
+func (b *clusterBatch) decodeDelete(v jsondoc.Value) error {
+	id, err := b.id(v)
+	if err != nil {
+		return err
+	}
+	seen, err := b.seenVector(v)
+	if err == nil {
+		err = docstore.CheckID(id)
+	}
+	if err != nil {
+		return err
+	}
+	b.add(values.DocumentWrite{ID: id}, seen, func(o *clusterOutcome) error {
+		t, ok, err := o.store.Tombstone(o.tx, id)
+		ok = ok && o.isOurs(t.ChangeVector)
+		if !ok {
+			t.ChangeVector = ""
+		}
+		writeDeleteResult(o.Response, id, ok, t.ChangeVector)
+		return err
+	})
+	return nil
+}
+
+func (b *clusterBatch) add(d values.DocumentWrite, seen string, answer func(*clusterOutcome) error) {
+	b.cmd.Documents = append(b.cmd.Documents, d)
+	b.seen = append(b.seen, seen)
+	b.answers = append(b.answers, answer)
+}
+
+func (b *clusterBatch) decodeExchangePut(v jsondoc.Value) error {
+	key, index, err := b.exchangeKey(v)
+	if err != nil {
+		return err
+	}
+	value, ok := v.Field("Document")
+	if !ok || value.Kind() != jsondoc.Object {
+		return &web.InvalidError{What: "property Document of a CompareExchangePUT", Want: `an object with the value in "Object"`}
+	}
+	object, metadata, err := exchangeValue(value)
+	if err != nil {
+		return err
+	}
+	put, err := values.NewPutCompareExchange("", key, index, object, metadata)
+	b.addExchange("CompareExchangePUT", values.ExchangeWrite{Key: key, Index: index, Value: put.Value, Expires: put.Expires})
+	return err
+}
+
+func (b *clusterBatch) decodeExchangeDelete(v jsondoc.Value) error {
+	key, index, err := b.exchangeKey(v)
+	b.addExchange("CompareExchangeDELETE", values.ExchangeWrite{Key: key, Index: index})
+	return err
+}
+
+func (b *clusterBatch) exchangeKey(v jsondoc.Value) (key string, index uint64, err error) {
+	if key, err = b.id(v); err != nil {
+		return "", 0, err
+	}
+	n, err := web.IntField(v, "Index", 0)
+	return key, uint64(n), err
+}
+
+func (b *clusterBatch) addExchange(typ string, x values.ExchangeWrite) {
+	b.cmd.Exchanges = append(b.cmd.Exchanges, x)
+	b.answers = append(b.answers, func(o *clusterOutcome) error {
+		o.Str(`{"Type":"` + typ + `","Key":`)
+		o.Quote(x.Key)
+		o.IntField(`,"Index":`, int64(o.index))
+		o.Str(`}`)
+		return nil
+	})
+}
+
+// written returns what the transaction has made of a document. When something else has written it since, the change vector is one that is
+// older than that: who takes it for granted will learn of the other write.
+func (o *clusterOutcome) written(id string) (database.Written, error) {
+	doc, ok, err := o.store.Get(o.tx, id)
+	w := database.Written{
+		ID: id, Collection: docstore.EmptyCollection, ChangeVector: o.vector, LastModified: o.at, Flags: docstore.FromClusterTransaction,
+	}
+	if ok {
+		w.ID, w.Collection = doc.ID, doc.Collection
+	}
+	if ok && doc.Flags&docstore.FromClusterTransaction != 0 && o.isOurs(doc.ChangeVector) {
+		w.ChangeVector, w.LastModified, w.Flags = doc.ChangeVector, doc.LastModified, doc.Flags
+	}
+	return w, err
+}
+
+// isOurs reports whether a change vector is of the transaction, or of a later write over it.
+func (o *clusterOutcome) isOurs(changeVector string) bool {
+	return strings.Contains(changeVector, o.vector)
+}
+
+// LoadGuards holds the atomic guards of the documents that a cluster-wide session loads.
+type LoadGuards struct{ server.Guards }
+
+// IsClusterWide reports whether r is a load of a cluster-wide session.
+func IsClusterWide(r *web.Request) bool {
+	return strings.EqualFold(r.Params.Get("txMode"), "ClusterWide")
+}
+
+// ViewWithGuards is Request.View for a load of ids, and is linearizable if clusterWide is set.
+// guards is nil for other sessions, and if the snapshot was chosen earlier: the guards could then
+// be newer than the documents.
+func ViewWithGuards(env *web.Env, r *web.Request, ids []string, clusterWide bool, read func(tx *storage.ReadTx, guards *LoadGuards) error) error {
+	if !clusterWide || r.SnapshotToken != "" || r.Tx != nil {
+		return r.View(func(tx *storage.ReadTx) error { return read(tx, nil) })
+	}
+	return env.Server.ViewDecided(r.HTTP.Context(), r.DBName, ids, &r.Holding, func(v server.DecidedView) error {
+		r.DB = v.DB
+		return read(v.Tx, &LoadGuards{v.Guards})
+	})
+}
+
+// leftGuard is the guard of a document that is not there.
+type leftGuard struct {
+	id     string // as it was asked for
+	index  uint64
+	vector string
+}
+
+// ofMissing returns the guards that are left of ids that were not found: with them the session can write such documents anew.
+func (g *LoadGuards) ofMissing(found []render.LoadedDocument, ids []string) (left []leftGuard) {
+	if g == nil {
+		return nil
+	}
+	for i, id := range ids {
+		if index, vector, ok := g.OfMissing(id); ok && !found[i].Found {
+			left = append(left, leftGuard{id: id, index: index, vector: vector})
+		}
+	}
+	return left
+}
+
+// writeGuardIncludes appends guards as members of the included compare-exchange values. Clients look for the id behind the prefix as they have it.
+func writeGuardIncludes(r *web.Response, left []leftGuard) {
+	for i, g := range left {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(values.GuardPrefix + g.id)
+		r.Str(`:{"Key":`)
+		r.Quote(values.GuardPrefix + g.id)
+		r.IntField(`,"Index":`, int64(g.index))
+		r.Str(`,"ChangeVector":`)
+		r.Quote(g.vector)
+		r.Str(`,"Value":{"Object":null}}`)
+	}
+}

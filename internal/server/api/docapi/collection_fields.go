@@ -1,0 +1,86 @@
+package docapi
+
+import (
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+var kindNames = [...]string{
+	jsondoc.Null: "Null", jsondoc.Bool: "Boolean", jsondoc.Number: "Number", jsondoc.String: "String", jsondoc.Array: "Array", jsondoc.Object: "Object",
+}
+
+// describeCollection samples a collection, or all documents if name is empty.
+func describeCollection(r *web.Request, name string, o schema.Options) (d *schema.Description, err error) {
+	err = r.View(func(tx *storage.ReadTx) error {
+		d, err = schema.Describe(r.HTTP.Context(), schema.Collection{Tx: tx, Store: r.DB.Store().Documents(), Name: name}, o)
+		return err
+	})
+	return d, err
+}
+
+// getSchema answers with the fields of a collection: their types, how many documents have them, and some values.
+func (h *handler) getSchema(r *web.Request) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the name of a collection"}
+	}
+	sample, err := r.IntParam("sample", schema.SampleDefault)
+	if err != nil || sample < 1 || sample > schema.SampleMax {
+		return &web.InvalidError{What: "parameter sample", Value: r.Params.Get("sample"), Want: "a number of documents from 1 to " + strconv.Itoa(schema.SampleMax)}
+	}
+	d, err := describeCollection(r, name, schema.Options{Sample: sample})
+	if err != nil {
+		return err
+	}
+	type field struct {
+		Path    string
+		Count   int
+		Types   map[string]int
+		Samples []json.RawMessage
+	}
+	fields := make([]field, len(d.Fields))
+	for i, f := range d.Fields {
+		fields[i] = field{Path: f.Path, Count: f.Count, Types: map[string]int{}, Samples: f.Samples}
+		for _, t := range f.Types {
+			fields[i].Types[strings.ToLower(kindNames[t.Kind])] = t.Count
+		}
+	}
+	return r.JSON(struct {
+		Collection string
+		Documents  int64
+		Sampled    int
+		Truncated  bool
+		Fields     []field
+	}{d.Collection, d.Documents, d.Sampled, d.Truncated, fields})
+}
+
+// getCollectionFields answers with the fields that documents of a collection have, or any documents, for completion. Its sample is small, as somebody is typing.
+func (h *handler) getCollectionFields(r *web.Request) error {
+	d, err := describeCollection(r, r.Params.Get("collection"), schema.Options{Sample: sampledDocuments, Metadata: true})
+	if err != nil {
+		return err
+	}
+	type field struct {
+		Name      string
+		Types     []string
+		Documents int
+	}
+	fields := make([]field, len(d.Fields))
+	for i, f := range d.Fields {
+		fields[i] = field{Name: f.Path, Documents: f.Count}
+		for _, t := range f.Types {
+			fields[i].Types = append(fields[i].Types, kindNames[t.Kind])
+		}
+	}
+	return r.JSON(struct {
+		DocumentsSampled int
+		Fields           []field
+		IsCut            bool // there are more fields
+	}{d.Sampled, fields, d.Truncated})
+}

@@ -1,0 +1,220 @@
+package docapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const exchange = "/databases/db1/cmpxchg"
+
+func TestCompareExchange_PutGetDelete(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	a := n.Want(http.StatusOK, "PUT", exchange+"?key=emails%2Fa+b&index=0&raft-request-id=r1", ` {"Object": {"n": 1.50, "s":"<&>"}, "@metadata":{"x":[1]}} `)
+	a.WantField(t, true, "Successful")
+	index, _ := a.Get(t, "Index").(float64)
+	if want := fmt.Sprintf(`{"Index":%v,"Value":{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}},"Successful":true}`, index); a.Body != want {
+		t.Errorf("got  %s\nwant %s", a.Body, want)
+	}
+	if again := n.Want(http.StatusOK, "PUT", exchange+"?key=emails%2Fa+b&index=0&raft-request-id=r1", `{"Object":{"n":1.50,"s":"<&>"},"@metadata":{"x":[1]}}`); again.Body != a.Body {
+		t.Errorf("repeated: %s", again.Body)
+	}
+	clash := n.Want(http.StatusOK, "PUT", exchange+"?key=emails%2Fa+b&index=0", `{"Object":null}`)
+	clash.WantField(t, false, "Successful")
+	clash.WantField(t, index, "Index")
+	clash.WantField(t, 1.5, "Value", "Object", "n")
+
+	for _, object := range []string{`null`, `7`, `"x"`, `[1]`, `false`} {
+		key := exchange + "?key=" + strings.NewReplacer(`"`, "q", "[", "l", "]", "l").Replace(object)
+		n.Want(http.StatusOK, "PUT", key+"&index=0", `{"Object":`+object+`}`).WantField(t, true, "Successful")
+		if a := n.Want(http.StatusOK, "GET", key, ""); !strings.Contains(a.Body, `"Value":{"Object":`+object+`}`) {
+			t.Errorf("%s came back as %s", object, a.Body)
+		}
+	}
+	n.Want(http.StatusOK, "PUT", exchange+"?key=none&index=0", `{}`).WantField(t, nil, "Value", "Object")
+
+	got := n.Want(http.StatusOK, "GET", exchange+"?&key=nope&key=EMAILS%2Fa%20b", "")
+	got.WantField(t, "emails/a b", "Results", 1, "Key")
+	got.WantField(t, index, "Results", 1, "Index")
+	if cv, _ := got.Get(t, "Results", 1, "ChangeVector").(string); !strings.HasPrefix(cv, fmt.Sprintf("RAFT:%v-", index)) {
+		t.Errorf("change vector %q", cv)
+	}
+	if a := n.Want(http.StatusOK, "GET", exchange+"?key=nope", ""); a.Body != `{"Results":[]}` {
+		t.Errorf("a missing key: %s", a.Body)
+	}
+	missing := n.Want(http.StatusOK, "DELETE", exchange+"?key=nope&index=0", "")
+	missing.WantField(t, false, "Successful")
+	if i, _ := missing.Get(t, "Index").(float64); i <= index {
+		t.Errorf("index of an attempt = %v", i)
+	}
+	missing.WantField(t, nil, "Value", "Object")
+	n.Want(http.StatusOK, "DELETE", exchange+"?key=emails%2Fa+b&index=1", "").WantField(t, false, "Successful")
+	gone := n.Want(http.StatusOK, "DELETE", fmt.Sprintf("%s?key=emails%%2Fa+b&index=%v", exchange, index), "")
+	gone.WantField(t, true, "Successful")
+	gone.WantField(t, 1.5, "Value", "Object", "n")
+}
+
+func TestCompareExchange_Lists(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, key := range []string{"b/3", "b/1", "a", "B/2", "c"} {
+		n.Want(http.StatusOK, "PUT", exchange+"?key="+key, `{"Object":1}`)
+	}
+	f := func(query, want string) {
+		t.Helper()
+		a := n.Want(http.StatusOK, "GET", exchange+query, "")
+		list, _ := a.Get(t, "Results").([]any)
+		var keys []string
+		for i := range list {
+			key, _ := a.Get(t, "Results", i, "Key").(string)
+			keys = append(keys, key)
+		}
+		if got := strings.Join(keys, " "); got != want {
+			t.Errorf("%s: %q, want %q", query, got, want)
+		}
+	}
+	f("", "a b/1 B/2 b/3 c")
+	f("?startsWith=b", "b/1 B/2 b/3")
+	f("?startsWith=b&start=1&pageSize=1", "B/2")
+	f("?startsWith=b&pageSize=0", "")
+	f("?startsWith=b&start=3", "")
+	f("?startsWith=x", "")
+	f("?key=c&key=a&key=c", "c a c")
+	f("?key=c&key=none", "c none")
+	f("?key=none", "")
+	const some = exchange + "?key=c&key=none"
+	if a := n.Want(http.StatusOK, "GET", some, ""); !strings.HasSuffix(a.Body, `,{"Key":"none","Index":-1,"ChangeVector":null,"Value":null}]}`) {
+		t.Errorf("got %s", a.Body)
+	}
+	if old := n.Want(http.StatusOK, "GET", some, "", "Raven-Client-Version", "4.0.0"); strings.Contains(old.Body, "none") {
+		t.Errorf("clients of version 4 fail on %s", old.Body)
+	}
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 5.0, "CountOfCompareExchange")
+	n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/cmpxchg","Query":"?&key=a"}]}`).
+		WantField(t, "a", "Results", 0, "Result", "Results", 0, "Key")
+}
+
+func TestCompareExchange_Refuses(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(status int, class, part, query, body string) {
+		t.Helper()
+		n.Want(status, "PUT", exchange+query, body).WantError(t, class, part)
+	}
+	f(400, "BadRequestException", "key", "", `{"Object":1}`)
+	f(400, "BadRequestException", "index", "?key=k&index=x", `{"Object":1}`)
+	f(400, "BadRequestException", "index", "?key=k&index=-1", `{"Object":1}`)
+	f(400, "BadRequestException", "object", "?key=k", `[1]`)
+	f(400, "BadRequestException", `{"Object":{"a":1}}`, "?key=k", `{"a":1}`)
+	f(400, "BadRequestException", "@metadata", "?key=k", `{"Object":1,"@metadata":7}`)
+	f(400, "BadRequestException", "@expires", "?key=k", `{"Object":1,"@metadata":{"@expires":"soon"}}`)
+	f(400, "BadRequestException", "@metadata", "?key=k", `{"Object":1,"@metadata":{"@expires":7}}`)
+	f(400, "DocumentParseException", "", "?key=k", `{"Object":`)
+	f(400, "CompareExchangeKeyTooBigException", "512", "?key="+strings.Repeat("k", 513), `{"Object":1}`)
+	f(413, "BadRequestException", "16777216", "?key=k", `{"Object":"`+strings.Repeat("x", 16<<20)+`"}`)
+	if a := n.Want(http.StatusOK, "GET", exchange, ""); a.Body != `{"Results":[]}` {
+		t.Errorf("something was stored: %s", a.Body)
+	}
+}
+
+func TestCompareExchange_IncludedWithDocuments(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, key := range []string{"emails/a", "emails/b", "rvn-atomic/x"} {
+		n.Want(http.StatusOK, "PUT", exchange+"?key="+key, `{"Object":1}`)
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=u", `{"email":"EMAILS/a","all":["emails/a","emails/b","nope",7,"rvn-atomic/x"]}`)
+	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=u&cmpxchg=email&cmpxchg=all[]", "")
+	values, _ := a.Get(t, "CompareExchangeValueIncludes").(map[string]any)
+	if len(values) != 3 {
+		t.Errorf("included: %s", a.Body)
+	}
+	a.WantField(t, -1.0, "CompareExchangeValueIncludes", "nope", "Index")
+	a.WantField(t, "emails/b", "CompareExchangeValueIncludes", "emails/b", "Key")
+	a.WantField(t, "EMAILS/a", "Results", 0, "email")
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=nope&cmpxchg=email", "")
+}
+
+func TestIdentities_NextSeedList(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const at = "/databases/db1/identity/"
+	n.Want(http.StatusOK, "POST", at+"next?name=users%7C&raft-request-id=i1", "").WantField(t, 1.0, "NewIdentityValue")
+	n.Want(http.StatusOK, "POST", at+"next?name=users%7C&raft-request-id=i1", "").WantField(t, 1.0, "NewIdentityValue")
+	n.Want(http.StatusOK, "POST", at+"next?name=USERS", "").WantField(t, 2.0, "NewIdentityValue")
+	n.Want(http.StatusOK, "POST", at+"seed?name=users%7C&value=1990", "").WantField(t, 1990.0, "NewSeedValue")
+	n.Want(http.StatusOK, "POST", at+"seed?name=users%7C&value=5", "").WantField(t, 1990.0, "NewSeedValue")
+	n.Want(http.StatusOK, "POST", at+"seed?name=users%7C&value=5&force=true", "").WantField(t, 5.0, "NewSeedValue")
+	if a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/identities", ""); a.Body != `{"users|":5}` {
+		t.Errorf("identities: %s", a.Body)
+	}
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 1.0, "CountOfIdentities")
+	n.Want(http.StatusBadRequest, "POST", at+"next", "").WantError(t, "BadRequestException", "name")
+	n.Want(http.StatusBadRequest, "POST", at+"next?name=%7C", "").WantError(t, "BadRequestException", "empty")
+	n.Want(http.StatusBadRequest, "POST", at+"seed?name=u", "").WantError(t, "BadRequestException", "value")
+	n.Want(http.StatusBadRequest, "POST", at+"seed?name=u&value=-1", "").WantError(t, "BadRequestException", "below 0")
+}
+
+func TestIdentities_CompleteIDs(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	ids := func(body string) string {
+		t.Helper()
+		a := n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+body+`]}`)
+		list, _ := a.Get(t, "Results").([]any)
+		var out []string
+		for i := range list {
+			id, _ := a.Get(t, "Results", i, "@id").(string)
+			out = append(out, id)
+		}
+		return strings.Join(out, " ")
+	}
+	const user = `{"Type":"PUT","Id":"users|","Document":{"@metadata":{"@collection":"Users"}}}`
+	before := n.Server.Cluster().State().Index
+	if got := ids(user + `,{"Type":"PUT","Id":"x","Document":{}},` + user + `,{"Type":"PUT","Id":"Orders|","Document":{}}`); got != "users/1 x users/2 Orders/1" {
+		t.Errorf("ids: %s", got)
+	}
+	if after := n.Server.Cluster().State().Index; after != before+1 {
+		t.Errorf("the batch took %d decisions, want 1", after-before)
+	}
+
+	// A document under the next id is not overwritten; the number is passed over.
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"kept":true,"@metadata":{"@collection":"Users"}}`)
+	if got := ids(user); got != "users/4" {
+		t.Errorf("id: %s", got)
+	}
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/3", "").WantField(t, true, "Results", 0, "kept")
+
+	// A batch that fails leaves a gap.
+	n.Want(http.StatusConflict, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+user+`,{"Type":"PUT","Id":"x","ChangeVector":"","Document":{}}]}`)
+	if got := ids(user); got != "users/6" {
+		t.Errorf("id after a gap: %s", got)
+	}
+
+	// The separator of the client configuration.
+	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":"}`)
+	if got := ids(user + `,{"Type":"PUT","Id":"a/","Document":{}}`); got != "users:7 a/" {
+		t.Errorf("with another separator: %s", got)
+	}
+	if got := ids(`{"Type":"PUT","Id":"a:","Document":{}}`); !strings.HasPrefix(got, "a:000000000000000") {
+		t.Errorf("with another separator: %s", got)
+	}
+	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":","Disabled":true}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%7C", `{"@metadata":{"@collection":"Users"}}`).WantField(t, "users/8", "Id")
+}
+
+// More documents in the way than attempts are a conflict, and none of them is touched.
+func TestIdentities_GivesUpOnTakenIDs(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for i := 1; i <= 20; i++ {
+		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=users/%d", apitest.DocsPath, i), `{"kept":true}`)
+	}
+	n.Want(http.StatusConflict, "PUT", apitest.DocsPath+"?id=users%7C", `{}`).WantError(t, "ConcurrencyException", "users/16")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%7C", `{}`).WantField(t, "users/21", "Id")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/16", "").WantField(t, true, "Results", 0, "kept")
+}

@@ -1,0 +1,45 @@
+package docapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestCompression_HoldsFromTheAnswerOn(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const config = "/databases/db1/documents-compression/config"
+	if none := n.Want(http.StatusOK, "GET", config, ""); none.Body != "null" {
+		t.Errorf("got %s", none.Body)
+	}
+	body := `{"text":"` + strings.Repeat("again and ", 60) + `","@metadata":{"@collection":"Users"}}`
+	sizes := func() (stored, before float64) {
+		t.Helper()
+		stats := n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats/detailed", "")
+		stored, _ = stats.Get(t, "Collections", "Users", "DocumentsSize", "SizeInBytes").(float64)
+		before, _ = stats.Get(t, "Collections", "Users", "DocumentsSizeBeforeCompression", "SizeInBytes").(float64)
+		return stored, before
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", body)
+	if stored, before := sizes(); stored != before || stored == 0 {
+		t.Errorf("%v bytes stored of %v before anything was configured", stored, before)
+	}
+	set := n.Want(http.StatusOK, "POST", "/databases/db1/admin/documents-compression/config", `{"Collections":["uSErs"],"CompressRevisions":false}`)
+	if index, _ := set.Get(t, "RaftCommandIndex").(float64); index < 1 {
+		t.Errorf("got %s", set.Body)
+	}
+	n.Want(http.StatusOK, "GET", config, "").WantField(t, "uSErs", "Collections", 0)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", body)
+	if stored, before := sizes(); stored >= before/2 {
+		t.Errorf("%v bytes stored of %v", stored, before)
+	}
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, strings.Repeat("again and ", 60), "Results", 0, "text")
+
+	for _, bad := range []string{`{"Collections":[""]}`, `{"Collections":"Users"}`, `[]`} {
+		n.Want(http.StatusBadRequest, "POST", "/databases/db1/admin/documents-compression/config", bad)
+	}
+	n.Want(http.StatusOK, "GET", config, "").WantField(t, "uSErs", "Collections", 0)
+}

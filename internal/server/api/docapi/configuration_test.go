@@ -1,0 +1,48 @@
+package docapi_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// What is put into a configuration comes back, and there is none before.
+func TestConfigurations_ComeBack(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const db = "/databases/db1"
+	for _, x := range []struct{ get, post, body, member string }{
+		{"/expiration/config", "/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":100}`, "DeleteFrequencyInSec"},
+		{"/refresh/config", "/admin/refresh/config", `{"Disabled":true,"RefreshFrequencyInSec":100}`, "RefreshFrequencyInSec"},
+		{"/timeseries/config", "/admin/timeseries/config", `{"Collections":{"Users":{"RawPolicy":{"RetentionTime":{"Value":12,"Unit":"Month"}}}}}`, "Collections"},
+	} {
+		if got := n.Want(http.StatusOK, "GET", db+x.get, "").Body; got != "null" {
+			t.Errorf("%s = %s before it was put", x.get, got)
+		}
+		n.Want(http.StatusOK, "POST", db+x.post, x.body)
+		if got := n.Want(http.StatusOK, "GET", db+x.get, "").Get(t, x.member); got == nil {
+			t.Errorf("%s has no %s after it was put", x.get, x.member)
+		}
+	}
+	policy := `{"Name":"ByHour","AggregationTime":{"Value":3600,"Unit":"Second"},"RetentionTime":{"Value":60,"Unit":"Month"}}`
+	n.Want(http.StatusOK, "PUT", db+"/admin/timeseries/policy?collection=Users", policy)
+	n.Want(http.StatusOK, "GET", db+"/timeseries/config", "").WantField(t, "ByHour", "Collections", "Users", "Policies", 0, "Name")
+	n.Want(http.StatusOK, "DELETE", db+"/admin/timeseries/policy?collection=Users&name=ByHour", "")
+	n.Want(http.StatusOK, "POST", db+"/timeseries/names/config", `{"Collection":"Users","TimeSeries":"HR","ValueNames":["bpm"]}`)
+	n.Want(http.StatusNoContent, "PUT", db+"/admin/configuration/settings", `{"Odd":"1"}`)
+	n.Want(http.StatusOK, "GET", db+"/admin/record", "").WantField(t, "1", "Settings", "Odd")
+}
+
+func TestAttachments_ReadByPostAndRemoved(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const at = "/databases/db1/attachments?id=a&name=n"
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", at, "content")
+	if got := n.Want(http.StatusOK, "POST", at, `{"Type":"Document","ChangeVector":null}`).Body; got != "content" {
+		t.Errorf("attachment = %q", got)
+	}
+	n.Want(http.StatusNoContent, "DELETE", at, "")
+	n.Want(http.StatusNotFound, "GET", at, "")
+}

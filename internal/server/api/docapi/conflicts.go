@@ -1,0 +1,107 @@
+package docapi
+
+import (
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/resolution"
+)
+
+// getConflicts answers with the versions of a document in conflict, or with the versions of all such documents.
+func (h *handler) getConflicts(r *web.Request) error {
+	id := r.Params.Get("docId")
+	start, size, err := r.Page()
+	if err != nil {
+		return err
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		store := r.DB.Store()
+		versions := store.Versions(tx, id)
+		r.Str(`{`)
+		if id == "" {
+			stats, err := store.Stats(tx)
+			if err != nil {
+				return err
+			}
+			versions = render.SkipTake(store.VersionsSince(tx, 0), start, size)
+			r.IntField(`"TotalResults":`, stats.Versions)
+		} else {
+			r.Str(`"Id":`)
+			r.Quote(id)
+		}
+		r.Str(`,"Results":[`)
+		var largest, n int64
+		for v, err := range versions {
+			if err != nil {
+				return err
+			}
+			if largest > 0 {
+				r.Str(`,`)
+			}
+			largest = v.Etag
+			n++
+			v.LastModified = docstore.RankTime(&v) // the time of the body, by which a person compares versions
+			r.Buf = v.AppendJSON(r.Buf)
+		}
+		r.IntField(`],"LargestEtag":`, largest)
+		if id != "" {
+			r.IntField(`,"TotalResults":`, n)
+		}
+		r.Str(`}`)
+		return nil
+	})
+}
+
+// postConflictSolver replaces how conflicts are resolved.
+func (h *handler) postConflictSolver(r *web.Request) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the database's name"}
+	}
+	text, err := r.ReadRawObject()
+	if err != nil {
+		return err
+	}
+	c, err := resolution.Parse(text)
+	if err == nil && c != nil {
+		err = c.Check(h.server.Scripts())
+	}
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		text = []byte("null")
+	}
+	result, err := h.server.PutRecordFields(r.HTTP.Context(), r.RaftRequestID(), state.PutRecordFields{Name: name, Fields: fmt.Appendf(nil, `{"ConflictSolverConfig":%s}`, text)})
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Key":`)
+	r.Quote(name)
+	r.IntField(`,"RaftCommandIndex":`, int64(result.Index))
+	r.Str(`,"Solver":`)
+	r.Str(string(text))
+	r.Str(`}`)
+	return nil
+}
+
+// getConflictRevisionsConfiguration answers with the configuration as it was put.
+func (h *handler) getConflictRevisionsConfiguration(r *web.Request) error {
+	return h.recordField(r, "RevisionsForConflicts")
+}
+
+// postConflictRevisionsConfiguration replaces for which versions of documents that were in conflict there are revisions.
+func (h *handler) postConflictRevisionsConfiguration(r *web.Request) error {
+	text, err := r.ReadRawObject()
+	if err != nil {
+		return err
+	}
+	if err := docstore.CheckConflictPolicy(text); err != nil {
+		return err
+	}
+	return h.putRecordField(r, "RevisionsForConflicts", text)
+}

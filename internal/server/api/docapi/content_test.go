@@ -1,0 +1,107 @@
+package docapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// What is put comes back byte for byte: numbers keep their text, strings their characters, properties their order.
+func TestPutDocument_KeepsContent(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, content := range []string{
+		`"n":1.0`, `"n":-0`, `"n":1E+2`, `"n":12345678901234567890123`, `"n":0.1000000000000000055511151231257827`,
+		`"n":9223372036854775807`, `"n":-9223372036854775808`, `"n":1e-400`,
+		`"z":1,"a":2,"M":3`, `"":"the empty name"`, `"a":[],"b":{},"c":null,"d":[[],[{}]],"e":[null,false,true]`,
+		`"s":"\u0000 \ud800 \udc00x"`, `"\u0000":"name"`, `"s":"😀 Привет 你好 שלום"`, `"s":"` + strings.Repeat("long ", 20_000) + `"`,
+		`"@id":"not metadata","id":7,"Id":8`, `"a":{"@metadata":{"@id":"inside"}}`,
+		`"deep":` + strings.Repeat(`[`, 127) + "1" + strings.Repeat(`]`, 127),
+	} {
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{`+content+`}`)
+		got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+		if !strings.HasPrefix(got.Body, `{"Results":[{`+content+`,"@metadata":{`) {
+			t.Errorf("%.100s came back as %.200s", content, got.Body)
+		}
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", "\r\n\t { \"a\" : [ 1 ,\n2 ] } \n")
+	if got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Body; !strings.HasPrefix(got, `{"Results":[{"a":[1,2],`) {
+		t.Errorf("pretty text came back as %s", got)
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"s":"\u00e9\/\ud83d\ude00"}`)
+	if got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Body; !strings.Contains(got, `"s":"é/😀"`) {
+		t.Errorf("escapes came back as %s", got)
+	}
+	n.CheckStorage()
+}
+
+// A text that is no document is refused with where and why, and what was there stays.
+func TestPutDocument_RefusesBadContent(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	f := func(class, part, body string) {
+		t.Helper()
+		n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a", body).WantError(t, class, part)
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
+	}
+	const parse, bad = "Documents.DocumentParseException", "BadRequestException"
+	f(parse, "line 1, column 1: the text is empty", "")
+	f(parse, "the text is empty", " \n")
+	f(parse, "byte order mark", "\ufeff{}")
+	f(parse, "UTF-16", "\xff\xfe{\x00}\x00")
+	f(parse, "not UTF-8", "{\"s\":\"\xff\"}")
+	f(parse, "not UTF-8", "{\"s\":\"\xed\xa0\x80\"}") // a surrogate outside an escape
+	f(parse, `line 2, column 2: property "a" appears twice`, "{\"a\":1,\n \"a\":2}")
+	f(parse, "128 deep", `{"a":`+strings.Repeat(`[`, 128)+"1"+strings.Repeat(`]`, 128)+`}`)
+	f(parse, "1e400", `{"n":1e400}`)
+	f(parse, "line 1", `{"n":01}`)
+	f(parse, "line 1", `{"n":+1}`)
+	f(parse, "line 1", `{"n":NaN}`)
+	f(parse, "line 1", `{"a":1,}`)
+	f(parse, "line 1", `{'a':1}`)
+	f(parse, "line 1", `{"a":"`+"\n"+`"}`)
+	f(parse, "cut off", `{"a":1`)
+	f(parse, "nothing more behind", `{} {}`)
+	f(bad, "object", `[1]`)
+	f(bad, "object", `null`)
+	f(bad, "object", `"text"`)
+	f(bad, "@metadata", `{"@metadata":1}`)
+	f(bad, "@metadata", `{"@metadata":[]}`)
+	f(bad, "@collection", `{"@metadata":{"@collection":1}}`)
+	f(bad, "@collection", `{"@metadata":{"@collection":{}}}`)
+	f(bad, "control character", `{"@metadata":{"@collection":"a\u0000b"}}`)
+	n.Want(http.StatusNotImplemented, "PUT", apitest.DocsPath+"?id=a", "\x1f\x8b", "Content-Encoding", "br").WantError(t, "NotSupportedException", "br")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`, "Content-Encoding", "identity", "Content-Type", "text/plain;charset=UTF-16")
+}
+
+// What the server owns in the metadata is taken from nobody; all else is kept as it is.
+func TestPutDocument_Metadata(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{
+		"@id":"other","@change-vector":"A:99-x","@last-modified":"1999-01-01","@flags":"HasAttachments","@index-score":1,"@projection":true,
+		"@attachments":[{"name":"x","hash":"h","contentType":"","size":1}],"@counters":["likes"],"@timeseries":["HR"],
+		"@collection":"Users","Raven-Node-Type":null,"@nested-object-types":{"a.0":"date"},"@expires":"2030-01-01","@odd":1,"text":"","no":false,"l":[0,{}]}}`)
+	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+	if !strings.Contains(a.Body, `"@metadata":{"@collection":"Users","Raven-Node-Type":null,"@nested-object-types":{"a.0":"date"},`+
+		`"@expires":"2030-01-01","@odd":1,"text":"","no":false,"l":[0,{}],"@change-vector":"A:1-`) {
+		t.Errorf("metadata came back as %s", a.Body)
+	}
+	a.WantField(t, "a", "Results", 0, "@metadata", "@id")
+	for _, gone := range []string{"@flags", "@attachments", "@counters", "@timeseries", "@index-score", "@projection"} {
+		a.WantField(t, nil, "Results", 0, "@metadata", gone)
+	}
+	for _, body := range []string{`{}`, `{"@metadata":{}}`, `{"@metadata":{"@collection":null}}`, `{"@metadata":{"@collection":""}}`, `{"@metadata":{"@collection":"@empty"}}`} {
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", body)
+		if got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=b", ""); strings.Contains(got.Body, "@collection") {
+			t.Errorf("%s came back with a collection: %s", body, got.Body)
+		}
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{"@metadata":{"@collection":"USERS"}}`)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=c", "").WantField(t, "Users", "Results", 0, "@metadata", "@collection") // the first casing wins
+	n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=c", `{"@metadata":{"@collection":"Orders"}}`).
+		WantError(t, "DocumentCollectionMismatchException", `"Users"`)
+}

@@ -1,0 +1,236 @@
+package docapi
+
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/counter"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// getCounters answers with the counters of a document that are asked for by name, null for those that are missing; or with all.
+func (h *handler) getCounters(r *web.Request) error {
+	id := r.Params.Get("docId")
+	if id == "" {
+		return &web.InvalidError{What: "parameter docId", Want: "the document ID"}
+	}
+	full, err := r.BoolParam("full")
+	if err != nil {
+		return err
+	}
+	names := r.Params.All("counter")
+	return r.View(func(tx *storage.ReadTx) error {
+		list := counterList{Response: r.Response, full: full}
+		r.Str(`{"Counters":[`)
+		err := list.find(tx, r.DB.Store(), id, names)
+		r.Str(`]}`)
+		return err
+	})
+}
+
+// counterActs are the types of operations that clients know.
+var counterActs = map[string]counter.Act{"get": counter.Get, "increment": counter.Increment, "put": counter.Put, "delete": counter.Delete}
+
+// postCounters runs operations on counters of any documents as one transaction. Those that only ask take no part in writing: clients send
+// them here when the names do not fit into a URL.
+func (h *handler) postCounters(r *web.Request) error {
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	full, err := web.BoolField(body, "ReplyWithAllNodesValues")
+	if err != nil {
+		return err
+	}
+	documents, err := web.ArrayField(body, "Documents", "documents with operations")
+	if err != nil {
+		return err
+	}
+	var batch database.Batch
+	writes := false
+	for item := range documents.Items() {
+		c, err := decodeCounterOps(item)
+		if err != nil {
+			return err
+		}
+		batch.Commands = append(batch.Commands, c)
+		writes = writes || changesCounters(c)
+	}
+	list := counterList{Response: r.Response, full: full}
+	if writes {
+		if err := r.DB.Do(r.HTTP.Context(), &batch); err != nil {
+			return err
+		}
+		r.Str(`{"Counters":[`)
+		for _, cmd := range batch.Commands {
+			if c, ok := cmd.(*database.ChangeCounters); ok {
+				list.outcomes(c)
+			}
+		}
+		r.Str(`]}`)
+		return nil
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		r.Str(`{"Counters":[`)
+		for _, cmd := range batch.Commands {
+			c, _ := cmd.(*database.ChangeCounters)
+			for _, op := range c.Ops {
+				if err := list.find(tx, r.DB.Store(), c.ID, []string{op.Name}); err != nil {
+					return err
+				}
+			}
+		}
+		r.Str(`]}`)
+		return nil
+	})
+}
+
+func changesCounters(c *database.ChangeCounters) bool {
+	for _, op := range c.Ops {
+		if op.Act != counter.Get {
+			return true
+		}
+	}
+	return false
+}
+
+// decodeCounterOps reads a document's id with operations on its counters.
+func decodeCounterOps(v jsondoc.Value) (*database.ChangeCounters, error) {
+	if v.Kind() != jsondoc.Object {
+		return nil, &web.InvalidError{What: "operations on counters", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object with DocumentId and Operations"}
+	}
+	id, err := web.StringField(v, "DocumentId")
+	if err == nil && id == "" {
+		err = &web.InvalidError{What: "property DocumentId", Want: "the document ID"}
+	}
+	if err != nil {
+		return nil, err
+	}
+	list, err := web.ArrayField(v, "Operations", "operations on counters")
+	if err != nil {
+		return nil, err
+	}
+	c := &database.ChangeCounters{ID: id, Ops: make([]counter.Op, 0, list.Len())}
+	for item := range list.Items() {
+		op, err := decodeCounterOp(item)
+		if err != nil {
+			return nil, err
+		}
+		c.Ops = append(c.Ops, op)
+	}
+	return c, nil
+}
+
+func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
+	if v.Kind() != jsondoc.Object {
+		return op, &web.InvalidError{What: "an operation on a counter", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object"}
+	}
+	typ, err := web.StringField(v, "Type")
+	if err != nil {
+		return op, err
+	}
+	var ok bool
+	if op.Act, ok = counterActs[strings.ToLower(typ)]; !ok {
+		return op, &web.InvalidError{What: "property Type of an operation on a counter", Value: typ, Want: "Increment, Put, Delete or Get"}
+	}
+	if op.Name, err = web.StringField(v, "CounterName"); err != nil {
+		return op, err
+	}
+	delta, given := v.Field("Delta")
+	switch {
+	case op.Act == counter.Get || op.Act == counter.Delete:
+		return op, nil
+	case !given || delta.Kind() == jsondoc.Null:
+		op.Value = 1
+	default:
+		if op.Value, ok = delta.Int64(); !ok {
+			return op, web.FieldError("Delta", delta, "a 64-bit integer")
+		}
+	}
+	return op, nil
+}
+
+// counterList appends counters to an array in the reply.
+type counterList struct {
+	*web.Response
+	full bool // with the value of each copy of the database
+	some bool // there is one already
+}
+
+func (l *counterList) comma() {
+	if l.some {
+		l.Str(`,`)
+	}
+	l.some = true
+}
+
+// find appends the counters with these names, null for a missing one; without names all there are.
+func (l *counterList) find(tx storage.Tx, store *bundle.Store, id string, names []string) (err error) {
+	before, some := len(l.Buf), l.some
+	l.comma()
+	start := len(l.Buf)
+	if l.Buf, err = store.AppendCounters(l.Buf, tx, id, names, l.full); len(l.Buf) == start {
+		l.Buf, l.some = l.Buf[:before], some
+	}
+	return err
+}
+
+// outcomes appends what each operation of a command left, in their order. Deletes leave nothing to tell.
+func (l *counterList) outcomes(c *database.ChangeCounters) {
+	for i, op := range c.Ops {
+		out := &c.Out.Outcomes[i]
+		switch {
+		case op.Act == counter.Delete:
+		case !out.Exists:
+			l.comma()
+			l.Str(`null`)
+		default:
+			l.outcome(c, i)
+		}
+	}
+}
+
+// outcome appends the counter that an operation of a command was about, by the name that it is called there.
+func (l *counterList) outcome(c *database.ChangeCounters, i int) {
+	named := c.Out.Outcomes[i].Counter
+	named.Name = c.Ops[i].Name
+	l.counter(c.Out.ID, &named)
+}
+
+func (l *counterList) counter(id string, c *counter.Counter) {
+	l.comma()
+	l.Buf = bundle.AppendCounter(l.Buf, id, c, l.full)
+}
+
+// decodeCounters reads a Counters command of a batch.
+func (*bulk) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
+	counters, ok := v.Field("Counters")
+	if !ok {
+		return bulkCommand{}, &web.InvalidError{What: "property Counters", Want: "an object with DocumentId and Operations"}
+	}
+	c, err := decodeCounterOps(counters)
+	return bulkCommand{c, func(r *web.Response) { writeCountersResult(r, c) }}, err
+}
+
+// writeCountersResult lists each counter that is there after the command, as it is then.
+func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
+	r.Str(`{"Type":"Counters","Id":`)
+	r.Quote(c.Out.ID)
+	r.Str(`,"CountersDetail":{"Counters":[`)
+	last := make(map[string]int, len(c.Ops))
+	for i := range c.Ops {
+		last[strings.ToLower(c.Ops[i].Name)] = i
+	}
+	list := counterList{Response: r}
+	for i := range c.Ops {
+		if c.Out.Outcomes[i].Exists && last[strings.ToLower(c.Ops[i].Name)] == i {
+			list.outcome(c, i)
+		}
+	}
+	r.Str(`]}`)
+	writeDocumentMoved(r, c.Out.Previous, c.Out.ChangeVector)
+	r.Str(`}`)
+}

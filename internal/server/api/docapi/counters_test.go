@@ -1,0 +1,106 @@
+package docapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestCounters_AnswerInOrder(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
+	a := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/1", `{"Type":"Increment","CounterName":"Likes","Delta":3},
+		{"Type":"increment","CounterName":"likes"},{"Type":"Delete","CounterName":"none"},{"Type":"Get","CounterName":"none"},{"Type":"Put","CounterName":"b","Delta":-7}`))
+	a.WantField(t, 3.0, "Counters", 0, "TotalValue")
+	a.WantField(t, 4.0, "Counters", 1, "TotalValue")
+	a.WantField(t, "likes", "Counters", 1, "CounterName") // as asked: clients look for the name that they know
+	a.WantField(t, nil, "Counters", 2)
+	a.WantField(t, -7.0, "Counters", 3, "TotalValue")
+
+	some := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=USERS/1&counter=likes&counter=&counter=x&counter=LIKES&full=true", "")
+	some.WantField(t, 4.0, "Counters", 0, "TotalValue")
+	some.WantField(t, "likes", "Counters", 0, "CounterName")
+	n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/1", "").WantField(t, "Likes", "Counters", 1, "CounterName")
+	if !strings.Contains(some.Body, `"CounterValues":{"A-`) || !strings.HasSuffix(some.Body, `},null,null]}`) {
+		t.Errorf("got %s", some.Body)
+	}
+	if none := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/9", ""); none.Body != `{"Counters":[]}` {
+		t.Errorf("got %s", none.Body)
+	}
+	// Asking by POST is no write, and needs no document.
+	asked := n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/9", `{"Type":"Get","CounterName":"likes"}`))
+	if asked.Body != `{"Counters":[null]}` {
+		t.Errorf("got %s", asked.Body)
+	}
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfCounterEntries")
+}
+
+func TestCounters_RefuseWhatMakesNoSense(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	f := func(status int, class, part, body string) {
+		t.Helper()
+		n.Want(status, "POST", apitest.CountersPath, body).WantError(t, class, part)
+	}
+	const bad = "BadRequestException"
+	f(400, bad, "property Documents", `{}`)
+	f(400, bad, "a JSON object", `{"Documents":[1]}`)
+	f(400, bad, "property DocumentId", `{"Documents":[{"Operations":[]}]}`)
+	f(400, bad, "property Operations", `{"Documents":[{"DocumentId":"a"}]}`)
+	f(400, bad, "a JSON object", apitest.CounterOps("a", `1`))
+	f(400, bad, "property Type", apitest.CounterOps("a", `{"Type":"None","CounterName":"x"}`))
+	f(400, bad, "property Delta", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"x","Delta":1.5}`))
+	f(400, bad, "property Delta", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"x","Delta":9223372036854775808}`))
+	f(400, bad, "counter name", apitest.CounterOps("a", `{"Type":"Increment","Delta":1}`))
+	f(413, bad, "limit is 512", apitest.CounterOps("a", `{"Type":"Put","CounterName":"`+strings.Repeat("x", 513)+`","Delta":1}`))
+	f(500, "DocumentDoesNotExistException", "Document b does not exist", apitest.CounterOps("b", `{"Type":"Delete","CounterName":"x"}`))
+	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Put","CounterName":"x","Delta":-9223372036854775808}`))
+	f(400, "CounterOverflowException", "64 bits", apitest.CounterOps("a", `{"Type":"Increment","CounterName":"y"},{"Type":"Increment","CounterName":"x","Delta":-1}`))
+	n.Want(http.StatusBadRequest, "GET", apitest.CountersPath, "").WantError(t, bad, "parameter docId")
+	if left := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=a", ""); strings.Contains(left.Body, `"y"`) {
+		t.Errorf("a refused batch has left something: %s", left.Body)
+	}
+}
+
+// A batch tells of each counter once, as it is after the command.
+func TestBulkDocs_ChangesCounters(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	a := n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"a","Document":{}},
+		{"Type":"Counters","Id":"a","Counters":{"DocumentId":"a","Operations":[{"Type":"Increment","CounterName":"x","Delta":2},{"Type":"Increment","CounterName":"gone"},
+			{"Type":"Increment","CounterName":"X","Delta":3},{"Type":"Delete","CounterName":"gone"},{"Type":"Get","CounterName":"none"}]}}]}`)
+	a.WantField(t, 5.0, "Results", 1, "CountersDetail", "Counters", 0, "TotalValue")
+	if strings.Count(a.Body, "TotalValue") != 1 || strings.Contains(a.Body, "null,") || strings.Contains(a.Body, ",null") {
+		t.Errorf("got %s", a.Body)
+	}
+	vector := a.Get(t, "Results", 1, "DocumentChangeVector")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, vector, "Results", 0, "@metadata", "@change-vector")
+}
+
+// The etag of an answer with counters tells of their values, which documents do not.
+func TestGetDocuments_IncludesCounters(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{}`)
+	etags := map[string]bool{}
+	for _, value := range []float64{1, 2, 3} {
+		n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Increment","CounterName":"x"}`))
+		a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=A&id=b&id=none&counter=x&counter=y", "")
+		a.WantField(t, value, "CounterIncludes", "a", 0, "TotalValue")
+		a.WantField(t, nil, "CounterIncludes", "a", 1)
+		a.WantField(t, nil, "CounterIncludes", "b", 0)
+		etags[a.Header.Get("ETag")] = true
+	}
+	if len(etags) != 3 {
+		t.Errorf("got etags %v", etags)
+	}
+	all := n.Want(http.StatusOK, "POST", apitest.DocsPath+"?counter=@all_counters", `{"Ids":["a","b"]}`)
+	if !strings.Contains(all.Body, `"b":[]}`) {
+		t.Errorf("got %s", all.Body)
+	}
+}

@@ -1,0 +1,302 @@
+package docapi
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// getDocuments serves the three readings of GET docs: by ids, by prefix, all of them newest first.
+func (h *handler) getDocuments(r *web.Request) error {
+	switch {
+	case r.Params.Has("id"):
+		return h.loadDocuments(r, r.Params.All("id"))
+	case r.Params.Has("counter"):
+		return &web.UnsupportedError{What: "including counters in a listing", Hint: "documents loaded by id can include them"}
+	case r.Params.Has("cmpxchg"):
+		return &web.UnsupportedError{What: "including compare-exchange values in a listing", Hint: "documents loaded by id can include them"}
+	case r.Params.Has("startsWith"):
+		return h.listByPrefix(r)
+	}
+	return h.listNewest(r)
+}
+
+// postDocuments loads by ids like getDocuments, for lists that do not fit into a URL.
+func (h *handler) postDocuments(r *web.Request) error {
+	ids, err := PostedIDs(r)
+	if err != nil {
+		return err
+	}
+	return h.loadDocuments(r, ids)
+}
+
+// PostedIDs reads the list of IDs in the body.
+func PostedIDs(r *web.Request) ([]string, error) {
+	body, err := r.ReadObject()
+	if err != nil {
+		return nil, err
+	}
+	list, err := web.ArrayField(body, "Ids", "document IDs")
+	if err != nil {
+		return nil, err
+	}
+	ids := make([]string, 0, list.Len())
+	for item := range list.Items() {
+		switch item.Kind() {
+		case jsondoc.String:
+			ids = append(ids, item.Str())
+		case jsondoc.Null:
+			ids = append(ids, "")
+		default:
+			return nil, &web.InvalidError{What: "an entry of Ids", JSON: web.Truncate(string(item.Raw())), Want: "a string or null"}
+		}
+	}
+	return ids, nil
+}
+
+// loadDocuments answers with one entry for each id, in their order, null where there is no document.
+func (h *handler) loadDocuments(r *web.Request, ids []string) error {
+	metadataOnly, err := r.BoolParam("metadataOnly")
+	if err != nil {
+		return err
+	}
+	includes := r.Params.All("include")
+	if r.SnapshotToken != "" && (r.Params.Has("cmpxchg") || IsClusterWide(r)) {
+		return &web.UnsupportedError{What: "reading compare-exchange values and atomic guards on a snapshot", Hint: "they are the cluster's, and not part of it"}
+	}
+	series, err := parseSeriesIncludes(r.Params)
+	if err != nil {
+		return err
+	}
+	return ViewWithGuards(h.env, r, ids, IsClusterWide(r), func(tx *storage.ReadTx, guards *LoadGuards) error {
+		store := r.DB.Store().Documents()
+		exchanges := r.Params.All("cmpxchg")
+		counters := r.Params.All("counter")
+		if len(ids) == 1 && len(includes)+len(exchanges)+len(series)+len(counters) == 0 && guards == nil && !wantsRevisions(r.Params) {
+			return loadOne(r, tx, store, ids[0], metadataOnly)
+		}
+		found := make([]render.LoadedDocument, len(ids))
+		for i, id := range ids {
+			if err := found[i].Load(tx, store, id); err != nil {
+				return err
+			}
+			if guards != nil && found[i].Found {
+				found[i].Doc.ChangeVector = guards.Vector(id, found[i].Doc.ChangeVector)
+			}
+		}
+		related, err := resolveIncludes(tx, store, found, includes)
+		if err != nil {
+			return err
+		}
+		revisions, err := includeRevisions(tx, store, found, r.Params)
+		if err != nil {
+			return err
+		}
+		counted, err := includeCounters(tx, r.DB.Store(), found, counters)
+		if err != nil {
+			return err
+		}
+		if len(exchanges)+len(series) == 0 && guards == nil && r.NotModified(etagOf(found, related, states(revisions))+textEtag(counted)) {
+			return nil
+		}
+		missing := guards.ofMissing(found, ids)
+		if len(ids) == 1 && !found[0].Found && len(missing) == 0 {
+			r.Status, r.ETag = http.StatusNotFound, ""
+		}
+		r.Str(`{"Results":[`)
+		for i := range found {
+			if i > 0 {
+				r.Str(`,`)
+			}
+			if err := render.Document(r.Response, &found[i], metadataOnly); err != nil {
+				return err
+			}
+		}
+		r.Str(`],"Includes":`)
+		if err := render.Includes(r.Response, related); err != nil {
+			return err
+		}
+		if wantsRevisions(r.Params) {
+			if err := render.RevisionIncludes(r.Response, revisions); err != nil {
+				return err
+			}
+		}
+		if len(series) > 0 {
+			if err := writeSeriesIncludes(r, tx, found, series); err != nil {
+				return err
+			}
+		}
+		if len(counters) > 0 {
+			r.Str(`,"CounterIncludes":`)
+			r.Raw(counted)
+		}
+		if len(exchanges)+len(missing) > 0 {
+			r.Str(`,"CompareExchangeValueIncludes":{`)
+			writeGuardIncludes(r.Response, missing)
+			if err := h.exchangeIncludes(r, found, exchanges, len(missing) == 0); err != nil {
+				return err
+			}
+			r.Str(`}`)
+		}
+		r.Str(`}`)
+		return nil
+	})
+}
+
+// loadOne is loadDocuments for the commonest request: one id, nothing included. Its etag is the document's change vector.
+func loadOne(r *web.Request, tx *storage.ReadTx, store *docstore.Store, id string, metadataOnly bool) error {
+	doc, ok, err := render.GetDocument(tx, store, id)
+	if err != nil {
+		return err
+	}
+	if !ok {
+		r.Status = http.StatusNotFound
+		r.Str(`{"Results":[null],"Includes":{}}`)
+		return nil
+	}
+	if r.NotModified(doc.ChangeVector) {
+		return nil
+	}
+	const begin, end = `{"Results":[`, `],"Includes":{}}`
+	r.Str(begin)
+	switch {
+	case metadataOnly:
+		r.Buf = doc.AppendMetadataOnly(r.Buf)
+	case r.IsLarge(doc):
+		text := web.NewLargeText(doc.JSONParts(nil, nil))
+		r.BeginStream(len(begin) + text.Len() + len(end))
+		if err := r.StreamLarge(text, doc.ID, nil, web.RereadFrom(tx, store)); err != nil {
+			return err
+		}
+	default:
+		r.Buf = doc.AppendJSON(r.Buf)
+	}
+	r.Str(end)
+	return nil
+}
+
+// listByPrefix answers with the documents whose ids begin with a prefix, in the order of their ids.
+func (h *handler) listByPrefix(r *web.Request) error {
+	q := r.PrefixQuery()
+	var err error
+	if q.Start, q.Limit, err = r.Page(); err != nil {
+		return err
+	}
+	metadataOnly, err := r.BoolParam("metadataOnly")
+	if err != nil {
+		return err
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		docs := r.DB.Store().ByPrefix(tx, q)
+		if q.Limit == 0 { // to the store that means all
+			docs = render.SkipTake(docs, 0, 0)
+		}
+		return writeListing(r, tx, docs, metadataOnly)
+	})
+}
+
+// listNewest answers with all documents, the last written first.
+func (h *handler) listNewest(r *web.Request) error {
+	start, size, err := r.Page()
+	if err != nil {
+		return err
+	}
+	metadataOnly, err := r.BoolParam("metadataOnly")
+	if err != nil {
+		return err
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		return writeListing(r, tx, render.SkipTake(r.DB.Store().NewestPast(tx, "", start), 0, size), metadataOnly)
+	})
+}
+
+// headDocument tells whether a document exists, and its change vector.
+func (h *handler) headDocument(r *web.Request) error {
+	id, err := needID(r)
+	if err != nil {
+		return err
+	}
+	return h.loadDocuments(r, []string{id}) // so that all headers are those of GET
+}
+
+// putDocument stores one document under the id in the URL.
+func (h *handler) putDocument(r *web.Request) error {
+	if !r.Params.Has("id") {
+		return &web.InvalidError{What: "parameter id", Want: "the document ID (empty to generate one)"}
+	}
+	var doc jsondoc.Doc
+	err := r.ParseBody(func(text []byte) (err error) {
+		doc, err = jsondoc.Parse(text)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	cmd := database.Put{In: docstore.Put{ID: r.Params.Get("id"), Expected: readExpected(r), Data: doc}}
+	if err := h.executor.Do(r.HTTP.Context(), r.DB, &cmd); err != nil {
+		return err
+	}
+	r.Status = http.StatusCreated
+	r.Str(`{"Id":`)
+	r.Quote(cmd.Out.ID)
+	r.Str(`,"ChangeVector":`)
+	r.Quote(cmd.Out.ChangeVector)
+	r.Str(`}`)
+	return nil
+}
+
+// deleteDocument removes one document; a missing one is no error.
+func (h *handler) deleteDocument(r *web.Request) error {
+	id, err := needID(r)
+	if err != nil {
+		return err
+	}
+	cmd := database.Delete{ID: id, Expected: readExpected(r)}
+	if err := r.DB.Do(r.HTTP.Context(), &cmd); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// needID returns the parameter id, which must not be empty.
+func needID(r *web.Request) (string, error) {
+	id := r.Params.Get("id")
+	if id == "" {
+		return "", &web.InvalidError{What: "parameter id", Want: "the document ID"}
+	}
+	return id, nil
+}
+
+// readExpected turns If-Match into what the document must be like for the write to happen. "If-Match: *" asks that there be one, "If-None-Match: *" that there be
+// none, as in HTTP.
+func readExpected(r *web.Request) docstore.Expected {
+	cv, ok := r.IfMatch()
+	switch {
+	case web.FirstValue(r.Header["If-Match"]) == "*":
+		return docstore.Existing()
+	case !ok && web.FirstValue(r.Header["If-None-Match"]) == "*":
+		return docstore.Missing()
+	}
+	return expectedOf(cv, ok)
+}
+
+// expectedOf follows the clients: nothing given means no check, an empty vector that the document must not exist.
+func expectedOf(cv string, given bool) docstore.Expected {
+	switch {
+	case !given:
+		return docstore.Any()
+	case strings.TrimSpace(cv) == "":
+		return docstore.Missing()
+	}
+	return docstore.At(cv)
+}
+
+func itoa64(n int64) string { return strconv.FormatInt(n, 10) }

@@ -1,0 +1,73 @@
+package docapi
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+// IncompleteIDError reports an ID in a cluster-wide transaction that asks the server to append a
+// number. Clients match its message.
+type IncompleteIDError struct {
+	id        string
+	separator byte
+}
+
+func (e *IncompleteIDError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *IncompleteIDError) Error() string {
+	return fmt.Sprintf("Document id %s cannot end with '|' or '%c' as part of cluster transaction", e.id, e.separator)
+}
+
+// replicasError reports a write that has to reach more nodes than hold the database.
+type replicasError struct{ wanted, others int }
+
+func (e *replicasError) Kind() fault.Kind { return fault.Timeout }
+
+func (e *replicasError) Error() string {
+	if e.others == 0 {
+		return fmt.Sprintf("the batch must be replicated to %s, but this database has no replicas: nothing was written", otherNodes(e.wanted))
+	}
+	return fmt.Sprintf("the batch must be replicated to %s, but this database is on only %s: nothing was written", otherNodes(e.wanted), otherNodes(e.others))
+}
+
+// replicasLateError reports a batch that is committed here, and that too few other nodes have confirmed in time.
+type replicasLateError struct {
+	wanted, have int
+	most         time.Duration
+}
+
+func (e *replicasLateError) Kind() fault.Kind { return fault.Timeout }
+
+func (e *replicasLateError) Error() string {
+	return fmt.Sprintf("the batch was written, but could not verify that it was replicated to %s within %v: %d confirmed it; the others receive it when they can be reached", otherNodes(e.wanted), e.most, e.have)
+}
+
+func otherNodes(n int) string {
+	if n == 1 {
+		return "1 other node"
+	}
+	return fmt.Sprintf("%d other nodes", n)
+}
+
+// noAttachmentError reports an attachment that is asked for and is not there: to clients it is null then.
+type noAttachmentError struct{ id, name string }
+
+func (e *noAttachmentError) Kind() fault.Kind { return fault.NotFound }
+
+func (e *noAttachmentError) Error() string {
+	return fmt.Sprintf("attachment %q does not exist on document %q", e.name, e.id)
+}
+
+// RangeError reports a Range header that is malformed or outside the attachment.
+type RangeError struct {
+	wanted string
+	length int64
+}
+
+func (e *RangeError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *RangeError) Error() string {
+	return fmt.Sprintf("header Range is %q, which is outside the attachment's %d bytes: expected a range such as bytes=0-99", e.wanted, e.length)
+}

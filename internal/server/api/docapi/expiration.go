@@ -1,0 +1,36 @@
+package docapi
+
+import (
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/expiry"
+)
+
+// getExpirationConfiguration answers with the configuration as it was put.
+func (h *handler) getExpirationConfiguration(r *web.Request) error {
+	return h.recordField(r, "Expiration")
+}
+
+// postExpirationConfiguration replaces how documents are deleted whose @expires has passed.
+func (h *handler) postExpirationConfiguration(r *web.Request) error {
+	return h.putSchedule(r, docstore.Expiration, "Expiration")
+}
+
+// getRefreshConfiguration answers with the configuration as it was put.
+func (h *handler) getRefreshConfiguration(r *web.Request) error { return h.recordField(r, "Refresh") }
+
+// postRefreshConfiguration replaces how documents are touched whose @refresh has passed.
+func (h *handler) postRefreshConfiguration(r *web.Request) error {
+	return h.putSchedule(r, docstore.Refresh, "Refresh")
+}
+
+func (h *handler) putSchedule(r *web.Request, on docstore.Schedule, field string) error {
+	text, err := r.ReadRawObject()
+	if err != nil {
+		return err
+	}
+	if _, err := expiry.ParseConfiguration(on, text); err != nil {
+		return err
+	}
+	return h.putRecordField(r, field, text)
+}

@@ -1,0 +1,169 @@
+package docapi
+
+import (
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/openapi"
+)
+
+func (h *handler) attachmentRoutes() []web.Route {
+	name := openapi.Param{"name!", "string", "the attachment's name"}
+	return web.InGroup("Attachments", []web.Route{
+		{
+			Method: "GET", Path: "/databases/{db}/attachments", Permission: access.ReadDatabase,
+			Handler:   h.getAttachment,
+			Summary:   "Returns an attachment, or a byte range of it.",
+			Query:     []openapi.Param{documentIDParam, name},
+			Headers:   []string{"If-None-Match"},
+			Responses: []string{"200 */*", "206 */*", "304", "404", "416"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/attachments", Permission: access.ReadDatabase,
+			Handler:   h.postAttachment,
+			Summary:   "Reads an attachment of a document or of one of its revisions.",
+			Query:     []openapi.Param{documentIDParam, name},
+			Bodies:    []string{"{Type: 'Document' | 'Revision', ChangeVector?: string | null}"},
+			Responses: []string{"200 */*", "206 */*", "304", "404", "416"},
+		},
+		{
+			Method: "PUT", Path: "/databases/{db}/attachments", Permission: access.WriteDatabase,
+			Handler:   h.putAttachment,
+			Summary:   "Saves the request body as an attachment of a document.",
+			Query:     []openapi.Param{documentIDParam, name, {"contentType", "string", "its content type, sent back with it"}},
+			Headers:   []string{"If-Match"},
+			Bodies:    []string{"*/*"},
+			Responses: []string{"201 Attachment"},
+		},
+		{
+			Method: "DELETE", Path: "/databases/{db}/attachments", Permission: access.WriteDatabase,
+			Handler:   h.deleteAttachment,
+			Summary:   "Deletes an attachment. Succeeds even if the attachment does not exist.",
+			Query:     []openapi.Param{documentIDParam, name},
+			Headers:   []string{"If-Match"},
+			Responses: []string{"204"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/attachments/bulk", Permission: access.ReadDatabase,
+			Handler:   h.postAttachments,
+			Summary:   "Returns several attachments in one multipart response.",
+			Bodies:    []string{"{Attachments: {DocumentId: string, Name: string, ...}[]}"},
+			Responses: []string{"200 multipart/form-data"},
+		},
+	})
+}
+
+func (h *handler) timeSeriesRoutes() []web.Route {
+	collection := openapi.Param{"collection!", "string", "the name of a collection"}
+	return web.InGroup("Time series", []web.Route{
+		{
+			Method: "GET", Path: "/databases/{db}/timeseries", Permission: access.ReadDatabase,
+			Handler: h.getTimeSeries,
+			Summary: "Reads entries of a time series.",
+			Query: []openapi.Param{
+				docIDParam,
+				{"name!", "string", "the name of the series"},
+				{"from", "time", "the first time"},
+				{"to", "time", "the last time"},
+				web.StartParam, web.PageSizeAllParam,
+				{"includeDocument", "bool", "add the document"},
+				{"includeTags", "bool", "add the documents whose ids are tags"},
+				{"full", "bool", "tell what each node added to entries of incremental series"},
+			},
+			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
+			Responses: []string{"200 Range", "304", "404"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/timeseries", Permission: access.WriteDatabase,
+			Handler: h.postTimeSeries,
+			Summary: "Appends, increments or deletes entries of a time series.",
+			Query:   []openapi.Param{docIDParam},
+			Bodies: []string{`{Name: string, Appends?: {Timestamp: time, Values: (number | string | null)[], Tag?: string | null}[] | null,
+				Deletes?: {From?: time | null, To?: time | null}[] | null, Increments?: {Timestamp: time, Values: (number | string | null)[]}[] | null}`},
+			Responses: []string{"204"},
+		},
+		{
+			Method: "GET", Path: "/databases/{db}/timeseries/ranges", Permission: access.ReadDatabase,
+			Handler: h.getTimeSeriesRanges,
+			Summary: "Reads several ranges of the time series of a document.",
+			Query: []openapi.Param{
+				docIDParam,
+				{"name!", "string[]", "the name of each series"},
+				{"from", "string[]", "the first time of each"},
+				{"to", "string[]", "the last time of each"},
+				web.StartParam, web.PageSizeAllParam,
+				{"includeDocument", "bool", "add the document"},
+				{"includeTags", "bool", "add the documents whose ids are tags"},
+				{"full", "bool", "tell what each node added to entries of incremental series"},
+			},
+			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
+			Responses: []string{"200 {Id: string, Values: {[name]: Range[]}}", "304", "404"},
+		},
+		{
+			Method: "GET", Path: "/databases/{db}/timeseries/stats", Permission: access.ReadDatabase,
+			Handler:   h.getTimeSeriesStats,
+			Summary:   "Lists the time series of a document.",
+			Query:     []openapi.Param{docIDParam},
+			Headers:   []string{"Rookery-Snapshot"},
+			Responses: []string{"200 {DocumentId: string, TimeSeries: {Name: string, NumberOfEntries: int, StartDate: time, EndDate: time}[]}"},
+		},
+		{
+			Method: "GET", Path: "/databases/{db}/timeseries/config", Permission: access.ReadDatabase,
+			Handler:   h.getTimeSeriesConfiguration,
+			Summary:   "The configuration of time series.",
+			Responses: []string{"200 TimeSeriesConfiguration | null"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/timeseries/names/config", Permission: access.AdminDatabase,
+			Handler:   h.postTimeSeriesNames,
+			Summary:   "Sets the value names of a time series.",
+			Query:     []openapi.Param{web.RequestIDParam},
+			Bodies:    []string{"{Collection: string, TimeSeries: string, ValueNames: string[], Update?: bool}"},
+			Responses: []string{"200 Decided"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/admin/timeseries/config", Permission: access.AdminDatabase,
+			Handler:   h.postTimeSeriesConfiguration,
+			Summary:   "Replaces the configuration of time series.",
+			Query:     []openapi.Param{web.RequestIDParam},
+			Bodies:    []string{"TimeSeriesConfiguration"},
+			Responses: []string{"200 Decided"},
+		},
+		{
+			Method: "PUT", Path: "/databases/{db}/admin/timeseries/policy", Permission: access.AdminDatabase,
+			Handler:   h.putTimeSeriesPolicy,
+			Summary:   "Creates or replaces a time series policy.",
+			Query:     []openapi.Param{collection, web.RequestIDParam},
+			Bodies:    []string{"{Name: string, RetentionTime?: object | null, AggregationTime?: object | null}"},
+			Responses: []string{"200 Decided"},
+		},
+		{
+			Method: "DELETE", Path: "/databases/{db}/admin/timeseries/policy", Permission: access.AdminDatabase,
+			Handler:   h.deleteTimeSeriesPolicy,
+			Summary:   "Deletes a time series policy. Existing rollups are kept.",
+			Query:     []openapi.Param{collection, {"name!", "string", "the policy's name"}, web.RequestIDParam},
+			Responses: []string{"200 Decided"},
+		},
+	})
+}
+
+func (h *handler) counterRoutes() []web.Route {
+	return web.InGroup("Counters", []web.Route{
+		{
+			Method: "GET", Path: "/databases/{db}/counters", Permission: access.ReadDatabase,
+			Handler:   h.getCounters,
+			Summary:   "Reads counters of a document.",
+			Query:     []openapi.Param{docIDParam, {"counter", "string[]", "counter names (default: all)"}, {"full", "bool", "include the value of each node"}},
+			Headers:   []string{"Rookery-Snapshot"},
+			Responses: []string{"200 Counters"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/counters", Permission: access.WriteDatabase,
+			Handler: h.postCounters,
+			Summary: "Updates counters of one or more documents in one transaction.",
+			Query:   []openapi.Param{{"docId", "string", "accepted; the body names the documents"}},
+			Bodies: []string{`{Documents: {DocumentId: string, Operations: {Type: 'Increment' | 'Put' | 'Delete' | 'Get', CounterName: string, Delta?: int | null}[]}[],
+				ReplyWithAllNodesValues?: bool | null}`},
+			Responses: []string{"200 Counters"},
+		},
+	})
+}

@@ -1,0 +1,83 @@
+package docapi
+
+import (
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// getNextHiLo gives a client a range of numbers to make ids from.
+func (h *handler) getNextHiLo(r *web.Request) error {
+	tag := r.Params.Get("tag")
+	if tag == "" {
+		return &web.InvalidError{What: "parameter tag", Want: "the ID prefix of a collection, such as users"}
+	}
+	lastSize, err := r.Int64Param("lastBatchSize")
+	if err != nil {
+		return err
+	}
+	lastMax, err := r.Int64Param("lastMax")
+	if err != nil {
+		return err
+	}
+	separator := r.Params.Get("identityPartsSeparator")
+	if separator == "" {
+		separator = "/"
+	}
+	lastRangeAt, _ := instant.Parse(r.Params.Get("lastRangeAt")) // the zero time when it is none
+	// The tag comes first: it may wait for the HiLo documents of other replicas.
+	serverTag, err := h.server.HiLoTag(r.HTTP.Context(), r.DB.Name())
+	if err != nil {
+		return err
+	}
+	cmd := database.NextHiLo{In: docstore.HiLoRequest{
+		Tag: tag, LastSize: lastSize, LastMax: lastMax, LastRangeAt: lastRangeAt,
+	}}
+	if err := r.DB.Do(r.HTTP.Context(), &cmd); err != nil {
+		return err
+	}
+	r.Str(`{"Prefix":`)
+	r.Quote(tag + separator)
+	r.IntField(`,"Low":`, cmd.Out.Low)
+	r.IntField(`,"High":`, cmd.Out.High)
+	r.IntField(`,"LastSize":`, cmd.Out.Size)
+	r.Str(`,"ServerTag":`)
+	r.Quote(serverTag)
+	r.Str(`,"LastRangeAt":"`)
+	r.Buf = instant.Append(r.Buf, cmd.Out.At)
+	r.Str(`"}`)
+	return nil
+}
+
+// putReturnHiLo takes back the unused end of a range.
+func (h *handler) putReturnHiLo(r *web.Request) error {
+	for _, name := range [...]string{"end", "last"} {
+		if r.Params.Get(name) == "" {
+			return &web.InvalidError{What: "parameter " + name, Want: "a number of the range"}
+		}
+	}
+	end, err := r.Int64Param("end")
+	if err != nil {
+		return err
+	}
+	last, err := r.Int64Param("last")
+	if err != nil {
+		return err
+	}
+	tag := r.Params.Get("tag")
+	if tag == "" {
+		return &web.InvalidError{What: "parameter tag", Want: "the ID prefix of a collection, such as users"}
+	}
+	if len(h.server.Cluster().State().Nodes) > 1 {
+		// Another node may have issued the range, even one whose replica is gone by now.
+		r.NoContent()
+		return nil
+	}
+	cmd := database.ReturnHiLo{Tag: tag, Last: last, End: end}
+	if err := r.DB.Do(r.HTTP.Context(), &cmd); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}

@@ -1,0 +1,77 @@
+package docapi
+
+import (
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/openapi"
+)
+
+func (h *handler) idRoutes() []web.Route {
+	identity := openapi.Param{"name!", "string", "the identity's name, with or without | at its end"}
+	key := openapi.Param{"key!", "string", "the value's key"}
+	index := openapi.Param{"index", "int = 0", "the index that the value has; 0: there is none"}
+	return web.InGroup("IDs and compare-exchange", []web.Route{
+		{
+			Method: "GET", Path: "/databases/{db}/hilo/next", Permission: access.WriteDatabase,
+			Handler: h.getNextHiLo,
+			Summary: "Reserves a range of IDs for a client (HiLo).",
+			Query: []openapi.Param{
+				{"tag!", "string", "ID prefix"},
+				{"lastBatchSize", "int = 0", "the size of the caller's last range"},
+				{"lastRangeAt", "string", "when it got that"},
+				{"lastMax", "int = 0", "the last number of that"},
+				{"identityPartsSeparator", "string = /", "separator after the prefix"},
+			},
+			Responses: []string{"200 {Prefix: string, Low: int, High: int, LastSize: int, ServerTag: string, LastRangeAt: time}"},
+		},
+		{
+			Method: "PUT", Path: "/databases/{db}/hilo/return", Permission: access.WriteDatabase,
+			Handler:   h.putReturnHiLo,
+			Summary:   "Returns the unused part of a HiLo range.",
+			Query:     []openapi.Param{{"tag!", "string", "ID prefix"}, {"end!", "int", "the range's High"}, {"last!", "int", "the highest number used"}},
+			Responses: []string{"204"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/identity/next", Permission: access.WriteDatabase,
+			Handler:   h.postNextIdentity,
+			Summary:   "Returns the next value of an identity.",
+			Query:     []openapi.Param{identity, web.RequestIDParam},
+			Responses: []string{"200 {NewIdentityValue: int}"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/identity/seed", Permission: access.WriteDatabase,
+			Handler:   h.postSeedIdentity,
+			Summary:   "Sets the latest value of an identity.",
+			Query:     []openapi.Param{identity, {"value!", "int", "the number"}, {"force", "bool", "set the value even if it is lower than the latest one"}, web.RequestIDParam},
+			Responses: []string{"200 {NewSeedValue: int}"},
+		},
+		{
+			Method: "GET", Path: "/databases/{db}/debug/identities", Permission: access.ReadDatabase,
+			Handler:   h.getIdentities,
+			Summary:   "Lists all identities with their latest values.",
+			Responses: []string{"200 {[name]: int}"},
+		},
+		{
+			Method: "GET", Path: "/databases/{db}/cmpxchg", Permission: access.ReadDatabase,
+			Handler:   h.getCompareExchange,
+			Summary:   "Reads compare-exchange values.",
+			Query:     []openapi.Param{{"key", "string[]", "the keys of the values"}, {"startsWith", "string", "the beginning of the keys, which order the answer"}, web.StartParam, web.PageSizeAllParam},
+			Responses: []string{"200 {Results: CompareExchange[]}"},
+		},
+		{
+			Method: "PUT", Path: "/databases/{db}/cmpxchg", Permission: access.WriteDatabase,
+			Handler:   h.putCompareExchange,
+			Summary:   "Saves a compare-exchange value if its index still matches.",
+			Query:     []openapi.Param{key, index, web.RequestIDParam},
+			Bodies:    []string{"Held"},
+			Responses: []string{"200 Exchanged"},
+		},
+		{
+			Method: "DELETE", Path: "/databases/{db}/cmpxchg", Permission: access.WriteDatabase,
+			Handler:   h.deleteCompareExchange,
+			Summary:   "Deletes a compare-exchange value if its index still matches.",
+			Query:     []openapi.Param{key, index, web.RequestIDParam},
+			Responses: []string{"200 Exchanged"},
+		},
+	})
+}

@@ -1,0 +1,84 @@
+package docapi_test
+
+import (
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestIDs_AsWritten(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, id := range []string{
+		"a", "a b", "a+b", "a%b", "a&b=c;d", "é", "Ünï/çödé", "你好/1", "😀", `quote"d`, "a'b", "#", "?x", "a?b", "users/1-A", "..", "/", "//a",
+		strings.Repeat("x", 512), strings.Repeat("é", 256), strings.Repeat("Ⱥ", 256),
+	} {
+		if strings.HasSuffix(id, "/") {
+			continue // completed by the server
+		}
+		at := apitest.DocsPath + "?&id=" + url.QueryEscape(id)
+		n.Want(http.StatusCreated, "PUT", at, `{"v":1}`).WantField(t, id, "Id")
+		n.Want(http.StatusOK, "GET", at, "").WantField(t, id, "Results", 0, "@metadata", "@id")
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+url.QueryEscape(strings.ToUpper(id)), "").WantField(t, id, "Results", 0, "@metadata", "@id")
+		n.Want(http.StatusOK, "HEAD", at, "")
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith="+url.QueryEscape(id), "").WantField(t, id, "Results", 0, "@metadata", "@id")
+		n.Want(http.StatusNoContent, "DELETE", at, "")
+		n.Want(http.StatusNotFound, "HEAD", at, "")
+	}
+}
+
+func TestIDs_CompletedByTheServer(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	guid := regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+	for _, query := range []string{"?id=", "?id", "?&id=&"} {
+		if id, _ := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+query, `{}`).Get(t, "Id").(string); !guid.MatchString(id) {
+			t.Errorf("%s: the id is %q, want a GUID", query, id)
+		}
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/", `{}`).WantField(t, "users/0000000000000000004-A", "Id")
+	n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath, `{}`).WantError(t, "BadRequestException", "parameter id")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%7C", `{}`).WantField(t, "users/1", "Id")
+}
+
+// An id that no document can have is refused by a write, and found by no read.
+func TestIDs_Unfit(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(status int, part, id string) {
+		t.Helper()
+		at := apitest.DocsPath + "?id=" + id
+		n.Want(status, "PUT", at, `{}`).WantError(t, "BadRequestException", part)
+		n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":`+quoted(id)+`,"Document":{}}]}`).WantError(t, "BadRequestException", part)
+		n.Want(http.StatusNotFound, "GET", at, "")
+		n.Want(http.StatusNotFound, "HEAD", at, "")
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=x&id="+id, "").WantField(t, nil, "Results", 1)
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith="+id+"&startAfter="+id, "")
+		n.Want(http.StatusNoContent, "DELETE", at, "")
+		n.Want(http.StatusConflict, "DELETE", at, "", "If-Match", `"A:1-x"`)
+	}
+	f(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("x", 513))
+	f(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("x", 5000))
+	f(http.StatusRequestEntityTooLarge, "512 bytes", strings.Repeat("%C3%A9", 256)+"x")
+	f(http.StatusBadRequest, "control character", "a%00b")
+	f(http.StatusBadRequest, "control character", "a%0Ab")
+	f(http.StatusBadRequest, "backslash", "a%5Cb")
+	n.Want(http.StatusBadRequest, "PUT", apitest.DocsPath+"?id=a%FFb", `{}`).WantError(t, "BadRequestException", "UTF-8")
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=a%FFb", "")
+	n.Want(http.StatusBadRequest, "HEAD", apitest.DocsPath+"?id=", "")
+	n.Want(http.StatusBadRequest, "DELETE", apitest.DocsPath+"?id=", "").WantError(t, "BadRequestException", "parameter id")
+}
+
+// quoted is the JSON string of an escaped id.
+func quoted(id string) string {
+	text, err := url.QueryUnescape(id)
+	if err != nil {
+		panic(err)
+	}
+	text = strings.NewReplacer(`\`, `\\`, "\x00", `\u0000`, "\n", `\n`).Replace(text)
+	return `"` + text + `"`
+}

@@ -1,0 +1,63 @@
+package docapi_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// Clients that take their time with a large document do not keep a copy of it each, and get all of it.
+func TestLargeDocuments_TakeNoMemoryForSlowClients(t *testing.T) {
+	// Not parallel: it measures the heap.
+	if testing.Short() {
+		t.Skip("sends a document of 16 MiB nine times")
+	}
+	const size, clients = 16 << 20, 3 // more than the system keeps for a connection
+	n := apitest.Start(t)
+	text := strings.Repeat("0123456789abcdef", size/16)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"Text":"`+text+`","@metadata":{"Mine":1}}`)
+	heap := func() uint64 {
+		runtime.GC()
+		runtime.GC() // what the first has found in pools
+		var m runtime.MemStats
+		runtime.ReadMemStats(&m)
+		return m.HeapAlloc
+	}
+	f := func(path string) {
+		t.Helper()
+		before := heap()
+		var answers []*http.Response
+		for range clients {
+			resp, err := n.Client.Get(n.URL + path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer func() { _ = resp.Body.Close() }()
+			answers = append(answers, resp) //nolint:bodyclose // it is, above
+		}
+		now := heap()
+		for tries := 0; now > before+size && tries < 300; tries++ { // until the server has filled what the system keeps, and waits
+			now = heap()
+		}
+		if now > before+size {
+			t.Errorf("%s: %d clients that wait keep %d bytes, the document has %d", path, clients, now-before, size)
+		}
+		for _, resp := range answers {
+			got, err := io.ReadAll(resp.Body)
+			if err != nil || !strings.Contains(string(got), `{"Text":"`+text+`","@metadata":{"Mine":1,`) || !strings.HasSuffix(string(got), "}") {
+				t.Errorf("%s: %d bytes, which are not the document: %v", path, len(got), err)
+			}
+			if length := resp.Header.Get("Content-Length"); strings.Contains(path, "?id=") && length != fmt.Sprint(len(got)) {
+				t.Errorf("Content-Length is %q, the body has %d bytes", length, len(got))
+			}
+		}
+	}
+	f(apitest.DocsPath + "?id=large")
+	f("/databases/db1/queries?query=from+@all_docs")
+	f("/databases/db1/streams/docs?startsWith=l")
+}

@@ -1,0 +1,119 @@
+package docapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// Scripts that do all they can to keep the node busy, while others read and write.
+func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
+	// Not parallel: it loads all cores and measures response times.
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=victim", `{"v":0}`)
+	hostile := []string{
+		`for (;;) {}`, `const a = []; for (;;) a.push('x'.repeat(1e6) + a.length)`, `const f = () => f(); f()`, `/(a+)+$/.test('a'.repeat(40) + 'b')`,
+		`/(a*)*\\1b/.test('a'.repeat(40))`, `'x'.repeat(2 ** 28)`, `this.l = new Array(1e9)`, `try { for (;;) {} } finally { for (;;) {} }`,
+	}
+	rounds := 2
+	if testing.Short() {
+		rounds = 1
+	}
+	done := make(chan struct{})
+	var attackers, clients sync.WaitGroup
+	for i, script := range hostile {
+		attackers.Go(func() {
+			for range rounds {
+				// alone, where it runs ahead; and behind a put, where the writer has to run it
+				n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=victim", `{"Patch":{"Script":"`+script+`"}}`)
+				n.Want(http.StatusInternalServerError, "POST", bulkDocs, fmt.Sprintf(
+					`{"Commands":[{"Type":"PUT","Id":"new/%d","Document":{}},{"Type":"PATCH","Id":"new/%d","Patch":{"Script":"%s"}}]}`, i, i, script))
+			}
+		})
+	}
+	var longest [8]time.Duration
+	for i := range longest {
+		clients.Go(func() {
+			for round := 0; ; round++ {
+				select {
+				case <-done:
+					if round == 0 {
+						t.Error("a client did nothing meanwhile")
+					}
+					return
+				default:
+				}
+				started := time.Now()
+				id := fmt.Sprintf("%s?id=client/%d", apitest.DocsPath, i)
+				n.Want(http.StatusCreated, "PUT", id, `{"v":1}`)
+				n.Want(http.StatusOK, "GET", id, "")
+				longest[i] = max(longest[i], time.Since(started))
+			}
+		})
+	}
+	attackers.Wait()
+	close(done)
+	clients.Wait()
+	for i, d := range longest {
+		if d > patience {
+			t.Errorf("client %d waited %s for a write and a read", i, d)
+		}
+	}
+	t.Logf("longest waits: %v", longest)
+	if a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=victim", ""); !strings.Contains(a.Body, `{"v":0,`) {
+		t.Errorf("the victim is %s", a.Body)
+	}
+	n.CheckStorage()
+}
+
+// patience is far more than a write takes beside these scripts, and far less than they would run for.
+const patience = 5 * time.Second
+
+// BenchmarkPatch is b.N patches over HTTP, 100 in a request, from 8 clients, on documents of 1 KB.
+func BenchmarkPatch(b *testing.B) {
+	run := func(name, script string) {
+		b.Run(name, func(b *testing.B) {
+			n := apitest.Start(b)
+			const batch, clients = 100, 8
+			filler := strings.Repeat(`,"A property":"and some text that is a value"`, 20)
+			for c := range clients {
+				var puts []string
+				for i := range batch {
+					puts = append(puts, fmt.Sprintf(`{"Type":"PUT","Id":"d/%d/%d","Document":{"value":0%s}}`, c, i, uniqueNames(filler)))
+				}
+				n.Want(http.StatusCreated, "POST", bulkDocs, `{"Commands":[`+strings.Join(puts, ",")+`]}`)
+			}
+			b.ResetTimer()
+			var all sync.WaitGroup
+			for c := range clients {
+				all.Go(func() {
+					for round := 1; round <= b.N/batch/clients+1; round++ {
+						var patches []string
+						for i := range batch {
+							patches = append(patches, fmt.Sprintf(`{"Type":"PATCH","Id":"d/%d/%d","Patch":{"Script":"%s","Values":{"v":%d}}}`, c, i, script, round))
+						}
+						n.Want(http.StatusCreated, "POST", bulkDocs, `{"Commands":[`+strings.Join(patches, ",")+`]}`)
+					}
+				})
+			}
+			all.Wait()
+			b.ReportMetric(float64((b.N/batch/clients+1)*batch*clients)/b.Elapsed().Seconds(), "patches/s")
+		})
+	}
+	run("assign", `this.value = args.v`)
+	run("engine", `this.value = args.v + 0`)
+}
+
+// uniqueNames numbers the properties of text.
+func uniqueNames(text string) string {
+	parts := strings.Split(text, `"A property"`)
+	for i := range parts[1:] {
+		parts[i+1] = fmt.Sprintf(`"property%d"%s`, i, parts[i+1])
+	}
+	return strings.Join(parts, "")
+}

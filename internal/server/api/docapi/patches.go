@@ -1,0 +1,192 @@
+package docapi
+
+import (
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/jsonpatch"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// patchDocument runs a script on one document, or tells what it would do.
+func (h *handler) patchDocument(r *web.Request) error {
+	id, err := needID(r)
+	if err != nil {
+		return err
+	}
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	c := database.Patch{In: patch.Request{ID: id, Expected: readExpected(r), Show: patch.Show{Modified: true}}}
+	if err := h.readPatch(r, body, &c.In); err != nil {
+		return err
+	}
+	if c.In.SkipMismatch, err = r.BoolParam("skipPatchIfChangeVectorMismatch"); err != nil {
+		return err
+	}
+	debug, err := r.BoolParam("debug")
+	if err != nil {
+		return err
+	}
+	test, err := r.BoolParam("test")
+	if err != nil {
+		return err
+	}
+	respond := func(to *web.Response) {
+		to.Str(`{"Status":`)
+		render.PatchResponse(to, &c.Out, debug || test)
+	}
+	once, err := readOnce(r, respond)
+	switch {
+	case err != nil:
+	case test:
+		c.In.Show.Original = true
+		err = r.DB.Test(r.HTTP.Context(), &c)
+	case once != nil:
+		if err := r.DB.Do(r.HTTP.Context(), &database.Batch{Commands: []database.Command{&c}, Once: once}); err != nil {
+			return err
+		}
+		return respondOnce(r, once)
+	default:
+		err = r.DB.Do(r.HTTP.Context(), &c)
+	}
+	if err != nil {
+		return err
+	}
+	respond(r.Response)
+	return nil
+}
+
+// readPatch reads what a body or command says of scripts.
+func (h *handler) readPatch(r *web.Request, v jsondoc.Value, p *patch.Request) (err error) {
+	if p.Change, err = changeMember(v, "Patch"); err != nil {
+		return err
+	}
+	if f, ok := v.Field("JsonPatch"); ok && p.Change.Script == "" {
+		return readJSONPatch(f, &p.Change)
+	}
+	if p.Change.Script == "" {
+		return &web.InvalidError{What: "property Patch", Want: `an object with a "Script"`}
+	}
+	p.IfMissing, err = changeMember(v, "PatchIfMissing")
+	p.Values = h.executor.Values(r.DB)
+	return err
+}
+
+// readJSONPatch reads {"Operations":[…]}, operations of RFC 6902.
+func readJSONPatch(v jsondoc.Value, c *patch.Change) (err error) {
+	f, ok := v.Field("Operations")
+	if !ok {
+		return web.FieldError("JsonPatch", v, `an object with "Operations"`)
+	}
+	c.Operations, err = jsonpatch.Parse(f)
+	return err
+}
+
+// changeMember reads {"Script":…,"Values":{…}}; the zero value when it was not sent.
+func changeMember(v jsondoc.Value, name string) (c patch.Change, err error) {
+	f, ok := v.Field(name)
+	switch {
+	case !ok || f.IsNull():
+		return c, nil
+	case f.Kind() != jsondoc.Object:
+		return c, web.FieldError(name, f, `an object with a "Script"`)
+	}
+	if c.Script, err = web.StringField(f, "Script"); err != nil {
+		return c, err
+	}
+	values, ok := f.Field("Values")
+	switch {
+	case !ok || values.IsNull() || values.Kind() == jsondoc.Object && values.Len() == 0:
+		return c, nil
+	case values.Kind() != jsondoc.Object:
+		return c, web.FieldError("Values", values, "a JSON object")
+	}
+	c.Args = values.Doc()
+	return c, nil
+}
+
+// decodeJSONPatch reads a JsonPatch of a batch.
+func (*bulk) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
+	c, err := patchCommand(v)
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	f, ok := v.Field("JsonPatch")
+	if !ok {
+		return bulkCommand{}, &web.InvalidError{What: "property JsonPatch", Want: `an object with "Operations"`}
+	}
+	return bulkCommand{c, func(r *web.Response) { writePatchResult(r, "JsonPatch", c) }}, readJSONPatch(f, &c.In.Change)
+}
+
+// decodePatch reads a PATCH of a batch.
+func (b *bulk) decodePatch(v jsondoc.Value) (bulkCommand, error) {
+	c, err := patchCommand(v)
+	if err == nil {
+		err = b.h.readPatch(b.r, v, &c.In)
+	}
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	if f, ok := v.Field("CreateIfMissing"); ok && !f.IsNull() {
+		if f.Kind() != jsondoc.Object {
+			return bulkCommand{}, web.FieldError("CreateIfMissing", f, "a JSON object or null")
+		}
+		c.In.Create = f.Doc()
+	}
+	return bulkCommand{c, func(r *web.Response) { writePatchResult(r, "PATCH", c) }}, nil
+}
+
+// patchCommand reads what all patches of one document have.
+func patchCommand(v jsondoc.Value) (*database.Patch, error) {
+	id, err := web.StringField(v, "Id")
+	if err != nil {
+		return nil, err
+	}
+	if id == "" {
+		return nil, &web.InvalidError{What: "property Id of a patch", Want: "the document ID"}
+	}
+	c := &database.Patch{In: patch.Request{ID: id}}
+	if c.In.Expected, err = expectedMember(v); err != nil {
+		return nil, err
+	}
+	c.In.Show.Modified, err = web.BoolField(v, "ReturnDocument")
+	return c, err
+}
+
+// decodeBatchPatch reads a BatchPATCH: one script for many documents.
+func (b *bulk) decodeBatchPatch(v jsondoc.Value) (bulkCommand, error) {
+	var all patch.Request
+	if err := b.h.readPatch(b.r, v, &all); err != nil {
+		return bulkCommand{}, err
+	}
+	list, err := web.ArrayField(v, "Ids", `objects with an "Id"`)
+	if err != nil {
+		return bulkCommand{}, err
+	}
+	batch := &database.Batch{Commands: make([]database.Command, 0, list.Len())}
+	for item := range list.Items() {
+		if item.Kind() != jsondoc.Object {
+			return bulkCommand{}, web.FieldError("Ids", item, `objects with an "Id"`)
+		}
+		c, err := patchCommand(item)
+		if err != nil {
+			return bulkCommand{}, err
+		}
+		c.In.Change, c.In.IfMissing, c.In.Values = all.Change, all.IfMissing, all.Values
+		batch.Commands = append(batch.Commands, c)
+	}
+	return bulkCommand{batch, func(r *web.Response) { r.Str(`{"Type":"BatchPATCH"}`) }}, nil
+}
+
+func writePatchResult(r *web.Response, typ string, c *database.Patch) {
+	r.Str(`{"Type":`)
+	r.Quote(typ)
+	r.Str(`,"Id":`)
+	r.Quote(c.Out.ID)
+	r.Str(`,"PatchStatus":`)
+	render.PatchOutcome(r, &c.Out, false)
+	r.Str(`}`)
+}

@@ -1,0 +1,224 @@
+package docapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const bulkDocs = "/databases/db1/bulk_docs"
+
+func TestPatch_TellsWhatBecameOfTheDocument(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=Users/1", `{"n":9007199254740993,"x":1.50,"@metadata":{"@collection":"Users"}}`)
+	f := func(id, body, status, want string) apitest.Response {
+		t.Helper()
+		a := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id="+id, body)
+		a.WantField(t, status, "Status")
+		if _, text, _ := strings.Cut(a.Body, `"ModifiedDocument":`); !strings.HasPrefix(text, want) {
+			t.Errorf("%s: got %s, want %s", body, text, want)
+		}
+		return a
+	}
+	a := f("users/1", `{"Patch":{"Script":"this.v = args.v","Values":{"v":{"Foo":1.0}}}}`, "Patched",
+		`{"n":9007199254740993,"x":1.50,"@metadata":{"@collection":"Users","@change-vector":"A:2-`)
+	a.WantField(t, "Users", "Collection")
+	a.WantField(t, a.Get(t, "ModifiedDocument", "@metadata", "@change-vector"), "ChangeVector")
+	f("users/1", `{"Patch":{"Script":"this.v.Foo = 1"}}`, "NotModified", `{"n":9007199254740993`)
+	f("users/2", `{"Patch":{"Script":"this.v = 1","Values":{}},"PatchIfMissing":null}`, "DocumentDoesNotExist", `null`)
+	f("users/2", `{"Patch":{"Script":"this.v = 1"},"PatchIfMissing":{"Script":"this.v = args.a","Values":{"a":7}}}`, "Created", `{"v":7`)
+
+	// change vectors
+	old := `"A:1-x"`
+	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=users/1", `{"Patch":{"Script":"this.v = 2"}}`, "If-Match", old).WantError(t, "ConcurrencyException", "users/1")
+	s := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=users/1&skipPatchIfChangeVectorMismatch=true", `{"Patch":{"Script":"this.v = 2"}}`, "If-Match", old)
+	s.WantField(t, "Skipped", "Status")
+	n.CheckStorage()
+}
+
+func TestPatch_IsTestedWithoutWriting(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	a := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a&test=true", `{"Patch":{"Script":"output('v is', this.v); this.v++; put('b', {w: this.v})"}}`)
+	a.WantField(t, "Patched", "Status")
+	a.WantField(t, 1.0, "OriginalDocument", "v")
+	a.WantField(t, 2.0, "ModifiedDocument", "v")
+	a.WantField(t, "v is 1", "Debug", "Info", 0)
+	a.WantField(t, "put", "Debug", "Actions", 0, "Name")
+	a.WantField(t, "b", "Debug", "Actions", 0, "Arguments", 0)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
+}
+
+func TestPatch_SaysWhatIsWrongWithTheScript(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	f := func(script, part string) {
+		t.Helper()
+		a := n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"`+script+`"}}`)
+		a.WantError(t, "JavaScriptException", part)
+	}
+	f(`this.x = = 1`, "script, line 1, column 10: unexpected token in expression: '='\n  this.x = = 1\n           ^")
+	f(`let a;\nthis.v = a; a.b = 1`, "script, line 2, column 14: TypeError: cannot set property 'b' of undefined\n  this.v = a; a.b = 1\n")
+	f(`throw 5`, "script: 5")
+	f(`for (;;) {}`, "over the limit on steps of 10000 steps")
+	f(`counterRaw(this, 'likes')`, "counterRaw() is not offered")
+	f(`incrementCounter(this, 'likes', 1.5)`, "integers")
+	f(`put('b', 5)`, "put(): the document must be an object")
+	n.Want(http.StatusConflict, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"put('b', {}, 'A:1-x')"}}`).WantError(t, "ConcurrencyException", "b")
+	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"this['@metadata'] = {'@collection': 'Users'}"}}`).
+		WantError(t, "DocumentCollectionMismatchException", "Users")
+	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":null}`)
+	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"this.a = 1","Values":[1]}}`)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
+}
+
+func TestBulk_PatchesSeeWhatWasBefore(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	a := n.Want(http.StatusCreated, "POST", bulkDocs, `{"Commands":[
+		{"Type":"PUT","Id":"c/1","Document":{"v":1,"@metadata":{"@collection":"C"}}},
+		{"Type":"PATCH","Id":"c/1","Patch":{"Script":"this.v++\nthis.w = args.w","Values":{"w":"x"}},"ReturnDocument":true},
+		{"Type":"PATCH","Id":"c/1","Patch":{"Script":"this.v++"}},
+		{"Type":"PATCH","Id":"c/2","Patch":{"Script":"this.v++"},"CreateIfMissing":{"v":5}},
+		{"Type":"PATCH","Id":"c/2","Patch":{"Script":"this.v++"},"CreateIfMissing":{"v":5}},
+		{"Type":"PATCH","Id":"c/3","Patch":{"Script":"this.v++"}},
+		{"Type":"BatchPATCH","Ids":[{"Id":"c/1"},{"Id":"c/2"},{"Id":"c/4"}],"Patch":{"Script":"this.v += 10"}}]}`)
+	for i, want := range []string{"", "Patched", "Patched", "Created", "Patched", "DocumentDoesNotExist"} {
+		if i > 0 {
+			a.WantField(t, want, "Results", i, "PatchStatus")
+		}
+	}
+	a.WantField(t, 2.0, "Results", 1, "ModifiedDocument", "v")
+	a.WantField(t, nil, "Results", 2, "ModifiedDocument")
+	a.WantField(t, "BatchPATCH", "Results", 6, "Type")
+	got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=c/1&id=c/2&id=c/4", "")
+	got.WantField(t, 13.0, "Results", 0, "v")
+	got.WantField(t, 16.0, "Results", 1, "v")
+	got.WantField(t, nil, "Results", 2)
+
+	// one that is not as expected, and nothing is patched
+	cv, _ := got.Get(t, "Results", 0, "@metadata", "@change-vector").(string)
+	n.Want(http.StatusConflict, "POST", bulkDocs, `{"Commands":[{"Type":"BatchPATCH","Patch":{"Script":"this.v = 0"},
+		"Ids":[{"Id":"c/1","ChangeVector":"`+cv+`"},{"Id":"c/2","ChangeVector":"`+cv+`"}]}]}`).WantError(t, "ConcurrencyException", "c/2")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=c/1", "").WantField(t, 13.0, "Results", 0, "v")
+	n.CheckStorage()
+}
+
+func TestPatch_ReadsAndWritesOtherDocuments(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"other":"b","@metadata":{"@collection":"As"}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{"v":9007199254740993}`)
+	n.Want(http.StatusOK, "PUT", "/databases/db1/cmpxchg?key=k&index=0", `{"Object":{"max":3}}`)
+	n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"`+strings.Join([]string{
+		`const b = load(this.other); this.b = b.v; this.none = load(null) ?? load('c')`,
+		`this.made = put('c/', {w: 1}); this.again = load(this.made).w; this.second = put('c/', {w: 2}) !== this.made`,
+		`this.gone = [del('b'), load('b'), del('nope')]`,
+		`this.meta = [getMetadata(this)['@id'], getMetadata(this)['@collection'], typeof lastModified(this), id(b)]`,
+		`this.exchange = [cmpxchg('k').max, cmpxchg('none')]`,
+	}, `\n`)+`"}}`)
+	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+	if want := `"b":9007199254740993,"none":null`; !strings.Contains(a.Body, want) {
+		t.Errorf("got %s, want %s", a.Body, want)
+	}
+	if want := `"again":1,"second":true,"gone":[true,null,false],"meta":["a","As","number","b"],"exchange":[3,null]`; !strings.Contains(a.Body, want) {
+		t.Errorf("got %s, want %s", a.Body, want)
+	}
+	made, _ := a.Get(t, "Results", 0, "made").(string)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+made, "").WantField(t, 1.0, "Results", 0, "w")
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=b", "")
+	n.CheckStorage()
+}
+
+func TestJSONPatch(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":9007199254740993,"l":[1]}`)
+	a := n.Want(http.StatusCreated, "POST", bulkDocs, `{"Commands":[
+		{"Type":"JsonPatch","Id":"a","ReturnDocument":true,"JsonPatch":{"Operations":[{"op":"add","path":"/l/0","value":0},{"op":"copy","from":"/v","path":"/w"}]}},
+		{"Type":"JsonPatch","Id":"none","JsonPatch":{"Operations":[{"op":"remove","path":"/a"}]}}]}`)
+	a.WantField(t, "Patched", "Results", 0, "PatchStatus")
+	a.WantField(t, "DocumentDoesNotExist", "Results", 1, "PatchStatus")
+	if want := `"ModifiedDocument":{"v":9007199254740993,"l":[0,1],"w":9007199254740993,`; !strings.Contains(a.Body, want) {
+		t.Errorf("got %s, want %s", a.Body, want)
+	}
+	f := func(status int, class, operations string) {
+		t.Helper()
+		n.Want(status, "PATCH", apitest.DocsPath+"?id=a", `{"JsonPatch":{"Operations":`+operations+`}}`).WantError(t, class, "JSON patch, operation ")
+	}
+	f(http.StatusConflict, "ConcurrencyException", `[{"op":"remove","path":"/v"},{"op":"test","path":"/l/0","value":1}]`)
+	f(http.StatusBadRequest, "BadRequestException", `[{"op":"remove","path":"/x"}]`)
+	n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", `{"JsonPatch":{"Operations":[{"op":"remove","path":"/v"}]}}`).WantField(t, "Patched", "Status")
+	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"JsonPatch":5}`)
+}
+
+func TestPatch_ChangesWhatBelongsToDocuments(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	run := func(status int, id, script string) apitest.Response {
+		t.Helper()
+		return n.Want(status, "PATCH", apitest.DocsPath+"?id="+id, `{"Patch":{"Script":"`+script+`"},"PatchIfMissing":{"Script":"`+script+`"}}`)
+	}
+	// a document that is new gets its series in the same patch, and its newest change vector is told
+	a := run(http.StatusOK, "a", `this.v = 1; const s = timeseries(this, 'HR'); s.append('2024-01-01', 60, 'watch'); s.append(new Date(Date.UTC(2024, 0, 2)), [61, 1.5])`)
+	a.WantField(t, "Created", "Status")
+	a.WantField(t, "HR", "ModifiedDocument", "@metadata", "@timeseries", 0)
+	got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+	got.WantField(t, a.Get(t, "ChangeVector"), "Results", 0, "@metadata", "@change-vector")
+	run(http.StatusOK, "a", `const s = timeseries(this, 'hr'); this.all = s.get().map((e) => e.Value); this.one = s.get('2024-01-02')[0]; this.count = s.getStats().Count`)
+	if want, got := `"all":[60,61],"one":{"Timestamp":"2024-01-02T00:00:00.0000000Z","Value":61,"Values":[61,1.5]},"count":2`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
+		t.Errorf("got %s, want %s", got.Body, want)
+	}
+	run(http.StatusOK, "a", `timeseries(this, 'HR').delete(null, '2024-01-01'); timeseries(this, 'INC:Visits').increment(5); timeseries('a', 'INC:Visits').increment('2024-01-01', 2)`)
+	run(http.StatusOK, "a", `this.left = [timeseries(this, 'HR').getStats().Count, timeseries(this, 'INC:Visits').get().map((e) => e.Value), timeseries(this, 'none').get()]`)
+	if want, got := `"left":[1,[2,5],[]]`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
+		t.Errorf("got %s, want %s", got.Body, want)
+	}
+	run(http.StatusInternalServerError, "a", `timeseries(this, 'HR').append('soon', 1)`).WantError(t, "JavaScriptException", "no date")
+	run(http.StatusInternalServerError, "a", `const s = timeseries(this, 'HR'); s.append('2024-01-05', 1); s.get()`).WantError(t, "JavaScriptException", "before you change it")
+
+	run(http.StatusOK, "a", `incrementCounter(this, 'likes', 5); incrementCounter(this, 'Likes'); this.likes = [counter('a', 'likes'), counter(this, 'none')]`).
+		WantField(t, "likes", "ModifiedDocument", "@metadata", "@counters", 0)
+	run(http.StatusOK, "a", `this.likes.push(counter(this, 'likes')); deleteCounter(this, 'likes'); this.likes.push(counter(this, 'likes')); incrementCounter(this, 'likes', 2)`)
+	if want, got := `"likes":[6,null,6,null]`, n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", ""); !strings.Contains(got.Body, want) {
+		t.Errorf("got %s, want %s", got.Body, want)
+	}
+	run(http.StatusOK, "a", `this.likes = counter(this, 'likes')`).WantField(t, 2.0, "ModifiedDocument", "likes")
+
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/attachments?id=a&name=photo.png", "bytes")
+	run(http.StatusOK, "b", `attachments(this, 'copy.png').copyFrom('a', 'photo.png'); attachments('a', 'photo.png').delete()`).
+		WantField(t, "copy.png", "ModifiedDocument", "@metadata", "@attachments", 0, "Name")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, nil, "Results", 0, "@metadata", "@attachments")
+	n.CheckStorage()
+}
+
+// TestPatch_MovesADocumentToAnotherCollection by the way that RavenDB documents: delete it, and put it again.
+func TestPatch_MovesADocumentToAnotherCollection(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, id := range []string{"a", "b"} {
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"v":1,"@metadata":{"@collection":"Old","own":2}}`)
+	}
+	const move = `del(id(this)); this['@metadata']['@collection'] = 'New'; this.v++; put(id(this), this);`
+	for _, test := range []string{"&test=true", ""} {
+		a := n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a"+test, `{"Patch":{"Script":"`+move+`"}}`)
+		a.WantField(t, "Patched", "Status")
+	}
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", "/databases/db1/queries", `{"Query":{"Query":"from Old as c update { del(id(c)); c['@metadata']['@collection'] = 'New'; c.v++; put(id(c), c); }"}}`)).WantField(t, "Completed", "Status")
+	for _, id := range []string{"a", "b"} {
+		a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+id, "")
+		a.WantField(t, "New", "Results", 0, "@metadata", "@collection")
+		a.WantField(t, 2.0, "Results", 0, "@metadata", "own")
+		a.WantField(t, 2.0, "Results", 0, "v")
+	}
+	n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats", "").WantField(t, 2.0, "Collections", "New")
+	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"this['@metadata']['@collection'] = 'Old'"}}`).
+		WantError(t, "DocumentCollectionMismatchException", "New")
+	n.CheckStorage()
+}

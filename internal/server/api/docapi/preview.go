@@ -1,0 +1,143 @@
+package docapi
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// getPreview answers with a page of a table of documents, the last written first: those of a collection, or all. Long values are cut, so that a page is
+// small whatever the documents are.
+func (h *handler) getPreview(r *web.Request) error {
+	start, size, err := r.Page()
+	if err != nil {
+		return err
+	}
+	collection, columns := r.Params.Get("collection"), r.Params.All("column")
+	if len(columns) > previewColumnsMax {
+		return &web.InvalidError{What: "the number of columns", Value: strconv.Itoa(len(columns)), Want: "at most " + strconv.Itoa(previewColumnsMax)}
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		stats, err := r.DB.Store().Stats(tx)
+		if err != nil || r.NotModified(strconv.FormatInt(stats.LastEtag, 10)+"-"+r.DB.ID()) {
+			return err
+		}
+		total, err := countIn(tx, r.DB.Store().Documents(), collection)
+		if err != nil {
+			return err
+		}
+		r.IntField(`{"TotalResults":`, total)
+		r.Str(`,"Results":[`)
+		table := preview{columns: columns}
+		n := 0
+		for doc, err := range render.SkipTake(r.DB.Store().NewestPast(tx, collection, start), 0, size) {
+			if err != nil {
+				return err
+			}
+			r.Comma(n)
+			n++
+			table.row(r.Response, &doc)
+			if err := r.FlushIfFull(); err != nil {
+				return err
+			}
+		}
+		r.Str(`],"AvailableColumns":[`)
+		for i, name := range table.available {
+			r.Comma(i)
+			r.Quote(name)
+		}
+		r.Str(`]}`)
+		return nil
+	})
+}
+
+// countIn returns the number of documents in a collection, in any casing; of all when it is empty.
+func countIn(tx storage.Tx, store *docstore.Store, collection string) (int64, error) {
+	if collection == "" {
+		stats, err := store.Stats(tx)
+		return stats.Documents, err
+	}
+	list, err := store.Collections(tx)
+	if err != nil {
+		return 0, err
+	}
+	for _, c := range list {
+		if strings.EqualFold(c.Name, collection) {
+			return c.Documents, nil
+		}
+	}
+	return 0, nil
+}
+
+// preview is a table of documents in the making.
+type preview struct {
+	columns   []string // paths that are asked for; none: what the documents have
+	available []string // paths of the fields that documents have, in the order in which they came
+	cut       []string // reused
+}
+
+// row appends a document.
+func (p *preview) row(r *web.Response, doc *docstore.Document) {
+	r.Str(`{"Id":`)
+	r.Quote(doc.ID)
+	r.Str(`,"Collection":`)
+	r.Quote(doc.Collection)
+	r.Str(`,"ChangeVector":`)
+	r.Quote(doc.ChangeVector)
+	r.TimeField(`,"LastModified":`, doc.LastModified)
+	r.IntField(`,"Size":`, int64(len(doc.Data.Text())))
+	r.Str(`,"Values":{`)
+	p.cut = p.cut[:0]
+	n := 0
+	root := doc.Data.Root()
+	for name, value := range root.Fields() {
+		if name == "@metadata" { // what there is to know of it stands in the row; more can be asked for
+			continue
+		}
+		path := schema.QuoteName(name)
+		if len(p.available) < previewColumnsMax && !slices.Contains(p.available, path) {
+			p.available = append(p.available, path)
+		}
+		if len(p.columns) == 0 && n < previewColumnsMax {
+			p.cell(r, n, path, value)
+			n++
+		}
+	}
+	for _, path := range p.columns {
+		if value, ok := root.Path(path); ok {
+			p.cell(r, n, path, value)
+			n++
+		}
+	}
+	r.Str(`},"Cut":[`)
+	for i, path := range p.cut {
+		r.Comma(i)
+		r.Quote(path)
+	}
+	r.Str(`]}`)
+}
+
+// cell appends a value: of a long text its beginning, null for a long object or array.
+func (p *preview) cell(r *web.Response, i int, path string, value jsondoc.Value) {
+	r.Comma(i)
+	r.Quote(path)
+	r.Str(`:`)
+	switch {
+	case len(value.Raw()) <= previewBytesMax:
+		r.Raw(value.Raw())
+		return
+	case value.Kind() == jsondoc.String:
+		text := value.Str()
+		r.Quote(strings.ToValidUTF8(text[:min(len(text), previewBytesMax)], ""))
+	default:
+		r.Str(`null`)
+	}
+	p.cut = append(p.cut, path)
+}

@@ -1,0 +1,127 @@
+package docapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const studio = "/databases/db1/studio/collections/"
+
+func TestSchema_TellsTypesAndExamples(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const schema = "/databases/db1/collections/schema"
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"Lines":[{"Price":1.5},{"Price":null}],"@metadata":{"@collection":"Orders"}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{"Lines":[],"a.b":true,"@metadata":{"@collection":"Orders"}}`)
+	for query, want := range map[string]string{
+		"?name=orders": `{"Collection":"Orders","Documents":2,"Sampled":2,"Truncated":false,"Fields":[{"Path":"Lines","Count":2,"Types":{"array":2},"Samples":[]},` +
+			`{"Path":"Lines[]","Count":1,"Types":{"object":1},"Samples":[]},{"Path":"Lines[].Price","Count":1,"Types":{"null":1,"number":1},"Samples":[1.5]},` +
+			`{"Path":"'a.b'","Count":1,"Types":{"boolean":1},"Samples":[true]}]}`,
+		"?name=None": `{"Collection":"None","Documents":0,"Sampled":0,"Truncated":false,"Fields":[]}`,
+	} {
+		if got := n.Want(http.StatusOK, "GET", schema+query, "").Body; got != want {
+			t.Errorf("%s:\n got %s\nwant %s", query, got, want)
+		}
+	}
+	for _, query := range []string{"", "?name=a&sample=0", "?name=a&sample=10001", "?name=a&sample=all"} {
+		n.Want(http.StatusBadRequest, "GET", schema+query, "")
+	}
+}
+
+func TestPreview_IsATableOfDocuments(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	put := func(id, text string) {
+		t.Helper()
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, text)
+	}
+	for i := range 30 {
+		put(fmt.Sprintf("users/%02d", i), fmt.Sprintf(`{"Name":"N%d","Address":{"City":"Paris"},"@metadata":{"@collection":"Users"}}`, i))
+		put(fmt.Sprintf("orders/%02d", i), `{"Total":1,"@metadata":{"@collection":"Orders"}}`)
+	}
+	long := strings.Repeat("é", 200)
+	put("users/long", `{"Text":"`+long+`","List":["`+long+`"],"a.b":1,"@metadata":{"@collection":"Users"}}`)
+
+	a := n.Want(http.StatusOK, "GET", studio+"preview", "")
+	a.WantField(t, 61.0, "TotalResults")
+	a.WantField(t, "users/long", "Results", 0, "Id")
+	a.WantField(t, strings.Repeat("é", 128), "Results", 0, "Values", "Text")
+	a.WantField(t, nil, "Results", 0, "Values", "List")
+	a.WantField(t, "List", "Results", 0, "Cut", 1)
+	a.WantField(t, "'a.b'", "AvailableColumns", 2)
+	a.WantField(t, "orders/29", "Results", 1, "Id")
+	if again := n.Want(http.StatusNotModified, "GET", studio+"preview", "", "If-None-Match", a.Header.Get("ETag")); again.Body != "" {
+		t.Errorf("304 with a body: %s", again.Body)
+	}
+
+	a = n.Want(http.StatusOK, "GET", studio+"preview?collection=uSERS&start=11&pageSize=2&column=Address.City&column=None&column='a.b'", "")
+	a.WantField(t, 31.0, "TotalResults")
+	a.WantField(t, "users/19", "Results", 0, "Id")
+	a.WantField(t, "Users", "Results", 0, "Collection")
+	a.WantField(t, "Paris", "Results", 0, "Values", "Address.City")
+	if len(a.Get(t, "Results").([]any)) != 2 || len(a.Get(t, "Results", 0, "Values").(map[string]any)) != 1 {
+		t.Errorf("a page of two with one value each: %s", a.Body)
+	}
+	for _, beyond := range []string{"collection=Users&start=31", "collection=None", "start=9223372036854775807", "pageSize=0"} {
+		if a := n.Want(http.StatusOK, "GET", studio+"preview?"+beyond, ""); len(a.Get(t, "Results").([]any)) != 0 {
+			t.Errorf("%s: %s", beyond, a.Body)
+		}
+	}
+	n.Want(http.StatusBadRequest, "GET", studio+"preview?"+strings.Repeat("column=a&", 129), "").WantError(t, "BadRequestException", "at most 128")
+}
+
+func TestFields_TellsWhatDocumentsHave(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	if got := n.Want(http.StatusOK, "GET", studio+"fields", "").Body; got != `{"DocumentsSampled":0,"Fields":[],"IsCut":false}` {
+		t.Errorf("of an empty database: %s", got)
+	}
+	for i := range 200 { // the oldest has what others do not have, and so has the newest
+		text := `{"Name":"a","@metadata":{"@collection":"Users"}}`
+		switch i {
+		case 0:
+			text = `{"Old":null,"Lines":[{"Product":{"first.name":1}},{"Product":"p"}],"@metadata":{"@collection":"Users"}}`
+		case 199:
+			text = `{"New":true,"@metadata":{"@collection":"Users"}}`
+		}
+		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=users/%d", apitest.DocsPath, i), text)
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=orders/1", `{"Total":1,"@metadata":{"@collection":"Orders"}}`)
+	got := map[string]string{}
+	a := n.Want(http.StatusOK, "GET", studio+"fields?collection=users", "")
+	a.WantField(t, 64.0, "DocumentsSampled")
+	for _, f := range a.Get(t, "Fields").([]any) {
+		f := f.(map[string]any)
+		got[f["Name"].(string)] = fmt.Sprint(f["Types"], f["Documents"])
+	}
+	want := map[string]string{
+		"Old": "[Null] 1", "Lines": "[Array] 1", "Lines[]": "[Object] 1", "Lines[].Product": "[Object String] 1", "Lines[].Product.'first.name'": "[Number] 1",
+		"Name": "[String] 62", "New": "[Boolean] 1", "@metadata": "[Object] 64", "@metadata.@collection": "[String] 64",
+	}
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		t.Errorf("got  %v\nwant %v", got, want)
+	}
+	n.Want(http.StatusOK, "GET", studio+"fields?collection=orders", "").WantField(t, 1.0, "DocumentsSampled")
+}
+
+// An object whose names are data, such as ids, must not make the answer endless.
+func TestFields_HasABound(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	text := &strings.Builder{}
+	for i := range 5000 {
+		fmt.Fprintf(text, `"f%d":[%d],`, i, i)
+	}
+	deep := strings.Repeat(`{"a":`, 100) + "1" + strings.Repeat("}", 100)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=1", `{`+text.String()+`"last":1}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=2", deep)
+	a := n.Want(http.StatusOK, "GET", studio+"fields", "")
+	a.WantField(t, true, "IsCut")
+	if fields := len(a.Get(t, "Fields").([]any)); fields < 128 || fields > 2048 {
+		t.Errorf("%d fields", fields)
+	}
+}

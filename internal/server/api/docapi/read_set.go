@@ -1,0 +1,137 @@
+package docapi
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// decodeReadSet reads the member ReadSet of a batch: what the client has read before. given is false when there is none.
+func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, given bool, err error) {
+	v, ok := body.Field("ReadSet")
+	if !ok || v.Kind() == jsondoc.Null {
+		return reads, false, nil
+	}
+	if v.Kind() != jsondoc.Object {
+		return reads, true, web.FieldError("ReadSet", v, "an object")
+	}
+	if reads.Documents, err = readDocuments(v); err != nil {
+		return reads, true, err
+	}
+	if reads.Prefixes, err = web.StringsField(v, "Prefixes"); err != nil {
+		return reads, true, err
+	}
+	if reads.Collections, err = web.StringsField(v, "Collections"); err != nil {
+		return reads, true, err
+	}
+	if n := len(reads.Documents) + len(reads.Prefixes) + len(reads.Collections); n > database.ReadSetMax {
+		return reads, true, &web.InvalidError{What: "the length of ReadSet", Value: strconv.Itoa(n), Want: "at most " + strconv.Itoa(database.ReadSetMax)}
+	}
+	if len(reads.Prefixes)+len(reads.Collections) > 0 {
+		reads.Since, err = stateMember(r, v)
+	}
+	return reads, true, err
+}
+
+// maySave refuses a write that names a snapshot and does not say what it has read: it would look safe and check nothing. The
+// snapshot must be there still.
+func maySave(r *web.Request, hasReadSet bool) error {
+	switch {
+	case r.SnapshotToken == "":
+		return nil
+	case !hasReadSet:
+		return &web.SnapshotRouteError{Method: r.Method, Path: r.Path}
+	}
+	return r.DB.ViewLease(r.SnapshotToken, func(*storage.ReadTx) error { return nil })
+}
+
+// readDocuments reads the documents of a read set. One without a change vector was looked for and not there.
+func readDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
+	list, err := web.OptionalArrayField(v, "Documents")
+	if err != nil {
+		return nil, err
+	}
+	documents := make([]database.ReadDocument, 0, list.Len())
+	for item := range list.Items() {
+		if item.Kind() != jsondoc.Object {
+			return nil, &web.InvalidError{What: "an entry of ReadSet.Documents", JSON: web.Truncate(string(item.Raw())), Want: "an object with Id and ChangeVector"}
+		}
+		id, err := web.StringField(item, "Id")
+		if err != nil {
+			return nil, err
+		}
+		seen, err := web.StringField(item, "ChangeVector")
+		if err != nil {
+			return nil, err
+		}
+		if id == "" {
+			return nil, &web.InvalidError{What: "property Id of ReadSet.Documents", Want: "a document ID"}
+		}
+		documents = append(documents, database.ReadDocument{ID: id, Seen: expectedOf(seen, true)})
+	}
+	return documents, nil
+}
+
+// stateMember reads the state that was read; one of another copy says nothing here.
+func stateMember(r *web.Request, v jsondoc.Value) (etag int64, err error) {
+	name, err := web.StringField(v, "State")
+	if err != nil {
+		return 0, err
+	}
+	number, id, _ := strings.Cut(name, "-")
+	etag, err = strconv.ParseInt(number, 10, 64)
+	if err != nil || etag < 0 || id == "" {
+		return 0, &web.InvalidError{What: "property State of ReadSet", Value: name, Want: "the State of a snapshot, as there are Prefixes or Collections"}
+	}
+	if id != r.DB.ID() {
+		return 0, fmt.Errorf("state %q: %w", name, &database.LeaseOverError{})
+	}
+	return etag, nil
+}
+
+// WriteMoved appends to an error body the parts of a read set that have changed.
+func WriteMoved(r *web.Request, e *database.MovedError) {
+	if len(e.Documents) > 0 { // as for a single document that moved, for clients that know only that
+		first := e.Documents[0]
+		movedDocument(r, `,`, first)
+	}
+	r.Str(`,"Moved":{"Documents":[`)
+	for i, d := range e.Documents {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Str(`{`)
+		movedDocument(r, ``, d)
+		r.Str(`}`)
+	}
+	r.Str(`],"Prefixes":`)
+	writeStrings(r, e.Prefixes)
+	r.Str(`,"Collections":`)
+	writeStrings(r, e.Collections)
+	r.Str(`}`)
+}
+
+func movedDocument(r *web.Request, before string, d database.MovedDocument) {
+	r.Str(before + `"Id":`)
+	r.Quote(d.ID)
+	r.Str(`,"ExpectedChangeVector":`)
+	r.Quote(d.Seen)
+	r.Str(`,"ActualChangeVector":`)
+	r.Quote(d.Actual)
+}
+
+func writeStrings(r *web.Request, list []string) {
+	r.Str(`[`)
+	for i, s := range list {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(s)
+	}
+	r.Str(`]`)
+}

@@ -1,0 +1,105 @@
+package docapi
+
+import (
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"iter"
+	"strconv"
+	"strings"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// writeListing answers with a sequence of documents. Its etag changes with every write to the database: coarse, but known
+// before the first document is read, so that the answer can flow.
+func writeListing(r *web.Request, tx *storage.ReadTx, docs iter.Seq2[docstore.Document, error], metadataOnly bool) error {
+	stats, err := r.DB.Store().Stats(tx)
+	if err != nil {
+		return err
+	}
+	if r.NotModified(strconv.FormatInt(stats.LastEtag, 10) + "-" + r.DB.ID()) {
+		return nil
+	}
+	r.Str(`{"Results":[`)
+	if err := render.Documents(r.Response, docs, metadataOnly, web.RereadFrom(tx, r.DB.Store().Documents())); err != nil {
+		return err
+	}
+	r.Str(`],"Includes":{}}`)
+	return nil
+}
+
+// resolveIncludes loads the documents to which the given paths of the found ones refer, each once, those already found
+// left out. Values that are no ids and ids of missing documents are passed over.
+func resolveIncludes(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, paths []string) ([]render.LoadedDocument, error) {
+	if len(paths) == 0 {
+		return nil, nil
+	}
+	seen := make(map[string]bool, len(found))
+	for i := range found {
+		if found[i].Found {
+			seen[strings.ToLower(found[i].Doc.ID)] = true
+		}
+	}
+	var related []render.LoadedDocument
+	var failed error
+	for i := range found {
+		if !found[i].Found {
+			continue
+		}
+		for _, path := range paths {
+			reference := docstore.ParseReference(path)
+			found[i].Doc.Data.Root().Walk(reference.Path, func(v jsondoc.Value) bool {
+				id := reference.ID(v)
+				key := strings.ToLower(id)
+				if id == "" || seen[key] {
+					return true
+				}
+				seen[key] = true
+				var f render.LoadedDocument
+				failed = f.Load(tx, store, id)
+				if c, ok := errors.AsType[*docstore.InConflictError](failed); ok {
+					f = render.LoadedDocument{Doc: docstore.Document{ID: c.ID, ChangeVector: c.ChangeVector}, Found: true, Conflicted: true}
+					failed = nil
+				}
+				if failed != nil {
+					return false
+				}
+				if f.Found {
+					related = append(related, f)
+				}
+				return true
+			})
+			if failed != nil {
+				return nil, failed
+			}
+		}
+	}
+	return related, nil
+}
+
+// etagOf is a hash over the change vectors of all that is returned, missing documents included.
+func etagOf(groups ...[]render.LoadedDocument) string {
+	h := xxh3.New()
+	for _, group := range groups {
+		for i := range group {
+			if group[i].Found {
+				_, _ = h.WriteString(group[i].Doc.ID)
+				_, _ = h.WriteString(group[i].Doc.ChangeVector)
+			}
+			_, _ = h.WriteString("\x00")
+		}
+		_, _ = h.WriteString("\x01")
+	}
+	var sum [16]byte
+	s := h.Sum128()
+	binary.BigEndian.PutUint64(sum[:], s.Hi)
+	binary.BigEndian.PutUint64(sum[8:], s.Lo)
+	return hex.EncodeToString(sum[:])
+}

@@ -1,0 +1,69 @@
+package docapi
+
+import (
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/receipt"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// readOnce reads the ID of a write; nil if it has none. respond renders the response when the write has run.
+func readOnce(r *web.Request, respond func(*web.Response)) (*database.Once, error) {
+	if r.Header[web.WriteIDHeader] == nil {
+		return nil, nil
+	}
+	text := web.FirstValue(r.Header[web.WriteIDHeader])
+	writer, digits, _ := strings.Cut(text, "/")
+	number, err := strconv.ParseUint(digits, 10, 64)
+	if err != nil || writer == "" || len(writer) > receipt.WriterBytesMax {
+		return nil, &web.InvalidError{What: "header " + web.WriteIDHeader, Value: web.Truncate(text), Want: "a name of up to " + strconv.Itoa(receipt.WriterBytesMax) + " bytes, a slash and a number"}
+	}
+	ctx := r.HTTP.Context()
+	conn, _ := ctx.Value(web.ConnKey{}).(net.Conn)
+	return &database.Once{
+		ID:    receipt.ID{Writer: writer, Number: number},
+		Tried: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
+		Respond: func() ([]byte, error) {
+			// The write has its time now. If the client still waits, that is earlier than the time of any retry.
+			if ctx.Err() != nil || web.PeerClosed(conn) {
+				return nil, &abandonedError{}
+			}
+			var kept web.Response
+			respond(&kept)
+			return kept.Buf, nil
+		},
+	}, nil
+}
+
+// respondOnce answers a write with its receipt.
+func respondOnce(r *web.Request, o *database.Once) error {
+	if o.Out.Response == nil {
+		return &responseLostError{id: o.ID}
+	}
+	r.SetHeader(web.PositionHeader, o.Out.Position)
+	r.Raw(o.Out.Response)
+	return nil
+}
+
+// abandonedError reports a write that was rolled back because its client has gone, probably to another node.
+type abandonedError struct{}
+
+func (*abandonedError) Kind() fault.Kind { return fault.Unavailable }
+
+func (*abandonedError) Error() string {
+	return "the client closed the connection, so the write was not applied"
+}
+
+// responseLostError reports the retry of a write whose response was too large for its receipt.
+type responseLostError struct{ id receipt.ID }
+
+func (*responseLostError) Kind() fault.Kind { return fault.TooLarge }
+
+func (e *responseLostError) Error() string {
+	return fmt.Sprintf("write %s was applied earlier, but its response had more than %d bytes and was not kept: load the documents again", e.id, receipt.ResponseBytesMax)
+}

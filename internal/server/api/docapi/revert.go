@@ -1,0 +1,152 @@
+package docapi
+
+import (
+	"context"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/history"
+)
+
+// postRevertDocuments brings documents to states that revisions keep, all or none.
+func (h *handler) postRevertDocuments(r *web.Request) error {
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	states, ok := body.Field("IdToChangeVector")
+	if !ok || states.Kind() != jsondoc.Object || states.Len() == 0 || states.Len() > revertedMax {
+		return &web.InvalidError{What: "property IdToChangeVector", Want: "an object that maps 1 to 1024 document IDs to change vectors"}
+	}
+	batch := database.Batch{}
+	for id, vector := range states.Fields() {
+		if vector.Kind() != jsondoc.String {
+			return web.FieldError(id, vector, "a change vector")
+		}
+		batch.Commands = append(batch.Commands, &database.Revert{ID: id, ChangeVector: vector.Str()})
+	}
+	if err := r.DB.Do(r.HTTP.Context(), &batch); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// revertProgress is what is told of a database on its way back, and when it is there.
+type revertProgress struct {
+	ScannedRevisions, ScannedDocuments, RevertedDocuments int64
+	Warnings                                              map[string]string
+}
+
+func progressOfRevert(d history.Reverted) revertProgress {
+	return revertProgress{ScannedRevisions: d.Revisions, ScannedDocuments: d.Documents, RevertedDocuments: d.Changed, Warnings: map[string]string{}}
+}
+
+// postRevert begins to bring a database, or some of its collections, to a point in time.
+func (h *handler) postRevert(r *web.Request) error {
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	in := history.Revert{}
+	if in.To, err = dateMember(body, "Time", time.Time{}); err != nil {
+		return err
+	}
+	if in.To.IsZero() {
+		return &web.InvalidError{What: "property Time", Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
+	}
+	seconds, err := web.IntField(body, "WindowInSec", int(revertWindow/time.Second))
+	if err != nil {
+		return err
+	}
+	in.Window = time.Duration(min(int64(seconds), windowSecondsMax)) * time.Second
+	if in.Collections, err = web.StringsField(body, "Collections"); err != nil {
+		return err
+	}
+	db := r.DB
+	return h.env.StartOperation(r, "DatabaseRevert", "Revert to "+in.To.UTC().Format(time.RFC3339), func(ctx context.Context, report func(any)) (any, error) {
+		done, err := history.RevertTo(ctx, db, in, func(d history.Reverted) { report(progressOfRevert(d)) })
+		return progressOfRevert(done), err
+	})
+}
+
+// removalProgress is what is told of revisions that go.
+type removalProgress struct {
+	ScannedDocuments, RemovedRevisions int64
+	Warnings                           map[string]string
+}
+
+// postEnforceRevisions begins to remove all revisions that the configuration does not keep, or those of some collections.
+func (h *handler) postEnforceRevisions(r *web.Request) error {
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	var in docstore.Enforce
+	if in.Collections, err = web.StringsField(body, "Collections"); err != nil {
+		return err
+	}
+	if in.Forced, err = web.BoolField(body, "IncludeForceCreated"); err != nil {
+		return err
+	}
+	progress := func(d history.Removed) any {
+		return removalProgress{ScannedDocuments: d.Documents, RemovedRevisions: d.Revisions, Warnings: map[string]string{}}
+	}
+	db := r.DB
+	return h.env.StartOperation(r, "EnforceRevisionConfiguration", "Enforce revisions configuration", func(ctx context.Context, report func(any)) (any, error) {
+		done, err := history.Enforce(ctx, db, in, func(d history.Removed) { report(progress(d)) })
+		return progress(done), err
+	})
+}
+
+// deleteRevisions removes revisions of the documents that the body names: all, those of a time, or those with some change vectors.
+func (h *handler) deleteRevisions(r *web.Request) error {
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	var states docstore.States
+	if states.ChangeVectors, err = web.StringsField(body, "RevisionsChangeVectors"); err != nil {
+		return err
+	}
+	ids, err := web.StringsField(body, "DocumentIds")
+	if err != nil {
+		return err
+	}
+	if len(ids) == 0 || len(ids) > revertedMax {
+		return &web.InvalidError{What: "property DocumentIds", Want: "1 to 1024 document IDs"}
+	}
+	if states.From, err = dateMember(body, "From", time.Time{}); err != nil {
+		return err
+	}
+	if states.To, err = dateMember(body, "To", time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)); err != nil {
+		return err
+	}
+	n, err := history.Delete(r.HTTP.Context(), r.DB, ids, states)
+	if err == nil {
+		err = r.DB.TrackCommitted(r.HTTP.Context()) // an earlier attempt may have left nothing to delete
+	}
+	if err != nil {
+		return err
+	}
+	r.IntField(`{"TotalDeletes":`, n)
+	r.Str(`}`)
+	return nil
+}
+
+// dateMember reads a time; fallback when it was not sent.
+func dateMember(v jsondoc.Value, name string, fallback time.Time) (time.Time, error) {
+	text, err := web.StringField(v, name)
+	if err != nil || text == "" {
+		return fallback, err
+	}
+	at, err := instant.ParseDate(text)
+	if err != nil {
+		return at, &web.InvalidError{What: "property " + name, Value: text, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
+	}
+	return at, nil
+}

@@ -1,0 +1,79 @@
+package docapi
+
+import (
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+func wantsRevisions(p web.Params) bool { return p.Has("revisions") || p.Has("revisionsBefore") }
+
+// includeRevisions loads the revisions that the found documents name, by change vectors below the paths of "revisions", each once; and those of
+// the documents themselves that were in force at the date of "revisionsBefore". What is not there is left out.
+func includeRevisions(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, p web.Params) ([]render.IncludedRevision, error) {
+	if !wantsRevisions(p) {
+		return nil, nil
+	}
+	var list []render.IncludedRevision
+	seen := map[string]bool{}
+	var failed error
+	for i := range found {
+		if !found[i].Found {
+			continue
+		}
+		for _, path := range p.All("revisions") {
+			found[i].Doc.Data.Root().Walk(path, func(v jsondoc.Value) bool {
+				if v.Kind() != jsondoc.String || seen[v.Str()] {
+					return true
+				}
+				seen[v.Str()] = true
+				var r render.IncludedRevision
+				if r.Found.Doc, r.Found.Found, failed = store.RevisionAt(tx, v.Str()); r.Found.Found {
+					list = append(list, r)
+				}
+				return failed == nil
+			})
+			if failed != nil {
+				return nil, failed
+			}
+		}
+	}
+	dated, err := revisionsInForce(tx, store, found, p.Get("revisionsBefore"))
+	return append(list, dated...), err
+}
+
+func revisionsInForce(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, before string) ([]render.IncludedRevision, error) {
+	if before == "" {
+		return nil, nil
+	}
+	at, err := instant.ParseDate(before)
+	if err != nil {
+		return nil, &web.InvalidError{What: "parameter revisionsBefore", Value: before, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
+	}
+	var list []render.IncludedRevision
+	for i := range found {
+		if !found[i].Found {
+			continue
+		}
+		r := render.IncludedRevision{Before: before}
+		if r.Found.Doc, r.Found.Found, err = store.RevisionBefore(tx, found[i].Doc.ID, at); err != nil {
+			return nil, err
+		}
+		if r.Found.Found {
+			list = append(list, r)
+		}
+	}
+	return list, nil
+}
+
+// states are the revisions as documents, for their etag.
+func states(list []render.IncludedRevision) []render.LoadedDocument {
+	found := make([]render.LoadedDocument, len(list))
+	for i := range list {
+		found[i] = list[i].Found
+	}
+	return found
+}

@@ -1,0 +1,217 @@
+package docapi
+
+import (
+	"fmt"
+	"math"
+	"net/http"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// getRevisions serves the three readings of GET revisions: by change vectors, at a date, or all of a document, newest first.
+func (h *handler) getRevisions(r *web.Request) error {
+	metadataOnly, err := r.BoolParam("metadataOnly")
+	if err != nil {
+		return err
+	}
+	if len(r.Params.All("include")) > 0 {
+		return &web.UnsupportedError{What: "include with revisions", Hint: "load the referenced documents by their IDs"}
+	}
+	if vectors := r.Params.All("changeVector"); len(vectors) > 0 {
+		return revisionsAt(r, vectors, metadataOnly)
+	}
+	id, err := needID(r)
+	if err != nil {
+		return err
+	}
+	if before := r.Params.Get("before"); before != "" {
+		return revisionBefore(r, id, before, metadataOnly)
+	}
+	return revisionsOf(r, id, metadataOnly)
+}
+
+// revisionsAt answers with one entry for each change vector, in their order, null where no revision keeps that state.
+func revisionsAt(r *web.Request, vectors []string, metadataOnly bool) error {
+	return r.View(func(tx *storage.ReadTx) error {
+		store := r.DB.Store()
+		found := make([]render.LoadedDocument, len(vectors))
+		any := false
+		for i, v := range vectors {
+			var err error
+			if found[i].Doc, found[i].Found, err = store.RevisionAt(tx, v); err != nil {
+				return err
+			}
+			any = any || found[i].Found
+		}
+		if len(vectors) == 1 && !any {
+			r.Status = http.StatusNotFound
+		} else if r.NotModified(etagOf(found, nil)) {
+			return nil
+		}
+		return revisionResults(r, found, metadataOnly, -1)
+	})
+}
+
+// revisionBefore answers with the newest revision that is not from after a date.
+func revisionBefore(r *web.Request, id, before string, metadataOnly bool) error {
+	at, err := instant.ParseDate(before)
+	if err != nil {
+		return &web.InvalidError{What: "parameter before", Value: before, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		doc, ok, err := r.DB.Store().RevisionBefore(tx, id, at)
+		if err != nil {
+			return err
+		}
+		found := []render.LoadedDocument{{Doc: doc, Found: ok}}
+		if r.NotModified(etagOf(found, nil)) {
+			return nil
+		}
+		if !ok {
+			found = nil
+		}
+		return revisionResults(r, found, metadataOnly, -1)
+	})
+}
+
+// revisionsOf answers with a page of the revisions of a document, and with how many it has.
+func revisionsOf(r *web.Request, id string, metadataOnly bool) error {
+	start, size, err := r.Page()
+	if err != nil {
+		return err
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		store := r.DB.Store()
+		total, err := store.RevisionCount(tx, id)
+		if err != nil {
+			return err
+		}
+		found, err := collect(render.SkipTake(store.Revisions(tx, id), start, size))
+		if err != nil {
+			return err
+		}
+		return revisionResults(r, found, metadataOnly, total)
+	})
+}
+
+// getRevisionsBin answers with the deletes of documents that are not there any more, newest first.
+func (h *handler) getRevisionsBin(r *web.Request) error {
+	start, size, err := r.Page()
+	if err != nil {
+		return err
+	}
+	etag := int64(0)
+	if text := r.Params.Get("etag"); text != "" {
+		if etag, err = strconv.ParseInt(text, 10, 64); err != nil {
+			return &web.InvalidError{What: "parameter etag", Value: text, Want: "an integer"}
+		}
+	}
+	if etag <= 0 { // which no revision has: clients begin with it
+		etag = math.MaxInt64
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		found, err := collect(render.SkipTake(r.DB.Store().Deleted(tx, etag), start, size))
+		if err != nil || r.NotModified(etagOf(found, nil)) {
+			return err
+		}
+		return revisionResults(r, found, false, -1)
+	})
+}
+
+// getRevisionCount answers with the number of revisions of a document.
+func (h *handler) getRevisionCount(r *web.Request) error {
+	id, err := needID(r)
+	if err != nil {
+		return err
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		n, err := r.DB.Store().RevisionCount(tx, id)
+		r.IntField(`{"RevisionsCount":`, n)
+		r.Str(`}`)
+		return err
+	})
+}
+
+// revisionResults appends the results; total below zero is left out.
+func revisionResults(r *web.Request, found []render.LoadedDocument, metadataOnly bool, total int64) error {
+	r.Str(`{"Results":[`)
+	for i := range found {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		if err := render.Document(r.Response, &found[i], metadataOnly); err != nil {
+			return err
+		}
+	}
+	r.Str(`]`)
+	if total >= 0 {
+		r.IntField(`,"TotalResults":`, total)
+	}
+	r.Str(`}`)
+	return nil
+}
+
+// collect reads a sequence of documents, which lie in the snapshot, to its end.
+func collect(docs func(yield func(docstore.Document, error) bool)) ([]render.LoadedDocument, error) {
+	var found []render.LoadedDocument
+	for d, err := range docs {
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, render.LoadedDocument{Doc: d, Found: true})
+	}
+	return found, nil
+}
+
+// getRevisionsConfiguration answers with the configuration as it was put.
+func (h *handler) getRevisionsConfiguration(r *web.Request) error {
+	return h.recordField(r, "Revisions")
+}
+
+// postRevisionsConfiguration replaces which revisions are kept, for all writes that begin after the answer.
+func (h *handler) postRevisionsConfiguration(r *web.Request) error {
+	text, err := r.ReadRawObject()
+	if err != nil {
+		return err
+	}
+	if err := docstore.CheckRevisionPolicies(text); err != nil {
+		return err
+	}
+	return h.putRecordField(r, "Revisions", text)
+}
+
+// recordField answers with a member of the database's record, null when it has none.
+func (h *handler) recordField(r *web.Request, name string) error {
+	record, ok := h.server.Cluster().State().Database(r.DBName)
+	if !ok {
+		return &state.DatabaseMissingError{Name: r.DBName}
+	}
+	value := record.Field(name)
+	if value == nil {
+		value = []byte(`null`)
+	}
+	r.Raw(value)
+	return nil
+}
+
+// putRecordField replaces a member of the database's record, and answers with the index of the change.
+func (h *handler) putRecordField(r *web.Request, name string, value []byte) error {
+	if len(value) == 0 {
+		value = []byte("null")
+	}
+	result, err := h.server.PutRecordFields(r.HTTP.Context(), r.RaftRequestID(), state.PutRecordFields{
+		Name: r.DBName, Fields: fmt.Appendf(nil, `{%q:%s}`, name, value),
+	})
+	if err != nil {
+		return err
+	}
+	r.IntField(`{"RaftCommandIndex":`, int64(result.Index))
+	r.Str(`}`)
+	return nil
+}

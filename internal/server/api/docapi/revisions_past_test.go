@@ -1,0 +1,102 @@
+package docapi_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// Of a document that was there before revisions were on, the state before its first change becomes the first revision, with all that belonged to it then, whatever changes it.
+func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
+	t.Parallel()
+	const (
+		hr    = `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`
+		all   = `{"Name":"HR","Deletes":[{"From":null,"To":null}]}`
+		other = `{"Name":"BP","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`
+	)
+	for name, change := range map[string]func(*apitest.Node){
+		"put": func(n *apitest.Node) { n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`) },
+		"patch": func(n *apitest.Node) {
+			n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", `{"Patch":{"Script":"this.v = 2"}}`)
+		},
+		"delete":  func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "") },
+		"attach":  func(n *apitest.Node) { n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x", "new") },
+		"detach":  func(n *apitest.Node) { n.Want(http.StatusNoContent, "DELETE", attachments+"?id=a&name=x", "") },
+		"append":  func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", other) },
+		"no more": func(n *apitest.Node) { n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", all) },
+		"count": func(n *apitest.Node) {
+			n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Increment","CounterName":"likes","Delta":5},{"Type":"Increment","CounterName":"new"}`))
+		},
+		"uncount": func(n *apitest.Node) {
+			n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Delete","CounterName":"likes"}`))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := apitest.Start(t)
+			n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+			n.Want(http.StatusCreated, "PUT", attachments+"?id=a&name=x", "old")
+			n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Increment","CounterName":"likes","Delta":3}`))
+			n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", hr)
+			before := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+			n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{"MinimumRevisionsToKeep":5}}`)
+			change(n)
+
+			list := n.Want(http.StatusOK, "GET", revisions+"?id=a", "")
+			list.WantField(t, 2.0, "TotalResults")
+			list.WantField(t, 1.0, "Results", 1, "v")
+			for _, own := range []string{"@change-vector", "@last-modified"} {
+				list.WantField(t, before.Get(t, "Results", 0, "@metadata", own), "Results", 1, "@metadata", own)
+			}
+			list.WantField(t, 3.0, "Results", 1, "@metadata", "@counters-snapshot", "likes")
+			list.WantField(t, nil, "Results", 1, "@metadata", "@counters-snapshot", "new")
+			list.WantField(t, 1.0, "Results", 1, "@metadata", "@timeseries-snapshot", "HR", "Count")
+			list.WantField(t, nil, "Results", 1, "@metadata", "@timeseries-snapshot", "BP")
+			vector, _ := before.Get(t, "Results", 0, "@metadata", "@change-vector").(string)
+			if x := n.Want(http.StatusOK, "POST", attachments+"?id=a&name=x", `{"Type":"Revision","ChangeVector":"`+vector+`"}`); x.Body != "old" {
+				t.Errorf("the attachment was %q", x.Body)
+			}
+		})
+	}
+}
+
+// So it is when revisions were off for a while; and a state that has its revision gets no second one.
+func TestRevisions_KeepWhatChangedWhileTheyWereOff(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	set := func(on bool, v string) {
+		t.Helper()
+		config := `{"Default":{"Disabled":true}}`
+		if on {
+			config = `{"Default":{}}`
+		}
+		n.Want(http.StatusOK, "POST", keepUsers, config)
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":`+v+`}`)
+	}
+	set(true, "1")
+	set(true, "2")
+	set(false, "3")
+	set(false, "4")
+	set(true, "5")
+	list := n.Want(http.StatusOK, "GET", revisions+"?id=a", "")
+	list.WantField(t, 4.0, "TotalResults")
+	for i, v := range []float64{5, 4, 2, 1} {
+		list.WantField(t, v, "Results", i, "v")
+	}
+	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{"MinimumRevisionsToKeep":0}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":6}`)
+	n.Want(http.StatusOK, "GET", revisions+"/count?id=a", "").WantField(t, 0.0, "RevisionsCount")
+}
+
+func TestRevisions_KeepWhatARevertReplaces(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	first, _ := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Get(t, "Results", 0, "@metadata", "@change-vector").(string)
+	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{"Disabled":true}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
+	n.Want(http.StatusNoContent, "POST", revisions+"/revert/docs", `{"IdToChangeVector":{"a":"`+first+`"}}`)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
+	n.Want(http.StatusOK, "GET", revisions+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
+}

@@ -1,0 +1,186 @@
+package docapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const (
+	revisions = "/databases/db1/revisions"
+	keepUsers = "/databases/db1/admin/revisions/config"
+)
+
+func TestRevisions_AreKeptFromTheAnswerOn(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	if none := n.Want(http.StatusOK, "GET", revisions+"/config", ""); none.Body != "null" {
+		t.Errorf("got %s", none.Body)
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":0,"@metadata":{"@collection":"Users"}}`)
+	set := n.Want(http.StatusOK, "POST", keepUsers, `{"Collections":{"uSErs":{"MinimumRevisionsToKeep":3}}}`)
+	if index, _ := set.Get(t, "RaftCommandIndex").(float64); index < 1 {
+		t.Errorf("got %s", set.Body)
+	}
+	n.Want(http.StatusOK, "GET", revisions+"/config", "").WantField(t, 3.0, "Collections", "uSErs", "MinimumRevisionsToKeep")
+	var vectors []string
+	for _, v := range []string{"1", "2", "3", "4"} {
+		a := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":`+v+`,"@metadata":{"@collection":"Users"}}`)
+		vector, _ := a.Get(t, "ChangeVector").(string)
+		vectors = append(vectors, vector)
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=other/"+v, `{}`)
+	}
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, "HasRevisions", "Results", 0, "@metadata", "@flags")
+
+	list := n.Want(http.StatusOK, "GET", revisions+"?id=USERS/1", "")
+	list.WantField(t, 3.0, "TotalResults")
+	for i, v := range []float64{4, 3, 2} {
+		list.WantField(t, v, "Results", i, "v")
+		list.WantField(t, vectors[int(v)-1], "Results", i, "@metadata", "@change-vector")
+		list.WantField(t, "HasRevisions, Revision", "Results", i, "@metadata", "@flags")
+	}
+	page := n.Want(http.StatusOK, "GET", revisions+"?id=users/1&start=1&pageSize=1&metadataOnly=true", "")
+	page.WantField(t, vectors[2], "Results", 0, "@metadata", "@change-vector")
+	page.WantField(t, 3.0, "TotalResults")
+	n.Want(http.StatusOK, "GET", revisions+"/count?id=users/1", "").WantField(t, 3.0, "RevisionsCount")
+	n.Want(http.StatusOK, "GET", revisions+"/count?id=other/1", "").WantField(t, 0.0, "RevisionsCount")
+
+	some := n.Want(http.StatusOK, "GET", revisions+"?changeVector="+escapeAll(vectors[3])+"&changeVector=A:99&changeVector="+escapeAll(vectors[1]), "")
+	some.WantField(t, 4.0, "Results", 0, "v")
+	some.WantField(t, nil, "Results", 1)
+	some.WantField(t, 2.0, "Results", 2, "v")
+	n.Want(http.StatusNotFound, "GET", revisions+"?changeVector=invalid", "")
+	for _, some := range []string{"?id=users/1", "?changeVector=" + escapeAll(vectors[3])} {
+		if a := n.Want(http.StatusNotImplemented, "GET", revisions+some+"&include=Company", ""); !strings.Contains(a.Body, "include with revisions") {
+			t.Errorf("%s", a.Body)
+		}
+	}
+
+	stats := n.Want(http.StatusOK, "GET", "/databases/db1/stats", "")
+	stats.WantField(t, 3.0, "CountOfRevisionDocuments")
+}
+
+func TestRevisions_OfADateAndOfWhatWasDeleted(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	first := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Get(t, "Results", 0, "@metadata", "@last-modified").(string)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
+	at := n.Want(http.StatusOK, "GET", revisions+"?id=a&before="+first, "")
+	at.WantField(t, 1.0, "Results", 0, "v")
+	none := n.Want(http.StatusOK, "GET", revisions+"?id=a&before=2001-01-01T00:00:00", "")
+	if none.Body != `{"Results":[]}` {
+		t.Errorf("got %s", none.Body)
+	}
+	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=a", "")
+	bin := n.Want(http.StatusOK, "GET", revisions+"/bin?pageSize=5", "")
+	bin.WantField(t, "a", "Results", 0, "@metadata", "@id")
+	bin.WantField(t, "HasRevisions, Revision, DeleteRevision", "Results", 0, "@metadata", "@flags")
+	n.Want(http.StatusOK, "GET", revisions+"/bin?etag=0&pageSize=20", "").WantField(t, "a", "Results", 0, "@metadata", "@id")
+	if older := n.Want(http.StatusOK, "GET", revisions+"/bin?etag=1", ""); older.Body != `{"Results":[]}` {
+		t.Errorf("deleted by the first write: %s", older.Body)
+	}
+	n.Want(http.StatusOK, "GET", revisions+"?id=a", "").WantField(t, 3.0, "TotalResults")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":3}`)
+	if bin := n.Want(http.StatusOK, "GET", revisions+"/bin", ""); bin.Body != `{"Results":[]}` {
+		t.Errorf("the document is there again, but the bin has %s", bin.Body)
+	}
+	n.Want(http.StatusBadRequest, "GET", revisions, "").WantError(t, "BadRequestException", "parameter id")
+	n.Want(http.StatusBadRequest, "GET", revisions+"?id=a&before=yesterday", "").WantError(t, "BadRequestException", "parameter before")
+}
+
+func TestRevisions_RefusesConfigurationsThatContradict(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(part, body string) {
+		t.Helper()
+		a := n.Want(http.StatusBadRequest, "POST", keepUsers, body)
+		a.WantField(t, "System.InvalidOperationException", "Type")
+		if !strings.Contains(a.Body, part) {
+			t.Errorf("got %s, want %q in it", a.Body, part)
+		}
+		if none := n.Want(http.StatusOK, "GET", revisions+"/config", ""); none.Body != "null" {
+			t.Errorf("%s: kept all the same: %s", body, none.Body)
+		}
+	}
+	f("is listed twice", `{"Collections":{"users":{},"USERS":{}}}`)
+	f("MinimumRevisionsToKeep is -1", `{"Default":{"MinimumRevisionsToKeep":-1}}`)
+	f(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"soon"}}`)
+	f(`MinimumRevisionAgeToKeep is`, `{"Default":{"MinimumRevisionAgeToKeep":"1.-5:00:00"}}`)
+	f("configuration of revisions", `{"Default":[]}`)
+}
+
+func TestRevisions_HugeAgeKeepsAll(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	// In 64 bits of nanoseconds, the first age wraps around to 84 ns.
+	for i, age := range []string{"213503.23:34:33.7095517", "365000.00:00:00", "10675199.02:48:05.4775807"} {
+		n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{"MinimumRevisionAgeToKeep":"`+age+`"}}`)
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"age":"`+age+`"}`)
+		n.Want(http.StatusOK, "GET", revisions+"/count?id=a", "").WantField(t, float64(i+1), "RevisionsCount")
+	}
+}
+
+func TestBulkDocs_SavesRevisions(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	f := func(created bool, commands string) {
+		t.Helper()
+		n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[`+commands+`]}`).WantField(t, created, "Results", 0, "RevisionCreated")
+	}
+	f(true, `{"Type":"ForceRevisionCreation","Id":"A"}`)
+	f(false, `{"Type":"ForceRevisionCreation","Id":"a"}`)
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"a","Document":{"v":2}}]}`)
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"a","Document":{"v":3},"ForceRevisionCreationStrategy":"Before"}]}`)
+	list := n.Want(http.StatusOK, "GET", revisions+"?id=a", "")
+	list.WantField(t, 2.0, "Results", 0, "v")
+	list.WantField(t, 1.0, "Results", 1, "v")
+	list.WantField(t, 2.0, "TotalResults")
+}
+
+func TestGetDocuments_IncludesRevisions(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{}}`)
+	first := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`).Get(t, "ChangeVector").(string)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=b", `{"old":{"cv":["`+first+`","none","`+first+`"]}}`)
+	a := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=b&revisions=old.cv", "")
+	a.WantField(t, 1.0, "RevisionIncludes", 0, "Revision", "v")
+	a.WantField(t, first, "RevisionIncludes", 0, "ChangeVector")
+	a.WantField(t, "a", "RevisionIncludes", 0, "Id")
+	if list, _ := a.Get(t, "RevisionIncludes").([]any); len(list) != 1 {
+		t.Errorf("got %s", a.Body)
+	}
+	n.Want(http.StatusNotModified, "GET", apitest.DocsPath+"?id=b&revisions=old.cv", "", "If-None-Match", a.Header.Get("ETag"))
+	const later = "2100-01-01T00:00:00.0000000Z"
+	dated := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&id=zzz&revisionsBefore="+later, "")
+	dated.WantField(t, later, "RevisionIncludes", 0, "Before")
+	dated.WantField(t, 2.0, "RevisionIncludes", 0, "Revision", "v")
+	if none := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&revisionsBefore=2001-01-01T00:00:00Z", ""); !strings.HasSuffix(none.Body, `"RevisionIncludes":[]}`) {
+		t.Errorf("got %s", none.Body)
+	}
+	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a&revisionsBefore=soon", "").WantError(t, "BadRequestException", "revisionsBefore")
+}
+
+func TestQueries_IncludeRevisionsByPath(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusOK, "POST", keepUsers, `{"Default":{}}`)
+	first := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1,"@metadata":{"@collection":"Us"}}`).Get(t, "ChangeVector").(string)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2,"old":{"cv":["`+first+`"]},"@metadata":{"@collection":"Us"}}`)
+	for _, include := range []string{"old.cv", "u.old.cv", "'old.cv'", "'u.old.cv'", "$path", "$vector"} {
+		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Us as u include revisions(`+include+`)","QueryParameters":{"path":["none","old.cv"],"vector":"`+first+`"}}`)
+		a.WantField(t, 1.0, "RevisionIncludes", 0, "Revision", "v")
+	}
+	for _, include := range []string{"revisions('2024-13-01')", "revisions('2024-01-01'), counters()", "counters('likes')", "timeseries('HeartRate')"} {
+		text := "from Us group by v include " + include + " select key()"
+		if a := n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath, `{"Query":"`+text+`"}`); !strings.Contains(a.Body, "cannot be included") && !strings.Contains(a.Body, "neither a date") {
+			t.Errorf("%s: got %s", text, a.Body)
+		}
+	}
+}

@@ -1,0 +1,195 @@
+package docapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// Whatever is read with the token of a snapshot is as it was when the snapshot began.
+func TestSnapshot_EveryReadSeesIt(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":1,"@metadata":{"@collection":"Users"}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/2", `{"v":1,"@metadata":{"@collection":"Users"}}`)
+	measure := func(day string) {
+		t.Helper()
+		n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Appends":[{"Timestamp":"2024-01-`+day+`T00:00:00Z","Values":[1]}]}`)
+	}
+	measure("01")
+	on, _ := n.LeaseSnapshot()
+	measure("02")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"v":2,"@metadata":{"@collection":"Users"}}`)
+	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=users/2", "")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/3", `{"v":2,"@metadata":{"@collection":"Users"}}`)
+
+	inner := `{"Requests":[{"Url":"/databases/db1/docs","Query":"?id=users/1"},{"Url":"/databases/db1/queries","Query":"?query=from Users"}]}`
+	for _, old := range []bool{true, false} {
+		headers, v, count := []string(nil), 2.0, 2.0
+		if old {
+			headers, v = on, 1.0
+		}
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "", headers...).WantField(t, v, "Results", 0, "v")
+		n.Want(http.StatusOK, "POST", apitest.DocsPath, `{"Ids":["users/1"]}`, headers...).WantField(t, v, "Results", 0, "v")
+		n.Want(http.StatusOK, "GET", apitest.DocsPath+"?startsWith=users/", "", headers...).WantField(t, v, "Results", 1, "v")
+		n.Want(http.StatusOK, "GET", apitest.DocsPath, "", headers...).WantField(t, v, "Results", 0, "v")
+		n.Want(http.StatusOK, "GET", "/databases/db1/queries?query=from%20Users", "", headers...).WantField(t, v, "Results", 1, "v")
+		n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users"}`, headers...).WantField(t, v, "Results", 1, "v")
+		n.Want(http.StatusOK, "GET", "/databases/db1/collections/stats", "", headers...).WantField(t, count, "CountOfDocuments")
+		n.Want(http.StatusOK, "GET", apitest.SeriesPath+"/stats?docId=users/1", "", headers...).WantField(t, v, "TimeSeries", 0, "NumberOfEntries")
+		lazy := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", inner, headers...)
+		lazy.WantField(t, v, "Results", 0, "Result", "Results", 0, "v")
+		lazy.WantField(t, v, "Results", 1, "Result", "Results", 1, "v")
+		status := http.StatusNotFound
+		if old {
+			status = http.StatusOK
+		}
+		n.Want(status, "HEAD", apitest.DocsPath+"?id=users/2", "", headers...)
+		n.Want(http.StatusOK+http.StatusNotFound-status, "HEAD", apitest.DocsPath+"?id=users/3", "", headers...)
+	}
+}
+
+// A token that stands for nothing any more is an error everywhere, never a read of the newest state.
+func TestSnapshot_OverIsAnError(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	over := func(headers []string) {
+		t.Helper()
+		for _, ask := range [][3]string{
+			{"GET", apitest.DocsPath + "?id=a", ""},
+			{"GET", apitest.DocsPath + "?id=none", ""},
+			{"GET", apitest.DocsPath + "?startsWith=a", ""},
+			{"PUT", apitest.SnapshotsPath, ""},
+			{"DELETE", apitest.SnapshotsPath, ""},
+			{"GET", "/databases/db1/queries?query=from%20@all_docs", ""},
+			{"GET", "/databases/db1/revisions?id=a", ""},
+			{"POST", "/databases/db1/multi_get", `{"Requests":[]}`},
+			{"POST", apitest.BulkDocsPath, `{"Commands":[],"ReadSet":{}}`},
+		} {
+			n.Want(http.StatusPreconditionFailed, ask[0], ask[1], ask[2], headers...).WantError(t, "SnapshotOverException", "open a new snapshot")
+		}
+	}
+	over([]string{"Rookery-Snapshot", "guessed"})
+	n.Want(http.StatusBadRequest, "PUT", apitest.SnapshotsPath, "").WantError(t, "BadRequestException", "header Rookery-Snapshot is missing")
+	n.Want(http.StatusBadRequest, "DELETE", apitest.SnapshotsPath, "").WantError(t, "BadRequestException", "header Rookery-Snapshot is missing")
+	ended, _ := n.LeaseSnapshot()
+	n.Want(http.StatusNoContent, "DELETE", apitest.SnapshotsPath, "", ended...)
+	over(ended)
+
+	expired, _ := n.LeaseSnapshot()
+	n.ClockOffset.Add(int64(9 * time.Second))
+	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...)
+	n.ClockOffset.Add(int64(20 * time.Second))
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", expired...)
+	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...) // but not beyond 30 s after it began
+	n.ClockOffset.Add(int64(time.Second))
+	over(expired)
+
+	closed, _ := n.LeaseSnapshot()
+	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
+	n.Want(http.StatusOK, "POST", "/admin/databases/enable", `{"DatabaseNames":["db1"]}`)
+	over(closed)
+}
+
+// What cannot read a snapshot refuses the header.
+func TestSnapshot_RefusedWhereItMeansNothing(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	on, _ := n.LeaseSnapshot()
+	for _, ask := range [][3]string{
+		{"PUT", apitest.DocsPath + "?id=a", `{}`},
+		{"DELETE", apitest.DocsPath + "?id=a", ""},
+		{"POST", apitest.BulkDocsPath, `{"Commands":[]}`},
+		{"GET", "/databases/db1/stats", ""},
+		{"POST", apitest.SnapshotsPath, ""},
+		{"GET", "/databases", ""},
+		{"GET", "/databases/db1/hilo/next?tag=users", ""},
+		{"GET", "/databases/db1/cmpxchg", ""},
+	} {
+		n.Want(http.StatusBadRequest, ask[0], ask[1], ask[2], on...).WantError(t, "BadRequestException", "Rookery-Snapshot")
+	}
+	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?id=a&cmpxchg=x", "", on...)
+	n.Want(http.StatusNotImplemented, "GET", apitest.DocsPath+"?id=a&txMode=ClusterWide", "", on...)
+	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a", "", "Rookery-Snapshot", "")
+	n.Want(http.StatusBadRequest, "POST", apitest.SnapshotsPath+"?seconds=31", "")
+	n.Want(http.StatusBadRequest, "POST", apitest.SnapshotsPath+"?seconds=0", "")
+	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/stats"}]}`, on...)
+	a.WantField(t, 400.0, "Results", 0, "StatusCode")
+	a = n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/docs","Headers":{"Rookery-Snapshot":"x"}}]}`)
+	a.WantField(t, 400.0, "Results", 0, "StatusCode")
+}
+
+// A save happens only when all that it names as read is still so; the answer tells everything that is not.
+func TestBulkDocs_ReadSet(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, id := range []string{"a", "b", "c"} {
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Letters"}}`)
+	}
+	_, state := n.LeaseSnapshot()
+	vector := func(id string) string {
+		t.Helper()
+		v, _ := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+id, "").Get(t, "Results", 0, "@metadata", "@change-vector").(string)
+		return v
+	}
+	va, vb := vector("a"), vector("b")
+	save := func(status int, reads string) apitest.Response {
+		t.Helper()
+		return n.Want(status, "POST", apitest.BulkDocsPath, `{"Commands":[{"Type":"PUT","Id":"out","Document":{}}],"ReadSet":`+reads+`}`)
+	}
+	read := `{"Documents":[{"Id":"A","ChangeVector":"` + va + `"},{"Id":"b","ChangeVector":"` + vb + `"},{"Id":"new"}]}`
+	save(http.StatusCreated, read)
+	all := `"State":"` + state + `","Prefixes":["x/"],"Collections":["letters"]`
+	save(http.StatusCreated, `{`+all+`}`)
+
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{"@collection":"Letters"}}`)
+	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=b", "")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=new", `{}`)
+	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=out", "")
+	a := save(http.StatusConflict, read)
+	a.WantError(t, "ConcurrencyException", "and 2 more")
+	a.WantField(t, "A", "Id")
+	a.WantField(t, va, "Moved", "Documents", 0, "ExpectedChangeVector")
+	a.WantField(t, "", "Moved", "Documents", 1, "ActualChangeVector")
+	a.WantField(t, vector("new"), "Moved", "Documents", 2, "ActualChangeVector")
+	a = save(http.StatusConflict, `{`+all+`}`)
+	a.WantField(t, "letters", "Moved", "Collections", 0)
+	if list, _ := a.Get(t, "Moved", "Prefixes").([]any); len(list) != 0 {
+		t.Errorf("nothing is under x/, but %v moved", list)
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=X/1", `{}`)
+	save(http.StatusConflict, `{"State":"`+state+`","Prefixes":["x/"]}`).WantField(t, "x/", "Moved", "Prefixes", 0)
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=out", "") // none of those that were refused wrote anything
+
+	_, copied, _ := strings.Cut(state, "-")
+	a = save(http.StatusConflict, `{"State":"999-`+copied+`","Prefixes":["y/"],"Collections":["none"]}`) // read before an older copy was put back
+	a.WantField(t, "y/", "Moved", "Prefixes", 0)
+	a.WantField(t, "none", "Moved", "Collections", 0)
+
+	for _, bad := range []string{
+		`[]`, `{"Documents":{}}`, `{"Documents":[1]}`, `{"Documents":[{"ChangeVector":"x"}]}`, `{"Prefixes":["x"]}`, `{"Prefixes":[""],"State":"` + state + `"}`,
+		`{"Collections":["x"],"State":"1"}`, `{"Collections":[1],"State":"` + state + `"}`,
+		`{"Documents":[` + strings.Repeat(`{"Id":"a"},`, 10_000) + `{"Id":"a"}]}`,
+	} {
+		save(http.StatusBadRequest, bad)
+	}
+	save(http.StatusPreconditionFailed, `{"Collections":["x"],"State":"1-0123456789012345678901"}`)
+	on, _ := n.LeaseSnapshot()
+	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, `{"Commands":[],"ReadSet":{"Documents":[{"Id":"none"}]}}`, on...)
+	n.CheckStorage()
+}
+
+// Where pages are read into memory, a snapshot is the same.
+func TestSnapshot_WithoutMapping(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Storage.ForceUsing32BitsPager=true")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	on, _ := n.LeaseSnapshot()
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", on...).WantField(t, 1.0, "Results", 0, "v")
+}

@@ -1,0 +1,209 @@
+package docapi
+
+import (
+	"math"
+	"net/http"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/seriesstore"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// getTimeSeries answers with the entries of one series from one time to another, or a page of them.
+func (h *handler) getTimeSeries(r *web.Request) error {
+	q, err := readSeriesQuery(r)
+	if err != nil {
+		return err
+	}
+	want, err := wantedRange(r.Params.Get("name"), r.Params.Get("from"), r.Params.Get("to"))
+	if err != nil {
+		return err
+	}
+	if want.name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the name of a time series"}
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		_, _, ok, err := r.DB.Store().Series(tx, q.id, want.name)
+		if err != nil {
+			return err
+		}
+		if !ok {
+			r.Status = http.StatusNotFound
+			return nil
+		}
+		return seriesRange(r, tx, &q, want)
+	})
+}
+
+// getTimeSeriesRanges answers with any number of ranges, each of one series, and pages over all of them together.
+func (h *handler) getTimeSeriesRanges(r *web.Request) error {
+	q, err := readSeriesQuery(r)
+	if err != nil {
+		return err
+	}
+	groups, err := wantedRanges(r.Params)
+	if err != nil {
+		return err
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		doc, ok, err := r.DB.Store().Get(tx, q.id)
+		if err != nil {
+			return err
+		}
+		if !ok {
+			r.Status = http.StatusNotFound
+			return nil
+		}
+		r.Str(`{"Id":`)
+		r.Quote(doc.ID)
+		r.Str(`,"Values":`)
+		err = seriesGroups(r, tx, &q, groups)
+		r.Str(`}`)
+		return err
+	})
+}
+
+// getTimeSeriesStats answers with how many entries each series of a document has, and from when to when.
+func (h *handler) getTimeSeriesStats(r *web.Request) error {
+	id, err := needDocument(r)
+	if err != nil {
+		return err
+	}
+	return r.View(func(tx *storage.ReadTx) error {
+		r.Str(`{"DocumentId":`)
+		r.Quote(id)
+		r.Str(`,"TimeSeries":[`)
+		first := true
+		for s, err := range r.DB.Store().SeriesOf(tx, id) {
+			if err != nil {
+				return err
+			}
+			if !first {
+				r.Str(`,`)
+			}
+			first = false
+			writeSeriesMetrics(r.Response, &s)
+		}
+		r.Str(`]}`)
+		return nil
+	})
+}
+
+func writeSeriesMetrics(r *web.Response, s *seriesstore.Record) {
+	r.Str(`{"Name":`)
+	r.Quote(s.Name)
+	r.IntField(`,"NumberOfEntries":`, int64(s.Entries))
+	writeInstant(r, `,"StartDate":`, s.Start)
+	writeInstant(r, `,"EndDate":`, s.End)
+	r.Str(`}`)
+}
+
+// postTimeSeries appends, increments or deletes entries of one series.
+func (h *handler) postTimeSeries(r *web.Request) error {
+	id, err := needDocument(r)
+	if err != nil {
+		return err
+	}
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	cmd := &database.ChangeSeries{}
+	if cmd.In, err = decodeSeriesChange(id, body); err != nil {
+		return err
+	}
+	if err := r.DB.Do(r.HTTP.Context(), cmd); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// needDocument returns the parameter docId, which must not be empty.
+func needDocument(r *web.Request) (string, error) {
+	id := r.Params.Get("docId")
+	if id == "" {
+		return "", &web.InvalidError{What: "parameter docId", Want: "the document ID"}
+	}
+	return id, nil
+}
+
+// seriesQuery is what the readings of series have in common.
+type seriesQuery struct {
+	id                     string
+	start, left            int // entries to pass over, and to return, that are still ahead
+	paged                  bool
+	full                   bool // with what each node added to an incremental series
+	withDocument, withTags bool
+}
+
+func readSeriesQuery(r *web.Request) (q seriesQuery, err error) {
+	if q.id, err = needDocument(r); err != nil {
+		return q, err
+	}
+	if q.start, err = r.IntParam("start", 0); err != nil {
+		return q, err
+	}
+	if q.left, err = r.IntParam("pageSize", math.MaxInt32); err != nil {
+		return q, err
+	}
+	q.paged = q.start > 0 || q.left < math.MaxInt32
+	for name, flag := range map[string]*bool{"full": &q.full, "includeDocument": &q.withDocument, "includeTags": &q.withTags} {
+		if *flag, err = r.BoolParam(name); err != nil {
+			return q, err
+		}
+	}
+	return q, nil
+}
+
+// seriesWant is a range that somebody asks for. Open ends are the first and the last time there is.
+type seriesWant struct {
+	name     string
+	from, to timeseries.Instant
+}
+
+func wantedRange(name, from, to string) (w seriesWant, err error) {
+	w = seriesWant{name: name}
+	if w.from, err = parseInstant("parameter from", from, timeseries.InstantMin); err == nil {
+		w.to, err = parseInstant("parameter to", to, timeseries.InstantMax)
+	}
+	return w, err
+}
+
+func parseInstant(what, text string, open timeseries.Instant) (timeseries.Instant, error) {
+	if text == "" {
+		return open, nil
+	}
+	at, err := instant.ParseDate(strings.ReplaceAll(text, " ", "+")) // an offset of a client that does not escape
+	if err != nil {
+		return 0, &web.InvalidError{What: what, Value: text, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
+	}
+	return timeseries.InstantOf(at), nil
+}
+
+// wantedRanges reads triples of name, from and to, and puts those of one series together, in the order of their first one.
+func wantedRanges(p web.Params) ([][]seriesWant, error) {
+	var list []seriesWant
+	for i, q := range p {
+		if !strings.EqualFold(q.Name, "name") {
+			continue
+		}
+		end := i + 1
+		for end < len(p) && !strings.EqualFold(p[end].Name, "name") {
+			end++
+		}
+		w, err := wantedRange(q.Value, p[i+1:end].Get("from"), p[i+1:end].Get("to"))
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, w)
+	}
+	if len(list) == 0 {
+		return nil, &web.InvalidError{What: "parameter name", Want: "the name of a time series, with from and to behind it"}
+	}
+	return groupByName(list), nil
+}

@@ -1,0 +1,318 @@
+package docapi
+
+import (
+	"math"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// seriesGroups appends an object from name to ranges. It ends where the page is full: nothing can be said of ranges that were not looked at.
+func seriesGroups(r *web.Request, tx *storage.ReadTx, q *seriesQuery, groups [][]seriesWant) error {
+	r.Str(`{`)
+	for i, group := range groups {
+		if q.left == 0 {
+			break
+		}
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(group[0].name)
+		r.Str(`:[`)
+		for j, want := range group {
+			if q.left == 0 {
+				break
+			}
+			if j > 0 {
+				r.Str(`,`)
+			}
+			if err := seriesRange(r, tx, q, want); err != nil {
+				return err
+			}
+		}
+		r.Str(`]`)
+	}
+	r.Str(`}`)
+	return nil
+}
+
+// seriesRange appends one range, as far as q leaves room.
+func seriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, want seriesWant) error {
+	view, _, ok, err := r.DB.Store().Series(tx, q.id, want.name)
+	if err != nil {
+		return err
+	}
+	w := seriesWriter{Request: r, q: q, isRollup: timeseries.IsRollup(want.name), tags: map[string]bool{}}
+	r.Str(`{"Entries":[`)
+	if ok {
+		if err := w.entries(view, want); err != nil {
+			return err
+		}
+	}
+	r.Str(`]`)
+	total := w.count
+	if ok && q.paged {
+		if total, err = view.Count(want.from, want.to); err != nil {
+			return err
+		}
+	}
+	skipped := min(q.start, total)
+	if want, err = w.known(view, want, skipped, total); err != nil {
+		return err
+	}
+	q.start -= skipped
+	q.left -= w.count
+	r.Buf = bundle.AppendSeriesRange(r.Buf, want.from, want.to, total)
+	if q.withDocument || q.withTags {
+		r.Str(`,"Includes":`)
+		if err := w.includes(tx); err != nil {
+			return err
+		}
+	}
+	r.Str(`}`)
+	return nil
+}
+
+// known returns the part of a range of which the entries written are all there are. Clients keep them, and do not ask for that part again. Where a page has no entries, the part
+// lies between those around it.
+func (w *seriesWriter) known(view timeseries.View, want seriesWant, skipped, total int) (seriesWant, error) {
+	part := want
+	var err error
+	if skipped > 0 {
+		if part.from = w.first; w.count == 0 {
+			part.from, err = timeOfEntry(view, want, skipped-1)
+			part.from++
+		}
+	}
+	if skipped+w.count < total && err == nil {
+		if part.to = w.last; w.count == 0 {
+			part.to, err = timeOfEntry(view, want, skipped)
+			part.to--
+		}
+	}
+	return part, err
+}
+
+// timeOfEntry returns the time of the entry at a place in a range, which has one there.
+func timeOfEntry(view timeseries.View, want seriesWant, place int) (at timeseries.Instant, err error) {
+	for e, err := range view.Page(want.from, want.to, place, 1) {
+		return e.At, err
+	}
+	return 0, nil
+}
+
+// seriesWriter appends the entries of one range.
+type seriesWriter struct {
+	*web.Request
+	q           *seriesQuery
+	isRollup    bool
+	count       int
+	first, last timeseries.Instant
+	tags        map[string]bool
+}
+
+func (w *seriesWriter) entries(view timeseries.View, want seriesWant) error {
+	if timeseries.KindOf(want.name) == timeseries.Incremental && w.q.full {
+		return w.sums(view, want)
+	}
+	for e, err := range view.Page(want.from, want.to, w.q.start, w.q.left) {
+		if err != nil {
+			return err
+		}
+		w.entry(e, nil)
+		if err := w.FlushIfFull(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sums appends entries with what each node added.
+func (w *seriesWriter) sums(view timeseries.View, want seriesWant) error {
+	place := 0
+	for sum, err := range view.Sums(want.from, want.to) {
+		if err != nil {
+			return err
+		}
+		if place++; place <= w.q.start {
+			continue
+		}
+		if w.count == w.q.left {
+			return nil
+		}
+		w.entry(sum.Entry, sum.Nodes)
+		if err := w.FlushIfFull(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *seriesWriter) entry(e timeseries.Entry, nodes map[string][]float64) {
+	if w.count > 0 {
+		w.Str(`,`)
+	} else {
+		w.first = e.At
+	}
+	w.count++
+	w.last = e.At
+	if e.Tag != "" && w.q.withTags {
+		w.tags[e.Tag] = true
+	}
+	w.Str(`{`)
+	w.Buf = bundle.AppendSeriesEntry(w.Buf, e, w.isRollup)
+	if nodes != nil {
+		w.nodeValues(nodes)
+	}
+	w.Str(`}`)
+}
+
+func (w *seriesWriter) nodeValues(nodes map[string][]float64) {
+	w.Str(`,"NodeValues":{`)
+	first := true
+	for node, values := range nodes {
+		if !first {
+			w.Str(`,`)
+		}
+		first = false
+		w.Quote(node + "-" + w.DB.ID())
+		w.Str(`:`)
+		w.Buf = bundle.AppendSeriesValues(w.Buf, values)
+	}
+	w.Str(`}`)
+}
+
+// includes appends the document of the series and those that tags name, as far as there are any.
+func (w *seriesWriter) includes(tx *storage.ReadTx) error {
+	ids := make([]string, 0, len(w.tags)+1)
+	if w.q.withDocument {
+		ids = append(ids, w.q.id)
+	}
+	for tag := range w.tags {
+		ids = append(ids, tag)
+	}
+	var found []render.LoadedDocument
+	for _, id := range ids {
+		var f render.LoadedDocument
+		if err := f.Load(tx, w.DB.Store().Documents(), id); err != nil {
+			return err
+		}
+		if f.Found {
+			found = append(found, f)
+		}
+	}
+	return render.Includes(w.Request.Response, found)
+}
+
+func writeInstant(r *web.Response, name string, at timeseries.Instant) {
+	r.Str(name)
+	r.Quote(at.String())
+}
+
+// decodeSeriesChange reads what is to be done with one series, as a request of its own and a batch have it.
+func decodeSeriesChange(id string, v jsondoc.Value) (in bundle.SeriesChange, err error) {
+	in.ID = id
+	if in.Name, err = web.StringField(v, "Name"); err != nil {
+		return in, err
+	}
+	if in.Appends, err = decodeSeriesEntries(v, "Appends"); err != nil {
+		return in, err
+	}
+	if in.Increments, err = decodeSeriesEntries(v, "Increments"); err != nil {
+		return in, err
+	}
+	list, err := web.OptionalArrayField(v, "Deletes")
+	if err != nil {
+		return in, err
+	}
+	for item := range list.Items() {
+		r, err := decodeSeriesRange(item)
+		if err != nil {
+			return in, err
+		}
+		in.Deletes = append(in.Deletes, r)
+	}
+	return in, nil
+}
+
+// decodeSeriesRange reads From and To; null and absent are open.
+func decodeSeriesRange(v jsondoc.Value) (r bundle.SeriesRange, err error) {
+	from, err := web.StringField(v, "From")
+	if err != nil {
+		return r, err
+	}
+	to, err := web.StringField(v, "To")
+	if err != nil {
+		return r, err
+	}
+	if r.From, err = parseInstant("property From", from, timeseries.InstantMin); err == nil {
+		r.To, err = parseInstant("property To", to, timeseries.InstantMax)
+	}
+	return r, err
+}
+
+func decodeSeriesEntries(v jsondoc.Value, name string) ([]timeseries.Entry, error) {
+	list, err := web.OptionalArrayField(v, name)
+	if err != nil {
+		return nil, err
+	}
+	var entries []timeseries.Entry
+	for item := range list.Items() {
+		e, err := decodeSeriesEntry(item)
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, e)
+	}
+	return entries, nil
+}
+
+func decodeSeriesEntry(v jsondoc.Value) (e timeseries.Entry, err error) {
+	at, err := web.StringField(v, "Timestamp")
+	if err != nil {
+		return e, err
+	}
+	if at == "" {
+		return e, &web.InvalidError{What: "property Timestamp of an entry", Want: "a date"}
+	}
+	if e.At, err = parseInstant("property Timestamp", at, 0); err != nil {
+		return e, err
+	}
+	if e.Tag, err = web.StringField(v, "Tag"); err != nil {
+		return e, err
+	}
+	values, err := web.ArrayField(v, "Values", "numbers")
+	if err != nil {
+		return e, err
+	}
+	e.Values = make([]float64, 0, values.Len())
+	for item := range values.Items() {
+		f, ok := seriesNumber(item)
+		if !ok {
+			return e, web.FieldError("Values", item, "a number")
+		}
+		e.Values = append(e.Values, f)
+	}
+	return e, nil
+}
+
+// seriesNumber reads a value: a number, null, as which clients write NaN, or one of the texts of numbers.
+func seriesNumber(v jsondoc.Value) (float64, bool) {
+	switch v.Kind() {
+	case jsondoc.Null:
+		return math.NaN(), true
+	case jsondoc.String:
+		for _, f := range [...]float64{math.NaN(), math.Inf(1), math.Inf(-1)} {
+			if v.Str() == bundle.NonFinite(f) {
+				return f, true
+			}
+		}
+		return 0, false
+	default:
+		return v.Float64()
+	}
+}

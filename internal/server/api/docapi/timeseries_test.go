@@ -1,0 +1,140 @@
+package docapi_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestTimeSeries_AppendReadDelete(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	missing := n.Want(http.StatusInternalServerError, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`)
+	missing.WantField(t, "Raven.Client.Exceptions.Documents.DocumentDoesNotExistException", "Type")
+	missing.WantField(t, "Document users/1 does not exist: Cannot operate on time series of a missing document", "Message")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"@metadata":{"@collection":"Users"}}`)
+	n.Want(http.StatusNotFound, "GET", apitest.SeriesPath+"?docId=users/1&name=HR", "")
+
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Deletes":null,"Increments":null,"Appends":[
+		{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3,null]},{"Timestamp":"2024-01-01T00:00:00.0000000Z","Values":[1.5],"Tag":"watches/1"},
+		{"Timestamp":"2024-01-01T00:01:00.0000000Z","Values":[2]}]}`)
+	all := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"?docId=users/1&name=hr", "")
+	const want = `{"Entries":[{"Timestamp":"2024-01-01T00:00:00.0000000Z","Tag":"watches/1","Values":[1.5],"IsRollup":false},` +
+		`{"Timestamp":"2024-01-01T00:01:00.0000000Z","Tag":null,"Values":[2],"IsRollup":false},` +
+		`{"Timestamp":"2024-01-01T00:02:00.0000000Z","Tag":null,"Values":[3,"NaN"],"IsRollup":false}],"From":null,"To":null,"TotalResults":3}`
+	if all.Body != want {
+		t.Errorf("got  %s\nwant %s", all.Body, want)
+	}
+	page := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"?docId=users/1&name=HR&start=1&pageSize=1", "")
+	page.WantField(t, "2024-01-01T00:01:00.0000000Z", "From")
+	page.WantField(t, "2024-01-01T00:01:00.0000000Z", "To")
+	page.WantField(t, 3.0, "TotalResults")
+
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, "HR", "Results", 0, "@metadata", "@timeseries", 0)
+	stats := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"/stats?docId=users/1", "")
+	stats.WantField(t, 3.0, "TimeSeries", 0, "NumberOfEntries")
+	stats.WantField(t, "2024-01-01T00:02:00.0000000Z", "TimeSeries", 0, "EndDate")
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "CountOfTimeSeriesSegments")
+
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Deletes":[{"From":null,"To":null}]}`)
+	n.Want(http.StatusNotFound, "GET", apitest.SeriesPath+"?docId=users/1&name=HR", "")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=users/1", "").WantField(t, nil, "Results", 0, "@metadata", "@timeseries")
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 1.0, "CountOfTimeSeriesDeletedRanges")
+}
+
+func TestTimeSeries_RangesPageOverAll(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=watches/1", `{"brand":"x"}`)
+	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[{"Type":"PUT","Id":"users/1","Document":{}},
+		{"Type":"TimeSeries","Id":"users/1","TimeSeries":{"Name":"HR","Appends":[
+			{"Timestamp":"2024-01-01T00:00:00Z","Values":[1],"Tag":"watches/1"},{"Timestamp":"2024-01-01T00:01:00Z","Values":[2]}]}},
+		{"Type":"TimeSeriesCopy","Id":"users/1","Name":"HR","DestinationId":"users/1","DestinationName":"B P","From":null,"To":null},
+		{"Type":"TimeSeriesWithIncrements","Id":"users/1","TimeSeries":{"Name":"INC:Likes","Increments":[
+			{"Timestamp":"2024-01-01T00:00:00Z","Values":[2]},{"Timestamp":"2024-01-01T00:00:00Z","Values":[3,-1]}]}}]}`)
+	r := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"/ranges?docId=users/1&start=1&pageSize=2&name=HR&from=&to=&name=B%20P&from=&to=&name=none&from=&to=&includeTags=true", "")
+	r.WantField(t, 2.0, "Values", "HR", 0, "Entries", 0, "Values", 0)
+	r.WantField(t, 1.0, "Values", "B P", 0, "Entries", 0, "Values", 0)
+	r.WantField(t, "x", "Values", "B P", 0, "Includes", "watches/1", "brand")
+	r.WantField(t, "2024-01-01T00:00:00.0000000Z", "Values", "B P", 0, "To")
+	r.WantField(t, nil, "Values", "none")
+	all := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"/ranges?docId=users/1&name=none&name=HR", "")
+	all.WantField(t, 0.0, "Values", "none", 0, "TotalResults")
+	all.WantField(t, 2.0, "Values", "HR", 0, "TotalResults")
+	n.Want(http.StatusNotFound, "GET", apitest.SeriesPath+"/ranges?docId=none&name=HR", "")
+	n.Want(http.StatusBadRequest, "GET", apitest.SeriesPath+"/ranges?docId=users/1", "")
+
+	inc := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"?docId=users/1&name=INC:Likes&full=true", "")
+	inc.WantField(t, 5.0, "Entries", 0, "Values", 0)
+	inc.WantField(t, -1.0, "Entries", 0, "Values", 1)
+	inc.WantField(t, "TC:INC", "Entries", 0, "Tag")
+}
+
+// Clients keep what they have read, and take From and To for the part of the series that they know.
+func TestTimeSeries_PagesTellWhichPartTheyAre(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Appends":[{"Timestamp":"1970-01-01T00:00:00Z","Values":[0]},
+		{"Timestamp":"2024-01-01T00:01:00Z","Values":[1]},{"Timestamp":"2024-01-01T00:02:00Z","Values":[2]}]}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"INC:a","Increments":[{"Timestamp":"2024-01-01T00:01:00Z","Values":[1]}]}`)
+	f := func(query, want string) {
+		t.Helper()
+		if got := n.Want(http.StatusOK, "GET", apitest.SeriesPath+query, "").Body; got != want {
+			t.Errorf("%s:\ngot  %s\nwant %s", query, got, want)
+		}
+	}
+	const (
+		HR    = "?docId=users/1&name=HR"
+		entry = `{"Entries":[{"Timestamp":"2024-01-01T00:01:00.0000000Z","Tag":null,"Values":[1],"IsRollup":false}],`
+	)
+	f(HR+"&start=1&pageSize=1", entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":3}`)
+	f(HR+"&start=1&to=2024-01-01T00:01:30Z", entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:30.0000000Z","TotalResults":2}`)
+	// beyond the end
+	f(HR+"&start=20", `{"Entries":[],"From":"2024-01-01T00:02:00.0010000Z","To":null,"TotalResults":3}`)
+	f("?docId=users/1&name=INC:a&start=20", `{"Entries":[],"From":"2024-01-01T00:01:00.0010000Z","To":null,"TotalResults":1}`)
+	// no size
+	f(HR+"&pageSize=0", `{"Entries":[],"From":null,"To":"1969-12-31T23:59:59.9990000Z","TotalResults":3}`)
+	f(HR+"&start=1&pageSize=0", `{"Entries":[],"From":"1970-01-01T00:00:00.0010000Z","To":"2024-01-01T00:00:59.9990000Z","TotalResults":3}`)
+	f("/ranges"+HR+"&from=&to=&pageSize=0", `{"Id":"users/1","Values":{}}`)
+	f("/ranges"+HR+"&from=2024-01-01T00:01:00Z&to=2024-01-01T00:01:00Z&name=HR&pageSize=1",
+		`{"Id":"users/1","Values":{"HR":[`+entry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":1}]}}`)
+}
+
+// Clients have append and delete for rolled up series, too.
+func TestTimeSeries_TakesWhatClientsRolledUp(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR@By6Hours","Appends":[
+		{"Timestamp":"2024-01-01T06:00:00Z","Values":[1,2,3,4,5,6]},{"Timestamp":"2024-01-01T12:00:00Z","Values":[1,2,3,4,5,6]}]}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR@By6Hours","Deletes":[{"From":"2024-01-01T12:00:00Z","To":null}]}`)
+	got := n.Want(http.StatusOK, "GET", apitest.SeriesPath+"?docId=users/1&name=HR@By6Hours", "")
+	got.WantField(t, true, "Entries", 0, "IsRollup")
+	got.WantField(t, 6.0, "Entries", 0, "Values", 5)
+	got.WantField(t, 1.0, "TotalResults")
+}
+
+func TestTimeSeries_RefusesWhatIsNone(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{}`)
+	post := func(status int, body string) {
+		t.Helper()
+		n.Want(status, "POST", apitest.SeriesPath+"?docId=users/1", body)
+	}
+	post(http.StatusBadRequest, `{"Name":"HR@x@y","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1,2,3,4,5,6]}]}`)
+	post(http.StatusBadRequest, `{"Name":"HR@","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1,2,3,4,5,6]}]}`)
+	n.Want(http.StatusBadRequest, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR@x","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`).
+		WantError(t, "InvalidOperationException", "six for each original one")
+	post(http.StatusBadRequest, `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[]}]}`)
+	post(http.StatusBadRequest, `{"Name":"HR","Appends":[{"Timestamp":"x","Values":[1]}]}`)
+	post(http.StatusBadRequest, `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":["x"]}]}`)
+	post(http.StatusBadRequest, `{"Name":"HR","Increments":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`)
+	post(http.StatusBadRequest, `{"Name":"INC:a","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[1]}]}`)
+	post(http.StatusBadRequest, `{"Name":"HR","Appends":{}}`)
+	n.Want(http.StatusBadRequest, "POST", apitest.SeriesPath, `{}`)
+	n.Want(http.StatusBadRequest, "GET", apitest.SeriesPath+"?docId=users/1", "")
+	n.Want(http.StatusBadRequest, "GET", apitest.SeriesPath+"?docId=users/1&name=HR&from=x", "")
+}

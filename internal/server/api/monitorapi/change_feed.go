@@ -1,0 +1,24 @@
+package monitorapi
+
+import "github.com/rookerydb/rookery/internal/server/api/web"
+
+// getChangeFeed answers with who follows the changes of a database, how far they are, and what they hold back.
+func (h *handler) getChangeFeed(r *web.Request) error {
+	consumers, err := r.DB.Consumers()
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Consumers":[`)
+	for i, c := range consumers {
+		r.Comma(i)
+		r.Str(`{"Name":`)
+		r.Quote(c.Name)
+		r.IntField(`,"Position":`, c.Position)
+		r.IntField(`,"TombstonesHeldBack":`, c.HeldBack)
+		r.Str(`,"Status":`)
+		r.Quote(c.Status)
+		r.Str(`}`)
+	}
+	r.Str(`]}`)
+	return nil
+}

@@ -1,0 +1,30 @@
+package monitorapi_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// TestChangeFeed_ListsConsumers with what they hold back, and why.
+func TestChangeFeed_ListsConsumers(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	db, err := n.Server.Database(t.Context(), "db1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, err := db.Follow(t.Context(), `test/"a"`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
+	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/docs?id=a", "")
+	c.Stand("disk full")
+	want := `{"Consumers":[{"Name":"test/\"a\"","Position":0,"TombstonesHeldBack":1,"Status":"disk full"}]}`
+	if a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/change-feed", ""); a.Body != want {
+		t.Errorf("got  %s\nwant %s", a.Body, want)
+	}
+}

@@ -1,0 +1,166 @@
+package monitorapi
+
+import (
+	"archive/zip"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"runtime/pprof"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// infoFile is a file of a package for those who look for trouble: what it holds, in words, and the route whose answer it is.
+type infoFile struct{ name, holds, route string }
+
+// infoOfNode and infoOfDatabase tell no document, and no secret: a record of a database, which may hold passwords, is not among them.
+var infoOfNode = []infoFile{
+	{"version.json", "server version", "/build/version"},
+	{"node.json", "node, operating system and CPU", "/cluster/node-info"},
+	{"cluster.json", "cluster topology", "/cluster/topology"},
+	{"settings.json", "settings and their sources, without secrets", "/admin/configuration/settings"},
+	{"figures.json", "current CPU, memory, request and disk metrics", "/admin/stats"},
+	{"history.json", "memory and CPU over the last 30 minutes", "/admin/stats/history"},
+	{"memory.json", "memory usage", "/admin/debug/memory/stats"},
+	{"operations.json", "server operations", "/admin/operations"},
+	{"databases.json", "database names", "/databases?namesOnly=true"},
+}
+
+var infoOfDatabase = []infoFile{
+	{"stats.json", "database statistics", "/stats/detailed"},
+	{"collections.json", "collection sizes", "/collections/stats/detailed"},
+	{"settings.json", "database settings, without secrets", "/admin/configuration/settings"},
+	{"indexes.json", "index definitions", "/indexes"},
+	{"index-stats.json", "index statistics", "/indexes/stats"},
+	{"index-errors.json", "indexing errors, which may include document IDs", "/indexes/errors"},
+	{"operations.json", "database operations", "/operations"},
+	{"io.ndjson", "recent disk operations", "/debug/io-metrics?format=file"},
+	{"writes.json", "write and commit statistics", "/debug/perf-metrics"},
+	{"hints.json", "performance hints", "/debug/performance-hints"},
+	{"transactions.json", "open transactions", "/debug/txinfo"},
+	{"jobs.json", "background jobs", "/debug/jobs"},
+	{"change-feed.json", "change feed consumers", "/debug/change-feed"},
+	{"storage.json", "storage report", "/debug/storage/report"},
+	{"revisions.json", "revisions configuration", "/revisions/config"},
+	{"expiration.json", "expiration configuration", "/expiration/config"},
+	{"refresh.json", "refresh configuration", "/refresh/config"},
+	{"compression.json", "compression configuration", "/documents-compression/config"},
+	{"time-series.json", "time series configuration", "/timeseries/config"},
+}
+
+// getInfoPackage answers with an archive of all that somebody needs who looks for trouble from afar: of the node and its databases, or of those that are named.
+func (h *handler) getInfoPackage(r *web.Request) error {
+	names := r.Params.All("database")
+	if len(names) == 0 {
+		for _, db := range h.server.OpenDatabases() {
+			names = append(names, db.Name())
+		}
+	}
+	return h.infoPackage(r, "node", func(p *infoPackage) {
+		p.answers("", "", infoOfNode)
+		p.file("log.txt", "recent log messages", func(w io.Writer) error { return h.writeLog(w, time.Time{}, h.now().Add(time.Hour)) })
+		p.file("queries.json", "running queries, without parameter values", func(w io.Writer) error { return json.NewEncoder(w).Encode(h.queriesWithoutValues()) })
+		p.file("goroutines.txt", "stack traces of all goroutines", func(w io.Writer) error { return pprof.Lookup("goroutine").WriteTo(w, 1) })
+		p.file("heap.pprof", "heap profile", func(w io.Writer) error { return pprof.Lookup("heap").WriteTo(w, 0) })
+		for _, name := range names {
+			p.answers("databases/"+url.PathEscape(name)+"/", "/databases/"+url.PathEscape(name), infoOfDatabase)
+		}
+	})
+}
+
+// getDatabaseInfoPackage does so for the database in the path alone.
+func (h *handler) getDatabaseInfoPackage(r *web.Request) error {
+	return h.infoPackage(r, r.DB.Name(), func(p *infoPackage) { p.answers("", "/databases/"+url.PathEscape(r.DB.Name()), infoOfDatabase) })
+}
+
+// queriesWithoutValues are the queries that run, without what their parameters are.
+func (h *handler) queriesWithoutValues() []render.DatabaseQueries {
+	list := render.ListRunningQueries(h.env, "")
+	for _, db := range list {
+		for i := range db.RunningQueries {
+			db.RunningQueries[i].QueryInfo.QueryParameters = nil
+		}
+	}
+	return list
+}
+
+// infoPackage answers with an archive, or with a list of what would be in it.
+func (h *handler) infoPackage(r *web.Request, of string, fill func(*infoPackage)) error {
+	p := infoPackage{handler: h, outer: r}
+	listed, err := r.BoolParam("list")
+	if err != nil {
+		return err
+	}
+	if listed {
+		fill(&p)
+		return r.JSON(struct{ Files []listedFile }{p.listed})
+	}
+	setAttachment(r.Response, "application/zip", "rookery-info-"+url.PathEscape(of)+"-"+h.now().UTC().Format("2006-01-02-15-04-05")+".zip")
+	p.archive = zip.NewWriter(web.BodyWriter{Response: r.Response})
+	fill(&p)
+	if p.err != nil {
+		return p.err
+	}
+	return p.archive.Close()
+}
+
+// infoPackage is an archive in the making. What cannot be told is in it as an error; only the client that goes ends it.
+type infoPackage struct {
+	handler *handler
+	outer   *web.Request
+	archive *zip.Writer // nil: files are only listed
+	listed  []listedFile
+	err     error
+}
+
+type listedFile struct{ Name, Holds string }
+
+// answers puts in what routes below a path answer.
+func (p *infoPackage) answers(dir, below string, list []infoFile) {
+	for _, file := range list {
+		p.file(dir+file.name, file.holds, func(w io.Writer) error {
+			text, err := p.handler.askInside(p.outer, below+file.route)
+			if err == nil {
+				_, err = w.Write(text)
+			}
+			return err
+		})
+	}
+}
+
+func (p *infoPackage) file(name, holds string, write func(io.Writer) error) {
+	if p.archive == nil {
+		p.listed = append(p.listed, listedFile{name, holds})
+		return
+	}
+	if p.err == nil {
+		p.err = p.outer.HTTP.Context().Err()
+	}
+	if p.err != nil {
+		return
+	}
+	w, err := p.archive.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: p.handler.now().UTC()})
+	if err != nil {
+		p.err = err
+		return
+	}
+	if err := write(w); err != nil {
+		_, p.err = io.WriteString(w, "error: "+err.Error()+"\n")
+	}
+}
+
+// askInside returns the answer of a route to a GET with the permission of the outer request.
+func (h *handler) askInside(outer *web.Request, target string) ([]byte, error) {
+	path, query, _ := strings.Cut(target, "?")
+	path, err := url.PathUnescape(path)
+	if err != nil {
+		return nil, err
+	}
+	inner := &web.Request{Response: &web.Response{}, Method: http.MethodGet, Path: path, RawQuery: query, Params: web.ParseParams(query), Header: http.Header{}, HTTP: outer.HTTP}
+	err = web.CallWithRecover(inner, h.env.Dispatcher.Dispatch)
+	return inner.Buf, err
+}

@@ -1,0 +1,218 @@
+package monitorapi
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage/iometrics"
+)
+
+// getIOMetrics answers with what the environments of a database did with their disks: figures by kind and by minute, and the
+// newest events, file by file. With format=file it is an export to keep.
+func (h *handler) getIOMetrics(r *web.Request) error {
+	switch format := r.Params.Get("format"); strings.ToLower(format) {
+	case "", "json":
+		return h.ioMetrics(r)
+	case "file":
+		return h.exportIOMetrics(r)
+	default:
+		return &web.InvalidError{What: "parameter format", Value: format, Want: "json or file"}
+	}
+}
+
+func (h *handler) ioMetrics(r *web.Request) error {
+	limit, err := r.IntParam("pageSize", iometrics.EventsMax)
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Database":`)
+	r.Quote(r.DB.Name())
+	r.Str(`,"Node":`)
+	r.Quote(h.server.NodeTag())
+	r.Str(`,"Environments":[`)
+	for i, env := range r.DB.Environments() {
+		r.Comma(i)
+		if err := environmentIO(r, env, limit); err != nil {
+			return err
+		}
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// environmentIO appends the figures of one environment, and its newest events, limit of them at most.
+func environmentIO(r *web.Request, env database.Environment, limit int) error {
+	last := env.IO.Last()
+	events, _ := env.IO.Since(last-min(last, uint64(limit)), limit, nil)
+	writeEnvironmentHead(r.Response, env)
+	r.Str(`,"Path":`)
+	r.Quote(env.Dir)
+	r.Str(`,"LastSequence":`)
+	r.Int(int64(last))
+	writeDuration(r.Response, `,"SlowAfter":`, env.IO.SlowAfter())
+	writeIOTotals(r.Response, env.IO.Totals())
+	writeIOMinutes(r.Response, env.IO.Minutes())
+	writeIORunning(r.Response, env.IO.Running())
+	r.Str(`,"Slow":`)
+	writeIOEvents(r.Response, env.IO.Slow())
+	r.Str(`,"Files":[`)
+	for i, file := range byFile(events) {
+		r.Comma(i)
+		r.Str(`{"File":`)
+		r.Quote(file[0].File)
+		r.Str(`,"Recent":`)
+		writeIOEvents(r.Response, file)
+		r.Str(`}`)
+		if err := r.FlushIfFull(); err != nil {
+			return err
+		}
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// writeEnvironmentHead begins an object that speaks of env.
+func writeEnvironmentHead(r *web.Response, env database.Environment) {
+	r.Str(`{"Name":`)
+	r.Quote(env.Name)
+	r.Str(`,"Type":`)
+	r.Quote(env.Type)
+}
+
+// byFile sorts events into those of each file, in the order in which the files were first used.
+func byFile(events []iometrics.Event) [][]iometrics.Event {
+	place := map[string]int{}
+	var files [][]iometrics.Event
+	for _, e := range events {
+		i, known := place[e.File]
+		if !known {
+			i = len(files)
+			place[e.File] = i
+			files = append(files, nil)
+		}
+		files[i] = append(files[i], e)
+	}
+	return files
+}
+
+func writeIOEvents(r *web.Response, events []iometrics.Event) {
+	r.Str(`[`)
+	for i, e := range events {
+		r.Comma(i)
+		r.Buf = iometrics.AppendEvent(r.Buf, e)
+	}
+	r.Str(`]`)
+}
+
+func writeIOTotals(r *web.Response, list []iometrics.Totals) {
+	r.Str(`,"Totals":[`)
+	for i, t := range list {
+		r.Comma(i)
+		r.Str(`{"Type":`)
+		r.Quote(t.Kind.String())
+		r.IntField(`,"Count":`, int64(t.Count))
+		r.IntField(`,"Failed":`, int64(t.Failed))
+		r.IntField(`,"Slow":`, int64(t.Slow))
+		r.IntField(`,"Size":`, t.Bytes)
+		writeDurations(r, t.Time, t.Longest, t.Count)
+		writeHistogram(r, &t.Histogram)
+		r.Str(`}`)
+	}
+	r.Str(`]`)
+}
+
+// writeDurations appends the sum of count durations, their average and the longest, in milliseconds.
+func writeDurations(r *web.Response, sum, longest time.Duration, count uint64) {
+	writeDuration(r, `,"Duration":`, sum)
+	writeDuration(r, `,"AverageDuration":`, sum/time.Duration(cmp.Or(count, 1)))
+	writeDuration(r, `,"MaxDuration":`, longest)
+}
+
+// writeHistogram appends the places of h that are not empty.
+func writeHistogram(r *web.Response, h *iometrics.Histogram) {
+	r.Str(`,"Histogram":[`)
+	first := true
+	for i, n := range h {
+		if n == 0 {
+			continue
+		}
+		if !first {
+			r.Str(`,`)
+		}
+		first = false
+		writeDuration(r, `{"Below":`, iometrics.UpTo(i))
+		r.IntField(`,"Count":`, int64(n))
+		r.Str(`}`)
+	}
+	r.Str(`]`)
+}
+
+func writeIOMinutes(r *web.Response, list []iometrics.Minute) {
+	r.Str(`,"History":[`)
+	for i, m := range list {
+		r.Comma(i)
+		r.Str(`{"Type":`)
+		r.Quote(m.Kind.String())
+		writeTime(r, `,"Start":`, m.Start)
+		writeTime(r, `,"End":`, m.Start.Add(time.Minute))
+		r.IntField(`,"Count":`, int64(m.Count))
+		r.IntField(`,"Size":`, m.Bytes)
+		writeDurations(r, m.Time, m.Longest, m.Count)
+		r.Str(`}`)
+	}
+	r.Str(`]`)
+}
+
+func writeIORunning(r *web.Response, list []iometrics.Running) {
+	r.Str(`,"Running":[`)
+	for i, op := range list {
+		r.Comma(i)
+		r.Str(`{"Type":`)
+		r.Quote(op.Kind.String())
+		r.Str(`,"File":`)
+		r.Quote(op.File)
+		writeTime(r, `,"Start":`, op.Start)
+		r.IntField(`,"Size":`, op.Bytes)
+		r.Str(`,"Slow":`)
+		r.Bool(op.Slow)
+		r.Str(`}`)
+	}
+	r.Str(`]`)
+}
+
+// exportIOMetrics answers with an export; see docs/format/iometrics.md.
+func (h *handler) exportIOMetrics(r *web.Request) error {
+	taken := h.now().UTC()
+	r.ContentType = "application/x-ndjson"
+	r.SetHeader("Content-Disposition", `attachment; filename="io-metrics-`+taken.Format("20060102T150405Z")+`.ndjson"`)
+	r.Buf = iometrics.AppendHead(r.Buf, iometrics.Export{Database: r.DB.Name(), Node: h.server.NodeTag(), Taken: taken})
+	count := 0
+	for _, env := range r.DB.Environments() {
+		events, lost := env.IO.Since(0, iometrics.EventsMax, nil)
+		r.Buf = iometrics.AppendEnvironment(r.Buf, iometrics.Environment{Name: env.Name, Type: env.Type, Path: env.Dir, Lost: lost})
+		for _, e := range events {
+			r.Buf = append(iometrics.AppendEvent(r.Buf, e), '\n')
+			if err := r.FlushIfFull(); err != nil {
+				return err
+			}
+		}
+		count += len(events)
+	}
+	r.Buf = iometrics.AppendEnd(r.Buf, count)
+	return nil
+}
+
+// writeDuration appends a name, with the punctuation around it, and d in milliseconds.
+func writeDuration(r *web.Response, name string, d time.Duration) {
+	r.Str(name)
+	r.Buf = iometrics.AppendMilliseconds(r.Buf, d)
+}
+
+// writeTime appends a name, with the punctuation around it, and an instant in UTC.
+func writeTime(r *web.Response, name string, t time.Time) {
+	r.Str(name)
+	r.Buf = iometrics.AppendTime(r.Buf, t)
+}

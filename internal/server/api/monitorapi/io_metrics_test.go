@@ -1,0 +1,153 @@
+package monitorapi_test
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/iometrics"
+)
+
+// recorder is that of db1's documents.
+func recorder(n *apitest.Node) *iometrics.Recorder {
+	n.T.Helper()
+	db, err := n.Server.Database(n.T.Context(), "db1")
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	return db.Environments()[0].IO
+}
+
+// TestIOMetrics_AreThoseOfTheRecorder: a put is a journal write, in the figures and among the events of its file.
+func TestIOMetrics_AreThoseOfTheRecorder(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
+	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics", "")
+	last, _ := a.Get(t, "Environments", 0, "LastSequence").(float64) // the next journal may be made meanwhile
+	a.WantField(t, "db1", "Database")
+	a.WantField(t, "A", "Node")
+	a.WantField(t, "documents", "Environments", 0, "Name")
+	a.WantField(t, "Documents", "Environments", 0, "Type")
+	a.WantField(t, "data/Databases/db1", "Environments", 0, "Path")
+	a.WantField(t, "JournalWrite", "Environments", 0, "Totals", 0, "Type")
+	a.WantField(t, 1.0, "Environments", 0, "Totals", 0, "Count")
+	a.WantField(t, 4096.0, "Environments", 0, "Totals", 0, "Size")
+	a.WantField(t, "JournalWrite", "Environments", 0, "History", 0, "Type")
+	a.WantField(t, 1000.0, "Environments", 0, "SlowAfter")
+	listed := 0
+	var journal any
+	files, _ := a.Get(t, "Environments", 0, "Files").([]any)
+	for i := range files {
+		recent, _ := a.Get(t, "Environments", 0, "Files", i, "Recent").([]any)
+		listed += len(recent)
+		if name, _ := a.Get(t, "Environments", 0, "Files", i, "File").(string); strings.HasSuffix(name, ".journal") {
+			journal = recent[0].(map[string]any)["Type"]
+		}
+	}
+	if listed < int(last) || last < 20 || journal != "JournalWrite" {
+		t.Errorf("%d events of %v are listed, that of the journal is of type %v: %s", listed, last, journal, a.Body)
+	}
+	few := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?pageSize=1", "")
+	if got, _ := few.Get(t, "Environments", 0, "Files", 0, "Recent", 0, "Sequence").(float64); got < last || len(few.Body) > len(a.Body)-1000 {
+		t.Errorf("the newest is %v, after %v: %s", got, last, few.Body)
+	}
+	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/io-metrics?format=png", "").WantError(t, "BadRequestException", "json or file")
+	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/io-metrics?pageSize=x", "")
+	n.Want(http.StatusServiceUnavailable, "GET", "/databases/none/debug/io-metrics", "")
+}
+
+// TestIOMetrics_FileComesBackAsItWas: what is exported is what the recorder has, to the nanosecond.
+func TestIOMetrics_FileComesBackAsItWas(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for range 2000 { // more than is held back before the answer flows
+		recorder(n).Begin(iometrics.Sync, "a file with a \"long\" name, to make the answer long", 12345).Done(errors.New("full"))
+	}
+	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics?format=file", "")
+	if d := a.Header.Get("Content-Disposition"); !strings.HasPrefix(d, `attachment; filename="io-metrics-20`) {
+		t.Errorf("Content-Disposition: %s", d)
+	}
+	got, err := iometrics.ReadExport(strings.NewReader(a.Body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	events, lost := recorder(n).Since(0, iometrics.EventsMax, nil)
+	if n := len(got.Environments[0].Events); n >= 2000 && n <= len(events) {
+		events = events[:n] // the next journal may be made meanwhile
+	}
+	want := []iometrics.Environment{{Name: "documents", Type: "Documents", Path: "data/Databases/db1", Lost: lost, Events: events}}
+	if diff := cmp.Diff(want, got.Environments); diff != "" || got.Database != "db1" || got.Node != "A" {
+		t.Errorf("database %s on %s: %s", got.Database, got.Node, diff)
+	}
+}
+
+// TestPerfMetrics_CountTransactionsAndBatches: two puts are two of each.
+func TestPerfMetrics_CountTransactionsAndBatches(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for range 2 {
+		n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
+	}
+	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/perf-metrics", "")
+	a.WantField(t, 2.0, "Transactions", "Count")
+	a.WantField(t, 8192.0, "Transactions", "Size")
+	a.WantField(t, 2.0, "Batches", "Count")
+	a.WantField(t, 2.0, "Batches", "Commands")
+	a.WantField(t, 0.0, "Batches", "Refused")
+	a.WantField(t, 1.0, "Batches", "LargestBatch")
+	a.WantField(t, 1.0, "Batches", "Recent", 1, "Commands")
+	a.WantField(t, 0.0, "Queue", "Waiting")
+}
+
+// TestTransactionInfo_ListsWhatIsOpen: a reader that stays is seen with what it sees.
+func TestTransactionInfo_ListsWhatIsOpen(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusOK, "GET", "/databases/db1/debug/txinfo", "").WantField(t, "documents", "Environments", 0, "Name")
+	db, err := n.Server.Database(t.Context(), "db1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = db.View(func(tx *storage.ReadTx) error {
+		n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
+		a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/txinfo", "")
+		a.WantField(t, "Read", "Environments", 0, "Transactions", 0, "Kind")
+		a.WantField(t, float64(tx.ID()), "Environments", 0, "Transactions", 0, "Id")
+		// Background work of the new database may read the same snapshot.
+		if count, _ := a.Get(t, "Environments", 0, "Transactions", 0, "Count").(float64); count < 1 {
+			t.Errorf("count %v", count)
+		}
+		if age, _ := a.Get(t, "Environments", 0, "Transactions", 0, "Age").(float64); age <= 0 {
+			t.Errorf("age %v", age)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestPerformanceHints_TellOfASlowDisk: none while all is well; one when a write took too long, also in the statistics.
+func TestPerformanceHints_TellOfASlowDisk(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusOK, "GET", "/databases/db1/debug/performance-hints", "").WantField(t, 0.0, "TotalResults")
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "Storage", "SlowIO")
+	op := recorder(n).Begin(iometrics.Sync, "data", 0)
+	n.ClockOffset.Store(int64(2 * time.Second))
+	op.Done(nil)
+	a := n.Want(http.StatusOK, "GET", "/databases/db1/debug/performance-hints", "")
+	a.WantField(t, 1.0, "TotalResults")
+	a.WantField(t, "SlowIO", "Results", 0, "Type")
+	a.WantField(t, "db1", "Results", 0, "Database")
+	a.WantField(t, "documents", "Results", 0, "Environment")
+	a.WantField(t, "Sync", "Results", 0, "Recent", 0, "Type")
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 1.0, "Storage", "SlowIO")
+}

@@ -1,0 +1,46 @@
+package monitorapi
+
+import (
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// getJobs answers with how the background jobs of a database stand on this node.
+func (h *handler) getJobs(r *web.Request) error {
+	states, err := h.server.Jobs(r.HTTP.Context(), r.DB.Name())
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Jobs":[`)
+	for i, s := range states {
+		r.Comma(i)
+		r.Str(`{"Name":`)
+		r.Quote(s.Name)
+		r.Str(`,"RunsOn":`)
+		r.Quote(string(s.Place))
+		r.Str(`,"Enabled":`)
+		r.Bool(s.Enabled)
+		r.TimeField(`,"NextRun":`, s.Next)
+		writeJobRun(r.Response, `,"LastRun":`, s.Last)
+		writeJobRun(r.Response, `,"LastFailure":`, s.LastFailed)
+		r.Str(`}`)
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+func writeJobRun(r *web.Response, name string, run job.Run) {
+	r.Str(name)
+	if run.Start.IsZero() {
+		r.Str(`null`)
+		return
+	}
+	r.TimeField(`{"Start":`, run.Start)
+	writeDuration(r, `,"Duration":`, run.Duration)
+	r.IntField(`,"Processed":`, run.Done)
+	if run.Err != nil {
+		r.Str(`,"Error":`)
+		r.Quote(run.Err.Error())
+	}
+	r.Str(`}`)
+}

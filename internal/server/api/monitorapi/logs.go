@@ -1,0 +1,157 @@
+package monitorapi
+
+import (
+	"archive/zip"
+	"io"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/logbook"
+)
+
+// logConfiguration is what clients read and write. Lines go to standard error, whose keeper decides how long they stay: what is said of retention is kept and told, and
+// that is all.
+type logConfiguration struct {
+	CurrentMode   string
+	Mode          string
+	Path          string
+	UseUtcTime    bool
+	RetentionTime string
+	RetentionSize *int64
+	Compress      bool
+}
+
+// getLogConfiguration tells what is logged.
+func (h *handler) getLogConfiguration(r *web.Request) error {
+	var c logConfiguration
+	if said := h.logging.Load(); said != nil {
+		c = *said
+	}
+	for _, mode := range logbook.Modes() {
+		if h.logs.Level() <= mode.Level {
+			c.CurrentMode = mode.Name
+		}
+	}
+	c.Mode, c.UseUtcTime = h.server.Config().Logs.Mode.String(), true
+	if c.RetentionTime == "" {
+		c.RetentionTime = "3.00:00:00"
+	}
+	return r.JSON(c)
+}
+
+// postLogConfiguration changes it until the node is started anew.
+func (h *handler) postLogConfiguration(r *web.Request) error {
+	var in struct {
+		Mode          string
+		RetentionTime *string
+		RetentionSize *int64
+		Compress      bool
+		Persist       bool
+	}
+	if err := r.DecodeBody(&in, "an object with Mode"); err != nil {
+		return err
+	}
+	if in.Persist {
+		return &web.UnsupportedError{What: "Persist", Hint: "set Logs.Mode in the settings to keep it"}
+	}
+	level, ok := logbook.LevelOf(in.Mode)
+	if !ok {
+		return &web.InvalidError{What: "property Mode", Value: in.Mode, Want: "None, Operations or Information"}
+	}
+	said := &logConfiguration{RetentionSize: in.RetentionSize, Compress: in.Compress}
+	if in.RetentionTime != nil {
+		said.RetentionTime = *in.RetentionTime
+	}
+	h.logging.Store(said)
+	h.logs.SetLevel(level)
+	r.NoContent()
+	return nil
+}
+
+// logLine is a line as it is told.
+type logLine struct {
+	At    time.Time
+	Level string
+	Text  string
+}
+
+// getLogWatch tells on a WebSocket what is logged, with what is remembered first, whatever the level is.
+func (h *handler) getLogWatch(r *web.Request) error {
+	_, seen := h.logs.Lines().Since(0, 0, nil) // begins with the oldest that is there
+	var list []logbook.Line
+	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(tell web.SendFunc) error {
+		for {
+			var lost uint64
+			list, lost = h.logs.Lines().Since(seen, watchedBatch, list[:0])
+			if len(list) == 0 {
+				return nil
+			}
+			seen += lost + uint64(len(list))
+			told := make([]logLine, len(list))
+			for i, l := range list {
+				told[i] = logLine{At: l.At, Level: l.Level.String(), Text: l.Text}
+			}
+			if err := sendJSON(tell, struct {
+				Lost  uint64
+				Lines []logLine
+			}{lost, told}); err != nil {
+				return err
+			}
+		}
+	}})
+}
+
+// getLogDownload answers with an archive of the remembered lines, from one time up to another.
+func (h *handler) getLogDownload(r *web.Request) error {
+	from, err := timeParam(r, "from", time.Time{})
+	if err != nil {
+		return err
+	}
+	to, err := timeParam(r, "to", h.now().Add(time.Hour))
+	if err != nil {
+		return err
+	}
+	setAttachment(r.Response, "application/zip", "rookery-log.zip")
+	archive := zip.NewWriter(web.BodyWriter{Response: r.Response})
+	file, err := archive.CreateHeader(&zip.FileHeader{Name: "log.txt", Method: zip.Deflate, Modified: h.now().UTC()})
+	if err == nil {
+		err = h.writeLog(file, from, to)
+	}
+	if err != nil {
+		return err
+	}
+	return archive.Close()
+}
+
+func (h *handler) writeLog(w io.Writer, from, to time.Time) error {
+	lines, _ := h.logs.Lines().Since(0, int(web.MaxInt), nil)
+	for _, l := range lines {
+		if l.At.Before(from) || l.At.After(to) {
+			continue
+		}
+		if _, err := io.WriteString(w, l.Text+"\n"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// setAttachment says what the answer is, and under which name to keep it.
+func setAttachment(r *web.Response, contentType, name string) {
+	r.ContentType = contentType
+	r.SetHeader("Content-Disposition", `attachment; filename="`+name+`"`)
+}
+
+// timeParam reads a time; fallback when it is absent or empty.
+func timeParam(r *web.Request, name string, fallback time.Time) (time.Time, error) {
+	text := r.Params.Get(name)
+	if text == "" {
+		return fallback, nil
+	}
+	t, err := instant.ParseDate(text)
+	if err != nil {
+		return t, &web.InvalidError{What: "parameter " + name, Value: text, Want: "a time such as 2026-01-31T12:00:00Z"}
+	}
+	return t, nil
+}

@@ -1,0 +1,116 @@
+package monitorapi
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// memoryPart is a part of a memory report as it is shown.
+type memoryPart struct {
+	name     string
+	bytes    int64
+	inMemory bool // counts as resident, but for what was not touched
+}
+
+func memoryParts(m memory.Report) []memoryPart {
+	return []memoryPart{
+		{"HeapInUse", m.HeapInUseBytes, true},
+		{"HeapIdle", m.HeapIdleBytes, true},
+		{"HeapReturned", m.HeapReturnedBytes, false},
+		{"Stacks", m.StackBytes, true},
+		{"Collector", m.CollectorBytes, true},
+		{"OffHeap", m.OffHeapBytes, true},
+		{"DataFiles", m.DataResidentBytes, true},
+		{"DataFilesMapped", m.DataMappedBytes, false},
+		{"Binary", m.BinaryResidentBytes, true},
+		{"OtherFiles", m.OtherResidentBytes, true},
+	}
+}
+
+// getMemoryStats tells where the memory of this process is.
+func (h *handler) getMemoryStats(r *web.Request) error {
+	report := h.server.MemoryReport()
+	r.IntField(`{"Resident":`, report.ResidentBytes)
+	r.IntField(`,"Explained":`, report.ExplainedBytes())
+	r.IntField(`,"Untouched":`, report.UntouchedBytes)
+	r.IntField(`,"Anonymous":`, report.AnonymousBytes)
+	writeMemoryStatus(r.Response, h.server.MemoryLimit(), h.server.MemoryStatus(), report.AddressSpace)
+	r.Str(`,"Parts":[`)
+	for i, p := range memoryParts(report) {
+		r.Comma(i)
+		r.Str(`{"Name":`)
+		r.Quote(p.name)
+		r.IntField(`,"Bytes":`, p.bytes)
+		r.Str(`,"InMemory":`)
+		r.Bool(p.inMemory)
+		r.Str(`}`)
+	}
+	r.Str(`],"DataFiles":[`)
+	for i, f := range report.Files {
+		r.Comma(i)
+		r.Str(`{"Path":`)
+		r.Quote(f.Path)
+		r.IntField(`,"Mapped":`, f.MappedBytes)
+		r.IntField(`,"Resident":`, f.ResidentBytes)
+		r.Str(`}`)
+	}
+	r.Str(`]`)
+	writeDatabaseMemory(r.Response, h.server.DatabaseMemory())
+	writeMemoryProfile(r.Response, h.server.MemoryProfile())
+	r.Str(`}`)
+	return nil
+}
+
+func writeMemoryStatus(r *web.Response, limit memory.Limit, s memory.Status, space memory.AddressSpace) {
+	r.IntField(`,"Limit":{"Bytes":`, limit.Bytes)
+	r.Str(`,"Source":`)
+	r.Quote(limit.Source.String())
+	r.Str(`},"Severity":`)
+	r.Quote(s.Severity.String())
+	r.IntField(`,"Available":`, s.AvailableBytes)
+	r.IntField(`,"LowLimit":`, s.LowBytes)
+	r.Str(`,"Changes":[`)
+	for i, c := range s.Changes {
+		r.Comma(i)
+		r.Str(`{"At":`)
+		r.Quote(c.At.UTC().Format("2006-01-02T15:04:05.0000000Z"))
+		r.Str(`,"Severity":`)
+		r.Quote(c.Severity.String())
+		r.IntField(`,"Available":`, c.AvailableBytes)
+		r.Str(`}`)
+	}
+	r.IntField(`],"TimesGivenBack":`, int64(s.GivenBack))
+	r.IntField(`,"AddressSpace":{"Used":`, space.UsedBytes)
+	r.IntField(`,"Limit":`, space.LimitBytes)
+	r.Str(`,"Warning":`)
+	r.Bool(s.AddressWarning)
+	r.Str(`}`)
+}
+
+func writeDatabaseMemory(r *web.Response, list []server.DatabaseMemory) {
+	slices.SortFunc(list, func(a, b server.DatabaseMemory) int { return cmp.Compare(a.Name, b.Name) })
+	r.Str(`,"Databases":[`)
+	for i, d := range list {
+		r.Comma(i)
+		r.Str(`{"Name":`)
+		r.Quote(d.Name)
+		r.IntField(`,"PagesHeld":`, d.HeldBytes)
+		r.IntField(`,"PagesUnflushed":`, d.UnflushedBytes)
+		r.Str(`}`)
+	}
+	r.Str(`]`)
+}
+
+func writeMemoryProfile(r *web.Response, p memory.Profile) {
+	r.IntField(`,"Profile":{"FlushAbove":`, p.FlushAboveBytes)
+	r.IntField(`,"MaxUnflushed":`, p.MaxUnflushedBytes)
+	r.IntField(`,"Pool":`, p.PoolBytesMax)
+	r.IntField(`,"TxPages":`, p.TxPageBytesMax)
+	r.IntField(`,"Pulse":`, p.PulseBytes)
+	r.IntField(`,"Batch":`, p.BatchBytesMax)
+	r.Str(`}`)
+}

@@ -1,0 +1,62 @@
+package monitorapi_test
+
+import (
+	"net/http"
+	"os"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/config"
+)
+
+func TestMemoryStats_TellWhereMemoryIs(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	a := n.Want(http.StatusOK, "GET", "/admin/debug/memory/stats", "")
+	a.WantField(t, "normal", "Severity")
+	a.WantField(t, "HeapInUse", "Parts", 0, "Name")
+	a.WantField(t, true, "Parts", 0, "InMemory")
+	a.WantField(t, "db1", "Databases", 0, "Name")
+	a.WantField(t, false, "AddressSpace", "Warning")
+	if heap, _ := a.Get(t, "Parts", 0, "Bytes").(float64); heap < 1 {
+		t.Errorf("HeapInUse = %v", heap)
+	}
+	parts, _ := a.Get(t, "Parts").([]any)
+	sum := 0.0
+	for _, p := range parts {
+		if part, _ := p.(map[string]any); part["InMemory"] == true {
+			bytes, _ := part["Bytes"].(float64)
+			sum += bytes
+		}
+	}
+	untouched, _ := a.Get(t, "Untouched").(float64)
+	if explained, _ := a.Get(t, "Explained").(float64); explained != sum-untouched || len(parts) != 10 {
+		t.Errorf("%d parts in memory have %v bytes, Explained = %v", len(parts), sum, explained)
+	}
+	if batch, _ := a.Get(t, "Profile", "Batch").(float64); batch != 16<<20 {
+		t.Errorf("Profile.Batch = %v", batch)
+	}
+	if list, ok := a.Get(t, "Changes").([]any); !ok || len(list) != 0 {
+		t.Errorf("Changes = %v", list)
+	}
+}
+
+func TestStatsHistory_TellsHowTheProcessStood(t *testing.T) {
+	t.Parallel()
+	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	machine := memory.Look(os.DirFS("/"))
+	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Machine: &machine})
+	a := n.Want(http.StatusOK, "GET", "/admin/stats/history", "")
+	a.WantField(t, nil, "Results", 0, "Process") // a share since the moment before, which there is none
+	heap, _ := a.Get(t, "Results", 0, "Heap").(float64)
+	goroutines, _ := a.Get(t, "Results", 0, "Goroutines").(float64)
+	if heap < 1<<16 || goroutines < 2 {
+		t.Errorf("the first moment: %s", a.Body)
+	}
+}

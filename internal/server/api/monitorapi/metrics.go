@@ -1,0 +1,347 @@
+package monitorapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage/iometrics"
+)
+
+// nodeMetrics are how a node does, as it is told. Rates are averages over Interval; durations are milliseconds, sizes bytes.
+type nodeMetrics struct {
+	Time      time.Time
+	Interval  float64
+	Processor processorMetrics
+	Memory    memoryMetrics
+	Runtime   runtimeMetrics
+	Requests  requestMetrics
+	IO        []ioMetricsSummary
+	Databases []databaseMetrics
+}
+
+type processorMetrics struct {
+	Cores            int
+	Process, Machine *float64 // share of all cores, 0 to 1; nil where the system does not tell
+}
+
+type memoryMetrics struct {
+	Resident, Limit, Available int64
+	Severity                   string
+	Parts                      []partMetrics
+}
+
+// runtimeMetrics are of the program's own making: counts since its start, but for goroutines.
+type runtimeMetrics struct {
+	Goroutines  int
+	Heap        int64
+	Collections int64   // of garbage
+	Paused      float64 // while the program stood still for them
+}
+
+type partMetrics struct {
+	Name  string
+	Bytes int64
+}
+
+type requestMetrics struct {
+	Running                          int64
+	Total                            uint64
+	Unsecured                        uint64 // of Total, on a secured node: without TLS
+	PerSecond, FailedPerSecond       float64
+	ReceivedPerSecond, SentPerSecond float64
+	AverageDuration                  float64
+	// Bounds that the shares of durations do not reach, powers of two of a microsecond.
+	P50, P95, P99 float64
+}
+
+type ioMetricsSummary struct {
+	Type                      string
+	PerSecond, BytesPerSecond float64
+	AverageDuration           float64
+}
+
+type databaseMetrics struct {
+	Name         string
+	Documents    int64
+	Size         int64 // on disk
+	Indexes      int
+	StaleIndexes int
+	IndexErrors  int
+	Queries      int // that run
+
+	LastProvenRestore *time.Time // when a restore drill last passed
+	UnprotectedSec    *float64   // nil without a continuous backup
+}
+
+// metricsCache makes nodeMetrics for all who watch: they share a reading, so that many cost no more than one.
+type metricsCache struct {
+	mu      sync.Mutex // guards what follows, and is held while figures are made
+	at      time.Time
+	text    []byte
+	number  uint64 // of readings
+	before  requestTotals
+	times   server.ProcessorTimes
+	volumes map[iometrics.Kind]iometrics.Totals
+}
+
+// getNodeMetrics tells how the node does.
+func (h *handler) getNodeMetrics(r *web.Request) error {
+	text, _, err := h.readMetrics()
+	r.Raw(text)
+	return err
+}
+
+// getLiveNodeMetrics tells it on a WebSocket, again and again.
+func (h *handler) getLiveNodeMetrics(r *web.Request) error {
+	var told uint64
+	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(tell web.SendFunc) error {
+		text, number, err := h.readMetrics()
+		if err != nil || number == told {
+			return err
+		}
+		told = number
+		return tell(text)
+	}})
+}
+
+// readMetrics returns the newest reading, which nobody may change, and its number. It makes one when the last one is old.
+func (h *handler) readMetrics() (text []byte, number uint64, err error) {
+	f := &h.metrics
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	now := time.Now()
+	if f.text != nil && now.Sub(f.at) < h.env.FeedTiming.BatchInterval {
+		return f.text, f.number, nil
+	}
+	begun := f.at
+	if f.text == nil {
+		begun = h.startedAt
+	}
+	told := nodeMetrics{Time: now.UTC(), Interval: web.Milliseconds(now.Sub(begun))}
+	seconds := max(now.Sub(begun), time.Microsecond).Seconds()
+	f.processor(&told, h.server)
+	told.Memory = memoryNow(h.server)
+	told.Runtime = runtimeOf(memory.ReadNow(os.DirFS("/")))
+	f.requests(&told.Requests, h.traffic, seconds)
+	open := h.server.OpenDatabases()
+	f.io(&told, open, seconds)
+	if told.Databases, err = h.databaseMetrics(open); err != nil {
+		return nil, 0, err
+	}
+	if f.text, err = json.Marshal(told); err != nil {
+		return nil, 0, err
+	}
+	f.at = now
+	f.number++
+	return f.text, f.number, nil
+}
+
+func (f *metricsCache) processor(told *nodeMetrics, s *server.Server) {
+	times, _ := s.ProcessorTimes()
+	told.Processor.Cores = runtime.NumCPU()
+	told.Processor.Process, told.Processor.Machine = times.SharesSince(f.times)
+	f.times = times
+}
+
+func runtimeOf(r memory.Reading) runtimeMetrics {
+	return runtimeMetrics{Goroutines: r.Goroutines, Heap: r.HeapBytes, Collections: r.Collections, Paused: web.Milliseconds(r.Paused)}
+}
+
+// sampleMetrics are what is remembered of a moment.
+type sampleMetrics struct {
+	Time                time.Time
+	Resident, Available int64
+	Process, Machine    *float64
+	runtimeMetrics
+}
+
+// getStatsHistory tells how the process stood in the last half hour.
+func (h *handler) getStatsHistory(r *web.Request) error {
+	told := struct{ Results []sampleMetrics }{[]sampleMetrics{}}
+	var before server.ProcessorTimes
+	for i, m := range h.server.Moments() {
+		one := sampleMetrics{Time: m.At, Resident: m.ResidentBytes, Available: m.AvailableBytes, runtimeMetrics: runtimeOf(m.Reading)}
+		if i > 0 {
+			one.Process, one.Machine = m.Processor.SharesSince(before)
+		}
+		before = m.Processor
+		told.Results = append(told.Results, one)
+	}
+	return r.JSON(told)
+}
+
+func memoryNow(s *server.Server) memoryMetrics {
+	report, status := s.MemoryReport(), s.MemoryStatus()
+	m := memoryMetrics{
+		Resident: report.ResidentBytes, Limit: s.MemoryLimit().Bytes, Available: status.AvailableBytes, Severity: status.Severity.String(), Parts: []partMetrics{},
+	}
+	for _, p := range memoryParts(report) {
+		if p.inMemory {
+			m.Parts = append(m.Parts, partMetrics{p.name, p.bytes})
+		}
+	}
+	return m
+}
+
+func (f *metricsCache) requests(told *requestMetrics, t *Traffic, seconds float64) {
+	now, was := t.now(), f.before
+	f.before = now
+	told.Running, told.Total, told.Unsecured = t.running.Load(), now.count, t.Unsecured.Load()
+	told.PerSecond, told.FailedPerSecond = float64(now.count-was.count)/seconds, float64(now.failed-was.failed)/seconds
+	told.ReceivedPerSecond, told.SentPerSecond = float64(now.received-was.received)/seconds, float64(now.sent-was.sent)/seconds
+	var n uint64
+	for i := range now.histogram {
+		now.histogram[i] -= was.histogram[i]
+		n += now.histogram[i]
+	}
+	if n > 0 {
+		told.AverageDuration = web.Milliseconds(now.time-was.time) / float64(n)
+	}
+	told.P50, told.P95, told.P99 = web.Milliseconds(now.histogram.Below(0.5)), web.Milliseconds(now.histogram.Below(0.95)), web.Milliseconds(now.histogram.Below(0.99))
+}
+
+// io tells what databases did with their disks. What a database did that has been closed meanwhile is left out.
+func (f *metricsCache) io(told *nodeMetrics, open []*database.DB, seconds float64) {
+	now := map[iometrics.Kind]iometrics.Totals{}
+	for _, db := range open {
+		for _, env := range db.Environments() {
+			for _, t := range env.IO.Totals() {
+				sum := now[t.Kind]
+				sum.Count, sum.Bytes, sum.Time = sum.Count+t.Count, sum.Bytes+t.Bytes, sum.Time+t.Time
+				now[t.Kind] = sum
+			}
+		}
+	}
+	told.IO = []ioMetricsSummary{}
+	for kind, t := range now {
+		was := f.volumes[kind]
+		if t.Count <= was.Count {
+			continue
+		}
+		n := float64(t.Count - was.Count)
+		told.IO = append(told.IO, ioMetricsSummary{
+			Type: kind.String(), PerSecond: n / seconds, BytesPerSecond: max(0, float64(t.Bytes-was.Bytes)/seconds), AverageDuration: max(0, web.Milliseconds(t.Time-was.Time)/n),
+		})
+	}
+	slices.SortFunc(told.IO, func(a, b ioMetricsSummary) int { return strings.Compare(a.Type, b.Type) })
+	f.volumes = now
+}
+
+func (h *handler) databaseMetrics(open []*database.DB) ([]databaseMetrics, error) {
+	list := make([]databaseMetrics, 0, len(open))
+	queries := map[string]int{}
+	for _, q := range h.executor.Running().List("") {
+		queries[q.Database]++
+	}
+	for _, db := range open {
+		s, err := db.Stats()
+		if err != nil {
+			continue // it is being closed
+		}
+		d := databaseMetrics{
+			Name: db.Name(), Documents: s.Documents.Documents, Size: db.DiskBytes(), Queries: queries[db.Name()],
+		}
+		for _, x := range db.Indexes().All() {
+			d.Indexes++
+			if s, err := x.Stats(); err == nil {
+				d.IndexErrors += s.Listed
+				if s.Stale {
+					d.StaleIndexes++
+				}
+			}
+		}
+		h.addBackupMetrics(&d)
+		list = append(list, d)
+	}
+	slices.SortFunc(list, func(a, b databaseMetrics) int { return strings.Compare(a.Name, b.Name) })
+	return list, nil
+}
+
+// progressMetrics are how far a database is.
+type progressMetrics struct {
+	CountOfDocuments int64
+	LastEtag         int64
+	Indexed          int64 // documents that its indexes have mapped since it was loaded
+	WritesQueued     int
+	Indexes          []indexProgress
+}
+
+type indexProgress struct {
+	Name            string
+	State           string
+	Paused          bool
+	Stale           bool
+	Entries         int
+	Errors          int
+	MappedPerSecond float64
+	Waiting         int64  // documents and tombstones that it has not seen, 100,000 of a collection at most
+	Failure         string // why it works no more; empty while it does
+}
+
+// getLiveStats tells on a WebSocket how far a database and its indexes are, whenever that changes.
+func (h *handler) getLiveStats(r *web.Request) error {
+	db := r.DB
+	var last []byte
+	return h.env.ServeFeed(r, &web.Feed{Done: db.Closing(), CloseReason: web.DatabaseClosing, Poll: func(tell web.SendFunc) error {
+		told, err := progressOf(db)
+		if err != nil {
+			return err
+		}
+		text, err := json.Marshal(told)
+		if err != nil || bytes.Equal(text, last) {
+			return err
+		}
+		last = text
+		return tell(text)
+	}})
+}
+
+func progressOf(db *database.DB) (progressMetrics, error) {
+	s, err := db.Stats()
+	if err != nil {
+		return progressMetrics{}, err
+	}
+	p := progressMetrics{
+		CountOfDocuments: s.Documents.Documents, LastEtag: s.Documents.LastEtag, Indexed: db.Indexes().Mapped(), WritesQueued: s.WritesQueued, Indexes: []indexProgress{},
+	}
+	for _, x := range db.Indexes().All() {
+		s, err := x.DetailedStats()
+		told := indexProgress{
+			Name: s.Name, State: string(s.State), Paused: s.Paused, Stale: s.Stale, Entries: s.Entries, Errors: s.Listed, MappedPerSecond: s.MappedPerSecond,
+		}
+		if s.Err != nil {
+			err = s.Err
+		}
+		if err != nil {
+			told.Failure = err.Error()
+		}
+		for _, c := range s.Collections {
+			told.Waiting += c.WrittenLag + c.GoneLag
+		}
+		p.Indexes = append(p.Indexes, told)
+	}
+	return p, nil
+}
+
+// addBackupMetrics adds to the metrics of a database.
+func (h *handler) addBackupMetrics(to *databaseMetrics) {
+	now := h.server.Cluster().State()
+	if d, ok := now.Database(to.Name); ok && len(d.Backups) > 0 {
+		all := h.server.SavedBackups(now, d)
+		if to.LastProvenRestore = web.NilIfZero(all.LastProven); !all.Unknown {
+			if span, ok := all.Unprotected(); ok {
+				to.UnprotectedSec = new(span.Seconds())
+			}
+		}
+	}
+}

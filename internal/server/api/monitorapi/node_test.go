@@ -1,0 +1,215 @@
+package monitorapi_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestTrafficWatch_TellsEveryRequest(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithFastFeeds(t)
+	next, other := n.OpenSocket("/admin/traffic-watch"), n.OpenSocket("/admin/traffic-watch?resourceName=other")
+	deaf := n.OpenStalledSocket("/admin/traffic-watch")
+	defer func() { _ = deaf.Close() }()
+	wantWatchers(n, 3)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"a":1}`)
+	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users"}`)
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=none", "")
+	text := apitest.ReadUntil(next, `/databases/db1/docs?id=a"`)
+	for _, part := range []string{`"HttpMethod":"PUT"`, `"ResponseStatusCode":201`, `"DatabaseName":"db1"`, `"RequestSizeInBytes":7`, `"ClientIP":"127.0.0.1"`} {
+		if !strings.Contains(text, part) {
+			t.Errorf("no %s in %s", part, text)
+		}
+	}
+	if !strings.Contains(text, `"CustomInfo":"from Users"`) {
+		apitest.ReadUntil(next, `"CustomInfo":"from Users"`)
+	}
+	n.Want(http.StatusBadRequest, "POST", "/databases/db1/queries", `{"Query":"from Users where"}`)
+	apitest.ReadUntil(next, `"CustomInfo":"from Users where"`)
+	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users where id() = 'x`+strings.Repeat("y", 3000)+`'"}`)
+	if got := apitest.ReadUntil(next, "xyyy"); strings.Count(got, `"IsCut":true`) != 1 || strings.Contains(got, strings.Repeat("y", 2048)) {
+		t.Errorf("a long query: %s", got)
+	}
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=other", `{"DatabaseName":"other"}`)
+	n.Want(http.StatusOK, "GET", "/databases/other/docs", "")
+	if got := apitest.ReadUntil(other, "Requests"); strings.Contains(got, "db1") || !strings.Contains(got, "/databases/other/docs") {
+		t.Errorf("of another database: %s", got)
+	}
+}
+
+// wantWatchers waits until so many watch the traffic.
+func wantWatchers(n *apitest.Node, want int64) {
+	n.T.Helper()
+	for n.Handler.TrafficWatchers() != want {
+		if n.T.Context().Err() != nil {
+			n.T.Fatal("nobody watches")
+		}
+	}
+}
+
+func TestLogs_AreWatchedAndConfigured(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithFastFeeds(t)
+	const configuration = "/admin/logs/configuration"
+	n.Want(http.StatusOK, "GET", configuration, "").WantField(t, "Operations", "CurrentMode")
+	n.Want(http.StatusNoContent, "POST", configuration, `{"Mode":"Information","RetentionTime":"1000.00:00:00","RetentionSize":1048576,"Compress":true}`)
+	a := n.Want(http.StatusOK, "GET", configuration, "")
+	a.WantField(t, "Information", "CurrentMode")
+	a.WantField(t, "Operations", "Mode")
+	a.WantField(t, "1000.00:00:00", "RetentionTime")
+	a.WantField(t, 1048576.0, "RetentionSize")
+	a.WantField(t, true, "Compress")
+	n.Want(http.StatusBadRequest, "POST", configuration, `{"Mode":"Loud"}`).WantError(t, "BadRequestException", "None, Operations or Information")
+	n.Want(http.StatusNotImplemented, "POST", configuration, `{"Mode":"None","Persist":true}`)
+
+	next := n.OpenSocket("/admin/logs/watch")
+	n.Log.Info("something happens", "db", "db1")
+	apitest.ReadUntil(next, `msg=\"something happens\" db=db1`)
+	files := n.GetArchive("/admin/logs/download")
+	if !strings.Contains(files["log.txt"], "something happens") {
+		t.Errorf("downloaded: %v", files)
+	}
+	if files = n.GetArchive("/admin/logs/download?to=2000-01-01T00:00:00Z"); files["log.txt"] != "" {
+		t.Errorf("downloaded from another time: %v", files)
+	}
+	n.Want(http.StatusBadRequest, "GET", "/admin/logs/download?from=yesterday", "").WantError(t, "BadRequestException", "yesterday")
+}
+
+func TestFigures_TellHowANodeDoes(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithFastFeeds(t)
+	next := n.OpenSocket("/admin/stats/live")
+	next()
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"a":1}`)
+	text := apitest.ReadUntil(next, `"Documents":1`)
+	var got struct {
+		Memory    struct{ Parts []any }
+		Requests  struct{ Total, PerSecond, P99 float64 }
+		IO        []struct{ Type string }
+		Databases []struct{ Name string }
+	}
+	if err := json.Unmarshal([]byte(text), &got); err != nil {
+		t.Fatal(err)
+	}
+	if len(got.Memory.Parts) == 0 || got.Requests.Total < 2 || len(got.Databases) != 1 || got.Databases[0].Name != "db1" {
+		t.Errorf("got %s", text)
+	}
+	n.Want(http.StatusOK, "GET", "/admin/stats", "").WantField(t, "db1", "Databases", 0, "Name")
+}
+
+func TestLiveStats_FollowIndexes(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithFastFeeds(t)
+	next := n.OpenSocket("/databases/db1/stats/live")
+	if got := next(); got != `{"CountOfDocuments":0,"LastEtag":0,"Indexed":0,"WritesQueued":0,"Indexes":[]}` {
+		t.Errorf("of an empty database: %s", got)
+	}
+	answered := n.HoldQuery()
+	apitest.ReadUntil(next, `"Name":"Auto/Users/ByName","State":"Normal","Paused":true,"Stale":true,"Entries":1,"Errors":0`)
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/start", "")
+	apitest.ReadUntil(next, `"Paused":false,"Stale":false,"Entries":2`)
+	<-answered
+}
+
+func TestSettings_TellWhereTheyComeFrom(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Cluster.OperationTimeoutInSec=7")
+	find := func(path, key string) string {
+		t.Helper()
+		var in struct {
+			Settings []struct{ Key, Value, Default, Source string }
+		}
+		if err := json.Unmarshal([]byte(n.Want(http.StatusOK, "GET", path, "").Body), &in); err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range in.Settings {
+			if s.Key == key {
+				return strings.Join([]string{s.Value, s.Default, s.Source}, " ")
+			}
+		}
+		return "missing"
+	}
+	f := func(path, key, want string) {
+		t.Helper()
+		if got := find(path, key); got != want {
+			t.Errorf("%s of %s: got %q, want %q", key, path, got, want)
+		}
+	}
+	const ofNode, ofDatabase = "/admin/configuration/settings", "/databases/db1/admin/configuration/settings"
+	f(ofNode, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
+	f(ofNode, "RunInMemory", "false false Default")
+	n.Want(http.StatusNoContent, "PUT", ofDatabase, `{"Indexing.MapTimeoutInSec":"9","Etl.Sql.Password":"hidden"}`)
+	f(ofDatabase, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
+	f(ofDatabase, "Etl.Sql.Password", "***  DatabaseRecord")
+	if got := find(ofDatabase, "Indexing.MapTimeoutInSec"); !strings.HasPrefix(got, "9 ") || !strings.HasSuffix(got, "DatabaseRecord") {
+		t.Errorf("of the record: %q", got)
+	}
+}
+
+// What a database may have of its own acts when it is opened the next time.
+func TestSettings_OfADatabaseAct(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const settings = "/databases/db1/admin/configuration/settings"
+	const twenty = `{"Patch":{"Script":"for (let i = 0; i < 20; i++);"}}`
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusBadRequest, "PUT", settings, `{"patching.maxstepsforscript":"many"}`).WantError(t, "BadRequestException", "Patching.MaxStepsForScript")
+	n.Want(http.StatusNoContent, "PUT", settings, `{"patching.maxstepsforscript":"10","DataDir":"elsewhere"}`)
+	told := n.Want(http.StatusOK, "GET", settings, "").Body
+	for _, want := range []string{
+		`{"Key":"Patching.MaxStepsForScript","Value":"10","Default":"10000","Source":"DatabaseRecord",`,
+		`{"Key":"DataDir","Value":"elsewhere","Default":"rookery-data","Source":"DatabaseRecord",`,
+	} {
+		if !strings.Contains(told, want) {
+			t.Errorf("%s is missing in %s", want, told)
+		}
+	}
+	n.Want(http.StatusOK, "PATCH", apitest.DocsPath+"?id=a", twenty)
+	for _, act := range []string{"disable", "enable"} {
+		n.Want(http.StatusOK, "POST", "/admin/databases/"+act, `{"DatabaseNames":["db1"]}`)
+	}
+	n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=a", twenty).WantError(t, "JavaScriptException", "10 steps")
+}
+
+// The package must hold all it promises, and neither a document nor a secret.
+func TestInfoPackage_HasAllButDocumentsAndSecrets(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"Name":"Confidential","@metadata":{"@collection":"Users"}}`)
+	n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from Users where Name = 'x'","WaitForNonStaleResults":true}`)
+	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/settings", `{"Etl.Sql.Password":"hidden"}`)
+	for path, want := range map[string][]string{
+		"/admin/debug/info-package":               {"version.json", "settings.json", "goroutines.txt", "log.txt", "databases/db1/index-stats.json", "databases/db1/storage.json"},
+		"/databases/db1/debug/info-package":       {"stats.json", "indexes.json", "io.ndjson"},
+		"/admin/debug/info-package?database=none": {"version.json", "databases/none/stats.json"},
+	} {
+		files := n.GetArchive(path)
+		query := "?list=true"
+		if strings.Contains(path, "?") {
+			query = "&list=true"
+		}
+		listed, _ := n.Want(http.StatusOK, "GET", path+query, "").Get(t, "Files").([]any)
+		if len(listed) != len(files) {
+			t.Errorf("%s has %d files, and lists %d", path, len(files), len(listed))
+		}
+		for _, name := range want {
+			if _, ok := files[name]; !ok {
+				t.Errorf("%s has no %s", path, name)
+			}
+		}
+		for name, text := range files {
+			if failed := strings.HasPrefix(text, "error:"); failed != strings.HasPrefix(name, "databases/none/") {
+				t.Errorf("%s: %s is %.200s", path, name, text)
+			}
+			if name != "heap.pprof" && slices.ContainsFunc([]string{"Confidential", "hidden"}, func(s string) bool { return strings.Contains(text, s) }) {
+				t.Errorf("%s: %s tells too much: %s", path, name, text)
+			}
+		}
+	}
+}

@@ -1,0 +1,125 @@
+package monitorapi
+
+import (
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// getPerfMetrics answers with the figures of a database's transactions, and of the batches of commands that they carried.
+func (h *handler) getPerfMetrics(r *web.Request) error {
+	s, err := r.DB.Stats()
+	if err != nil {
+		return err
+	}
+	b := r.DB.Batches()
+	r.IntField(`{"Transactions":{"Count":`, int64(s.Storage.Commits))
+	r.IntField(`,"Size":`, s.Storage.JournaledBytes)
+	r.IntField(`},"Queue":{"Waiting":`, int64(s.WritesQueued))
+	r.IntField(`},"Batches":{"Count":`, int64(b.Count))
+	r.IntField(`,"Commands":`, int64(b.Commands))
+	r.IntField(`,"Refused":`, int64(b.Refused))
+	r.IntField(`,"LargestBatch":`, int64(b.Largest))
+	r.IntField(`,"Size":`, b.Bytes)
+	writeDurations(r.Response, b.Time, b.Longest, b.Count)
+	writeHistogram(r.Response, &b.Histogram)
+	r.Str(`,"Recent":[`)
+	for i, run := range b.Recent {
+		r.Comma(i)
+		writeBatchRun(r.Response, run)
+		r.Str(`}`)
+	}
+	r.Str(`]},"Stalls":[`)
+	for i, stall := range r.DB.Stalls() {
+		r.Comma(i)
+		writeBatchRun(r.Response, stall.BatchRun)
+		r.Str(`,"Cause":`)
+		r.Quote(string(stall.Cause))
+		if stall.Index != "" {
+			r.Str(`,"Index":`)
+			r.Quote(stall.Index)
+		}
+		r.Str(`}`)
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// writeBatchRun begins an object that speaks of a batch.
+func writeBatchRun(r *web.Response, run database.BatchRun) {
+	writeTime(r, `{"Start":`, run.Start)
+	writeDuration(r, `,"Duration":`, run.Duration)
+	r.IntField(`,"Commands":`, int64(run.Commands))
+	r.IntField(`,"Refused":`, int64(run.Refused))
+	r.IntField(`,"Size":`, int64(run.Bytes))
+}
+
+// getTransactionInfo answers with the transactions that are open in the environments of a database.
+func (h *handler) getTransactionInfo(r *web.Request) error {
+	r.Str(`{"Environments":[`)
+	for i, env := range r.DB.Environments() {
+		r.Comma(i)
+		writeEnvironmentHead(r.Response, env)
+		r.Str(`,"Transactions":[`)
+		for i, tx := range env.Transactions() {
+			r.Comma(i)
+			writeTransaction(r.Response, tx)
+		}
+		r.Str(`]}`)
+	}
+	r.Str(`],"Readers":[`)
+	for i, holder := range r.DB.Holders() {
+		r.Comma(i)
+		r.Str(`{"Request":`)
+		r.Quote(holder.What)
+		writeTime(r.Response, `,"Since":`, holder.Since)
+		r.IntField(`,"TransactionId":`, int64(holder.State))
+		r.IntField(`,"HeldBytes":`, holder.HeldBytes)
+		r.Str(`}`)
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+func writeTransaction(r *web.Response, tx storage.Transaction) {
+	r.Str(`{"Kind":`)
+	r.Quote(tx.Kind.String())
+	r.IntField(`,"Id":`, int64(tx.ID))
+	r.IntField(`,"Count":`, tx.Count)
+	writeDuration(r, `,"Age":`, tx.OldestAge)
+	writeDuration(r, `,"ReplacedAge":`, tx.ReplacedAge)
+	r.IntField(`,"PagesHeld":`, int64(tx.PagesHeld))
+	r.IntField(`,"HeldBytes":`, tx.HeldBytes)
+	r.Str(`}`)
+}
+
+// getPerformanceHints answers with what an operator should look into: for each environment whose disk was slow one hint.
+func (h *handler) getPerformanceHints(r *web.Request) error {
+	r.Str(`{"Results":[`)
+	hints := 0
+	for _, env := range r.DB.Environments() {
+		slow := env.IO.SlowCount()
+		if slow == 0 {
+			continue
+		}
+		r.Comma(hints)
+		hints++
+		r.Str(`{"Type":"SlowIO","Title":"Slow disk","Message":`)
+		r.Quote(fmt.Sprintf("%d disk operations took longer than %v since the database was opened. A slow disk delays every commit. Check what else "+
+			"uses the disk, and whether it is failing.", slow, env.IO.SlowAfter()))
+		r.Str(`,"Database":`)
+		r.Quote(r.DB.Name())
+		r.Str(`,"Environment":`)
+		r.Quote(env.Name)
+		r.IntField(`,"Count":`, int64(slow))
+		writeIORunning(r.Response, env.IO.Running())
+		r.Str(`,"Recent":`)
+		writeIOEvents(r.Response, env.IO.Slow())
+		r.Str(`}`)
+	}
+	r.IntField(`],"TotalResults":`, int64(hints))
+	r.Str(`}`)
+	return nil
+}

@@ -1,0 +1,167 @@
+package monitorapi
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// getStats answers with the figures of one database.
+func (h *handler) getStats(r *web.Request) error {
+	if _, err := writeStats(r); err != nil {
+		return err
+	}
+	r.Str(`}`)
+	return nil
+}
+
+// getDetailedStats is getStats with the counts that are dearer to find in other systems.
+func (h *handler) getDetailedStats(r *web.Request) error {
+	s, err := writeStats(r)
+	if err != nil {
+		return err
+	}
+	return h.server.Cluster().ViewValues(r.DBName, func(v *values.View) error {
+		counts, err := v.Counts()
+		r.IntField(`,"CountOfIdentities":`, counts.Identities)
+		r.IntField(`,"CountOfCompareExchange":`, counts.CompareExchange)
+		r.Str(`,"CountOfCompareExchangeTombstones":0`)
+		r.IntField(`,"CountOfTimeSeriesDeletedRanges":`, s.Series.DeletedRanges)
+		r.Str(`}`)
+		return err
+	})
+}
+
+// writeStats appends the figures without the closing brace. What this version does not keep counts as 0, which is the truth.
+func writeStats(r *web.Request) (database.Stats, error) {
+	s, err := r.DB.Stats()
+	if err != nil {
+		return s, err
+	}
+	indexes := r.DB.Indexes().All()
+	r.IntField(`{"LastDocEtag":`, s.Documents.LastDocumentEtag)
+	r.IntField(`,"LastDatabaseEtag":`, s.Documents.LastEtag)
+	r.IntField(`,"CountOfIndexes":`, int64(len(indexes)))
+	r.IntField(`,"CountOfDocuments":`, s.Documents.Documents)
+	r.IntField(`,"CountOfRevisionDocuments":`, s.Documents.Revisions)
+	r.IntField(`,"CountOfDocumentsConflicts":`, s.Documents.Conflicts)
+	r.IntField(`,"CountOfTombstones":`, s.Documents.Tombstones)
+	r.IntField(`,"CountOfConflicts":`, s.Documents.Versions)
+	r.IntField(`,"CountOfAttachments":`, s.Attachments.Attachments)
+	r.IntField(`,"CountOfUniqueAttachments":`, s.Attachments.Unique)
+	r.IntField(`,"CountOfCounterEntries":`, s.Counters)
+	r.IntField(`,"CountOfTimeSeriesSegments":`, s.Series.Segments)
+	last, err := render.IndexList(r.Response, indexes)
+	if err != nil {
+		return s, err
+	}
+	r.Str(`,"DatabaseChangeVector":`)
+	r.Quote(s.Documents.ChangeVector)
+	r.Str(`,"DatabaseId":`)
+	r.Quote(r.DB.ID())
+	r.IntField(`,"NumberOfTransactionMergerQueueOperations":`, int64(s.WritesQueued))
+	r.Str(`,"Is64Bit":`)
+	r.Bool(strconv.IntSize == 64)
+	r.Str(`,"Pager":"Rookery.MappedFile"`)
+	r.TimeField(`,"LastIndexingTime":`, last)
+	r.Str(`,"SizeOnDisk":`)
+	writeSize(r.Response, r.DB.DiskBytes())
+	r.Str(`,"TempBuffersSizeOnDisk":`)
+	writeSize(r.Response, 0)
+	r.Str(`,"Storage":{"TransactionId":`)
+	r.Int(int64(s.Storage.Tx))
+	r.IntField(`,"DataFileBytes":`, s.Storage.DataBytes)
+	r.IntField(`,"JournalFileBytes":`, (s.Storage.Journals.Bytes + s.Storage.Journals.SpareBytes))
+	r.IntField(`,"UnflushedBytes":`, s.Storage.UnflushedBytes)
+	r.IntField(`,"SlowIO":`, int64(s.Storage.SlowIO))
+	r.Str(`}`)
+	return s, nil
+}
+
+// getCollectionStats answers with the number of documents in each collection.
+func (h *handler) getCollectionStats(r *web.Request) error {
+	return writeCollections(r, func(c docstore.CollectionStats) { r.Int(c.Documents) })
+}
+
+// getDetailedCollectionStats adds the bytes that each collection takes.
+func (h *handler) getDetailedCollectionStats(r *web.Request) error {
+	return writeCollections(r, func(c docstore.CollectionStats) {
+		r.Str(`{"Name":`)
+		r.Quote(c.Name)
+		r.IntField(`,"CountOfDocuments":`, c.Documents)
+		r.Str(`,"Size":`)
+		writeSize(r.Response, c.SizeBytes+c.TombstoneBytes+c.RevisionBytes)
+		r.Str(`,"DocumentsSize":`)
+		writeSize(r.Response, c.SizeBytes)
+		r.Str(`,"DocumentsSizeBeforeCompression":`)
+		writeSize(r.Response, c.SizeBytes+c.SavedBytes)
+		r.Str(`,"TombstonesSize":`)
+		writeSize(r.Response, c.TombstoneBytes)
+		r.Str(`,"RevisionsSize":`)
+		writeSize(r.Response, c.RevisionBytes)
+		r.Str(`}`)
+	})
+}
+
+// writeCollections appends the totals and, for each collection that has documents, what one writes.
+func writeCollections(r *web.Request, one func(docstore.CollectionStats)) error {
+	return r.View(func(tx *storage.ReadTx) error {
+		list, err := r.DB.Store().Collections(tx)
+		if err != nil {
+			return err
+		}
+		var total int64
+		for _, c := range list {
+			total += c.Documents
+		}
+		r.IntField(`{"CountOfDocuments":`, total)
+		stats, err := r.DB.Store().Stats(tx)
+		if err != nil {
+			return err
+		}
+		r.IntField(`,"CountOfConflicts":`, stats.Conflicts)
+		r.Str(`,"Collections":{`)
+		first := true
+		for _, c := range list {
+			if c.Documents == 0 {
+				continue
+			}
+			if !first {
+				r.Str(`,`)
+			}
+			first = false
+			r.Quote(c.Name)
+			r.Str(`:`)
+			one(c)
+		}
+		r.Str(`}}`)
+		return nil
+	})
+}
+
+// humane writes a size as people read it: 72 MBytes.
+func humane(n int64) string {
+	units := [...]string{"Bytes", "KBytes", "MBytes", "GBytes", "TBytes"}
+	f, i := float64(n), 0
+	for f >= 1024 && i < len(units)-1 {
+		f /= 1024
+		i++
+	}
+	text := strings.TrimRight(strings.TrimRight(strconv.FormatFloat(f, 'f', 2, 64), "0"), ".")
+	return text + " " + units[i]
+}
+
+// writeSize appends {"SizeInBytes":…,"HumaneSize":"…"}.
+func writeSize(r *web.Response, n int64) {
+	r.Str(`{"SizeInBytes":`)
+	r.Int(n)
+	r.Str(`,"HumaneSize":`)
+	r.Quote(humane(n))
+	r.Str(`}`)
+}

@@ -1,0 +1,20 @@
+package monitorapi
+
+import (
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// getDatabaseHistory tells how far a database was in the last minutes.
+func (h *handler) getDatabaseHistory(r *web.Request) error {
+	type sample struct {
+		Time                    time.Time
+		LastEtag, Indexed, Size int64
+	}
+	results := []sample{}
+	for _, s := range h.server.ActivityHistory(r.DBName) {
+		results = append(results, sample{s.At, s.Value.LastEtag, s.Value.Indexed, s.Value.DiskBytes})
+	}
+	return r.JSON(struct{ Results []sample }{results})
+}

@@ -1,0 +1,74 @@
+package monitorapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestStorageReport(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for i := range 20 {
+		n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=users/", i), `{"pad":"`+strings.Repeat("x", 1000*i)+`"}`)
+	}
+	for _, path := range []string{"/databases/db1/debug/storage/report", "/databases/db1/debug/storage/all-environments/report"} {
+		a := n.Want(http.StatusOK, "GET", path, "")
+		a.WantField(t, "documents", "Results", 0, "Name")
+		a.WantField(t, "Documents", "Results", 0, "Type")
+		a.WantField(t, "@catalog", "Results", 0, "Report", "Structures", 0, "Name")
+		number := func(name string) float64 {
+			v, _ := a.Get(t, "Results", 0, "Report", "DataFile", name).(float64)
+			return v
+		}
+		parts := number("UsedSpaceInBytes") + number("FreeSpaceInBytes") + number("PreallocatedSpaceInBytes")
+		if whole := number("AllocatedSpaceInBytes") + number("BeyondFileInBytes"); parts != whole || whole == 0 {
+			t.Errorf("the parts have %v bytes of %v: %s", parts, whole, a.Body)
+		}
+		if strings.Contains(a.Body, "Density") {
+			t.Errorf("details that nobody asked for: %s", a.Body)
+		}
+		d := n.Want(http.StatusOK, "GET", path+"?details=true", "")
+		for _, want := range []string{`"Density":`, `"RowBytes":`, `"documents.etag"`} {
+			if !strings.Contains(d.Body, want) {
+				t.Errorf("no %s in %s", want, d.Body)
+			}
+		}
+	}
+	n.Want(http.StatusBadRequest, "GET", "/databases/db1/debug/storage/report?details=perhaps", "")
+}
+
+// Each index is an environment of its own: it is told of wherever those are, and can be asked for alone.
+func TestEnvironments_AreThoseOfIndexesToo(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithFastFeeds(t)
+	next := n.OpenSocket(livePath)
+	apitest.PutUsers(n, "Ada", "Bob")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
+	apitest.WaitForIndex(n, "Users/ByName")
+	apitest.ReadUntil(next, `"Name":"Users/ByName","Type":"Index"`)
+	const report, io = "/databases/db1/debug/storage/report", "/databases/db1/debug/io-metrics"
+	n.Want(http.StatusOK, "GET", io, "").WantField(t, "Users/ByName", "Environments", 1, "Name")
+	all := n.Want(http.StatusOK, "GET", report, "")
+	all.WantField(t, "documents", "Results", 0, "Name")
+	all.WantField(t, "Index", "Results", 1, "Type")
+	stats := n.Want(http.StatusOK, "GET", "/databases/db1/stats", "")
+	figure := func(path ...any) float64 {
+		v, _ := stats.Get(t, path...).(float64)
+		return v
+	}
+	if whole, documents := figure("SizeOnDisk", "SizeInBytes"), figure("Storage", "DataFileBytes")+figure("Storage", "JournalFileBytes"); whole <= documents || documents == 0 {
+		t.Errorf("%v bytes on disk with the index, %v without", whole, documents)
+	}
+	one := n.Want(http.StatusOK, "GET", report+"?name=users/byname&details=true", "")
+	one.WantField(t, "Users/ByName", "Results", 0, "Name")
+	if !strings.Contains(one.Body, `"Density":`) || strings.Contains(one.Body, "documents.etag") {
+		t.Errorf("of the index alone: %s", one.Body)
+	}
+	if got := n.Want(http.StatusOK, "GET", report+"?name=none", "").Body; got != `{"Results":[]}` {
+		t.Errorf("of what is not there: %s", got)
+	}
+}

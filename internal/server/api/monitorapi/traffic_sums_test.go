@@ -1,0 +1,39 @@
+package monitorapi
+
+import (
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+func TestRequestHistory_SaysWhatItHasDropped(t *testing.T) {
+	t.Parallel()
+	h := newRequestHistory()
+	add := func(second int64, statuses ...int) {
+		for _, status := range statuses {
+			h.add(&web.Request{Response: &web.Response{Status: status}}, time.Unix(second, 0), time.Millisecond)
+		}
+	}
+	add(100, 200, 200)
+	add(99, 200) // got the lock late
+	if list, whole := h.sums(); len(list) != 1 || list[0].count != 3 || list[0].second != 100 || whole != 0 {
+		t.Errorf("one second: %+v, whole from %d", list, whole)
+	}
+	const last = 100 + requestSumsMax
+	for second := int64(101); second <= last; second++ {
+		add(second, 200, 404, 500)
+	}
+	list, whole := h.sums()
+	if want := int64(last - requestSumsMax/3); len(list) != requestSumsMax+3 || whole != want {
+		t.Errorf("%d sums, whole from %d; want %d, from %d", len(list), whole, requestSumsMax+3, want)
+	}
+}
+
+func BenchmarkRequestHistory_Add(b *testing.B) {
+	h, r, now := newRequestHistory(), &web.Request{Response: &web.Response{}, Route: &web.Route{}}, time.Now()
+	b.ReportAllocs()
+	for b.Loop() {
+		h.add(r, now, time.Millisecond)
+	}
+}

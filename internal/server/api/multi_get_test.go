@@ -1,0 +1,136 @@
+package api_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestMultiGet(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	put := n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1,"@metadata":{"@collection":"Things"}}`)
+	cv, _ := put.Get(t, "ChangeVector").(string)
+	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[
+		{"Url":"/databases/db1/docs","Query":"?&id=a","Method":"GET","Headers":{}},
+		{"Url":"/databases/db1/docs","Query":"?&id=missing","Method":null,"Headers":{}},
+		{"Url":"/databases/db1/docs","Query":"?&id=a","Method":"GET","Headers":{"If-None-Match":"`+cv+`"}},
+		{"Url":"/databases/db1/queries","Query":"?queryHash=1","Method":"POST","Headers":{},"Content":"{\"Query\":\"from Things\"}"},
+		{"Url":"/databases/db1/queries","Query":"","Method":"POST","Headers":{},"Content":{"Query":"from"}},
+		{"Url":"/databases/other/docs","Query":"?id=a","Method":"GET","Headers":{}},
+		{"Url":"/databases/db1/docs","Query":"?id=a","Method":"DELETE","Headers":{}}]}`)
+	a.WantField(t, 1.0, "Results", 0, "Result", "Results", 0, "v")
+	a.WantField(t, `"`+cv+`"`, "Results", 0, "Headers", "ETag")
+	a.WantField(t, 404.0, "Results", 1, "StatusCode")
+	a.WantField(t, nil, "Results", 1, "Result", "Results", 0)
+	a.WantField(t, 304.0, "Results", 2, "StatusCode")
+	a.WantField(t, nil, "Results", 2, "Result")
+	a.WantField(t, 1.0, "Results", 3, "Result", "Results", 0, "v")
+	a.WantField(t, 400.0, "Results", 4, "StatusCode")
+	a.WantField(t, "Raven.Client.Exceptions.InvalidQueryException", "Results", 4, "Result", "Type")
+	a.WantField(t, 501.0, "Results", 5, "StatusCode")
+	a.WantField(t, 501.0, "Results", 6, "StatusCode")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+}
+
+func TestMultiGet_BrokenElementsFailAlone(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=big", `{"s":"`+strings.Repeat("x", 400_000)+`"}`)
+	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[
+		{"Url":"/databases/db1/docs","Query":"?id=big"},
+		null, 5, [], {}, {"Url":7}, {"Url":"/databases/db1/docs","Query":["id=a"]},
+		{"Url":"/databases/db1/multi_get","Method":"POST","Content":{"Requests":[]}},
+		{"Url":"/databases/db1/bulk_docs","Method":"POST","Content":{"Commands":[]}},
+		{"Url":"/databases/db1/nothing"}, {"Url":"/nothing"}, {"Url":"/databases/db1/docs","Method":"FLY"},
+		{"Url":"/databases/db1/docs?id=big&metadataOnly=true","Query":null},
+		{"Url":"/databases/db1/docs","Method":"post","Content":"{\"Ids\":[\"none\",\"big\"]}","Query":"?metadataOnly=true","Headers":{"If-None-Match":5,"":"x"}},
+		{"Url":"/databases/db1/docs","Method":"POST","Content":"{\"Ids\":7}"},
+		{"Url":"/databases/db1/queries","Method":"POST","Content":"","Headers":[]},
+		{"Url":"/DATABASES/DB1/docs","Query":"?&id=none"}]}`)
+	if s, _ := a.Get(t, "Results", 0, "Result", "Results", 0, "s").(string); len(s) != 400_000 {
+		t.Errorf("the large document came back with %d bytes", len(s))
+	}
+	for i, want := range []float64{200, 400, 400, 400, 400, 400, 400, 501, 501, 400, 400, 405, 200, 200, 400, 400, 404} {
+		a.WantField(t, want, "Results", i, "StatusCode")
+		if want >= 400 && want != 404 {
+			for _, member := range []string{"Url", "Type", "Message", "Error"} {
+				if _, ok := a.Get(t, "Results", i, "Result", member).(string); !ok {
+					t.Errorf("result %d has no %s", i, member)
+				}
+			}
+		}
+	}
+	f := func(part, body string) {
+		t.Helper()
+		n.Want(http.StatusBadRequest, "POST", "/databases/db1/multi_get", body).WantError(t, "BadRequestException", part)
+	}
+	f("property Requests is missing", `{}`)
+	f("property Requests is {}", `{"Requests":{}}`)
+	f("at most 1024", `{"Requests":[`+strings.Repeat("{},", 1024)+`{}]}`)
+	n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[]}`)
+}
+
+// What is bundled reads one state, also when somebody writes between two of the reads: here while the first answer goes out.
+func TestMultiGet_IsOneSnapshot(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"text":"`+strings.Repeat("x", 1<<20)+`"}`)
+	body := `{"Requests":[{"Url":"/databases/db1/docs","Query":"?id=large"},{"Url":"/databases/db1/docs","Query":"?id=a"}]}`
+	w := &meddler{ResponseRecorder: httptest.NewRecorder(), meddle: sync.OnceFunc(func() {
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
+	})}
+	n.Handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "POST", "/databases/db1/multi_get", strings.NewReader(body)))
+	apitest.Response{Body: w.Body.String()}.WantField(t, 1.0, "Results", 1, "Result", "Results", 0, "v")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
+}
+
+// Queries among them read that state too, and one state of each index, which are older than it.
+func TestMultiGet_QueriesShareTheSnapshot(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	put := func(id, v string) {
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"v":`+v+`,"@metadata":{"@collection":"Letters"}}`)
+	}
+	put("a", "1")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"text":"`+strings.Repeat("x", 1<<20)+`"}`)
+	const fresh = `,"WaitForNonStaleResults":true}`
+	body := `{"Requests":[{"Url":"/databases/db1/docs","Query":"?id=large"},
+		{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"from Letters where v > 0 order by id()"` + fresh + `},
+		{"Url":"/databases/db1/queries","Query":"?query=from Letters where v = 1"},
+		{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"from Letters where"}},
+		{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"from index 'None'"}},
+		{"Url":"/databases/db1/queries","Query":"?debug=explain","Method":"POST","Content":{"Query":"from Letters where other = 1"}}]}`
+	w := &meddler{ResponseRecorder: httptest.NewRecorder(), meddle: sync.OnceFunc(func() {
+		put("a", "2")
+		put("b", "3")
+		n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Letters where v > 0"`+fresh).WantField(t, 2.0, "TotalResults")
+	})}
+	n.Handler.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "POST", "/databases/db1/multi_get", strings.NewReader(body)))
+	a := apitest.Response{Body: w.Body.String()}
+	for i := 1; i <= 2; i++ {
+		a.WantField(t, 1.0, "Results", i, "Result", "TotalResults")
+		a.WantField(t, 1.0, "Results", i, "Result", "Results", 0, "v")
+		a.WantField(t, false, "Results", i, "Result", "IsStale")
+	}
+	a.WantField(t, 400.0, "Results", 3, "StatusCode")
+	a.WantField(t, 404.0, "Results", 4, "StatusCode")
+	a.WantField(t, 200.0, "Results", 5, "StatusCode")
+}
+
+// meddler does something when the first part of an answer goes out.
+type meddler struct {
+	*httptest.ResponseRecorder
+
+	meddle func()
+}
+
+func (m *meddler) Write(b []byte) (int, error) {
+	m.meddle()
+	return m.ResponseRecorder.Write(b)
+}

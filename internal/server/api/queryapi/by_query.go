@@ -1,0 +1,141 @@
+package queryapi
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
+)
+
+// changedByQuery is what is told of a change by query when it is done.
+type changedByQuery struct {
+	Total         int64
+	ShouldPersist bool
+	Details       []changedDocument `json:",omitempty"`
+	Hints         []schema.Hint     `json:",omitempty"`
+}
+
+// changedDocument is what is told of one document.
+type changedDocument struct {
+	ID           string `json:"Id"`
+	ChangeVector string
+	Status       string
+}
+
+// readUpdate reads the query, and how far its script may go.
+func (h *handler) readUpdate(r *web.Request) (u *executor.Update, err error) {
+	body, err := r.ReadObject()
+	if err != nil {
+		return nil, err
+	}
+	inner, ok := body.Field("Query")
+	if !ok || inner.Kind() != jsondoc.Object {
+		return nil, web.FieldError("Query", inner, `an object with a "Query"`)
+	}
+	in, err := readQuery(inner)
+	if err != nil {
+		return nil, err
+	}
+	r.QueryText = in.Text
+	if u, err = h.executor.Update(executor.Source{DB: r.DB}, in); err != nil {
+		return nil, err
+	}
+	u.AnySteps, err = r.BoolParam("ignoreMaxStepsForScript")
+	return u, err
+}
+
+// patchByQuery begins to run a script on all documents that a query finds.
+func (h *handler) patchByQuery(r *web.Request) error {
+	u, err := h.readUpdate(r)
+	if err != nil {
+		return err
+	}
+	return h.startByQuery(r, &u.Change, "UpdateByQuery")
+}
+
+// testByQuery tells how many documents a script would be run on, and what it would do to one of them.
+func (h *handler) testByQuery(r *web.Request) error {
+	u, err := h.readUpdate(r)
+	if err != nil {
+		return err
+	}
+	t, err := u.Test(r.HTTP.Context(), r.Params.Get("id"))
+	if err != nil {
+		return err
+	}
+	r.IntField(`{"TotalResults":`, t.Total)
+	r.Str(`,"IndexName":`)
+	r.Quote(t.IndexName)
+	r.Str(`,"IsStale":`)
+	r.Bool(t.Stale)
+	writeHints(r.Response, t.Hints)
+	if t.ID == "" {
+		r.Str(`,"Id":null,"Patched":null}`)
+		return nil
+	}
+	r.Str(`,"Id":`)
+	r.Quote(t.ID)
+	r.Str(`,"Patched":{"Status":`)
+	render.PatchResponse(r.Response, &t.Outcome, true)
+	r.Str(`}`)
+	return nil
+}
+
+// deleteByQuery begins to delete all documents that a query finds.
+func (h *handler) deleteByQuery(r *web.Request) error {
+	in, err := ReadQueryFromBody(r)
+	if err != nil {
+		return err
+	}
+	r.QueryText = in.Text
+	c, err := h.executor.Delete(executor.Source{DB: r.DB}, in)
+	if err != nil {
+		return err
+	}
+	return h.startByQuery(r, c, "DeleteByQuery")
+}
+
+// startByQuery reads how the documents are to be changed, and begins.
+func (h *handler) startByQuery(r *web.Request, c *executor.Change, kind string) (err error) {
+	if c.AllowStale, err = r.BoolParam("allowStale"); err != nil {
+		return err
+	}
+	details, err := r.BoolParam("details")
+	if err != nil {
+		return err
+	}
+	if c.PerSecond, err = r.IntParam("maxOpsPerSec", 0); err != nil {
+		return err
+	}
+	if text := r.Params.Get("staleTimeout"); text != "" {
+		if c.Within, err = spanText("staleTimeout", text); err != nil {
+			return err
+		}
+	}
+	return h.env.StartOperation(r, kind, r.QueryText, func(ctx context.Context, report func(any)) (any, error) {
+		var done changedByQuery
+		if details {
+			c.Tell = func(d executor.Changed) { done.Details = append(done.Details, changedDocument(d)) }
+		}
+		total, err := c.Run(ctx, func(p executor.Progress) { report(p) })
+		if stale, ok := errors.AsType[*executor.StaleError](err); ok {
+			return nil, &staleError{stale}
+		}
+		if err != nil {
+			return nil, err
+		}
+		done.Total, done.Hints = total, c.Hints
+		return done, nil
+	})
+}
+
+// staleError adds what the client can do.
+type staleError struct{ *executor.StaleError }
+
+func (e *staleError) Error() string {
+	return e.StaleError.Error() + ": raise staleTimeout, or set allowStale=true to use the stale results"
+}

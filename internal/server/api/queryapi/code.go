@@ -1,0 +1,121 @@
+package queryapi
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// Analyzers and sorters are code that databases have by name. Each kind has the same routes, for one database and for all of them.
+
+func (h *handler) getAnalyzers(r *web.Request) error { return h.getCode(r, state.Analyzers) }
+func (h *handler) getSorters(r *web.Request) error   { return h.getCode(r, state.Sorters) }
+
+func (h *handler) deleteAnalyzer(r *web.Request) error { return h.deleteCode(r, state.Analyzers) }
+func (h *handler) deleteSorter(r *web.Request) error   { return h.deleteCode(r, state.Sorters) }
+
+func (h *handler) putAnalyzers(r *web.Request) error {
+	return h.putCode(r, state.Analyzers, func(c state.Code) error { return index.CheckAnalyzer(c.Name, c.Code) })
+}
+
+func (h *handler) putSorters(r *web.Request) error {
+	return h.putCode(r, state.Sorters, func(c state.Code) error {
+		return query.CheckSorter(r.HTTP.Context(), h.server.Scripts(), c.Name, c.Code)
+	})
+}
+
+func (h *handler) getCode(r *web.Request, kind state.CodeKind) error {
+	list, err := h.executor.Code(r.DBName, kind)
+	if err != nil {
+		return err
+	}
+	var own map[string]bool
+	if d, ok := h.server.Cluster().State().Database(r.DBName); ok {
+		own = d.OwnCode(kind)
+	}
+	type code struct {
+		state.Code
+		ServerWide bool
+	}
+	told := make([]code, len(list))
+	for i, c := range list {
+		told[i] = code{c, !own[state.Key(c.Name)]}
+	}
+	return r.JSON(map[state.CodeKind][]code{kind: told})
+}
+
+// postAnalyzerTest tells which terms the code of an analyzer makes of a text.
+func (h *handler) postAnalyzerTest(r *web.Request) error {
+	var in struct{ Name, Code, Text string }
+	if err := r.DecodeBody(&in, "an object with Code and Text"); err != nil {
+		return err
+	}
+	if in.Code == "" {
+		return &web.InvalidError{What: "property Code", Want: `a recipe such as {"Tokenizer": "Standard", "Filters": ["LowerCase"]}`}
+	}
+	if len(in.Text) > analyzedBytesMax {
+		return &web.InvalidError{What: "property Text", Value: web.Truncate(in.Text), Want: fmt.Sprintf("at most %d KiB", analyzedBytesMax>>10)}
+	}
+	terms, more, err := index.TryAnalyzer(in.Name, in.Code, in.Text, analyzedTermsMax)
+	if err != nil {
+		return err
+	}
+	return r.JSON(struct {
+		Terms     []string
+		Truncated bool
+	}{terms, more})
+}
+
+// putCode puts code that check finds nothing wrong with: all of a request or nothing.
+func (h *handler) putCode(r *web.Request, kind state.CodeKind, check func(state.Code) error) error {
+	var in map[state.CodeKind][]state.Code
+	want := "an object with " + string(kind) + ", an array of objects with Name and Code"
+	if err := r.DecodeBody(&in, want); err != nil {
+		return err
+	}
+	if len(in[kind]) == 0 {
+		return &web.InvalidError{What: "property " + string(kind) + " of the body", Want: want}
+	}
+	put := map[string]state.Code{}
+	for _, c := range in[kind] {
+		if c.Name == "" || c.Code == "" {
+			return &web.InvalidError{What: "the Name or the Code of one of " + string(kind), Want: "both"}
+		}
+		if err := check(c); err != nil {
+			return err
+		}
+		put[c.Name] = c
+	}
+	text, err := json.Marshal(put)
+	if err != nil {
+		return err
+	}
+	if err := h.changeCode(r, state.PutCode{Kind: kind, Put: text}); err != nil {
+		return err
+	}
+	r.Status = http.StatusCreated
+	return nil
+}
+
+func (h *handler) deleteCode(r *web.Request, kind state.CodeKind) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the name of one of " + string(kind)}
+	}
+	if err := h.changeCode(r, state.PutCode{Kind: kind, Remove: []string{name}}); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+func (h *handler) changeCode(r *web.Request, cmd state.PutCode) error {
+	cmd.Name = r.DBName
+	_, err := h.server.PutCode(r.HTTP.Context(), r.RaftRequestID(), cmd)
+	return err
+}

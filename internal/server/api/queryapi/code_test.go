@@ -1,0 +1,160 @@
+package queryapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestSorters(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for i, size := range []string{`"L"`, `"s"`, `"M"`, `"S"`, `null`} {
+		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=shirts/%d", apitest.DocsPath, i), `{"Size":`+size+`,"@metadata":{"@collection":"Shirts"}}`)
+	}
+	order := func(want ...string) {
+		t.Helper()
+		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'sizes') desc, id()"}`)
+		for i, id := range want {
+			a.WantField(t, id, "Results", i, "@metadata", "@id")
+		}
+	}
+	missing := func() {
+		t.Helper()
+		n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'Sizes')"}`).
+			WantError(t, "SorterDoesNotExistException", "line 1, column 35: sorter 'Sizes' does not exist")
+	}
+	missing()
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/sorters", apitest.SizesSorter)
+	order("shirts/0", "shirts/2", "shirts/1", "shirts/3", "shirts/4")
+	// another one orders otherwise, and clients do not go on with the answer before
+	const again = `{"Query":"from Shirts order by custom(Size, 'Sizes')"}`
+	etag := n.Want(http.StatusOK, "POST", apitest.QueriesPath, again).Header.Get("ETag")
+	n.Want(http.StatusNotModified, "POST", apitest.QueriesPath, again, "If-None-Match", etag)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/sorters", `{"Sorters":[{"Name":"sizes","Code":"(s) => s === 'm' ? [1, 'x'] : null"}]}`)
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, again, "If-None-Match", etag)
+	order("shirts/2", "shirts/0")
+	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/admin/sorters?name=Sizes", "")
+	missing()
+	// those of all databases
+	n.Want(http.StatusCreated, "PUT", "/admin/sorters", apitest.SizesSorter)
+	order("shirts/0", "shirts/2", "shirts/1", "shirts/3", "shirts/4")
+	n.Want(http.StatusOK, "GET", "/databases/db1/sorters", "").WantField(t, "Sizes", "Sorters", 0, "Name")
+	n.Want(http.StatusNoContent, "DELETE", "/admin/sorters?name=SIZES", "")
+	if got := n.Want(http.StatusOK, "GET", "/admin/sorters", "").Body; got != `{"Sorters":[]}` {
+		t.Errorf("sorters of all after the last one is gone: %s", got)
+	}
+
+	refused := func(code, part string) {
+		t.Helper()
+		n.Want(http.StatusInternalServerError, "PUT", "/databases/db1/admin/sorters", fmt.Sprintf(`{"Sorters":[{"Name":"X","Code":%q}]}`, code)).
+			WantError(t, "SorterCompilationException", part)
+	}
+	refused("using Lucene.Net.Search;\npublic class X : FieldComparator { }", "a sorter is a JavaScript function")
+	refused("x => {\n  return (x;\n}", "line 2")
+	refused("5", "this is not a function")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/sorters", `{"Sorters":[{"Name":"X","Code":"x => x.a.b"},{"Name":"Y","Code":"x => ({})"}]}`)
+	n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'X')"}`).WantError(t, "SorterCompilationException", "script, line 1, column 9")
+	n.Want(http.StatusInternalServerError, "POST", apitest.QueriesPath, `{"Query":"from Shirts order by custom(Size, 'Y')"}`).WantError(t, "SorterCompilationException", "it returned an object")
+}
+
+func TestAnalyzers(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const class = `using Lucene.Net.Analysis;\npublic class Folded : Analyzer {\n  public override TokenStream TokenStream(string field, TextReader reader) {\n` +
+		`    return new ASCIIFoldingFilter(new LowerCaseFilter(new WhitespaceTokenizer(reader)));\n  }\n}`
+	const put = `{"Indexes":[{"Name":"I","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Folded"}}}]}`
+	finds := func(want float64, words string) {
+		t.Helper()
+		n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from index 'I' where search(name, '`+words+`')","WaitForNonStaleResults":true}`).WantField(t, want, "TotalResults")
+	}
+	apitest.PutUsers(n, "Zoë Ångström", "Zoe")
+	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", put).WantError(t, "IndexCompilationException", "Cannot find analyzer type 'Folded' for field: name")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", put)
+	finds(2, "ZOE")
+	finds(1, "angst*")
+	// the index follows another one
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"folded","Code":"{\"Tokenizer\":\"Whitespace\",\"Filters\":[\"LowerCase\"]}"}]}`)
+	settled(n)
+	finds(1, "ZOE")
+	n.Want(http.StatusOK, "GET", "/databases/db1/analyzers", "").WantField(t, "folded", "Analyzers", 0, "Name")
+
+	// without it, it goes on until it is built anew
+	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/admin/analyzers?name=Folded", "")
+	finds(1, "zoe")
+	n.Want(http.StatusOK, "RESET", "/databases/db1/indexes?name=I", "")
+	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats?name=I", "").WantField(t, "Error", "Results", 0, "State")
+	errors := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/errors?name=I", "")
+	if got, _ := errors.Get(t, "Results", 0, "Errors", 0, "Error").(string); got == "" {
+		t.Errorf("no error is listed: %s", errors.Body)
+	}
+	// and works again with one for all databases
+	n.Want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"Folded","Code":"`+class+`"}]}`)
+	settled(n)
+	finds(2, "zoe")
+	n.Want(http.StatusOK, "GET", "/admin/analyzers", "").WantField(t, "Folded", "Analyzers", 0, "Name")
+	n.Want(http.StatusNoContent, "DELETE", "/admin/analyzers?name=folded", "")
+	if left := n.Want(http.StatusOK, "GET", "/admin/analyzers", ""); !strings.Contains(left.Body, `"Analyzers":[]`) {
+		t.Errorf("left are %s", left.Body)
+	}
+
+	refused := func(code, part string) {
+		t.Helper()
+		n.Want(http.StatusInternalServerError, "PUT", "/databases/db1/admin/analyzers", fmt.Sprintf(`{"Analyzers":[{"Name":"X","Code":%q}]}`, code)).
+			WantError(t, "AnalyzerCompilationException", part)
+	}
+	refused(`{"Tokenizer":"Words"}`, "there is no tokenizer")
+	refused("class X : Analyzer {\n TokenStream TokenStream(string f, TextReader r) { return new MyFilter(r); } }", "line 2, column")
+	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"X"}]}`)
+	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/analyzers", `{}`)
+	n.Want(http.StatusBadRequest, "DELETE", "/databases/db1/admin/analyzers", ``)
+}
+
+// settled waits until no index waits to replace another one.
+func settled(n *apitest.Node) {
+	n.T.Helper()
+	for {
+		a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats", "")
+		if all, _ := a.Get(n.T, "Results").([]any); len(all) < 2 {
+			return
+		}
+	}
+}
+
+func TestAnalyzers_TellWhoseTheyAre(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const recipe = `"Code":"{\"Tokenizer\":\"Letter\"}"`
+	n.Want(http.StatusCreated, "PUT", "/admin/analyzers", `{"Analyzers":[{"Name":"All",`+recipe+`},{"Name":"Both",`+recipe+`}]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"BOTH",`+recipe+`}]}`)
+	a := n.Want(http.StatusOK, "GET", "/databases/db1/analyzers", "")
+	a.WantField(t, true, "Analyzers", 0, "ServerWide")
+	a.WantField(t, false, "Analyzers", 1, "ServerWide")
+	n.Want(http.StatusOK, "GET", "/admin/analyzers", "").WantField(t, true, "Analyzers", 1, "ServerWide")
+}
+
+func TestAnalyzers_AreTestedOnAText(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	try := func(status int, code, text string) apitest.Response {
+		t.Helper()
+		return n.Want(status, "POST", "/databases/db1/analyzers/test", fmt.Sprintf(`{"Name":"Mine","Code":%q,"Text":%q}`, code, text))
+	}
+	f := func(code, text, want string) {
+		t.Helper()
+		if got := strings.TrimSpace(try(http.StatusOK, code, text).Body); got != want {
+			t.Errorf("%s on %q: got %s, want %s", code, text, got, want)
+		}
+	}
+	const folded = `{"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["der"]},"AsciiFolding"]}`
+	f(folded, "Der Bär, müde", `{"Terms":["bar","mude"],"Truncated":false}`)
+	f(folded, "", `{"Terms":[],"Truncated":false}`)
+	f(folded, strings.Repeat("a ", 1001), `{"Terms":[`+strings.Repeat(`"a",`, 999)+`"a"],"Truncated":true}`)
+	try(http.StatusInternalServerError, `{"Tokenizer":"Words"}`, "a").WantError(t, "AnalyzerCompilationException", `no tokenizer "Words"`)
+	try(http.StatusBadRequest, "", "a").WantError(t, "BadRequestException", "property Code")
+	try(http.StatusBadRequest, folded, strings.Repeat("a", 64<<10+1)).WantError(t, "BadRequestException", "64 KiB")
+}

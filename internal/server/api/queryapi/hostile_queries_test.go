@@ -1,0 +1,117 @@
+package queryapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// Whatever is asked ends, with an answer or with an error that says which bound it passed; and meanwhile others are answered.
+func TestQueries_HostileOnesEndWhileOthersAreAnswered(t *testing.T) {
+	// Not parallel: it loads all cores and measures response times.
+	if testing.Short() {
+		t.Skip("runs queries until they reach their limits")
+	}
+	n := apitest.Start(t)
+	fillWords(t, n)
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`)
+	var ended atomic.Bool
+	others := make(chan int)
+	go func() {
+		answered := 0
+		for ; !ended.Load(); answered++ {
+			if a := n.Do("POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`); a.Status != http.StatusOK || !strings.Contains(a.Body, `"TotalResults":1,`) {
+				t.Errorf("beside hostile queries: status %d: %s", a.Status, a.Body)
+				break
+			}
+		}
+		others <- answered
+	}()
+	for _, q := range hostileQueries() {
+		body, err := json.Marshal(map[string]any{"Query": q.text, "QueryParameters": q.params, "Start": q.start, "PageSize": 10})
+		if err != nil {
+			t.Fatal(err)
+		}
+		began := time.Now()
+		a := n.Do("POST", apitest.QueriesPath, string(body))
+		t.Logf("%-26s %6d ms, status %d", q.name, time.Since(began).Milliseconds(), a.Status)
+		if want := max(q.status, http.StatusOK); a.Status != want || want != http.StatusOK && !strings.Contains(a.Body, q.says) {
+			t.Errorf("%s: got status %d, want %d and %q: %.300s", q.name, a.Status, want, q.says, a.Body)
+		}
+	}
+	ended.Store(true)
+	if answered := <-others; answered < 10 {
+		t.Errorf("only %d other queries were answered meanwhile", answered)
+	}
+}
+
+// fillWords stores documents with thousands of different texts.
+func fillWords(t *testing.T, n *apitest.Node) {
+	t.Helper()
+	const documents, batch = 4000, 1000
+	for start := 0; start < documents; start += batch {
+		var commands []string
+		for i := start; i < start+batch; i++ {
+			commands = append(commands, fmt.Sprintf(`{"Id":"words/%d","ChangeVector":null,"Type":"PUT","Document":{"N":%d,"Name":"%s%d","Notes":"%s fox%d","@metadata":{"@collection":"Words"}}}`,
+				i, i, strings.Repeat("a", 30), i, strings.Repeat("a ", 50), i))
+		}
+		n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
+	}
+}
+
+type hostileQuery struct {
+	name, text string
+	params     map[string]any
+	start      int
+	status     int    // 0: it is answered
+	says       string // the error, among others
+}
+
+// hostileQueries returns queries that cost much, or would without bounds. A bound that is missing shows with a hundred thousand values, too.
+func hostileQueries() []hostileQuery {
+	const many = 100_000
+	texts, numbers := make([]string, many), make([]int, many)
+	for i := range texts {
+		texts[i], numbers[i] = fmt.Sprint("x", i), i+2000
+	}
+	chain := func(n int, term, joint string) string {
+		terms := make([]string, n)
+		for i := range terms {
+			terms[i] = strings.ReplaceAll(term, "%", fmt.Sprint(i))
+		}
+		return strings.Join(terms, joint)
+	}
+	words := chain(100_000, "w%", " ")
+	return []hostileQuery{
+		{name: "many strings", text: "from Words where Name in ($p)", params: map[string]any{"p": texts}},
+		{name: "many numbers", text: "from Words where N in ($p)", params: map[string]any{"p": numbers}},
+		{name: "all of many", text: "from Words where N all in ($p)", params: map[string]any{"p": numbers}},
+		{name: "none of many", text: "from Words where exists(N) and not N in ($p) order by Name", params: map[string]any{"p": numbers}},
+		{name: "many IDs", text: "from Words where id() in ($p)", params: map[string]any{"p": texts}},
+		{name: "filter by many", text: "from Words filter N in ($p)", params: map[string]any{"p": numbers}},
+		{name: "filter all of many", text: "from Words filter N all in ($p)", params: map[string]any{"p": numbers}},
+		{name: "wildcards at both ends", text: "from Words where search(Notes, '*a* *o* *x* *1* *2* *3*')"},
+		{name: "ends of texts", text: "from Words where endsWith(Name, '1') or endsWith(Name, '2') or regex(Name, '3$')"},
+		{name: "nested repetition", text: "from Words where regex(Name, '^(a+a+)+(a+)+b$')"},
+		{name: "counted repetition", text: "from Words where regex(Name, '(a{1,30}){1,30}b')"},
+		{name: "nested counts", text: "from Words where regex(Name, '((a{1,100}){1,100}){1,100}')", status: http.StatusBadRequest, says: "invalid pattern"},
+		{name: "a hundred thousand words", text: "from Words where search(Notes, $p)", params: map[string]any{"p": words}},
+		{name: "all of these words", text: "from Words where search(Notes, $p, and)", params: map[string]any{"p": words}},
+		{name: "a long phrase", text: "from Words where search(Notes, $p)", params: map[string]any{"p": `"` + strings.Repeat("a ", 100_000) + `"`}},
+		{name: "words near each other", text: "from Words where proximity(search(Notes, $p), 1000000)", params: map[string]any{"p": words}, status: http.StatusBadRequest, says: "it can have 1000"},
+		{name: "spelt like a long text", text: "from Words where fuzzy(Name = $p, 0.01)", params: map[string]any{"p": strings.Repeat("a", 1_000_000)}, status: http.StatusBadRequest, says: "it can have 255"},
+		{name: "a long chain", text: "from Words where " + chain(100_000, "N=%", " or ")},
+		{name: "a deep page", text: "from Words where N >= 0 order by Name desc, N as long", start: 2_000_000_000},
+		{name: "deep nesting", text: "from Words where " + strings.Repeat("not (", 120) + "N = 1" + strings.Repeat(")", 120)},
+		{name: "deeper nesting", text: "from Words where " + strings.Repeat("(", 100_000) + "N = 1", status: http.StatusRequestEntityTooLarge, says: "nesting exceeds the limit of 128"},
+		{name: "thousands of fields", text: "from Words where " + chain(5000, "F%=1", " or "), status: http.StatusRequestEntityTooLarge, says: "more than 200 fields"},
+		{name: "thousands of orderings", text: "from Words order by " + chain(5000, "N as long", ", ")},
+		{name: "a long field", text: "from Words where " + strings.Repeat("F", 10_000) + " = 1", status: http.StatusRequestEntityTooLarge, says: "a field whose name has 10000 bytes"},
+	}
+}

@@ -1,0 +1,112 @@
+package queryapi
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// indexPerformance is what an index did last. Durations are milliseconds.
+type indexPerformance struct {
+	Name        string
+	Lost        uint64 // batches that are known no more, of those behind what was asked for
+	Performance []batchPerformance
+}
+
+// batchPerformance are the figures of a batch, or of several small ones.
+type batchPerformance struct {
+	ID                                              uint64 `json:"Id"`
+	Batches                                         int
+	Started, Completed                              time.Time
+	DurationInMs                                    float64
+	InputCount, SuccessCount, FailedCount           int64
+	OutputCount, RemovedCount, ChangedResults, Size int64
+	EndedBy                                         string
+	Error                                           *string
+	Details                                         stepPerformance
+}
+
+type stepPerformance struct {
+	Name         string
+	DurationInMs float64
+	Operations   []stepPerformance
+}
+
+// performanceAfter returns what an index did after a batch, in limit entries at most.
+func performanceAfter(x index.Listed, after uint64, limit int) indexPerformance {
+	list, lost := x.Batches(after, limit, nil)
+	told := indexPerformance{Name: x.Definition().Name, Lost: lost, Performance: []batchPerformance{}}
+	for i := range list {
+		told.Performance = append(told.Performance, performanceOf(after+lost+uint64(i)+1, &list[i]))
+	}
+	return told
+}
+
+func performanceOf(id uint64, s *index.BatchStats) batchPerformance {
+	took := web.Milliseconds(s.Ended.Sub(s.Began))
+	told := batchPerformance{
+		ID: id, Batches: s.Batches, Started: s.Began.UTC(), Completed: s.Ended.UTC(), DurationInMs: took, InputCount: s.Mapped, SuccessCount: s.Mapped - s.Failed, FailedCount: s.Failed + s.FailedGroups,
+		OutputCount: s.Rows, RemovedCount: s.Removed, ChangedResults: s.Groups, Size: s.Bytes, EndedBy: s.End.String(),
+		Details: stepPerformance{Name: "Indexing", DurationInMs: took, Operations: []stepPerformance{}},
+	}
+	if s.Err != nil {
+		text := s.Err.Error()
+		told.Error = &text
+	}
+	for step, took := range s.Steps {
+		if took > 0 {
+			told.Details.Operations = append(told.Details.Operations, stepPerformance{index.Step(step).String(), web.Milliseconds(took), []stepPerformance{}})
+		}
+	}
+	return told
+}
+
+// getIndexPerformance answers with what indexes did in their last batches.
+func (h *handler) getIndexPerformance(r *web.Request) error {
+	list, err := namedIndexes(r)
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Results":[`)
+	for i, x := range list {
+		r.Comma(i)
+		if err := r.JSON(performanceAfter(x, 0, index.HistoryMax)); err != nil {
+			return err
+		}
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// getLiveIndexPerformance tells it on a WebSocket: first what is known, then what comes, also of indexes that are made later.
+func (h *handler) getLiveIndexPerformance(r *web.Request) error {
+	names := slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" })
+	told := map[*index.Index]uint64{}
+	return h.env.ServeFeed(r, &web.Feed{Done: r.DB.Closing(), CloseReason: web.DatabaseClosing, Poll: func(tell web.SendFunc) error {
+		seen := make(map[*index.Index]uint64, len(told)) // anew, so that indexes that are gone are forgotten
+		news := []indexPerformance{}
+		for _, x := range r.DB.Indexes().All() {
+			if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, x.Definition().Name) }) {
+				continue
+			}
+			p := performanceAfter(x, told[x.Index], index.HistoryMax)
+			seen[x.Index] = told[x.Index] + p.Lost + uint64(len(p.Performance))
+			if len(p.Performance) > 0 {
+				news = append(news, p)
+			}
+		}
+		told = seen
+		if len(news) == 0 {
+			return nil
+		}
+		text, err := json.Marshal(struct{ Results []indexPerformance }{news})
+		if err != nil {
+			return err
+		}
+		return tell(text)
+	}})
+}

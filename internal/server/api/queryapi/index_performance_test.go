@@ -1,0 +1,40 @@
+package queryapi_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestIndexPerformance_IsToldAndFollowed(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithFastFeeds(t)
+	next := n.OpenSocket("/databases/db1/indexes/performance/live?name=users/byname")
+	apitest.PutUsers(n, "Ada", "Bob")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`,{"Name":"Other","Maps":["from u in docs.Users select new { u.age }"]}]}`)
+	apitest.WaitForIndex(n, "Users/ByName")
+	rows := 0.0
+	for rows < 2 {
+		var told struct {
+			Results []struct {
+				Name        string
+				Performance []struct{ OutputCount float64 }
+			}
+		}
+		if err := json.Unmarshal([]byte(next()), &told); err != nil {
+			t.Fatal(err)
+		}
+		for _, b := range told.Results[0].Performance {
+			rows += b.OutputCount
+		}
+		if len(told.Results) != 1 || told.Results[0].Name != "Users/ByName" || rows > 2 {
+			t.Fatalf("got %+v", told)
+		}
+	}
+	a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/performance?name=Users/ByName", "")
+	a.WantField(t, 1.0, "Results", 0, "Performance", 0, "Id")
+	a.WantField(t, "Done", "Results", 0, "Performance", 0, "EndedBy")
+	n.Want(http.StatusNotFound, "GET", "/databases/db1/indexes/performance?name=None", "")
+}

@@ -1,0 +1,143 @@
+package queryapi
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server/api/dbdef"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// putIndexes puts definitions. One that means what is there changes nothing; a changed one is built beside the old one, which answers until then.
+func (h *handler) putIndexes(r *web.Request) error {
+	list, err := readDefinitions(r)
+	if err != nil {
+		return err
+	}
+	decided, err := dbdef.SaveIndexes(h.env, r, list)
+	if err != nil {
+		return err
+	}
+	r.Status = http.StatusCreated
+	r.Str(`{"Results":[`)
+	for i, d := range list {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Str(`{"Index":`)
+		r.Quote(d.Name)
+		r.IntField(`,"RaftCommandIndex":`, int64(decided))
+		r.Str(`}`)
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// readDefinitions reads a body with definitions.
+func readDefinitions(r *web.Request) ([]*index.Definition, error) {
+	text, err := r.ReadBody()
+	if err != nil {
+		return nil, err
+	}
+	return dbdef.ParseIndexes(text)
+}
+
+// getIndexes answers with one definition, or with a page of all, or of their names.
+func (h *handler) getIndexes(r *web.Request) error {
+	namesOnly, err := r.BoolParam("namesOnly")
+	if err != nil {
+		return err
+	}
+	list := r.DB.Indexes().All()
+	if name := r.Params.Get("name"); name != "" {
+		var err error
+		if list, err = r.DB.Indexes().Named([]string{name}); err != nil {
+			return err
+		}
+	}
+	start, size, err := r.Page()
+	if err != nil {
+		return err
+	}
+	list = list[min(start, len(list)):]
+	r.Str(`{"Results":[`)
+	for i, x := range list[:min(size, len(list))] {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		if d := x.Definition(); namesOnly {
+			r.Quote(d.Name)
+		} else {
+			r.Raw(d.Shown())
+		}
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// deleteIndex removes an index; one that is not there is no error.
+func (h *handler) deleteIndex(r *web.Request) error {
+	name, err := indexName(r)
+	if err != nil {
+		return err
+	}
+	local, err := r.DB.Indexes().DeleteProvisional(name)
+	if err == nil && !local {
+		_, err = dbdef.ProposeIndexes(h.env, r, state.PutIndexes{Remove: []string{strings.TrimPrefix(name, index.ReplacementPrefix)}})
+	}
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+func indexName(r *web.Request) (string, error) {
+	name := r.Params.Get("name")
+	if name == "" {
+		return "", &web.InvalidError{What: "parameter name", Want: "the name of an index"}
+	}
+	return name, nil
+}
+
+// resetIndex has an index built anew.
+func (h *handler) resetIndex(r *web.Request) error {
+	name, err := indexName(r)
+	if err != nil {
+		return err
+	}
+	reset := r.DB.Indexes().Reset
+	switch mode := r.Params.Get("mode"); strings.ToLower(mode) {
+	case "", "inplace":
+	case "sidebyside":
+		reset = r.DB.Indexes().ResetBeside
+	default:
+		return &web.InvalidError{What: "parameter mode", Value: mode, Want: "InPlace or SideBySide"}
+	}
+	if err := reset(name); err != nil {
+		return dbdef.MapMissingIndex(err)
+	}
+	r.Str(`{"Index":`)
+	r.Quote(name)
+	r.Str(`}`)
+	return nil
+}
+
+// postIndexChanged says whether a definition means something else than what is there.
+func (h *handler) postIndexChanged(r *web.Request) error {
+	text, err := r.ReadBody()
+	if err != nil {
+		return err
+	}
+	d, err := index.ParseDefinition(text)
+	if err != nil {
+		return err
+	}
+	have, _, err := r.DB.Indexes().Wanted(d.Name)
+	r.Str(`{"Changed":`)
+	r.Bool(err != nil || have == nil || !have.Equal(d))
+	r.Str(`}`)
+	return nil
+}

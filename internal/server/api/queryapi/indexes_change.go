@@ -1,0 +1,130 @@
+package queryapi
+
+import (
+	"encoding/json"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server/api/dbdef"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// postIndexLock says what becomes of changed definitions of indexes.
+func (h *handler) postIndexLock(r *web.Request) error {
+	var in struct {
+		IndexNames []string
+		Mode       index.LockMode
+	}
+	if err := r.DecodeBody(&in, "an object with IndexNames and Mode"); err != nil {
+		return err
+	}
+	return h.changeDefinitions(r, in.IndexNames, func(d *index.Definition) { d.LockMode = in.Mode }, func(a *index.Automatic) error {
+		return &web.InvalidError{What: "property IndexNames", Value: a.Name, Want: "names of indexes other than auto-indexes"}
+	})
+}
+
+// postIndexPriority says how indexes share the machine.
+func (h *handler) postIndexPriority(r *web.Request) error {
+	var in struct {
+		IndexNames []string
+		Priority   index.Priority
+	}
+	if err := r.DecodeBody(&in, "an object with IndexNames and Priority"); err != nil {
+		return err
+	}
+	return h.changeDefinitions(r, in.IndexNames, func(d *index.Definition) { d.Priority = in.Priority }, func(a *index.Automatic) error {
+		a.Priority = in.Priority
+		return nil
+	})
+}
+
+// postEnableIndex lets an index work again.
+func (h *handler) postEnableIndex(r *web.Request) error { return h.setIndexState(r, index.StateNormal) }
+
+// postDisableIndex has an index do nothing until it is enabled.
+func (h *handler) postDisableIndex(r *web.Request) error {
+	return h.setIndexState(r, index.StateDisabled)
+}
+
+func (h *handler) setIndexState(r *web.Request, state index.State) error {
+	name, err := indexName(r)
+	if err != nil {
+		return err
+	}
+	if _, err := r.BoolParam("clusterWide"); err != nil { // one node is the cluster
+		return err
+	}
+	return h.changeDefinitions(r, []string{name}, func(d *index.Definition) { d.State = state }, func(a *index.Automatic) error {
+		a.State = state
+		return nil
+	})
+}
+
+// changeDefinitions changes the definitions of indexes in one decision. Requests of this node do so one after the other.
+func (h *handler) changeDefinitions(r *web.Request, names []string, change func(*index.Definition), changeAutomatic func(*index.Automatic) error) error {
+	if len(names) == 0 {
+		return &web.InvalidError{What: "property IndexNames", Want: "at least one name"}
+	}
+	if err := h.env.LockConfiguration(r); err != nil {
+		return err
+	}
+	defer h.env.UnlockConfiguration()
+	var static []*index.Definition
+	automatic := map[string]json.RawMessage{}
+	for _, name := range names {
+		d, a, err := r.DB.Indexes().Wanted(name)
+		if err != nil {
+			return dbdef.MapMissingIndex(err)
+		}
+		if a != nil {
+			changed := *a
+			if err := changeAutomatic(&changed); err != nil {
+				return err
+			}
+			automatic[a.Name] = changed.JSON()
+			continue
+		}
+		changed := *d
+		change(&changed)
+		again, err := index.ParseDefinition(changed.JSON()) // what was changed may be a word that there is not
+		if err != nil {
+			return err
+		}
+		static = append(static, again)
+	}
+	text, err := json.Marshal(automatic)
+	if err != nil {
+		return err
+	}
+	if _, err := dbdef.ProposeIndexes(h.env, r, state.PutIndexes{Static: index.Members(static), Automatic: text}); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// postStopIndexes pauses one index, or all, on this node.
+func (h *handler) postStopIndexes(r *web.Request) error {
+	return pauseIndexes(r, (*index.Index).Pause, (*index.Set).Pause)
+}
+
+// postStartIndexes lets one index go on, or all.
+func (h *handler) postStartIndexes(r *web.Request) error {
+	return pauseIndexes(r, (*index.Index).Resume, (*index.Set).Resume)
+}
+
+func pauseIndexes(r *web.Request, one func(*index.Index), all func(*index.Set)) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		all(r.DB.Indexes())
+		r.NoContent()
+		return nil
+	}
+	x, err := r.DB.Indexes().Index(name)
+	if err != nil {
+		return dbdef.MapMissingIndex(err)
+	}
+	one(x)
+	r.NoContent()
+	return nil
+}

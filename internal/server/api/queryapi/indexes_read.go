@@ -1,0 +1,237 @@
+package queryapi
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/query/index/inverted"
+	"github.com/rookerydb/rookery/internal/server/api/dbdef"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// getIndexStatus says of all indexes whether they work.
+func (h *handler) getIndexStatus(r *web.Request) error {
+	set := r.DB.Indexes()
+	r.Str(`{"Status":`)
+	r.Quote(map[bool]string{false: "Running", true: "Paused"}[set.Paused()])
+	r.Str(`,"Indexes":[`)
+	for i, x := range set.All() {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Str(`{"Name":`)
+		r.Quote(x.Definition().Name)
+		r.Str(`,"Status":`)
+		r.Quote(x.Status())
+		r.Str(`}`)
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// namedIndexes returns the indexes that the parameters name; all when they name none.
+func namedIndexes(r *web.Request) ([]index.Listed, error) {
+	return r.DB.Indexes().Named(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
+}
+
+// getIndexStats answers with the figures of one index, or of all.
+func (h *handler) getIndexStats(r *web.Request) error {
+	list, err := namedIndexes(r)
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Results":[`)
+	for i, x := range list {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		s, err := x.DetailedStats()
+		if err != nil {
+			return err
+		}
+		writeIndexStats(r.Response, &s, x.Status())
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+func writeIndexStats(r *web.Response, s *index.Stats, status string) {
+	d := s.Definition
+	r.Str(`{"Name":`)
+	r.Quote(s.Name)
+	r.IntField(`,"MapAttempts":`, s.Attempts)
+	r.IntField(`,"MapSuccesses":`, s.Attempts-s.Failures)
+	r.IntField(`,"MapErrors":`, s.Failures)
+	r.Str(`,"MapReferenceAttempts":null,"MapReferenceSuccesses":null,"MapReferenceErrors":null`)
+	if s.Type.Reduces() {
+		r.IntField(`,"ReduceAttempts":`, s.Reduced)
+		r.IntField(`,"ReduceSuccesses":`, s.Reduced-s.Unreduced)
+		r.IntField(`,"ReduceErrors":`, s.Unreduced)
+	} else {
+		r.Str(`,"ReduceAttempts":null,"ReduceSuccesses":null,"ReduceErrors":null`)
+	}
+	writeTextOrNull(r, `,"ReduceOutputCollection":`, d.OutputReduceToCollection)
+	writeTextOrNull(r, `,"ReduceOutputReferencePattern":`, d.PatternForOutputReduceToCollectionReferences)
+	writeTextOrNull(r, `,"PatternReferencesCollectionName":`, d.PatternReferencesCollectionName)
+	r.Str(`,"MappedPerSecondRate":`)
+	r.Buf = strconv.AppendFloat(r.Buf, s.MappedPerSecond, 'f', 2, 64)
+	r.Str(`,"ReducedPerSecondRate":0`)
+	r.IntField(`,"MaxNumberOfOutputsPerDocument":`, s.RowsPerDocument)
+	r.Str(`,"Collections":{`)
+	for i, c := range s.Collections {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(c.Name)
+		r.IntField(`:{"LastProcessedDocumentEtag":`, c.Written)
+		r.IntField(`,"LastProcessedTombstoneEtag":`, c.Gone)
+		r.IntField(`,"DocumentLag":`, c.WrittenLag)
+		r.IntField(`,"TombstoneLag":`, c.GoneLag)
+		r.Str(`}`)
+	}
+	r.Str(`}`)
+	r.TimeField(`,"LastQueryingTime":`, s.QueriedAt)
+	render.IndexState(r, s)
+	r.TimeField(`,"CreatedTimestamp":`, s.Begun)
+	r.Str(`,"SearchEngineType":"Corax","Status":`)
+	r.Quote(status)
+	r.IntField(`,"EntriesCount":`, int64(s.Entries))
+	r.IntField(`,"ErrorsCount":`, int64(s.Listed))
+	r.Str(`,"IsTestIndex":false,"Stale":`)
+	r.Bool(s.Stale)
+	r.Str(`}`)
+}
+
+// writeTextOrNull appends a member with a text, or null for none.
+func writeTextOrNull(r *web.Response, name, value string) {
+	r.Str(name)
+	if value == "" {
+		r.Str(`null`)
+	} else {
+		r.Quote(value)
+	}
+}
+
+// getIndexErrors lists the documents that could not be indexed.
+func (h *handler) getIndexErrors(r *web.Request) error {
+	list, err := namedIndexes(r)
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Results":[`)
+	for i, x := range list {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		failures, err := x.Failures()
+		if err != nil {
+			return err
+		}
+		r.Str(`{"Name":`)
+		r.Quote(x.Definition().Name)
+		r.Str(`,"Errors":`)
+		writeFailures(r.Response, failures)
+		r.Str(`}`)
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+func writeFailures(r *web.Response, list []index.Failure) {
+	r.Str(`[`)
+	for i, f := range list {
+		r.Comma(i)
+		r.TimeField(`{"Timestamp":`, f.Timestamp)
+		writeTextOrNull(r, `,"Document":`, f.Document)
+		r.Str(`,"Action":`)
+		r.Quote(f.Action)
+		r.Str(`,"Error":`)
+		r.Quote(f.Error)
+		r.Str(`}`)
+	}
+	r.Str(`]`)
+}
+
+// deleteIndexErrors forgets these lists.
+func (h *handler) deleteIndexErrors(r *web.Request) error {
+	list, err := namedIndexes(r)
+	if err != nil {
+		return dbdef.MapMissingIndex(err)
+	}
+	for _, x := range list {
+		if err := x.ForgetFailures(); err != nil {
+			return err
+		}
+	}
+	r.NoContent()
+	return nil
+}
+
+// getIndexTerms lists what a field has, in order.
+func (h *handler) getIndexTerms(r *web.Request) error {
+	name, err := indexName(r)
+	if err != nil {
+		return err
+	}
+	field := r.Params.Get("field")
+	if field == "" {
+		return &web.InvalidError{What: "parameter field", Want: "the name of a field of the index"}
+	}
+	size, err := r.IntParam("pageSize", termsMax)
+	if err != nil {
+		return err
+	}
+	x, err := r.DB.Indexes().Index(name)
+	if err != nil {
+		return err
+	}
+	reading, err := x.Read()
+	if err != nil {
+		return err
+	}
+	defer reading.Close()
+	r.Str(`{"Terms":[`)
+	if err := writeTerms(r, reading.Rows, field, min(size, termsMax)); err != nil {
+		return err
+	}
+	r.IntField(`],"ResultEtag":`, reading.Etag)
+	r.Str(`,"IndexName":`)
+	r.Quote(reading.Name)
+	r.Str(`}`)
+	return nil
+}
+
+// arraysMarker ends the names of fields that clients know to tell, with the term true, that another field has arrays.
+const arraysMarker = "_IsArray"
+
+func writeTerms(r *web.Request, rows *inverted.Reader, field string, most int) error {
+	n := 0
+	if most == 0 {
+		return nil
+	}
+	if of, ok := strings.CutSuffix(field, arraysMarker); ok {
+		known, err := rows.Field(field)
+		if err == nil && known == nil {
+			if known, err = rows.Field(of); known != nil && known.Arrays && r.Params.Get("fromValue") == "" {
+				r.Str(`"true"`)
+			}
+			return err
+		}
+	}
+	for term, err := range rows.Terms(r.HTTP.Context(), field, r.Params.Get("fromValue")) {
+		if err != nil {
+			return err
+		}
+		if n++; n > 1 {
+			r.Str(`,`)
+		}
+		r.Quote(term.Text)
+		if n == most {
+			break
+		}
+	}
+	return nil
+}

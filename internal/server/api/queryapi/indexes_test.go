@@ -1,0 +1,215 @@
+package queryapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestIndexes_PutReadAndDelete(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	apitest.PutUsers(n, "Ada", "Bob", "Ada")
+	put := n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
+	put.WantField(t, "Users/ByName", "Results", 0, "Index")
+	apitest.WaitForIndex(n, "Users/ByName")
+	again := n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes?raft-request-id=x", `{"Indexes":[`+apitest.UsersByName+`]}`)
+	if again.Body == "" {
+		t.Error("no answer to the same definition again")
+	}
+	one := n.Want(http.StatusOK, "GET", "/databases/db1/indexes?name=users/byname", "")
+	one.WantField(t, "Map", "Results", 0, "Type")
+	one.WantField(t, "Yes", "Results", 0, "Fields", "name", "Storage")
+	n.Want(http.StatusOK, "GET", "/databases/db1/indexes?start=0&pageSize=10&namesOnly=true", "").WantField(t, "Users/ByName", "Results", 0)
+	n.Want(http.StatusOK, "POST", "/databases/db1/indexes/has-changed", apitest.UsersByName).WantField(t, false, "Changed")
+	n.Want(http.StatusOK, "POST", "/databases/db1/indexes/has-changed", strings.Replace(apitest.UsersByName, "* 2", "* 3", 1)).WantField(t, true, "Changed")
+
+	terms := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=Users/ByName&field=name&fromValue=&pageSize=", "")
+	terms.WantField(t, "ada", "Terms", 0)
+	terms.WantField(t, "bob", "Terms", 1)
+	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=Users/ByName&field=name&fromValue=ada&pageSize=1", "").WantField(t, "bob", "Terms", 0)
+
+	stats := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats?name=Users/ByName", "")
+	stats.WantField(t, 3.0, "Results", 0, "EntriesCount")
+	stats.WantField(t, 3.0, "Results", 0, "Collections", "Users", "LastProcessedDocumentEtag")
+	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, "Users/ByName", "Indexes", 0, "Name")
+	n.Want(http.StatusOK, "RESET", "/databases/db1/indexes?name=Users/ByName", "")
+	apitest.WaitForIndex(n, "Users/ByName")
+	n.Want(http.StatusOK, "RESET", "/databases/db1/indexes?name=Users/ByName&mode=SideBySide", "")
+	n.Want(http.StatusBadRequest, "RESET", "/databases/db1/indexes?name=Users/ByName&mode=x", "")
+	apitest.WaitForIndex(n, "Users/ByName")
+
+	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/indexes?name=Users/ByName", "")
+	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/indexes?name=Users/ByName", "")
+	n.Want(http.StatusNotFound, "GET", "/databases/db1/indexes?name=Users/ByName", "")
+}
+
+// A field that the index cannot have is told, before there are rows as well; fields that documents name are not known before.
+func TestIndexes_FieldsThatAreNotThere(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	open := `{"Name":"Open","Maps":["from u in docs.Users select new { u.name, _ = CreateField(u.kind, 1) }"]}`
+	kept := `{"Name":"Kept","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"No","Storage":"Yes"}}}`
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`,`+open+`,`+kept+`]}`)
+	refused := func(query, want string) {
+		t.Helper()
+		if got := n.Want(http.StatusBadRequest, "POST", "/databases/db1/queries", fmt.Sprintf(`{"Query":%q}`, query)); !strings.Contains(got.Body, want) {
+			t.Errorf("%s: got %s, want an error with %q", query, got.Body, want)
+		}
+	}
+	answered := func(query string) {
+		t.Helper()
+		n.Want(http.StatusOK, "POST", "/databases/db1/queries", fmt.Sprintf(`{"Query":%q}`, query))
+	}
+	for range 2 {
+		refused("from index 'Users/ByName' where title = 'Ada'", "line 1, column 33: index Users/ByName has no field title")
+		refused("from index 'Users/ByName' order by age", "^\\navailable fields: name, Double")
+		answered("from index 'Users/ByName' as u where u.name = 'Ada' and id() != 'x' order by Double as long, id()")
+		answered("from index 'Users/ByName' select facet(name, sum(count)), facet(count < 5), facet(count)")
+		answered("from index 'Open' where Anything = 1")
+		apitest.PutUsers(n, "Ada")
+		apitest.WaitForIndex(n, "Users/ByName")
+	}
+	apitest.WaitForIndex(n, "Kept")
+	refused("from index 'Kept' where name = 'Ada'", "line 1, column 25: index Kept only stores field name")
+	answered("from index 'Kept' select name")
+}
+
+func TestIndexes_States(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`,`+strings.Replace(apitest.UsersByName, "ByName", "Other", 1)+`]}`)
+	status := func(all, byName, other string) {
+		t.Helper()
+		a := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/status", "")
+		a.WantField(t, all, "Status")
+		a.WantField(t, byName, "Indexes", 0, "Status")
+		a.WantField(t, other, "Indexes", 1, "Status")
+	}
+	act := func(what string) {
+		t.Helper()
+		n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/"+what, "")
+	}
+	status("Running", "Running", "Running")
+	act("stop")
+	status("Paused", "Paused", "Paused")
+	act("start")
+	act("stop?name=Users/Other")
+	status("Running", "Running", "Paused")
+	act("start?name=Users/Other")
+	act("disable?name=Users/ByName&clusterWide=true")
+	status("Running", "Disabled", "Running")
+	apitest.PutUsers(n, "Ada")
+	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/stats?name=Users/ByName", "").WantField(t, true, "Results", 0, "Stale")
+	act("enable?name=Users/ByName")
+	apitest.WaitForIndex(n, "Users/ByName")
+
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-priority", `{"IndexNames":["Users/ByName"],"Priority":"High"}`)
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["Users/ByName"],"Mode":"LockedIgnore"}`)
+	changed := `{"Indexes":[` + strings.Replace(apitest.UsersByName, "* 2", "* 3", 1) + `]}`
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", changed)
+	d := n.Want(http.StatusOK, "GET", "/databases/db1/indexes?name=Users/ByName", "")
+	d.WantField(t, "High", "Results", 0, "Priority")
+	if !strings.Contains(d.Body, "* 2") {
+		t.Errorf("a locked index has changed: %s", d.Body)
+	}
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["Users/ByName"],"Mode":"LockedError"}`)
+	n.Want(http.StatusConflict, "PUT", "/databases/db1/indexes", changed)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`) // nothing else than what is there
+	n.Want(http.StatusBadRequest, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["None"],"Mode":"Unlock"}`).
+		WantField(t, "Raven.Client.Exceptions.Documents.Indexes.IndexDoesNotExistException", "Type")
+}
+
+func TestIndexes_ChangedDefinitionTakesThePlaceOfTheOld(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	apitest.PutUsers(n, "Ada", "Bob")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
+	apitest.WaitForIndex(n, "Users/ByName")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+strings.Replace(apitest.UsersByName, "* 2", "* 3", 1)+`]}`)
+	for n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").Get(t, "CountOfIndexes") != 1.0 { // the old one is there until the new one has all documents
+	}
+	apitest.WaitForIndex(n, "Users/ByName")
+	n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=Users/ByName&field=Double", "").WantField(t, "3", "Terms", 1)
+}
+
+func TestIndexes_BatchesWaitForThem(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
+	const batch = "/databases/db1/bulk_docs?waitForIndexesTimeout=00:00:15"
+	put := func(i int) string {
+		return fmt.Sprintf(`{"Commands":[{"Type":"PUT","Id":"users/%d","Document":{"name":"Ada","@metadata":{"@collection":"Users"}}}]}`, i)
+	}
+	for i := range 20 {
+		n.Want(http.StatusCreated, "POST", batch+"&waitForSpecificIndex="+[]string{"", "users/byname"}[i%2], put(i))
+		a := n.Want(http.StatusOK, "POST", "/databases/db1/queries", `{"Query":"from index 'Users/ByName' where name = 'ada'"}`)
+		a.WantField(t, false, "IsStale")
+		a.WantField(t, float64(i+1), "TotalResults")
+	}
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "")
+	const short = "/databases/db1/bulk_docs?waitForIndexesTimeout=00:00:00.0010000"
+	n.Want(http.StatusCreated, "POST", short+"&waitForIndexThrow=false", put(100))
+	n.Want(http.StatusInternalServerError, "POST", short+"&waitForIndexThrow=true", put(101)).
+		WantError(t, "RavenTimeoutException", "was written, but could not verify that all indexes were updated within 1ms; stale indexes: Users/ByName")
+	n.Want(http.StatusCreated, "POST", short, `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}]}`) // nothing that the index follows
+	n.Want(http.StatusBadRequest, "POST", batch+"&waitForSpecificIndex=None", put(102)).WantError(t, "IndexDoesNotExistException", "None")
+	n.Want(http.StatusNotFound, "GET", "/databases/db1/docs?id=users/102", "")
+}
+
+func TestIndexes_ErrorsAreListed(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	apitest.PutUsers(n, "Ada", "Bob", "Eve", "Joe", "Kim", "Lea", "Max", "Ned")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[{"Name":"I","Maps":["from u in docs.Users select new { Part = 5 / u.age }"]}]}`)
+	apitest.WaitForIndex(n, "I")
+	list := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/errors?&name=I", "")
+	list.WantField(t, "users/1", "Results", 0, "Errors", 0, "Document")
+	list.WantField(t, "Map", "Results", 0, "Errors", 0, "Action")
+	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/indexes/errors", "")
+	if list := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/errors", ""); !strings.Contains(list.Body, `"Errors":[]`) {
+		t.Errorf("errors are still there: %s", list.Body)
+	}
+}
+
+func TestIndexes_RefuseWhatCannotRun(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(definition, want string) {
+		t.Helper()
+		a := n.Want(http.StatusBadRequest, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[`+definition+`]}`)
+		a.WantField(t, "Raven.Client.Exceptions.Documents.Compilation.IndexCompilationException", "Type")
+		if !strings.Contains(a.Body, want) {
+			t.Errorf("%s: want %s in %s", definition, want, a.Body)
+		}
+	}
+	f(`{"Name":"I","Maps":["from u in docs.Users select { A = u.A }"]}`, `cannot create index \"I\"`)
+	f(`{"Name":"I","Maps":["from u in docs.Users select new { u.A }"],"Fields":{"A":{"Analyzer":"Mine"}}}`, "Cannot find analyzer type 'Mine' for field: A")
+	f(`{"Name":"I","Maps":["from u in docs.Users select new { u.A }"],"AdditionalAssemblies":[{"PackageName":"P","PackageVersion":"1"}]}`, "Cannot load NuGet package 'P'")
+	f(`{"Name":"Auto/I","Maps":["from u in docs.Users select new { u.A }"]}`, "reserved for auto-indexes")
+}
+
+// Money that a definition has calculated comes with all of its digits, also where they are more than a double has.
+func TestIndexes_SelectExactDecimals(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=o/1", `{"Company":"c","Total":12345678901234567.89,"@metadata":{"@collection":"Orders"}}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=b/1", `{"Company":"c","Total":0.1,"@metadata":{"@collection":"Bills"}}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[
+		{"Name":"Map","Maps":["from o in docs.WhereEntityIs(\"Orders\", \"Bills\") where o.Total > 1 select new { Gross = o.Total * 1.19m }"],"Fields":{"Gross":{"Storage":"Yes"}}},
+		{"Name":"Sums","Maps":["from o in docs.WhereEntityIs(\"Orders\", \"Bills\") select new { o.Company, o.Total }"],
+			"Reduce":"from r in results group r by r.Company into g select new { Company = g.Key, Total = g.Sum(x => x.Total) }"}]}`)
+	f := func(query, want string) {
+		t.Helper()
+		if got := n.Want(http.StatusOK, "POST", "/databases/db1/queries", fmt.Sprintf(`{"Query":%q,"WaitForNonStaleResults":true}`, query)); !strings.Contains(got.Body, want) {
+			t.Errorf("%s: got %s, want %s", query, got.Body, want)
+		}
+	}
+	f("from index 'Map' select Gross", `"Gross":14691357892469135.7891`)
+	f("from index 'Sums' as s select { Sum: s.Total }", `"Sum":12345678901234567.99`)
+	f("from index 'Sums'", `"Total":12345678901234567.99`)
+	f("from index 'Sums' select Total as Sum", `"Sum":12345678901234567.99`)
+}

@@ -1,0 +1,135 @@
+package queryapi
+
+import (
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/index/reduce"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// getMapReduce tells how results of an index come from documents: from one of them to the results that it has a part in, or down from a result. Without either it lists results.
+func (h *handler) getMapReduce(r *web.Request) error {
+	name, err := indexName(r)
+	if err != nil {
+		return err
+	}
+	x, err := r.DB.Indexes().Index(name)
+	if err != nil {
+		return err
+	}
+	reading, err := x.Read()
+	if err != nil {
+		return err
+	}
+	defer reading.Close()
+	if !reading.HasGroups() {
+		return &web.InvalidError{What: "parameter name", Value: name, Want: "a map-reduce index"}
+	}
+	ways, err := writeTreePaths(r, reading.Guide())
+	if err != nil {
+		return err
+	}
+	if err := r.View(func(tx *storage.ReadTx) error { return restoreCasing(tx, r.DB.Store().Documents(), ways) }); err != nil {
+		return err
+	}
+	groups, documents := reading.Groups()
+	r.Str(`{"Name":`)
+	r.Quote(reading.Name)
+	r.IntField(`,"CountOfResults":`, int64(groups))
+	r.IntField(`,"CountOfDocuments":`, int64(documents))
+	r.Str(`,"Results":[`)
+	for i := range ways {
+		r.Comma(i)
+		writeTreePath(r.Response, &ways[i])
+	}
+	r.Str(`]}`)
+	return nil
+}
+
+// writeTreePaths finds what the parameters ask for.
+func writeTreePaths(r *web.Request, g *reduce.Guide) ([]reduce.Way, error) {
+	if id := r.Params.Get("docId"); id != "" {
+		return g.From(string(docstore.Folded(id)))
+	}
+	text := r.Params.Get("key")
+	if text == "" {
+		size, err := r.IntParam("pageSize", mapReduceResults)
+		if err != nil {
+			return nil, err
+		}
+		return g.First(min(size, mapReduceResults))
+	}
+	through, err := r.IntParam("through", 0)
+	if err != nil {
+		return nil, err
+	}
+	doc, err := jsondoc.Parse([]byte(`{"key":` + text + `}`))
+	if err != nil {
+		return nil, &web.InvalidError{What: "parameter key", Value: text, Want: `a JSON array with the values that the group has in common, such as ["London"]`}
+	}
+	key, _ := doc.Root().Field("key")
+	parts := []jsondoc.Value{key}
+	if key.Kind() == jsondoc.Array {
+		parts = parts[:0]
+		for part := range key.Items() {
+			parts = append(parts, part)
+		}
+	}
+	way, ok, err := g.To(parts, uint64(through))
+	if err != nil || !ok {
+		return nil, err
+	}
+	return []reduce.Way{way}, nil
+}
+
+// restoreCasing writes the IDs in ways as their documents have them: the index knows them only in lower case.
+func restoreCasing(tx storage.Tx, store *docstore.Store, ways []reduce.Way) (err error) {
+	for _, w := range ways {
+		for _, n := range w.Nodes {
+			for i := range n.Items {
+				if it := &n.Items[i]; it.Document != "" {
+					if it.Document, err = store.StoredID(tx, it.Document); err != nil {
+						return err
+					}
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func writeTreePath(r *web.Response, w *reduce.Way) {
+	r.Str(`{"Key":`)
+	r.Raw(w.Key)
+	writeShown(r, `,"Result":`, w.Result.Text())
+	writeShown(r, `,"Row":`, w.Given)
+	r.Str(`,"Nodes":[`)
+	for i, n := range w.Nodes {
+		r.Comma(i)
+		r.IntField(`{"Level":`, int64(n.Level))
+		r.IntField(`,"Chosen":`, int64(n.Chosen))
+		r.Str(`,"Items":[`)
+		for i, it := range n.Items {
+			r.Comma(i)
+			r.IntField(`{"Number":`, int64(it.Number))
+			writeTextOrNull(r, `,"Document":`, it.Document)
+			r.IntField(`,"Rows":`, int64(it.Rows))
+			writeShown(r, `,"Value":`, it.Value.Text())
+			r.IntField(`,"Size":`, int64(len(it.Value.Text())))
+			r.Str(`}`)
+		}
+		r.Str(`]}`)
+	}
+	r.Str(`]}`)
+}
+
+// writeShown appends a member with a row, or null where there is none or one that is too long.
+func writeShown(r *web.Response, name string, row []byte) {
+	r.Str(name)
+	if len(row) == 0 || len(row) > mapReduceBytesMax {
+		r.Str(`null`)
+		return
+	}
+	r.Raw(row)
+}

@@ -1,0 +1,303 @@
+package queryapi
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/query/running"
+	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
+)
+
+// postQuery runs the query in the body.
+func (h *handler) postQuery(r *web.Request) error {
+	in, err := ReadQueryFromBody(r)
+	if err != nil {
+		return err
+	}
+	return h.runQuery(r, in)
+}
+
+// ReadQueryFromBody reads the query of a POST request.
+func ReadQueryFromBody(r *web.Request) (in executor.Question, err error) {
+	body, err := r.ReadObject()
+	if err != nil {
+		return in, err
+	}
+	return readQuery(body)
+}
+
+// readQuery reads a query and what is sent with it.
+func readQuery(body jsondoc.Value) (in executor.Question, err error) {
+	text, err := web.StringField(body, "Query")
+	if err != nil {
+		return in, err
+	}
+	if in = executor.Ask(text, nil); text == "" {
+		return in, &web.InvalidError{What: "property Query of the body", Want: "a query text"}
+	}
+	if v, ok := body.Field("QueryParameters"); ok && v.Kind() != jsondoc.Null {
+		if v.Kind() != jsondoc.Object {
+			return in, web.FieldError("QueryParameters", v, "an object from names to values")
+		}
+		in.Parameters = v.Doc()
+	}
+	if in.Page.Start, err = web.IntField(body, "Start", 0); err != nil {
+		return in, err
+	}
+	if in.Page.Size, err = web.IntField(body, "PageSize", in.Page.Size); err != nil {
+		return in, err
+	}
+	if in.Page.Repeated, err = web.BoolField(body, "SkipDuplicateChecking"); err != nil {
+		return in, err
+	}
+	if in.Fresh, err = freshnessMember(body); err != nil {
+		return in, err
+	}
+	behavior, err := web.StringField(body, "ProjectionBehavior")
+	if err == nil && in.Page.Fields.UnmarshalText([]byte(behavior)) != nil {
+		err = &web.InvalidError{What: "property ProjectionBehavior of the body", Value: behavior, Want: "Default, FromIndex, FromIndexOrThrow, FromDocument or FromDocumentOrThrow"}
+	}
+	return in, err
+}
+
+// getQuery runs the query in the URL, for people with a browser or curl.
+func (h *handler) getQuery(r *web.Request) error {
+	in, err := ReadQueryFromURL(r)
+	if err != nil {
+		return err
+	}
+	return h.runQuery(r, in)
+}
+
+// ReadQueryFromURL reads the query of a GET request.
+func ReadQueryFromURL(r *web.Request) (in executor.Question, err error) {
+	if in = executor.Ask(r.Params.Get("query"), nil); in.Text == "" {
+		return in, &web.InvalidError{What: "parameter query", Want: "a query text"}
+	}
+	if text := r.Params.Get("parameters"); text != "" {
+		if in.Parameters, err = jsondoc.Parse([]byte(text)); err != nil || in.Parameters.Root().Kind() != jsondoc.Object {
+			return in, &web.InvalidError{What: "parameter parameters", Value: web.Truncate(text), Want: "a JSON object from names to values"}
+		}
+	}
+	if in.Page.Start, err = r.IntParam("start", 0); err != nil {
+		return in, err
+	}
+	in.Page.Size, err = r.IntParam("pageSize", in.Page.Size)
+	return in, err
+}
+
+// reads is what the queries of a request read.
+func reads(r *web.Request) executor.Source {
+	return executor.Source{DB: r.DB, View: r.View, Past: r.SnapshotToken != "", Index: r.QueryIndex}
+}
+
+// PlanQuery parses a query and plans its execution.
+func PlanQuery(env *web.Env, r *web.Request, in executor.Question) (*executor.Query, error) {
+	r.QueryText = in.Text
+	return env.Executor.Query(reads(r), in)
+}
+
+// viewQueried runs fn on what a query reads. Its rows may go out while it runs, until somebody kills it.
+func viewQueried(r *web.Request, q *executor.Query, fn func(executor.View) error) error {
+	q.Unblock = r.Interrupt
+	err := q.View(r.HTTP.Context(), func(v executor.View) error {
+		r.RunningQuery, r.Reread = v.Running, web.RereadFrom(v.Tx, r.DB.Store().Documents())
+		return fn(v)
+	})
+	r.RunningQuery, r.Reread = nil, nil
+	if web.IsError[*running.KilledError](err) {
+		r.Resume()
+	}
+	return err
+}
+
+// runQuery parses, plans and runs on one snapshot.
+func (h *handler) runQuery(r *web.Request, in executor.Question) error {
+	metadataOnly, err := r.BoolParam("metadataOnly")
+	if err != nil {
+		return err
+	}
+	begun := h.now()
+	q, err := PlanQuery(h.env, r, in)
+	if err != nil {
+		return err
+	}
+	switch form := r.Params.Get("debug"); form {
+	case "":
+	case "explain":
+		return writeExplanation(r, q)
+	case "entries":
+		if !q.Plan.NeedsIndex() {
+			return &web.InvalidError{What: "parameter debug", Value: form, Want: "a query that uses an index; this one reads the documents directly"}
+		}
+		q.Page.Entries, q.Page.Repeated = true, true
+	default:
+		return &web.UnsupportedError{What: "a query with debug=" + form}
+	}
+	times := queryTimes{begun: begun, planned: h.now()}
+	return viewQueried(r, q, func(v executor.View) error {
+		times.opened = h.now()
+		result, err := v.Run()
+		if err != nil {
+			return err
+		}
+		if r.NotModified(strconv.Itoa(int(result.Etag))) {
+			return nil
+		}
+		times.searched = h.now()
+		if err := h.queryResult(r, v.Tx, result, metadataOnly, begun); err != nil {
+			return err
+		}
+		r.Buf = result.AppendTold(r.Buf)
+		r.Warnings(v.Warnings())
+		writeHints(r.Response, result.Hints)
+		if q.Plan.Timed() {
+			times.ended = h.now()
+			writeTimings(r, &times)
+		}
+		r.Str(`}`)
+		return nil
+	})
+}
+
+// writeHints appends the property Hints to an open object, if there are any.
+func writeHints(r *web.Response, list []schema.Hint) {
+	if len(list) == 0 {
+		return
+	}
+	before := `,"Hints":[{"Kind":`
+	for _, hint := range list {
+		r.Str(before)
+		r.Quote(hint.Kind)
+		r.Str(`,"Name":`)
+		r.Quote(hint.Name)
+		if hint.Suggestion != "" {
+			r.Str(`,"Suggestion":`)
+			r.Quote(hint.Suggestion)
+		}
+		r.Str(`,"Message":`)
+		r.Quote(hint.Message)
+		before = `},{"Kind":`
+	}
+	r.Str(`}]`)
+}
+
+// queryTimes are when the steps of a query ended.
+type queryTimes struct{ begun, planned, opened, searched, ended time.Time }
+
+// writeTimings appends how long the steps took, as a tree.
+func writeTimings(r *web.Request, t *queryTimes) {
+	took := func(name string, from, to time.Time) {
+		r.Quote(name)
+		r.IntField(`:{"DurationInMs":`, to.Sub(from).Milliseconds())
+	}
+	r.IntField(`,"Timings":{"DurationInMs":`, max(1, t.ended.Sub(t.begun).Milliseconds())) // clients take 0 for nothing
+	r.Str(`,"Timings":{`)
+	took("Optimizer", t.begun, t.planned)
+	r.Str(`,"Timings":null},`)
+	took("Staleness", t.planned, t.opened) // waiting for an index is part of it
+	r.Str(`,"Timings":null},`)
+	took("Query", t.opened, t.ended)
+	r.Str(`,"Timings":{`)
+	took("Index", t.opened, t.searched)
+	r.Str(`,"Timings":null},`)
+	took("Retriever", t.searched, t.ended)
+	r.Str(`,"Timings":null}}}}}`)
+}
+
+// writeExplanation tells what answers the query, and of each automatic index why it does not, or that it does.
+func writeExplanation(r *web.Request, q *executor.Query) error {
+	answers, list, err := q.Explain(r.HTTP.Context())
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Results":`)
+	if err := r.JSON(list); err != nil {
+		return err
+	}
+	r.Str(`,"IndexName":`)
+	if answers == "" {
+		r.Str(`null`)
+	} else {
+		r.Quote(answers)
+	}
+	r.Str(`}`)
+	return nil
+}
+
+// queryResult appends the rows first, so that they can flow, and what is known of all of them after. The object stays open.
+func (h *handler) queryResult(r *web.Request, tx *storage.ReadTx, result *query.Result, metadataOnly bool, begun time.Time) error {
+	r.Str(`{"Results":[`)
+	if err := writeRows(r.Response, result, metadataOnly); err != nil {
+		return err
+	}
+	r.IntField(`],"TotalResults":`, result.Total)
+	r.IntField(`,"LongTotalResults":`, result.Total)
+	if result.Scanned > 0 {
+		r.IntField(`,"ScannedResults":`, result.Scanned)
+	}
+	r.IntField(`,"SkippedResults":`, result.Skipped)
+	r.IntField(`,"DurationInMs":`, h.now().Sub(begun).Milliseconds())
+	r.Str(`,"IncludedPaths":null,"IndexName":`)
+	r.Quote(result.IndexName)
+	r.Str(`,"IndexTimestamp":`)
+	writeIndexTime(r.Response, result.IndexedAt)
+	r.Str(`,"LastQueryTime":`)
+	if result.IndexedAt.IsZero() {
+		writeIndexTime(r.Response, time.Time{})
+	} else {
+		writeIndexTime(r.Response, begun)
+	}
+	r.Str(`,"IsStale":`)
+	r.Bool(result.Stale)
+	r.IntField(`,"ResultEtag":`, result.Etag)
+	r.Str(`,"NodeTag":`)
+	r.Quote(h.server.NodeTag())
+	r.Str(`,"TimeSeriesFields":[`)
+	for i, name := range result.SeriesFields() {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(name)
+	}
+	r.Str(`],`)
+	return h.queryIncludes(r, result)
+}
+
+// writeIndexTime appends a time as clients read it of an index: in UTC, without saying so.
+func writeIndexTime(r *web.Response, t time.Time) {
+	r.Str(`"`)
+	r.Buf = instant.Append(r.Buf, t)
+	r.Buf[len(r.Buf)-1] = '"' // in place of the Z
+}
+
+// writeRows appends the rows of a query with commas between, and lets what is there flow.
+func writeRows(r *web.Response, result *query.Result, metadataOnly bool) error {
+	first := true
+	var row query.Row // one for all: a row is large, and AppendRow takes its address
+	for next, err := range result.Rows() {
+		if err != nil {
+			return err
+		}
+		if !first {
+			r.Str(`,`)
+		}
+		first = false
+		row = next
+		if metadataOnly {
+			r.Buf = row.AppendMetadataOnly(r.Buf)
+		} else if err := r.AppendRow(result, &row, r.Reread); err != nil {
+			return err
+		}
+		if err := r.FlushIfFull(); err != nil {
+			return err
+		}
+	}
+	return nil
+}

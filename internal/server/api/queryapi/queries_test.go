@@ -1,0 +1,391 @@
+package queryapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestQueries_MakeTheirIndexes(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where City = $c order by Size as long include Owner","QueryParameters":{"c":"ULM"}}`)
+	a.WantField(t, "shops/1", "Results", 0, "@metadata", "@id")
+	a.WantField(t, "shops/3", "Results", 1, "@metadata", "@id")
+	a.WantField(t, 2.0, "TotalResults")
+	a.WantField(t, "Ada", "Includes", "people/1", "Name")
+	a.WantField(t, "Auto/Shops/ByCityAndSize", "IndexName")
+	a.WantField(t, false, "IsStale")
+	// one that has less to look at is answered by the same index
+	b := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from shops where Size > 10"}`)
+	b.WantField(t, 2.0, "TotalResults")
+	b.WantField(t, "Auto/Shops/ByCityAndSize", "IndexName")
+	// one that has more widens it
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where Tags = 'b' and Size > 10"}`).WantField(t, "Auto/Shops/ByCityAndSizeAndTags", "IndexName")
+	n.Want(http.StatusOK, "GET", "/databases/db1/admin/record", "").WantField(t, "Auto/Shops/ByCityAndSize", "AutoIndexes", "Auto/Shops/ByCityAndSize", "Name")
+
+	// nothing has changed, then something has
+	const again = `{"Query":"from Shops where Size > 10","WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:00:15"}`
+	etag := n.Want(http.StatusOK, "POST", apitest.QueriesPath, again).Header.Get("ETag")
+	n.Want(http.StatusNotModified, "POST", apitest.QueriesPath, again, "If-None-Match", etag)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/4", `{"Size":40,"@metadata":{"@collection":"Shops"}}`)
+	c := n.Want(http.StatusOK, "POST", apitest.QueriesPath, again, "If-None-Match", etag)
+	c.WantField(t, 3.0, "TotalResults")
+	c.WantField(t, false, "IsStale")
+}
+
+// An index that a query has made answers the same when it is asked by its name.
+func TestQueries_NameTheIndexThatWasMade(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	for where, want := range map[string]float64{
+		"City = 'ULM'": 2, "exact(City = 'Ulm')": 1, "search(City, 'bonn')": 1, "exact(City in ('ulm', 'Bonn')) order by Size as long": 2,
+	} {
+		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where `+where+`"}`)
+		a.WantField(t, want, "TotalResults")
+		name, _ := a.Get(t, "IndexName").(string)
+		n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from index '`+name+`' where `+where+`"}`).WantField(t, want, "TotalResults")
+	}
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops group by City where exact(City = 'ulm') select key(), count()"}`)
+	grouped := `{"Query":"from index 'Auto/Shops/ByCountReducedByCity' where City = 'ulm'"}`
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, grouped).WantField(t, 2.0, "TotalResults")
+}
+
+func TestQueries_ExplainWithoutMakingAnIndex(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	const explain = apitest.QueriesPath + "?debug=explain"
+	none := func(query, answers string) {
+		t.Helper()
+		if got := n.Want(http.StatusOK, "POST", explain, `{"Query":"`+query+`"}`).Body; got != `{"Results":[],"IndexName":`+answers+`}` {
+			t.Errorf("got %s", got)
+		}
+	}
+	none("from Shops where City = 'x'", `null`)
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where City = 'x'"}`)
+	a := n.Want(http.StatusOK, "POST", explain, `{"Query":"from Shops where City = 'x' and Size = 1"}`)
+	a.WantField(t, "Auto/Shops/ByCity", "Results", 0, "Index")
+	a.WantField(t, "it does not index Size", "Results", 0, "Reason")
+	a.WantField(t, nil, "IndexName")
+	n.Want(http.StatusOK, "POST", explain, `{"Query":"from Shops where City = 'y'"}`).WantField(t, "Auto/Shops/ByCity", "IndexName")
+	f := func(query, answers, reason string) {
+		t.Helper()
+		a := n.Want(http.StatusOK, "POST", explain, `{"Query":"`+query+`"}`)
+		a.WantField(t, answers, "IndexName")
+		a.WantField(t, answers, "Results", 0, "Index")
+		a.WantField(t, reason, "Results", 0, "Reason")
+	}
+	f("from Shops", "collection/Shops", "the query needs no index: it reads the documents themselves")
+	f("from @all_docs", "AllDocs", "the query needs no index: it reads the documents themselves")
+	f("from index 'Auto/Shops/ByCity'", "Auto/Shops/ByCity", "the query names it")
+	f("from Others where City = 'x'", "collection/Others", "the query needs no index: there are no documents")
+	n.Want(http.StatusOK, "POST", explain, `{"Query":"from Shops where City = 'y' and Absent = 1"}`).WantField(t, "Auto/Shops/ByCity", "IndexName")
+	none("from People where Name = 'x'", `null`) // indexes of other collections were never a choice
+
+	entries := n.Want(http.StatusOK, "POST", apitest.QueriesPath+"?debug=entries", `{"Query":"from Shops where City = 'Ulm' and Tags = 'a'"}`)
+	entries.WantField(t, "ulm", "Results", 0, "City")
+	entries.WantField(t, "b", "Results", 0, "Tags", 1)
+	n.Want(http.StatusBadRequest, "POST", apitest.QueriesPath+"?debug=entries", `{"Query":"from Shops"}`)
+	// filter looks at the documents, whatever is shown of them
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath+"?debug=entries", `{"Query":"from Shops as s where City = 'Ulm' load s.Owner as o filter o.Name = 'ada'"}`).WantField(t, 1.0, "TotalResults")
+}
+
+// Documents without a place came first, as if they were where the distance is measured from.
+func TestQueries_NearestFirst(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/4", `{"Lat":48.4,"Lng":10,"@metadata":{"@collection":"Shops"}}`)
+	a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops order by spatial.distance(spatial.point(Lat, Lng), spatial.point(48.4, 10))"}`)
+	a.WantField(t, "shops/4", "Results", 0, "@metadata", "@id")
+	a.WantField(t, 0.0, "Results", 0, "@metadata", "@spatial", "Distance")
+	for i := 1; i < 4; i++ {
+		if meta, _ := a.Get(t, "Results", i, "@metadata").(map[string]any); meta["@spatial"] != nil {
+			t.Errorf("%v has no place, and one in the answer: %v", meta["@id"], meta["@spatial"])
+		}
+	}
+}
+
+func TestQueries_WhatIndexesCannotAnswer(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	f := func(status int, query, class, part string) {
+		t.Helper()
+		n.Want(status, "POST", apitest.QueriesPath, `{"Query":"`+query+`"}`).WantError(t, class, part)
+		n.Want(status, "POST", "/databases/db1/streams/queries", `{"Query":"`+query+`"}`).WantError(t, class, part)
+	}
+	f(http.StatusNotFound, "from index 'Shops/ByCity'", "IndexDoesNotExistException", "Shops/ByCity")
+	f(http.StatusBadRequest, "from Shops where City = Owner", "InvalidQueryException", "line 1, column 25")
+	f(http.StatusBadRequest, "from Shops select City as c, Owner as c", "InvalidQueryException", "line 1, column 30")
+	f(http.StatusBadRequest, `from Shops where moreLikeThis(id() = 'shops/1', '{\"Fields\":[\"City\"],\"StopWordsDocumentId\":\"none\"}')`, "InvalidQueryException",
+		`line 1, column 18: the stop words document "none" does not exist`)
+	f(http.StatusInternalServerError, "from Shops order by custom(City, 'Mine')", "SorterDoesNotExistException", "Mine")
+	lazy := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[
+		{"Url":"/databases/db1/queries","Query":"?queryHash=1","Method":"POST","Content":{"Query":"from index Nope"}},
+		{"Url":"/databases/db1/queries","Query":"?queryHash=2","Method":"POST","Content":{"Query":"from Shops where Size = 7"}},
+		{"Url":"/queries","Method":"POST","Content":{"Query":"from Shops where Size = 7"}}]}`)
+	lazy.WantField(t, "shops/1", "Results", 2, "Result", "Results", 0, "@metadata", "@id")
+	lazy.WantField(t, 404.0, "Results", 0, "StatusCode")
+	lazy.WantField(t, nil, "Results", 0, "Result")
+	lazy.WantField(t, "shops/1", "Results", 1, "Result", "Results", 0, "@metadata", "@id")
+}
+
+// What an index has not seen yet does not decide what is found; but each document is given as it is now, and the answer says that it may lack some.
+func TestQueries_OfAStaleIndex(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	const small = `{"Query":"from Shops where Size < 20"}`
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, small).WantField(t, 2.0, "TotalResults")
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/1", `{"City":"Ulm","Size":70,"@metadata":{"@collection":"Shops"}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/4", `{"City":"Ulm","Size":4,"@metadata":{"@collection":"Shops"}}`)
+	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=shops/3", "")
+	a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, small)
+	a.WantField(t, true, "IsStale")
+	a.WantField(t, 70.0, "Results", 0, "Size")
+	if list, _ := a.Get(t, "Results").([]any); len(list) != 1 {
+		t.Errorf("got %v, want shops/1 alone: shops/3 is gone, shops/4 is not indexed", list)
+	}
+}
+
+// What an index answers on a leased snapshot is that of then, alone and in a bundle, whatever was written since.
+func TestQueries_OfASnapshot(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	token, _ := n.Want(http.StatusCreated, "POST", "/databases/db1/snapshots", "").Get(t, "Token").(string)
+	f := func(query string, want ...string) {
+		t.Helper()
+		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"`+query+`"}`, "Rookery-Snapshot", token)
+		a.WantField(t, float64(len(want)), "TotalResults")
+		a.WantField(t, false, "IsStale")
+		bundled := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"/databases/db1/queries","Method":"POST","Content":{"Query":"`+query+`"}}]}`, "Rookery-Snapshot", token)
+		for i, id := range want {
+			a.WantField(t, id, "Results", i, "@metadata", "@id")
+			bundled.WantField(t, id, "Results", 0, "Result", "Results", i, "@metadata", "@id")
+		}
+	}
+	f("from Shops where Size = 7", "shops/1")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=others/1", `{"@metadata":{"@collection":"Others"}}`)
+	f("from Shops where Size = 7", "shops/1")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=shops/1", `{"Size":8,"@metadata":{"@collection":"Shops"}}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=shops/7", `{"Size":7,"@metadata":{"@collection":"Shops"}}`)
+	f("from Shops where Size = 7", "shops/1")
+	f("from Shops where Size = 8")
+}
+
+// TestQueries_EtagStaysWhenNothingWasWritten: also when the index commits something else than rows, such as how far it is, or that its errors are forgotten.
+func TestQueries_EtagStaysWhenNothingWasWritten(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[{"Name":"I","Maps":["map('Shops', s => { if (s.Size > 19) throw 'large'; return {Size: s.Size}; })"]}]}`)
+	put := func(size int) {
+		n.Want(http.StatusCreated, "PUT", fmt.Sprintf("%s?id=s%d", apitest.DocsPath, size), fmt.Sprintf(`{"Size":%d,"@metadata":{"@collection":"Shops"}}`, size))
+	}
+	for size := range 21 {
+		put(size)
+	}
+	apitest.WaitForIndex(n, "I")
+	ask := func(status int, etag string) string {
+		t.Helper()
+		return n.Want(status, "POST", apitest.QueriesPath, `{"Query":"from index 'I' where Size > 1"}`, "If-None-Match", etag).Header.Get("ETag")
+	}
+	first := ask(http.StatusOK, "")
+	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/indexes/errors?name=I", "")
+	ask(http.StatusNotModified, first)
+	put(5)
+	apitest.WaitForIndex(n, "I")
+	ask(http.StatusNotModified, ask(http.StatusOK, first))
+}
+
+func TestPatchByQuery(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	a := n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath+"?details=true&staleTimeout=&maxOpsPerSec=", `{"Query":{"Query":
+		"declare function up(n) { return n + $by; } from Shops as s where City = $c load s.Owner as o update { s.Size = up(s.Size); this.Owned = o ? o.Name : null; }",
+		"QueryParameters":{"c":"ulm","by":10}}}`))
+	a.WantField(t, "Completed", "Status")
+	a.WantField(t, 2.0, "Result", "Total")
+	a.WantField(t, "Patched", "Result", "Details", 1, "Status")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/1", "").WantField(t, 17.0, "Results", 0, "Size")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/1", "").WantField(t, "Ada", "Results", 0, "Owned")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/3", "").WantField(t, nil, "Results", 0, "Owned")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/2", "").WantField(t, 30.0, "Results", 0, "Size")
+
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops where City = 'Bonn' load $who as o, $all as p[] update { this.Owned = o.Name + p.length; }",
+		"QueryParameters":{"who":"people/1","all":["people/1","shops/1"]}}}`)).WantField(t, "Completed", "Status")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/2", "").WantField(t, "Ada2", "Results", 0, "Owned")
+
+	// whole collections, and pages of them
+	b := n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops order by id() limit 1 update { put('copies/', this); }"}}`))
+	b.WantField(t, 1.0, "Result", "Total")
+
+	// a script that takes long is stopped, unless the request says otherwise
+	const long = `{"Query":{"Query":"from Shops update { for (let i = 0; i < 20000; i++); }"}}`
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, long)).WantField(t, "Faulted", "Status")
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath+"?ignoreMaxStepsForScript=true", long)).WantField(t, "Completed", "Status")
+
+	// what a script throws is told with its place in the query
+	c := n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops update { throw 5; }"}}`))
+	c.WantField(t, "Faulted", "Status")
+	c.WantField(t, "Raven.Client.Exceptions.Documents.Patching.JavaScriptException", "Result", "Type")
+	n.Want(http.StatusBadRequest, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops"}}`).WantError(t, "InvalidQueryException", "update")
+}
+
+// A document that changes between the search and its turn is changed all the same. Its script sees it as it is then, so nothing is lost.
+func TestPatchByQuery_OfWhatMatchesNoMore(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":
+		"from Shops where City = 'Ulm' update { this.Seen = this.City; const next = id(this) == 'shops/1' ? 'shops/3' : 'shops/1', other = load(next); other.City = 'Bonn'; put(next, other); }"}}`)).
+		WantField(t, 2.0, "Result", "Total")
+	seen := map[any]int{}
+	for _, id := range []string{"shops/1", "shops/3"} {
+		seen[n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id="+id, "").Get(t, "Results", 0, "Seen")]++
+	}
+	if len(seen) != 2 || seen["Bonn"] != 1 {
+		t.Errorf("the scripts have seen %v, want the first its city, and the second what the first has made of it", seen)
+	}
+}
+
+func TestPatchByQuery_IsTestedWithoutWriting(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	const test = apitest.QueriesPath + "/test"
+	f := func(text, parameters string, total float64, id any) apitest.Response {
+		t.Helper()
+		a := n.Want(http.StatusOK, "PATCH", text, `{"Query":{"Query":"from Shops as s where s.Size < $most order by s.Size as long load s.Owner as o update { output(o?.Name); put('x/1', {}); s.Size += $most }",`+
+			`"QueryParameters":`+parameters+`,"WaitForNonStaleResults":true}}`)
+		a.WantField(t, total, "TotalResults")
+		a.WantField(t, id, "Id")
+		a.WantField(t, false, "IsStale")
+		return a
+	}
+	a := f(test, `{"most":20}`, 2, "shops/1")
+	a.WantField(t, 7.0, "Patched", "OriginalDocument", "Size")
+	a.WantField(t, 27.0, "Patched", "ModifiedDocument", "Size")
+	a.WantField(t, "Ada", "Patched", "Debug", "Info", 0)
+	a.WantField(t, "put", "Patched", "Debug", "Actions", 0, "Name")
+	f(test+"?id=SHOPS/2", `{"most":20}`, 2, "shops/2").WantField(t, 50.0, "Patched", "ModifiedDocument", "Size")
+	f(test+"?id=shops/9", `{"most":20}`, 2, "shops/9").WantField(t, "DocumentDoesNotExist", "Patched", "Status")
+	f(test, `{"most":0}`, 0, nil).WantField(t, nil, "Patched")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=shops/1", "").WantField(t, 7.0, "Results", 0, "Size")
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=x/1", "")
+
+	// as many as the operation would change, not as many as match
+	n.Want(http.StatusOK, "PATCH", test, `{"Query":{"Query":"from Shops limit 2, 5 update { this.a = 1 }"}}`).WantField(t, 1.0, "TotalResults")
+	n.Want(http.StatusInternalServerError, "PATCH", test, `{"Query":{"Query":"from Shops\nupdate { throw 5; }"}}`).WantError(t, "JavaScriptException", "5")
+	n.Want(http.StatusBadRequest, "PATCH", test, `{"Query":{"Query":"from Shops group by City update { this.a = 1 }"}}`).WantError(t, "BadRequestException", "map-reduce index")
+}
+
+// TestPatchByQuery_BoundsItsTransactions changes documents that are too large to be written together.
+func TestPatchByQuery_BoundsItsTransactions(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for i := range 4 {
+		n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=large/", i), `{"n":1,"text":"`+strings.Repeat("x", 1<<20)+`"}`)
+	}
+	commands := func() float64 {
+		count, _ := n.Want(http.StatusOK, "GET", "/databases/db1/debug/perf-metrics", "").Get(t, "Batches", "Commands").(float64)
+		return count
+	}
+	before := commands()
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from @all_docs update { this.n += 1 }"}}`)).WantField(t, 4.0, "Result", "Total")
+	if got := commands() - before; got != 2 {
+		t.Errorf("4 documents of 1 MiB were written by %v commands, want 2", got)
+	}
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=large/3", "").WantField(t, 2.0, "Results", 0, "n")
+}
+
+func TestChangesByQuery_FailAsClientsExpect(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where City = 'Ulm'"}`)
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/stop", "")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/4", `{"City":"Ulm","@metadata":{"@collection":"Shops"}}`)
+	a := n.AwaitStarted(n.Want(http.StatusAccepted, "DELETE", apitest.QueriesPath+"?staleTimeout=1", `{"Query":"from Shops where City = 'Ulm'"}`))
+	a.WantField(t, "Raven.Client.Exceptions.RavenTimeoutException", "Result", "Type")
+	a.WantField(t, `index "Auto/Shops/ByCity" is still stale after 1ms: raise staleTimeout, or set allowStale=true to use the stale results`, "Result", "Message")
+}
+
+func TestDeleteByQuery(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	a := n.AwaitStarted(n.Want(http.StatusAccepted, "DELETE", apitest.QueriesPath+"?allowStale=&details=", `{"Query":"from Shops where Size < 20"}`))
+	a.WantField(t, "Completed", "Status")
+	a.WantField(t, 2.0, "Result", "Total")
+	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from @all_docs"}`).WantField(t, 2.0, "TotalResults")
+	// slow enough to be stopped, and the rest stays
+	b := n.Want(http.StatusAccepted, "DELETE", apitest.QueriesPath+"?maxOpsPerSec=1&allowStale=true", `{"Query":"from @all_docs"}`)
+	id, _ := b.Get(t, "OperationId").(float64)
+	n.Want(http.StatusNoContent, "POST", fmt.Sprintf("/databases/db1/operations/kill?id=%.0f", id), "")
+	n.AwaitStarted(b).WantField(t, "Canceled", "Status")
+	f := n.AwaitStarted(n.Want(http.StatusAccepted, "DELETE", apitest.QueriesPath, `{"Query":"from index Nope"}`))
+	f.WantField(t, "Raven.Client.Exceptions.Documents.Indexes.IndexDoesNotExistException", "Result", "Type")
+}
+
+func TestQueries_Broken(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(status int, class, part, body string) {
+		t.Helper()
+		n.Want(status, "POST", "/databases/db1/queries", body).WantError(t, class, part)
+	}
+	const parse, bad, query = "Documents.DocumentParseException", "BadRequestException", "InvalidQueryException"
+	f(400, parse, "empty", ``)
+	f(400, parse, "line 1, column 10", `{"Query":}`)
+	f(400, bad, "a JSON object", `"from Users"`)
+	f(400, bad, "property Query of the body is missing", `{"Query":""}`)
+	f(400, bad, "property Query is 7", `{"Query":7}`)
+	f(400, bad, "property QueryParameters", `{"Query":"from U","QueryParameters":[1]}`)
+	f(400, bad, "property QueryParameters", `{"Query":"from U","QueryParameters":"{}"}`)
+	f(400, bad, "property Start", `{"Query":"from U","Start":-1}`)
+	f(400, bad, "property PageSize", `{"Query":"from U","PageSize":"5"}`)
+	f(400, bad, "property PageSize", `{"Query":"from U","PageSize":1.5}`)
+	f(400, query, "line 1, column", `{"Query":"from"}`)
+	f(400, query, "line 2, column", `{"Query":"from U\nwhere and"}`)
+	f(400, query, "p0", `{"Query":"from U where id() = $p0","QueryParameters":null}`)
+	f(400, query, "line 1, column", `{"Query":"from U \u0000"}`)
+	f(400, query, "line 1, column", `{"Query":"\ud800"}`)
+	f(413, bad, "nesting", `{"Query":"from U where `+strings.Repeat("(", 5000)+`"}`)
+}
+
+func TestQueries(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, id := range []string{"users/1", "users/2", "users/3"} {
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Users"}}`)
+	}
+	ids := func(body string, want ...string) apitest.Response {
+		t.Helper()
+		a := n.Want(http.StatusOK, "POST", "/databases/db1/queries?queryHash=1", body)
+		results, _ := a.Get(t, "Results").([]any)
+		if len(results) != len(want) {
+			t.Fatalf("%s: %d results, want %d: %s", body, len(results), len(want), a.Body)
+		}
+		for i, id := range want {
+			a.WantField(t, id, "Results", i, "@metadata", "@id")
+		}
+		return a
+	}
+	a := ids(`{"Query":"from 'Users'","PageSize":2147483647}`, "users/1", "users/2", "users/3")
+	a.WantField(t, 3.0, "TotalResults")
+	a.WantField(t, false, "IsStale")
+	a.WantField(t, "A", "NodeTag")
+	ids(`{"Query":"from Users limit $p0, $p1","QueryParameters":{"p0":1,"p1":1},"PageSize":1,"Start":1}`, "users/2")
+	ids(`{"Query":"from @all_docs where id() in ($p0)","QueryParameters":{"p0":["users/3","users/1"]}}`, "users/1", "users/3")
+	ids(`{"Query":"from Users where id() = 'USERS/2'"}`, "users/2")
+	ids(`{"Query":"from Users where startsWith(id(), 'users/')","Start":2,"PageSize":5}`, "users/3")
+	ids(`{"Query":"from Nobody"}`)
+	f := func(status int, query, class, part string) {
+		t.Helper()
+		n.Want(status, "POST", "/databases/db1/queries", query).WantError(t, class, part)
+	}
+	f(400, `{"Query":"from Users where"}`, "InvalidQueryException", "line 1")
+	f(400, `{"Query":"from Users where id() = $p0"}`, "InvalidQueryException", "p0")
+	f(400, `{}`, "BadRequestException", "Query")
+	n.Want(http.StatusOK, "GET", "/databases/db1/queries?query=from+Users", "").WantField(t, 3.0, "TotalResults")
+	again := n.Want(http.StatusOK, "POST", "/databases/db1/queries?queryHash=2", `{"Query":"from Users"}`)
+	n.Want(http.StatusNotModified, "POST", "/databases/db1/queries?queryHash=2", `{"Query":"from Users"}`, "If-None-Match", again.Header.Get("ETag"))
+}

@@ -1,0 +1,89 @@
+package queryapi
+
+import (
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// queryIncludes appends what comes with the rows of a query, as members of which the first is Includes. All rows must have been read.
+func (h *handler) queryIncludes(r *web.Request, result *query.Result) error {
+	related, err := result.Includes()
+	if err != nil {
+		return err
+	}
+	found := make([]render.LoadedDocument, len(related))
+	for i := range related {
+		found[i] = render.LoadedDocument{Doc: related[i], Found: true}
+	}
+	r.Str(`"Includes":`)
+	if err := render.Includes(r.Response, found); err != nil {
+		return err
+	}
+	in := result.Included()
+	if in.Counters != nil {
+		if err := queriedCounters(r, result); err != nil {
+			return err
+		}
+	}
+	if in.Series != nil {
+		r.Str(`,"TimeSeriesIncludes":`)
+		if r.Buf, err = result.AppendSeries(r.Buf, r.FlushBuf); err != nil {
+			return err
+		}
+	}
+	if in.Revisions != nil {
+		list := make([]render.IncludedRevision, len(in.Revisions))
+		for i, rev := range in.Revisions {
+			list[i] = render.IncludedRevision{Before: rev.Before, Found: render.LoadedDocument{Doc: rev.Revision, Found: true}}
+		}
+		if err := render.RevisionIncludes(r.Response, list); err != nil {
+			return err
+		}
+	}
+	if in.Keys != nil {
+		return h.queriedValues(r, in.Keys)
+	}
+	return nil
+}
+
+// queriedCounters appends counters by document, and the names that were asked for.
+func queriedCounters(r *web.Request, result *query.Result) (err error) {
+	r.Str(`,"CounterIncludes":`)
+	if r.Buf, err = result.AppendCounters(r.Buf, r.FlushBuf); err != nil {
+		return err
+	}
+	r.Str(`,"IncludedCounterNames":`)
+	r.Buf = result.AppendCounterNames(r.Buf)
+	return nil
+}
+
+// queriedValues appends compare-exchange values by key; one that is missing has no value, so that clients know.
+func (h *handler) queriedValues(r *web.Request, keys []string) error {
+	vector := render.CompareExchangeVector(h.env, r)
+	r.Str(`,"CompareExchangeValueIncludes":{`)
+	err := h.server.Cluster().ViewValues(r.DBName, func(v *values.View) error {
+		for i, key := range keys {
+			if i > 0 {
+				r.Str(`,`)
+			}
+			r.Quote(key)
+			r.Str(`:`)
+			value, ok, err := v.Get(key)
+			if err != nil {
+				return err
+			}
+			if ok {
+				render.CompareExchange(r.Response, value, vector)
+				continue
+			}
+			r.Str(`{"Key":`)
+			r.Quote(key)
+			r.Str(`,"Index":-1,"ChangeVector":null,"Value":null}`)
+		}
+		return nil
+	})
+	r.Str(`}`)
+	return err
+}

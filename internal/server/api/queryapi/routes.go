@@ -1,0 +1,183 @@
+package queryapi
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
+)
+
+// handler holds the dependencies of this package's routes.
+type handler struct {
+	env      *web.Env
+	server   *server.Server
+	executor *executor.Executor
+	now      func() time.Time
+}
+
+// Routes returns the routes for queries, indexes and streams.
+func Routes(env *web.Env) []web.Route {
+	h := &handler{
+		env:      env,
+		server:   env.Server,
+		executor: env.Executor,
+		now:      env.Now,
+	}
+	return slices.Concat(
+		h.nodeRoutes(),
+		h.diagnosticRoutes(),
+		h.queryRoutes(),
+		h.indexRoutes(),
+		h.codeRoutes(),
+		h.documentRoutes(),
+	)
+}
+
+// Descriptions of query parameters that several routes share.
+var (
+	queryHashParam = openapi.Param{"queryHash", "string", "for HTTP caches; ignored by the server"}
+)
+
+func (h *handler) nodeRoutes() []web.Route {
+	return web.InGroup("Node and cluster", []web.Route{
+		{
+			Method: "GET", Path: "/debug/queries/running", Permission: access.Operate,
+			Handler:   h.getRunningQueries,
+			Summary:   "Lists running queries in all databases.",
+			Responses: []string{"200 RunningQueries"},
+		},
+		{
+			Method: "GET", Path: "/debug/queries/running/live", Permission: access.Operate,
+			Handler:   h.getLiveRunningQueries,
+			Summary:   "The same on a WebSocket, as long as any runs.",
+			Responses: []string{"101", "400 text/plain string"},
+		},
+	})
+}
+
+func (h *handler) diagnosticRoutes() []web.Route {
+	return web.InGroup("Database diagnostics", []web.Route{
+		{
+			Method: "GET", Path: "/databases/{db}/debug/queries/running", Permission: access.ReadDatabase,
+			Handler:   h.getRunningQueries,
+			Summary:   "Lists running queries.",
+			Responses: []string{"200 RunningQueries"},
+		},
+		{
+			Method: "GET", Path: "/databases/{db}/debug/queries/running/live", Permission: access.ReadDatabase,
+			Handler:   h.getLiveRunningQueries,
+			Summary:   "The same on a WebSocket, as long as any runs.",
+			Responses: []string{"101", "400 text/plain string"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/debug/queries/kill", Permission: access.WriteDatabase,
+			Handler:   h.killQuery,
+			Summary:   "Kills a running query.",
+			Query:     []openapi.Param{{"id!", "int", "its QueryId"}, {"indexName", "string", "the index that answers it: another one is an error"}},
+			Responses: []string{"204"},
+		},
+	})
+}
+
+func (h *handler) queryRoutes() []web.Route {
+	text := openapi.Param{"query!", "string", "the query"}
+	values := openapi.Param{"parameters", "string", "query parameters as a JSON object"}
+	format := openapi.Param{"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'", "jsonl: a line for each row, as its member Item; csv: a table; array and lines: the rows alone, as an array or one a line"}
+	field := openapi.Param{"field", "string", "a column of the table, given once for each; all that the rows have unless given"}
+	stream := []string{"200 {Results: Document[], ResultEtag: int, IsStale: bool, IndexName: string, TotalResults: int, IndexTimestamp: string, Includes?: {[id]: Document}, ...} | Document[]", "200 application/x-ndjson", "200 text/csv"}
+	debug := openapi.Param{"debug", "'explain' | 'entries'", "explain: show which index would be used, and why; entries: return index entries instead of documents"}
+	byQuery := []openapi.Param{
+		{"allowStale", "bool", "accept stale results"},
+		{"staleTimeout", "string", "how long to wait for the index: milliseconds or a time span such as 00:00:15"},
+		{"maxOpsPerSec", "int", "maximum number of documents per second"},
+		{"details", "bool", "include details for each document in the result"},
+	}
+	anySteps := openapi.Param{"ignoreMaxStepsForScript", "bool", "ignore the maximum number of script steps"}
+	return web.InGroup("Queries", []web.Route{
+		{
+			Method: "GET", Path: "/databases/{db}/queries", Permission: access.ReadDatabase,
+			Handler:   h.getQuery,
+			Summary:   "Runs a query from the URL.",
+			Query:     []openapi.Param{text, values, web.StartParam, web.PageSizeAllParam, web.MetadataOnlyParam, debug},
+			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
+			Responses: []string{"200 Rows | Explained", "304"},
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/queries", Permission: access.ReadDatabase,
+			Handler:   h.postQuery,
+			Summary:   "Runs a query.",
+			Query:     []openapi.Param{queryHashParam, web.MetadataOnlyParam, {"addTimeSeriesNames", "bool", "accepted and ignored"}, debug},
+			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
+			Bodies:    []string{"Query"},
+			Responses: []string{"200 Rows | Explained", "304"},
+		},
+		{
+			Method: "PATCH", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
+			Handler:   h.patchByQuery,
+			Summary:   "Starts an operation that patches all documents matching a query.",
+			Query:     append(byQuery[:4:4], anySteps),
+			Bodies:    []string{"{Query: Query}"},
+			Responses: []string{"202 Begun"},
+		},
+		{
+			Method: "PATCH", Path: "/databases/{db}/queries/test", Permission: access.WriteDatabase,
+			Handler:   h.testByQuery,
+			Summary:   "Tests a patch by query on one document, without saving anything.",
+			Query:     []openapi.Param{{"id", "string", "ID of the document to test on (default: the first match)"}, anySteps},
+			Bodies:    []string{"{Query: Query}"},
+			Responses: []string{"200 {TotalResults: int, IndexName: string, IsStale: bool, Hints?: Hint[], Id: string | null, Patched: Patched | null}"},
+		},
+		{
+			Method: "DELETE", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
+			Handler:   h.deleteByQuery,
+			Summary:   "Starts an operation that deletes all documents matching a query.",
+			Query:     byQuery,
+			Bodies:    []string{"Query"},
+			Responses: []string{"202 Begun"},
+		},
+		{
+			Method: "GET", Path: "/databases/{db}/streams/queries", Permission: access.ReadDatabase,
+			Handler:   h.getQueryStream,
+			Summary:   "The same with the query in the URL.",
+			Query:     []openapi.Param{text, values, web.StartParam, web.PageSizeAllParam, format, field, render.SpreadsheetParam, render.DecimalParam},
+			Headers:   []string{"Rookery-Snapshot"},
+			Responses: stream,
+		},
+		{
+			Method: "POST", Path: "/databases/{db}/streams/queries", Permission: access.ReadDatabase,
+			Handler:   h.postQueryStream,
+			Summary:   "Streams all results of a query from one snapshot.",
+			Query:     []openapi.Param{format, field, render.SpreadsheetParam, render.DecimalParam},
+			Headers:   []string{"Rookery-Snapshot"},
+			Bodies:    []string{"Query"},
+			Responses: stream,
+		},
+	})
+}
+
+func (h *handler) documentRoutes() []web.Route {
+	return web.InGroup("Documents", []web.Route{
+		{
+			Method: "GET", Path: "/databases/{db}/streams/docs", Permission: access.ReadDatabase,
+			Handler: h.getDocumentStream,
+			Summary: "Streams documents by ID prefix or in write order.",
+			Query: []openapi.Param{
+				{"startsWith", "string", "ID prefix; results are sorted by ID"},
+				{"matches", "string", "patterns for the rest of the id"},
+				{"exclude", "string", "patterns of IDs to exclude"},
+				{"startAfter", "string", "start after this ID"},
+				{"fromEtag", "int", "all that were written from this etag on, in that order"},
+				{"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'", "jsonl, lines: a document a line; csv: a table; array: the documents alone"},
+				{"field", "string", "a column of the table, given once for each; all that the documents have unless given"},
+				render.SpreadsheetParam, render.DecimalParam, web.StartParam, web.PageSizeAllParam,
+			},
+			Headers:   []string{"Rookery-Snapshot"},
+			Responses: []string{"200 {Results: Document[]} | Document[]", "200 application/x-ndjson", "200 text/csv"},
+		},
+	})
+}

@@ -1,0 +1,51 @@
+package queryapi
+
+import (
+	"encoding/json"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// getRunningQueries tells what runs: in the database of the path, or in all of them.
+func (h *handler) getRunningQueries(r *web.Request) error {
+	return r.JSON(struct{ Results []render.DatabaseQueries }{render.ListRunningQueries(h.env, r.OperationScope())})
+}
+
+// getLiveRunningQueries tells it on a WebSocket, as long as anything runs.
+func (h *handler) getLiveRunningQueries(r *web.Request) error {
+	f := web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing}
+	scope := r.OperationScope()
+	if r.DB != nil {
+		f.Done, f.CloseReason = r.DB.Closing(), web.DatabaseClosing
+	}
+	quiet := false
+	f.Poll = func(tell web.SendFunc) error {
+		list := render.ListRunningQueries(h.env, scope)
+		if len(list) == 0 && quiet {
+			return nil
+		}
+		quiet = len(list) == 0
+		text, err := json.Marshal(struct{ Results []render.DatabaseQueries }{list})
+		if err != nil {
+			return err
+		}
+		return tell(text)
+	}
+	return h.env.ServeFeed(r, &f)
+}
+
+// killQuery ends a query that runs.
+func (h *handler) killQuery(r *web.Request) error {
+	text := r.Params.Get("id")
+	id, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return &web.InvalidError{What: "parameter id", Value: text, Want: "the QueryId of a query that runs"}
+	}
+	if err := h.executor.Running().Kill(r.DB.Name(), r.Params.Get("indexName"), id); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}

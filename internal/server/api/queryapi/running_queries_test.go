@@ -1,0 +1,126 @@
+package queryapi_test
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const runningPath = "/databases/db1/debug/queries/running"
+
+// wantRunning waits until so many queries run in db1, and returns what is told of them.
+func wantRunning(n *apitest.Node, want int) apitest.Response {
+	n.T.Helper()
+	deadline := time.Now().Add(20 * time.Second)
+	for {
+		a := n.Want(http.StatusOK, "GET", runningPath, "")
+		if strings.Count(a.Body, `"QueryId"`) == want {
+			return a
+		}
+		if time.Now().After(deadline) {
+			n.T.Fatalf("%d queries should run: %s", want, a.Body)
+		}
+		runtime.Gosched()
+	}
+}
+
+func TestRunningQueries_AreToldAndKilled(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	if got := wantRunning(n, 0).Body; got != `{"Results":[]}` {
+		t.Errorf("nothing runs, and is told as %s", got)
+	}
+	answered := n.HoldQuery()
+	told := wantRunning(n, 1)
+	told.WantField(t, "db1", "Results", 0, "DatabaseName")
+	told.WantField(t, "from Users where Name = $name", "Results", 0, "RunningQueries", 0, "QueryInfo", "Query")
+	told.WantField(t, "Ada", "Results", 0, "RunningQueries", 0, "QueryInfo", "QueryParameters", "name")
+	n.Want(http.StatusOK, "GET", "/debug/queries/running", "").WantField(t, "db1", "Results", 0, "DatabaseName")
+	id := fmt.Sprint(told.Get(t, "Results", 0, "RunningQueries", 0, "QueryId"))
+
+	const kill = "/databases/db1/debug/queries/kill?id="
+	n.Want(http.StatusBadRequest, "POST", kill, "").WantError(t, "BadRequestException", "QueryId")
+	n.Want(http.StatusNotFound, "POST", kill+"999", "").WantError(t, "RavenException", "query 999")
+	n.Want(http.StatusNotFound, "POST", kill+id+"&indexName=Other", "")
+	n.Want(http.StatusNoContent, "POST", kill+id, "")
+	a := <-answered
+	if a.Status != http.StatusInternalServerError {
+		t.Errorf("the killed query is answered with %d: %s", a.Status, a.Body)
+	}
+	a.WantError(t, "RavenException", "query "+id+" was killed")
+	wantRunning(n, 0)
+}
+
+// stuckClient takes nothing: a write waits until its deadline has passed.
+type stuckClient struct {
+	header  http.Header
+	waits   chan struct{} // closed when the first write waits
+	over    chan struct{} // closed when the deadline is in the past
+	waiting sync.Once
+	ending  sync.Once
+}
+
+func (c *stuckClient) Header() http.Header { return c.header }
+func (c *stuckClient) WriteHeader(int)     {}
+
+func (c *stuckClient) Write([]byte) (int, error) {
+	c.waiting.Do(func() { close(c.waits) })
+	<-c.over
+	return 0, os.ErrDeadlineExceeded
+}
+
+func (c *stuckClient) SetWriteDeadline(t time.Time) error {
+	if t.Before(time.Now()) {
+		c.ending.Do(func() { close(c.over) })
+	}
+	return nil
+}
+
+// A client that reads nothing must not keep a killed query, and its snapshot, alive.
+func TestRunningQueries_KillOneWhoseClientDoesNotRead(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=big", `{"Text":"`+strings.Repeat("x", 1<<20)+`","@metadata":{"@collection":"Big"}}`)
+	req := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/databases/db1/streams/queries?query=from+Big", nil)
+	client := &stuckClient{header: http.Header{}, waits: make(chan struct{}), over: make(chan struct{})}
+	ended := make(chan any, 1)
+	go func() {
+		defer func() { ended <- recover() }()
+		n.Handler.ServeHTTP(client, req)
+	}()
+	<-client.waits
+	told := wantRunning(n, 1)
+	told.WantField(t, true, "Results", 0, "RunningQueries", 0, "IsStreaming")
+	told.WantField(t, "collection/Big", "Results", 0, "RunningQueries", 0, "IndexName")
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/debug/queries/kill?id="+fmt.Sprint(told.Get(t, "Results", 0, "RunningQueries", 0, "QueryId")), "")
+	if how, _ := (<-ended).(error); !errors.Is(how, http.ErrAbortHandler) {
+		t.Errorf("the answer ends with %v", how)
+	}
+	wantRunning(n, 0)
+}
+
+func TestRunningQueries_AreToldLive(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithFastFeeds(t)
+	next := n.OpenSocket("/debug/queries/running/live")
+	if got := next(); got != `{"Results":[]}` {
+		t.Errorf("nothing runs, and is told as %s", got)
+	}
+	if got := n.OpenSocket(runningPath + "/live")(); got != `{"Results":[]}` {
+		t.Errorf("nothing runs in db1, and is told as %s", got)
+	}
+	answered := n.HoldQuery()
+	apitest.ReadUntil(next, `"Query":"from Users where Name = $name"`)
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/admin/indexes/start", "")
+	(<-answered).WantField(t, 1.0, "TotalResults")
+	apitest.ReadUntil(next, `{"Results":[]}`)
+}

@@ -1,0 +1,170 @@
+package queryapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/query/shoptest"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/config"
+)
+
+// TestSameAnswer_Shops asks for all that queries can do beside finding documents: what select, load, filter and include make of them, groups, facets and
+// places, and the rows of indexes that were defined. The answers were worked out without a database. On the way databases close and open again, and the node
+// loses its power while indexes are at work.
+func TestSameAnswer_Shops(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compares many random queries")
+	}
+	t.Parallel()
+	disk := memfs.New()
+	n, stop := serveShops(t, disk)
+	defer func() { stop() }()
+	databases, asked, cuts := 0, 0, 0
+	defer func() { t.Logf("%d questions to %d databases, %d power cuts", asked, databases, cuts) }()
+	rapid.Check(t, func(t *rapid.T) {
+		databases++
+		s := openShop(t, n, fmt.Sprintf("shop%d", databases))
+		if rapid.IntRange(0, 4).Draw(t, "index by index") < 4 { // else each question may need a wider index, which is dear
+			s.answer(t, &shoptest.Question{Text: shoptest.Everything, Params: "{}", Size: 1})
+		}
+		for range rapid.IntRange(1, 4).Draw(t, "rounds") {
+			s.round(t)
+			switch rapid.IntRange(0, 15).Draw(t, "what happens") {
+			case 13, 14:
+				s.reopen(t)
+			case 15:
+				left := disk.AfterCrash(rapid.SampledFrom(memfs.CrashModes()).Draw(t, "power cut"), rapid.Uint64().Draw(t, "seed"))
+				stop()
+				disk = left
+				n, stop = serveShops(t, disk)
+				s.node = n
+				cuts++
+			}
+			for range 30 {
+				q := s.should.Question(t)
+				q.Check(t, s.answer(t, &q))
+				asked++
+			}
+		}
+		s.want(t, http.StatusOK, "DELETE", "/admin/databases", fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, s.name))
+	})
+}
+
+// serveShops opens a node without a listener.
+func serveShops(t rapid.TB, disk vfs.FS) (n *apitest.Node, stop func()) {
+	t.Helper()
+	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	logger := slog.New(slog.DiscardHandler)
+	s, err := server.Open(server.Options{Config: cfg, FS: disk, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)), Logger: logger, Version: "test", URL: "http://shop"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &apitest.Node{Handler: apitest.NewHandler(apitest.Options{Server: s, Now: time.Now, Logger: logger}), Server: s}, func() {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// shop is a database, and what it should answer.
+type shop struct {
+	library
+	should shoptest.Shop
+}
+
+func openShop(t rapid.TB, n *apitest.Node, name string) *shop {
+	t.Helper()
+	s := &shop{library: library{node: n, name: name}}
+	s.want(t, http.StatusCreated, "PUT", "/admin/databases?name="+name, fmt.Sprintf(`{"DatabaseName":%q}`, name))
+	return s
+}
+
+// round changes documents, and defines an index now and then.
+func (s *shop) round(t *rapid.T) {
+	t.Helper()
+	s.write(t, s.should.Change(t))
+	if rapid.Bool().Draw(t, "define") {
+		s.define(t, s.should.Define(t))
+	}
+}
+
+// write stores and deletes documents in one transaction.
+func (s *shop) write(t rapid.TB, writes []shoptest.Write) {
+	t.Helper()
+	commands := make([]string, len(writes))
+	for i, w := range writes {
+		if w.Text == "" {
+			commands[i] = fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"DELETE"}`, w.ID)
+		} else {
+			commands[i] = fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"PUT","Document":%s}`, w.ID, w.Text)
+		}
+	}
+	s.want(t, http.StatusCreated, "POST", "/databases/"+s.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
+}
+
+// define puts an index.
+func (s *shop) define(t rapid.TB, d shoptest.Definition) {
+	t.Helper()
+	fields := map[string]any{}
+	for _, name := range d.Stored {
+		fields[name] = map[string]string{"Storage": "Yes"}
+	}
+	text, err := json.Marshal(map[string]any{"Indexes": []any{map[string]any{"Name": d.Name, "Maps": d.Maps, "Reduce": d.Reduce, "Fields": fields}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.want(t, http.StatusCreated, "PUT", "/databases/"+s.name+"/admin/indexes", string(text))
+}
+
+// answer asks a question.
+func (s *shop) answer(t rapid.TB, q *shoptest.Question) shoptest.Got {
+	t.Helper()
+	size := q.Size
+	if size < 0 {
+		size = math.MaxInt32
+	}
+	text, err := json.Marshal(map[string]any{
+		"Query": q.Text, "QueryParameters": json.RawMessage(q.Params), "Start": q.Start, "PageSize": size, "WaitForNonStaleResults": true,
+		"SkipDuplicateChecking": q.Repeated,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var answer struct {
+		Results      []json.RawMessage
+		Includes     map[string]json.RawMessage
+		TotalResults int
+		IsStale      bool
+	}
+	body := s.want(t, http.StatusOK, "POST", "/databases/"+s.name+"/queries", string(text))
+	if err := json.Unmarshal([]byte(body), &answer); err != nil {
+		t.Fatalf("%s: %v: %s", text, err, body)
+	}
+	if answer.IsStale {
+		t.Fatalf("%s: the answer is stale", text)
+	}
+	got := shoptest.Got{Rows: answer.Results, Total: answer.TotalResults}
+	for id := range maps.Keys(answer.Includes) {
+		got.Included = append(got.Included, strings.ToLower(id))
+	}
+	slices.Sort(got.Included)
+	return got
+}

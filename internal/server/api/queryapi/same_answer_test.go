@@ -1,0 +1,168 @@
+package queryapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/query/querytest"
+	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// TestSameAnswer_WholeDatabases asks databases as clients do, and looks at each document beside. Indexes make and widen themselves on the way;
+// documents change, databases close and open again, and answers come in pages. Questions about fields that no document has are asked again when documents may have them.
+func TestSameAnswer_WholeDatabases(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	databases, asked := 0, 0
+	defer func() { t.Logf("%d questions to %d databases", asked, databases) }()
+	rapid.Check(t, func(t *rapid.T) {
+		databases++
+		l := &library{node: n, name: fmt.Sprintf("library%d", databases), shelf: querytest.Shelf{}}
+		body := fmt.Sprintf(`{"DatabaseName":%q}`, l.name)
+		l.want(t, http.StatusCreated, "PUT", "/admin/databases?name="+l.name, body)
+		l.ask(t, l.shelf.Question(t)) // of a collection that does not exist
+		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
+			l.change(t)
+			if rapid.IntRange(0, 2).Draw(t, "reopen") == 2 {
+				l.reopen(t)
+			}
+			questions := l.hinted[:min(len(l.hinted), 3)]
+			for l.hinted = nil; len(questions) < 8; {
+				questions = append(questions, l.shelf.Question(t))
+			}
+			for _, q := range questions {
+				l.ask(t, q)
+				asked++
+			}
+		}
+		l.want(t, http.StatusOK, "DELETE", "/admin/databases", fmt.Sprintf(`{"DatabaseNames":[%q],"HardDelete":true}`, l.name))
+	})
+}
+
+// library is a database whose documents the test knows.
+type library struct {
+	node  *apitest.Node
+	name  string
+	shelf querytest.Shelf
+	// hinted are the questions that got hints since the last change.
+	hinted []querytest.Question
+}
+
+// want asks the node without a connection, and fails this run unless it answers with the status.
+func (l *library) want(t rapid.TB, status int, method, path, body string) string {
+	t.Helper()
+	recorder := httptest.NewRecorder()
+	l.node.Handler.ServeHTTP(recorder, httptest.NewRequest(method, path, strings.NewReader(body)))
+	if recorder.Code != status {
+		t.Fatalf("%s %s %s: status %d, want %d: %s", method, path, body, recorder.Code, status, recorder.Body)
+	}
+	return recorder.Body.String()
+}
+
+// reopen closes the database and opens it again.
+func (l *library) reopen(t rapid.TB) {
+	t.Helper()
+	for _, verb := range []string{"disable", "enable"} {
+		l.want(t, http.StatusOK, "POST", "/admin/databases/"+verb, fmt.Sprintf(`{"DatabaseNames":[%q]}`, l.name))
+	}
+}
+
+// change writes and deletes some documents in one transaction.
+func (l *library) change(t *rapid.T) {
+	t.Helper()
+	var commands []string
+	written := map[string]bool{} // one transaction has each document once
+	for range rapid.IntRange(1, 8).Draw(t, "changes") {
+		id := fmt.Sprint("things/", rapid.IntRange(1, 12).Draw(t, "id"))
+		if written[id] {
+			continue
+		}
+		written[id] = true
+		if _, ok := l.shelf[id]; ok && rapid.IntRange(0, 3).Draw(t, "delete") == 3 {
+			delete(l.shelf, id)
+			commands = append(commands, fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"DELETE"}`, id))
+			continue
+		}
+		l.shelf[id] = querytest.Document(t)
+		commands = append(commands, fmt.Sprintf(`{"Id":%q,"ChangeVector":null,"Type":"PUT","Document":%s}`, id, l.shelf[id].Text()))
+	}
+	l.want(t, http.StatusCreated, "POST", "/databases/"+l.name+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
+}
+
+// ask reads all pages of an answer, and holds them against the documents. It begins again when another index goes on, as it may after a question
+// that widened one: rows that are equal in all orderings have an order of their own in each index. An index that takes the place of one with its name has another
+// IndexTimestamp.
+func (l *library) ask(t *rapid.T, q querytest.Question) {
+	t.Helper()
+	size := rapid.SampledFrom([]int{1000, 1, 3}).Draw(t, "page size")
+	ids, index := []string{}, ""
+	for start := 0; ; {
+		text, err := json.Marshal(map[string]any{
+			"Query": q.Text, "QueryParameters": json.RawMessage(q.Params.Text()), "Start": start, "PageSize": size, "WaitForNonStaleResults": true,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var page struct {
+			Results []struct {
+				Metadata struct {
+					ID string `json:"@id"`
+				} `json:"@metadata"`
+			}
+			TotalResults, SkippedResults int
+			IndexName, IndexTimestamp    string
+			IsStale                      bool
+			Hints                        []schema.Hint
+		}
+		body := l.want(t, http.StatusOK, "POST", "/databases/"+l.name+"/queries", string(text))
+		if err := json.Unmarshal([]byte(body), &page); err != nil {
+			t.Fatal(err)
+		}
+		answered := page.IndexName + " of " + page.IndexTimestamp
+		if answered != index && start > 0 {
+			ids, start, index = ids[:0], 0, answered
+			continue
+		}
+		index = answered
+		for _, r := range page.Results {
+			ids = append(ids, strings.ToLower(r.Metadata.ID))
+		}
+		if page.IsStale || len(page.Results) > size {
+			t.Fatalf("%s: stale %v, %d rows on a page of %d", text, page.IsStale, len(page.Results), size)
+		}
+		if start += size + page.SkippedResults; start >= page.TotalResults {
+			if len(ids) != page.TotalResults {
+				t.Fatalf("%s: %d rows on all pages, and a total of %d", text, len(ids), page.TotalResults)
+			}
+			l.checkHints(t, q, page.Hints, page.IndexName)
+			break
+		}
+	}
+	l.shelf.Check(t, q, ids)
+}
+
+// checkHints fails if a hint is not true, or if the index has the field that no document ever has.
+func (l *library) checkHints(t *rapid.T, q querytest.Question, hints []schema.Hint, index string) {
+	t.Helper()
+	if strings.Contains(index, "Gone") {
+		t.Fatalf("%s: answered by %s", q.Text, index)
+	}
+	for _, h := range hints {
+		for id, doc := range l.shelf {
+			if h.Kind == schema.UnknownCollection || doc.Root().Has(h.Name) {
+				t.Fatalf("%s: %s But there is %s: %s", q.Text, h.Message, id, doc.Text())
+			}
+		}
+	}
+	if slices.ContainsFunc(hints, func(h schema.Hint) bool { return h.Name != "Gone" }) {
+		l.hinted = append(l.hinted, q)
+	}
+}

@@ -1,0 +1,79 @@
+package queryapi_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// An index of counters or time series answers with its own rows: there is no document that looks like them. What is changed by such a query is documents.
+func TestQueries_OfCountersAndTimeSeriesFindTheirRows(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=cats/1", `{"x":1,"@metadata":{"@collection":"Cats"}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=dogs/1", `{"@metadata":{"@collection":"Dogs"}}`)
+	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("cats/1", `{"Type":"Increment","CounterName":"A","Delta":7},{"Type":"Increment","CounterName":"B","Delta":9}`))
+	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("dogs/1", `{"Type":"Increment","CounterName":"A","Delta":1}`))
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=cats/1", `{"Name":"H","Appends":[{"Timestamp":"2024-01-01T00:00:00Z","Values":[3]},{"Timestamp":"2024-01-01T00:01:00Z","Values":[4]}]}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[
+		{"Name":"Counters","Maps":["counters.map(c => ({v: c.Value, name: c.Name}))"]},
+		{"Name":"Entries","Maps":["from s in timeSeries from e in s.Entries select new { e.Value }"]}]}`)
+	apitest.WaitForIndex(n, "Counters")
+	apitest.WaitForIndex(n, "Entries")
+	f := func(query string, want ...string) {
+		t.Helper()
+		a := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"`+query+`"}`)
+		a.WantField(t, float64(len(want)), "TotalResults")
+		rows, _ := a.Get(t, "Results").([]any)
+		if len(rows) != len(want) {
+			t.Fatalf("%s: got %s", query, a.Body)
+		}
+		for i, row := range rows {
+			row, _ := row.(map[string]any)
+			metadata, _ := row["@metadata"].(map[string]any)
+			delete(row, "@metadata")
+			if got := textOf(t, row); got != want[i] || metadata["@projection"] != true || metadata["@id"] == nil {
+				t.Errorf("%s: row %d is %s, want %s, with %v", query, i, got, want[i], metadata)
+			}
+		}
+	}
+	f("from index 'Counters' order by v as long", `{"name":"A","v":1}`, `{"name":"A","v":7}`, `{"name":"B","v":9}`)
+	f("from index 'Counters' as c where v > 5 order by v as long select c", `{"name":"A","v":7}`, `{"name":"B","v":9}`)
+	f("from index 'Entries' order by Value as long", `{"Value":3}`, `{"Value":4}`)
+
+	n.AwaitStarted(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from index 'Counters' where v > 5 update { this.seen = (this.seen || 0) + 1 }"}}`)).
+		WantField(t, 1.0, "Result", "Total")
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=cats/1", "").WantField(t, 1.0, "Results", 0, "seen")
+}
+
+func TestIndexTerms_TellOfArrays(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[{"Name":"I","Maps":["map('Cats', c => ({names: c.names, one: c.one, few: c.few}))"]}]}`)
+	f := func(field, want string) {
+		t.Helper()
+		apitest.WaitForIndex(n, "I")
+		if got := textOf(t, n.Want(http.StatusOK, "GET", "/databases/db1/indexes/terms?name=I&field="+field, "").Get(t, "Terms")); got != want {
+			t.Errorf("terms of %s: %s, want %s", field, got, want)
+		}
+	}
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=cats/1", `{"names":[],"one":"x","few":"y","@metadata":{"@collection":"Cats"}}`)
+	f("names_IsArray", `["true"]`)
+	f("few_IsArray", `[]`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=cats/2", `{"few":["z"],"@metadata":{"@collection":"Cats"}}`)
+	f("few_IsArray", `["true"]`)
+	f("few", `["y","z"]`)
+	f("one_IsArray", `[]`)
+	f("none_IsArray", `[]`)
+}
+
+func textOf(t *testing.T, v any) string {
+	t.Helper()
+	text, err := json.Marshal(v)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}

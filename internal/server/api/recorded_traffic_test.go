@@ -1,0 +1,58 @@
+package api_test
+
+import (
+	"bufio"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// TestTraffic reads what the recorder of test/e2e has written: "make e2e" runs it behind the official clients.
+func TestTraffic(t *testing.T) {
+	t.Parallel()
+	dir := os.Getenv("ROOKERY_TRAFFIC")
+	if dir == "" {
+		t.Skip("ROOKERY_TRAFFIC names no recorded traffic")
+	}
+	files, err := filepath.Glob(filepath.Join(dir, "*.ndjson"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("there is no recorded traffic in %s: %v", dir, err)
+	}
+	c, err := apitest.NewContract()
+	if err != nil {
+		t.Fatal(err)
+	}
+	told, count := map[string]bool{}, 0
+	for _, name := range files {
+		f, err := os.Open(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines := bufio.NewScanner(f)
+		lines.Buffer(nil, 64<<20)
+		for lines.Scan() {
+			var x apitest.RoundTrip
+			if err := json.Unmarshal(lines.Bytes(), &x); err != nil {
+				t.Fatalf("%s: %v", name, err)
+			}
+			count++
+			for _, problem := range c.Check(&x) {
+				key := apitest.FindRoute(x.Method, strings.SplitN(x.Target, "?", 2)[0]) + problem
+				if !told[key] {
+					t.Errorf("%s %s: %d: %s", x.Method, x.Target, x.Status, problem)
+				}
+				told[key] = true
+			}
+		}
+		if err := lines.Err(); err != nil {
+			t.Error(err)
+		}
+		_ = f.Close()
+	}
+	t.Logf("%d exchanges with %d of %d routes", count, c.SeenCount(), len(api.Routes()))
+}

@@ -1,0 +1,35 @@
+package render
+
+import (
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// CompareExchange appends a compare-exchange value. A nil Value means that the key does not exist.
+func CompareExchange(r *web.Response, value values.CompareExchange, vector string) {
+	r.Str(`{"Key":`)
+	r.Quote(value.Key)
+	if value.Value == nil {
+		r.Str(`,"Index":-1,"ChangeVector":null,"Value":null}`)
+		return
+	}
+	r.IntField(`,"Index":`, int64(value.Index))
+	r.Str(`,"ChangeVector":`)
+	r.Quote(docstore.DecisionTag + ":" + strconv.FormatUint(value.Index, 10) + "-" + vector)
+	r.Str(`,"Value":`)
+	r.Raw(value.Value)
+	r.Str(`}`)
+}
+
+// CompareExchangeVector returns the ID that follows the index in the change vectors of the
+// database's compare-exchange values.
+func CompareExchangeVector(env *web.Env, r *web.Request) string {
+	d, ok := env.Server.Cluster().State().Database(r.DBName)
+	if !ok {
+		return ""
+	}
+	return d.Topology.ClusterTransactionID
+}

@@ -1,0 +1,135 @@
+package render
+
+import (
+	"iter"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// GetDocument reads one document. The empty ID, which clients send for null, matches none.
+func GetDocument(tx storage.Tx, store *docstore.Store, id string) (docstore.Document, bool, error) {
+	if id == "" {
+		return docstore.Document{}, false, nil
+	}
+	return store.Get(tx, id)
+}
+
+// DocumentOrNull appends the document id of db, or null if it is missing or db is nil. It does not
+// flush, so no transaction waits for the client. It appends nothing if it fails.
+func DocumentOrNull(r *web.Response, db *database.DB, id string, metadataOnly bool) (found bool, err error) {
+	if db != nil {
+		err = db.View(func(tx *storage.ReadTx) (err error) {
+			var d docstore.Document
+			switch d, found, err = GetDocument(tx, db.Store().Documents(), id); {
+			case err != nil || !found:
+			case metadataOnly:
+				r.Buf = d.AppendMetadataOnly(r.Buf)
+			default:
+				r.Buf = d.AppendJSON(r.Buf)
+			}
+			return err
+		})
+	}
+	if err == nil && !found {
+		r.Str(`null`)
+	}
+	return found, err
+}
+
+// LoadedDocument is the result of a lookup. Doc points into pages and is valid until the
+// transaction ends.
+type LoadedDocument struct {
+	Doc   docstore.Document
+	Found bool
+	// Conflicted means that the document has conflicting versions. Doc then has only its ID and the
+	// merged change vector of all versions.
+	Conflicted bool
+}
+
+// Load looks up the document id.
+func (f *LoadedDocument) Load(tx storage.Tx, store *docstore.Store, id string) (err error) {
+	f.Doc, f.Found, err = GetDocument(tx, store, id)
+	return err
+}
+
+// Document appends f, or null if it was not found.
+func Document(r *web.Response, f *LoadedDocument, metadataOnly bool) error {
+	switch {
+	case !f.Found:
+		r.Str(`null`)
+	case f.Conflicted:
+		r.Str(`{"@metadata":{"@id":`)
+		r.Quote(f.Doc.ID)
+		r.Str(`,"@change-vector":`) // without one clients refuse the whole answer
+		r.Quote(f.Doc.ChangeVector)
+		r.Str(`,"@conflict":true}}`)
+	case metadataOnly:
+		r.Buf = f.Doc.AppendMetadataOnly(r.Buf)
+	default:
+		r.Buf = f.Doc.AppendJSON(r.Buf)
+	}
+	return r.FlushIfFull()
+}
+
+// Includes appends the included documents as an object from id to document.
+func Includes(r *web.Response, related []LoadedDocument) error {
+	r.Str(`{`)
+	for i := range related {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(related[i].Doc.ID)
+		r.Str(`:`)
+		if err := Document(r, &related[i], false); err != nil {
+			return err
+		}
+	}
+	r.Str(`}`)
+	return nil
+}
+
+// Documents appends documents separated by commas, and flushes the response as it fills.
+func Documents(r *web.Response, docs iter.Seq2[docstore.Document, error], metadataOnly bool, again web.RereadFunc) error {
+	first := true
+	for doc, err := range docs {
+		if err != nil {
+			return err
+		}
+		if !first {
+			r.Str(`,`)
+		}
+		first = false
+		if metadataOnly {
+			r.Buf = doc.AppendMetadataOnly(r.Buf)
+		} else if err := r.AppendDocument(doc, again); err != nil {
+			return err
+		}
+		if err := r.FlushIfFull(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SkipTake yields at most take elements of all, after the first skip elements.
+func SkipTake[T any](all iter.Seq2[T, error], skip, take int) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		n := 0
+		if take == 0 {
+			return
+		}
+		for doc, err := range all {
+			if err == nil && n < skip {
+				n++
+				continue
+			}
+			n++
+			if !yield(doc, err) || n-skip >= take {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package render
+
+import (
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/operation"
+)
+
+// OperationState appends the status, result and progress of an operation.
+func OperationState(env *web.Env, r *web.Request, s operation.Status) error {
+	r.Str(`{"Status":`)
+	r.Quote(stateName(r, s.State))
+	r.Str(`,"Result":`)
+	if s.State == operation.Faulted {
+		operationFault(env, r, s.Err)
+	} else if err := r.JSON(s.Result); err != nil {
+		return err
+	}
+	r.Str(`,"Progress":`)
+	if err := r.JSON(s.Progress); err != nil {
+		return err
+	}
+	r.Str(`}`)
+	return nil
+}
+
+// stateName spells Canceled as the asking client does: clients of version 4 wait for ever for the other spelling.
+func stateName(r *web.Request, s operation.State) string {
+	if s == operation.Canceled && strings.HasPrefix(web.FirstValue(r.Header["Raven-Client-Version"]), "4.") {
+		return "Cancelled"
+	}
+	return s.String()
+}
+
+// operationFault appends an error as the result of an operation.
+func operationFault(env *web.Env, r *web.Request, err error) {
+	a := env.Dispatcher.StatusFor(err)
+	message := err.Error()
+	r.Str(`{"$type":"Raven.Client.Documents.Operations.OperationExceptionResult, Raven.Client","Type":`)
+	r.Quote(a.Type)
+	r.Str(`,"Message":`)
+	r.Quote(message)
+	r.Str(`,"Error":`)
+	r.Quote(a.Type + ": " + message)
+	r.IntField(`,"StatusCode":`, int64(a.Code))
+	r.Str(`}`)
+}

@@ -1,0 +1,69 @@
+package render
+
+import (
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// PatchResponse appends PatchOutcome and the original document, and closes the object.
+func PatchResponse(r *web.Response, out *patch.Outcome, debug bool) {
+	PatchOutcome(r, out, debug)
+	r.Str(`,"OriginalDocument":`)
+	r.RawOrNull(out.Original)
+	r.Str(`}`)
+}
+
+// PatchOutcome appends the status of a patch and the fields that every patch response has.
+func PatchOutcome(r *web.Response, out *patch.Outcome, debug bool) {
+	r.Quote(string(out.Status))
+	if out.ChangeVector != "" {
+		r.Str(`,"ChangeVector":`)
+		r.Quote(out.ChangeVector)
+		r.Str(`,"LastModified":"`)
+		r.Buf = instant.Append(r.Buf, out.LastModified)
+		r.Str(`","Collection":`)
+		r.Quote(out.Collection)
+	} else {
+		r.Str(`,"ChangeVector":null,"LastModified":null,"Collection":null`)
+	}
+	r.Str(`,"ModifiedDocument":`)
+	r.RawOrNull(out.Modified)
+	r.Str(`,"Debug":`)
+	if !debug {
+		r.Str(`null`)
+		return
+	}
+	r.Str(`{"Info":[`)
+	for i, line := range out.Output {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		r.Quote(line)
+	}
+	r.Str(`],"Actions":[`)
+	for i, a := range out.Actions {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		writeAction(r, a)
+	}
+	r.Str(`]}`)
+}
+
+func writeAction(r *web.Response, a patch.Action) {
+	r.Str(`{"Name":`)
+	r.Quote(a.Name)
+	r.Str(`,"Arguments":[`)
+	for i, arg := range a.Args {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		if arg == nil {
+			r.Str(`null`)
+		} else {
+			r.Raw(arg.Text())
+		}
+	}
+	r.Str(`]}`)
+}

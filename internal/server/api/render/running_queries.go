@@ -1,0 +1,68 @@
+package render
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/query/running"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// queryShownBytes limits the text and the parameters that are shown of a running query.
+const queryShownBytes = 16 << 10
+
+// DatabaseQueries is the JSON form of the queries that are running in one database.
+type DatabaseQueries struct {
+	DatabaseName   string
+	RunningQueries []runningQuery
+}
+
+type runningQuery struct {
+	QueryID      int64   `json:"QueryId"`
+	IndexName    *string // nil: not known yet
+	StartTime    time.Time
+	DurationInMs int64
+	IsStreaming  bool
+	QueryInfo    queryInfo
+}
+
+type queryInfo struct {
+	Query           string
+	QueryParameters json.RawMessage
+	IsCut           bool // there is more of the text, or there are parameters that are not told
+}
+
+// ListRunningQueries returns the running queries of a database, or of all databases if the name is
+// empty. It omits databases without any.
+func ListRunningQueries(env *web.Env, database string) []DatabaseQueries {
+	all := []DatabaseQueries{}
+	at := map[string]int{}
+	now := env.Now()
+	for _, q := range env.Executor.Running().List(database) {
+		i, known := at[q.Database]
+		if !known {
+			i, at[q.Database] = len(all), len(all)
+			all = append(all, DatabaseQueries{DatabaseName: q.Database})
+		}
+		all[i].RunningQueries = append(all[i].RunningQueries, runningQueryOf(&q, now))
+	}
+	return all
+}
+
+func runningQueryOf(q *running.Status, now time.Time) runningQuery {
+	told := runningQuery{
+		QueryID: q.ID, StartTime: q.StartedAt.UTC(), DurationInMs: max(0, now.Sub(q.StartedAt).Milliseconds()), IsStreaming: q.Stream,
+		QueryInfo: queryInfo{Query: q.Text, QueryParameters: q.Parameters},
+	}
+	if q.Index != "" {
+		told.IndexName = &q.Index
+	}
+	if len(q.Text) > queryShownBytes {
+		told.QueryInfo.Query, told.QueryInfo.IsCut = strings.ToValidUTF8(q.Text[:queryShownBytes], ""), true
+	}
+	if len(q.Parameters) > queryShownBytes {
+		told.QueryInfo.QueryParameters, told.QueryInfo.IsCut = nil, true
+	}
+	return told
+}

@@ -1,0 +1,35 @@
+package api_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// TestAnswers_HaveWhatClientsRead without looking whether it is there: empty or null where there is nothing to say.
+func TestAnswers_HaveWhatClientsRead(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Put("a", "As")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/indexes", `{"Indexes":[{"Name":"I","Maps":["map('As', a => ({n: a.n}))"]}]}`)
+	f := func(method, path, body string, at []any, names ...string) {
+		t.Helper()
+		a := n.Want(http.StatusOK, method, path, body)
+		members, ok := a.Get(t, at...).(map[string]any)
+		for _, name := range names {
+			if _, has := members[name]; !ok || !has {
+				t.Errorf("%s %s: no %s in %s", method, path, name, a.Body)
+			}
+		}
+	}
+	f("POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Increment","CounterName":"likes"}`), []any{"Counters", 0}, "CounterValues")
+	f("GET", apitest.CountersPath+"?docId=a&counter=likes", "", []any{"Counters", 0}, "CounterValues")
+	f("GET", apitest.DocsPath+"?id=a&counter=likes", "", []any{"CounterIncludes", "a", 0}, "CounterValues")
+	definition := []string{"Reduce", "Fields", "Configuration", "AdditionalSources", "AdditionalAssemblies", "OutputReduceToCollection"}
+	f("GET", "/databases/db1/indexes?name=I", "", []any{"Results", 0}, definition...)
+	f("GET", "/databases/db1/admin/record", "", []any{"Indexes", "I"}, definition...)
+	f("GET", "/admin/databases?name=db1", "", []any{"Indexes", "I"}, definition...)
+	f("PATCH", apitest.DocsPath+"?id=none", `{"Patch":{"Script":"this.a = 1"}}`, nil, "ChangeVector", "LastModified", "Collection", "ModifiedDocument", "OriginalDocument", "Debug")
+	f("GET", "/databases/db1/replication/conflicts?docId=a", "", nil, "TotalResults", "LargestEtag")
+}

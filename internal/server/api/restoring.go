@@ -1,0 +1,50 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/api/render"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// readsFromBackup tells whether a request to a database that is being restored can be answered from its backup: it asks for documents by ID, and nothing else.
+func readsFromBackup(r *web.Request) bool {
+	return r.Route.Method == http.MethodGet && r.Route.Path == "/databases/{db}/docs" && r.SnapshotToken == "" && r.Params.Has("id") &&
+		!slices.ContainsFunc(r.Params, func(p web.QueryParam) bool { return !web.ContainsFold([]string{"id", "metadataOnly"}, p.Name) })
+}
+
+// unlessRestoring returns err, the reason why the request has no database, unless it can be answered so.
+func (h *Handler) unlessRestoring(r *web.Request, err error) error {
+	if !web.IsError[*state.RestoringError](err) || !readsFromBackup(r) {
+		return err
+	}
+	metadataOnly, err := r.BoolParam("metadataOnly")
+	if err != nil {
+		return err
+	}
+	ids := r.Params.All("id")
+	r.Str(`{"Results":[`)
+	for i, id := range ids {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		var found bool
+		if err := h.server.ViewRestoring(r.DBName, func(db *database.DB) (err error) {
+			found, err = render.DocumentOrNull(r.Response, db, id, metadataOnly)
+			return err
+		}); err != nil {
+			return err
+		}
+		if len(ids) == 1 && !found {
+			r.Status = http.StatusNotFound
+		}
+		if err := r.FlushIfFull(); err != nil {
+			return err
+		}
+	}
+	r.Str(`],"Includes":{}}`)
+	return nil
+}

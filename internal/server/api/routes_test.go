@@ -1,0 +1,57 @@
+package api_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestMissingDatabase_LooksAsClientsExpect(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, path := range []string{"/databases/nope/docs?id=a", "/topology?name=nope", "/databases/nope/stats?failure=check"} {
+		a := n.Want(http.StatusServiceUnavailable, "GET", path, "")
+		a.WantError(t, "DatabaseDoesNotExistException", "nope")
+		if got := a.Header.Get("Database-Missing"); got != "nope" {
+			t.Errorf("%s: Database-Missing = %q", path, got)
+		}
+	}
+}
+
+func TestRoutes_UnknownOnesAreTold(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusBadRequest, "GET", "/databases/db1/nothing", "").WantError(t, "RouteNotFoundException", "/nothing")
+	n.Want(http.StatusBadRequest, "GET", "/nothing", "").WantError(t, "RouteNotFoundException", "/nothing")
+	n.Want(http.StatusBadRequest, "HEAD", "/databases/db1/nothing", "")
+	n.Want(http.StatusMethodNotAllowed, "PUT", "/databases/db1/stats", "")
+	n.Want(http.StatusBadRequest, "POST", "/databases/db1/nothing", "").WantError(t, "RouteNotFoundException", "/nothing")
+	n.Want(http.StatusOK, "GET", "/DATABASES/db1/STATS", "")
+	n.Want(http.StatusOK, "GET", "/debug/routes", "")
+	n.Want(http.StatusOK, "GET", "/", "")
+}
+
+// TestRoutes_MissingFeaturesAreNamed where clients ask for them: 404 would be "there is nothing" to them.
+func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(method, path, feature string) {
+		t.Helper()
+		n.Want(http.StatusNotImplemented, method, path, "").WantError(t, "NotSupportedException", "does not support "+feature+":")
+	}
+	f("PUT", "/databases/db1/Admin/AI?id=0", "AI agents")
+	f("POST", "/databases/db1/admin/etl/raven/test", "RavenDB's own tests of ETL tasks")
+	f("DELETE", "/databases/db1/admin/tasks?id=1&type=GenAi", "tasks of the type GenAi")
+	f("GET", "/databases/db1/task?key=1&type=GenAi", "tasks of the type GenAi")
+	n.Want(http.StatusBadRequest, "GET", "/databases/db1/etlx", "").WantError(t, "RouteNotFoundException", "")
+	for _, path := range api.MissingFeaturePaths() {
+		for _, method := range []string{"GET", "PUT", "POST", "DELETE"} {
+			if at := apitest.FindRoute(method, strings.Replace(path, "{db}", "/databases/db1", 1)); at != "" {
+				t.Errorf("%s is there: it is no missing feature", at)
+			}
+		}
+	}
+}

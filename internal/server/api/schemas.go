@@ -1,0 +1,145 @@
+package api
+
+import (
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/server/api/queryapi"
+	"github.com/rookerydb/rookery/internal/server/api/taskapi"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/openapi"
+)
+
+// types are those that several routes share, or that would make a long line.
+func types() []openapi.Type {
+	return append(slices.Concat(queryapi.IndexTypes(), taskapi.SubscriptionTypes(), taskapi.ConnectionTypes(), taskapi.RestoreTypes()), []openapi.Type{
+		{Name: "Failure", Means: "An error. The last segment of Type identifies the kind of error.", Is: `{Url: string, Type: string, Message: string, Error: string,
+			type: string, title: string, status: int, detail: string,
+			Id?: string, ExpectedChangeVector?: string | null, ActualChangeVector?: string, DocId?: string, LargestEtag?: int | null, Moved?: Moved, Import?: object}`},
+		{Name: "Moved", Means: "What has changed since it was read.", Is: `{Documents: {Id: string, ExpectedChangeVector: string | null, ActualChangeVector: string | null}[],
+			Prefixes: string[], Collections: string[]}`},
+
+		{Name: "Document", Means: "What a user has stored, with the server's own under @metadata.", Is: `{@metadata?: Metadata, ...}`},
+		{Name: "Metadata", Is: `{@id?: string, @collection?: string | null, @change-vector?: string, @last-modified?: string, @flags?: string, ...}`},
+		{Name: "Documents", Is: `{Results: (Document | null)[], Includes: {[id]: Document}, RevisionIncludes?: RevisionInclude[],
+			CounterIncludes?: {[id]: (Counter | null)[]}, IncludedCounterNames?: {[id]: string[]},
+			TimeSeriesIncludes?: {[id]: {[name]: Range[]}}, CompareExchangeValueIncludes?: {[key]: CompareExchange}}`},
+		{Name: "RevisionInclude", Is: `{Id: string, ChangeVector: string, Revision: Document, Before?: time}`},
+		{Name: "Put", Is: `{Id: string, ChangeVector: string}`},
+		{Name: "Script", Means: "A script, and what it finds in args.", Is: `{Script: string, Values?: object | null}`},
+		{Name: "JsonPatch", Means: "Operations of RFC 6902.", Is: `{Operations: {op: string, path: string, from?: string | null, value?: any}[]}`},
+		{Name: "Patched", Is: `{Status: 'Patched' | 'Created' | 'NotModified' | 'DocumentDoesNotExist' | 'Skipped', ModifiedDocument: Document | null,
+			ChangeVector: string | null, LastModified: time | null, Collection: string | null, OriginalDocument: Document | null,
+			Debug: {Info: string[], Actions: any} | null}`},
+		{Name: "Batch", Is: `{Commands: {Type: string, Id?: string | null, ChangeVector?: string | null, ...}[], TransactionMode?: 'SingleNode' | 'ClusterWide' | null, ReadSet?: ReadSet | null}`},
+		{Name: "ReadSet", Means: "The data that the writer has read. The batch fails if any of it has changed.", Is: `{State?: string | null,
+			Documents?: {Id: string, ChangeVector?: string | null}[] | null, Prefixes?: string[] | null, Collections?: string[] | null}`},
+		{Name: "Snapshot", Is: `{Token: string, Expires: time, State: string, ChangeVector: string}`},
+
+		{Name: "Query", Is: `{Query: string, QueryParameters?: object | null, Start?: int | null, PageSize?: int | null, SkipDuplicateChecking?: bool | null,
+			WaitForNonStaleResults?: bool | null, WaitForNonStaleResultsTimeout?: int | string | null,
+			ProjectionBehavior?: 'Default' | 'FromIndex' | 'FromIndexOrThrow' | 'FromDocument' | 'FromDocumentOrThrow' | null}`},
+		{Name: "Explained", Means: "What answers a query, null for an index that would be made first; and why automatic indexes do, or do not.", Is: `{Results: {Index: string, Reason: string}[], IndexName: string | null}`},
+		{Name: "Hint", Means: "A name in a query that is probably a mistake.", Is: `{Kind: 'UnknownCollection' | 'UnknownField', Name: string, Suggestion?: string, Message: string}`},
+		{Name: "Rows", Is: `{Results: Document[], TotalResults: int, LongTotalResults: int, SkippedResults: int, DurationInMs: int, IncludedPaths: string[] | null, IndexName: string,
+			IndexTimestamp: string, LastQueryTime: string, IsStale: bool, ResultEtag: int, NodeTag: string, Includes: {[id]: Document},
+			Highlightings?: {[field]: {[key]: string[]}}, Explanations?: {[key]: string[]}, Timings?: object,
+			ScannedResults?: int, Warnings?: string[], Hints?: Hint[], TimeSeriesFields: string[], RevisionIncludes?: RevisionInclude[],
+			CounterIncludes?: {[id]: (Counter | null)[]}, IncludedCounterNames?: {[id]: string[]}, TimeSeriesIncludes?: {[id]: {[name]: Range[]}},
+			CompareExchangeValueIncludes?: {[key]: {Key: string, Index: int, ChangeVector: string | null, Value: any}}}`},
+
+		{
+			Name: "RunningQueries", Means: "Queries that run, by database. IndexName is null until it is known; IsCut says that the text is longer, or that parameters are left out.",
+			Is: `{Results: {DatabaseName: string, RunningQueries: {QueryId: int, IndexName: string | null, StartTime: time, DurationInMs: int, IsStreaming: bool,
+			QueryInfo: {Query: string, QueryParameters: object | null, IsCut: bool}}[]}[]}`,
+		},
+
+		{
+			Name: "Upgrade", Means: "`Ready`: the cluster version can be raised. `Waiting`: some nodes have an `Obstacle`. `NewestVersion` of a node is 0 if it was not reached; `AllowedVersion` is 0 without a limit.",
+			Is: `{ClusterVersion: int, NewestVersion: int, State: 'Done' | 'Ready' | 'Waiting', Text: string,
+			Nodes: {Tag: string, Build: string, NewestVersion: int, AllowedVersion: int, Obstacle: string}[]}`,
+		},
+		{Name: "LogMode", Is: "'None' | 'Operations' | 'Information'"},
+		{
+			Name: "Settings", Means: "Secrets are shown as ***. What does not act is accepted, and has no effect in this version.",
+			Is: `{Settings: {Key: string, Value: string, Default: string, Source: 'Default' | 'Environment' | 'File' | 'CommandLine' | 'DatabaseRecord', Name: string, Description: string,
+			Acts: bool, OfDatabases: bool, Class: 'Local' | 'Loud' | 'Silent'}[]}`,
+		},
+
+		{Name: "Attachment", Is: `{ChangeVector: string, ContentType: string, DocumentId: string, Hash: string, Name: string, Size: int}`},
+		{Name: "Counter", Is: `{DocumentId: string, CounterName: string, TotalValue: int, Etag: int, ChangeVector: string, CounterValues: {[copy]: int} | null}`},
+		{Name: "Counters", Is: `{Counters: (Counter | null)[]}`},
+		{Name: "Range", Means: "Entries of a time series. Values that JSON cannot write are texts.", Is: `{Entries: Entry[], From: time | null, To: time | null, TotalResults?: int, Includes?: {[id]: Document | null}}`},
+		{Name: "Entry", Is: `{Timestamp: time, Tag: string | null, Values: (number | 'NaN' | 'Infinity' | '-Infinity')[], IsRollup: bool, NodeValues?: {[copy]: (number | string)[]}}`},
+		{Name: "Policies", Is: `{RawPolicy?: object | null, Policies?: object[] | null, Disabled?: bool, ...}`},
+		{Name: "TimeSeriesConfiguration", Is: `{Collections?: {[collection]: Policies} | null, PolicyCheckFrequency?: span | null, NamedValues?: object | null, ...}`},
+		{Name: "Kept", Means: "Which revisions are kept.", Is: `{Disabled?: bool, PurgeOnDelete?: bool, MinimumRevisionsToKeep?: int | null, MinimumRevisionAgeToKeep?: span | null,
+			MaximumRevisionsToDeleteUponDocumentUpdate?: int | null, ...}`},
+		{Name: "RevisionsConfiguration", Is: `{Default?: Kept | null, Collections?: {[collection]: Kept} | null}`},
+		{Name: "Version", Means: "One of the versions of a document in conflict; Doc is null where it was deleted.", Is: `{Id: string, Collection: string, LastModified: time, ChangeVector: string, Doc: Document | null}`},
+		{Name: "TransferOptions", Means: "Export and import options. Separate item types with commas.", Is: `{OperateOnTypes?: string | null, OperateOnDatabaseRecordType?: string[] | string | null,
+			Collections?: string[] | null, IncludeExpired?: bool, IncludeArtificial?: bool, TransformScript?: string | null, MaxStepsForTransformScript?: int | null,
+			CompressionAlgorithm?: 'Gzip' | 'Zstd' | null, ...}`},
+		{Name: "ScheduleConfiguration", Is: `{Disabled?: bool, DeleteFrequencyInSec?: int | null, RefreshFrequencyInSec?: int | null, MaxItemsToProcess?: int | null}`},
+		{Name: "CompressionConfiguration", Is: `{Collections?: string[] | null, CompressRevisions?: bool, CompressAllCollections?: bool}`},
+		{Name: "CompareExchange", Is: `{Key: string, Index: int, ChangeVector?: string | null, Value: Held | null}`},
+		{Name: "Held", Means: "A compare-exchange value.", Is: `{Object?: any, @metadata?: object | null}`},
+		{Name: "Exchanged", Is: `{Index: int, Value: Held | null, Successful: bool}`},
+
+		{Name: "Decided", Means: "The index of the cluster's decision.", Is: `{RaftCommandIndex: int}`},
+		{Name: "Size", Is: `{SizeInBytes: int, HumaneSize: string}`},
+		{Name: "DatabaseRecord", Is: `{DatabaseName?: string, Disabled?: bool, Encrypted?: bool, Settings?: {[key]: string | null} | null, RestoredFrom?: RestoredFrom | null, ...}`},
+		{Name: "ReplicaStatus", Is: `'Ok' | 'NotResponding' | 'Faulted' | 'WaitingForResponse' | 'ChangeVectorNotMerged' | 'IndexNotUpToDate'`},
+		{Name: "DatabaseTopology", Is: `{Members: string[], Promotables: string[], Rehabs: string[], ReplicationFactor: int, ...}`},
+		{Name: "Names", Is: `{DatabaseNames: string[]}`},
+		{Name: "Toggled", Is: `{Status: {Name: string, Success: bool, Disabled: bool, Reason: string | null}[]}`},
+		{Name: "Tcp", Is: `{Url: string | null, Urls: string[], Certificate: string | null, NodeAddress: string, NodeTag: string, ServerId: string}`},
+
+		{Name: "DrainProgress", Is: `{NodeTag: string, Draining: bool, MoveReplicas: bool, SafeToStop: bool, Waiting: string[], Warnings: string[],
+			Databases: {Name: string, State: 'Replicated' | 'Replicating' | 'OnlyHere' | 'Disabled' | 'Failed' | 'Moving' | 'HandingOver'}[]}`},
+		{Name: "MembersChanged", Is: `{RaftCommandIndex: int, NodeTag: string, RemovedDatabases: string[], Warnings?: string[]}`},
+		{Name: "DatabaseChanged", Is: `{RaftCommandIndex: int, Name: string, Topology: DatabaseTopology, NodesAddedTo: string[], Warnings?: string[]}`},
+
+		{Name: "Operation", Means: "The state of an operation.", Is: `{Status: 'InProgress' | 'Completed' | 'Canceled' | 'Cancelled' | 'Faulted', Result: object | null, Progress: object | null}`},
+		{Name: "Operations", Is: `{Results: {Id: int, Kind: string, Description: string, StartTime: time, EndTime: time | null, Killed: bool, State: Operation}[]}`},
+		{Name: "OperationId", Is: `{Id: int, NodeTag: string}`},
+		{Name: "Begun", Is: `{OperationId: int, OperationNodeTag: string}`},
+
+		{Name: "Stats", Is: `{LastDocEtag: int, LastDatabaseEtag: int, CountOfIndexes: int, CountOfDocuments: int, CountOfRevisionDocuments: int, CountOfDocumentsConflicts: int,
+			CountOfTombstones: int, CountOfConflicts: int, CountOfAttachments: int, CountOfUniqueAttachments: int, CountOfCounterEntries: int, CountOfTimeSeriesSegments: int,
+			Indexes: object[], DatabaseChangeVector: string, DatabaseId: string, NumberOfTransactionMergerQueueOperations: int, Is64Bit: bool, Pager: string, LastIndexingTime: time | null,
+			SizeOnDisk: Size, TempBuffersSizeOnDisk: Size, Storage: {TransactionId: int, DataFileBytes: int, JournalFileBytes: int, UnflushedBytes: int, SlowIO: int},
+			CountOfIdentities?: int, CountOfCompareExchange?: int, CountOfCompareExchangeTombstones?: int, CountOfTimeSeriesDeletedRanges?: int}`},
+		{Name: "Event", Means: "A write or a sync of an environment.", Is: `{Sequence: int, Type: string, File: string, Start: time, Duration: number, Size: int, ...}`},
+		{Name: "Bar", Means: "How many took less than Below milliseconds, and not less than the bar before.", Is: `{Below: number | null, Count: int}`},
+		{Name: "Environment", Is: `{Name: string, Type: string, Path: string, LastSequence: int, SlowAfter: number,
+			Totals: {Type: string, Count: int, Failed: int, Slow: int, Size: int, Duration: number, AverageDuration: number, MaxDuration: number, Histogram: Bar[]}[],
+			History: {Type: string, Start: time, End: time, Count: int, Size: int, Duration: number, AverageDuration: number, MaxDuration: number}[],
+			Running: object[], Slow: Event[], Files: {File: string, Recent: Event[]}[]}`},
+		{Name: "PackageFiles", Is: `{Files: {Name: string, Holds: string}[]}`},
+		{Name: "JobRun", Means: "One run of a background job.", Is: `{Start: time, Duration: number, Processed: int, Error?: string}`},
+		{Name: "TaskList", Is: `{NodeTag: string, HasLeader: bool, Tasks: Task[]}`},
+		{Name: "Task", Means: "Background work that one node does for all replicas of a database.", Is: `{Database: string, Name: string, Kind: string, Key: int,
+			State: 'Active' | 'Failing' | 'Starting' | 'Moving' | 'Paused' | 'Stopped', Owner: string | null, Why: string, Holder: string | null, Term: int,
+			PreferredNode: string | null, Pinned: bool, Paused: bool, Position: string | null, Seekable: bool, Processed: int, LastProgress: time | null,
+			Lag: {Items: int, More: bool, Since: time | null} | null, LastError: {At: time, Node: string, Message: string} | null,
+			TaskId?: int, ConnectionString?: string | null, Target?: {Driver: string | null, Location: string} | null,
+			Details?: {Status: 'Running' | 'Idle' | 'Retrying' | 'Paused', Reason: string | null, NextTry: time | null, Guarantee: string | null, Note: string | null,
+			DeadLetters: int | null, HeldTombstones: int | null}}`},
+		{Name: "StorageReport", Is: `{Results: {Name: string, Type: string, Report: {
+			DataFile: {AllocatedSpaceInBytes: int, UsedSpaceInBytes: int, FreeSpaceInBytes: int, PreallocatedSpaceInBytes: int, BeyondFileInBytes: int, BitmapBytes: int, ReservedBytes: int},
+			Journals: {Name: string, AllocatedSpaceInBytes: int}[], TempFiles: {Name: string, AllocatedSpaceInBytes: int}[], Structures: object[],
+			TotalBytes: int, HeaderBytes: int, UnflushedBytes: int}}[],
+			ConflictRevisions?: {Count: int, SizeInBytes: int}, HeldTombstones?: {For: string, Count: int}[]}`},
+	}...)
+}
+
+// requestHeaders are those that descriptions name.
+func requestHeaders() []openapi.Param {
+	return []openapi.Param{
+		{"If-Match", "string", "write only if the document still has this change vector; if *, only if it exists; if empty, only if it does not"},
+		{"If-None-Match", "string", "the ETag of an earlier answer: 304 when nothing has changed"},
+		{"Rookery-Snapshot", "string", "the token of the snapshot to read from"},
+		{web.WriteIDHeader, "string", "WRITER/NUMBER: the write is applied once, however often it is sent"},
+		{web.TriedHeader, "string", "tags of the nodes that may have received this write already, separated by commas"},
+	}
+}

@@ -1,0 +1,124 @@
+package securityapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+// apiKeyRequest is the body of the requests that create or edit an API key.
+type apiKeyRequest struct {
+	ID, Account, Name, NotAfter string
+	SecurityClearance           access.Clearance
+	Permissions                 map[string]access.Level
+	Key                         string // only to refuse it
+}
+
+func (k *apiKeyRequest) grant() access.Grant {
+	return access.Grant{Clearance: k.SecurityClearance, Databases: k.Permissions}
+}
+
+// apiKeyDefinition is an API key as it is listed.
+type apiKeyDefinition struct {
+	ID                            string `json:"Id"`
+	Key                           string `json:",omitempty"` // only when it is created
+	Account, Name                 string
+	SecurityClearance             access.Clearance
+	Permissions                   map[string]access.Level
+	CreatedAt, NotAfter, LastUsed *string
+}
+
+func defineAPIKey(k security.APIKey, text string) apiKeyDefinition {
+	orNull := func(t time.Time) *string {
+		if t.IsZero() {
+			return nil
+		}
+		return new(string(instant.Append(nil, t)))
+	}
+	return apiKeyDefinition{
+		ID: k.ID, Key: text, Account: k.Account, Name: k.Name, SecurityClearance: k.Clearance, Permissions: permissionsOf(k.Grant),
+		CreatedAt: orNull(k.CreatedAt), NotAfter: orNull(k.NotAfter), LastUsed: orNull(k.LastUsed),
+	}
+}
+
+// apiKeys returns the keys for the caller of r.
+func (h *handler) apiKeys(r *web.Request) (*security.Keys, error) {
+	if err := h.checkHasKeys(); err != nil {
+		return nil, err
+	}
+	return h.server.Security().Keys(r.Caller, r.RaftRequestID()), nil
+}
+
+func readAPIKeyRequest(r *web.Request) (k apiKeyRequest, err error) {
+	body, err := r.ReadObject()
+	if err != nil {
+		return k, err
+	}
+	if err := json.Unmarshal(body.Raw(), &k); err != nil {
+		return k, &security.RequestError{Why: "the body does not describe an API key: " + err.Error()}
+	}
+	if k.Key != "" {
+		return k, &security.RequestError{Why: "you cannot choose an API key: leave out the property Key, and the server generates one"}
+	}
+	return k, nil
+}
+
+// postAPIKey creates a key. Its response is the only place where the key ever appears.
+func (h *handler) postAPIKey(r *web.Request) error {
+	keys, err1 := h.apiKeys(r)
+	in, err2 := readAPIKeyRequest(r)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	if r.HTTP.TLS == nil && r.Caller.Via != access.ViaUnsecured {
+		return &security.RequestError{Why: "anyone on the network could read the new API key: create it at the server's https address"}
+	}
+	until, err := time.Parse(time.RFC3339, in.NotAfter)
+	if in.NotAfter != "" && (err != nil || until.IsZero() || until.UTC().Year() > 9999) { // zero would mean never; JSON has no later years
+		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(in.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
+	}
+	created, text, err := keys.Create(r.HTTP.Context(), security.APIKey{Grant: in.grant(), Account: in.Account, Name: in.Name, NotAfter: until.UTC()})
+	if err != nil {
+		return err
+	}
+	r.Status = http.StatusCreated
+	r.SetHeader("Cache-Control", "no-store")
+	return r.JSON(defineAPIKey(created, text))
+}
+
+func (h *handler) getAPIKeys(r *web.Request) error {
+	keys, err := h.apiKeys(r)
+	if err != nil {
+		return err
+	}
+	results := []apiKeyDefinition{}
+	for _, k := range keys.List() {
+		results = append(results, defineAPIKey(k, ""))
+	}
+	return r.JSON(map[string]any{"Results": results})
+}
+
+func (h *handler) editAPIKey(r *web.Request) error {
+	keys, err1 := h.apiKeys(r)
+	in, err2 := readAPIKeyRequest(r)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	r.NoContent()
+	return keys.Edit(r.HTTP.Context(), in.ID, in.Name, in.grant())
+}
+
+func (h *handler) deleteAPIKey(r *web.Request) error {
+	keys, err := h.apiKeys(r)
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return keys.Revoke(r.HTTP.Context(), r.Params.Get("id"))
+}

@@ -1,0 +1,316 @@
+package securityapi_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/login"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+// forged returns a well-formed key with the ID of another one.
+func forged(id string) string {
+	key := login.NewKey()
+	key.ID, _ = login.ParseID(id)
+	return key.Text()
+}
+
+// The cases share a node, as its first start takes long.
+func TestAPIKeys(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartSecured(t)
+	for name, test := range map[string]func(*testing.T, *apitest.Node){
+		"life cycle": keysLifeCycle, "expiry": keysExpire, "refusals": keysAreRefusedAlike, "management": keysDoNotRise,
+		"sessions": keysBecomeSessions, "plain HTTP": keysNeedTLS, "throttling": keysAreThrottled, "streams": keysEndStreams,
+	} {
+		t.Run(name, func(t *testing.T) {
+			outer := n.T
+			defer func() { n.T = outer }()
+			n.T = t
+			n.ClockOffset.Store(0)
+			test(t, n)
+		})
+	}
+}
+
+func keysLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+	id, key := n.CreateAPIKey(`"Name":"old",` + apitest.ReaderGrant)
+	_, second := n.CreateAPIKey(`"Name":"new",` + apitest.ReaderGrant)
+	lastUsed := func() any {
+		list := n.Want(200, "GET", apitest.APIKeysPath, "")
+		if strings.Contains(list.Body, strings.Split(key, "-")[2]) {
+			t.Error("the list has the secret")
+		}
+		all := list.Get(t, "Results").([]any)
+		return all[slices.IndexFunc(all, func(k any) bool { return k.(map[string]any)["Id"] == id })].(map[string]any)["LastUsed"]
+	}
+	if got := lastUsed(); got != nil {
+		t.Errorf("a new key was last used at %v", got)
+	}
+	v := n.NewRemoteClient(t)
+	app, other := v.WithToken(v.Token(key)), v.WithToken(v.Token(second))
+	me := app.Want(200, "GET", apitest.WhoAmIPath, "")
+	me.WantField(t, "shop/old", "Name")
+	me.WantField(t, "key", "Via")
+	app.WantRefused("Authorization", mistake.NotPermitted, "PUT", apitest.DocsPath+"?id=a", "{}")
+	n.Want(204, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+id+`","SecurityClearance":"ValidUser","Permissions":{"db1":"ReadWrite"}}`)
+	app.Want(201, "PUT", apitest.DocsPath+"?id=a", "{}")
+
+	stored := func() bool {
+		if err := n.Server.Security().ShareKeyUse(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		uses := n.Server.Cluster().State().Security("api-key-use")
+		return uses != nil && uses.Records[id].Value != nil
+	}
+	if lastUsed() == nil || !stored() {
+		t.Error("the use is not noted")
+	}
+	if record := string(n.Server.Cluster().State().Security("api-key").Records[id].Value); strings.Contains(record, strings.Split(key, "-")[2]) {
+		t.Error("the state has the secret")
+	}
+	n.Want(204, "DELETE", apitest.APIKeysPath+"?id="+id, "")
+	app.WantUnknown(mistake.BearerRefused)
+	v.WantLoginFailure(mistake.KeyRefused, key)
+	other.Want(200, "GET", apitest.DocsPath+"?id=a", "")
+	if stored() {
+		t.Error("the use outlives the key")
+	}
+}
+
+func keysExpire(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+	_, key := n.CreateAPIKey(apitest.ReaderGrant + `,"NotAfter":"` + time.Now().Add(45*time.Minute).Format(time.RFC3339) + `"`)
+	v := n.NewRemoteClient(t)
+	first := v.WithToken(v.Token(key))
+	n.AdvanceClock(25 * time.Minute)
+	second := v.WithToken(v.Token(key))
+	first.Want(200, "GET", apitest.WhoAmIPath, "")
+	n.AdvanceClock(5 * time.Minute)
+	first.WantUnknown(mistake.BearerExpired)
+	second.Want(200, "GET", apitest.WhoAmIPath, "")
+	n.AdvanceClock(16 * time.Minute)
+	second.WantUnknown(mistake.KeyExpired)
+	v.WantLoginFailure(mistake.KeyExpired, key)
+	v.WantLoginFailure(mistake.KeyRefused, forged(strings.Split(key, "-")[1])) // only its holder learns that it has expired
+
+	path, body, _ := v.LoginRequest(key)
+	n.AdvanceClock(24 * time.Hour)
+	v.Want(421, "POST", path, body).WantField(t, v.Want(200, "GET", apitest.LoginKeyPath, "").Get(t, "PublicKey"), "PublicKey")
+}
+
+func keysAreRefusedAlike(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+	id, key := n.CreateAPIKey(apitest.ReaderGrant)
+	v := n.NewRemoteClient(t)
+	path, body, open := v.LoginRequest(key)
+	token := open([]byte(v.Want(200, "POST", path, body).Body))
+	replayed := v.WantRefused("Authentication", mistake.KeyRefused, "POST", path, body)
+	for _, a := range []apitest.Response{v.WantLoginFailure(mistake.KeyRefused, forged(id)), v.WantLoginFailure(mistake.KeyRefused, login.NewKey().Text()), v.Want(403, "POST", path, "short")} {
+		if a.Body != replayed.Body {
+			t.Errorf("refusals differ:\n%s\n%s", a.Body, replayed.Body)
+		}
+	}
+	v = n.NewRemoteClient(t)
+	keyID, _ := login.ParseID(id)
+	for _, bad := range []string{"", token[1:], login.NewToken(login.Bearer, keyID, time.Now().Add(time.Hour), nil).Text()} {
+		v.WithToken(bad).WantUnknown(mistake.BearerRefused)
+	}
+	v.WithToken(key).WantUnknown(mistake.KeyAsToken)
+	v.WithToken("bad").Want(200, "GET", "/build/version", "")
+	v.Origin = "https://relay.example"
+	path, body, _ = v.LoginRequest(key)
+	v.WantRefused("Authorization", mistake.KeyRelayed, "POST", path, body)
+}
+
+func keysDoNotRise(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+	own, key := n.CreateAPIKey(apitest.OperatorGrant)
+	admin, adminKey := n.CreateAPIKey(`"SecurityClearance":"ClusterAdmin"`)
+	v := n.NewRemoteClient(t)
+	v = v.WithToken(v.Token(key))
+	v.Want(403, "POST", apitest.APIKeysPath, `{"Account":"me","SecurityClearance":"ClusterAdmin"}`)
+	v.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+own+`","SecurityClearance":"ClusterAdmin"}`)
+	v.Want(403, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+admin+`",`+apitest.ReaderGrant+`}`)
+	v.Want(403, "DELETE", apitest.APIKeysPath+"?id="+admin, "")
+	for _, id := range []string{own, "", strings.Repeat("0", 32)} {
+		v.Want(400, "DELETE", apitest.APIKeysPath+"?id="+id, "")
+	}
+	if a := v.Want(400, "POST", apitest.APIKeysPath+"/edit", `{"Id":"`+adminKey+`",`+apitest.ReaderGrant+`}`); strings.Contains(a.Body, admin) {
+		t.Error("the error repeats a key")
+	}
+	for _, bad := range []string{
+		`"Account":""`, `"Name":"a\nb"`, `"Key":"chosen"`, `"SecurityClearance":"ClusterNode"`, `"Permissions":{"db1":"All"}`, `"Permissions":1`,
+		`"NotAfter":"soon"`, `"NotAfter":"2001-01-01T00:00:00Z"`, `"NotAfter":"0001-01-01T00:00:00Z"`, `"NotAfter":"9999-12-31T23:59:59-01:00"`,
+	} {
+		v.Want(400, "POST", apitest.APIKeysPath, `{"Account":"me",`+apitest.OperatorGrant+`,`+bad+`}`)
+	}
+	v.Want(201, "POST", apitest.APIKeysPath, `{"Account":"me",`+apitest.OperatorGrant+`,"NotAfter":null}`).WantField(t, "me", "Name")
+	v.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "http://127.0.0.1:0", "UnsecuredUrls", 0)
+}
+
+func keysBecomeSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+	id, key := n.CreateAPIKey(apitest.ReaderGrant)
+	v := n.NewRemoteClient(t)
+	studio, cookie := v.SignIn(key)
+	if !cookie.Secure || !cookie.HttpOnly || cookie.SameSite != http.SameSiteStrictMode || !strings.HasPrefix(cookie.Name, "__Host-") || cookie.Path != "/" {
+		t.Errorf("the cookie is %s", cookie)
+	}
+	if me := studio.Want(200, "GET", apitest.WhoAmIPath, ""); me.Get(t, "Via") != "session" || len(me.Get(t, "UnsecuredUrls").([]any)) > 0 {
+		t.Errorf("whoami: %s", me.Body)
+	}
+	studio.WithHeaders("Sec-Fetch-Site", "", "Origin", apitest.OwnOrigin).Want(200, "GET", apitest.WhoAmIPath, "")
+	for _, from := range [][2]string{{"same-site", apitest.OwnOrigin + ":1"}, {"cross-site", "https://other"}, {"", "http://node"}, {"", ""}} {
+		page := studio.WithHeaders("Sec-Fetch-Site", from[0], "Origin", from[1])
+		page.WantRefused("Authorization", mistake.NoCredentials, "GET", apitest.WhoAmIPath, "")
+		if from[1] != "" {
+			page.Want(403, "POST", "/studio-session", `{"Key":"`+key+`"}`)
+		}
+	}
+	v.WithToken(cookie.Value).WantUnknown(mistake.BearerRefused)
+	studio.WithHeaders("Cookie", cookie.Name+"="+v.Token(key)).WantUnknown(mistake.SessionOver)
+	v.WantRefused("Authentication", mistake.KeyFormat, "POST", "/studio-session", `{"Key":"`+key[:100]+`"}`)
+	v.WantRefused("Authentication", mistake.KeyRefused, "POST", "/studio-session", `{"Key":"`+forged(id)+`"}`)
+
+	colleague, _ := v.SignIn(key)
+	if got := studio.Want(204, "DELETE", "/studio-session", "").Header.Get("Set-Cookie"); !strings.Contains(got, "Max-Age=0") {
+		t.Errorf("signing out sets %q", got)
+	}
+	studio.WantUnknown(mistake.SessionOver)
+	colleague.Want(200, "GET", apitest.WhoAmIPath, "")
+	studio.Cert = n.RegisterCertificate(0, "Operator", "")
+	studio.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "certificate", "Via")
+	studio.Cert = nil
+	for range 70 { // more than are listed
+		n.AdvanceClock(time.Second)
+		other, _ := v.SignIn(key)
+		other.Want(204, "DELETE", "/studio-session", "")
+	}
+	studio.WantUnknown(mistake.SessionOver)
+
+	studio, _ = v.SignIn(key)
+	n.AdvanceClock(11 * time.Hour)
+	studio.Want(200, "GET", apitest.WhoAmIPath, "")
+	n.AdvanceClock(time.Hour)
+	studio.WantUnknown(mistake.SessionOver)
+}
+
+// The node's http address is open, and does not take keys.
+func keysNeedTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+	_, key := n.CreateAPIKey(apitest.ReaderGrant)
+	token := n.NewRemoteClient(t).Token(key)
+	plain := n.NewRemoteClient(t, "X-Forwarded-Proto", "https", "Forwarded", "proto=https")
+	plain.Origin = "http://node"
+	plain.WithToken(token).WantRefused("Authorization", mistake.KeyInClear, "GET", apitest.WhoAmIPath, "")
+	plain.WantRefused("Authorization", mistake.KeyInClear, "GET", apitest.LoginKeyPath, "")
+	plain.WantRefused("Authorization", mistake.KeyInClear, "POST", "/login?origin="+apitest.OwnOrigin, "")
+	plain.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "unsecured", "Via")
+}
+
+// A flood fills the places of those that wait, so that one of it gets 429. That shows the delay without a clock.
+func keysAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+	_, key := n.CreateAPIKey(apitest.ReaderGrant)
+	stranger := nodetest.Stranger(t, time.Now()).Leaf
+	for name, fail := range map[string]func(v apitest.RemoteClient){
+		"login":       func(v apitest.RemoteClient) { v.Do("POST", "/login?origin="+apitest.OwnOrigin, "x") },
+		"sign-in":     func(v apitest.RemoteClient) { v.Do("POST", "/studio-session", `{"Key":"`+login.NewKey().Text()+`"}`) },
+		"token":       func(v apitest.RemoteClient) { v.WithToken("bad").Do("GET", apitest.WhoAmIPath, "") },
+		"certificate": func(v apitest.RemoteClient) { v.Cert = stranger; v.Do("GET", apitest.WhoAmIPath, "") },
+	} {
+		v := n.NewRemoteClient(t)
+		for i := range 12 {
+			hasty := v.WithHeaders("X-Forwarded-For", fmt.Sprint("192.0.2.", i), "X-Real-Ip", fmt.Sprint("192.0.2.", i))
+			hasty.Disconnected = true
+			fail(hasty)
+		}
+		ctx, hangUp := context.WithCancel(t.Context())
+		const flood = 17
+		statuses := make(chan int, flood)
+		for range flood {
+			go func() {
+				req, w := httptest.NewRequestWithContext(ctx, "POST", apitest.OwnOrigin+"/studio-session", nil), httptest.NewRecorder()
+				req.RemoteAddr = v.RemoteAddr
+				n.Handler.ServeHTTP(w, req)
+				statuses <- w.Code
+			}()
+		}
+		if got := <-statuses; got != http.StatusTooManyRequests {
+			t.Errorf("%s: the first response to a flood is %d", name, got)
+		}
+		v.WithToken(v.Token(key)).Want(200, "GET", apitest.WhoAmIPath, "") // a valid key at the same address
+		hangUp()
+		for range flood - 1 {
+			<-statuses
+		}
+	}
+}
+
+func keysEndStreams(t *testing.T, n *apitest.Node) { //nolint:thelper // a test
+	if testing.Short() {
+		t.Skip("it waits for the server's checks")
+	}
+	listener := httptest.NewUnstartedServer(n.Handler)
+	listener.Config.ConnContext = web.WithConn
+	listener.StartTLS()
+	defer listener.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	dial := func(v apitest.RemoteClient) *websocket.Conn {
+		header := http.Header{}
+		for pair := range slices.Chunk(v.Headers, 2) {
+			header.Set(pair[0], pair[1])
+		}
+		feed, _, err := websocket.Dial(ctx, listener.URL+"/databases/db1/changes", &websocket.DialOptions{HTTPClient: listener.Client(), HTTPHeader: header}) //nolint:bodyclose // the socket has it
+		if err != nil {
+			t.Fatal(err)
+		}
+		return feed
+	}
+	awaitEnd := func(feed *websocket.Conn, why string) {
+		for err := error(nil); err == nil; {
+			_, _, err = feed.Read(ctx)
+		}
+		if ctx.Err() != nil {
+			t.Fatalf("the feed outlives %s", why)
+		}
+	}
+	id, key := n.CreateAPIKey(apitest.ReaderGrant)
+	v := n.NewRemoteClient(t)
+	app := v.WithToken(v.Token(key))
+	feed := dial(app)
+	n.AdvanceClock(time.Hour)
+	app.WantUnknown(mistake.BearerExpired)
+	for range 2 { // when the second has ended, a whole check has seen the expired token
+		studio, _ := v.SignIn(key)
+		younger := dial(studio)
+		studio.Want(204, "DELETE", "/studio-session", "")
+		awaitEnd(younger, "its session")
+	}
+	err := feed.Write(ctx, websocket.MessageText, []byte(`{"CommandId":1,"Command":"watch-docs"}`))
+	for text := []byte(nil); err == nil && !strings.Contains(string(text), "Confirm"); {
+		_, text, err = feed.Read(ctx)
+	}
+	if err != nil {
+		t.Fatalf("the feed has ended with its token: %v", err)
+	}
+	n.Want(204, "DELETE", apitest.APIKeysPath+"?id="+id, "")
+	awaitEnd(feed, "its key")
+}
+
+func TestAPIKeys_NeedASecuredServer(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	for _, path := range []string{apitest.APIKeysPath, apitest.LoginKeyPath} {
+		n.Want(501, "GET", path, "").WantError(t, "NotSupportedException", "--secure")
+	}
+	n.Want(204, "DELETE", "/studio-session", "")
+	n.Want(200, "GET", apitest.WhoAmIPath, "", "Authorization", "Bearer of-a-proxy").WantField(t, "unsecured", "Via")
+}

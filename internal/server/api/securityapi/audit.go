@@ -1,0 +1,85 @@
+package securityapi
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/audit"
+)
+
+const auditPageSize = 100
+
+// auditResult is an entry as the API has it: with all of its members, and without the chain.
+type auditResult struct {
+	Number                                              uint64
+	Time, Caller, Credential, Via, From, Action, Target string
+	Outcome                                             audit.Outcome
+	Status                                              int
+	Reason                                              string
+	Count                                               uint64
+}
+
+func (h *handler) auditLog() (*audit.Log, error) {
+	if log := h.server.AuditLog(); log != nil {
+		return log, nil
+	}
+	return nil, &web.UnsupportedError{What: "an audit log on an unsecured server without a directory for it", Hint: "start the server with --secure, or set Security.AuditLog.FolderPath"}
+}
+
+// getAudit lists this node's audit log, newest first.
+func (h *handler) getAudit(r *web.Request) error {
+	log, err1 := h.auditLog()
+	size, err2 := r.IntParam("pageSize", auditPageSize)
+	before, err3 := r.IntParam("before", 0)
+	if err := cmp.Or(err1, err2, err3); err != nil {
+		return err
+	}
+	list, err := log.List(r.HTTP.Context(), uint64(before), size)
+	if err != nil {
+		return err
+	}
+	results := make([]auditResult, len(list))
+	for i, e := range list {
+		results[i] = auditResult{
+			Number: e.Number, Time: string(instant.Append(nil, e.Time)), Caller: e.Caller, Credential: e.Credential, Via: e.Via, From: e.From,
+			Action: e.Action, Target: e.Target, Outcome: e.Outcome, Status: e.Status, Reason: e.Reason, Count: max(e.Count, 1),
+		}
+	}
+	return r.JSON(map[string]any{"Results": results})
+}
+
+// getAuditVerification checks this node's audit log.
+func (h *handler) getAuditVerification(r *web.Request) error {
+	log, err := h.auditLog()
+	if err != nil {
+		return err
+	}
+	report, err := log.Verify(r.HTTP.Context())
+	if err != nil {
+		return err
+	}
+	return r.JSON(map[string]any{
+		"Valid": len(report.Problems) == 0, "Entries": report.Entries, "Anchored": report.Anchored, "Problems": append([]string{}, report.Problems...),
+	})
+}
+
+// getAuditAnchors lists the anchors of all nodes, so that the files of one can be verified without trusting it.
+func (h *handler) getAuditAnchors(r *web.Request) error {
+	type result struct {
+		NodeTag string
+		NodeID  string `json:"NodeId"`
+		audit.Anchor
+	}
+	results := []result{}
+	if sec := h.server.Security(); sec != nil {
+		for id, a := range sec.AuditAnchors().All() {
+			results = append(results, result{a.NodeTag, id, a.Anchor})
+		}
+	}
+	slices.SortFunc(results, func(a, b result) int {
+		return cmp.Or(cmp.Compare(a.NodeTag, b.NodeTag), cmp.Compare(a.NodeID, b.NodeID))
+	})
+	return r.JSON(map[string]any{"Results": results})
+}

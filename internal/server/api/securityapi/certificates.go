@@ -1,0 +1,219 @@
+package securityapi
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+// certificateRequest is the body of all requests that change a certificate.
+type certificateRequest struct {
+	Name, Thumbprint, Password, NotAfter string
+	SecurityClearance                    access.Clearance
+	Permissions                          map[string]access.Level
+	Certificate                          []byte
+	TwoFactorAuthenticationKey           string
+}
+
+func (c *certificateRequest) grant() access.Grant {
+	return access.Grant{Clearance: c.SecurityClearance, Databases: c.Permissions}
+}
+
+// certificateDefinition is a certificate as the protocol describes it.
+type certificateDefinition struct {
+	Name, Thumbprint     string
+	SecurityClearance    access.Clearance
+	Permissions          map[string]access.Level
+	NotBefore, NotAfter  string
+	PublicKeyPinningHash []byte
+	Certificate          []byte `json:",omitempty"`
+}
+
+// certificates returns the registry for the caller of r.
+func (h *handler) certificates(r *web.Request, requestID string) (*security.Registry, error) {
+	sec, err := h.securityFor("client certificates")
+	if err != nil {
+		return nil, err
+	}
+	return sec.Registry(r.Caller, requestID), nil
+}
+
+// securityFor returns the node's security, or says that a feature needs it.
+func (h *handler) securityFor(feature string) (*security.Service, error) {
+	if h.server.Security() == nil {
+		return nil, &web.UnsupportedError{What: "the use of " + feature + " on an unsecured server", Hint: "start the server with --secure"}
+	}
+	return h.server.Security(), nil
+}
+
+func readCertificateRequest(r *web.Request) (c certificateRequest, err error) {
+	body, err := r.ReadObject()
+	if err != nil {
+		return c, err
+	}
+	if err := json.Unmarshal(body.Raw(), &c); err != nil {
+		return c, &security.RequestError{Why: "the body does not describe a certificate: " + err.Error()}
+	}
+	if c.TwoFactorAuthenticationKey != "" {
+		return c, &web.UnsupportedError{What: "two-factor authentication", Hint: "leave out TwoFactorAuthenticationKey"}
+	}
+	return c, nil
+}
+
+// postCertificate creates and registers a certificate, and answers with its files.
+func (h *handler) postCertificate(r *web.Request) error {
+	registry, err1 := h.certificates(r, "") // a repeated request has another key, which has to be registered as well
+	in, err2 := readCertificateRequest(r)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	until, err := time.Parse(time.RFC3339, in.NotAfter)
+	if err != nil && in.NotAfter != "" {
+		return &web.InvalidError{What: "property NotAfter", Value: web.Truncate(in.NotAfter), Want: "a time such as 2030-01-31T00:00:00Z"}
+	}
+	pair, err := registry.Issue(in.Name, in.grant(), until)
+	if err != nil {
+		return err
+	}
+	files, err := certificateArchive(pair, in.Password)
+	if err != nil {
+		return err
+	}
+	r.Status, r.ContentType = http.StatusCreated, "application/zip"
+	r.SetHeader("Cache-Control", "no-store")
+	r.Raw(files)
+	return registry.Put(r.HTTP.Context(), in.Name, pair.Leaf, in.grant())
+}
+
+// certificateArchive packs a pair in the forms that the official clients expect. The password only protects the PFX file.
+func certificateArchive(pair *cert.Pair, password string) ([]byte, error) {
+	pfx, err := pair.PFX(password)
+	if err != nil {
+		return nil, &security.RequestError{Why: "a PFX file cannot have this password: " + err.Error()}
+	}
+	key, err1 := cert.KeyPEM(pair.Key)
+	whole, err2 := pair.PEM()
+	var out bytes.Buffer
+	archive := zip.NewWriter(&out)
+	files := map[string][]byte{"client.pfx": pfx, "client.crt": cert.PEM(pair.Leaf), "client.key": key, "client.pem": whole}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		header := &zip.FileHeader{Name: name, Method: zip.Deflate, Modified: pair.Leaf.NotBefore}
+		header.SetMode(0o600)
+		w, err := archive.CreateHeader(header)
+		if err == nil {
+			_, err = w.Write(files[name])
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	err = errors.Join(err1, err2, archive.Close())
+	return out.Bytes(), err
+}
+
+// putCertificate registers a certificate that somebody else has issued.
+func (h *handler) putCertificate(r *web.Request) error {
+	registry, err1 := h.certificates(r, r.RaftRequestID())
+	in, err2 := readCertificateRequest(r)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	c, issuers, err := cert.ParseChain(in.Certificate, in.Password, "the property Certificate")
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return registry.Put(r.HTTP.Context(), in.Name, c, in.grant(), issuers...)
+}
+
+func (h *handler) editCertificate(r *web.Request) error {
+	registry, err1 := h.certificates(r, r.RaftRequestID())
+	in, err2 := readCertificateRequest(r)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	r.NoContent()
+	return registry.Edit(r.HTTP.Context(), in.Thumbprint, in.Name, in.grant())
+}
+
+func (h *handler) deleteCertificate(r *web.Request) error {
+	registry, err := h.certificates(r, r.RaftRequestID())
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return registry.Delete(r.HTTP.Context(), r.Params.Get("thumbprint"))
+}
+
+func (h *handler) getCertificates(r *web.Request) error {
+	registry, err1 := h.certificates(r, "")
+	start, err2 := r.IntParam("start", 0)
+	size, err3 := r.IntParam("pageSize", int(web.MaxInt))
+	metadataOnly, err4 := r.BoolParam("metadataOnly")
+	if err := cmp.Or(err1, err2, err3, err4); err != nil {
+		return err
+	}
+	thumbprint, name := r.Params.Get("thumbprint"), r.Params.Get("name")
+	list := slices.DeleteFunc(registry.List(), func(c security.Client) bool {
+		return thumbprint != "" && !strings.EqualFold(c.Thumbprint, thumbprint) || name != "" && c.Name != name
+	})
+	if thumbprint != "" && len(list) == 0 {
+		r.Status = http.StatusNotFound
+		return nil
+	}
+	list = list[min(start, len(list)):]
+	results := make([]certificateDefinition, min(size, len(list)))
+	for i := range results {
+		c, err := x509.ParseCertificate(list[i].Certificate)
+		if err != nil {
+			return err
+		}
+		pin := sha256.Sum256(c.RawSubjectPublicKeyInfo)
+		results[i] = certificateDefinition{
+			Name: list[i].Name, Thumbprint: list[i].Thumbprint, SecurityClearance: list[i].Clearance, Permissions: permissionsOf(list[i].Grant),
+			NotBefore: string(instant.Append(nil, c.NotBefore)), NotAfter: string(instant.Append(nil, c.NotAfter)), PublicKeyPinningHash: pin[:],
+		}
+		if !metadataOnly {
+			results[i].Certificate = c.Raw
+		}
+	}
+	return r.JSON(map[string]any{"Results": results})
+}
+
+func permissionsOf(g access.Grant) map[string]access.Level {
+	if g.Databases == nil {
+		return map[string]access.Level{}
+	}
+	return g.Databases
+}
+
+// getWhoAmI tells callers what they may do, and operators where the node asks for no credentials.
+func (h *handler) getWhoAmI(r *web.Request) error {
+	c, open := &r.Caller, []string{}
+	if settings := h.server.Config(); c.May(access.Operate, "") && settings.PlainIsOpen() && !settings.Embedded {
+		for _, e := range settings.ServerURLs {
+			if !e.IsTLS() {
+				open = append(open, e.String())
+			}
+		}
+	}
+	return r.JSON(map[string]any{
+		"Name": c.Name, "Thumbprint": c.ID, "SecurityClearance": c.Clearance, "Permissions": permissionsOf(c.Grant), "Via": c.Via, "UnsecuredUrls": open,
+		"Secured": h.server.Security() != nil,
+	})
+}

@@ -1,0 +1,55 @@
+package securityapi_test
+
+import (
+	"crypto/x509"
+	"fmt"
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/cert"
+)
+
+func TestCertificates_AnOperatorCannotRise(t *testing.T) {
+	if testing.Short() {
+		t.Skip("generates the keys of a secured node")
+	}
+	t.Parallel()
+	n := apitest.StartSecured(t)
+	operator, admin := n.RegisterCertificate(0, "Operator", ""), n.RegisterCertificate(0, "ClusterAdmin", "")
+	edit := func(c *x509.Certificate, clearance string) string {
+		return fmt.Sprintf(`{"Name":"edited","Thumbprint":%q,"SecurityClearance":%q}`, cert.Thumbprint(c), clearance)
+	}
+	f := func(want int, method, path, body string) {
+		t.Helper()
+		if got := n.StatusWithCertificate(n.Handler, operator, method, apitest.CertificatesPath+path, body); got != want {
+			t.Errorf("%s %s: status %d, want %d", method, path, got, want)
+		}
+	}
+	f(403, "POST", "", `{"Name":"me","SecurityClearance":"ClusterAdmin"}`)
+	f(403, "PUT", "", apitest.CertificateBody(operator, "ClusterNode", ""))
+	f(403, "PUT", "", apitest.CertificateBody(admin, "ValidUser", ""))
+	f(403, "POST", "/edit", edit(operator, "ClusterAdmin"))
+	f(403, "POST", "/edit", edit(admin, "ValidUser"))
+	f(403, "DELETE", "?thumbprint="+cert.Thumbprint(admin), "")
+	f(400, "DELETE", "?thumbprint="+cert.Thumbprint(operator), "")
+	f(400, "DELETE", "?thumbprint=typo", "")
+	f(400, "POST", "", `{"Name":"late","SecurityClearance":"ValidUser","NotAfter":"2001-01-01T00:00:00Z"}`)
+	f(400, "PUT", "", `{"Name":"none","SecurityClearance":"ValidUser","Certificate":"AAAA"}`)
+
+	n.Want(http.StatusNoContent, "POST", apitest.CertificatesPath+"/edit", edit(operator, "ValidUser"))
+	f(403, "GET", "", "")
+	n.Want(http.StatusCreated, "POST", apitest.CertificatesPath, `{"Name":"app","SecurityClearance":"Operator","NotAfter":"2099-01-01T00:00:00Z"}`)
+	n.Want(http.StatusOK, "GET", apitest.CertificatesPath+"?name=app", "").WantField(t, "2099-01-01T00:00:00.0000000Z", "Results", 0, "NotAfter")
+	n.Want(http.StatusOK, "GET", "/certificates/whoami", "").WantField(t, "ClusterAdmin", "SecurityClearance")
+}
+
+func TestCertificates_DeleteRevokesAccess(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartSecured(t)
+	c := n.RegisterCertificate(0, "ValidUser", "")
+	n.Want(http.StatusNoContent, "DELETE", apitest.CertificatesPath+"?thumbprint="+cert.Thumbprint(c), "")
+	if got := n.StatusWithCertificate(n.Handler, c, "GET", apitest.WhoAmIPath, ""); got != http.StatusForbidden {
+		t.Errorf("status %d, want 403", got)
+	}
+}

@@ -1,0 +1,115 @@
+package securityapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+// Roles of the nodes that a join token lets in.
+const (
+	memberRole  = "Member"
+	watcherRole = "Watcher"
+)
+
+func describeToken(t security.JoinToken) map[string]any {
+	role := memberRole
+	if t.Watcher {
+		role = watcherRole
+	}
+	return map[string]any{
+		"Id": t.ID, "Name": t.Name, "Role": role, "CreatedBy": t.CreatedBy, "NotAfter": string(instant.Append(nil, t.NotAfter)), "MaxUses": t.MaxUses, "Uses": len(t.UsedBy),
+	}
+}
+
+func (h *handler) postJoinToken(r *web.Request) error {
+	sec, err1 := h.securityFor("join tokens")
+	body, err2 := r.ReadObject()
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	in := struct {
+		Name, Role  string
+		ValidForSec int32
+		MaxUses     int
+	}{Role: memberRole, ValidForSec: int32(security.TokenLifetime / time.Second)}
+	if err := json.Unmarshal(body.Raw(), &in); err != nil {
+		return &security.RequestError{Why: "the body does not describe a join token: " + err.Error()}
+	}
+	if in.Role != memberRole && in.Role != watcherRole {
+		return &web.InvalidError{What: "property Role", Value: web.Truncate(in.Role), Want: "Member or Watcher"}
+	}
+	wanted := security.JoinToken{Name: in.Name, CreatedBy: r.Caller.Name, Watcher: in.Role == watcherRole, MaxUses: in.MaxUses}
+	made, token, err := sec.NewJoinToken(r.HTTP.Context(), wanted, time.Duration(in.ValidForSec)*time.Second)
+	if err != nil {
+		return err
+	}
+	self, _ := h.server.Cluster().State().Node(h.server.NodeTag()) // the caller may have come by localhost
+	out := describeToken(made)
+	out["Token"], out["Command"] = token, security.JoinCommand(self.URL, token)
+	r.Status = http.StatusCreated
+	r.SetHeader("Cache-Control", "no-store")
+	return r.JSON(out)
+}
+
+func (h *handler) getJoinTokens(r *web.Request) error {
+	sec, err := h.securityFor("join tokens")
+	if err != nil {
+		return err
+	}
+	results := []any{}
+	for _, t := range sec.JoinTokens() {
+		results = append(results, describeToken(t))
+	}
+	return r.JSON(map[string]any{"Results": results})
+}
+
+func (h *handler) deleteJoinToken(r *web.Request) error {
+	sec, err := h.securityFor("join tokens")
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return sec.RevokeJoinToken(r.HTTP.Context(), r.Params.Get("id"))
+}
+
+// getAuthority shows how far a rotation has come.
+func (h *handler) getAuthority(r *web.Request) error {
+	sec, err := h.securityFor("a certificate authority")
+	if err != nil {
+		return err
+	}
+	authorities, nodes := []any{}, []any{}
+	for _, a := range sec.Authorities() {
+		authorities = append(authorities, map[string]any{"Id": a.ID, "State": a.State, "NotAfter": string(instant.Append(nil, a.Certificate.NotAfter)), "Certificate": a.Certificate.Raw})
+	}
+	for _, n := range sec.Nodes() {
+		node := map[string]any{"NodeTag": n.Tag, "Authority": n.Authority, "NotAfter": nil, "Current": n.Current}
+		if !n.NotAfter.IsZero() {
+			node["NotAfter"] = string(instant.Append(nil, n.NotAfter))
+		}
+		nodes = append(nodes, node)
+	}
+	return r.JSON(map[string]any{"Authorities": authorities, "Nodes": nodes})
+}
+
+func (h *handler) rotateAuthority(r *web.Request) error {
+	sec, err1 := h.securityFor("a certificate authority")
+	now, err2 := r.BoolParam("now")
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	rotate := sec.Rotate
+	if now {
+		rotate = sec.RotateNow
+	}
+	if err := rotate(r.HTTP.Context()); err != nil {
+		return err
+	}
+	return h.getAuthority(r)
+}

@@ -1,0 +1,82 @@
+package securityapi_test
+
+import (
+	"encoding/base64"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// startEncrypting opens a node that may make encrypted databases without TLS.
+func startEncrypting(t *testing.T) *apitest.Node {
+	t.Helper()
+	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler,
+		"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
+}
+
+func TestSecrets_MakeAnEncryptedDatabase(t *testing.T) {
+	t.Parallel()
+	n := startEncrypting(t)
+	made := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", "")
+	if key, err := base64.StdEncoding.DecodeString(made.Body); err != nil || len(key) != 32 {
+		t.Fatalf("%q: %v", made.Body, err)
+	}
+	if got := made.Header.Get("Content-Type") + "|" + made.Header.Get("Cache-Control"); got != "text/plain; charset=utf-8|no-store" {
+		t.Error(got)
+	}
+	if again := n.Want(http.StatusOK, "GET", "/admin/secrets/generate", ""); again.Body == made.Body {
+		t.Error("the same key twice")
+	}
+	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=Secret&node=A", made.Body)
+	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=SECRET", made.Body).WantError(t, "ConcurrencyException", "already has a key")
+
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Secret", `{"DatabaseName":"Secret","Encrypted":true}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/Secret/docs?id=a", `{"Name":"Ada"}`)
+	n.Want(http.StatusOK, "GET", "/databases/Secret/docs?id=a", "").WantField(t, "Ada", "Results", 0, "Name")
+	record := n.Want(http.StatusOK, "GET", "/admin/databases?name=Secret", "")
+	record.WantField(t, true, "Encrypted")
+	if strings.Contains(record.Body, made.Body) {
+		t.Error("the record shows the key")
+	}
+	n.Want(http.StatusConflict, "POST", "/admin/secrets?name=Secret", made.Body).WantError(t, "ConcurrencyException", "exists")
+	// the record comes back as it was read, with its Encrypted, and cannot lose it
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Secret", `{"Encrypted":true}`, "ETag", record.RecordETag(t))
+	n.Want(http.StatusBadRequest, "PUT", "/admin/databases?name=Secret", `{"Encrypted":false}`, "ETag",
+		n.Want(http.StatusOK, "GET", "/admin/databases?name=Secret", "").RecordETag(t)).WantError(t, "BadRequestException", "cannot be changed")
+	// without a key given before, one is made
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Other", `{"Encrypted":true}`)
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=Plain", `{"Encrypted":false}`)
+	n.Want(http.StatusOK, "GET", "/admin/databases?name=Plain", "").WantField(t, false, "Encrypted")
+}
+
+func TestSecrets_RefuseWhatIsNoKey(t *testing.T) {
+	t.Parallel()
+	n := startEncrypting(t)
+	good := base64.StdEncoding.EncodeToString(make([]byte, 32))
+	n.Want(http.StatusBadRequest, "POST", "/admin/secrets", good).WantError(t, "BadRequestException", "name")
+	n.Want(http.StatusBadRequest, "POST", "/admin/secrets?name=a%2Fb", good)
+	n.Want(http.StatusNotImplemented, "POST", "/admin/secrets?name=a&node=B", good).WantError(t, "NotSupportedException", "node B")
+	for _, body := range []string{"", "hunter2", good + good, strings.Repeat("!", 44), `"` + good + `"`} {
+		a := n.Want(http.StatusBadRequest, "POST", "/admin/secrets?name=a", body)
+		a.WantError(t, "BadRequestException", "the request body")
+		if strings.Contains(a.Body, "hunter2") {
+			t.Errorf("the answer shows what was given: %s", a.Body)
+		}
+	}
+	n.Want(http.StatusCreated, "POST", "/admin/secrets?name=a", good+"\n")
+}
+
+// TestSecrets_NotInTheClear: a server without TLS gives and takes no keys unless somebody accepts that.
+func TestSecrets_NotInTheClear(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const setting = "Security.UnsecuredEncryption.Allowed"
+	n.Want(http.StatusBadRequest, "PUT", "/admin/databases?name=Secret", `{"Encrypted":true}`).WantError(t, "BadRequestException", setting)
+	n.Want(http.StatusBadRequest, "POST", "/admin/secrets?name=Secret", base64.StdEncoding.EncodeToString(make([]byte, 32))).
+		WantError(t, "BadRequestException", setting)
+	n.Want(http.StatusBadRequest, "GET", "/admin/secrets/generate", "").WantError(t, "BadRequestException", setting)
+	n.Want(http.StatusNotFound, "GET", "/admin/databases?name=Secret", "")
+}

@@ -1,0 +1,73 @@
+package securityapi
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+// securedForCertificates returns the security of a node that has TLS.
+func (h *handler) securedForCertificates() (*security.Service, error) {
+	if sec := h.server.Security(); sec != nil {
+		return sec, nil
+	}
+	return nil, &web.UnsupportedError{What: "the use of a server certificate on an unsecured server", Hint: "start the server with --secure"}
+}
+
+func (h *handler) replaceServerCertificate(r *web.Request) error {
+	sec, err1 := h.securedForCertificates()
+	in, err2 := readCertificateRequest(r)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	r.NoContent()
+	return sec.Replace(r.HTTP.Context(), r.RaftRequestID(), in.Certificate, in.Password)
+}
+
+func (h *handler) refreshServerCertificate(r *web.Request) error {
+	sec, err := h.securedForCertificates()
+	if err != nil {
+		return err
+	}
+	if !h.server.Config().Certificates.Configured() {
+		return &security.RequestError{Why: "there is nothing to reload: set Security.Certificate.Path or Security.Certificate.Load.Exec"}
+	}
+	if err := sec.Refresh(r.HTTP.Context()); err != nil {
+		return &security.RequestError{Why: err.Error()} // also for a program that fails: a 503 would send clients to another node
+	}
+	r.NoContent()
+	return nil
+}
+
+func (h *handler) getServerCertificates(r *web.Request) error {
+	sec, err := h.securedForCertificates()
+	if err != nil {
+		return err
+	}
+	at := func(t time.Time) any {
+		if t.IsZero() {
+			return nil
+		}
+		return string(instant.Append(nil, t.UTC()))
+	}
+	var results []map[string]any
+	for _, c := range sec.Served() {
+		names := append([]string{}, c.Leaf.DNSNames...)
+		for _, ip := range c.Leaf.IPAddresses {
+			names = append(names, ip.String())
+		}
+		results = append(results, map[string]any{
+			"Source": c.Source, "Thumbprint": cert.Thumbprint(c.Leaf), "Names": names, "Issuer": c.Leaf.Issuer.String(),
+			"NotBefore": at(c.Leaf.NotBefore), "NotAfter": at(c.Leaf.NotAfter), "RenewAt": at(c.RenewAt),
+		})
+	}
+	var failure any
+	if text := sec.OrderFailure(); text != "" {
+		failure = text
+	}
+	return r.JSON(map[string]any{"Results": results, "AcmeError": failure})
+}

@@ -1,0 +1,58 @@
+package securityapi
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// postStudioSession turns an API key into a cookie. The key itself is in the body, so no setting allows this without TLS.
+func (h *handler) postStudioSession(r *web.Request) error {
+	if err := h.checkHasKeys(); err != nil {
+		return err
+	}
+	if r.HTTP.TLS == nil {
+		return mistake.KeyInClear.Errorf("signing in to the Studio requires TLS")
+	}
+	if origin := web.FirstValue(r.Header["Origin"]); origin != "" && !web.IsSameOrigin(r.HTTP) {
+		return &web.OriginError{What: "sign in to", Origin: origin, Host: r.HTTP.Host}
+	}
+	body, err := readCredential(r)
+	if err != nil {
+		return err
+	}
+	var in struct{ Key string }
+	_ = json.Unmarshal(body, &in) // a body without a key is refused like a wrong key; the decoder's message could quote a part of it
+	value, caller, err := h.server.Security().SignIn(r.HTTP.Context(), r.HTTP.RemoteAddr, in.Key)
+	if r.Caller = caller; err != nil {
+		return err
+	}
+	h.setSessionCookie(r, value, 0)
+	return nil
+}
+
+// deleteStudioSession signs out. The browser loses its cookie even if the cluster cannot store that.
+func (h *handler) deleteStudioSession(r *web.Request) error {
+	if r.NoContent(); h.server.Security() == nil {
+		return nil
+	}
+	if cookie, ok := h.env.SessionCookie(r.HTTP); ok {
+		if err := h.server.Security().SignOut(r.HTTP.Context(), cookie); err != nil {
+			h.log.Warn("sign-out not stored: a copy of the cookie stays valid until it expires", "err", err)
+		}
+	}
+	h.setSessionCookie(r, "", -1)
+	return nil
+}
+
+// setSessionCookie answers with a cookie. maxAge is that of http.Cookie: 0 keeps it until the browser closes, -1 deletes it.
+func (h *handler) setSessionCookie(r *web.Request, value string, maxAge int) {
+	cookie := http.Cookie{
+		Name: h.server.Security().SessionCookie(), Value: value, Path: "/", MaxAge: maxAge, Secure: true, HttpOnly: true, SameSite: http.SameSiteStrictMode,
+	}
+	r.SetHeader("Set-Cookie", cookie.String())
+	r.SetHeader("Cache-Control", "no-store")
+	r.NoContent()
+}

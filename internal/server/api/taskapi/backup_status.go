@@ -1,0 +1,173 @@
+package taskapi
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// backupMetrics are one backup task, as this server's own route tells it.
+type backupMetrics struct {
+	TaskID                                         uint64 `json:"TaskId"`
+	Name                                           string
+	ServerWide, Disabled, Live                     bool
+	State                                          job.TaskState
+	Owner                                          *string
+	Why                                            string
+	Definition                                     definition.Task
+	NextFull, NextIncremental, RetryAt, DelayUntil *time.Time
+	LastFull, LastIncremental, LastProven          *time.Time
+	LastError                                      *schedule.Failure
+	Running                                        *schedule.Run
+	Targets                                        []schedule.TargetReport
+	Drills                                         []schedule.DrillResult
+	Verification                                   *schedule.Verification
+}
+
+// getBackups tells how the backups of a database stand.
+func (h *handler) getBackups(r *web.Request) error {
+	all, err := h.server.Backups(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return err
+	}
+	tasks := make([]backupMetrics, len(all.Tasks))
+	for i, t := range all.Tasks {
+		s, shown := &t.Status, server.ShownBackup(all.Record, t.Backup)
+		tasks[i] = backupMetrics{
+			TaskID: t.ID, Name: t.Name, ServerWide: t.ServerWide, Disabled: shown.Disabled, Live: t.Live, State: t.Task.State, Owner: web.NilIfEmpty(t.Task.Owner.Tag), Why: t.Task.Owner.Why,
+			Definition: shown, LastFull: web.NilIfZero(s.LastFull()), LastIncremental: web.NilIfZero(s.LastIncremental()), LastProven: web.NilIfZero(s.LastProven()),
+			LastError: s.Failure(h.now()), Running: s.Running, Targets: s.Report(), Drills: append([]schedule.DrillResult{}, s.Drills...), Verification: s.Verification,
+		}
+		told := &tasks[i]
+		if times, err := shown.Timetable(); err == nil && !shown.Disabled {
+			ahead := s.AfterRunning()
+			told.NextFull, told.NextIncremental = web.NilIfZero(ahead.Due(times, schedule.Full)), web.NilIfZero(ahead.Due(times, schedule.Incremental))
+			if told.DelayUntil = web.NilIfZero(ahead.DelayUntil); ahead.Failures > 0 {
+				told.RetryAt = web.NilIfZero(ahead.RetryAt)
+			}
+		}
+		if told.State == job.Active && told.LastError != nil { // the owner has yet to save that
+			told.State = job.Failing
+		}
+	}
+	return r.JSON(struct {
+		Now        time.Time
+		LastProven *time.Time
+		Warnings   []schedule.Warning
+		Tasks      []backupMetrics
+	}{h.now().UTC(), web.NilIfZero(all.LastProven), all.Warnings, tasks})
+}
+
+// getPeriodicBackupStatus tells how a task stands, as official clients read it.
+func (h *handler) getPeriodicBackupStatus(r *web.Request) error {
+	all, t, err := h.namedBackup(r, access.ReadDatabase)
+	if err != nil && !web.IsError[*state.BackupMissingError](err) {
+		return err
+	}
+	var status map[string]any // stays null until a backup has ended
+	if err == nil && (t.Status.Last != nil || t.Status.Error != nil) {
+		status = periodicStatusOf(all.Record, t)
+	}
+	return r.JSON(map[string]any{"Status": status, "IsSharded": false})
+}
+
+func periodicStatusOf(d *state.Database, t server.BackupTask) map[string]any {
+	s, shown := &t.Status, server.ShownBackup(d, t.Backup)
+	last := cmp.Or(s.Last, &schedule.Run{})
+	status := map[string]any{
+		"TaskId": t.ID, "BackupType": shown.BackupType, "IsFull": last.Kind == schedule.Full, "IsEncrypted": isEncrypted(d, shown), "NodeTag": web.NilIfEmpty(last.Node),
+		"DelayUntil": clientTime(s.DelayUntil), "OriginalBackupTime": clientTime(s.DelayedFrom),
+		"LastFullBackup": clientTime(s.LastFull()), "LastIncrementalBackup": clientTime(s.LastIncremental()),
+		"LastFullBackupInternal": clientTime(s.LastFull()), "LastIncrementalBackupInternal": clientTime(s.LastIncremental()),
+		"LocalBackup": nil, "UploadToS3": nil, "UploadToAzure": nil, "UploadToGlacier": nil, "UploadToFtp": nil, "UploadToGoogleCloud": nil,
+		"LastEtag": nil, "LastDatabaseChangeVector": nil, "LastRaftIndex": map[string]any{"LastEtag": nil}, "FolderName": nil,
+		"DurationInMs": last.Duration.Milliseconds(), "LocalRetentionDurationInMs": nil, "Version": t.Task.Progress.Processed, "Error": nil, "LastOperationId": last.OperationID,
+	}
+	if s.Error != nil {
+		status["Error"] = map[string]any{"Exception": s.Error.Message, "At": clientTime(s.Error.At)}
+	}
+	for _, to := range s.Targets {
+		if newest := to.Newest(); newest != nil && status["FolderName"] == nil {
+			status["FolderName"], status["LastEtag"] = newest.Folder, newest.Etag
+		}
+		name := "UploadTo" + to.Target
+		if to.Target == "Local" {
+			name = "LocalBackup"
+		}
+		status[name] = periodicTargetOf(to)
+	}
+	return status
+}
+
+func periodicTargetOf(t schedule.Target) map[string]any {
+	told := map[string]any{
+		"LastFullBackup": clientTime(schedule.TimeOf(t.LastFull)), "LastIncrementalBackup": clientTime(schedule.TimeOf(t.LastIncremental)),
+		"FullBackupDurationInMs": nil, "IncrementalBackupDurationInMs": nil, "Exception": web.NilIfEmpty(t.Error),
+	}
+	if t.LastFull != nil {
+		told["FullBackupDurationInMs"] = t.LastFull.Duration.Milliseconds()
+	}
+	if t.LastIncremental != nil {
+		told["IncrementalBackupDurationInMs"] = t.LastIncremental.Duration.Milliseconds()
+	}
+	told["IncrementalBackupDurationIsMs"] = told["IncrementalBackupDurationInMs"] // as some clients spell it
+	switch file, last := t.LocalFile(), t.Newest(); {
+	case file != nil:
+		told["BackupDirectory"], told["FileName"], told["TempFolderUsed"] = file.BackupDirectory, file.FileName, false
+	case last != nil:
+		told["Skipped"], told["UploadProgress"] = false, map[string]any{
+			"UploadType": "Chunked", "UploadState": "Done", "UploadedInBytes": last.SentBytes, "TotalInBytes": last.SentBytes,
+			"BytesPutsPerSec": int64(float64(last.SentBytes) / max(last.Duration, time.Millisecond).Seconds()), "UploadTimeInMs": last.Duration.Milliseconds(),
+		}
+	}
+	return told
+}
+
+func isEncrypted(d *state.Database, t definition.Task) bool {
+	return t.EncryptionMode(d.Encrypted) != definition.NoEncryption
+}
+
+// ongoingBackup returns a backup task in the form of the routes for ongoing tasks.
+func (h *handler) ongoingBackup(d *state.Database, t server.BackupTask) map[string]any {
+	s, shown, now := &t.Status, server.ShownBackup(d, t.Backup), h.now()
+	owner, _ := h.server.Cluster().State().Node(t.Task.Owner.Tag)
+	told := map[string]any{
+		"TaskId": t.ID, "TaskType": state.BackupKind, "TaskName": t.Name, "TaskState": "Enabled", "TaskConnectionStatus": "NotActive",
+		"ResponsibleNode": responsibleNode{NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag)},
+		"MentorNode":      shown.MentorNode, "PinToMentorNode": shown.PinToMentorNode, "Error": nil,
+		"BackupType": shown.BackupType, "BackupUploadMode": cmp.Or(shown.BackupUploadMode, "Default"), "BackupDestinations": shown.TargetKinds(),
+		"RetentionPolicy": shown.RetentionPolicy, "IsEncrypted": isEncrypted(d, shown), "LastFullBackup": clientTime(s.LastFull()), "LastIncrementalBackup": clientTime(s.LastIncremental()),
+		"LastExecutingNodeTag": web.NilIfEmpty(cmp.Or(s.Last, &schedule.Run{}).Node), "OnGoingBackup": nil, "NextBackup": nil,
+	}
+	switch {
+	case shown.Disabled:
+		told["TaskState"] = "Disabled"
+	case owner.Tag == "":
+		told["TaskConnectionStatus"] = "None"
+	case owner.Tag != h.server.NodeTag():
+		told["TaskConnectionStatus"] = "NotOnThisNode"
+	case t.Live:
+		told["TaskConnectionStatus"] = "Active"
+	}
+	if f := s.Failure(now); f != nil {
+		told["Error"] = f.Message
+	}
+	if run := s.Running; run != nil && (run.Kind == schedule.Full || run.Kind == schedule.Incremental) {
+		told["OnGoingBackup"] = map[string]any{"StartTime": clientTime(run.Started), "IsFull": run.Kind == schedule.Full, "RunningBackupTaskId": cmp.Or(uint64(run.OperationID), t.ID)}
+	}
+	if times, err := shown.Timetable(); err == nil && !shown.Disabled {
+		if kind, at := s.AfterRunning().Next(times, now); !at.IsZero() {
+			told["NextBackup"] = map[string]any{
+				"TimeSpan": definition.Span(at.Sub(now)), "DateTime": clientTime(at), "IsFull": kind == schedule.Full, "OriginalBackupTime": clientTime(s.DelayedFrom),
+			}
+		}
+	}
+	return told
+}

@@ -1,0 +1,276 @@
+package taskapi
+
+import (
+	"cmp"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// The routes that define and run backups. Those that tell how they stand are in backup_status.go.
+
+// backupDefinitionBytesMax is room for a definition that excludes thousands of databases.
+const backupDefinitionBytesMax = 1 << 20
+
+// readBackupTask reads the body. Its errors do not quote that, since it has credentials.
+func readBackupTask(r *web.Request) (definition.Task, error) {
+	text, err := r.ReadBody()
+	defer clear(text)
+	switch {
+	case err != nil:
+		return definition.Task{}, err
+	case len(text) == 0 || len(text) > backupDefinitionBytesMax:
+		return definition.Task{}, &web.InvalidError{What: "the request body", Want: "a backup definition of at most 1 MiB"}
+	}
+	task, err := definition.Parse(text)
+	if err == nil && r.Audit != nil {
+		for _, to := range task.Enabled() { // where the data goes is what an auditor wants to know
+			r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + strconv.Quote(web.Truncate(to.Location())))
+		}
+	}
+	return task, err
+}
+
+func backupChange(r *web.Request) server.BackupChange {
+	return server.BackupChange{RequestID: r.RaftRequestID(), ByOperator: r.Caller.May(access.Operate, "")}
+}
+
+// backupID reads the parameter taskId.
+func backupID(r *web.Request) (server.BackupRef, error) {
+	text := r.Params.Get("taskId")
+	id, err := strconv.ParseUint(text, 10, 63)
+	if err != nil || id == 0 {
+		return server.BackupRef{}, &web.InvalidError{What: "parameter taskId", Value: text, Want: "the ID of a backup task"}
+	}
+	return server.BackupRef{ID: id}, nil
+}
+
+// namedDatabase reads the database of a route that has it in a parameter, and refuses a caller who lacks a permission for it.
+func namedDatabase(r *web.Request, param string, needs access.Permission) (string, error) {
+	name := r.Params.Get(param)
+	if name == "" {
+		return "", &web.InvalidError{What: "parameter " + param, Want: "the database's name"}
+	}
+	return name, r.Caller.Check(needs, name)
+}
+
+// putBackupTask creates or replaces a backup task.
+func (h *handler) putBackupTask(r *web.Request) error {
+	task, err := readBackupTask(r)
+	if err != nil {
+		return err
+	}
+	done, err := h.server.PutBackup(r.HTTP.Context(), r.DBName, task, backupChange(r))
+	if err != nil {
+		return err
+	}
+	r.Status = http.StatusCreated
+	return changedBackup(r, done)
+}
+
+func changedBackup(r *web.Request, done server.ChangedBackup) error {
+	return r.JSON(struct {
+		Name             string
+		TaskID           uint64 `json:"TaskId"`
+		RaftCommandIndex uint64
+	}{done.Name, done.ID, done.Index})
+}
+
+// getBackupTask returns a definition.
+func (h *handler) getBackupTask(r *web.Request) error {
+	all, task, err := h.namedBackup(r, access.AdminDatabase)
+	if err != nil {
+		return err
+	}
+	return r.JSON(server.ShownBackup(all.Record, task.Backup))
+}
+
+// namedBackup returns the task in the parameters name and taskId.
+func (h *handler) namedBackup(r *web.Request, needs access.Permission) (all server.Backups, task server.BackupTask, err error) {
+	name, err := namedDatabase(r, "name", needs)
+	if err != nil {
+		return all, task, err
+	}
+	ref, err := backupID(r)
+	if err == nil {
+		all, err = h.server.Backups(r.HTTP.Context(), name)
+	}
+	if err == nil {
+		task, err = all.Find(ref)
+	}
+	return all, task, err
+}
+
+// getBackupLimits tells what this node allows a definition.
+func (h *handler) getBackupLimits(r *web.Request) error {
+	return r.JSON(struct {
+		LocalRootPath       *string
+		AllowedDestinations []target.Kind
+		AllowedAwsRegions   []string
+	}{web.NilIfEmpty(h.server.Config().Backup.LocalRoot), []target.Kind{target.Local, target.S3, target.Azure, target.SFTP}, nil})
+}
+
+// startBackup runs a task now.
+func (h *handler) startBackup(r *web.Request) error {
+	full, err := r.BoolParam("isFullBackup")
+	if err != nil {
+		return err
+	}
+	if full || r.Params.Get("isFullBackup") == "" {
+		return h.startBackupRun(r, schedule.Full)
+	}
+	return h.startBackupRun(r, schedule.Incremental)
+}
+
+func (h *handler) startDrill(r *web.Request) error { return h.startBackupRun(r, schedule.Drill) }
+
+func (h *handler) startVerification(r *web.Request) error {
+	return h.startBackupRun(r, schedule.Verify)
+}
+
+func (h *handler) startBackupRun(r *web.Request, kind schedule.Kind) error {
+	ref, err := backupID(r)
+	if err != nil {
+		return err
+	}
+	owner, id, err := h.server.StartBackup(r.HTTP.Context(), r.DBName, ref, kind)
+	if err != nil {
+		return err
+	}
+	return backupStarted(r, owner, id)
+}
+
+func backupStarted(r *web.Request, node string, id operation.ID) error {
+	return r.JSON(struct {
+		ResponsibleNode, OperationNodeTag string
+		OperationID                       operation.ID `json:"OperationId"`
+	}{node, node, id})
+}
+
+// backUpOnce makes a full backup that belongs to no task.
+func (h *handler) backUpOnce(r *web.Request) error {
+	text := r.Params.Get("operationId")
+	reserved, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)
+	if err != nil {
+		return &web.InvalidError{What: "parameter operationId", Value: text, Want: "the number of an operation"}
+	}
+	task, err := readBackupTask(r)
+	if err != nil {
+		return err
+	}
+	id, err := h.server.BackUpOnce(r.HTTP.Context(), r.DBName, task.Definition, backupChange(r).ByOperator, operation.ID(reserved))
+	if err != nil {
+		return err
+	}
+	return backupStarted(r, h.server.NodeTag(), id)
+}
+
+// delayBackup postpones the backup that a task is making.
+func (h *handler) delayBackup(r *web.Request) error {
+	name, err := namedDatabase(r, "database", access.AdminDatabase)
+	if err != nil {
+		return err
+	}
+	ref, err := backupID(r)
+	if err != nil {
+		return err
+	}
+	text := r.Params.Get("duration")
+	by, err := definition.ParseSpan(text)
+	if err != nil || by == 0 {
+		return &web.InvalidError{What: "parameter duration", Value: text, Want: "a time span such as 01:00:00"}
+	}
+	if err := h.server.DelayBackup(r.HTTP.Context(), name, ref.ID, by.Duration()); err != nil {
+		return err
+	}
+	r.NoContent()
+	return nil
+}
+
+// tryBackup tries a definition of a database, or a server-wide one.
+func (h *handler) tryBackup(r *web.Request) error {
+	task, err := readBackupTask(r)
+	if err != nil {
+		return err
+	}
+	trial, err := h.server.TryBackup(r.HTTP.Context(), r.DBName, task, backupChange(r).ByOperator)
+	if err != nil {
+		return err
+	}
+	return r.JSON(trial)
+}
+
+func (h *handler) putServerWideBackup(r *web.Request) error {
+	task, err := readBackupTask(r)
+	if err != nil {
+		return err
+	}
+	done, err := h.server.PutServerWideBackup(r.HTTP.Context(), task, backupChange(r))
+	if err != nil {
+		return err
+	}
+	return changedBackup(r, done)
+}
+
+func checkServerWideType(r *web.Request) error {
+	if kind := r.Params.Get("type"); kind != "" && !isAboutBackup(r) && !isAboutReplication(r) {
+		return &web.InvalidError{What: "parameter type", Value: kind, Want: state.BackupKind + " or " + state.ReplicationKind}
+	}
+	return nil
+}
+
+func serverWideName(r *web.Request) (string, error) {
+	name := r.Params.Get("name")
+	if err := checkServerWideType(r); err != nil || name != "" {
+		return name, err
+	}
+	return "", &web.InvalidError{What: "parameter name", Want: "the name of a server-wide task"}
+}
+
+func (h *handler) getServerWideBackups(r *web.Request) error {
+	if err := checkServerWideType(r); err != nil {
+		return err
+	}
+	told := struct{ Results []definition.Task }{[]definition.Task{}}
+	for _, b := range h.server.ServerWideBackups(r.HTTP.Context(), server.BackupRef{Name: r.Params.Get("name")}) {
+		told.Results = append(told.Results, server.ShownServerWideBackup(b))
+	}
+	return r.JSON(told)
+}
+
+func (h *handler) switchServerWideBackup(r *web.Request) error {
+	name, err := serverWideName(r)
+	if err != nil {
+		return err
+	}
+	disable, err := disableParam(r)
+	if err != nil {
+		return err
+	}
+	if _, err := h.server.SwitchServerWideBackup(r.HTTP.Context(), name, disable, backupChange(r)); err != nil {
+		return err
+	}
+	r.NoContent() // some clients fail on a body
+	return nil
+}
+
+func (h *handler) deleteServerWideBackup(r *web.Request) error {
+	name, err := serverWideName(r)
+	if err != nil {
+		return err
+	}
+	done, err := h.server.DeleteServerWideBackup(r.HTTP.Context(), name, backupChange(r))
+	if err != nil {
+		return err
+	}
+	return changedBackup(r, done)
+}

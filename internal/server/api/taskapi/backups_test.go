@@ -1,0 +1,153 @@
+package taskapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const (
+	putBackup  = "/databases/db1/admin/periodic-backup"
+	getBackups = "/databases/db1/admin/backups"
+	backupKey  = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
+	// rarely is February 29 when that is a Sunday, so that no test meets it.
+	rarely = `"FullBackupFrequency":"0 0 29 2 */7","LocalSettings":{"FolderPath":"backups"}`
+)
+
+func startBackupNode(t *testing.T) *apitest.Node {
+	t.Helper()
+	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Backup.LocalRootPath=/safe")
+}
+
+// backedUp waits for the operation that a request begins.
+func backedUp(n *apitest.Node, path, body string) apitest.Response {
+	n.T.Helper()
+	id := n.Want(http.StatusOK, "POST", path, body).Get(n.T, "OperationId")
+	done := n.AwaitOperation("/databases/db1/operations", id)
+	done.WantField(n.T, "Completed", "Status")
+	return done
+}
+
+func wantNoTasks(n *apitest.Node, path string) {
+	n.T.Helper()
+	if a := n.Want(http.StatusOK, "GET", path, ""); !strings.Contains(a.Body, `"Tasks":[]`) {
+		n.T.Errorf("%s has tasks: %s", path, a.Body)
+	}
+}
+
+func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	n.Want(http.StatusOK, "GET", getBackups, "").WantField(t, "NoSchedule", "Warnings", 0, "Kind")
+	id := n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"<b> 😀/%",`+rarely+`,"BackupType":"Snapshot","SkipDrill":true,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`).Get(t, "TaskId")
+	task, status := fmt.Sprint("taskId=", id), fmt.Sprint("/periodic-backup/status?name=db1&taskId=", id)
+	n.Want(http.StatusOK, "GET", status, "").WantField(t, nil, "Status")
+	backedUp(n, "/databases/db1/admin/backup/database?isFullBackup=true&"+task, "").WantField(t, "Full", "Result", "Kind")
+	n.Want(http.StatusOK, "GET", status, "").WantField(t, true, "Status", "IsEncrypted")
+	n.Want(http.StatusConflict, "POST", "/admin/backup-task/delay?database=db1&duration=01:00:00&"+task, "")
+
+	// A definition, and the record that has it, are read and put back.
+	record := n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "")
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db1", record.Body, "ETag", fmt.Sprint(record.Get(t, "Etag")))
+	record = n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "")
+	n.Want(http.StatusConflict, "PUT", "/admin/databases?name=db1", strings.Replace(record.Body, "29 2", "28 2", 1), "ETag", fmt.Sprint(record.Get(t, "Etag")))
+	if list := record.Get(t, "PeriodicBackups").([]any); len(list) != 1 {
+		t.Errorf("the record has %v", list)
+	}
+	shown := n.Want(http.StatusOK, "GET", "/periodic-backup?name=db1&"+task, "").Body
+	n.Want(http.StatusCreated, "POST", putBackup, strings.Replace(shown, `😀/%`, "new", 1)).WantField(t, id, "TaskId")
+	backedUp(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+task, "").WantField(t, "Incremental", "Result", "Kind") // so the key is the same
+
+	for _, path := range []string{
+		getBackups, status, "/databases", "/admin/stats", "/databases/db1/tasks", "/databases/db1/tasks/status", "/databases/db1/admin/record", "/databases/db1/admin/periodic-backup/config",
+		fmt.Sprint("/databases/db1/task?type=Backup&key=", id),
+	} {
+		if a := n.Want(http.StatusOK, "GET", path, ""); strings.Contains(a.Body, backupKey) {
+			t.Errorf("%s shows the key", path)
+		}
+	}
+	n.Want(http.StatusOK, "GET", "/databases/db1/tasks/status", "").WantField(t, "<b> new", "Tasks", 0, "Name")
+	n.Want(http.StatusBadRequest, "POST", "/databases/db1/admin/tasks/restart?name=%3Cb%3E+new", "")
+	n.Want(http.StatusOK, "POST", fmt.Sprint("/databases/db1/admin/tasks/state?type=Backup&disable=true&key=", id), "")
+	n.Want(http.StatusConflict, "POST", "/databases/db1/admin/backup/database?"+task, "")
+	n.Want(http.StatusOK, "GET", "/databases", "").WantField(t, false, "Databases", 0, "Backup", "HasSchedule")
+	n.Want(http.StatusOK, "DELETE", fmt.Sprint("/databases/db1/admin/tasks?type=Backup&id=", id), "")
+	n.Want(http.StatusNotFound, "DELETE", fmt.Sprint("/databases/db1/admin/tasks?type=Backup&id=", id), "")
+	n.Want(http.StatusNotFound, "GET", fmt.Sprint("/databases/db1/task?type=Backup&key=", id), "")
+}
+
+func TestBackups_RefuseBadDefinitions(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	for body, want := range map[string]string{
+		`{"FullBackupFrequency":"0 25 * * *"}`:                                                                 "at position 3",
+		`{` + rarely + `,"MentorNode":"Z"}`:                                                                    "Z",
+		`{"FullBackupFrequency":"@daily","LocalSettings":{"FolderPath":"../x"}}`:                               "outside Backup.LocalRootPath",
+		`{"FullBackupFrequency":"@daily","LocalSettings":{"GetBackupConfigurationScript":{"Exec":"missing"}}}`: "Backup.AllowedPrograms",
+		`{` + rarely + `,"BackupEncryptionSettings":{"EncryptionMode":"UseDatabaseKey"}}`:                      "needs one encrypted database",
+		`{` + rarely + `,"BackupEncryptionSettings":{"Key":"***"}}`:                                            "send the key itself",
+	} {
+		n.Want(http.StatusBadRequest, "POST", putBackup, body).WantError(t, "BadRequestException", want)
+	}
+	n.Want(http.StatusNotFound, "POST", putBackup, `{"TaskId":99,`+rarely+`}`)
+	if version := n.Server.Cluster().State().ClusterVersion(); version != 1 {
+		t.Errorf("mistakes have raised the cluster version to %d", version)
+	}
+	tried := n.Want(http.StatusOK, "POST", getBackups+"/test", `{`+rarely+`,"IncrementalBackupFrequency":"x","TimeZone":"Europe/Berlin"}`)
+	tried.WantField(t, nil, "Targets", 0, "Error")
+	if tried.Get(t, "Incremental", "Error") == nil || !strings.Contains(tried.Get(t, "Full", "Next", 0).(string), "-02-28T23:00:00Z") {
+		t.Errorf("the test says %s", tried.Body)
+	}
+	backedUp(n, "/databases/db1/admin/backup", `{"SkipDrill":true,`+rarely+`}`).WantField(t, "Local", "Result", "Targets", 0, "Target")
+}
+
+// Earlier releases stored this member and did nothing with it.
+func TestBackups_InARecordAreKeptAndDoNotRun(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	const old = `{"TaskId":5,"Name":"old",` + rarely + `}`
+	stored := state.CreateDatabase{Name: "db2", Record: []byte(`{"PeriodicBackups":[` + old + `]}`)}
+	if _, err := n.Server.CreateDatabase(t.Context(), "", stored); err != nil {
+		t.Fatal(err)
+	}
+	if record := n.Want(http.StatusOK, "GET", "/admin/databases?name=db2", ""); !strings.Contains(record.Body, `"PeriodicBackups":[`+old+`]`) {
+		t.Errorf("the record is %s", record.Body)
+	}
+	n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "").WantField(t, "NotRunning", "Warnings", 0, "Kind")
+	wantNoTasks(n, "/databases/db2/tasks/status")
+	n.Want(http.StatusCreated, "POST", "/databases/db2/admin/periodic-backup", old)
+	n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "").WantField(t, "NotProven", "Warnings", 0, "Kind")
+}
+
+func TestBackups_ServerWide(t *testing.T) {
+	t.Parallel()
+	const wide = "/admin/configuration/server-wide/"
+	n := startBackupNode(t)
+	n.Want(http.StatusOK, "PUT", wide+"backup", `{"Disabled":true}`).WantField(t, "Backup w/o destinations", "Name")
+	n.Want(http.StatusOK, "PUT", wide+"backup", `{"Disabled":true,"FtpSettings":{"Disabled":true}}`).WantField(t, "Backup w/o destinations #2", "Name")
+	n.Want(http.StatusBadRequest, "POST", wide+"state?type=Backup&disable=false&name=Backup+w/o+destinations", "")
+	n.Want(http.StatusOK, "DELETE", wide+"task?type=Backup&name=Backup+w/o+destinations", "")
+	n.Want(http.StatusOK, "DELETE", wide+"backup?name=Backup+w/o+destinations+%232", "")
+	id := n.Want(http.StatusOK, "PUT", wide+"backup", `{"Name":"all",`+rarely+`,"S3Settings":{"Disabled":true,"AwsAccessKey":"canary","AwsSecretKey":"canary"}}`).Get(t, "TaskId")
+	n.Want(http.StatusOK, "POST", "/admin/backups/test", fmt.Sprintf(`{"TaskId":%v,"S3Settings":{"Disabled":true,"AwsSecretKey":"***"}}`, id))
+	told := n.Want(http.StatusOK, "GET", getBackups, "")
+	told.WantField(t, "backups/db1", "Tasks", 0, "Definition", "LocalSettings", "FolderPath")
+	if strings.Contains(told.Body, "canary") {
+		t.Errorf("the administrator of a database sees %s", told.Body)
+	}
+	n.Want(http.StatusConflict, "POST", putBackup, fmt.Sprintf(`{"TaskId":%v,%s}`, id, rarely))
+	n.Want(http.StatusConflict, "DELETE", fmt.Sprint("/databases/db1/admin/tasks?type=Backup&id=", id), "")
+	n.Want(http.StatusNoContent, "POST", wide+"state?type=Backup&disable=true&name=ALL", "")
+	def := n.Want(http.StatusOK, "GET", wide+"tasks?type=Backup&name=all", "").Get(t, "Results", 0).(map[string]any)
+	def["ExcludedDatabases"] = []string{"DB1"}
+	text, _ := json.Marshal(def)
+	n.Want(http.StatusOK, "PUT", wide+"backup", string(text)).WantField(t, id, "TaskId")
+	wantNoTasks(n, getBackups)
+	n.Want(http.StatusBadRequest, "GET", wide+"tasks?type=RavenEtl", "")
+}

@@ -1,0 +1,33 @@
+package taskapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+)
+
+func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
+	n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"nightly",`+rarely+`,"BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`)
+	file := n.Want(http.StatusOK, "GET", "/databases/db1/smuggler/export?compression=none", "").Body
+	if strings.Contains(file, backupKey) || !strings.Contains(file, `"Key":"***"`) {
+		t.Errorf("the export is %s", file)
+	}
+	f := func(db, file, note string) {
+		t.Helper()
+		if report := n.Want(http.StatusOK, "POST", "/databases/"+db+"/smuggler/import", file).Body; !strings.Contains(report, note) {
+			t.Errorf("got %s, want %q", report, note)
+		}
+	}
+	f("db2", strings.Replace(file, "***", backupKey, 1), "was imported disabled") // as other servers write it
+	got := n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "")
+	got.WantField(t, true, "Tasks", 0, "Disabled")
+	got.WantField(t, "0 0 29 2 */7", "Tasks", 0, "Definition", "FullBackupFrequency")
+	got.WantField(t, "***", "Tasks", 0, "Definition", "BackupEncryptionSettings", "Key")
+
+	f("db1", file, "was skipped")
+	n.Want(http.StatusOK, "GET", getBackups, "").WantField(t, false, "Tasks", 0, "Disabled")
+	f("db2", `{"BuildVersion":1,"DatabaseRecord":{"PeriodicBackups":[{"Name":"x","FullBackupFrequency":"never"}]}}`, "was skipped")
+}

@@ -1,0 +1,160 @@
+package taskapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
+const connectionTypesWanted = "Raven, Sql, Olap, ElasticSearch or Queue"
+
+// readConnectionString reads the body, and returns nil if there is none. Its errors do not quote that, since it has credentials.
+func readConnectionString(r *web.Request) (*connection.String, error) {
+	text, err := r.ReadBody()
+	defer clear(text)
+	if err != nil || len(text) == 0 {
+		return nil, err
+	}
+	c, err := connection.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	if r.Audit != nil && c.Validate() == nil { // where the data goes is what an auditor wants to know
+		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Type=" + string(c.Type) + " Target=" + strconv.Quote(web.Truncate(c.Location())))
+	}
+	return &c, nil
+}
+
+// connectionType reads the parameter type, which may be missing.
+func connectionType(r *web.Request) (string, error) {
+	text := r.Params.Get("type")
+	of, ok := connection.ParseType(text)
+	if !ok && text != "" && !strings.EqualFold(text, "None") {
+		return "", &web.InvalidError{What: "parameter type", Value: text, Want: connectionTypesWanted}
+	}
+	return string(of), nil
+}
+
+// namedConnection reads which stored string a request is about. The type may be left out where only one has the name.
+func (h *handler) namedConnection(r *web.Request, param string) (name state.ConnectionName, err error) {
+	if name.Name = cmp.Or(r.Params.Get(param), r.Params.Get("name")); name.Name == "" {
+		return name, &web.InvalidError{What: "parameter " + param, Want: "the name of a connection string"}
+	}
+	if name.Type, err = connectionType(r); err != nil || name.Type != "" {
+		return name, err
+	}
+	d, err := h.server.Record(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return name, err
+	}
+	for _, c := range d.ConnectionStrings {
+		if !strings.EqualFold(c.Name, name.Name) {
+			continue
+		}
+		if name.Type != "" {
+			return name, &web.InvalidError{What: "parameter type", Want: name.Type + " or " + c.Type + ", as both have a connection string with that name"}
+		}
+		name.Type = c.Type
+	}
+	if name.Type == "" {
+		return name, d.MissingConnection(name)
+	}
+	return name, nil
+}
+
+func (h *handler) putConnectionString(r *web.Request) error {
+	c, err := readConnectionString(r)
+	if err != nil {
+		return err
+	}
+	if c == nil {
+		return &web.InvalidError{What: "the request body", Want: "a connection string with Name and Type"}
+	}
+	result, err := h.server.PutConnectionString(r.HTTP.Context(), r.RaftRequestID(), r.DBName, *c, r.Caller.May(access.Operate, ""))
+	if err != nil {
+		return err
+	}
+	return r.JSON(struct{ RaftCommandIndex uint64 }{result.Index})
+}
+
+// connectionUse is what Rookery tells of a connection string besides.
+type connectionUse struct {
+	Name, Type string
+	Target     taskTarget
+	UsedBy     []string
+	ServerWide bool
+}
+
+func (h *handler) getConnectionStrings(r *web.Request) error {
+	wanted, err := connectionType(r)
+	if err != nil {
+		return err
+	}
+	d, err := h.server.Record(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return err
+	}
+	name := cmp.Or(r.Params.Get("connectionStringName"), r.Params.Get("name"))
+	isOther := func(of, called string) bool {
+		return wanted != "" && of != wanted || name != "" && !strings.EqualFold(name, called)
+	}
+	told, uses := map[string]any{}, []connectionUse{}
+	for _, of := range state.ConnectionTypes {
+		named := server.ShownConnections(d, of)
+		maps.DeleteFunc(named, func(called string, _ json.RawMessage) bool { return isOther(of, called) })
+		told[state.RecordConnections(of)] = named
+	}
+	for _, c := range d.ConnectionStrings {
+		if !isOther(c.Type, c.Name) {
+			shown := server.ShownConnection(d, c)
+			driver, _ := shown.Driver() // it is stored nevertheless
+			uses = append(uses, connectionUse{c.Name, c.Type, taskTarget{web.NilIfEmpty(driver), shown.Location()}, append([]string{}, d.UsersOf(c.ConnectionName)...), c.ServerWide})
+		}
+	}
+	told["Results"] = uses
+	return r.JSON(told)
+}
+
+func (h *handler) deleteConnectionString(r *web.Request) error {
+	name, err := h.namedConnection(r, "connectionString")
+	if err != nil {
+		return err
+	}
+	result, err := h.server.DeleteConnectionString(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name)
+	if err != nil {
+		return err
+	}
+	return r.JSON(struct{ RaftCommandIndex uint64 }{result.Index})
+}
+
+func (h *handler) testConnectionString(r *web.Request) (err error) {
+	test := server.ConnectionTest{ByOperator: r.Caller.May(access.Operate, "")}
+	if text := r.Params.Get("taskType"); text != "" {
+		kind, ok := state.FindOngoingKind(text)
+		if test.Kind = kind.Name; !ok {
+			return &web.InvalidError{What: "parameter taskType", Value: text, Want: "the type of a task, such as SqlEtl or Replication"}
+		}
+	}
+	if test.AllowPlain, err = r.BoolParam("allowNonEncrypted"); err != nil {
+		return err
+	}
+	if test.Sent, err = readConnectionString(r); err == nil && test.Sent == nil {
+		test.Stored, err = h.namedConnection(r, "name")
+	}
+	if err != nil {
+		return err
+	}
+	report, err := h.server.TestConnection(r.HTTP.Context(), r.DBName, test)
+	if err != nil {
+		return err
+	}
+	return r.JSON(report)
+}

@@ -1,0 +1,237 @@
+package taskapi_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+const (
+	connectionStrings = "/databases/db1/admin/connection-strings"
+	warehouse         = `{"Name":"dw","Type":"Sql","FactoryName":"Npgsql","ConnectionString":"Host=db;Database=dw;Password=hunter2"}`
+	warehouseTask     = `{"Name":"orders","EtlType":"Sql","ConnectionStringName":"dw","Novel":{"a":1},"SqlTables":[{"TableName":"Orders","DocumentIdColumn":"Id"}],
+		"Transforms":[{"Name":"t","Collections":["Orders"],"Script":"loadToOrders({})"}]}`
+)
+
+// telltale is a destination that connects to nothing, and repeats its secret in all that it says.
+type telltale struct {
+	load.Destination
+	o     load.Options
+	begun chan<- string
+}
+
+func (d telltale) Check(context.Context) load.Report {
+	text := d.o.Connection.ConnectionString
+	return load.Report{Reachable: strings.HasSuffix(text, "=hunter2"), Error: text, Missing: []string{text}, Note: fmt.Sprint("own certificate ", d.o.Certificate != nil, ", TLS ", d.o.RequireTLS)}
+}
+
+func (d telltale) Begin(context.Context, uint64) (load.Resume, error) {
+	select {
+	case d.begun <- d.o.Connection.ConnectionString:
+	default:
+	}
+	return load.Resume{}, errors.New("cannot connect to " + d.o.Connection.ConnectionString)
+}
+
+func (telltale) Close() {}
+
+func startWithTelltale(t *testing.T, settings ...string) (n *apitest.Node, begun <-chan string) {
+	t.Helper()
+	cfg, _, err := config.Parse(append(settings, "--DataDir=data"), nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	texts := make(chan string, 64) // more than a test makes attempts
+	driver := func(o load.Options) (load.Destination, error) { return telltale{o: o, begun: texts}, nil }
+	o := server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Drivers: load.Drivers{load.PostgreSQL: driver, load.Rookery: driver}}
+	return apitest.StartWithOptions(t, apitest.NewHandler, o), texts
+}
+
+func wantNoSecret(a apitest.Response, t *testing.T) apitest.Response {
+	t.Helper()
+	if strings.Contains(a.Body, "hunter") {
+		t.Errorf("a secret is in %s", a.Body)
+	}
+	return a
+}
+
+func TestConnectionStrings_KeepTheirSecrets(t *testing.T) {
+	t.Parallel()
+	n, _ := startWithTelltale(t)
+	n.Want(http.StatusBadRequest, "DELETE", connectionStrings+"?connectionString=dw&type=Sql", "")
+	wantNoSecret(n.Want(http.StatusBadRequest, "PUT", connectionStrings, strings.Replace(warehouse, "=hunter2", "=a;hunter2", 1)), t).WantError(t, "BadRequestException", "at byte 32")
+	if v := n.Server.Cluster().State().ClusterVersion(); v != state.FirstVersion {
+		t.Errorf("mistakes have raised the cluster version to %d", v)
+	}
+	n.Want(http.StatusOK, "PUT", connectionStrings, warehouse)
+	n.Want(http.StatusOK, "GET", connectionStrings+"?connectionStringName=dw&type=Sql", "").WantField(t, "Host=db;Database=dw;Password=***", "SqlConnectionStrings", "dw", "ConnectionString")
+	n.Want(http.StatusOK, "GET", connectionStrings+"?connectionStringName=dw&type=Raven", "").WantField(t, nil, "SqlConnectionStrings", "dw")
+
+	masked := strings.Replace(warehouse, "hunter2", "***", 1)
+	n.Want(http.StatusOK, "PUT", connectionStrings, strings.Replace(masked, "=dw", "=other", 1))
+	wantNoSecret(n.Want(http.StatusOK, "POST", connectionStrings+"/test?name=dw", ""), t).WantField(t, true, "Reachable")
+	wantNoSecret(n.Want(http.StatusOK, "POST", connectionStrings+"/test", masked), t).WantField(t, true, "Reachable")
+	elsewhere := strings.Replace(masked, "=db", "=elsewhere", 1)
+	n.Want(http.StatusBadRequest, "PUT", connectionStrings, elsewhere).WantError(t, "BadRequestException", "send the secret itself")
+	n.Want(http.StatusBadRequest, "POST", connectionStrings+"/test", elsewhere)
+	n.Want(http.StatusBadRequest, "POST", connectionStrings+"/test", strings.Replace(warehouse, "Npgsql", "System.Data.SqlClient", 1)).WantError(t, "BadRequestException", "does not include")
+	n.Want(http.StatusBadRequest, "POST", connectionStrings+"/test?name=d&type=Sql", "").WantError(t, "BadRequestException", `no connection string "d" of type Sql; there is "dw"`)
+	n.Want(http.StatusOK, "DELETE", connectionStrings+"?connectionString=dw", "")
+}
+
+func TestOngoingTasks_LifeCycle(t *testing.T) {
+	t.Parallel()
+	const db = "/databases/db1"
+	n, begun := startWithTelltale(t)
+	n.Want(http.StatusBadRequest, "PUT", db+"/admin/etl", warehouseTask).WantError(t, "BadRequestException", `no connection string "dw"`)
+	n.Want(http.StatusOK, "PUT", connectionStrings, warehouse)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=o", `{"@metadata":{"@collection":"Orders"}}`)
+	first := n.Do("PUT", db+"/admin/etl", warehouseTask).Get(t, "TaskId")
+	<-begun
+	n.Want(http.StatusOK, "PUT", connectionStrings, strings.Replace(warehouse, "hunter2", "hunter3", 1))
+	for text := range begun { // the task starts again with the new password
+		if strings.HasSuffix(text, "hunter3") {
+			break
+		}
+	}
+	n.Want(http.StatusConflict, "DELETE", connectionStrings+"?connectionString=dw&type=Sql", "").WantError(t, "ConcurrencyException", `is used by "orders"`)
+
+	update, renamed := fmt.Sprint(db, "/admin/etl?raft-request-id=r1&id=", first), strings.Replace(warehouseTask, `"orders"`, `"sales"`, 1)
+	id := n.Do("PUT", update, renamed).Get(t, "TaskId")
+	if again := n.Do("PUT", update, renamed).Get(t, "TaskId"); id == nil || id == first || again != id {
+		t.Fatalf("the IDs are %v, %v and, for the repeated request, %v", first, id, again)
+	}
+	n.Want(http.StatusNotFound, "GET", fmt.Sprint(db, "/task?type=SqlEtl&key=", first), "")
+	n.Want(http.StatusNotFound, "GET", db+"/task?type=RavenEtl&taskName=sales", "")
+	n.Want(http.StatusOK, "POST", db+"/admin/tasks/state?type=SqlEtl&key=undefined&taskName=sales&disable=true", "").WantField(t, id, "TaskId")
+	info := wantNoSecret(n.Want(http.StatusOK, "GET", fmt.Sprint(db, "/task?type=SqlEtl&key=", id), ""), t)
+	info.WantField(t, "Disabled", "TaskState")
+	info.WantField(t, 1.0, "Configuration", "Novel", "a")
+	wantNoSecret(n.Want(http.StatusOK, "GET", db+"/tasks", ""), t).WantField(t, "db:5432", "OngoingTasks", 0, "DestinationServer")
+	status := wantNoSecret(n.Want(http.StatusOK, "GET", db+"/tasks/status", ""), t)
+	status.WantField(t, "db:5432/dw", "Tasks", 0, "Target", "Location")
+	status.WantField(t, "Paused", "Tasks", 0, "Details", "Status")
+	n.Want(http.StatusOK, "POST", db+"/admin/tasks/restart?name=sales", "").WantField(t, id, "Task", "TaskId")
+	n.Want(http.StatusOK, "GET", db+"/admin/tasks/history?name=sales", "").WantField(t, "orders", "Results", 1, "Definition", "Name")
+
+	remove := fmt.Sprint(db, "/admin/tasks?type=SqlEtl&id=", id)
+	for range 2 {
+		n.Want(http.StatusOK, "DELETE", remove+"&raft-request-id=r2", "").WantField(t, id, "TaskId")
+	}
+	n.Want(http.StatusBadRequest, "DELETE", remove, "")
+}
+
+func TestRecord_ShowsOngoingTasksAndTakesThemBack(t *testing.T) {
+	t.Parallel()
+	const record = "/admin/databases?name=db1"
+	n, _ := startWithTelltale(t)
+	kept := state.PutRecordFields{Name: "db1", Fields: []byte(`{"SqlEtls":[{"Name":"old"}],"SqlConnectionStrings":{"old":{"FactoryName":"Npgsql","ConnectionString":"Password=of old"}}}`)}
+	if _, err := n.Server.PutRecordFields(t.Context(), "", kept); err != nil { // as an earlier release did
+		t.Fatal(err)
+	}
+	putBack := func(status int, from, to string) (stored *state.Database) {
+		t.Helper()
+		read := wantNoSecret(n.Want(http.StatusOK, "GET", record, ""), t)
+		if !strings.Contains(read.Body, from) {
+			t.Fatalf("%s is not in %s", from, read.Body)
+		}
+		n.Want(status, "PUT", record, strings.Replace(read.Body, from, to, 1), "ETag", read.RecordETag(t))
+		stored, _ = n.Server.Cluster().State().Database("db1")
+		return stored
+	}
+	d := putBack(http.StatusCreated, `"SqlConnectionStrings":{`, `"SqlConnectionStrings":{"dw":`+warehouse+`,`)
+	if len(d.ConnectionStrings) != 1 || strings.Contains(string(d.AppendRecord(nil, nil)), "hunter") {
+		t.Fatalf("a password that came with the record is kept there: %s", d.AppendRecord(nil, nil))
+	}
+	n.Do("PUT", "/databases/db1/admin/etl", warehouseTask)
+	before := putBack(http.StatusConflict, "loadToOrders({})", "loadToOrders(this)")
+	putBack(http.StatusBadRequest, "Host=db", "Host=elsewhere")
+	putBack(http.StatusCreated, `"Novel":{"a":1}`, `"MentorName":null`) // as a client with types does
+	after := putBack(http.StatusCreated, "", "")
+	if got, want := state.MustMarshal([]any{after.Ongoing, after.ConnectionStrings}), state.MustMarshal([]any{before.Ongoing, before.ConnectionStrings}); string(got) != string(want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	read := n.Want(http.StatusOK, "GET", record, "")
+	read.WantField(t, "old", "SqlEtls", 1, "Name")
+	read.WantField(t, "Password=of old", "SqlConnectionStrings", "old", "ConnectionString")
+	if tasks, _ := n.Want(http.StatusOK, "GET", "/databases/db1/tasks/status", "").Get(t, "Tasks").([]any); len(tasks) != 1 || len(read.Get(t, "SqlEtls").([]any)) != 2 {
+		t.Errorf("got the tasks %v, and in the record %v", tasks, read.Get(t, "SqlEtls"))
+	}
+
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{"SqlConnectionStrings":{"dw":`+warehouse+`}}`)
+	n.Want(http.StatusOK, "POST", "/databases/db2/admin/connection-strings/test?name=dw", "").WantField(t, true, "Reachable")
+}
+
+func TestTransfer_BringsOngoingTasksDisabled(t *testing.T) {
+	t.Parallel()
+	n, _ := startWithTelltale(t)
+	n.Want(http.StatusOK, "PUT", connectionStrings, warehouse)
+	n.Do("PUT", "/databases/db1/admin/etl", warehouseTask)
+	file := wantNoSecret(n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", ""), t).Body
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
+	for _, want := range []string{"was imported disabled", "already exists"} {
+		if done := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file); !strings.Contains(done.Body, want) {
+			t.Errorf("got %s, want %q", done.Body, want)
+		}
+	}
+	info := n.Want(http.StatusOK, "GET", "/databases/db2/task?type=SqlEtl&taskName=orders", "")
+	info.WantField(t, "Disabled", "TaskState")
+	if why, _ := info.Get(t, "Error").(string); !strings.HasPrefix(why, `no connection string "dw" of type Sql`) {
+		t.Errorf("the task says %q", why)
+	}
+}
+
+func TestConnectionStrings_NeedAnOperatorToActAsTheNode(t *testing.T) {
+	t.Parallel()
+	if testing.Short() {
+		t.Skip("securing a node takes long")
+	}
+	n, _ := startWithTelltale(t, "--ServerUrl=https://127.0.0.1:0;http://127.0.0.1:0", "--Security.UnsecuredAccessAllowed=Local", "--Security.AllowedHosts=h;node;other",
+		"--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
+	callers := map[string]func(*http.Request){}
+	for _, c := range n.CallerKinds(t) {
+		callers[c.Name] = c.Sign
+	}
+	as := func(who string, status int, method, path, body string) apitest.Response {
+		t.Helper()
+		a := n.DoTLS(n.Handler, callers[who], method, path, body)
+		if a.Status != status {
+			t.Fatalf("%s: %s %s: status %d, want %d: %s", who, method, path, a.Status, status, a.Body)
+		}
+		return a
+	}
+	const raven, lake = `{"Name":"b","Type":"Raven","Database":"db2","TopologyDiscoveryUrls":["https://b"]}`, `{"Name":"lake","Type":"Olap","LocalSettings":{"FolderPath":"/lake"}}`
+	f := func(who, body string, asNode bool) {
+		t.Helper()
+		want := fmt.Sprint("own certificate ", asNode, ", TLS false")
+		as(who, 200, "POST", connectionStrings+"/test", body).WantField(t, want, "Note")
+		as(who, 200, "PUT", connectionStrings, body)
+		as("admin", 200, "POST", connectionStrings+"/test?name=b", "").WantField(t, want, "Note")
+	}
+	f("admin", raven, false)
+	f("operator", raven, true)
+	f("admin", raven, true)
+	f("admin", strings.Replace(raven, "db2", "db3", 1), false)
+	f("admin", raven, false)
+
+	as("admin", 403, "PUT", connectionStrings, lake)
+	as("admin", 403, "POST", connectionStrings+"/test", lake)
+	as("admin", 403, "PUT", connectionStrings, strings.Replace(warehouse, "Host=db", "Host=/run/postgresql", 1))
+	as("admin", 200, "PUT", connectionStrings, warehouse)
+	if d, _ := n.Server.Cluster().State().Database("db1"); strings.Contains(string(d.ConnectionStrings[1].Secrets), "hunter") {
+		t.Error("the cluster's state has the password in clear")
+	}
+	if log := wantNoSecret(as("cluster admin", 200, "GET", "/admin/audit", ""), t).Body; !strings.Contains(log, "db:5432/dw") {
+		t.Errorf("the audit log does not say where the data goes: %.500s", log)
+	}
+}

@@ -1,0 +1,98 @@
+package taskapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/deploy"
+)
+
+// deployment is the definitions of a database, as one request reads and changes them. Its changes have no request ID, which stands for one decision: the whole is idempotent.
+type deployment struct {
+	*handler
+	r      *web.Request
+	record *state.Database
+}
+
+// definitionKinds returns the kinds in the order in which they are applied: what others rely on comes first.
+func (h *handler) definitionKinds(r *web.Request) ([]*deploy.Kind, error) {
+	record, err := h.server.Record(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return nil, err
+	}
+	d := deployment{h, r, record}
+	return slices.Concat([]*deploy.Kind{d.policies(), d.analyzers(), d.sorters(), d.indexes(), d.subscriptions(), d.backups()}, d.ongoingKinds()), nil
+}
+
+func (h *handler) getDefinitions(r *web.Request) error {
+	kinds, err := h.definitionKinds(r)
+	if err != nil {
+		return err
+	}
+	files, err := deploy.Export(kinds)
+	if err != nil {
+		return err
+	}
+	return r.JSON(struct{ Definitions []deploy.File }{files})
+}
+
+func (h *handler) postDefinitions(r *web.Request) error {
+	dryRun, dryErr := r.BoolParam("dryRun")
+	prune, pruneErr := r.BoolParam("prune")
+	text, err := r.ReadBody()
+	if err = cmp.Or(err, dryErr, pruneErr); err != nil {
+		return err
+	}
+	var in struct{ Definitions []deploy.File }
+	switch {
+	case json.Unmarshal(text, &in) != nil || in.Definitions == nil: // not quoted, as a file may have a secret by mistake
+		return &web.InvalidError{What: "the request body", Want: "an object with Definitions, an array of objects with File and Definition"}
+	case len(in.Definitions) > deploy.FilesMax:
+		return &web.InvalidError{What: "the length of Definitions", Value: strconv.Itoa(len(in.Definitions)), Want: "at most " + strconv.Itoa(deploy.FilesMax)}
+	case prune && len(in.Definitions) == 0:
+		return &web.InvalidError{What: "the length of Definitions", Value: "0", Want: "at least one with prune, which would delete all others"}
+	}
+	kinds, err := h.definitionKinds(r)
+	if err != nil {
+		return err
+	}
+	plan, err := deploy.NewPlan(kinds, in.Definitions, prune)
+	if err != nil {
+		return err
+	}
+	if approved := r.Params.Get("plan"); approved != "" && approved != plan.ID() {
+		return &deploy.OutdatedError{}
+	}
+	applies := !dryRun && !plan.IsRefused()
+	if applies {
+		auditPlan(r, plan)
+		if err := plan.Apply(); err != nil {
+			return err
+		}
+	}
+	return r.JSON(struct {
+		Changes deploy.Plan
+		Plan    string
+		Applied bool
+	}{plan, plan.ID(), applies})
+}
+
+// auditPlan says in the audit log what changes, as the routes of the single definitions would.
+func auditPlan(r *web.Request, plan deploy.Plan) {
+	if r.Audit == nil {
+		return
+	}
+	var told strings.Builder
+	for _, c := range plan {
+		if c.Action != deploy.Keep && c.Action != deploy.Locked {
+			fmt.Fprintf(&told, " %s%s=%q", c.Action, c.Kind, web.Truncate(c.Name))
+		}
+	}
+	r.Audit.Target += told.String()
+}

@@ -1,0 +1,42 @@
+package taskapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestDefinitions_OngoingTasksArriveAsTheyLeft(t *testing.T) {
+	t.Parallel()
+	from, to := startBackupNode(t), startBackupNode(t)
+	for _, n := range []*apitest.Node{from, to} {
+		n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings", `{"Name":"far","Type":"Raven","Database":"b","TopologyDiscoveryUrls":["https://far.invalid"]}`)
+		n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings", `{"Name":"mq","Type":"Queue","BrokerType":"Kafka","KafkaConnectionSettings":{"BootstrapServers":"k.invalid"}}`)
+	}
+	const orders = `"Transforms":[{"Collections":["Orders"],"Script":null}]`
+	files := filesOf(
+		"etl/a.json", `{"Name":"a","Disabled":true,"ConnectionStringName":"far",`+orders+`}`,
+		"etl/b.json", `{"Name":"b","Disabled":true,"ConnectionStringName":"mq",`+orders+`}`,
+		"queue-sinks/c.json", `{"Name":"c","Disabled":true,"ConnectionStringName":"mq","Scripts":[{"Queues":["Orders"],"Script":"put('a', this)"}]}`,
+		"replications/d.json", `{"Name":"d","Disabled":true,"ConnectionStringName":"far","DelayReplicationFor":"00:01:00"}`,
+		"hubs/e.json", `{"Name":"e","Disabled":true,"DelayReplicationFor":"00:01:00"}`,
+		"sinks/f.json", `{"Name":"f","Disabled":true,"ConnectionStringName":"far","HubName":"Orders"}`,
+	)
+	deploy(from, "", files, true, "Create etl/a", "Create etl/b", "Create queue-sinks/c", "Create replications/d", "Create hubs/e", "Create sinks/f")
+	deploy(from, "?prune=true", files, true)
+	exported := from.Want(http.StatusOK, "GET", definitionsPath, "").Body
+	deploy(from, "?prune=true", exported, true)
+	to.Want(http.StatusOK, "POST", definitionsPath, strings.ReplaceAll(exported, `"Definition":{`, `"Definition":{"Disabled":true,`))
+	if diff := cmp.Diff(exported, to.Want(http.StatusOK, "GET", definitionsPath, "").Body); diff != "" {
+		t.Error(diff)
+	}
+
+	changed := strings.NewReplacer("Orders", "Users", "00:01:00", "00:02:00").Replace(exported)
+	deploy(to, "", changed, true, "Update etl/a", "Update etl/b", "Update queue-sinks/c", "Update replications/d", "Update hubs/e", "Update sinks/f")
+	deploy(to, "?prune=true", changed, true)
+	to.Want(http.StatusOK, "GET", "/databases/db1/task?type=RavenEtl&taskName=a", "").WantField(t, "Disabled", "TaskState")
+}

@@ -1,0 +1,172 @@
+package taskapi
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/dbdef"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/deploy"
+)
+
+func (d deployment) policies() *deploy.Kind {
+	return &deploy.Kind{
+		Name: "Setting", Folder: "settings", NamedByFile: true,
+		List: func() (list []deploy.Stored, _ error) {
+			for name, member := range dbdef.PolicyFields {
+				if text := d.record.Field(member); len(text) > 0 && text[0] == '{' {
+					list = append(list, deploy.Stored{Name: name, Text: text})
+				}
+			}
+			return list, nil
+		},
+		Normal: d.normalPolicy,
+		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
+			if dbdef.PolicyFields[c.Name] == "ConflictSolverConfig" {
+				return d.r.Caller.Check(access.Operate, "")
+			}
+			return nil
+		},
+		Apply: func(c *deploy.Change) (err error) {
+			text := []byte("null")
+			if c.Action != deploy.Delete {
+				if text, err = d.normalPolicy(c.Name, c.Text(), nil); err != nil {
+					return err
+				}
+			}
+			fields := state.MustMarshal(map[string]json.RawMessage{dbdef.PolicyFields[c.Name]: text})
+			_, err = d.server.PutRecordFields(d.r.HTTP.Context(), "", state.PutRecordFields{Name: d.record.Name, Fields: fields})
+			return err
+		},
+	}
+}
+
+func (d deployment) normalPolicy(name string, text []byte, _ *deploy.Stored) ([]byte, error) {
+	return dbdef.CheckPolicy(d.handler.env, name, text)
+}
+
+func (d deployment) analyzers() *deploy.Kind {
+	return d.code(state.Analyzers, func(c state.Code) error { return index.CheckAnalyzer(c.Name, c.Code) })
+}
+
+func (d deployment) sorters() *deploy.Kind {
+	return d.code(state.Sorters, func(c state.Code) error {
+		return query.CheckSorter(d.r.HTTP.Context(), d.server.Scripts(), c.Name, c.Code)
+	})
+}
+
+// code has what is the database's own, and not the server's.
+func (d deployment) code(kind state.CodeKind, check func(state.Code) error) *deploy.Kind {
+	read := func(text []byte) (c state.Code, err error) {
+		if json.Unmarshal(text, &c) != nil || c.Code == "" {
+			err = &web.InvalidError{What: "property Code", Want: "a string"}
+		}
+		return c, err
+	}
+	return &deploy.Kind{
+		Name: strings.TrimSuffix(string(kind), "s"), Folder: strings.ToLower(string(kind)),
+		List: func() (list []deploy.Stored, _ error) {
+			all, err := d.executor.Code(d.record.Name, kind)
+			own := d.record.OwnCode(kind)
+			for _, c := range all {
+				if own[state.Key(c.Name)] {
+					list = append(list, deploy.Stored{Name: c.Name, Text: state.MustMarshal(c)})
+				}
+			}
+			return list, err
+		},
+		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
+			c, err := read(text)
+			if err == nil {
+				err = check(c)
+			}
+			return state.MustMarshal(c), err
+		},
+		Prepare: func(*deploy.Change, []*deploy.Change) error { return nil },
+		Apply: func(c *deploy.Change) error {
+			cmd := state.PutCode{Name: d.record.Name, Kind: kind, Remove: []string{c.Name}}
+			if c.Action != deploy.Delete {
+				code, _ := read(c.Text()) // Normal has read it
+				cmd.Put, cmd.Remove = state.MustMarshal(map[string]state.Code{code.Name: code}), nil
+			}
+			_, err := d.server.PutCode(d.r.HTTP.Context(), "", cmd)
+			return err
+		},
+	}
+}
+
+// indexes has those that somebody wrote. A lock belongs to the environment: it is how an administrator keeps deployments from an index.
+func (d deployment) indexes() *deploy.Kind {
+	set := d.r.DB.Indexes()
+	return &deploy.Kind{
+		Name: "Index", Folder: "indexes", Terse: true, Local: []string{"LockMode", "State", "Type", "SourceType"}, Initial: []string{"LockMode"},
+		Defaults: map[string]string{"Priority": string(index.PriorityNormal), "DeploymentMode": string(index.DeployParallel)},
+		List: func() (list []deploy.Stored, _ error) {
+			var all map[string]json.RawMessage
+			_ = json.Unmarshal(d.record.Field("Indexes"), &all) // what came with a record may be anything
+			for _, text := range all {
+				if def, err := index.ParseDefinition(text); err == nil {
+					list = append(list, deploy.Stored{Name: def.Name, Text: def.Shown()})
+				}
+			}
+			return list, nil
+		},
+		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
+			def, err := index.ParseDefinition(text)
+			if err != nil {
+				return nil, err
+			}
+			return def.Shown(), nil
+		},
+		Prepare: d.prepareIndex,
+		Apply: func(c *deploy.Change) error {
+			cmd := state.PutIndexes{Name: d.record.Name, Remove: []string{c.Name}}
+			if c.Action != deploy.Delete {
+				def, _ := index.ParseDefinition(c.Text()) // Normal has read it
+				if err := set.Check(def); err != nil {
+					return &dbdef.CompileError{Name: def.Name, Cause: err}
+				}
+				cmd.Static, cmd.Remove = index.Members([]*index.Definition{def}), nil
+			}
+			_, err := d.server.PutIndexes(d.r.HTTP.Context(), "", cmd)
+			return err
+		},
+	}
+}
+
+func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
+	var old *index.Definition
+	if c.Old != nil {
+		old, _ = index.ParseDefinition(c.Old.Text) // List has written it
+		switch old.LockMode {
+		case index.LockIgnore:
+			c.Action, c.Note = deploy.Locked, "the index is locked, and stays as it is"
+			return nil
+		case index.LockError:
+			return &index.LockedError{Name: old.Name}
+		default:
+		}
+	}
+	if c.Action == deploy.Delete {
+		return nil
+	}
+	def, _ := index.ParseDefinition(c.Text()) // Normal has read it
+	if old != nil && !old.SameRows(def) {
+		c.Note = "it is built side by side; the old index answers until the new one has caught up"
+	}
+	for name, field := range def.Fields { // an analyzer that comes with the same plan is not there yet
+		if slices.ContainsFunc(all, func(o *deploy.Change) bool { return o.Kind == "Analyzer" && strings.EqualFold(o.Name, field.Analyzer) }) {
+			field.Analyzer = "StandardAnalyzer"
+			def.Fields[name] = field
+		}
+	}
+	if err := d.r.DB.Indexes().Check(def); err != nil {
+		return &dbdef.CompileError{Name: def.Name, Cause: err}
+	}
+	return nil
+}

@@ -1,0 +1,216 @@
+package taskapi
+
+import (
+	"encoding/json"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/deploy"
+)
+
+var (
+	localOfTasks   = []string{"TaskId", "Disabled", "MentorNode", "PinToMentorNode", "CreatedAt"}
+	initialOfTasks = []string{"Disabled"}
+)
+
+// startDisabled is for a new task whose definition says where data goes: a copy of production must not write to the places of the original by itself.
+func startDisabled(c *deploy.Change, what string) {
+	if c.Action == deploy.Create {
+		c.Wanted["Disabled"], c.Note = true, "it starts disabled: check "+what+" for this environment, then resume it"
+	}
+}
+
+// subscriptionFile is what a file has of a subscriptionState.
+type subscriptionFile struct {
+	Name, Query                                  string
+	Disabled, Deletes, Delayed                   bool
+	OrderBy                                      *string
+	Retries                                      int
+	VisibilityTimeout, RetryAfter, RetryAfterMax *string
+	Webhook                                      *webhookState
+}
+
+func (d deployment) subscriptionText(def state.Subscription) []byte {
+	s := stateOf(d.r, server.Subscription{Subscription: def})
+	return state.MustMarshal(subscriptionFile{
+		Name: def.Name, Query: s.Query, Deletes: s.Deletes, Delayed: s.Delayed, OrderBy: s.OrderBy, Retries: s.Retries,
+		VisibilityTimeout: s.VisibilityTimeout, RetryAfter: s.RetryAfter, RetryAfterMax: s.RetryAfterMax, Webhook: s.Webhook,
+	})
+}
+
+// hideWebhook keeps an address out of files unless the webhook is signed, and the address plain. Otherwise knowing it is all that the receiver asks for.
+func hideWebhook(o deploy.Object) {
+	hook, _ := o["Webhook"].(deploy.Object)
+	address, _ := hook["Url"].(string)
+	if u, err := url.Parse(address); address != "" && (err != nil || hook["SecretName"] == nil || u.RawQuery != "" || u.User != nil) {
+		hook["Url"] = web.OriginOfWebhook(address) + hiddenPath
+	}
+}
+
+// subscriptionIn reads a file. A hidden address stands for the one that the subscription has, if that is at the same host.
+func (d deployment) subscriptionIn(name string, text []byte) (state.Subscription, error) {
+	doc, err := jsondoc.Parse(text)
+	if err != nil {
+		return state.Subscription{}, err
+	}
+	old, exists := d.record.Subscription(name)
+	if address, _ := doc.Root().Path("Webhook.Url"); strings.HasSuffix(address.Str(), hiddenPath) {
+		if old.Webhook == nil || web.OriginOfWebhook(old.Webhook.URL)+hiddenPath != address.Str() {
+			return old, &state.InvalidCommandError{Field: "Webhook.Url", Why: "has *** in the place of its path, which may be a credential: create the subscription here once, with the whole address"}
+		}
+		if doc, err = jsondoc.Set(doc, []string{"Webhook", "Url"}, jsondoc.AppendString(nil, old.Webhook.URL)); err != nil {
+			return old, err
+		}
+	}
+	if exists {
+		name = old.Name
+	}
+	return defineSubscription(doc.Root(), state.Subscription{Name: name})
+}
+
+func (d deployment) subscriptions() *deploy.Kind {
+	ctx := d.r.HTTP.Context()
+	return &deploy.Kind{
+		Name: "Subscription", Folder: "subscriptions", Terse: true, Local: localOfTasks, Initial: initialOfTasks, Hide: hideWebhook,
+		List: func() (list []deploy.Stored, _ error) {
+			for _, def := range d.record.Subscriptions {
+				list = append(list, deploy.Stored{Name: def.Name, Text: d.subscriptionText(def)})
+			}
+			return list, nil
+		},
+		Normal: func(name string, text []byte, _ *deploy.Stored) ([]byte, error) {
+			def, err := d.subscriptionIn(name, text)
+			return d.subscriptionText(def), err
+		},
+		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
+			if c.Action == deploy.Delete {
+				return nil
+			}
+			def, _ := d.subscriptionIn(c.Name, c.Text()) // Normal has read it
+			if def.Webhook != nil {
+				startDisabled(c, "the address and the secret of its webhook")
+			}
+			return server.CheckSubscription(d.r.DB, def)
+		},
+		Apply: func(c *deploy.Change) (err error) {
+			change := server.SubscriptionChange{SubscriptionRef: server.SubscriptionRef{Name: c.Name}}
+			if c.Action == deploy.Delete {
+				_, err = d.server.DeleteSubscription(ctx, "", d.record.Name, change.SubscriptionRef, func(state.Subscription) error { return nil })
+				return err
+			}
+			def, _ := d.subscriptionIn(c.Name, c.Text())
+			change.Define = func(old state.Subscription) (state.Subscription, error) {
+				def.ID, def.Etag = old.ID, old.Etag
+				return def, nil
+			}
+			if c.Action == deploy.Create {
+				change.Disabled = new(c.Wanted["Disabled"] == true)
+			}
+			_, err = d.server.UpdateSubscription(ctx, "", d.record.Name, change, c.Action == deploy.Create)
+			return err
+		},
+	}
+}
+
+// backups has the database's own. Server-wide ones belong to the cluster.
+func (d deployment) backups() *deploy.Kind {
+	change := func(c *deploy.Change, checkOnly bool) (err error) {
+		by := server.BackupChange{ByOperator: d.r.Caller.May(access.Operate, ""), CheckOnly: checkOnly}
+		if c.Action == deploy.Delete {
+			_, err = d.server.DeleteBackup(d.r.HTTP.Context(), d.record.Name, server.BackupRef{Name: c.Name}, by)
+			return err
+		}
+		task, _ := definition.Parse(c.Text()) // Normal has read it
+		_, err = d.server.PutBackup(d.r.HTTP.Context(), d.record.Name, task, by)
+		return err
+	}
+	return &deploy.Kind{
+		Name: "Backup", Folder: "backups", Terse: true, Local: localOfTasks,
+		List: func() (list []deploy.Stored, _ error) {
+			for _, b := range d.record.Backups {
+				if !b.ServerWide {
+					list = append(list, deploy.Stored{Name: b.Name, Text: state.MustMarshal(server.ShownBackup(d.record, b))})
+				}
+			}
+			return list, nil
+		},
+		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
+			task, err := definition.Parse(text)
+			if err != nil {
+				return nil, err
+			}
+			task.Definition, _ = task.Split()
+			return json.Marshal(task)
+		},
+		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
+			startDisabled(c, "its destination and credentials")
+			return change(c, true)
+		},
+		Apply: func(c *deploy.Change) error { return change(c, false) },
+	}
+}
+
+func (d deployment) ongoingKinds() []*deploy.Kind {
+	return []*deploy.Kind{
+		d.ongoing("Etl", "etl", state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind),
+		d.ongoing("QueueSink", "queue-sinks", state.QueueSinkKind), d.ongoing("Replication", "replications", state.ReplicationKind),
+		d.ongoing("Hub", "hubs", state.HubKind), d.ongoing("Sink", "sinks", state.SinkKind),
+	}
+}
+
+// ongoing has the tasks of some types, which are those of ETL if there are several.
+func (d deployment) ongoing(name, folder string, types ...string) *deploy.Kind {
+	read := func(text []byte) (_ server.OngoingChange, err error) {
+		kind := types[0]
+		if len(types) > 1 {
+			if kind, err = server.EtlKind(d.record, text); err != nil {
+				return server.OngoingChange{}, err
+			}
+		}
+		return server.ParseOngoing(kind, text)
+	}
+	return &deploy.Kind{
+		Name: name, Folder: folder, Local: localOfTasks, Initial: initialOfTasks,
+		List: func() (list []deploy.Stored, _ error) {
+			for _, t := range d.record.Ongoing {
+				if slices.Contains(types, t.Kind) && !t.ServerWide {
+					list = append(list, deploy.Stored{Name: t.Name, Text: server.OngoingJSON(d.record, t)})
+				}
+			}
+			return list, nil
+		},
+		Normal: func(_ string, text []byte, _ *deploy.Stored) ([]byte, error) {
+			c, err := read(text)
+			if err != nil {
+				return nil, err
+			}
+			return d.server.OngoingAsStored(d.record, c), nil
+		},
+		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
+			if c.Action == deploy.Delete {
+				return nil
+			}
+			if other, taken := d.record.OngoingByName(c.Name); taken && c.Old == nil {
+				return &state.OngoingConflictError{Name: other.Name, Why: "exists with the type " + other.Kind + ": delete it first, or choose another name"}
+			}
+			change, _ := read(c.Text()) // Normal has read it
+			return d.server.CheckOngoingTask(d.record, change)
+		},
+		Apply: func(c *deploy.Change) (err error) {
+			if c.Action == deploy.Delete {
+				_, err = d.server.DeleteOngoingTask(d.r.HTTP.Context(), "", d.record.Name, server.OngoingRef{Name: c.Name})
+				return err
+			}
+			change, _ := read(c.Text())
+			_, err = d.server.PutOngoingTask(d.r.HTTP.Context(), d.record.Name, change)
+			return err
+		},
+	}
+}

@@ -1,0 +1,133 @@
+package taskapi_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const definitionsPath = "/databases/db1/admin/definitions"
+
+// filesOf returns the body for files, which are given as path and text in turn.
+func filesOf(pairs ...string) string {
+	var files []string
+	for i := 0; i < len(pairs); i += 2 {
+		files = append(files, fmt.Sprintf(`{"File":%q,"Definition":%s}`, pairs[i], pairs[i+1]))
+	}
+	return `{"Definitions":[` + strings.Join(files, ",") + `]}`
+}
+
+// deploy posts files, and compares the start of each change's action, file and note. It returns the ID of the plan.
+func deploy(n *apitest.Node, params, body string, applied bool, want ...string) string {
+	n.T.Helper()
+	var told struct {
+		Changes []struct{ Action, File, Note string }
+		Plan    string
+		Applied bool
+	}
+	if err := json.Unmarshal([]byte(n.Want(http.StatusOK, "POST", definitionsPath+params, body).Body), &told); err != nil {
+		n.T.Fatal(err)
+	}
+	var got []string
+	for i, c := range told.Changes {
+		if got = append(got, c.Action+" "+c.File+" "+c.Note); i < len(want) && strings.HasPrefix(got[i], want[i]) {
+			got[i] = want[i]
+		}
+	}
+	if diff := cmp.Diff(want, got); diff != "" || told.Applied != applied {
+		n.T.Fatalf("applied: %v\n%s", told.Applied, diff)
+	}
+	return told.Plan
+}
+
+const ordersIndex = `{"Name":"Orders/ByName","Maps":["from o in docs.Orders select new { o.Name }"]}`
+
+func TestDefinitions_ArriveAsTheyLeft(t *testing.T) {
+	t.Parallel()
+	from, to := startBackupNode(t), startBackupNode(t)
+	files := filesOf(
+		"indexes/a.json", `{"Name":"Orders/ByName","Maps":["from o in docs.Orders select new { o.Name }"],"Fields":{"Name":{"Indexing":"Search","Analyzer":"Folded"}}}`,
+		"analyzers/b.json", `{"Name":"Folded","Code":"{\"Tokenizer\":\"Standard\",\"Filters\":[\"LowerCase\"]}"}`,
+		"sorters/c.json", `{"Name":"Sizes","Code":"size => size.length"}`,
+		"subscriptions/d.json", `{"Name":"new","Query":"from Orders","Retries":3,"RetryAfter":"00:00:05"}`,
+		"subscriptions/e.json", `{"Name":"hook","Query":"from Orders","Webhook":{"Url":"https://example.invalid/orders","SecretName":"hook"}}`,
+		"backups/f.json", `{"Name":"rare",`+rarely+`}`,
+		"settings/Revisions.json", `{"Collections":{"Orders":{}}}`,
+		"settings/conflict-resolution.json", `{"ResolveToLatest":false}`,
+		"settings/time-series.json", `{"Collections":{"Orders":{"RawPolicy":{"RetentionTime":{"Value":60,"Unit":"Second"}}}}}`,
+	)
+	deploy(from, "", files, true, "Create settings/Revisions.json", "Create settings/conflict", "Create settings/time", "Create analyzers/b", "Create sorters/c", "Create indexes/a",
+		"Create subscriptions/d", "Create subscriptions/e.json it starts disabled", "Create backups/f.json it starts disabled")
+	deploy(from, "?prune=true", files, true)
+
+	exported := from.Want(http.StatusOK, "GET", definitionsPath, "").Body
+	to.Want(http.StatusOK, "POST", definitionsPath, exported)
+	if diff := cmp.Diff(exported, to.Want(http.StatusOK, "GET", definitionsPath, "").Body); diff != "" {
+		t.Error(diff)
+	}
+	for task, state := range map[string]string{"Backup&taskName=rare": "Disabled", "Subscription&taskName=hook": "Disabled", "Subscription&taskName=new": "Enabled"} {
+		to.Want(http.StatusOK, "GET", "/databases/db1/task?type="+task, "").WantField(t, state, "TaskState")
+	}
+
+	deploy(to, "?prune=true", filesOf("settings/expiration.json", `{}`), true, "Create settings/expiration", "Delete backups/rare", "Delete subscriptions/hook", "Delete subscriptions/new",
+		"Delete indexes/Orders_ByName.json", "Delete sorters/Sizes", "Delete analyzers/Folded", "Delete settings/conflict", "Delete settings/revisions", "Delete settings/time")
+	deploy(to, "", filesOf("settings/expiration.json", `{}`), true)
+	to.Want(http.StatusBadRequest, "POST", definitionsPath+"?prune=true", filesOf())
+}
+
+func TestDefinitions_OneWrongFileChangesNothing(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	deploy(n, "", filesOf(
+		"settings/expiry.json", `{}`, "indexes/good.json", ordersIndex, "indexes/map.json", `{"Name":"a","Maps":["from"]}`, "indexes/typo.json", `{"Name":"b","Maps":["from o in docs.Orders select new { o.A }"],"Feilds":{"A":{}}}`,
+		"subscriptions/query.json", `{"Name":"a","Query":"form Orders"}`, "backups/key.json", `{"Name":"a","BackupEncryptionSettings":{"Key":"`+backupKey+`"}}`,
+		"etl/string.json", `{"Name":"a","EtlType":"Raven","ConnectionStringName":"dw","Transforms":[{"Name":"t","Collections":["Orders"]}]}`,
+	), false, "Refused settings/expiry.json there is no such setting", "Create indexes/good", "Refused indexes/map", `Refused indexes/typo.json the property "Feilds" is unknown`,
+		"Refused subscriptions/query", "Refused backups/key.json BackupEncryptionSettings.Key is a secret", `Refused etl/string.json no connection string "dw"`)
+	deploy(n, "", filesOf(), true)
+}
+
+func TestDefinitions_RespectLocksAndWhatWasShown(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	changed := filesOf("indexes/a.json", strings.Replace(ordersIndex, "o.Name", "o.Name, o.City", 1))
+	shown := deploy(n, "?dryRun=true", changed, false, "Create")
+	deploy(n, "", filesOf("indexes/a.json", ordersIndex), true, "Create")
+	n.Want(http.StatusConflict, "POST", definitionsPath+"?plan="+shown, changed)
+
+	lock := func(mode string) {
+		n.Want(http.StatusNoContent, "POST", "/databases/db1/indexes/set-lock", `{"IndexNames":["Orders/ByName"],"Mode":"`+mode+`"}`)
+	}
+	lock("LockedError")
+	deploy(n, "", filesOf("indexes/a.json", ordersIndex), true)
+	deploy(n, "", changed, false, "Refused")
+	lock("LockedIgnore")
+	deploy(n, "", changed, true, "Locked")
+	deploy(n, "?prune=true", filesOf("settings/refresh.json", `{}`), true, "Create", "Locked")
+	lock("Unlock")
+	deploy(n, "", changed, true, "Update indexes/a.json it is built side by side", "Keep settings/refresh")
+}
+
+func TestDefinitions_SecretsStayWhereTheyAre(t *testing.T) {
+	t.Parallel()
+	n, other := startBackupNode(t), startBackupNode(t)
+	n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"rare",`+rarely+`,"BackupEncryptionSettings":{"EncryptionMode":"UseProvidedKey","Key":"`+backupKey+`"}}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"hook","Query":"from Orders","Disabled":true,"Webhook":{"Url":"https://example.invalid/canary"}}`)
+	exported := n.Want(http.StatusOK, "GET", definitionsPath, "").Body
+	if strings.Contains(exported, "canary") || strings.Contains(exported, backupKey) {
+		t.Errorf("the export has a secret: %s", exported)
+	}
+	deploy(other, "", exported, false, "Refused subscriptions/hook.json", "Refused backups/rare.json")
+
+	deploy(n, "", strings.NewReplacer("from Orders", "from Users", "0 0 29", "0 1 29").Replace(exported), true, "Update subscriptions/hook", "Update backups/rare")
+	n.Want(http.StatusOK, "GET", "/databases/db1/subscriptions/state?name=hook", "").WantField(t, "https://example.invalid/canary", "Webhook", "Url")
+	task := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=Backup&taskName=rare", "")
+	task.WantField(t, "Enabled", "TaskState")
+	task.WantField(t, true, "IsEncrypted")
+}

@@ -1,0 +1,162 @@
+package taskapi
+
+import (
+	"encoding/json"
+	"strconv"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+)
+
+// putETL creates a task, or replaces the one with the ID in the URL. That in the body does not count: clients send back what they have read.
+func (h *handler) putETL(r *web.Request) error {
+	var id uint64
+	if text := r.Params.Get("id"); text != "" {
+		var err error
+		if id, err = strconv.ParseUint(text, 10, 63); err != nil {
+			return &web.InvalidError{What: "parameter id", Value: text, Want: "the TaskId of the task to replace"}
+		}
+	}
+	text, err := r.ReadBody()
+	if err != nil {
+		return err
+	}
+	done, err := h.server.PutETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, id, text)
+	if err != nil {
+		return err
+	}
+	return h.tellChangedTask(r, done.ID, done.Index)
+}
+
+func (h *handler) resetETL(r *web.Request) error {
+	name := r.Params.Get("configurationName")
+	if name == "" {
+		return &web.InvalidError{What: "parameter configurationName", Want: "the name of an ETL task"}
+	}
+	result, err := h.server.ResetETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name, r.Params.Get("transformationName"), r.Params.Get("from"))
+	if err != nil {
+		return err
+	}
+	return r.JSON(struct{ RaftCommandIndex uint64 }{result.Index})
+}
+
+func (h *handler) tryETL(r *web.Request) error {
+	const want = `{"Configuration":{the task},"DocumentIds":["orders/1"]}`
+	var body struct {
+		Configuration json.RawMessage
+		Transform     string
+		DocumentIDs   []string `json:"DocumentIds"`
+		Documents     []json.RawMessage
+		Deleted       bool
+	}
+	if err := r.DecodeBody(&body, want); err != nil {
+		return err
+	}
+	name := r.Params.Get("name")
+	if string(body.Configuration) == "null" {
+		body.Configuration = nil
+	}
+	if len(body.Configuration) == 0 && name == "" {
+		return &web.InvalidError{What: "property Configuration", Want: "a task as it is put, or the name of a stored one in the parameter name"}
+	}
+	runner, task, err := h.server.ETLTask(r.HTTP.Context(), r.DBName, name, body.Configuration)
+	if err != nil {
+		return err
+	}
+	results, err := runner.Try(r.HTTP.Context(), task, etl.Trial{Transform: body.Transform, IDs: body.DocumentIDs, Documents: body.Documents, Deleted: body.Deleted})
+	if err != nil {
+		return err
+	}
+	return r.JSON(struct{ Results []etl.TrialResult }{results})
+}
+
+func (h *handler) checkETL(r *web.Request) (err error) {
+	var text []byte
+	name := r.Params.Get("name")
+	if name == "" {
+		if text, err = r.ReadBody(); err != nil {
+			return err
+		}
+		if len(text) == 0 {
+			return &web.InvalidError{What: "the request body", Want: "a task as it is put, or the name of a stored one in the parameter name"}
+		}
+	}
+	runner, task, err := h.server.ETLTask(r.HTTP.Context(), r.DBName, name, text)
+	if err != nil {
+		return err
+	}
+	reports, err := runner.Check(r.HTTP.Context(), task)
+	if err != nil {
+		return err
+	}
+	return r.JSON(struct{ Results []etl.Report }{reports})
+}
+
+type etlMetrics struct {
+	TaskName                       string
+	TaskID                         uint64 `json:"TaskId"`
+	TaskType, ConnectionStringName string
+	Owner                          *string
+	Status                         etl.State
+	Reason                         *string
+	Transforms                     []transformMetrics
+}
+
+type transformMetrics struct {
+	Name            string
+	Status          etl.State
+	Reason          *string
+	NextTry         *time.Time
+	Processed       int64
+	Lag             taskLag
+	DeadLetters     int
+	HeldTombstones  int64
+	BatchSize       *int
+	Guarantee, Note *string
+	LastError       *etl.Failure
+	Batches         []batchMetrics
+}
+
+type batchMetrics struct {
+	Start                          time.Time
+	Documents, Rows, Bytes, Failed int
+	TransformMs, LoadMs            float64
+}
+
+func (h *handler) getETLStats(r *web.Request) error {
+	list, err := h.server.ETLStatuses(r.HTTP.Context(), r.DBName, r.Params.Get("name"))
+	if err != nil {
+		return err
+	}
+	results := make([]etlMetrics, len(list))
+	for i, t := range list {
+		results[i] = etlMetrics{
+			TaskName: t.Name, TaskID: t.ID, TaskType: t.Kind, ConnectionStringName: t.ConnectionString.Name, Owner: web.NilIfEmpty(t.Owner), Status: t.Sum.State, Reason: web.NilIfEmpty(t.Sum.Reason),
+			Transforms: []transformMetrics{},
+		}
+		for _, s := range t.Transforms {
+			results[i].Transforms = append(results[i].Transforms, newTransformMetrics(s))
+		}
+	}
+	return r.JSON(struct{ Results []etlMetrics }{results})
+}
+
+func newTransformMetrics(s etl.Status) transformMetrics {
+	told := transformMetrics{
+		Name: s.Name, Status: s.State, Reason: web.NilIfEmpty(s.Reason), NextTry: web.NilIfZero(s.NextTry), Processed: s.Processed,
+		Lag: taskLag{Items: s.Lag.Documents, More: s.Lag.AtLeast, Since: web.NilIfZero(s.Lag.Oldest)}, DeadLetters: s.DeadLetters, HeldTombstones: s.HeldTombstones,
+		Guarantee: web.NilIfEmpty(string(s.Guarantee)), Note: web.NilIfEmpty(s.Note), Batches: []batchMetrics{},
+	}
+	if s.BatchSize > 0 {
+		told.BatchSize = &s.BatchSize
+	}
+	if s.LastError.Message != "" {
+		told.LastError = &s.LastError
+	}
+	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
+	for _, b := range s.Batches {
+		told.Batches = append(told.Batches, batchMetrics{b.Start, b.Documents, b.Rows, b.Bytes, b.Failed, ms(b.Transform), ms(b.Load)})
+	}
+	return told
+}

@@ -1,0 +1,136 @@
+package taskapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
+)
+
+const (
+	etlPath     = "/databases/db1/admin/etl"
+	etlStats    = "/databases/db1/etl/stats?name=sales"
+	etlLetters  = "/databases/db1/etl/dead-letters?name=sales"
+	pickyScript = `\nif (this.Bad) throw new Error('bad order');\nloadToOrders(this);`
+)
+
+func salesTask(script, more string) string {
+	return `{"Name":"sales","ConnectionStringName":"dw","Transforms":[{"Name":"main","Collections":["Orders"],"Script":"` + script + `"}]` + more + `}`
+}
+
+// startETLNode starts a node whose connection string "dw" leads to a store in memory.
+func startETLNode(t *testing.T) (*apitest.Node, *loadtest.Store) {
+	t.Helper()
+	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	store := &loadtest.Store{}
+	n := apitest.StartWithOptions(t, apitest.NewHandler, server.Options{Config: cfg, FS: memfs.New(memfs.WithoutCrashes()), Drivers: load.Drivers{load.Rookery: store.Driver}})
+	n.Want(http.StatusOK, "PUT", "/databases/db1/admin/connection-strings", `{"Name":"dw","Type":"Raven","Database":"dw","TopologyDiscoveryUrls":["https://dw.invalid"]}`)
+	return n, store
+}
+
+func putOrderForETL(n *apitest.Node, number int, bad bool) {
+	n.Want(http.StatusCreated, "PUT", fmt.Sprint(apitest.DocsPath, "?id=orders/", number), fmt.Sprintf(`{"Bad":%t,"@metadata":{"@collection":"Orders"}}`, bad))
+}
+
+// awaitETL returns the first answer that has all parts.
+func awaitETL(n *apitest.Node, path string, parts ...string) apitest.Response {
+	n.T.Helper()
+	for patience := time.After(time.Minute); ; {
+		a, has := n.Want(http.StatusOK, "GET", path, ""), true
+		for _, part := range parts {
+			has = has && strings.Contains(a.Body, part)
+		}
+		if has {
+			return a
+		}
+		select {
+		case <-time.After(5 * time.Millisecond):
+		case <-patience:
+			n.T.Fatalf("%s does not come to have %q: %s", path, parts, a.Body)
+		}
+	}
+}
+
+func TestETL_SendsListsRetriesAndResets(t *testing.T) {
+	t.Parallel()
+	n, store := startETLNode(t)
+	putOrderForETL(n, 1, false)
+	putOrderForETL(n, 2, true)
+	putOrderForETL(n, 3, true)
+	tried := n.Want(http.StatusOK, "POST", etlPath+"/test", `{"Configuration":`+salesTask(pickyScript, "")+`,"DocumentIds":["orders/1","orders/2"]}`)
+	tried.WantField(t, "PUT", "Results", 0, "Steps", 0, "Action")
+	tried.WantField(t, 2.0, "Results", 0, "Documents", 1, "Error", "Line")
+	n.Want(http.StatusOK, "POST", etlPath+"/check", salesTask("", "")).WantField(t, true, "Results", 0, "Reachable")
+
+	id := n.Want(http.StatusOK, "PUT", etlPath, salesTask(pickyScript, "")).Get(t, "TaskId")
+	awaitETL(n, etlStats, `"Processed":1`, `"DeadLetters":2`, `"Status":"Idle"`, `"Guarantee":"AtLeastOnce"`)
+	letters := n.Want(http.StatusOK, "GET", etlLetters+"&transform=MAIN&pageSize=1", "")
+	letters.WantField(t, 2.0, "TotalResults")
+	letters.WantField(t, 2.0, "Results", 0, "Line")
+	n.Want(http.StatusOK, "GET", "/databases/db1/tasks/status", "").WantField(t, 2.0, "Tasks", 0, "Details", "DeadLetters")
+
+	n.Want(http.StatusOK, "PUT", fmt.Sprint(etlPath, "?id=", id), salesTask("", ""))
+	n.Want(http.StatusOK, "POST", etlPath+"/dead-letters/discard?name=sales", `{"Ids":["orders/3"]}`).WantField(t, 1.0, "Count")
+	n.Want(http.StatusOK, "RESET", etlPath+"?configurationName=sales&transformationName=main", `{}`)
+	awaitETL(n, etlStats, `"Processed":3`, `"DeadLetters":0`)
+	n.Want(http.StatusOK, "POST", etlPath+"/dead-letters/retry?name=sales", `{"All":true}`).WantField(t, 0.0, "Count")
+	if got := len(store.Record().Deliveries); got != 4 {
+		t.Errorf("%d deliveries", got)
+	}
+
+	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/pause?name=sales", "")
+	awaitETL(n, "/databases/db1/tasks/status", `"Holder":null`)
+	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=orders/1", "")
+	awaitETL(n, etlStats, `"HeldTombstones":1`, `"Status":"Paused"`)
+}
+
+func TestETL_GoesOnWithAnotherScriptAfterItHasPaused(t *testing.T) {
+	t.Parallel()
+	n, _ := startETLNode(t)
+	for i := range 20 {
+		putOrderForETL(n, i, true)
+	}
+	id := n.Want(http.StatusOK, "PUT", etlPath, salesTask(pickyScript, "")).Get(t, "TaskId")
+	awaitETL(n, etlStats, `"Status":"Paused"`, "20 of the last 20 documents failed")
+	awaitETL(n, "/admin/cluster/events", "ETL task sales paused itself")
+	n.Want(http.StatusOK, "PUT", fmt.Sprint(etlPath, "?id=", id), salesTask("", `,"Disabled":true`)) // as the client has read it
+	awaitETL(n, etlStats, `"Processed":20`, `"DeadLetters":0`)
+}
+
+func TestETL_RefusesMistakes(t *testing.T) {
+	t.Parallel()
+	n, _ := startETLNode(t)
+	n.Want(http.StatusOK, "PUT", etlPath, salesTask("", ""))
+	f := func(status int, method, path, body, want string) {
+		t.Helper()
+		if a := n.Do(method, path, body); a.Status != status || !strings.Contains(a.Body, want) {
+			t.Errorf("%s %s: got %d %s, want %d and %q", method, path, a.Status, a.Body, status, want)
+		}
+	}
+	other := func(script string) string { return strings.Replace(salesTask(script, ""), "sales", "other", 1) }
+	f(http.StatusBadRequest, "PUT", etlPath, `{"ConnectionStringName":"dw","Transforms":[{}]}`, "Transforms[0].Collections")
+	f(http.StatusBadRequest, "PUT", etlPath, other("loadToOrders("), "line 1")
+	f(http.StatusBadRequest, "PUT", etlPath, strings.Replace(other(""), `"dw"`, `"wd"`, 1), "no connection string")
+	f(http.StatusBadRequest, "PUT", etlPath, `{"ConnectionStringName":"wd"}`, "; there is")
+	f(http.StatusBadRequest, "PUT", etlPath+"?id=x", other(""), "parameter id")
+	f(http.StatusConflict, "PUT", etlPath, salesTask("", ""), "sales")
+	f(http.StatusBadRequest, "RESET", etlPath, "", "configurationName")
+	f(http.StatusBadRequest, "RESET", etlPath+"?configurationName=sales&from=soon", "", "not a starting point")
+	f(http.StatusNotFound, "RESET", etlPath+"?configurationName=sales&transformationName=x", "", "the task has main")
+	f(http.StatusNotFound, "GET", "/databases/db1/etl/stats?name=x", "", "does not exist")
+	f(http.StatusBadRequest, "GET", "/databases/db1/etl/dead-letters", "", "parameter name")
+	f(http.StatusBadRequest, "POST", etlPath+"/test", "{}", "Configuration")
+	f(http.StatusNotFound, "POST", etlPath+"/test?name=sales", `{"DocumentIds":["orders/9"]}`, "orders/9")
+	f(http.StatusBadRequest, "POST", etlPath+"/check", "", "a task as it is put")
+}

@@ -1,0 +1,256 @@
+package taskapi
+
+import (
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// The routes for what official clients call ongoing tasks. Subscriptions and backups are among them, besides those that the cluster's state calls so.
+
+// otherTaskTypes are the types that clients know besides.
+var otherTaskTypes = []string{"SnowflakeEtl", "EmbeddingsGeneration", "GenAi"}
+
+const taskTypesWanted = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, Replication, PullReplicationAsHub or PullReplicationAsSink"
+
+// ongoingTask is a subscription in the form of these routes.
+type ongoingTask struct {
+	TaskID                                              uint64 `json:"TaskId"`
+	TaskType, TaskName, TaskState, TaskConnectionStatus string
+	ResponsibleNode                                     responsibleNode
+	Error                                               *string
+	subscriptionState
+}
+
+type responsibleNode struct {
+	NodeTag         *string
+	NodeURL         *string `json:"NodeUrl"`
+	ResponsibleNode *string
+}
+
+// taskRef reads which task a request is about. Clients that name it send a parameter for the ID too, with nothing or "undefined" in it.
+func taskRef(r *web.Request, idParam string) (ref server.SubscriptionRef, err error) {
+	switch kind := r.Params.Get("type"); {
+	case web.ContainsFold(otherTaskTypes, kind):
+		return ref, &web.MissingFeatureError{Feature: "tasks of the type " + kind, Method: r.Method, Path: r.Path + " with type=" + kind}
+	case !strings.EqualFold(kind, state.SubscriptionKind) && !isAboutBackup(r) && !isAboutOngoing(r):
+		return ref, &web.InvalidError{What: "parameter type", Value: kind, Want: taskTypesWanted}
+	}
+	text := r.Params.Get(idParam)
+	ref.Name = r.Params.Get("taskName")
+	if ref.ID, err = strconv.ParseUint(text, 10, 63); err != nil {
+		ref.ID = 0
+	}
+	if ref.ID == 0 && ref.Name == "" {
+		return ref, &web.InvalidError{What: "parameter " + idParam, Value: text, Want: "the ID of a task, or its name in taskName"}
+	}
+	return ref, nil
+}
+
+func isAboutBackup(r *web.Request) bool {
+	return strings.EqualFold(r.Params.Get("type"), state.BackupKind)
+}
+
+func isAboutOngoing(r *web.Request) bool {
+	_, ok := state.FindOngoingKind(r.Params.Get("type"))
+	return ok
+}
+
+func ongoingRef(r *web.Request, ref server.SubscriptionRef) server.OngoingRef {
+	kind, _ := state.FindOngoingKind(r.Params.Get("type"))
+	return server.OngoingRef{Kind: kind.Name, ID: ref.ID, Name: ref.Name}
+}
+
+func backupRef(ref server.SubscriptionRef) server.BackupRef {
+	return server.BackupRef(ref)
+}
+
+func (h *handler) getOngoingBackup(r *web.Request, ref server.BackupRef) error {
+	all, err := h.server.Backups(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return err
+	}
+	task, err := all.Find(ref)
+	if err != nil {
+		return &noTaskError{why: err.Error()}
+	}
+	return r.JSON(h.ongoingBackup(all.Record, task))
+}
+
+func (h *handler) getOngoingTask(r *web.Request) error {
+	ref, err := taskRef(r, "key")
+	if err != nil {
+		return err
+	}
+	if isAboutBackup(r) {
+		return h.getOngoingBackup(r, backupRef(ref))
+	}
+	if isAboutOngoing(r) {
+		d, def, err := h.server.FindOngoingTask(r.HTTP.Context(), r.DBName, ongoingRef(r, ref))
+		if err != nil {
+			return err
+		}
+		return r.JSON(h.ongoingInfo(r, d, def))
+	}
+	tasks, err := h.ongoingTasks(r, ref)
+	if web.IsError[*state.SubscriptionMissingError](err) {
+		return &noTaskError{why: err.Error()}
+	}
+	if err != nil {
+		return err
+	}
+	return r.JSON(tasks[0])
+}
+
+func (h *handler) getOngoingTasks(r *web.Request) error {
+	subscriptions, err := h.ongoingTasks(r, server.SubscriptionRef{})
+	if err != nil {
+		return err
+	}
+	backups, err := h.server.Backups(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return err
+	}
+	tasks := []any{}
+	for _, t := range subscriptions {
+		tasks = append(tasks, t)
+	}
+	for _, t := range backups.Tasks {
+		tasks = append(tasks, h.ongoingBackup(backups.Record, t))
+	}
+	hubs := []json.RawMessage{}
+	for _, def := range backups.Record.Ongoing {
+		if tasks = append(tasks, h.ongoingInfo(r, backups.Record, def)); def.Kind == state.HubKind {
+			hubs = append(hubs, server.OngoingJSON(backups.Record, def))
+		}
+	}
+	return r.JSON(struct {
+		OngoingTasks, OngoingTasksList []any // clients of different versions read one or the other
+		SubscriptionsCount             int
+		PullReplications               []json.RawMessage
+	}{tasks, tasks, len(subscriptions), hubs})
+}
+
+func (h *handler) ongoingTasks(r *web.Request, ref server.SubscriptionRef) ([]ongoingTask, error) {
+	list, err := h.server.FindSubscriptions(r.HTTP.Context(), r.DBName, ref)
+	if err != nil {
+		return nil, err
+	}
+	hub, err := h.server.Subscriptions(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return nil, err
+	}
+	now, tasks := h.server.Cluster().State(), make([]ongoingTask, len(list))
+	for i, s := range list {
+		owner, _ := now.Node(s.Status.Owner.Tag)
+		t := ongoingTask{
+			TaskID: s.ID, TaskType: state.SubscriptionKind, TaskName: s.Name, TaskState: "Enabled", TaskConnectionStatus: "NotActive", subscriptionState: stateOf(r, s),
+			ResponsibleNode: responsibleNode{NodeTag: web.NilIfEmpty(owner.Tag), NodeURL: web.NilIfEmpty(owner.URL), ResponsibleNode: web.NilIfEmpty(owner.Tag)},
+		}
+		switch {
+		case t.Disabled:
+			t.TaskState = "Disabled"
+		case owner.Tag == "":
+			t.TaskConnectionStatus = "None"
+		case owner.Tag != h.server.NodeTag():
+			t.TaskConnectionStatus = "NotOnThisNode"
+		case len(hub.Status(s.Name).Workers) > 0:
+			t.TaskConnectionStatus = "Active"
+		}
+		if s.Status.Progress.Failing {
+			t.Error = &s.Status.Progress.LastError.Message
+		}
+		tasks[i] = t
+	}
+	return tasks, nil
+}
+
+// switchOngoingTask enables or disables a task.
+func (h *handler) switchOngoingTask(r *web.Request) error {
+	ref, err := taskRef(r, "key")
+	if err != nil {
+		return err
+	}
+	disable, err := disableParam(r)
+	if err != nil {
+		return err
+	}
+	if isAboutBackup(r) {
+		done, err := h.server.SwitchBackup(r.HTTP.Context(), r.DBName, backupRef(ref), disable, backupChange(r))
+		if err != nil {
+			return err
+		}
+		return h.tellChangedTask(r, done.ID, done.Index)
+	}
+	if isAboutOngoing(r) {
+		done, err := h.server.SwitchOngoingTask(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref), disable)
+		if err != nil {
+			return err
+		}
+		return h.tellChangedTask(r, done.ID, done.Index)
+	}
+	if ref.ID != 0 {
+		ref.Name = "" // it would be a new name
+	}
+	keep := func(old state.Subscription) (state.Subscription, error) { return old, nil }
+	done, err := h.server.UpdateSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, server.SubscriptionChange{SubscriptionRef: ref, Define: keep, Disabled: &disable}, false)
+	if err != nil {
+		return err
+	}
+	return h.tellChangedTask(r, done.ID, done.Index)
+}
+
+func disableParam(r *web.Request) (bool, error) {
+	if r.Params.Get("disable") == "" {
+		return false, &web.InvalidError{What: "parameter disable", Want: "true or false"}
+	}
+	return r.BoolParam("disable")
+}
+
+func (h *handler) deleteOngoingTask(r *web.Request) error {
+	ref, err := taskRef(r, "id")
+	if err != nil {
+		return err
+	}
+	if isAboutBackup(r) {
+		done, err := h.server.DeleteBackup(r.HTTP.Context(), r.DBName, backupRef(ref), backupChange(r))
+		if err != nil {
+			return err
+		}
+		return h.tellChangedTask(r, done.ID, done.Index)
+	}
+	if isAboutOngoing(r) {
+		done, err := h.server.DeleteOngoingTask(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref))
+		if err != nil {
+			return err
+		}
+		return h.tellChangedTask(r, done.ID, done.Index)
+	}
+	done, err := h.server.DeleteSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(state.Subscription) error { return nil })
+	if err != nil {
+		return err
+	}
+	return h.tellChangedTask(r, done.ID, done.Index)
+}
+
+func (h *handler) tellChangedTask(r *web.Request, id, index uint64) error {
+	now, owner := h.server.Cluster().State(), ""
+	if d, ok := now.Database(r.DBName); ok {
+		if def, ok := d.SubscriptionByID(id); ok {
+			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
+		} else if def, ok := d.BackupByID(id); ok {
+			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
+		} else if def, err := (server.OngoingRef{ID: id}).Find(d); err == nil {
+			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
+		}
+	}
+	return r.JSON(struct {
+		TaskID           uint64 `json:"TaskId"`
+		RaftCommandIndex uint64
+		ResponsibleNode  *string
+	}{id, index, web.NilIfEmpty(owner)})
+}

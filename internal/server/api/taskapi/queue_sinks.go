@@ -1,0 +1,78 @@
+package taskapi
+
+import (
+	"encoding/json"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// putQueueSink creates a sink, or replaces the one with the ID in the URL. That in the body does not count: clients send back what they have read.
+func (h *handler) putQueueSink(r *web.Request) error {
+	text, err := r.ReadBody()
+	if err != nil {
+		return err
+	}
+	change, err := server.ParseOngoing(state.QueueSinkKind, text)
+	if err != nil {
+		return err
+	}
+	change.ID, change.RequestID = 0, r.RaftRequestID()
+	if id := r.Params.Get("id"); id != "" {
+		if change.ID, err = strconv.ParseUint(id, 10, 63); err != nil {
+			return &web.InvalidError{What: "parameter id", Value: id, Want: "the TaskId of the sink to replace"}
+		}
+	}
+	done, err := h.server.PutOngoingTask(r.HTTP.Context(), r.DBName, change)
+	if err != nil {
+		return err
+	}
+	return h.tellChangedTask(r, done.ID, done.Index)
+}
+
+func (h *handler) tryQueueSink(r *web.Request) error {
+	const want = `{"Configuration":{the sink},"Message":"the text of a message"}`
+	var body struct {
+		Configuration, Message json.RawMessage
+		Script, Queue, Key     string
+		ID                     string `json:"Id"`
+		Headers                map[string]string
+		Tombstone              bool
+	}
+	if err := r.DecodeBody(&body, want); err != nil {
+		return err
+	}
+	if len(body.Configuration) == 0 || string(body.Configuration) == "null" {
+		stored, err := h.namedQueueSink(r, "the name of a queue sink, or else a Configuration in the body")
+		if err != nil {
+			return err
+		}
+		body.Configuration = stored.Definition
+	}
+	def, err := queuesink.Parse(body.Configuration)
+	if err != nil {
+		return err
+	}
+	m := consume.Message{Queue: body.Queue, ID: body.ID, Key: body.Key, Headers: body.Headers, Time: h.now(), Body: body.Message, Tombstone: body.Tombstone}
+	if text := ""; json.Unmarshal(body.Message, &text) == nil { // else it is the JSON itself
+		m.Body = []byte(text)
+	}
+	trial, err := h.server.TryQueueSink(r.HTTP.Context(), r.DBName, queuesink.Options{DB: r.DB, Definition: def}, body.Script, m)
+	if err != nil {
+		return err
+	}
+	return r.JSON(trial)
+}
+
+func (h *handler) namedQueueSink(r *web.Request, want string) (state.OngoingTask, error) {
+	name := r.Params.Get("name")
+	if name == "" {
+		return state.OngoingTask{}, &web.InvalidError{What: "parameter name", Want: want}
+	}
+	_, sink, err := h.server.FindOngoingTask(r.HTTP.Context(), r.DBName, server.OngoingRef{Kind: state.QueueSinkKind, Name: name})
+	return sink, err
+}

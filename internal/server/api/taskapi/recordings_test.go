@@ -1,0 +1,73 @@
+package taskapi_test
+
+import (
+	"bytes"
+	"fmt"
+	"mime/multipart"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+const transactions = "/databases/db1/admin/transactions"
+
+// TestRecordings_AreReplayedElsewhere: what one database recorded gives another one the same documents, sent as it is or as a form.
+func TestRecordings_AreReplayedElsewhere(t *testing.T) {
+	t.Parallel()
+	disk := memfs.New(memfs.WithoutCrashes())
+	n := apitest.StartOn(t, disk)
+	n.Want(http.StatusNoContent, "POST", transactions+"/start-recording", `{"File":"monday.rec"}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
+	n.Want(http.StatusConflict, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`, "If-Match", `"A:99-x"`)
+	n.Want(http.StatusCreated, "POST", "/databases/db1/bulk_docs",
+		`{"Commands":[{"Id":"b","Type":"PUT","Document":{"v":2}},{"Id":"a","Type":"DELETE"}]}`)
+	n.Want(http.StatusNoContent, "POST", transactions+"/stop-recording", "")
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=c", `{}`)
+	file, err := vfs.ReadFile(disk, "data/Databases/db1/recordings/monday.rec")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var form bytes.Buffer
+	w := multipart.NewWriter(&form)
+	_ = w.WriteField("comment", "not the file")
+	part, err := w.CreateFormFile("file", "monday.rec")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _ = part.Write(file)
+	_ = w.Close()
+	for i, body := range []struct{ content, kind string }{{string(file), "application/octet-stream"}, {form.String(), w.FormDataContentType()}} {
+		name := fmt.Sprint("other", i)
+		n.Want(http.StatusCreated, "PUT", "/admin/databases?name="+name, fmt.Sprintf(`{"DatabaseName":%q}`, name))
+		a := n.Want(http.StatusOK, "POST", "/databases/"+name+"/transactions/replay?operationId=7", body.content, "Content-Type", body.kind)
+		a.WantField(t, 2.0, "ExecutedCommands")
+		a.WantField(t, 2.0, "Transactions")
+		a.WantField(t, 1.0, "SkippedCommands")
+		a.WantField(t, false, "CutShort")
+		n.Want(http.StatusNotFound, "GET", "/databases/"+name+"/docs?id=a", "")
+		n.Want(http.StatusNotFound, "GET", "/databases/"+name+"/docs?id=c", "")
+		n.Want(http.StatusOK, "GET", "/databases/"+name+"/docs?id=b", "").WantField(t, 2.0, "Results", 0, "v")
+	}
+}
+
+func TestRecordings_RefuseWhatIsWrong(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	refused := func(path, body, why string, header ...string) {
+		t.Helper()
+		n.Want(http.StatusBadRequest, "POST", path, body, header...).WantError(t, "BadRequestException", why)
+	}
+	refused(transactions+"/stop-recording", "", "nothing is being recorded")
+	refused(transactions+"/start-recording", `{}`, "file name")
+	refused(transactions+"/start-recording", `{"File":"../../System/data"}`, "file name")
+	n.Want(http.StatusNoContent, "POST", transactions+"/start-recording", `{"File":"a"}`)
+	refused(transactions+"/start-recording", `{"File":"b"}`, "another recording")
+	refused("/databases/db1/transactions/replay", "", "shorter than the header")
+	refused("/databases/db1/transactions/replay", strings.Repeat("x", 100), "does not begin")
+	refused("/databases/db1/transactions/replay", "--x--\r\n", "with a file", "Content-Type", "multipart/form-data; boundary=x")
+	refused("/databases/db1/transactions/replay?operationId=x", "", "operationId")
+}

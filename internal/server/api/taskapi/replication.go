@@ -1,0 +1,35 @@
+package taskapi
+
+import "github.com/rookerydb/rookery/internal/server/api/web"
+
+// getReplication tells how this node's copy of a database is linked with the others.
+func (h *handler) getReplication(r *web.Request) error {
+	links, err := h.server.Replication(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return err
+	}
+	r.Str(`{"Links":[`)
+	for i, l := range links {
+		r.Comma(i)
+		r.Str(`{"Node":`)
+		r.Quote(l.Tag)
+		r.Str(`,"Connected":`)
+		r.Bool(l.Connected)
+		r.IntField(`,"ConfirmedEtag":`, l.Confirmed)
+		r.IntField(`,"Pending":`, l.Behind.Items)
+		r.IntField(`,"PendingBytes":`, l.Behind.Bytes)
+		r.IntField(`,"LagInMs":`, l.Behind.For.Milliseconds())
+		r.IntField(`,"TombstonesHeldBack":`, l.HeldBack)
+		r.Str(`,"Overdue":`)
+		r.Bool(l.Overdue)
+		r.Str(`,"Error":`)
+		if l.Err == nil {
+			r.Str(`null}`)
+			continue
+		}
+		r.Quote(l.Err.Error())
+		r.Str(`}`)
+	}
+	r.Str(`]}`)
+	return nil
+}

@@ -1,0 +1,116 @@
+package taskapi
+
+import (
+	"cmp"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+)
+
+// sinkCertificateDaysMax is a hundred years.
+const sinkCertificateDaysMax = 36_500
+
+func hubName(r *web.Request) (string, error) {
+	name := r.Params.Get("name")
+	if name == "" {
+		return "", &web.InvalidError{What: "parameter name", Want: "the name of a hub"}
+	}
+	return name, nil
+}
+
+// putHubAccess registers a certificate for one hub. Errors do not quote the body, which may have a key by mistake.
+func (h *handler) putHubAccess(r *web.Request) error {
+	hub, err1 := hubName(r)
+	text, err2 := r.ReadBody()
+	defer clear(text)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	var in struct {
+		Name        string
+		Certificate []byte `json:"CertificateBase64"`
+		definition.Paths
+	}
+	if json.Unmarshal(text, &in) != nil || len(in.Certificate) == 0 {
+		return &web.InvalidError{What: "the request body", Want: "an object with Name, a certificate in CertificateBase64, and lists of paths"}
+	}
+	c, err := cert.Parse(in.Certificate, "", "the property CertificateBase64")
+	if err != nil {
+		return err
+	}
+	if r.Audit != nil {
+		r.Audit.Target += " Thumbprint=" + cert.Thumbprint(c) + " HubToSink=" + web.Truncate(fmt.Sprintf("%q", in.HubToSink)) + " SinkToHub=" + web.Truncate(fmt.Sprintf("%q", in.SinkToHub))
+	}
+	r.NoContent()
+	return h.server.PutHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, in.Name, c, in.Paths)
+}
+
+func (h *handler) deleteHubAccess(r *web.Request) error {
+	hub, err := hubName(r)
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return h.server.DeleteHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, r.Params.Get("thumbprint"))
+}
+
+type hubAccess struct {
+	Name, Thumbprint                     string
+	Certificate                          []byte
+	NotBefore, NotAfter, Subject, Issuer string
+	definition.Paths
+}
+
+func (h *handler) getHubAccesses(r *web.Request) error {
+	hub, err1 := hubName(r)
+	start, err2 := r.IntParam("start", 0)
+	size, err3 := r.IntParam("pageSize", int(web.MaxInt))
+	if err := cmp.Or(err1, err2, err3); err != nil {
+		return err
+	}
+	all, err := h.server.HubAccesses(r.HTTP.Context(), r.DBName, hub)
+	if err != nil {
+		return err
+	}
+	page, results := all[min(start, len(all)):], []hubAccess{}
+	for _, a := range page[:min(size, len(page))] {
+		c, err := x509.ParseCertificate(a.Certificate)
+		if err != nil {
+			return err
+		}
+		results = append(results, hubAccess{
+			Name: a.Name, Thumbprint: a.Thumbprint, Certificate: a.Certificate, Subject: c.Subject.String(), Issuer: c.Issuer.String(),
+			NotBefore: string(instant.Append(nil, c.NotBefore)), NotAfter: string(instant.Append(nil, c.NotAfter)),
+			Paths: definition.Paths{HubToSink: append([]string{}, a.HubToSink...), SinkToHub: append([]string{}, a.SinkToHub...)},
+		})
+	}
+	return r.JSON(map[string]any{"Results": results, "TotalResults": len(all)})
+}
+
+// generateSinkCertificate creates a certificate that may do nothing until it is registered. The server does not keep its key.
+func (h *handler) generateSinkCertificate(r *web.Request) error {
+	days, err := r.IntParam("validDays", 0)
+	if err != nil || days > sinkCertificateDaysMax {
+		return &web.InvalidError{What: "parameter validDays", Value: r.Params.Get("validDays"), Want: "a number of days up to " + strconv.Itoa(sinkCertificateDaysMax)}
+	}
+	pair, err := h.server.NewSinkCertificate(cmp.Or(r.Params.Get("name"), "Replication sink"), time.Duration(days)*24*time.Hour)
+	if err != nil {
+		return err
+	}
+	pfx, err := pair.PFX("")
+	if err != nil {
+		return err
+	}
+	r.SetHeader("Cache-Control", "no-store")
+	return r.JSON(map[string]string{
+		"PublicKey": base64.StdEncoding.EncodeToString(pair.Leaf.Raw), "Certificate": base64.StdEncoding.EncodeToString(pfx), "Thumbprint": cert.Thumbprint(pair.Leaf),
+	})
+}

@@ -1,0 +1,65 @@
+package taskapi_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// startWithLoopback starts a node whose tasks can connect to the servers of tests, and to nothing else.
+func startWithLoopback(t *testing.T) *apitest.Node {
+	t.Helper()
+	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1")
+}
+
+// awaitAnswer asks until the response has a part.
+func awaitAnswer(n *apitest.Node, path, part string) apitest.Response {
+	n.T.Helper()
+	for limit := time.Now().Add(time.Minute); ; <-time.After(2 * time.Millisecond) {
+		a := n.Do("GET", path, "")
+		if strings.Contains(a.Body, part) {
+			return a
+		}
+		if time.Now().After(limit) {
+			n.T.Fatalf("GET %s never has %s: %s", path, part, a.Body)
+		}
+	}
+}
+
+func TestExternalReplication_WaitsForItsDestination(t *testing.T) {
+	t.Parallel()
+	n := startWithLoopback(t)
+	putRavenString(n, "db1", "other", n.URL, "db2")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
+	n.Want(http.StatusOK, "POST", externalTasks, `{"Watcher":{"Name":"ext","ConnectionStringName":"other"}}`)
+	const info = "/databases/db1/task?type=Replication&taskName=ext"
+	awaitAnswer(n, info, "does not exist").WantField(t, nil, "DestinationUrl")
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2&replicationFactor=1", `{"DatabaseName":"db2"}`)
+	awaitAnswer(n, "/databases/db2/docs?id=a", `"@id":"a"`)
+	a := awaitAnswer(n, info, `"TaskConnectionStatus":"Active"`)
+	a.WantField(t, n.URL, "DestinationUrl")
+	a.WantField(t, "00:00:00", "DelayReplicationFor")
+}
+
+func TestHub_EndsItsConnectionsWhenDisabled(t *testing.T) {
+	t.Parallel()
+	n := startWithLoopback(t)
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2&replicationFactor=1", `{"DatabaseName":"db2"}`)
+	n.Want(http.StatusOK, "PUT", hubTasks, `{"Name":"h"}`)
+	putRavenString(n, "db2", "hub", n.URL, "db1")
+	n.Want(http.StatusOK, "POST", "/databases/db2/admin/tasks/sink-pull-replication", `{"PullReplicationAsSink":{"ConnectionStringName":"hub","HubName":"h","Mode":"HubToSink,SinkToHub"}}`)
+	const hub = "/databases/db1/tasks/pull-replication/hub?name=h"
+	awaitAnswer(n, hub, `"DestinationDatabase":"db2"`).WantField(t, "HubToSink", "OngoingTasks", 0, "Mode")
+	awaitAnswer(n, "/databases/db2/tasks/status", "The hub allows only HubToSink")
+
+	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/state?type=PullReplicationAsHub&taskName=h&disable=true", "")
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
+	awaitAnswer(n, "/databases/db2/tasks/status", `is disabled`)
+	n.Want(http.StatusNotFound, "GET", "/databases/db2/docs?id=a", "")
+	n.Want(http.StatusOK, "PUT", hubTasks, `{"Name":"h"}`)
+	awaitAnswer(n, "/databases/db2/docs?id=a", `"@id":"a"`)
+}

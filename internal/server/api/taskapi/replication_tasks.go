@@ -1,0 +1,181 @@
+package taskapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+)
+
+// The routes that define replication between clusters. Those for the certificates of sinks are in replication_access.go.
+
+func (h *handler) putExternalReplication(r *web.Request) error {
+	return h.putReplicationTask(r, state.ReplicationKind, "Watcher")
+}
+
+func (h *handler) putHub(r *web.Request) error { return h.putReplicationTask(r, state.HubKind, "") }
+
+func (h *handler) putSink(r *web.Request) error {
+	return h.putReplicationTask(r, state.SinkKind, "PullReplicationAsSink")
+}
+
+// putReplicationTask creates or replaces a task whose definition is the body, or a member of it. Errors do not quote the body, which may have a key.
+func (h *handler) putReplicationTask(r *web.Request, kind, member string) error {
+	text, err := r.ReadBody()
+	defer clear(text)
+	if err != nil {
+		return err
+	}
+	if member != "" {
+		if text = memberOf(text, member); len(text) == 0 {
+			return &web.InvalidError{What: "the request body", Want: `an object with the definition in "` + member + `"`}
+		}
+		r.AuditBody(text)
+	}
+	change, err := server.ParseOngoing(kind, text)
+	if err != nil {
+		return err
+	}
+	if sent := memberOf(text, server.SinkCertificateMember); sent != nil && change.Secrets[server.SinkCertificateMember] == "" {
+		change.Secrets[server.SinkCertificateMember] = "" // null removes it, and one that is left out stays
+	}
+	auditReplicationTarget(r, h.server.Cluster().State(), change.ConnectionString)
+	change.RequestID = r.RaftRequestID()
+	done, err := h.server.PutOngoingTask(r.HTTP.Context(), r.DBName, change)
+	if err != nil {
+		return err
+	}
+	return h.tellChangedTask(r, done.ID, done.Index)
+}
+
+// memberOf returns a member of a JSON object, in any case; nil if there is none.
+func memberOf(text []byte, name string) json.RawMessage {
+	var all map[string]json.RawMessage
+	_ = json.Unmarshal(text, &all) // what is no object has no members
+	for key, value := range all {
+		if key == name || all[name] == nil && strings.EqualFold(key, name) {
+			return value
+		}
+	}
+	return nil
+}
+
+// auditReplicationTarget records where the data goes.
+func auditReplicationTarget(r *web.Request, now *state.State, connectionString string) {
+	if d, ok := now.Database(r.DBName); ok && r.Audit != nil {
+		if stored, ok := d.ConnectionString(state.ConnectionName{Type: "Raven", Name: connectionString}); ok {
+			r.Audit.Target += " Target=" + strconv.Quote(web.Truncate(server.ShownConnection(d, stored).Location()))
+		}
+	}
+}
+
+// connectedSink is a sink in the form of a task of its hub.
+type connectedSink struct {
+	TaskID                                              uint64 `json:"TaskId"`
+	TaskType, TaskName, TaskState, TaskConnectionStatus string
+	ResponsibleNode                                     responsibleNode
+	DestinationURL                                      string `json:"DestinationUrl"`
+	DestinationDatabase                                 string
+	DelayReplicationFor                                 definition.Span
+	Mode                                                definition.Mode
+	AccessName                                          *string
+	From, Since                                         string
+	Lag, HeldTombstones                                 int64
+}
+
+// getHub returns the definition of a hub, and its sinks on all nodes.
+func (h *handler) getHub(r *web.Request) error {
+	ref := server.OngoingRef{Kind: state.HubKind, Name: r.Params.Get("name")}
+	if ref.ID, _ = strconv.ParseUint(r.Params.Get("key"), 10, 63); ref.ID == 0 && ref.Name == "" {
+		return &web.InvalidError{What: "parameter key", Value: r.Params.Get("key"), Want: "the ID of a hub, or its name in the parameter name"}
+	}
+	d, def, err := h.server.FindOngoingTask(r.HTTP.Context(), r.DBName, ref)
+	if err != nil {
+		return err
+	}
+	hub, err := definition.ParseHub(def.Definition)
+	if err != nil {
+		return err
+	}
+	now, sinks := h.server.Cluster().State(), []connectedSink{}
+	for _, s := range h.server.ConnectedSinks(r.HTTP.Context(), d, def) {
+		node, _ := now.Node(s.Node)
+		sinks = append(sinks, connectedSink{
+			TaskID: def.ID, TaskType: def.Kind, TaskName: def.Name, TaskState: "Enabled", TaskConnectionStatus: "Active",
+			ResponsibleNode: responsibleNode{NodeTag: web.NilIfEmpty(s.Node), NodeURL: web.NilIfEmpty(node.URL), ResponsibleNode: web.NilIfEmpty(s.Node)},
+			DestinationURL:  s.Address, DestinationDatabase: s.Database, DelayReplicationFor: definition.Span(hub.Delay.Duration()), Mode: s.Mode,
+			AccessName: web.NilIfEmpty(s.Access), From: s.Address, Since: string(instant.Append(nil, s.Since)), Lag: s.Lag, HeldTombstones: s.HeldTombstones,
+		})
+	}
+	return r.JSON(struct {
+		Definition   json.RawMessage
+		OngoingTasks []connectedSink
+	}{server.HubJSON(d, def), sinks})
+}
+
+func (h *handler) putServerWideReplication(r *web.Request) error {
+	text, err := r.ReadBody()
+	defer clear(text)
+	if err != nil {
+		return err
+	}
+	done, err := h.server.PutServerWideReplication(r.HTTP.Context(), r.RaftRequestID(), text)
+	if err != nil {
+		return err
+	}
+	if r.Audit != nil { // the addresses have been checked, and have no credentials
+		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + web.Truncate(string(memberOf(text, "TopologyDiscoveryUrls"))))
+	}
+	return changedBackup(r, server.ChangedBackup(done))
+}
+
+// isAboutReplication tells the two types of server-wide tasks apart. Without a type, it is a backup.
+func isAboutReplication(r *web.Request) bool {
+	return strings.EqualFold(r.Params.Get("type"), state.ReplicationKind)
+}
+
+func (h *handler) getServerWideTasks(r *web.Request) error {
+	if !isAboutReplication(r) {
+		return h.getServerWideBackups(r)
+	}
+	results := []json.RawMessage{}
+	for _, one := range h.server.ServerWideReplications(r.HTTP.Context(), r.Params.Get("name")) {
+		results = append(results, server.ShownServerWideReplication(one))
+	}
+	return r.JSON(map[string]any{"Results": results})
+}
+
+func (h *handler) switchServerWideTask(r *web.Request) error {
+	if !isAboutReplication(r) {
+		return h.switchServerWideBackup(r)
+	}
+	name, err1 := serverWideName(r)
+	disable, err2 := disableParam(r)
+	if err := cmp.Or(err1, err2); err != nil {
+		return err
+	}
+	r.NoContent() // some clients fail on a body
+	_, err := h.server.SwitchServerWideReplication(r.HTTP.Context(), r.RaftRequestID(), name, disable)
+	return err
+}
+
+func (h *handler) deleteServerWideTask(r *web.Request) error {
+	if !isAboutReplication(r) {
+		return h.deleteServerWideBackup(r)
+	}
+	name, err := serverWideName(r)
+	if err != nil {
+		return err
+	}
+	done, err := h.server.DeleteServerWideReplication(r.HTTP.Context(), r.RaftRequestID(), name)
+	if err != nil {
+		return err
+	}
+	return changedBackup(r, server.ChangedBackup(done))
+}

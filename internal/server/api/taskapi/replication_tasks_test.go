@@ -1,0 +1,167 @@
+package taskapi_test
+
+import (
+	"crypto/x509"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/node/nodetest"
+)
+
+const (
+	externalTasks = "/databases/db1/admin/tasks/external-replication"
+	hubTasks      = "/databases/db1/admin/tasks/pull-replication/hub"
+	hubAccesses   = hubTasks + "/access"
+	sinkTasks     = "/databases/db1/admin/tasks/sink-pull-replication"
+)
+
+func putRavenString(n *apitest.Node, database, name, url, other string) {
+	n.T.Helper()
+	body := fmt.Sprintf(`{"Name":%q,"Type":"Raven","Database":%q,"TopologyDiscoveryUrls":[%q]}`, name, other, url)
+	if a := n.Do("PUT", "/databases/"+database+"/admin/connection-strings", body); a.Status >= 300 {
+		n.T.Fatal(a.Body)
+	}
+}
+
+func TestReplicationTasks_RefuseWhatCannotWork(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	putRavenString(n, "db1", "other", n.URL, "db2")
+	f := func(method, path, body, part string) {
+		t.Helper()
+		if a := n.DoTLS(n.Handler, func(*http.Request) {}, method, path, body); a.Status < 400 || a.Status >= 500 || !strings.Contains(a.Body, part) || strings.Contains(a.Body, "c2VjcmV0") {
+			t.Errorf("%s: status %d, want a refusal with %q: %s", body, a.Status, part, a.Body)
+		}
+	}
+	sink := func(members string) string {
+		return `{"PullReplicationAsSink":{"ConnectionStringName":"other",` + members + `}}`
+	}
+	f("POST", externalTasks, `{"ConnectionStringName":"other"}`, "Watcher")
+	f("POST", externalTasks, `{"Watcher":{"ConnectionStringName":"typo"}}`, "typo")
+	f("POST", externalTasks, `{"Watcher":{"ConnectionStringName":"other","DelayReplicationFor":"1h"}}`, "hh:mm:ss")
+	f("PUT", hubTasks, `{}`, "Name")
+	f("PUT", hubTasks, `{"Name":"h","Mode":"Both"}`, "HubToSink,SinkToHub")
+	f("PUT", hubTasks, `{"Name":"h","WithFiltering":true}`, "secured server")
+	f("PUT", hubTasks, `{"Name":"h","PreventDeletionsMode":"Yes"}`, "PreventSinkToHubDeletions")
+	f("POST", sinkTasks, sink(`"Mode":"HubToSink"`), "HubName")
+	f("POST", sinkTasks, sink(`"HubName":"h","Mode":"None"`), "nothing would be replicated")
+	f("POST", sinkTasks, sink(`"HubName":"h","AllowedHubToSinkPaths":["a*/b"]`), "last character")
+	f("POST", sinkTasks, sink(`"HubName":"h","CertificateWithPrivateKey":"c2VjcmV0"`), "cannot read CertificateWithPrivateKey")
+	f("GET", hubAccesses+"?name=h", "", "has no hub")
+}
+
+func TestSink_KeepsItsKeyAndNeverShowsIt(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	putRavenString(n, "db1", "other", n.URL, "db2")
+	pair := nodetest.Stranger(t, time.Now())
+	pfx, err := pair.PFX("sesame")
+	if err != nil {
+		t.Fatal(err)
+	}
+	key, public := base64.StdEncoding.EncodeToString(pfx), base64.StdEncoding.EncodeToString(pair.Leaf.Raw)
+	var id any = 0
+	f := func(members string, want any) {
+		t.Helper()
+		body := fmt.Sprintf(`{"PullReplicationAsSink":{"TaskId":%v,"Name":"s","Disabled":true,"ConnectionStringName":"other","HubDefinitionName":"h"%s}}`, id, members)
+		id = n.Want(http.StatusOK, "POST", sinkTasks, body).Get(t, "TaskId")
+		info := n.Want(http.StatusOK, "GET", "/databases/db1/task?type=PullReplicationAsSink&taskName=s", "")
+		info.WantField(t, want, "CertificatePublicKey")
+		info.WantField(t, "h", "HubName")
+		if all := info.Body + n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").Body; strings.Contains(all, key[100:140]) || strings.Contains(all, "sesame") {
+			t.Errorf("a secret is shown: %s", all)
+		}
+	}
+	f(fmt.Sprintf(`,"CertificateWithPrivateKey":%q,"CertificatePassword":"sesame"`, key), public)
+	f(``, public)
+	f(`,"CertificateWithPrivateKey":"***","CertificatePassword":"***"`, public)
+	f(`,"CertificateWithPrivateKey":null`, nil)
+}
+
+func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartSecured(t)
+	for _, hub := range []string{`"Name":"stores","Mode":"HubToSink, SinkToHub","WithFiltering":true`, `"Name":"open","Mode":"HubToSink,SinkToHub"`} {
+		n.Want(http.StatusOK, "PUT", hubTasks, "{"+hub+"}")
+	}
+	made := n.Want(http.StatusOK, "POST", "/databases/db1/admin/pull-replication/generate-certificate", "")
+	der, _ := base64.StdEncoding.DecodeString(made.Get(t, "PublicKey").(string))
+	sink, err := x509.ParseCertificate(der)
+	if err != nil {
+		t.Fatal(err)
+	}
+	grant := func(c *x509.Certificate) {
+		t.Helper()
+		n.Want(http.StatusNoContent, "PUT", hubAccesses+"?name=stores", fmt.Sprintf(`{"Name":"one","CertificateBase64":%q,"AllowedHubToSinkPaths":["a/*"]}`, base64.StdEncoding.EncodeToString(c.Raw)))
+	}
+	// An admitted request fails a step later, as it lacks the key of a WebSocket.
+	f := func(who *x509.Certificate, query, refusal string) {
+		t.Helper()
+		a := n.DoTLS(n.Handler, apitest.WithCertificate(who), "GET", "/replication/connect?"+query, "", "Upgrade", "websocket")
+		if admitted := a.Header.Get("Rookery-Replication") != ""; admitted != (refusal == "") || !strings.Contains(a.Body, refusal) {
+			t.Errorf("%s: admitted is %v, want the refusal %q: %s", query, admitted, refusal, a.Body)
+		}
+	}
+	const stores, open = "database=db1&hub=stores&mode=", "database=db1&hub=open&mode="
+	f(sink, stores+"HubToSink", "refuses these credentials")
+	grant(sink)
+	f(sink, stores+"HubToSink", "")
+	f(sink, stores+"SinkToHub", "its access allows HubToSink")
+	f(sink, open+"HubToSink", "refuses these credentials")
+	f(sink, "database=missing&hub=open&mode=HubToSink", "refuses these credentials")
+	f(sink, "database=db1", "unregistered-certificate")
+	for _, path := range []string{"/databases", "/databases/db1/docs?id=a/1", "/topology?name=db1"} {
+		if status := n.StatusWithCertificate(n.Handler, sink, "GET", path, ""); status != http.StatusForbidden {
+			t.Errorf("a sink gets %d from %s", status, path)
+		}
+	}
+
+	reader, writer, admin := n.RegisterCertificate(0, "ValidUser", `"db1":"Read"`), n.RegisterCertificate(0, "ValidUser", `"db1":"ReadWrite"`), n.RegisterCertificate(0, "ClusterAdmin", "")
+	f(reader, "database=db1", "not-permitted")
+	f(writer, "database=db1", "")
+	f(writer, "database=db1&databaseId=another", "does not exist")
+	f(reader, open+"HubToSink", "")
+	f(reader, open+"SinkToHub", "its access allows HubToSink")
+	f(writer, open+"SinkToHub", "")
+	f(admin, stores+"HubToSink", "it filters")
+
+	// Whoever registers the certificate of a user at a hub, or revokes it there, changes nothing else about that user.
+	grant(admin)
+	n.Want(http.StatusOK, "GET", hubAccesses+"?name=stores&pageSize=1", "").WantField(t, 2.0, "TotalResults")
+	for _, c := range []*x509.Certificate{sink, admin} {
+		n.Want(http.StatusNoContent, "DELETE", hubAccesses+"?name=stores&thumbprint="+cert.Thumbprint(c), "")
+	}
+	if status := n.StatusWithCertificate(n.Handler, admin, "GET", "/admin/certificates", ""); status != http.StatusOK {
+		t.Errorf("the administrator gets %d", status)
+	}
+	f(sink, stores+"HubToSink", "refuses these credentials")
+
+	expired := nodetest.Stranger(t, time.Now().Add(-2*time.Hour)).Leaf
+	grant(expired)
+	f(expired, stores+"HubToSink", "certificate-expired")
+
+	grant(sink) // a new hub of the same name is another one
+	n.Want(http.StatusOK, "DELETE", "/databases/db1/admin/tasks?type=PullReplicationAsHub&taskName=stores", "")
+	n.Want(http.StatusOK, "PUT", hubTasks, `{"Name":"stores"}`)
+	f(sink, stores+"HubToSink", "refuses these credentials")
+}
+
+func TestServerWideReplication_ReachesEachDatabase(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const wide, which = "/admin/configuration/server-wide/", "?type=Replication&name=all"
+	n.Want(http.StatusOK, "PUT", wide+"external-replication", `{"Name":"all","Disabled":true,"DelayReplicationFor":"00:03:00","TopologyDiscoveryUrls":["`+n.URL+`"]}`).WantField(t, "all", "Name")
+	n.Want(http.StatusOK, "GET", "/admin/databases?name=db1", "").WantField(t, "00:03:00", "ExternalReplications", 0, "DelayReplicationFor")
+	n.Want(http.StatusNoContent, "POST", wide+"state"+which+"&disable=false", "")
+	n.Want(http.StatusOK, "GET", wide+"tasks"+which, "").WantField(t, false, "Results", 0, "Disabled")
+	n.Want(http.StatusOK, "DELETE", wide+"task"+which, "")
+	if a := n.Want(http.StatusOK, "GET", wide+"tasks"+which, ""); a.Body != `{"Results":[]}` {
+		t.Errorf("got %s", a.Body)
+	}
+}

@@ -1,0 +1,64 @@
+package taskapi_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestDescriptions_OfBackupChecks(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users/1", `{"Name":"Ada"}`)
+	task := fmt.Sprint("taskId=", n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"quick","BackupType":"Snapshot","SkipDrill":true,`+rarely+`}`).Get(t, "TaskId"))
+	for _, path := range []string{"/databases/db1/admin/backup/database?isFullBackup=true&", getBackups + "/verify?", getBackups + "/drill?"} {
+		backedUp(n, path+task, "")
+	}
+	n.Want(http.StatusOK, "POST", "/admin/restore/documents", `{"BackupLocation":"backups","Ids":["users/1"],"Preview":true}`).WantField(t, "Ada", "Documents", 0, "Backup", "Name")
+}
+
+func TestDescriptions_OfADelayedBackup(t *testing.T) {
+	t.Parallel()
+	n := startBackupNode(t)
+	slow := fmt.Sprint("taskId=", n.Want(http.StatusCreated, "POST", putBackup, `{"Name":"slow","BackupType":"Snapshot","MaxBytesPerSec":1,`+rarely+`}`).Get(t, "TaskId"))
+	id := n.Want(http.StatusOK, "POST", "/databases/db1/admin/backup/database?isFullBackup=true&"+slow, "").Get(t, "OperationId")
+	awaitAnswer(n, getBackups, `"Running":{`)
+	n.Want(http.StatusNoContent, "POST", "/admin/backup-task/delay?database=db1&duration=01:00:00&"+slow, "")
+	n.AwaitOperation("/databases/db1/operations", id).WantField(t, "Canceled", "Status")
+}
+
+func TestDescriptions_OfWorkers(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{"@collection":"Orders"}}`)
+	n.Want(http.StatusOK, "POST", ofWorkers+"try", `{"Query":"from Orders"}`).WantField(t, "a", "Results", 0, "@metadata", "@id")
+	n.Want(http.StatusCreated, "PUT", apitest.SubscriptionsPath, `{"Name":"feed","Query":"from Orders"}`)
+	n.Want(http.StatusOK, "GET", ofWorkers+"connection-details?name=feed", "").WantField(t, "None", "SubscriptionMode")
+	if a := n.Want(http.StatusOK, "POST", ofWorkers+"stream?name=feed&closeWhenNoDocsLeft=true", ""); !strings.Contains(a.Body, `"@id":"a"`) {
+		t.Errorf("the stream has %s", a.Body)
+	}
+	n.Want(http.StatusNoContent, "POST", ofWorkers+"drop?name=feed", "")
+}
+
+func TestDescriptions_OfTheReplicationSocket(t *testing.T) {
+	t.Parallel()
+	apitest.Start(t).OpenSocket("/replication/connect?database=db1") // it fails unless the socket opens
+}
+
+// A server without a Machine, such as this one, takes no samples.
+func TestSubscriptionHistory_MayBeEmpty(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"Orders","Query":"from Orders"}`)
+	n.Want(http.StatusOK, "GET", "/databases/db1/subscriptions/history?name=orders", "").WantField(t, "A", "Owner")
+	n.Want(http.StatusBadRequest, "GET", "/databases/db1/subscriptions/history?name=none", "").WantError(t, "SubscriptionDoesNotExistException", "none")
+	n.Want(http.StatusBadRequest, "GET", "/databases/db1/subscriptions/history", "")
+}
+
+func TestDescriptions_OfReplicationDiagnostics(t *testing.T) {
+	t.Parallel()
+	apitest.Start(t).Want(http.StatusOK, "GET", "/databases/db1/debug/replication", "")
+}

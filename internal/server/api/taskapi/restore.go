@@ -1,0 +1,107 @@
+package taskapi
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
+)
+
+// postRestorePoints lists what can be restored from a location.
+func (h *handler) postRestorePoints(r *web.Request) error {
+	source, err := pointsSource(r)
+	if err != nil {
+		return err
+	}
+	b, err := h.server.OpenBackup(r.HTTP.Context(), source)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = b.Close() }() // it was only read
+	return r.JSON(b.Points())
+}
+
+// pointsSource reads our form of the request, or RavenDB's, whose body is the settings of a target.
+func pointsSource(r *web.Request) (s restore.Source, err error) {
+	if s.Type = r.Params.Get("type"); s.Type == "" {
+		err = readRestoreRequest(r, &s)
+		return s, err
+	}
+	if s.Settings, err = r.ReadBody(); err != nil || !strings.EqualFold(s.Type, "Local") {
+		return s, err
+	}
+	var local struct{ FolderPath string }
+	if json.Unmarshal(s.Settings, &local) != nil || local.FolderPath == "" {
+		return s, restore.Invalidf("with type=Local, the request body must be an object with FolderPath")
+	}
+	return restore.Source{BackupLocation: local.FolderPath}, nil
+}
+
+// postRestore begins to restore a database on this node.
+func (h *handler) postRestore(r *web.Request) error {
+	var wanted server.RestoreRequest
+	if err := readRestoreRequest(r, &wanted); err != nil {
+		return err
+	}
+	id, err := h.server.StartRestore(r.HTTP.Context(), wanted)
+	if err != nil {
+		return err
+	}
+	h.env.WriteOperationStarted(r, id)
+	return nil
+}
+
+// resumeRestoredTasks switches on what a restore has left off.
+func (h *handler) resumeRestoredTasks(r *web.Request) error {
+	result, err := h.server.Propose(r.HTTP.Context(), r.RaftRequestID(), state.ResumeTasks{Name: r.DBName})
+	if err != nil {
+		return err
+	}
+	resumed := []string{}
+	for _, o := range result.Outcomes {
+		resumed = append(resumed, o.Name)
+	}
+	return r.JSON(struct {
+		RaftCommandIndex uint64
+		Resumed          []string
+	}{result.Index, resumed})
+}
+
+// readRestoreRequest reads a body that names a backup. Its errors quote no value, as there are secrets among them.
+//
+// A property that is not known is refused unless it is empty: with a misspelled PointInTime, the newest point would be restored.
+func readRestoreRequest(r *web.Request, into any) error {
+	text, err := r.ReadBody()
+	defer clear(text)
+	if err != nil {
+		return err
+	}
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(text, &members); err != nil {
+		return restore.Invalidf("the request body must be a JSON object: %s", docstore.Misfit(err))
+	}
+	for name, value := range members {
+		if string(value) == "null" || string(value) == `""` || strings.HasPrefix(name, "$") {
+			delete(members, name)
+		}
+	}
+	given, err := json.Marshal(members)
+	defer clear(given)
+	if err != nil {
+		return err
+	}
+	d := json.NewDecoder(bytes.NewReader(given))
+	d.DisallowUnknownFields()
+	if err := d.Decode(into); err != nil {
+		if name, unknown := strings.CutPrefix(err.Error(), "json: unknown field "); unknown {
+			return restore.Invalidf("property %s is not supported: check its spelling, or leave it out", web.Truncate(name))
+		}
+		return restore.Invalidf("property %s", strings.TrimPrefix(docstore.Misfit(err), "Source."))
+	}
+	return nil
+}

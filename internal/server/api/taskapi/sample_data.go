@@ -1,0 +1,86 @@
+package taskapi
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/api/dbdef"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/sampledata"
+)
+
+// notEmptyError refuses sample data in a database that somebody uses.
+type notEmptyError struct{ documents int64 }
+
+func (e *notEmptyError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *notEmptyError) Error() string {
+	return fmt.Sprintf("the database already has %d documents: you can add sample data only to an empty database", e.documents)
+}
+
+// postSampleData fills an empty database with the sample set, in one transaction, and defines indexes on it after. Revisions, where asked for, are those of the
+// documents with pictures.
+func (h *handler) postSampleData(r *web.Request) error {
+	kinds := r.Params.All("operateOnTypes")
+	withRevisions, withIndexes := false, len(kinds) == 0
+	for _, kind := range kinds {
+		switch strings.ToLower(kind) {
+		case "documents", "attachments", "":
+		case "indexes":
+			withIndexes = true
+		case "revisiondocuments":
+			withRevisions = true
+		default:
+			return &web.UnsupportedError{What: "sample data of type " + kind, Hint: "operateOnTypes=Documents, Attachments, Indexes and RevisionDocuments are there"}
+		}
+	}
+	s, err := r.DB.Stats()
+	if err != nil {
+		return err
+	}
+	if s.Documents.Documents > 0 {
+		return &notEmptyError{documents: s.Documents.Documents}
+	}
+	var batch database.Batch
+	for id, text := range sampledata.Documents() {
+		doc, err := jsondoc.Parse(text)
+		if err != nil {
+			return fmt.Errorf("sample document %s: %w", id, err)
+		}
+		batch.Commands = append(batch.Commands, &database.Put{In: docstore.Put{ID: id, Expected: docstore.Missing(), Data: doc}})
+	}
+	uploads := r.DB.NewUploads()
+	defer uploads.Close()
+	for p := range sampledata.Pictures() {
+		content, err := uploads.Read(r.HTTP.Context(), bytes.NewReader(p.Content))
+		if err != nil {
+			return err
+		}
+		batch.Commands = append(batch.Commands, &database.PutAttachment{In: bundle.PutAttachment{
+			DocumentID: p.DocumentID, Name: p.Name, ContentType: sampledata.PictureType, Content: content,
+		}})
+		if withRevisions {
+			batch.Commands = append(batch.Commands, &database.SaveRevision{ID: p.DocumentID})
+		}
+	}
+	if err := r.DB.Do(r.HTTP.Context(), &batch); err != nil {
+		return err
+	}
+	if withIndexes {
+		list, err := dbdef.ParseIndexes(sampledata.Indexes())
+		if err != nil {
+			return err
+		}
+		if _, err := dbdef.SaveIndexes(h.env, r, list); err != nil {
+			return err
+		}
+	}
+	r.NoContent()
+	return nil
+}

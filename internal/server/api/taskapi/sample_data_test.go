@@ -1,0 +1,27 @@
+package taskapi_test
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+func TestSampleData_FillsAnEmptyDatabaseOnce(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/studio/sample-data?operateOnTypes=Documents&operateOnTypes=Indexes&operateOnTypes=RevisionDocuments", "")
+	stats := n.Want(http.StatusOK, "GET", "/databases/db1/stats", "")
+	stats.WantField(t, 1059.0, "CountOfDocuments")
+	stats.WantField(t, 17.0, "CountOfUniqueAttachments")
+	stats.WantField(t, 17.0, "CountOfRevisionDocuments")
+	n.Want(http.StatusBadRequest, "POST", "/databases/db1/studio/sample-data", "").WantError(t, "BadRequestException", "1059")
+	q := n.Want(http.StatusOK, "POST", "/databases/db1/queries?queryHash=1", `{"Query":"from Orders include Company limit 2"}`)
+	q.WantField(t, 830.0, "TotalResults")
+	if got := len(q.Get(t, "Results").([]any)); got != 2 {
+		t.Errorf("%d results, want 2", got)
+	}
+	if got := len(q.Get(t, "Includes").(map[string]any)); got == 0 {
+		t.Error("nothing included")
+	}
+}

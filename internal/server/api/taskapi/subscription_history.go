@@ -1,0 +1,46 @@
+package taskapi
+
+import (
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// getSubscriptionHistory tells the same of a subscription.
+func (h *handler) getSubscriptionHistory(r *web.Request) error {
+	ref, err := subscriptionRef(r, "name")
+	if err != nil {
+		return err
+	}
+	list, owner, err := h.server.DeliveryHistory(r.HTTP.Context(), r.DBName, ref)
+	if err != nil {
+		return err
+	}
+	type sample struct {
+		Time      time.Time
+		Delivered int64
+		Lag       *subscriptionLag
+	}
+	results := make([]sample, len(list))
+	for i, s := range list {
+		results[i] = sample{Time: s.At, Delivered: s.Value.Delivered}
+		if s.Value.LagKnown {
+			results[i].Lag = lagAt(s.Value.Lag, s.At)
+		}
+	}
+	return r.JSON(struct {
+		Time    time.Time
+		Owner   *string
+		Results []sample
+	}{h.now().UTC(), web.NilIfEmpty(owner), results})
+}
+
+// lagAt tells a lag as it was at a time.
+func lagAt(lag job.Lag, at time.Time) *subscriptionLag {
+	told := &subscriptionLag{Documents: lag.Items, AtLeast: lag.More}
+	if !lag.Since.IsZero() {
+		told.Seconds = float64(max(0, at.Sub(lag.Since)).Milliseconds()) / 1000
+	}
+	return told
+}

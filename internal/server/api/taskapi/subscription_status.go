@@ -1,0 +1,147 @@
+package taskapi
+
+import (
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// subscriptionStatus is a subscription with what it does right now.
+type subscriptionStatus struct {
+	subscriptionState
+	Owner                           *string
+	OwnerReason, State, Reason      string
+	Lag                             *subscriptionLag
+	Delivered                       int64
+	InFlight, Retrying, DeadLetters int
+	Workers                         []workerStatus
+	Errors                          []subscriptionFailure
+}
+
+type subscriptionLag struct {
+	Documents int64
+	AtLeast   bool
+	Seconds   float64
+}
+
+type workerStatus struct {
+	ID                string `json:"Id"`
+	Strategy          subscription.Strategy
+	Protocol, Address string
+	ConnectedAt       time.Time
+	InFlight          int
+	Delivered         int64
+	Waiting           bool
+}
+
+type subscriptionFailure struct {
+	At      time.Time
+	Node    string
+	ID      string `json:"Id"`
+	Message string
+}
+
+func (h *handler) getSubscriptionStatus(r *web.Request) error {
+	ref, err := subscriptionFilter(r, "name")
+	if err != nil {
+		return err
+	}
+	list, err := h.server.SubscriptionStatus(r.HTTP.Context(), r.DBName, ref)
+	if err != nil {
+		return err
+	}
+	now, results := h.now(), make([]subscriptionStatus, len(list))
+	for i := range list {
+		results[i] = statusOf(r, &list[i], now)
+	}
+	return r.JSON(struct{ Results []subscriptionStatus }{results})
+}
+
+func statusOf(r *web.Request, s *server.LiveSubscription, now time.Time) subscriptionStatus {
+	told := subscriptionStatus{
+		subscriptionState: stateOf(r, s.Subscription), Owner: web.NilIfEmpty(s.Status.Owner.Tag), OwnerReason: s.Status.Owner.Why, Delivered: s.Status.Progress.Processed,
+		InFlight: s.Served.InFlight, Retrying: s.Failed.Retrying, DeadLetters: s.Failed.Dead, Workers: []workerStatus{}, Errors: []subscriptionFailure{},
+	}
+	told.State, told.Reason = summaryOf(s)
+	if lag := s.Status.Lag; lag != nil {
+		told.Lag = lagAt(*lag, now)
+	}
+	for _, w := range s.Served.Workers {
+		told.Workers = append(told.Workers, workerStatus{w.ID, w.Strategy, w.Protocol, w.Address, w.ConnectedAt.UTC(), w.InFlight, w.Delivered, w.Waiting})
+	}
+	for _, e := range s.Served.Errors {
+		told.Errors = append(told.Errors, subscriptionFailure{e.At.UTC(), e.Node, e.ID, e.Message})
+	}
+	// The saved error outlasts its node.
+	if last := s.Status.Progress.LastError; last.Message != "" && !slices.ContainsFunc(told.Errors, func(e subscriptionFailure) bool { return e.Message == last.Message }) {
+		told.Errors = append(told.Errors, subscriptionFailure{At: last.At, Node: last.Node, Message: last.Message})
+		slices.SortStableFunc(told.Errors, func(a, b subscriptionFailure) int { return b.At.Compare(a.At) })
+	}
+	return told
+}
+
+// summaryOf says in a word how a subscription stands, and why where that is not plain.
+func summaryOf(s *server.LiveSubscription) (state, reason string) {
+	owner, p := s.Status.Owner, s.Status.Progress
+	switch {
+	case s.Status.Task.Paused && p.Failing:
+		return "Disabled", p.LastError.Message
+	case s.Status.Task.Paused:
+		return "Disabled", ""
+	case owner.Tag == "":
+		return "Stopped", owner.Why
+	case s.Unreached != nil:
+		return "Stopped", s.Unreached.Error()
+	case !s.Served.Running && p.Failing:
+		return "Retrying", p.LastError.Message
+	case !s.Served.Running && s.Status.State == job.Moving:
+		return "Stopped", "it is moving from node " + s.Status.Task.Holder + " to node " + owner.Tag
+	case !s.Served.Running:
+		return "Stopped", "node " + owner.Tag + " has not started it yet"
+	case s.Served.Trouble != "":
+		return "Retrying", s.Served.Trouble
+	case len(s.Served.Workers) == 0:
+		return "NoWorker", ""
+	case s.Served.InFlight > 0 || s.Status.Lag != nil && s.Status.Lag.Items > 0:
+		return "Running", ""
+	}
+	return "Idle", ""
+}
+
+// getSubscriptionConnections lists the workers of a subscription as official clients ask for them.
+func (h *handler) getSubscriptionConnections(r *web.Request) error {
+	ref, err := subscriptionRef(r, "name")
+	if err != nil {
+		return err
+	}
+	list, err := h.server.SubscriptionStatus(r.HTTP.Context(), r.DBName, ref)
+	if err == nil {
+		err = list[0].Unreached
+	}
+	if err != nil {
+		return err
+	}
+	type connection struct {
+		ClientURI string `json:"ClientUri"`
+		WorkerID  string `json:"WorkerId"`
+		Strategy  subscription.Strategy
+	}
+	connections, mode := []connection{}, "None"
+	for _, w := range list[0].Served.Workers {
+		if w.Waiting {
+			continue
+		}
+		connections, mode = append(connections, connection{w.Address, w.ID, w.Strategy}), "Single"
+		if w.Strategy == subscription.Concurrent {
+			mode = "Concurrent"
+		}
+	}
+	return r.JSON(struct {
+		Results          []connection
+		SubscriptionMode string
+	}{connections, mode})
+}

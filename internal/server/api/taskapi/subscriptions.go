@@ -1,0 +1,247 @@
+package taskapi
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// putSubscription creates a subscription. With the parameter id, it changes that one.
+func (h *handler) putSubscription(r *web.Request) error {
+	c, _, err := readSubscriptionChange(r)
+	if err != nil {
+		return err
+	}
+	ref, err := subscriptionFilter(r, "name")
+	if err != nil {
+		return err
+	}
+	var done server.ChangedSubscription
+	if c.ID = ref.ID; c.ID != 0 {
+		done, err = h.server.UpdateSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, true)
+	} else {
+		done, err = h.server.CreateSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c)
+	}
+	if err != nil {
+		return err
+	}
+	if done.Modified {
+		r.Status = http.StatusCreated
+	}
+	return changedSubscription(r, done)
+}
+
+func (h *handler) updateSubscription(r *web.Request) error {
+	c, body, err := readSubscriptionChange(r)
+	if err != nil {
+		return err
+	}
+	createNew, err := web.BoolField(body, "CreateNew")
+	if err != nil {
+		return err
+	}
+	if c.SubscriptionRef == (server.SubscriptionRef{}) {
+		return &web.InvalidError{What: "property Name", Want: "the name of a subscription, or its ID in the property Id"}
+	}
+	done, err := h.server.UpdateSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, createNew)
+	if err != nil {
+		return err
+	}
+	if !done.Modified {
+		r.Status = http.StatusNotModified
+		return nil
+	}
+	return changedSubscription(r, done)
+}
+
+func readSubscriptionChange(r *web.Request) (server.SubscriptionChange, jsondoc.Value, error) {
+	body, err := r.ReadObject()
+	if err != nil {
+		return server.SubscriptionChange{}, body, err
+	}
+	c, err := subscriptionChange(r, body)
+	return c, body, err
+}
+
+func changedSubscription(r *web.Request, done server.ChangedSubscription) error {
+	return r.JSON(struct {
+		Name             string
+		SubscriptionID   uint64 `json:"SubscriptionId"`
+		RaftCommandIndex uint64
+	}{done.Name, done.ID, done.Index})
+}
+
+// deleteSubscription succeeds for one that is gone already, so that a request can be repeated.
+func (h *handler) deleteSubscription(r *web.Request) error {
+	ref, err := subscriptionRef(r, "taskName")
+	if err != nil {
+		return err
+	}
+	_, err = h.server.DeleteSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(def state.Subscription) error { return mayChange(r, def) })
+	if err != nil && !web.IsError[*state.SubscriptionMissingError](err) {
+		return err
+	}
+	r.Status = http.StatusNoContent
+	return nil
+}
+
+// subscriptionFilter reads the parameter id, and the one that has a name. Both may be missing.
+func subscriptionFilter(r *web.Request, nameParam string) (server.SubscriptionRef, error) {
+	text := r.Params.Get("id")
+	id, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)
+	if err != nil {
+		return server.SubscriptionRef{}, &web.InvalidError{What: "parameter id", Value: text, Want: "the SubscriptionId of a subscription"}
+	}
+	return server.SubscriptionRef{ID: id, Name: r.Params.Get(nameParam)}, nil
+}
+
+// subscriptionRef is subscriptionFilter for a request that must select one.
+func subscriptionRef(r *web.Request, nameParam string) (server.SubscriptionRef, error) {
+	ref, err := subscriptionFilter(r, nameParam)
+	if err == nil && ref == (server.SubscriptionRef{}) {
+		err = &web.InvalidError{What: "parameter " + nameParam, Want: "the name of a subscription"}
+	}
+	return ref, err
+}
+
+func (h *handler) getSubscriptionState(r *web.Request) error {
+	ref, err := subscriptionRef(r, "name")
+	if err != nil {
+		return err
+	}
+	list, err := h.server.FindSubscriptions(r.HTTP.Context(), r.DBName, ref)
+	if err != nil {
+		return err
+	}
+	return r.JSON(stateOf(r, list[0]))
+}
+
+// getSubscriptions lists subscriptions by name.
+func (h *handler) getSubscriptions(r *web.Request) error {
+	start, startErr := r.IntParam("start", 0)
+	size, sizeErr := r.IntParam("pageSize", state.SubscriptionsMax)
+	running, runningErr := r.BoolParam("running")
+	ref, err := subscriptionFilter(r, "name")
+	if err = cmp.Or(startErr, sizeErr, runningErr, err); err != nil {
+		return err
+	}
+	find := h.server.FindSubscriptions
+	if running {
+		find = h.subscriptionsWithWorkers
+	}
+	list, err := find(r.HTTP.Context(), r.DBName, ref)
+	if err != nil && !web.IsError[*state.SubscriptionMissingError](err) {
+		return err
+	}
+	list = list[min(start, len(list)):]
+	results := make([]subscriptionState, min(size, len(list)))
+	for i := range results {
+		results[i] = stateOf(r, list[i])
+	}
+	return r.JSON(struct{ Results []subscriptionState }{results})
+}
+
+func (h *handler) subscriptionsWithWorkers(ctx context.Context, database string, ref server.SubscriptionRef) (list []server.Subscription, err error) {
+	all, err := h.server.SubscriptionStatus(ctx, database, ref)
+	for _, s := range all {
+		if len(s.Served.Workers) > 0 {
+			list = append(list, s.Subscription)
+		}
+	}
+	return list, err
+}
+
+func (h *handler) dropSubscriptionWorkers(r *web.Request) error {
+	ref, err := subscriptionRef(r, "name")
+	if err != nil {
+		return err
+	}
+	if err := h.server.DropWorkers(r.HTTP.Context(), r.DBName, ref, r.Params.Get("workerId")); err != nil {
+		return err
+	}
+	r.Status = http.StatusNoContent
+	return nil
+}
+
+// trySubscription answers with what a subscription would deliver. It moves nothing.
+func (h *handler) trySubscription(r *web.Request) error {
+	size, err := r.IntParam("pageSize", trialItemsDefault)
+	if err != nil {
+		return err
+	}
+	body, err := r.ReadObject()
+	if err != nil {
+		return err
+	}
+	def, defErr := defineSubscription(body, state.Subscription{})
+	from, fromErr := web.StringField(body, "ChangeVector")
+	ids, idsErr := trialIDs(body)
+	if err := cmp.Or(defErr, fromErr, idsErr, def.Check()); err != nil {
+		return err
+	}
+	hub, err := h.server.Subscriptions(r.HTTP.Context(), r.DBName)
+	if err != nil {
+		return err
+	}
+	trial, err := hub.Try(r.HTTP.Context(), def.Query, def.SubscriptionOptions, from, ids, min(size, trialItemsMax))
+	if err != nil {
+		return err
+	}
+	subscriptionTrial(r, trial)
+	return nil
+}
+
+func trialIDs(body jsondoc.Value) (ids []string, err error) {
+	list, ok := body.Field("Ids")
+	if !ok || list.IsNull() {
+		return nil, nil
+	}
+	if list, err = web.ArrayField(body, "Ids", "document IDs"); err != nil {
+		return nil, err
+	}
+	for id := range list.Items() {
+		if id.Kind() != jsondoc.String || len(ids) == trialItemsMax {
+			return nil, web.FieldError("Ids", list, "an array of at most "+strconv.Itoa(trialItemsMax)+" document IDs")
+		}
+		ids = append(ids, id.Str())
+	}
+	return ids, nil
+}
+
+func subscriptionTrial(r *web.Request, t *subscription.Trial) {
+	r.Str(`{"Results":[`)
+	for i, item := range t.Items {
+		if i > 0 {
+			r.Str(`,`)
+		}
+		if item.Exception == "" {
+			r.Raw(item.Data)
+			continue
+		}
+		r.Str(`{"Id":`)
+		r.Quote(item.ID)
+		r.Str(`,"Exception":`)
+		r.Quote(item.Exception)
+		r.Str(`}`)
+	}
+	r.Str(`]`)
+	if t.Includes == nil {
+		r.Str(`,"Includes":{}`)
+	}
+	names := []string{"Includes", "CounterIncludes", "IncludedCounterNames", "TimeSeriesIncludes"}
+	for i, text := range [][]byte{t.Includes, t.CounterIncludes, t.IncludedCounterNames, t.TimeSeriesIncludes} {
+		if text != nil {
+			r.Str(`,"` + names[i] + `":`)
+			r.Raw(text)
+		}
+	}
+	r.IntField(`,"Scanned":`, t.Scanned)
+	r.Str(`,"Complete":` + strconv.FormatBool(t.Complete) + `}`)
+}

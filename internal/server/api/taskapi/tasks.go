@@ -1,0 +1,140 @@
+package taskapi
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// taskMetrics are one task, as routes tell it.
+type taskMetrics struct {
+	Database, Name, Kind string
+	Key                  uint64
+	State                job.TaskState
+	Owner                *string
+	Why                  string
+	Holder               *string
+	Term                 uint64
+	PreferredNode        *string
+	Pinned, Paused       bool
+	Position             *string
+	Seekable             bool
+	Processed            int64
+	LastProgress         *time.Time
+	Lag                  *taskLag
+	LastError            *job.Failure
+	*ongoingMetrics
+}
+
+type taskLag struct {
+	Items int64
+	More  bool
+	Since *time.Time
+}
+
+func (h *handler) taskMetrics(d *state.Database, s job.TaskStatus) taskMetrics {
+	t, p := s.Task, s.Progress
+	told := taskMetrics{
+		Database: d.Name, Name: t.Name, Kind: t.Kind, Key: t.Key(), State: s.State, Owner: web.NilIfEmpty(s.Owner.Tag), Why: s.Owner.Why, Holder: web.NilIfEmpty(t.Holder), Term: t.Term,
+		PreferredNode: web.NilIfEmpty(t.Mentor), Pinned: t.Pinned, Paused: t.Paused, Position: web.NilIfEmpty(s.ShownPosition()), Seekable: s.Seekable, Processed: p.Processed, LastProgress: web.NilIfZero(p.At),
+	}
+	if s.Lag != nil {
+		told.Lag = &taskLag{Items: s.Lag.Items, More: s.Lag.More, Since: web.NilIfZero(s.Lag.Since)}
+	}
+	if p.LastError.Message != "" {
+		told.LastError = &p.LastError
+	}
+	if t.IsOngoing() {
+		told.Position = nil // unless its kind can show it
+	}
+	if def, _ := d.OngoingByName(t.Name); def.Task() == t.TaskName {
+		ongoing := h.server.DescribeOngoing(d, def, s)
+		told.ongoingMetrics, told.Position, told.Seekable = newOngoingMetrics(ongoing), web.NilIfEmpty(ongoing.Position), ongoing.Status.Seekable
+	}
+	return told
+}
+
+// getClusterTasks lists the tasks of all databases.
+func (h *handler) getClusterTasks(r *web.Request) error {
+	now := h.server.Cluster().State()
+	return h.listTasks(r, now, slices.Collect(now.Databases())...)
+}
+
+// getTasks lists the tasks of one database.
+func (h *handler) getTasks(r *web.Request) error {
+	now := h.server.Cluster().State()
+	d, err := now.Find(r.DBName)
+	if err != nil {
+		return err
+	}
+	return h.listTasks(r, now, d)
+}
+
+func (h *handler) listTasks(r *web.Request, now *state.State, databases ...*state.Database) error {
+	tasks := []taskMetrics{}
+	for _, d := range databases {
+		for _, s := range h.server.Tasks(now, d) {
+			tasks = append(tasks, h.taskMetrics(d, s))
+		}
+	}
+	hasLeader, _ := h.server.Cluster().HasLeader()
+	return r.JSON(struct {
+		NodeTag   string
+		HasLeader bool
+		Tasks     []taskMetrics
+	}{h.server.NodeTag(), hasLeader, tasks})
+}
+
+func (h *handler) pauseTask(r *web.Request) error {
+	return h.changeTask(r, server.TaskChange{Paused: new(true)})
+}
+
+func (h *handler) resumeTask(r *web.Request) error {
+	return h.changeTask(r, server.TaskChange{Paused: new(false)})
+}
+
+func (h *handler) restartTask(r *web.Request) error {
+	return h.changeTask(r, server.TaskChange{RestartFrom: cmp.Or(r.Params.Get("from"), job.Beginning)})
+}
+
+func (h *handler) assignTask(r *web.Request) error {
+	pin, err := r.BoolParam("pin")
+	if err != nil {
+		return err
+	}
+	node := strings.ToUpper(r.Params.Get("node"))
+	if pin && node == "" {
+		return &web.InvalidError{What: "parameter node", Want: "the tag of the node to pin the task to"}
+	}
+	return h.changeTask(r, server.TaskChange{Assign: &state.Assignment{Mentor: node, Pinned: pin}})
+}
+
+// changeTask answers with the task as it stands after the change.
+func (h *handler) changeTask(r *web.Request, change server.TaskChange) error {
+	name := r.Params.Get("name")
+	if name == "" {
+		return &web.InvalidError{What: "parameter name", Want: "the name of a task, such as Expiration"}
+	}
+	result, err := h.server.ChangeTask(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name, change)
+	if err != nil {
+		return err
+	}
+	task, err := h.server.Task(r.DBName, name)
+	if err != nil {
+		return err
+	}
+	d, err := h.server.Cluster().State().Find(r.DBName)
+	if err != nil {
+		return err
+	}
+	return r.JSON(struct {
+		RaftCommandIndex uint64
+		Task             taskMetrics
+	}{result.Index, h.taskMetrics(d, task)})
+}

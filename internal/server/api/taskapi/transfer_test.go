@@ -1,0 +1,432 @@
+package taskapi_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/documents/attachment"
+	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// picture is all that a database holds, a line a thing, but for what a copy cannot have: its etags and change vectors.
+func picture(n *apitest.Node, name string) []string {
+	n.T.Helper()
+	db, err := n.Server.Database(n.T.Context(), name)
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	var lines []string
+	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	store := db.Store()
+	err = db.View(func(tx *storage.ReadTx) error {
+		for problem := range store.Check(tx) {
+			n.T.Errorf("check of %s: %v", name, problem)
+		}
+		for versions, err := range store.InConflict(tx, "") {
+			for i := range versions {
+				versions[i].ChangeVector = ""
+				add("version %s %v", versions[i].AppendJSON(nil), err)
+			}
+		}
+		for d, err := range store.ByID(tx, "") {
+			if err != nil {
+				return err
+			}
+			vector := d.ChangeVector
+			d.ChangeVector = ""
+			add("document %s", d.AppendJSON(nil))
+			list, err := attachment.ParseList(d.Extensions.Attachments)
+			if err != nil {
+				return err
+			}
+			for _, a := range list {
+				content, err := db.OpenContent(a.Hash)
+				if err != nil {
+					return err
+				}
+				text, err := io.ReadAll(content)
+				content.Close()
+				if err != nil {
+					return err
+				}
+				add("attachment %s: %d bytes, %.20q", a.Name, len(text), text)
+			}
+			for c, err := range store.Counters(tx, d.ID) {
+				add("counter %s %s %d %v", d.ID, c.Name, c.Total, err)
+			}
+			for r, err := range store.SeriesOf(tx, d.ID) {
+				add("series %s %s %d %v", d.ID, r.Name, r.Entries, err)
+				view, _, _, _ := store.Series(tx, d.ID, r.Name)
+				for e, err := range view.Range(timeseries.InstantMin, timeseries.InstantMax) {
+					add("entry %s %q %v %v", e.At, e.Tag, e.Values, err)
+				}
+			}
+			for r, err := range store.Revisions(tx, d.ID) {
+				current := r.ChangeVector == vector
+				r.ChangeVector = ""
+				add("revision %s current=%v %v", r.AppendJSON(nil), current, err)
+			}
+		}
+		for r, err := range store.Deleted(tx, 1<<60) {
+			r.ChangeVector = ""
+			add("deleted %s %v", r.AppendJSON(nil), err)
+		}
+		return nil
+	})
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	if err := n.Server.Cluster().ViewValues(name, func(v *values.View) error {
+		for i, err := range v.Identities() {
+			add("identity %s %d %v", i.Name, i.Last, err)
+		}
+		for x, err := range v.List("") {
+			add("value %s %s %v", x.Key, x.Value, err)
+		}
+		return nil
+	}); err != nil {
+		n.T.Fatal(err)
+	}
+	record, _ := n.Server.Cluster().State().Database(name)
+	for _, part := range []string{"Revisions", "Expiration", "TimeSeries", "DocumentsCompression", "Refresh", "Indexes", "Analyzers", "Sorters"} {
+		add("record %s %s", part, record.Field(part))
+	}
+	if record.Client != nil {
+		add("client separator %c", record.Client.Separator())
+	}
+	return lines
+}
+
+// fill gives db1 something of every kind.
+func fill(n *apitest.Node) {
+	n.T.Helper()
+	const db = "/databases/db1"
+	put := func(id, text string) { n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, text) }
+	put("plain/1", `{"n":1.50,"text":"ä\ud800\n","@metadata":{"own":[1,{}]}}`)
+	put("users/1", `{"Name":"Ada","@metadata":{"@collection":"Users","@expires":"2999-01-01T00:00:00Z"}}`)
+	n.Want(http.StatusOK, "POST", db+"/admin/revisions/config", `{"Default":null,"Collections":{"Users":{"Disabled":false,"MinimumRevisionsToKeep":9}}}`)
+	n.Want(http.StatusOK, "POST", db+"/admin/documents-compression/config", `{"Collections":["Orders"],"CompressRevisions":true}`)
+	n.Want(http.StatusNoContent, "PUT", db+"/admin/configuration/client", `{"IdentityPartsSeparator":"-","Disabled":false}`)
+	put("users/4", `{"Name":"Kim","@metadata":{"@collection":"Users"}}`)
+	put("users/2", `{"Name":"Eve","@metadata":{"@collection":"Users"}}`)
+	put("users/2", `{"Name":"Joy","@metadata":{"@collection":"Users"}}`)
+	put("users/3", `{"Name":"Bob","@metadata":{"@collection":"Users"}}`)
+	n.Want(http.StatusNoContent, "DELETE", apitest.DocsPath+"?id=users/3", "")
+	for _, id := range []string{"users/1", "users/2"} {
+		n.Want(http.StatusCreated, "PUT", db+"/attachments?id="+id+"&name=same.txt&contentType=text/plain", "hello")
+	}
+	n.Want(http.StatusCreated, "PUT", db+"/attachments?id=users/2&name=long.bin", strings.Repeat("0123456789abcdef", 150_000))
+	n.Want(http.StatusCreated, "PUT", db+"/attachments?id=users/2&name=old.txt", "of revisions only")
+	n.Want(http.StatusNoContent, "DELETE", db+"/attachments?id=users/2&name=old.txt", "")
+	n.Want(http.StatusCreated, "PUT", db+"/attachments?id=plain/1&name=empty", "")
+	n.Want(http.StatusCreated, "PUT", db+"/attachments?id=users/4&name=only.txt", "of a document in conflict")
+	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/4", `{"Type":"Increment","CounterName":"Likes","Delta":3}`))
+	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("users/2", `{"Type":"Increment","CounterName":"Likes","Delta":3},{"Type":"Put","CounterName":"b","Delta":-9223372036854775808}`))
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/2", `{"Name":"HR","Appends":[
+		{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3,null]},{"Timestamp":"2024-01-01T00:00:00.0000000Z","Values":[1.1,-0.0],"Tag":"watches/1"}]}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=plain/1", `{"Name":"INC:Views","Increments":[{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3]}]}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/4", `{"Name":"HR","Appends":[{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3]}]}`)
+	n.AddVersion(n.T, "users/4", `{"Name":"Lee","@metadata":{"@collection":"Users"}}`)
+	put("users/5", `{"Name":"Max","@metadata":{"@collection":"Users"}}`)
+	n.AddVersion(n.T, "users/5", "")
+	n.Want(http.StatusOK, "POST", db+"/identity/seed?name=users&value=7", "")
+	n.Want(http.StatusOK, "PUT", db+"/cmpxchg?key=emails/ada&index=0", `{"Object":{"id":"users/1"},"@metadata":{"own":1}}`)
+	n.Want(http.StatusOK, "PUT", db+"/cmpxchg?key=n&index=0", `{"Object":null}`)
+	n.Want(http.StatusCreated, "PUT", db+"/admin/analyzers", `{"Analyzers":[{"Name":"Spaces","Code":"{\"Tokenizer\":\"Whitespace\"}"},{"Name":"unused","Code":"{\"Tokenizer\":\"Keyword\"}"}]}`)
+	n.Want(http.StatusCreated, "PUT", db+"/admin/sorters", apitest.SizesSorter)
+	n.Want(http.StatusCreated, "PUT", db+"/admin/indexes", `{"Indexes":[
+		{"Name":"Users/ByName","Maps":["from u in docs.Users select new { u.Name }"],"Fields":{"Name":{"Indexing":"Search","Analyzer":"Spaces"}},"Priority":"High"},
+		{"Name":"Users/Count","Maps":["map('Users', u => ({ Name: u.Name, Count: 1 }))"],"Reduce":"groupBy(x => x.Name).aggregate(g => ({ Name: g.key, Count: g.values.length }))"}]}`)
+}
+
+func newDatabase(n *apitest.Node, name string) {
+	n.T.Helper()
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name="+name+"&replicationFactor=1", `{"DatabaseName":"`+name+`"}`)
+}
+
+func TestTransfer_CopiesEverything(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	fill(n)
+	newDatabase(n, "db2")
+	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "")
+	done := n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import", file.Body)
+	want := picture(n, "db1")
+	if diff := cmp.Diff(want, picture(n, "db2")); diff != "" {
+		t.Errorf("the copy differs (-want +got):\n%s\nreport: %s", diff, done.Body)
+	}
+	done.WantField(t, 0.0, "ProblemCount")
+	done.WantField(t, 5.0, "Items", "Attachments", "WrittenCount")
+	done.WantField(t, 2.0, "Items", "Conflicts", "WrittenCount")
+
+	// The same again changes nothing, wherever the import begins.
+	mark, _ := done.Get(t, "Mark").(string)
+	for _, from := range []string{"", mark} {
+		n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?resume="+from, file.Body)
+		if diff := cmp.Diff(want, picture(n, "db2")); diff != "" {
+			t.Errorf("the copy differs after an import from %q (-want +got):\n%s", from, diff)
+		}
+	}
+	if !slices.ContainsFunc(want, func(line string) bool { return strings.HasPrefix(line, "deleted") }) {
+		t.Error("nothing was deleted: the test shows less than it should")
+	}
+}
+
+func TestExport_TakesItsOptionsFromTheURL(t *testing.T) {
+	t.Parallel()
+	n := apitest.StartWithShops(t)
+	a := n.Want(http.StatusOK, "GET", "/databases/db1/smuggler/export?format=lines&collections=Shops&options="+
+		url.QueryEscape(`{"TransformScript":"if (this.Size > 20) throw 'skip'; this.Seen = true;"}`), "")
+	if got := strings.Count(a.Body, `"Seen":true`); got != 2 || strings.Contains(a.Body, "Bonn") || strings.Contains(a.Body, "Ada") {
+		t.Errorf("got %s, want the shops of Ulm, seen", a.Body)
+	}
+	if got := a.Header.Get("Content-Disposition"); got != "attachment; filename=db1.jsonl" {
+		t.Errorf("got Content-Disposition %q", got)
+	}
+	n.Want(http.StatusBadRequest, "GET", "/databases/db1/smuggler/export?options={", "")
+}
+
+// A file that ends anywhere, or has a wrong byte anywhere, is an error with its place or a good file; never a defect, and what was written before is whole.
+func TestTransfer_SurvivesBrokenFiles(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	fillLittle(n)
+	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "").Body
+	newDatabase(n, "db2")
+	step := 1
+	if testing.Short() {
+		step = 13
+	}
+	for i := 0; i < len(file); i += step {
+		cut := n.Do("POST", "/databases/db2/smuggler/import", file[:i])
+		if cut.Status != http.StatusBadRequest && !(cut.Status == http.StatusOK && strings.TrimSpace(file[i:]) == "") {
+			t.Fatalf("cut at byte %d: status %d: %s", i, cut.Status, cut.Body)
+		}
+		bad := n.Do("POST", "/databases/db2/smuggler/import?maxErrors=9", file[:i]+string(rune(file[i]^1))+file[i+1:])
+		if bad.Status != http.StatusOK && bad.Status != http.StatusBadRequest && bad.Status != http.StatusRequestEntityTooLarge {
+			t.Fatalf("another byte %d: status %d: %s", i, bad.Status, bad.Body)
+		}
+	}
+	picture(n, "db2") // checks the store
+	newDatabase(n, "db3")
+	n.Want(http.StatusOK, "POST", "/databases/db3/smuggler/import", file)
+	if diff := cmp.Diff(picture(n, "db1"), picture(n, "db3")); diff != "" {
+		t.Errorf("after all that the whole file gives another database:\n%s", diff)
+	}
+}
+
+// fillLittle gives db1 one of each kind of item that a file has, so that the file is short.
+func fillLittle(n *apitest.Node) {
+	n.T.Helper()
+	n.Want(http.StatusOK, "POST", "/databases/db1/admin/revisions/config", `{"Default":{}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/attachments?id=a&name=x", "hello")
+	n.Want(http.StatusOK, "POST", apitest.CountersPath, apitest.CounterOps("a", `{"Type":"Put","CounterName":"l","Delta":3}`))
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=a", `{"Name":"H","Appends":[{"Timestamp":"2024-01-01T00:02:00.0000000Z","Values":[3]}]}`)
+	n.AddConflict(n.T, "a")
+	n.Want(http.StatusOK, "POST", "/databases/db1/identity/seed?name=u&value=7", "")
+	n.Want(http.StatusOK, "PUT", "/databases/db1/cmpxchg?key=k&index=0", `{"Object":1}`)
+}
+
+// An import that stops at each item in turn goes on behind it, and ends with the same database.
+func TestTransfer_GoesOnWhereItStopped(t *testing.T) {
+	if testing.Short() {
+		t.Skip("interrupts many imports")
+	}
+	t.Parallel()
+	n := apitest.Start(t)
+	fill(n)
+	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "").Body
+	newDatabase(n, "db2")
+	lines, mark, stops := strings.SplitAfter(file, "\n"), "", 0
+	for i, line := range lines {
+		if !strings.HasPrefix(line, "{") || i == 0 {
+			continue
+		}
+		broken := strings.Join(lines[:i], "") + "{,}" + strings.Repeat(" ", len(line)-4) + "\n" + strings.Join(lines[i+1:], "")
+		a := n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume="+mark, broken)
+		a.WantField(t, 1.0, "Import", "ProblemCount")
+		a.WantField(t, float64(i+1), "Import", "Problems", 0, "Line")
+		mark, _ = a.Get(t, "Import", "Mark").(string)
+		stops++
+	}
+	n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?resume="+mark, file)
+	if diff := cmp.Diff(picture(n, "db1"), picture(n, "db2")); diff != "" || stops < 20 {
+		t.Errorf("%d stops, and the copy differs (-want +got):\n%s", stops, diff)
+	}
+	n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume=3:77", file).WantError(t, "BadRequestException", "does not match this file")
+}
+
+func TestTransfer_RefusesWhatMakesNoSense(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	f := func(status int, part, path, body string, headers ...string) {
+		t.Helper()
+		if a := n.Want(status, "POST", "/databases/db1/smuggler/"+path, body, headers...); !strings.Contains(a.Body, part) {
+			t.Errorf("%s: got %s, want %q in it", path, a.Body, part)
+		}
+	}
+	f(400, "parameter format", "export?format=xml", "")
+	f(400, "parameter format", "export?spreadsheet=true", "")
+	f(400, "parameter decimal", "export?format=csv&spreadsheet=true&decimal=x", "")
+	f(200, "\ufeff'@id;'@collection\r\n", "export?format=csv&spreadsheet=true&decimal=,&collections=Nobody", "")
+	f(400, "parameter compression", "export?compression=lz4", "")
+	f(400, "parameter delimiter", "export?format=csv&delimiter=ab", "")
+	f(200, "@id\t@collection", "export?format=csv&delimiter=tab", "")
+	f(400, "parameter decimal", "import?decimal=;", "a\n1\n")
+	f(200, `column \"a\": values such as \"1,5\" were imported as text (1)`, "import", "a|b\n1,5|2\n")
+	f(200, `"Notes":null`, "import?decimal=,", "a;b\n1,5;2\n")
+	f(400, `unknown item type \"Everything\" (available types: Indexes,Documents,`, "export", `{"OperateOnTypes":"Everything"}`)
+	f(501, "encrypting exports", "export", `{"EncryptionKey":"abc"}`)
+	f(500, "line 1", "export", `{"TransformScript":"this is no script"}`)
+	f(409, "operation ID 7", "export?operationId=7", "")
+	f(200, "@id,@collection\n", "export?format=csv&collections=Nobody", "")
+	f(400, "not a valid marker", "import?resume=x", "{}")
+	f(400, "line 2, column 6: item 1 (Documents): expected a value", "import", "{\"a\":1}\n{\"a\":tru}\n")
+	f(400, `column \"@id\": is listed twice (rename or skip column #2)"`, "import", "@id,@id\n1,2\n") // and nothing of going on behind what was written
+	f(400, "idPrefix", "import?idPrefix=users", "{}")
+	f(400, "no part with a file", "import", "--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
+	f(400, `part \"importOptions\" comes after the file`, "import", "--x\r\nContent-Disposition: form-data; name=file\r\n\r\n{\"@metadata\":{\"@id\":\"late\"}}\r\n"+
+		"--x\r\nContent-Disposition: form-data; name=importOptions\r\n\r\n{}\r\n--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
+	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=late", "")
+	f(400, "line 1", "import", `{"BuildVersion":1,"Docs":[{"n":1}]}`)
+	f(400, "not a 64-bit integer", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"a","Counters":{"x":1.5}}]}`)
+	f(400, "does not exist", "import", `{"BuildVersion":1,"CounterGroups":[{"Id":"missing","Counters":{"x":1}}]}`)
+	f(200, `"ErroredCount":2`, "import?maxErrors=2", `{"BuildVersion":1,"TimeSeries":[{"Id":"missing","Name":"x","Entries":[]},{"Id":"a","Name":"","Entries":[[1]]}]}`)
+	f(200, `this version does not support them`, "import", `{"BuildVersion":1,"ReplicationHubCertificates":[{"Name":"x"}],"Later":[]}`)
+	f(200, `index \"x\" was skipped: map 1 of 1`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x","Maps":["from"]}],"Docs":[]}`)
+	f(200, `index \"x\" was skipped: cannot create index \"x\": it has no map`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x"}]}`)
+}
+
+// A record as others write it: what can run here comes over, beside what is there, and the report names the rest.
+func TestTransfer_TakesAnalyzersAndSorters(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const file = `{"BuildVersion":54200,"DatabaseRecord":{"DatabaseName":"other","LockMode":"Unlock","RavenEtls":[],"SqlConnectionStrings":{"x":{}},
+"Analyzers":{"Folded":{"Name":"Folded","Code":"class Folded : Analyzer {\n TokenStream TokenStream(string f, TextReader r) { return new LowerCaseFilter(new WhitespaceTokenizer(r)); } }"},
+	"Own":{"Name":"Own","Code":"class Own : Analyzer {\n TokenStream TokenStream(string f, TextReader r) { return new MyFilter(r); } }"}},
+"Sorters":{"Mine":{"Name":"Mine","Code":"class Mine : FieldComparator { }"},"Size":{"Name":"Size","Code":"s => s.length"}}},
+"Indexes":[{"Name":"I","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Folded"}}},
+	{"Name":"J","Maps":["from u in docs.Users select new { u.name }"],"Fields":{"name":{"Indexing":"Search","Analyzer":"Own"}}}]}`
+	names := func(kind string) (names []any) {
+		a := n.Want(http.StatusOK, "GET", "/databases/db1/"+strings.ToLower(kind), "")
+		list, _ := a.Get(t, kind).([]any)
+		for i := range list {
+			names = append(names, a.Get(t, kind, i, "Name"))
+		}
+		return names
+	}
+	wantNames := func(kind string, want ...any) {
+		t.Helper()
+		if diff := cmp.Diff(want, names(kind)); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", kind, diff)
+		}
+	}
+	// only what was asked for
+	n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import?operateOnTypes=DatabaseRecord", "--x\r\nContent-Disposition: form-data; name=importOptions\r\n\r\n"+
+		`{"OperateOnDatabaseRecordType":["Sorters"]}`+"\r\n--x\r\nContent-Disposition: form-data; name=file\r\n\r\n"+file+"\r\n--x--\r\n", "Content-Type", "multipart/form-data; boundary=x")
+	wantNames("Analyzers")
+	wantNames("Sorters", "Size")
+
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/analyzers", `{"Analyzers":[{"Name":"There","Code":"{\"Tokenizer\":\"Keyword\"}"}]}`)
+	done := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", file)
+	wantNames("Analyzers", "Folded", "There")
+	wantNames("Sorters", "Size")
+	done.WantField(t, 1.0, "Items", "Indexes", "WrittenCount")
+	done.WantField(t, 1.0, "Items", "Indexes", "SkippedCount")
+	for i, part := range []string{`left out: analyzer "Own"`, `left out: sorter "Mine": sorters in C# are not supported`, "record were left out: LockMode, SqlConnectionStrings", `index "J" was skipped: `} {
+		if note, _ := done.Get(t, "Notes", i).(string); !strings.Contains(note, part) {
+			t.Errorf("note %d is %q, want %q in it", i, note, part)
+		}
+	}
+	n.Want(http.StatusBadRequest, "POST", "/databases/db1/smuggler/import", `{"BuildVersion":1,"DatabaseRecord":{"Sorters":[1]}}`).WantError(t, "BadRequestException", "Sorters of the database record are no object")
+
+	bare := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", `{"RemoveAnalyzers":true,"OperateOnTypes":"Indexes"}`)
+	if !strings.Contains(bare.Body, `"Name":"I"`) || strings.Contains(bare.Body, "Analyzer") {
+		t.Errorf("without analyzers, the export is %s", bare.Body)
+	}
+}
+
+// Whoever still sends when an import is killed can send all, and then hears why it ended.
+func TestImport_AnswersWhoSendsOnWhenItIsKilled(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	c, id := n.Dial(t), n.NextOperationID()
+	c.Send("POST /databases/db1/smuggler/import?operationId=" + id + " HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: chunked\r\n\r\n")
+	lines := strings.Repeat(`{"n":1}`+"\n", 10_000)
+	c.SendChunk(lines)
+	for !strings.Contains(n.Want(http.StatusOK, "GET", "/databases/db1/operations", "").Body, `"DatabaseImport"`) {
+	}
+	n.Want(http.StatusNoContent, "POST", "/databases/db1/operations/kill?id="+id, "")
+	for range 300 { // more than the buffers of a connection take
+		c.SendChunk(lines)
+	}
+	c.Send("0\r\n\r\n")
+	if a := c.Receive("POST"); a.Status != http.StatusBadRequest || !strings.Contains(a.Body, "it was canceled") {
+		t.Errorf("got %d: %s", a.Status, a.Body)
+	}
+}
+
+// A document of which the file has no content of an attachment, as salvage writes them, comes without it, and the report says so.
+func TestTransfer_LeavesOutWhatDidNotCome(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	const hash = "LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ="
+	file := `{"BuildVersion":54117,"Docs":[
+{"n":1,"@metadata":{"@attachments":[{"Name":"x","Hash":"` + hash + `","ContentType":"","Size":5}],"@counters":["c"],"@id":"a","@last-modified":"2001-09-09T01:46:40.0000000Z"}}
+]}`
+	a := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/import", file)
+	if note, _ := a.Get(t, "Notes", 0).(string); !strings.Contains(note, `attachment "x" was skipped`) {
+		t.Errorf("got %s", a.Body)
+	}
+	got := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
+	got.WantField(t, "2001-09-09T01:46:40.0000000Z", "Results", 0, "@metadata", "@last-modified")
+	got.WantField(t, nil, "Results", 0, "@metadata", "@flags")
+	n.CheckStorage()
+}
+
+// TestTransfer_TellsOfDeletedRanges before the entries, so that what was written again since is there.
+func TestTransfer_TellsOfDeletedRanges(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	newDatabase(n, "db2")
+	entry := func(minute int) string {
+		return fmt.Sprintf(`{"Timestamp":"2024-01-01T00:%02d:00.0000000Z","Values":[%d]}`, minute, minute)
+	}
+	for _, db := range []string{"db1", "db2"} {
+		n.Want(http.StatusCreated, "PUT", "/databases/"+db+"/docs?id=users/1", `{}`)
+		n.Want(http.StatusNoContent, "POST", "/databases/"+db+"/timeseries?docId=users/1", `{"Name":"HR","Appends":[`+entry(1)+`,`+entry(2)+`,`+entry(3)+`]}`)
+	}
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Deletes":[{"From":"2024-01-01T00:02:00.0000000Z","To":null}]}`)
+	n.Want(http.StatusNoContent, "POST", apitest.SeriesPath+"?docId=users/1", `{"Name":"HR","Appends":[`+entry(3)+`]}`)
+	const kinds = "operateOnTypes=Documents,TimeSeries,TimeSeriesDeletedRanges"
+	file := n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none&"+kinds, "").Body
+	if want := `{"Id":"users/1","Collection":"@empty","Name":"hr","From":1704067320000,"To":`; !strings.Contains(file, want) {
+		t.Errorf("%s is not in %s", want, file)
+	}
+	n.Want(http.StatusOK, "POST", "/databases/db2/smuggler/import?"+kinds, file).WantField(t, 0.0, "ProblemCount")
+	entries := func(db string) (lines []string) {
+		for _, line := range picture(n, db) {
+			if strings.HasPrefix(line, "entry") {
+				lines = append(lines, line)
+			}
+		}
+		return lines
+	}
+	if diff := cmp.Diff(entries("db1"), entries("db2")); diff != "" || len(entries("db1")) != 2 {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+	newDatabase(n, "db3") // where there is nothing to delete
+	n.Want(http.StatusOK, "POST", "/databases/db3/smuggler/import?"+kinds, file).WantField(t, 0.0, "ProblemCount")
+	n.Want(http.StatusBadRequest, "POST", "/databases/db3/smuggler/import?"+kinds, `{"BuildVersion":1,"TimeSeriesDeletedRanges":[{"Id":"a","Name":"x"}]}`).WantError(t, "BadRequestException", "From and To")
+}

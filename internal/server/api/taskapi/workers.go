@@ -1,0 +1,263 @@
+package taskapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timespan"
+	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// Workers over HTTP. One that keeps a connection is in worker_stream.go.
+
+// nextBatch answers with one batch, after acknowledging the one before.
+func (h *handler) nextBatch(r *web.Request) error {
+	options, err := workerOptions(r)
+	if err != nil {
+		return err
+	}
+	wait, err := secondsParam(r, "wait")
+	if err != nil {
+		return err
+	}
+	failed, err := readFailures(r)
+	if err != nil {
+		return err
+	}
+	last := r.Params.Get("ack")
+	if last == "" && len(failed) > 0 {
+		return &web.InvalidError{What: "parameter ack", Want: "the ID of the batch whose documents have failed"}
+	}
+	options.CloseWhenNoDocsLeft = wait == 0
+	return h.atOwner(r, func(ctx context.Context, hub *subscription.Hub, name string) error {
+		if last != "" {
+			if err := hub.Ack(r.HTTP.Context(), name, last, failed); err != nil {
+				return err
+			}
+		}
+		if wait > 0 {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, min(wait, pollWaitMax))
+			defer cancel()
+		}
+		batch, err := hub.Poll(ctx, name, options)
+		if batch == nil {
+			r.NoContent()
+			return err
+		}
+		return writeWholeBatch(r.Response, batch)
+	})
+}
+
+func writeWholeBatch(r *web.Response, batch *subscription.Batch) error {
+	r.Str(`{"Batch":`)
+	r.Quote(batch.ID)
+	r.Str(`,"Items":[`)
+	for i := range batch.Items {
+		r.Comma(i)
+		r.Buf = batch.Items[i].AppendJSON(r.Buf)
+		if err := r.FlushIfFull(); err != nil {
+			return err
+		}
+	}
+	r.Buf = append(batch.AppendIncludes(append(r.Buf, ']')), '}')
+	return nil
+}
+
+// ackBatch answers when the position is saved. A stop waits for it, like for any write.
+func (h *handler) ackBatch(r *web.Request) error {
+	batch, err := batchParam(r)
+	if err != nil {
+		return err
+	}
+	failed, err := readFailures(r)
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Ack(r.HTTP.Context(), name, batch, failed) })
+}
+
+func (h *handler) extendBatch(r *web.Request) error {
+	batch, err := batchParam(r)
+	if err != nil {
+		return err
+	}
+	by, err := secondsParam(r, "by")
+	if err != nil {
+		return err
+	}
+	r.NoContent()
+	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Extend(name, batch, by) })
+}
+
+// withHub calls do for the subscription that the request names, and sends the caller on if another node serves it.
+func (h *handler) withHub(r *web.Request, do func(hub *subscription.Hub, name string) error) error {
+	name, err := subscriptionName(r)
+	if err != nil {
+		return err
+	}
+	hub, err := h.server.Subscriptions(r.HTTP.Context(), r.DBName)
+	if err == nil {
+		err = do(hub, name)
+	}
+	return h.withOwner(r, err)
+}
+
+// atOwner is withHub for what may wait for long: its context also ends when the server begins to stop, with a *subscription.ClosedError as the cause.
+func (h *handler) atOwner(r *web.Request, do func(ctx context.Context, hub *subscription.Hub, name string) error) error {
+	return h.withHub(r, func(hub *subscription.Hub, name string) error {
+		ctx, cancel := context.WithCancelCause(r.HTTP.Context())
+		defer cancel(nil)
+		go func() {
+			select {
+			case <-h.server.Stopping():
+				cancel(&subscription.ClosedError{Name: name, Reason: "the server is stopping", CanReconnect: true})
+			case <-ctx.Done():
+			}
+		}()
+		err := do(ctx, hub, name)
+		if errors.Is(err, context.Canceled) && ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		return err
+	})
+}
+
+// RedirectError reports that a worker must connect to another node, whose address is known.
+type RedirectError struct {
+	error
+	node     string // its URL
+	Location string // of the same request there
+}
+
+func (e *RedirectError) Unwrap() error { return e.error }
+
+// withOwner adds the owner's address to an error that names the owner.
+func (h *handler) withOwner(r *web.Request, err error) error {
+	elsewhere, ok := errors.AsType[*subscription.ElsewhereError](err)
+	if !ok {
+		return err
+	}
+	owner, ok := h.server.Cluster().State().Node(elsewhere.Tag)
+	if !ok || owner.URL == "" {
+		return err
+	}
+	return &RedirectError{error: err, node: owner.URL, Location: strings.TrimSuffix(owner.URL, "/") + r.HTTP.URL.RequestURI()}
+}
+
+func workerOptions(r *web.Request) (o subscription.WorkerOptions, err error) {
+	o = subscription.WorkerOptions{ID: r.Params.Get("workerId"), Protocol: "HTTP", Address: r.HTTP.RemoteAddr}
+	strategy := r.Params.Get("strategy")
+	for _, known := range []subscription.Strategy{subscription.OpenIfFree, subscription.TakeOver, subscription.WaitForFree, subscription.Concurrent} {
+		if strings.EqualFold(strategy, string(known)) {
+			o.Strategy = known
+		}
+	}
+	if strategy != "" && o.Strategy == "" {
+		return o, &web.InvalidError{What: "parameter strategy", Value: web.Truncate(strategy), Want: "OpenIfFree, TakeOver, WaitForFree or Concurrent"}
+	}
+	if o.MaxDocs, err = r.IntParam("maxDocs", 0); err != nil {
+		return o, err
+	}
+	o.CloseWhenNoDocsLeft, err = r.BoolParam("closeWhenNoDocsLeft")
+	return o, err
+}
+
+func acksExplicitly(r *web.Request) (bool, error) {
+	text := r.Params.Get("ack")
+	explicit := strings.EqualFold(text, "explicit")
+	if !explicit && text != "" && !strings.EqualFold(text, "sent") {
+		return false, &web.InvalidError{What: "parameter ack", Value: text, Want: "sent or explicit"}
+	}
+	return explicit, nil
+}
+
+func subscriptionName(r *web.Request) (string, error) {
+	name := r.Params.Get("name")
+	if name == "" {
+		return "", &web.InvalidError{What: "parameter name", Want: "the name of a subscription"}
+	}
+	return name, nil
+}
+
+func batchParam(r *web.Request) (string, error) {
+	batch := r.Params.Get("batch")
+	if batch == "" {
+		return "", &web.InvalidError{What: "parameter batch", Want: "the ID of a batch, as its member Batch has it"}
+	}
+	return batch, nil
+}
+
+// secondsParam reads whole seconds or a time span; 0 when it is absent.
+func secondsParam(r *web.Request, name string) (time.Duration, error) {
+	text := r.Params.Get(name)
+	if seconds, err := strconv.ParseUint(text, 10, 63); err == nil {
+		return timespan.Of(int64(seconds), time.Second), nil
+	}
+	span, err := r.TimeSpanParam(name)
+	if err != nil {
+		return 0, &web.InvalidError{What: "parameter " + name, Value: text, Want: "seconds, or a time span such as 00:00:30"}
+	}
+	return span, nil
+}
+
+// readFailures reads the body of an acknowledgement, which may be empty. Any other member than Failed is refused: with a typo, failed documents would count as handled.
+func readFailures(r *web.Request) (failed []subscription.Failure, err error) {
+	if r.ContentLength == 0 {
+		return nil, nil
+	}
+	err = r.ParseBody(func(text []byte) error {
+		if len(text) == 0 {
+			return nil
+		}
+		body, err := web.ParseObject(text)
+		if err != nil {
+			return err
+		}
+		for name, list := range body.Fields() {
+			if name != "Failed" {
+				return &web.InvalidError{What: "a property of the request body", Value: web.Truncate(name), Want: "Failed, or an empty body"}
+			}
+			if list.Kind() != jsondoc.Array && !list.IsNull() {
+				return web.FieldError(name, list, "an array of failed documents")
+			}
+			for item := range list.Items() {
+				one, err := readFailure(item)
+				if err != nil {
+					return fmt.Errorf("entry %d of Failed: %w", len(failed), err)
+				}
+				failed = append(failed, one)
+			}
+		}
+		return nil
+	})
+	return failed, err
+}
+
+func readFailure(item jsondoc.Value) (f subscription.Failure, err error) {
+	if item.Kind() != jsondoc.Object {
+		return f, &web.InvalidError{What: "it", JSON: web.Truncate(string(item.Raw())), Want: `an object such as {"Id":"orders/1","Error":"out of stock"}`}
+	}
+	if f.ID, err = web.StringField(item, "Id"); err != nil {
+		return f, err
+	}
+	if f.ID == "" {
+		return f, &web.InvalidError{What: "property Id", Want: "the ID of a document in the batch"}
+	}
+	if f.Error, err = web.StringField(item, "Error"); err != nil {
+		return f, err
+	}
+	after, err := web.StringField(item, "RetryAfter")
+	var ok bool
+	if f.RetryAfter, ok = web.ParseOptionalSpan(after); !ok {
+		return f, &web.InvalidError{What: "property RetryAfter", Value: web.Truncate(after), Want: "a time span such as 00:00:30"}
+	}
+	return f, err
+}

@@ -1,0 +1,85 @@
+package taskapi_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/server/api/apitest"
+)
+
+// What takes time is tested in package node, in a bubble.
+
+const ofWorkers = "/databases/db1/subscriptions/"
+
+func TestWorkers_FailRetryAndDiscard(t *testing.T) {
+	t.Parallel()
+	n := apitest.Start(t)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"a/ %","Query":"from Orders","Retries":1}`)
+	const name = "?name=A%2F+%25"
+	for _, id := range []string{"a", "b", "c"} {
+		n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id="+id, `{"@metadata":{"@collection":"Orders"}}`)
+	}
+	batch, _ := n.Want(http.StatusOK, "POST", ofWorkers+"next"+name+"&wait=60", "").Get(t, "Batch").(string)
+	n.Want(http.StatusNoContent, "POST", ofWorkers+"extend"+name+"&by=600&batch="+batch, "")
+	n.Want(http.StatusNoContent, "POST", ofWorkers+"ack"+name+"&batch="+batch, `{"Failed":[{"Id":"a","Error":"<no>"},{"Id":"B"}]}`)
+	page := n.Want(http.StatusOK, "GET", ofWorkers+"dead-letters"+name+"&start=1&pageSize=1", "")
+	page.WantField(t, 2.0, "TotalResults")
+	page.WantField(t, "<no>", "Results", 0, "Error")
+	n.Want(http.StatusOK, "POST", ofWorkers+"dead-letters/discard"+name, `{"Ids":["a","c"]}`).WantField(t, 1.0, "Count")
+	n.Want(http.StatusOK, "POST", ofWorkers+"dead-letters/retry"+name, `{"All":true}`).WantField(t, 1.0, "Count")
+	n.Want(http.StatusOK, "POST", ofWorkers+"next"+name+"&wait=60", "").WantField(t, "b", "Items", 0, "Item", "@metadata", "@id")
+
+	f := func(method, path, body, want string) {
+		t.Helper()
+		n.Want(http.StatusBadRequest, method, ofWorkers+path, body).WantError(t, "BadRequestException", want)
+	}
+	f("POST", "stream", "", "parameter name is missing")
+	f("POST", "stream"+name+"&ack=never", "", "sent or explicit")
+	f("POST", "stream"+name+"&strategy=Mine", "", "OpenIfFree")
+	f("POST", "stream"+name+"&maxDocs=-1", "", "non-negative")
+	f("POST", "next"+name+"&wait=soon", "", "seconds, or a time span")
+	f("POST", "next"+name, `{"Failed":[{"Id":"a"}]}`, "parameter ack is missing")
+	f("POST", "ack"+name, "", "parameter batch is missing")
+	f("POST", "ack"+name+"&batch=1", `{"Failed":{}}`, "an array")
+	f("POST", "ack"+name+"&batch=1", `{"Failed":["a"]}`, "entry 0 of Failed")
+	f("POST", "ack"+name+"&batch=1", `{"Failed":[{"Id":"a"},{}]}`, "entry 1 of Failed: property Id is missing")
+	f("POST", "ack"+name+"&batch=1", `{"Failed":[{"Id":"a","RetryAfter":"1m"}]}`, "a time span")
+	f("GET", "dead-letters"+name+"&state=All", "", "Dead or Retrying")
+	for _, body := range []string{"", `{}`, `{"All":false}`, `{"All":true,"Ids":[]}`} {
+		f("POST", "dead-letters/discard"+name, body, `{"All":true}`)
+	}
+	f("POST", "dead-letters/retry"+name, `{"Ids":[1]}`, "document IDs")
+	n.Want(http.StatusBadRequest, "GET", ofWorkers+"dead-letters?name=none", "").WantError(t, "SubscriptionDoesNotExistException", "none")
+}
+
+func TestWebhook_IsDisabledByItsReceiver(t *testing.T) {
+	t.Parallel()
+	var requests atomic.Int64
+	again := make(chan struct{})
+	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		switch requests.Add(1) {
+		case 1:
+			w.WriteHeader(http.StatusGone)
+		case 2:
+			close(again)
+		}
+	}))
+	defer receiver.Close()
+	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Outgoing.AllowLoopback=true")
+	n.Want(http.StatusBadRequest, "PUT", "/databases/db1/subscriptions", `{"Query":"from Orders","Webhook":{"Url":"example.com"}}`)
+	n.Want(http.StatusCreated, "PUT", "/databases/db1/subscriptions", `{"Name":"s","Query":"from Orders","Webhook":{"Url":"`+receiver.URL+`/token"}}`)
+	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"@metadata":{"@collection":"Orders"}}`)
+	for {
+		_, changed := n.Server.Cluster().Changed()
+		if status := n.Want(http.StatusOK, "GET", ofWorkers+"status", ""); status.Get(t, "Results", 0, "State") == "Disabled" {
+			status.WantField(t, receiver.Listener.Addr().String()+` responded with 410 Gone for document "a"`, "Results", 0, "Reason")
+			break
+		}
+		<-changed
+	}
+	n.Want(http.StatusOK, "POST", "/databases/db1/admin/tasks/resume?name=s", "")
+	<-again
+}

@@ -1,0 +1,136 @@
+package web
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
+)
+
+// The parameters, and members of a body, that say what a request is about. Nothing else gets into the log, as it may be a secret.
+var (
+	targetParams  = strings.Fields("name configurationName transformationName thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId connectionString disable taskId duration hub")
+	targetMembers = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames Thumbprint Id Account SecurityClearance Permissions Role Mode All Into Collection Preview OnlyMissing TaskId ConnectionStringName ExcludedDatabases WithFiltering HubName")
+)
+
+// auditedBodyBytesMax bounds the bodies that are parsed a second time for their target.
+const auditedBodyBytesMax = 4 << 20
+
+// AuditEntry returns an audit entry with the caller, the route and the target of r.
+func (r *Request) AuditEntry() audit.Entry {
+	e := audit.Entry{Caller: r.Caller.Name, Credential: r.Caller.ID, Via: string(r.Caller.Via), From: r.ClientIP(), Action: r.Method + " " + r.Path}
+	if r.Route != nil {
+		e.Action = r.Route.Method + " " + r.Route.Path
+	}
+	database, _, ofDatabase := SplitDatabase(r.Path)
+	var target []string
+	if ofDatabase {
+		target = append(target, "database="+database)
+	}
+	for _, p := range r.Params {
+		switch name := strings.ToLower(p.Name); {
+		case p.Value == "":
+		case ContainsFold(targetParams, name), name == "id" && !ofDatabase: // the IDs of documents may be encrypted
+			target = append(target, p.Name+"="+p.Value)
+		case (name == "id" || name == "key") && r.Route != nil && isAboutTasks(r.Route.Path):
+			target = append(target, p.Name+"="+p.Value)
+		case name == "url":
+			if u, err := url.Parse(p.Value); err == nil {
+				target = append(target, "url="+u.Scheme+"://"+u.Host)
+			}
+		}
+	}
+	e.Target = strings.Join(target, " ")
+	return e
+}
+
+// isAboutTasks tells whether the IDs in the parameters of a route are those of subscriptions.
+func isAboutTasks(path string) bool {
+	return strings.HasPrefix(path, "/databases/{db}/admin/tasks") || path == "/databases/{db}/subscriptions" || path == "/databases/{db}/subscriptions/drop"
+}
+
+// AuditBody adds the names in the body of an audited request to the target of its entry. A field
+// that occurs twice is recorded twice, because handlers differ in which one they use.
+func (r *Request) AuditBody(text []byte) {
+	if r.Audit == nil || strings.HasPrefix(r.Route.Path, "/admin/secret") { // there the body is the secret
+		return
+	}
+	add := func(part string) { r.Audit.Target = strings.TrimSpace(r.Audit.Target + " " + part) }
+	if len(text) > auditedBodyBytesMax {
+		add("(a body of " + strconv.Itoa(len(text)) + " bytes)")
+		return
+	}
+	doc, err := jsondoc.Parse(text)
+	if err != nil || doc.Root().Kind() != jsondoc.Object {
+		return
+	}
+	if strings.HasPrefix(r.Route.Path, "/admin/restore/") {
+		add(auditedSource(text))
+	}
+	for name, value := range doc.Root().Fields() {
+		switch {
+		case len(r.Audit.Target) > audit.TargetBytesMax:
+			return
+		case value.Kind() == jsondoc.Null:
+		case ContainsFold(targetMembers, name):
+			add(name + "=" + string(value.Raw()))
+		case strings.EqualFold(name, "Indexes") && value.Kind() == jsondoc.Array:
+			add("Indexes=" + namesIn(value))
+		case name == "Webhook" && value.Kind() == jsondoc.Object:
+			if address, ok := value.Field("Url"); ok {
+				add("Webhook=" + OriginOfWebhook(address.Str()))
+			}
+		}
+	}
+}
+
+// namesIn returns the member Name of each object in a list.
+func namesIn(list jsondoc.Value) string {
+	var names []string
+	for item := range list.Items() {
+		if item.Kind() != jsondoc.Object {
+			continue
+		}
+		if name, ok := item.Field("Name"); ok {
+			names = append(names, string(name.Raw()))
+		}
+	}
+	return "[" + strings.Join(names, ",") + "]"
+}
+
+// ClientIP returns the remote address of the connection. It ignores headers such as
+// X-Forwarded-For, which any client can set.
+func (r *Request) ClientIP() string {
+	if ip, _, err := net.SplitHostPort(r.HTTP.RemoteAddr); err == nil {
+		return ip
+	}
+	return r.HTTP.RemoteAddr
+}
+
+// auditedSource says which backup a request reads, without its secrets.
+func auditedSource(body []byte) string {
+	var s restore.Source
+	_ = json.Unmarshal(body, &s) // the handler refuses what does not fit
+	if s.FromTask != nil {
+		return fmt.Sprintf("FromTask=%q/%d", s.FromTask.Database, s.FromTask.TaskID)
+	}
+	d, _, err := s.Destination()
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprintf("Location=%q", d.Location())
+}
+
+func OriginOfWebhook(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return ""
+	}
+	return u.Scheme + "://" + u.Host
+}

@@ -1,0 +1,307 @@
+package web
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// ReadBody returns the whole body, decompressed. A body larger than BodyBytesMax is an error.
+func (r *Request) ReadBody() ([]byte, error) { return r.readBodyInto(nil) }
+
+// ParseBody calls parse with the whole body. The text is valid only until parse returns.
+func (r *Request) ParseBody(parse func(text []byte) error) error {
+	buf := GetBuffer()
+	err := r.parseBodyIn(buf, parse)
+	PutBuffer(buf, *buf)
+	return err
+}
+
+// parseBodyIn is ParseBody with the text in buf, which grows if it must and never shrinks: long answers need its room after short requests.
+func (r *Request) parseBodyIn(buf *[]byte, parse func(text []byte) error) error {
+	text, err := r.readBodyInto(*buf)
+	if err == nil {
+		err = r.ReserveParseMemory(len(text))
+	}
+	if err == nil {
+		err = parse(text)
+	}
+	if cap(text) > cap(*buf) {
+		*buf = text
+	}
+	return err
+}
+
+// readBodyInto is readBody with memory that is used if it is large enough.
+func (r *Request) readBodyInto(room []byte) ([]byte, error) {
+	text, err := r.receiveBody(room)
+	if err == nil {
+		r.AuditBody(text)
+	}
+	return text, err
+}
+
+func (r *Request) receiveBody(room []byte) ([]byte, error) {
+	if r.Body == nil || r.ContentLength == 0 {
+		return nil, nil
+	}
+	r.BodyReader = r.WithIdleTimeout(r.Body)
+	body, packed, err := r.plainBody(&r.BodyReader)
+	if err != nil {
+		return nil, err
+	}
+	defer r.BodyReader.Done()
+	if packed || r.ContentLength < 0 {
+		return r.ReadAll(body, room)
+	}
+	if most := r.BodyBytesMax(); r.ContentLength > most {
+		return nil, &bodyTooLargeError{bytes: r.ContentLength, most: most}
+	}
+	return r.readSized(body, room)
+}
+
+// BodyStream returns a reader of the body that has no size limit.
+func (r *Request) BodyStream() (io.Reader, error) {
+	if r.Body == nil {
+		return strings.NewReader(""), nil
+	}
+	body, _, err := r.plainBody(r.Body)
+	return ClientReader{body}, err
+}
+
+// ClientReader reads data that a client sends. It reports a failed read as a *BodyReadError, so
+// that it is not taken for a failure of the server.
+type ClientReader struct{ io.Reader }
+
+func (s ClientReader) Read(p []byte) (int, error) {
+	n, err := s.Reader.Read(p)
+	if err != nil && err != io.EOF { // a wrapped one is a failure of something else
+		err = &BodyReadError{Cause: err}
+	}
+	return n, err
+}
+
+// readSized reads a body of announced length. Who announces much gets the memory as the bytes come: at most eight times of what
+// came already, so that copying costs little and lying gains little.
+func (r *Request) readSized(in io.Reader, room []byte) ([]byte, error) {
+	length := int(r.ContentLength)
+	b := room[:0:min(length, cap(room))]
+	if cap(b) < min(length, bodyBytesAhead) {
+		b = make([]byte, 0, min(length, bodyBytesAhead))
+	}
+	for {
+		n, err := io.ReadFull(in, b[len(b):cap(b)])
+		b = b[:len(b)+n]
+		if errors.Is(err, io.EOF) { // between two steps
+			err = io.ErrUnexpectedEOF
+		}
+		if err != nil {
+			return nil, &BodyReadError{Cause: err}
+		}
+		if len(b) == length {
+			return b, nil
+		}
+		if b, err = r.grow(b, min(length, 8*len(b))); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// ReadAll reads in, which is the body or a part of it, to its end. It reuses the memory of room.
+func (r *Request) ReadAll(in io.Reader, room []byte) ([]byte, error) {
+	b, most := room[:0], r.BodyBytesMax()
+	if cap(b) < bodyBytesUnknown {
+		b = make([]byte, 0, bodyBytesUnknown)
+	}
+	for {
+		n, err := in.Read(b[len(b):cap(b)])
+		b = b[:len(b)+n]
+		switch {
+		case int64(len(b)) > most:
+			return nil, &bodyTooLargeError{bytes: int64(len(b)), most: most}
+		case errors.Is(err, io.EOF):
+			return b, nil
+		case err != nil:
+			return nil, &BodyReadError{Cause: err}
+		case len(b) == cap(b):
+			if b, err = r.grow(b, 2*len(b)); err != nil {
+				return nil, err
+			}
+		}
+	}
+}
+
+// grow returns b in memory of size bytes, when the bodies of all requests leave room for it.
+func (r *Request) grow(b []byte, size int) ([]byte, error) {
+	if err := r.holdText(int64(size)); err != nil {
+		return nil, err
+	}
+	return append(make([]byte, 0, size), b...), nil
+}
+
+// ReadObject reads the body as a JSON object.
+func (r *Request) ReadObject() (v jsondoc.Value, err error) {
+	err = r.ParseBody(func(text []byte) (err error) {
+		v, err = ParseObject(text)
+		return err
+	})
+	return v, err
+}
+
+// ParseObject parses text, a request body, as a JSON object.
+func ParseObject(text []byte) (jsondoc.Value, error) {
+	doc, err := jsondoc.Parse(text)
+	if err != nil {
+		return jsondoc.Value{}, err
+	}
+	return RootObject(doc)
+}
+
+// RootObject returns the root of doc, which must be an object.
+func RootObject(doc jsondoc.Doc) (jsondoc.Value, error) {
+	root := doc.Root()
+	if root.Kind() != jsondoc.Object {
+		return jsondoc.Value{}, &InvalidError{What: "the request body", JSON: Truncate(string(doc.Text())), Want: "a JSON object"}
+	}
+	return root, nil
+}
+
+// Members of a body. One that is absent or null is as if it had not been sent; one of another kind than asked for is an
+// error, because taking it for absent would do something else than the caller meant.
+
+// StringField returns a string field of v, or "" if it is absent.
+func StringField(v jsondoc.Value, name string) (string, error) {
+	text, _, err := LookupStringField(v, name)
+	return text, err
+}
+
+// LookupStringField is like StringField, but also reports whether the field was sent.
+func LookupStringField(v jsondoc.Value, name string) (text string, given bool, err error) {
+	f, ok := v.Field(name)
+	switch {
+	case !ok || f.Kind() == jsondoc.Null:
+		return "", false, nil
+	case f.Kind() != jsondoc.String:
+		return "", false, FieldError(name, f, "a string or null")
+	}
+	return f.Str(), true, nil
+}
+
+// BoolField returns a boolean field of v, or false if it is absent.
+func BoolField(v jsondoc.Value, name string) (bool, error) {
+	f, ok := v.Field(name)
+	if !ok || f.Kind() == jsondoc.Null {
+		return false, nil
+	}
+	value, ok := f.Bool()
+	if !ok {
+		return false, FieldError(name, f, "true or false")
+	}
+	return value, nil
+}
+
+// ArrayField returns a required array field of v. The error message describes its elements as what.
+func ArrayField(v jsondoc.Value, name, what string) (jsondoc.Value, error) {
+	f, ok := v.Field(name)
+	if !ok || f.Kind() == jsondoc.Null {
+		return f, &InvalidError{What: "property " + name, Want: "an array of " + what}
+	}
+	if f.Kind() != jsondoc.Array {
+		return f, FieldError(name, f, "an array of "+what)
+	}
+	return f, nil
+}
+
+// IntField returns a non-negative integer field of v, or fallback if it is absent.
+func IntField(v jsondoc.Value, name string, fallback int) (int, error) {
+	f, ok := v.Field(name)
+	if !ok || f.Kind() == jsondoc.Null {
+		return fallback, nil
+	}
+	n, ok := f.Int64()
+	if !ok || n < 0 {
+		return 0, FieldError(name, f, "a non-negative integer")
+	}
+	return int(min(n, MaxInt)), nil
+}
+
+// FieldError returns the error for a field whose type or value is wrong.
+func FieldError(name string, f jsondoc.Value, want string) error {
+	return &InvalidError{What: "property " + name, JSON: Truncate(string(f.Raw())), Want: want}
+}
+
+// Truncate shortens s for an error message, at a character boundary.
+func Truncate(s string) string {
+	const clipBytes = 60
+	if len(s) <= clipBytes {
+		return s
+	}
+	return strings.ToValidUTF8(s[:clipBytes], "") + "…"
+}
+
+// WrapFormError returns the error for a failure to read a multipart body, and names the part.
+func WrapFormError(where string, err error) error {
+	if IsError[*BodyReadError](err) {
+		return err // the connection, not the form
+	}
+	return &FormError{Reason: where + ": " + err.Error()}
+}
+
+// ReadRawObject returns the text of the body, which must be a JSON object or empty.
+func (r *Request) ReadRawObject() (json.RawMessage, error) {
+	text, err := r.ReadBody()
+	if err != nil || len(text) == 0 {
+		return nil, err
+	}
+	doc, err := jsondoc.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	if doc.Root().Kind() != jsondoc.Object {
+		return nil, &InvalidError{What: "the request body", JSON: Truncate(string(doc.Text())), Want: "a JSON object"}
+	}
+	return json.RawMessage(doc.Text()), nil
+}
+
+// DecodeBody unmarshals the body. If that fails, the error says that want was expected.
+func (r *Request) DecodeBody(into any, want string) error {
+	text, err := r.ReadBody()
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, into); err != nil {
+		return &InvalidError{What: "the request body", JSON: Truncate(string(text)), Want: want}
+	}
+	return nil
+}
+
+// OptionalArrayField returns an array field of v, or an empty value if it is absent.
+func OptionalArrayField(v jsondoc.Value, name string) (jsondoc.Value, error) {
+	f, ok := v.Field(name)
+	if !ok || f.Kind() == jsondoc.Null {
+		return jsondoc.Value{}, nil
+	}
+	if f.Kind() != jsondoc.Array {
+		return f, FieldError(name, f, "an array")
+	}
+	return f, nil
+}
+
+// StringsField returns a field of v that is an array of non-empty strings.
+func StringsField(v jsondoc.Value, name string) ([]string, error) {
+	list, err := OptionalArrayField(v, name)
+	if err != nil {
+		return nil, err
+	}
+	var texts []string
+	for item := range list.Items() {
+		if item.Kind() != jsondoc.String || item.Str() == "" {
+			return nil, &InvalidError{What: "an entry of " + name, JSON: Truncate(string(item.Raw())), Want: "a text that is not empty"}
+		}
+		texts = append(texts, item.Str())
+	}
+	return texts, nil
+}

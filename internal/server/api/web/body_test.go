@@ -1,0 +1,20 @@
+package web_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// The room that a body is read into serves answers next: a short request must not cut it.
+func TestParseBody_LeavesAllTheRoom(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ room, body, want int }{{100, 10, 100}, {100, 100, 100}, {10, 100, 100}, {100, 0, 100}} {
+		body := strings.Repeat("x", c.body)
+		left, text, err := web.ParseBodyIn(make([]byte, 0, c.room), body)
+		if err != nil || text != body || cap(left) != c.want {
+			t.Errorf("%d bytes into %d: got %q, room %d, %v, want room %d", c.body, c.room, text, cap(left), err, c.want)
+		}
+	}
+}

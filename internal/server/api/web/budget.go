@@ -1,0 +1,134 @@
+package web
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+// RequestBudget limits the memory that request bodies use together. A request that finds too little
+// memory waits until other requests end. Smaller requests may overtake larger ones.
+type RequestBudget struct {
+	all int64
+
+	mu      sync.Mutex // guards all below
+	taken   int64
+	waiting int
+	more    chan struct{} // closed when some was given back
+}
+
+// NewParseBudget returns the budget for large bodies, which take many times their length in memory
+// while they are parsed and written. A request acquires it only after its body has arrived, so a
+// slow client delays no other.
+func NewParseBudget(memoryBytes int64) *RequestBudget {
+	return &RequestBudget{all: max(memoryBytes/bodyRoomShare, LargeBodyBytes), more: make(chan struct{})}
+}
+
+// Acquire waits until n bytes are free, and returns the number of bytes acquired. If n exceeds the
+// budget, it acquires the whole budget.
+func (b *RequestBudget) Acquire(ctx context.Context, n int64) (int64, error) {
+	n = min(n, b.all)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for b.taken+n > b.all {
+		if err := b.waitLocked(ctx); err != nil {
+			return 0, err
+		}
+	}
+	b.taken += n
+	return n, nil
+}
+
+// waitLocked waits without the lock until room was given back.
+func (b *RequestBudget) waitLocked(ctx context.Context) error {
+	more := b.more
+	b.waiting++
+	b.mu.Unlock()
+	defer func() {
+		b.mu.Lock()
+		b.waiting--
+	}()
+	select {
+	case <-more:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// Waiting returns the number of requests that are waiting in Acquire.
+func (b *RequestBudget) Waiting() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.waiting
+}
+
+// Release returns n bytes to the budget.
+func (b *RequestBudget) Release(n int64) {
+	if n == 0 {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.taken -= n
+	close(b.more)
+	b.more = make(chan struct{})
+}
+
+// ReserveParseMemory waits until a body of n bytes may be parsed. The memory is released when the
+// request ends.
+func (r *Request) ReserveParseMemory(n int) (err error) {
+	if n < LargeBodyBytes || r.ParseBudget == nil || r.ParseBytes > 0 {
+		return nil
+	}
+	r.ParseBytes, err = r.ParseBudget.Acquire(r.HTTP.Context(), int64(n))
+	return err
+}
+
+// What clients send lies in memory before anybody parses it. The bodies of all requests share a part of the memory that the server plans with: one that grows
+// beyond it waits for others to end, and is refused when they don't, as they may wait for each other.
+
+// BodyBytesMax returns the size of the largest body that the node accepts.
+func (r *Request) BodyBytesMax() int64 {
+	if r.ReceiveBudget == nil {
+		return BodyBytesMax
+	}
+	return r.ReceiveBudget.all / bodiesAtOnce
+}
+
+// NewReceiveBudget returns the budget for bodies that are being received. A memoryBytes of 0 means
+// a machine with ample memory.
+func NewReceiveBudget(memoryBytes int64) *RequestBudget {
+	one := int64(BodyBytesMax)
+	if memoryBytes > 0 {
+		one = min(one, max(memoryBytes/bodyMemoryShare, 2*LargeBodyBytes))
+	}
+	return &RequestBudget{all: one * bodiesAtOnce, more: make(chan struct{})}
+}
+
+// holdText counts the memory of a body that has grown to n bytes. It is given back when the request has its answer.
+func (r *Request) holdText(n int64) error {
+	if r.ReceiveBudget == nil || n <= r.ReceiveBytes {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(r.HTTP.Context(), textWaitMax, &BodyMemoryError{all: r.ReceiveBudget.all})
+	defer cancel()
+	taken, err := r.ReceiveBudget.Acquire(ctx, n-r.ReceiveBytes)
+	r.ReceiveBytes += taken
+	return err
+}
+
+// textWaitMax is how long a body waits for others: a client that sends has nothing to do meanwhile.
+const textWaitMax = 10 * time.Second
+
+// BodyMemoryError reports that the bodies of other requests left no memory for this one.
+type BodyMemoryError struct{ all int64 }
+
+func (e *BodyMemoryError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *BodyMemoryError) Error() string {
+	return fmt.Sprintf("the request bodies that are being received take %d bytes of memory, which is the limit: try again later, or send less at a time", e.all)
+}

@@ -1,0 +1,31 @@
+package web
+
+import "runtime/debug"
+
+// Dispatcher gives handlers access to the middleware and the table of errors in package api, which
+// they cannot import.
+type Dispatcher interface {
+	// Dispatch authorizes r and runs the handler of its route.
+	Dispatch(r *Request) error
+	// Fail replaces the response of r with the error response for err.
+	Fail(r *Request, err error)
+	// StatusFor returns the status and the exception type that report err to a client.
+	StatusFor(err error) ErrorStatus
+}
+
+// ErrorStatus is the HTTP status code and the exception type that report an error to a client.
+type ErrorStatus struct {
+	Code int
+	Type string
+}
+
+// CallWithRecover calls answer and turns a panic into a *PanicError, so that the client gets a
+// response and the log gets the stack.
+func CallWithRecover(r *Request, answer func(*Request) error) (err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			err = &PanicError{value: v, Stack: debug.Stack()}
+		}
+	}()
+	return answer(r)
+}

@@ -1,0 +1,101 @@
+package web
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/klauspost/compress/flate"
+	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/zlib"
+	"github.com/klauspost/compress/zstd"
+)
+
+// A request body may be compressed, as its header Content-Encoding says (RFC 9110, section 8.4). Routes read it uncompressed, and notice nothing.
+
+// zstdWindowMax is the memory that a frame may ask for: 8 MB is the most that HTTP allows (RFC 9659).
+const zstdWindowMax = 8 << 20
+
+// decompressors has each encoding that is understood, by its name.
+var decompressors = map[string]func(io.Reader) (io.Reader, error){
+	"gzip":   gunzip,
+	"x-gzip": gunzip,
+	"zstd": func(in io.Reader) (io.Reader, error) {
+		return zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(zstdWindowMax))
+	},
+	"deflate": inflate,
+}
+
+func gunzip(in io.Reader) (io.Reader, error) { return gzip.NewReader(in) }
+
+// inflate reads the format of zlib, which the encoding "deflate" means, and the bare data that many programs send all the same. The first two bytes
+// tell (RFC 1950, section 2.2).
+func inflate(in io.Reader) (io.Reader, error) {
+	buffered := bufio.NewReader(in)
+	head, err := buffered.Peek(2)
+	if err != nil {
+		return nil, err
+	}
+	if head[0]&0x0f == 8 && (int(head[0])<<8|int(head[1]))%31 == 0 {
+		return zlib.NewReader(buffered)
+	}
+	return flate.NewReader(buffered), nil
+}
+
+// encodings returns those of the body, in the order in which they were applied.
+func (r *Request) encodings() (list []string, err error) {
+	for _, header := range r.Header["Content-Encoding"] {
+		for name := range strings.SplitSeq(header, ",") {
+			switch name = strings.ToLower(strings.TrimSpace(name)); {
+			case name == "" || name == "identity":
+			case decompressors[name] == nil:
+				return nil, &UnsupportedError{What: "a request body in encoding " + name, Hint: "use gzip, deflate or zstd, or send it without Content-Encoding"}
+			default:
+				list = append(list, name)
+			}
+		}
+	}
+	if len(list) > encodingsMax {
+		return nil, &InvalidError{What: "header Content-Encoding", Value: strings.Join(list, ", "), Want: "one encoding"}
+	}
+	return list, nil
+}
+
+// plainBody returns the body that in sends, uncompressed. packed says that its length is not the one that was announced.
+func (r *Request) plainBody(in io.Reader) (body io.Reader, packed bool, err error) {
+	body = in
+	if len(r.Header["Content-Encoding"]) == 0 {
+		return body, false, nil
+	}
+	list, err := r.encodings()
+	for _, encoding := range slices.Backward(list) {
+		body = &compressedBody{in: body, encoding: encoding}
+	}
+	return body, len(list) > 0, err
+}
+
+// compressedBody uncompresses what in gives. It reads nothing before it is read.
+type compressedBody struct {
+	in       io.Reader
+	encoding string
+	out      io.Reader
+	err      error
+}
+
+func (c *compressedBody) Read(p []byte) (n int, err error) {
+	if c.out == nil && c.err == nil {
+		if c.out, c.err = decompressors[c.encoding](c.in); errors.Is(c.err, io.EOF) {
+			c.err = io.ErrUnexpectedEOF // nothing at all is no compressed text
+		}
+	}
+	if c.err != nil {
+		return 0, c.err
+	}
+	n, c.err = c.out.Read(p)
+	if closer, ok := c.out.(*zstd.Decoder); ok && c.err != nil {
+		closer.Close()
+	}
+	return n, c.err
+}

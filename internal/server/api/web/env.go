@@ -1,0 +1,78 @@
+package web
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
+)
+
+// Env holds what the handlers of one node share. Its exported fields are set before the first
+// request and, except for Silenced, do not change.
+type Env struct {
+	Server     *server.Server
+	Executor   *executor.Executor
+	Now        func() time.Time
+	Log        *slog.Logger
+	Dispatcher Dispatcher
+	FeedTiming FeedTiming
+
+	// Silenced makes the node refuse every route but the console. A console script sets it.
+	Silenced atomic.Bool
+
+	configuring chan struct{} // holds an element while LockConfiguration's lock is held
+	sockets     chan struct{} // holds an element for each open WebSocket
+}
+
+// NewEnv returns the environment for s. The caller must set Dispatcher.
+func NewEnv(s *server.Server, now func() time.Time, log *slog.Logger) *Env {
+	return &Env{
+		Server:      s,
+		Executor:    s.Executor(),
+		Now:         now,
+		Log:         log,
+		FeedTiming:  DefaultFeedTiming,
+		configuring: make(chan struct{}, 1),
+		sockets:     make(chan struct{}, SocketsMax),
+	}
+}
+
+// OpenSockets returns the number of open WebSockets.
+func (env *Env) OpenSockets() int { return len(env.sockets) }
+
+// LockConfiguration waits until no other request on this node is changing a part of a
+// configuration. That request may be waiting for a quorum, so the wait ends if the client gives up.
+func (env *Env) LockConfiguration(r *Request) error {
+	select {
+	case env.configuring <- struct{}{}:
+		return nil
+	case <-r.HTTP.Context().Done():
+		return r.HTTP.Context().Err()
+	}
+}
+
+// UnlockConfiguration releases the lock that LockConfiguration took.
+func (env *Env) UnlockConfiguration() { <-env.configuring }
+
+// WaitIndex waits until this node has applied the Raft log up to index, for at most
+// raftIndexWaitMax.
+func (env *Env) WaitIndex(r *Request, index uint64) error {
+	ctx, cancel := context.WithTimeout(r.HTTP.Context(), raftIndexWaitMax)
+	defer cancel()
+	return env.Server.Cluster().WaitIndex(ctx, index)
+}
+
+// BaseURL returns the public URL of the node if one is configured, and otherwise the URL that the
+// client used.
+func (env *Env) BaseURL(r *Request) string {
+	if public := env.Server.PublicURL(); public != "" {
+		return public
+	}
+	if r.HTTP.TLS != nil {
+		return "https://" + r.HTTP.Host
+	}
+	return "http://" + r.HTTP.Host
+}

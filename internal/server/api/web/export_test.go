@@ -1,0 +1,34 @@
+package web
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"time"
+)
+
+// ParsePairs returns the result of ParseParams as pairs of name and value.
+func ParsePairs(raw string) [][2]string {
+	var pairs [][2]string
+	for _, p := range ParseParams(raw) {
+		pairs = append(pairs, [2]string{p.Name, p.Value})
+	}
+	return pairs
+}
+
+// ParseBodyIn reads body into buf. It returns the buffer that is left for the response, and the text
+// that was read.
+func ParseBodyIn(buf []byte, body string) (left []byte, text string, err error) {
+	r := Request{Body: strings.NewReader(body), ContentLength: int64(len(body))}
+	err = r.parseBodyIn(&buf, func(b []byte) error { text = string(b); return nil })
+	return buf, text, err
+}
+
+// ServeWithIdleTimeout returns a handler that calls serve with the idle timeout that all routes have.
+func ServeWithIdleTimeout(timeout time.Duration, serve func(w io.Writer, body io.Reader)) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		in := idleTimeoutReader{in: r.Body, w: w, timeout: timeout}
+		defer in.Done()
+		serve(&idleTimeoutWriter{ResponseWriter: w, Request: r, Timeout: timeout}, &in)
+	})
+}

@@ -1,0 +1,104 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/coder/websocket"
+)
+
+// FeedTiming holds the intervals and the timeout of a feed.
+type FeedTiming struct {
+	BatchInterval time.Duration // between two messages with events
+	PingInterval  time.Duration // between two pings
+	WriteTimeout  time.Duration // a client that takes longer to read or to answer a ping is dropped
+}
+
+// DefaultFeedTiming delivers events within half a second, in batches that are worth their cost.
+var DefaultFeedTiming = FeedTiming{BatchInterval: 500 * time.Millisecond, PingInterval: 5 * time.Second, WriteTimeout: 5 * time.Second}
+
+// Values of Feed.CloseReason.
+const (
+	DatabaseClosing = "the database is being closed"
+	ServerClosing   = "the server is being closed"
+)
+
+// SendFunc sends one text message to the client of a feed. The caller may reuse text after it
+// returns.
+type SendFunc func(text []byte) error
+
+// Feed describes a WebSocket on which only the server sends. Each of its functions sends any number
+// of messages. An error from one of them ends the feed, and a *CloseError is sent to the client.
+//
+// A feed polls its source, or is notified without blocking, so a slow client delays nothing else.
+type Feed struct {
+	Poll        func(SendFunc) error // sends what is new: at the start, on Ready and at the end
+	Ready       <-chan struct{}      // signals that there is something new; may be nil
+	Tick        func(SendFunc) error // called every BatchInterval; nil means Poll
+	KeepAlive   func(SendFunc) error // called before every ping; may be nil
+	Done        <-chan struct{}      // closed when the feed ends; nil means never
+	CloseReason string               // sent to the client when Done is closed
+}
+
+// Run sends messages until the client disconnects or is too slow, or the feed ends.
+func (f *Feed) Run(ctx context.Context, conn *websocket.Conn, p FeedTiming) {
+	err := f.talk(ctx, conn, p)
+	if end, ok := errors.AsType[*CloseError](err); ok {
+		closeWith(conn, end.Status, end.Reason)
+	}
+}
+
+func (f *Feed) talk(ctx context.Context, conn *websocket.Conn, p FeedTiming) error {
+	ticks, pings := time.NewTicker(p.BatchInterval), time.NewTicker(p.PingInterval)
+	defer ticks.Stop()
+	defer pings.Stop()
+	tick := f.Tick
+	if tick == nil {
+		tick = f.Poll
+	}
+	send := func(text []byte) error { return WriteMessage(ctx, conn, text, p) }
+	err := f.Poll(send)
+	for err == nil {
+		select {
+		case <-f.Ready:
+			err = f.Poll(send)
+		case <-ticks.C:
+			err = tick(send)
+		case <-pings.C:
+			if f.KeepAlive != nil {
+				err = f.KeepAlive(send)
+			}
+			if err == nil {
+				err = ping(ctx, conn, p)
+			}
+		case <-f.Done:
+			if err = f.Poll(send); err == nil {
+				err = &CloseError{Status: websocket.StatusGoingAway, Reason: f.CloseReason}
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return err
+}
+
+// ServeFeed upgrades r to a WebSocket and runs f on it. The client must not send messages.
+func (env *Env) ServeFeed(r *Request, f *Feed) error {
+	return env.ServeWebSocket(r, listenForEnd, func(ctx context.Context, conn *websocket.Conn) { f.Run(ctx, conn, env.FeedTiming) })
+}
+
+// ping finds out whether the client is still there.
+func ping(ctx context.Context, conn *websocket.Conn, p FeedTiming) error {
+	ctx, cancel := context.WithTimeout(ctx, p.WriteTimeout)
+	defer cancel()
+	return conn.Ping(ctx)
+}
+
+// WriteMessage sends one message, even if ctx ends meanwhile. An aborted write would close the
+// connection before the client learns the reason.
+func WriteMessage(ctx context.Context, conn *websocket.Conn, text []byte, p FeedTiming) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.WriteTimeout)
+	defer cancel()
+	return conn.Write(ctx, websocket.MessageText, text)
+}

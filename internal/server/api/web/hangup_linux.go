@@ -1,0 +1,25 @@
+package web
+
+import (
+	"net"
+
+	"golang.org/x/sys/unix"
+)
+
+// PeerClosed asks the kernel whether the peer has closed conn. The request's context reports this
+// only after another goroutine has run.
+func PeerClosed(conn net.Conn) (closed bool) {
+	tcp, ok := conn.(*net.TCPConn)
+	if !ok {
+		return false
+	}
+	raw, err := tcp.SyscallConn()
+	if err != nil {
+		return true
+	}
+	err = raw.Control(func(fd uintptr) {
+		n, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0) // it is only interrupted when there is no event
+		closed = n > 0
+	})
+	return closed || err != nil
+}

@@ -1,0 +1,113 @@
+package web
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// Only the connection and the credentials say who a caller is and where they are. Headers such as X-Forwarded-For and X-Forwarded-Proto are never read:
+// anybody can send them.
+
+// IsUnsecured reports whether r may do everything without credentials. A request with a token never
+// may: it gets the permissions of its key, or none.
+func (env *Env) IsUnsecured(r *http.Request) bool {
+	if env.Server.Security() == nil {
+		return true
+	}
+	if r.TLS != nil {
+		return false
+	}
+	_, hasToken := BearerToken(r)
+	return !hasToken && env.Server.Config().PlainIsOpen()
+}
+
+// Identify authenticates a request to a secured node by its bearer token, its Studio session or its
+// certificate, in that order. A route that is open to anyone checks no token and is never delayed.
+func (env *Env) Identify(r *http.Request, needs access.Permission) (access.Caller, error) {
+	sec := env.Server.Security()
+	if token, ok := BearerToken(r); ok && needs != access.Anyone {
+		if err := env.CheckKeysAllowed(r); err != nil {
+			return access.Caller{}, err
+		}
+		return sec.IdentifyBearer(r.Context(), r.RemoteAddr, token)
+	}
+	if r.TLS == nil {
+		return access.Caller{}, mistake.NoBearer.Errorf("this server requires authentication")
+	}
+	cookie, hasCookie := env.SessionCookie(r)
+	if hasCookie {
+		if caller, err := sec.RecheckSession(cookie); err == nil {
+			return caller, nil
+		}
+	}
+	caller, err := sec.Identify(r.TLS.PeerCertificates)
+	switch {
+	case err == nil || needs == access.Anyone: // an old cookie does not lock out a valid certificate
+	case hasCookie:
+		return sec.IdentifySession(r.Context(), r.RemoteAddr, cookie)
+	case mistake.Of(err) == mistake.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil: // what came by no socket is from this process
+		sec.DelayUnknown(r.Context(), r.RemoteAddr, r.TLS.PeerCertificates[0])
+	}
+	return caller, err
+}
+
+// Reidentify checks again the credential with which a running request began. It never blocks.
+func (env *Env) Reidentify(r *http.Request, via access.Via, id string) (access.Caller, error) {
+	switch sec := env.Server.Security(); via {
+	case access.ViaKey:
+		return sec.RecheckKey(id)
+	case access.ViaSession:
+		cookie, _ := env.SessionCookie(r)
+		return sec.RecheckSession(cookie)
+	default:
+		return sec.Identify(r.TLS.PeerCertificates)
+	}
+}
+
+// CheckKeysAllowed refuses logins and tokens without TLS, unless the settings allow them.
+func (env *Env) CheckKeysAllowed(r *http.Request) error {
+	if r.TLS == nil && !env.Server.Config().Security.KeysOverHTTP {
+		return mistake.KeyInClear.Errorf("this server does not accept API keys without TLS")
+	}
+	return nil
+}
+
+// BearerToken returns the token in the Authorization header, and reports whether its scheme is
+// Bearer.
+func BearerToken(r *http.Request) (token string, ok bool) {
+	scheme, token, _ := strings.Cut(FirstValue(r.Header["Authorization"]), " ")
+	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
+}
+
+// HostOf returns the host of a Host header, without port and brackets.
+func HostOf(header string) string {
+	if end := strings.LastIndexByte(header, ']'); end > 0 && header[0] == '[' {
+		return header[1:end]
+	}
+	host, _, _ := strings.Cut(header, ":")
+	return host
+}
+
+// SessionCookie returns the session cookie of a same-origin request. SameSite alone would also
+// admit pages from other ports and sibling domains.
+func (env *Env) SessionCookie(r *http.Request) (value string, ok bool) {
+	if r.TLS == nil || len(r.Header["Cookie"]) == 0 || !IsSameOrigin(r) {
+		return "", false
+	}
+	cookie, err := r.Cookie(env.Server.Security().SessionCookie())
+	if err != nil {
+		return "", false
+	}
+	return cookie.Value, true
+}
+
+// IsSameOrigin reports whether r comes from a page of this server.
+func IsSameOrigin(r *http.Request) bool {
+	if site := FirstValue(r.Header["Sec-Fetch-Site"]); site != "" {
+		return site == "same-origin"
+	}
+	return strings.EqualFold(FirstValue(r.Header["Origin"]), "https://"+r.Host)
+}

@@ -1,0 +1,135 @@
+package web_test
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/server/api/web"
+)
+
+// oneConn is a listener with a single connection.
+type oneConn struct {
+	conn   chan net.Conn
+	closed chan struct{}
+	close  func()
+}
+
+func (l *oneConn) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.conn:
+		return c, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *oneConn) Close() error {
+	l.close()
+	return nil
+}
+
+func (l *oneConn) Addr() net.Addr { return &net.UnixAddr{} }
+
+// talkPatiently runs talk with a connection to a server whose clients may stand still for two minutes, by a clock that does not wait. served tells what serve has
+// returned.
+func talkPatiently(t *testing.T, serve func(w io.Writer, body io.Reader) error, talk func(conn net.Conn, served <-chan error)) {
+	t.Helper()
+	synctest.Test(t, func(*testing.T) {
+		ours, theirs := net.Pipe()
+		l := &oneConn{conn: make(chan net.Conn, 1), closed: make(chan struct{})}
+		l.close = sync.OnceFunc(func() { close(l.closed) })
+		l.conn <- theirs
+		served := make(chan error, 1)
+		server := &http.Server{Handler: web.ServeWithIdleTimeout(2*time.Minute, func(w io.Writer, body io.Reader) { served <- serve(w, body) })} //nolint:gosec // nobody else comes
+		go func() { _ = server.Serve(l) }()
+		defer func() {
+			_ = ours.Close()
+			_ = server.Close()
+		}()
+		talk(ours, served)
+	})
+}
+
+// A client that reads a little now and then gets all of a long answer; one that stops is cut off.
+func TestClients_MayBeSlowButNotStandStill(t *testing.T) {
+	t.Parallel()
+	const size = 100_000
+	serve := func(w io.Writer, _ io.Reader) error {
+		_, err := w.Write(make([]byte, size))
+		return err
+	}
+	ask := func(conn net.Conn) io.Reader {
+		if _, err := io.WriteString(conn, "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
+			t.Error(err)
+		}
+		resp, err := http.ReadResponse(bufio.NewReaderSize(conn, 16), nil) //nolint:bodyclose // ends with conn
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp.Body
+	}
+	talkPatiently(t, serve, func(conn net.Conn, served <-chan error) {
+		body, got := ask(conn), 0
+		for buf := make([]byte, 10_000); got < size; {
+			time.Sleep(50 * time.Second) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+			n, err := io.ReadFull(body, buf)
+			if got += n; err != nil {
+				t.Fatalf("after %d bytes: %v", got, err)
+			}
+		}
+		if err := <-served; err != nil {
+			t.Error(err)
+		}
+	})
+	talkPatiently(t, serve, func(conn net.Conn, served <-chan error) {
+		ask(conn)
+		begun := time.Now()
+		if err := <-served; err == nil || !strings.Contains(err.Error(), "Http.StalledClientTimeoutInSec") || time.Since(begun) != 2*time.Minute {
+			t.Errorf("after %v: %v, want a client that stands still to be cut off after 2m", time.Since(begun), err)
+		}
+	})
+}
+
+// The same for what a client sends.
+func TestClients_MaySendSlowly(t *testing.T) {
+	t.Parallel()
+	serve := func(_ io.Writer, body io.Reader) error {
+		text, err := io.ReadAll(body)
+		if err == nil && len(text) != 10 {
+			err = errors.New("not all has come")
+		}
+		return err
+	}
+	send := func(conn net.Conn, n int) {
+		text := "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n"
+		for range n {
+			if _, err := io.WriteString(conn, text+"x"); err != nil {
+				t.Fatal(err)
+			}
+			text = ""
+			time.Sleep(time.Minute) //nolint:forbidigo // in the test's bubble this moves the clock and waits for nothing
+		}
+	}
+	talkPatiently(t, serve, func(conn net.Conn, served <-chan error) {
+		go func() { _, _ = io.Copy(io.Discard, conn) }()
+		send(conn, 10)
+		if err := <-served; err != nil {
+			t.Error(err)
+		}
+	})
+	talkPatiently(t, serve, func(conn net.Conn, served <-chan error) {
+		go func() { _, _ = io.Copy(io.Discard, conn) }()
+		send(conn, 9)
+		if err := <-served; err == nil || !strings.Contains(err.Error(), "Http.StalledClientTimeoutInSec") {
+			t.Errorf("got %v, want that the client stands still", err)
+		}
+	})
+}

@@ -1,0 +1,91 @@
+package web
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+)
+
+// NilIfEmpty returns a pointer to text, or nil if text is empty.
+func NilIfEmpty(text string) *string {
+	if text == "" {
+		return nil
+	}
+	return &text
+}
+
+// NilIfZero returns a pointer to at in UTC, or nil if at is zero.
+func NilIfZero(at time.Time) *time.Time {
+	if at.IsZero() {
+		return nil
+	}
+	at = at.UTC()
+	return &at
+}
+
+// Milliseconds returns d as a fractional number of milliseconds.
+func Milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Millisecond) }
+
+// TimeField appends name, which includes its JSON punctuation, and t. It appends null for the zero
+// time and the Unix epoch.
+func (r *Response) TimeField(name string, t time.Time) {
+	r.Str(name)
+	if t.IsZero() || t.Unix() == 0 {
+		r.Str(`null`)
+		return
+	}
+	r.Str(`"`)
+	r.Buf = instant.Append(r.Buf, t)
+	r.Str(`"`)
+}
+
+// Comma appends the comma before element i of a list, unless i is 0.
+func (r *Response) Comma(i int) {
+	if i > 0 {
+		r.Str(`,`)
+	}
+}
+
+// JSON appends the JSON encoding of value.
+func (r *Request) JSON(value any) error {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	r.Raw(text)
+	return nil
+}
+
+// RawOrNull appends text, or null if text is nil.
+func (r *Response) RawOrNull(text []byte) {
+	if text == nil {
+		r.Str(`null`)
+		return
+	}
+	r.Raw(text)
+}
+
+// Warnings appends the property Warnings to an open object, if there are any.
+func (r *Response) Warnings(list []string) {
+	if len(list) == 0 {
+		return
+	}
+	before := `,"Warnings":[`
+	for _, text := range list {
+		r.Str(before)
+		r.Quote(text)
+		before = `,`
+	}
+	r.Str(`]`)
+}
+
+// appendQuoted appends s as a JSON string.
+func appendQuoted(dst []byte, s string) []byte { return jsondoc.AppendString(dst, s) }
+
+// IntField appends name, which includes its JSON punctuation, and n.
+func (r *Response) IntField(name string, n int64) {
+	r.Str(name)
+	r.Int(n)
+}

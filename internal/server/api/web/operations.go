@@ -1,0 +1,76 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/operation"
+)
+
+// StartOperation starts an operation on the request's database, and responds with its ID.
+func (env *Env) StartOperation(r *Request, kind, description string, work operation.Work) error {
+	id, err := env.Server.Operations().Start(r.OperationSpec(kind, description), AsLoad(r.DB, work))
+	if err != nil {
+		return err
+	}
+	env.WriteOperationStarted(r, id)
+	return nil
+}
+
+// OperationScope returns the database whose operations r refers to, or "" for the server's
+// operations.
+func (r *Request) OperationScope() string {
+	if r.DB == nil {
+		return ""
+	}
+	return r.DB.Name()
+}
+
+// OperationSpec describes an operation that r starts.
+func (r *Request) OperationSpec(kind, description string) operation.Spec {
+	return operation.Spec{Database: r.OperationScope(), Kind: kind, Description: description, Needs: r.Route.Permission}
+}
+
+// CanSeeOperation reports whether the caller could have started an operation, and so may see and
+// kill it. It does not check who started it, because a program may change its credentials while it
+// waits. An ID that is only reserved is visible to all.
+func (r *Request) CanSeeOperation(s operation.Status) bool {
+	return s.Kind == "" || r.Caller.May(cmp.Or(s.Needs, access.Operate), s.Database)
+}
+
+// OperationID reads the parameter "id".
+func (r *Request) OperationID() (operation.ID, error) {
+	text := r.Params.Get("id")
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return 0, &InvalidError{What: "parameter id", Value: text, Want: "the number of an operation"}
+	}
+	return operation.ID(n), nil
+}
+
+// WriteOperationStarted responds to a request that has started an operation.
+func (env *Env) WriteOperationStarted(r *Request, id operation.ID) {
+	r.Status = http.StatusAccepted
+	r.IntField(`{"OperationId":`, int64(id))
+	r.Str(`,"OperationNodeTag":`)
+	r.Quote(env.Server.NodeTag())
+	r.Str(`}`)
+}
+
+// AsLoad wraps the work of an operation that writes to db. Its writes slow down while the majority
+// of the replicas lags, and it completes only when the write concern is satisfied.
+func AsLoad[Progress, Result any](
+	db *database.DB, work func(context.Context, func(Progress)) (Result, error),
+) func(context.Context, func(Progress)) (Result, error) {
+	return func(ctx context.Context, report func(Progress)) (result Result, err error) {
+		err = db.RunLoad(ctx, func(ctx context.Context) (err error) {
+			result, err = work(ctx, report)
+			return err
+		})
+		return result, err
+	}
+}

@@ -1,0 +1,132 @@
+package web
+
+import (
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
+)
+
+// Request is the argument of a handler: the decoded request and the response to fill.
+//
+// An inner request, which is an element of a multi_get, shares HTTP with its outer request.
+// Handlers therefore read the method, path, headers and body from the fields below, not from HTTP.
+type Request struct {
+	*Response
+
+	Method        string
+	Path          string
+	RawQuery      string // as sent, without "?"
+	Params        Params
+	Header        http.Header
+	Body          io.Reader // nil if there is none
+	ContentLength int64     // -1 if unknown
+	HTTP          *http.Request
+	Caller        access.Caller
+	Route         *Route       // nil until the route is found
+	Audit         *audit.Entry // nil unless the start of the request is in the audit log
+
+	// The budgets are nil for inner requests, whose bodies are part of the outer body.
+	ParseBudget   *RequestBudget
+	ParseBytes    int64 // acquired from ParseBudget
+	ReceiveBudget *RequestBudget
+	ReceiveBytes  int64 // acquired from ReceiveBudget
+	BodyReader    idleTimeoutReader
+
+	DB        *database.DB // the database in the path; nil if there is none
+	DBName    string
+	QueryText string // the RQL text, for the traffic watch; empty if the request is not a query
+
+	SnapshotToken string           // the leased snapshot to read; empty for the newest state
+	Tx            *storage.ReadTx  // the transaction that inner requests share; otherwise nil
+	QueryIndex    *executor.Opened // the index opened for an inner query; otherwise nil
+}
+
+// NotModified sets the ETag of the response. If the client already has that version, it also sets
+// status 304 and returns true.
+func (r *Request) NotModified(etag string) bool {
+	r.ETag = etag
+	if etag == "" || !hasTag(r.Header["If-None-Match"], etag) {
+		return false
+	}
+	r.Status = http.StatusNotModified
+	return true
+}
+
+// hasTag tells whether a header names etag: alone, with or without quotes, in a list, or by "*".
+func hasTag(header []string, etag string) bool {
+	for _, value := range header {
+		if value == "*" || Unquote(strings.TrimPrefix(value, "W/")) == etag { // proxies that compress make it weak
+			return true
+		}
+		for {
+			_, quoted, _ := strings.Cut(value, `"`)
+			tag, rest, ok := strings.Cut(quoted, `"`)
+			if !ok {
+				break
+			}
+			if tag == etag {
+				return true
+			}
+			value = rest
+		}
+	}
+	return false
+}
+
+// IfMatch returns the change vector in the If-Match header, and reports whether the header was
+// sent.
+func (r *Request) IfMatch() (cv string, ok bool) {
+	v, ok := r.Header["If-Match"]
+	if !ok || len(v) == 0 {
+		return "", false
+	}
+	return Unquote(v[0]), true
+}
+
+// FirstValue returns the first value of a header, or "" if it has none.
+func FirstValue(values []string) string {
+	if len(values) == 0 {
+		return ""
+	}
+	return values[0]
+}
+
+// Unquote removes the double quotes around s, if it has them.
+func Unquote(s string) string {
+	if len(s) >= 2 && s[0] == '"' && s[len(s)-1] == '"' {
+		return s[1 : len(s)-1]
+	}
+	return s
+}
+
+// IsAnonymous reports whether the caller has no valid credentials. Only routes that are open to
+// anyone get such requests.
+func (r *Request) IsAnonymous() bool { return !r.Caller.May(access.AnyUser, "") }
+
+// Headers of retryable writes; see ADR 0060.
+const (
+	WriteIDHeader  = "Rookery-Write-Id"
+	TriedHeader    = "Rookery-Tried-Nodes"
+	PositionHeader = "Rookery-Position"
+	AfterHeader    = "Rookery-After"
+)
+
+// SnapshotHeader is the request header that carries the token of a leased snapshot.
+const SnapshotHeader = "Rookery-Snapshot"
+
+// View calls fn with the snapshot that the request reads: the leased one, the one that a multi_get
+// shares, or the newest. Handlers read documents only through View, so that all of them support
+// snapshots.
+func (r *Request) View(fn func(tx *storage.ReadTx) error) error {
+	switch {
+	case r.Tx != nil:
+		return fn(r.Tx)
+	}
+	return r.DB.ViewBy(&r.Holding, r.SnapshotToken, fn)
+}

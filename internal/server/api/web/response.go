@@ -1,0 +1,258 @@
+package web
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/query/running"
+)
+
+// FlushBytes is the size up to which a response is buffered. Until then an error can still replace
+// it, and it is sent with its length.
+const FlushBytes = 256 << 10
+
+// quickBytes is how much of an answer the system keeps for any client: nobody waits for it.
+const quickBytes = 16 << 10
+
+// corkBytes is the length from which net/http sends an answer in two writes at least, and keeps nothing of it back.
+const corkBytes = 8 << 10
+
+// PooledBytesMax is the capacity of the largest buffer that is kept for reuse.
+const PooledBytesMax = 1 << 20
+
+// Response is the response to one request. A handler appends to Buf, and calls FlushIfFull between
+// the elements of a long response.
+type Response struct {
+	Status       int    // 0 means 200
+	ETag         string // without quotes; "" sends none
+	ExtraHeaders [][2]string
+	Buf          []byte // the part of the body that has not been sent
+	ContentType  string // "" means JSON
+
+	Writer      http.ResponseWriter // points to Conn; nil for inner requests, which never flush
+	Conn        idleTimeoutWriter
+	HeadersSent bool
+	SentBytes   int64         // bytes of the body that have been sent
+	Hijacked    bool          // the handler has taken over the connection, and Send does nothing
+	StartedAt   time.Time     // when the request arrived
+	waited      time.Duration // total time spent waiting for the client to read
+
+	Budget       *ResponseBudget  // nil for inner requests
+	held         int64            // bytes counted in Budget
+	Source       *database.DB     // the database that the response is read from, or nil
+	Holding      database.Holding // tracks the snapshot that the response is read from
+	Reread       RereadFunc       // rereads large documents among the rows of a query
+	RunningQuery *running.Query   // the query that produces the response while it runs, or nil
+}
+
+var bodies = sync.Pool{New: func() any {
+	b := make([]byte, 0, 4096)
+	return &b
+}}
+
+// GetBuffer returns an empty response buffer from a pool.
+func GetBuffer() *[]byte {
+	buf, ok := bodies.Get().(*[]byte)
+	if !ok {
+		buf = new([]byte)
+	}
+	*buf = (*buf)[:0]
+	return buf
+}
+
+// PutBuffer returns buf to the pool. body is the slice that *buf has grown into.
+func PutBuffer(buf *[]byte, body []byte) {
+	if cap(body) > PooledBytesMax {
+		return
+	}
+	*buf = body
+	bodies.Put(buf)
+}
+
+// Str appends s verbatim.
+func (r *Response) Str(s string) { r.Buf = append(r.Buf, s...) }
+
+// Raw appends b verbatim.
+func (r *Response) Raw(b []byte) { r.Buf = append(r.Buf, b...) }
+
+// Int appends n as a JSON number.
+func (r *Response) Int(n int64) { r.Buf = strconv.AppendInt(r.Buf, n, 10) }
+
+// Quote appends s as a JSON string.
+func (r *Response) Quote(s string) { r.Buf = appendQuoted(r.Buf, s) }
+
+// Bool appends b as a JSON boolean.
+func (r *Response) Bool(b bool) { r.Buf = strconv.AppendBool(r.Buf, b) }
+
+// SetHeader sets a response header.
+func (r *Response) SetHeader(name, value string) {
+	r.ExtraHeaders = append(r.ExtraHeaders, [2]string{name, value})
+}
+
+// NoContent sets status 204.
+func (r *Response) NoContent() { r.Status = http.StatusNoContent }
+
+// Reset discards what the handler has written.
+func (r *Response) Reset() {
+	r.Status, r.ETag, r.ContentType = 0, "", ""
+	r.ExtraHeaders = r.ExtraHeaders[:0]
+	r.Buf = r.Buf[:0]
+}
+
+// FlushIfFull sends the buffer if it has reached FlushBytes. After the first flush, an error can
+// only abort the connection.
+func (r *Response) FlushIfFull() error {
+	if len(r.Buf) < FlushBytes || r.Writer == nil {
+		return nil
+	}
+	r.BeginStream(-1)
+	return r.flow()
+}
+
+// flow writes what is there to a client that takes it. What is sent is read from a snapshot, which holds back memory and disk: so a client
+// that takes nothing is cut off, and one that keeps its snapshot waiting for long when others need the memory.
+func (r *Response) flow() error {
+	defer r.hold(len(r.Buf))()
+	r.showHolding()
+	err := r.flowing(r.Buf)
+	r.Buf = r.Buf[:0]
+	return err
+}
+
+// showHolding lists the request among those that keep a state: from now on it waits for its client.
+func (r *Response) showHolding() {
+	if asked := r.Conn.Request; asked != nil && !r.Holding.IsShown() {
+		r.Holding.Show(asked.Method+" "+asked.URL.Path+" from "+asked.RemoteAddr, r.StartedAt, r.Interrupt)
+	}
+}
+
+// flowing is flow for a part of the answer, whose head has gone out.
+func (r *Response) flowing(part []byte) error {
+	for len(part) > 0 {
+		begun := time.Now()
+		if r.RunningQuery != nil && r.RunningQuery.Killed() {
+			return context.Canceled
+		}
+		n, err := r.Writer.Write(part[:min(len(part), FlushBytes)])
+		part = part[n:]
+		r.SentBytes += int64(n)
+		r.waited += time.Since(begun)
+		if ended := r.Holding.Err(); ended != nil {
+			return ended
+		}
+		if err != nil {
+			return err
+		}
+		if r.waited > flowWaitTight && r.isInTheWay() {
+			return &slowReaderError{waited: r.waited}
+		}
+	}
+	return nil
+}
+
+// Interrupt aborts a write that is waiting for the client. It may be called from any goroutine.
+func (r *Response) Interrupt() {
+	if r.Writer != nil {
+		_ = r.Conn.SetDeadline(time.Unix(1, 0)) // who has none does not wait either
+	}
+}
+
+// Resume allows writes again after Interrupt.
+func (r *Response) Resume() {
+	if r.Writer != nil {
+		r.Conn.resume()
+	}
+}
+
+// Send writes the rest of the response. If head is set, it omits the body.
+func (r *Response) Send(head bool) {
+	if r.Hijacked {
+		return
+	}
+	if !r.HeadersSent {
+		r.WriteHeader(len(r.Buf))
+	}
+	if head || len(r.Buf) == 0 {
+		return
+	}
+	// An error here means that the client has gone, or is cut off; there is nobody left to tell.
+	if len(r.Buf) >= corkBytes && r.Conn.Request.ProtoMajor == 1 { // in HTTP/2 others share the connection
+		conn := r.Conn.conn()
+		cork(conn, true)
+		defer cork(conn, false)
+	}
+	if r.HeadersSent || len(r.Buf) >= quickBytes {
+		_ = r.flow()
+		return
+	}
+	n, _ := r.Conn.ResponseWriter.Write(r.Buf) // the system takes it at once
+	r.SentBytes += int64(n)
+}
+
+var (
+	jsonType      = []string{"application/json; charset=utf-8"}
+	serverVersion = []string{CompatibleVersion}
+)
+
+// CopyHeaders sets the headers of Writer that do not describe the body.
+func (r *Response) CopyHeaders() {
+	h := r.Writer.Header()
+	h["Raven-Server-Version"] = serverVersion
+	if r.ETag != "" {
+		h["Etag"] = []string{`"` + r.ETag + `"`}
+	}
+	for _, kv := range r.ExtraHeaders {
+		h.Set(kv[0], kv[1])
+	}
+}
+
+// WriteHeader writes the status and the headers. A length of -1 means unknown.
+func (r *Response) WriteHeader(length int) {
+	r.CopyHeaders()
+	h := r.Writer.Header()
+	if r.Status == 0 {
+		r.Status = http.StatusOK
+	}
+	if r.Status != http.StatusNoContent && r.Status != http.StatusNotModified {
+		if r.ContentType != "" {
+			h["Content-Type"] = []string{r.ContentType}
+		} else {
+			h["Content-Type"] = jsonType
+		}
+		if length >= 0 {
+			h["Content-Length"] = []string{strconv.Itoa(length)}
+		}
+	}
+	r.Writer.WriteHeader(r.Status)
+}
+
+// FlushBuf is FlushIfFull for code that appends to its own slice of Buf. It returns the slice to
+// continue with.
+func (r *Response) FlushBuf(body []byte) ([]byte, error) {
+	r.Buf = body
+	err := r.FlushIfFull()
+	return r.Buf, err
+}
+
+// BodyWriter is an io.Writer that appends to a response and flushes it when it is full.
+type BodyWriter struct{ *Response }
+
+func (w BodyWriter) Write(p []byte) (int, error) {
+	w.Raw(p)
+	return len(p), w.FlushIfFull()
+}
+
+// SentStatus returns the status that the client received.
+func (r *Response) SentStatus() int {
+	switch {
+	case r.Hijacked:
+		return http.StatusSwitchingProtocols
+	case r.Status == 0:
+		return http.StatusOK
+	}
+	return r.Status
+}

@@ -1,0 +1,31 @@
+package web
+
+import (
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/openapi"
+)
+
+// Route is one endpoint of the API: what it matches, who may call it, its handler and its
+// description. The descriptions generate /openapi.json and parts of docs/http.md, and tests check
+// every request and response against them. Package openapi defines the notation of types.
+type Route struct {
+	Method     string
+	Path       string // matched case-insensitively; {db} stands for one path segment
+	Permission access.Permission
+	Handler    func(*Request) error
+
+	Group     string          // the OpenAPI tag; see InGroup
+	Summary   string          // one sentence
+	Query     []openapi.Param // parameters of the query string
+	Headers   []string        // request headers beyond those that every route accepts
+	Bodies    []string        // accepted bodies: a JSON type, "text/plain string", or a media type
+	Responses []string        // a status, then the body if there is one: "200 Results", "204"
+}
+
+// InGroup sets the Group of each route and returns routes.
+func InGroup(group string, routes []Route) []Route {
+	for i := range routes {
+		routes[i].Group = group
+	}
+	return routes
+}

@@ -1,0 +1,86 @@
+package web
+
+import (
+	"net/http"
+	"strings"
+)
+
+const databasePrefix = "/databases/"
+
+// Router finds the route for a method and a path.
+type Router struct {
+	exact    map[string]*Route // method + lower-case path
+	database map[string]*Route // method + lower-case path after /databases/{db}
+	methods  map[string]string // of every lower-case path that has a route ("{db}" stands before a rest): with commas between them
+}
+
+// NewRouter returns a router for list. It panics if a route declares no permission.
+func NewRouter(list []Route) *Router {
+	r := &Router{exact: map[string]*Route{}, database: map[string]*Route{}, methods: map[string]string{}}
+	for i := range list {
+		rt := &list[i]
+		if rt.Permission == 0 {
+			panic("BUG: " + rt.Method + " " + rt.Path + " declares no permission")
+		}
+		if rest, ok := strings.CutPrefix(rt.Path, databasePrefix+"{db}"); ok {
+			r.database[rt.Method+rest] = rt
+			r.addMethod("{db}"+rest, rt.Method)
+		} else {
+			r.exact[rt.Method+rt.Path] = rt
+			r.addMethod(rt.Path, rt.Method)
+		}
+	}
+	return r
+}
+
+func (r *Router) addMethod(path, method string) {
+	if known := r.methods[path]; known != "" {
+		method = known + ", " + method
+	}
+	r.methods[path] = method
+}
+
+// Find returns the route, and the database name if the path has one. If there is no route, allowed
+// lists the methods that the path supports. A HEAD request falls back to the GET route.
+func (r *Router) Find(method, path string) (rt *Route, database, allowed string) {
+	if len(path) > 1 {
+		path = strings.TrimRight(path, "/")
+	}
+	if name, rest, ok := SplitDatabase(path); ok {
+		rt, allowed = r.lookup(r.database, "{db}", method, rest)
+		return rt, name, allowed
+	}
+	if path == "" {
+		path = "/"
+	}
+	rt, allowed = r.lookup(r.exact, "", method, path)
+	return rt, "", allowed
+}
+
+func (r *Router) lookup(in map[string]*Route, prefix, method, path string) (rt *Route, allowed string) {
+	if rt, ok := in[method+path]; ok {
+		return rt, ""
+	}
+	path = strings.ToLower(path)
+	rt, ok := in[method+path]
+	if !ok && method == http.MethodHead {
+		rt, ok = in[http.MethodGet+path]
+	}
+	if ok {
+		return rt, ""
+	}
+	return nil, r.methods[prefix+path]
+}
+
+// SplitDatabase splits "/databases/NAME/rest" into NAME and "/rest".
+func SplitDatabase(path string) (name, rest string, ok bool) {
+	if len(path) <= len(databasePrefix) || !strings.EqualFold(path[:len(databasePrefix)], databasePrefix) {
+		return "", "", false
+	}
+	name = path[len(databasePrefix):]
+	i := strings.IndexByte(name, '/')
+	if i <= 0 {
+		return "", "", false
+	}
+	return name[:i], name[i:], true
+}

@@ -1,0 +1,114 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+
+	"github.com/coder/websocket"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+)
+
+// ServeWebSocket upgrades r to a WebSocket, and calls talk while listen runs in a second goroutine.
+// Their context ends when listen returns: with the connection's error if the client has gone, or
+// with a *CloseError to send to the client. talk must return then.
+//
+// The handler returns the result of ServeWebSocket. An error before the upgrade gets the usual
+// error response; after it, the connection is closed.
+func (env *Env) ServeWebSocket(r *Request, listen func(context.Context, *websocket.Conn) error, talk func(context.Context, *websocket.Conn)) error {
+	if err := CheckSocketRequest(r); err != nil {
+		return err
+	}
+	select {
+	case env.sockets <- struct{}{}:
+		defer func() { <-env.sockets }()
+	default:
+		return &socketsBusyError{open: cap(env.sockets)}
+	}
+	r.Writer.Header()["Raven-Server-Version"] = serverVersion
+	r.Hijacked = true // Accept answers a handshake that it refuses
+	conn, err := websocket.Accept(r.Writer, r.HTTP, &websocket.AcceptOptions{CompressionMode: websocket.CompressionDisabled})
+	if err != nil {
+		return nil
+	}
+	ctx, gone := context.WithCancelCause(r.HTTP.Context())
+	var listening sync.WaitGroup
+	listening.Go(func() { gone(listen(ctx, conn)) })
+	defer listening.Wait()
+	defer func() { _ = conn.CloseNow() }()
+	talk(ctx, conn)
+	if end, ok := errors.AsType[*CloseError](context.Cause(ctx)); ok {
+		closeWith(conn, end.Status, end.Reason)
+	}
+	return nil
+}
+
+// CloseError holds the status and the reason with which to close a WebSocket.
+type CloseError struct {
+	Status websocket.StatusCode
+	Reason string
+}
+
+func (e *CloseError) Error() string { return e.Reason }
+
+// closeWith closes conn with a reason, of which a frame takes 123 bytes.
+func closeWith(conn *websocket.Conn, status websocket.StatusCode, why string) {
+	const whyBytesMax = 123
+	if len(why) > whyBytesMax {
+		why = strings.ToValidUTF8(why[:whyBytesMax], "")
+	}
+	_ = conn.Close(status, why) // who has gone need not be told
+}
+
+// listenForEnd answers pings until the client goes, and returns why it listens no more: on these WebSockets a client has only to
+// listen.
+func listenForEnd(ctx context.Context, conn *websocket.Conn) error {
+	_, _, err := conn.Read(ctx) // 32 KiB at most, by default
+	if err == nil {
+		return &CloseError{Status: websocket.StatusPolicyViolation, Reason: "this route only sends"}
+	}
+	return err
+}
+
+// CheckSocketRequest refuses a request that cannot or must not become a WebSocket. Browsers send
+// cookies and certificates with a WebSocket that any page opens, without a preflight request, so
+// other origins are refused.
+func CheckSocketRequest(r *Request) error {
+	if r.Writer == nil {
+		return &UnsupportedError{What: r.Path + " inside multi_get", Hint: "open a WebSocket of its own"}
+	}
+	if upgrade := FirstValue(r.Header["Upgrade"]); !strings.EqualFold(upgrade, "websocket") || r.Method != http.MethodGet {
+		return &InvalidError{What: "header Upgrade", Value: upgrade, Want: "websocket: this route is a WebSocket"}
+	}
+	origin := FirstValue(r.Header["Origin"])
+	if origin == "" {
+		return nil // no browser
+	}
+	if u, err := url.Parse(origin); err != nil || !strings.EqualFold(u.Host, r.HTTP.Host) {
+		return &OriginError{What: "open a WebSocket of", Origin: origin, Host: r.HTTP.Host}
+	}
+	return nil
+}
+
+// OriginError reports a request from a page of another origin.
+type OriginError struct{ What, Origin, Host string }
+
+func (e *OriginError) Kind() fault.Kind { return fault.Forbidden }
+
+func (e *OriginError) Error() string {
+	return fmt.Sprintf("a page of %q may not %s %q", e.Origin, e.What, e.Host)
+}
+
+// socketsBusyError reports that no more WebSockets are served at the moment.
+type socketsBusyError struct{ open int }
+
+func (e *socketsBusyError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *socketsBusyError) Error() string {
+	return fmt.Sprintf("%d WebSockets are open, which is the limit", e.open)
+}

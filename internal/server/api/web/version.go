@@ -1,0 +1,20 @@
+package web
+
+import "github.com/rookerydb/rookery/internal/server"
+
+// The version that clients see. They enable features by it, so it names the protocol version.
+// GET /build/version has the release in RookeryVersion.
+const (
+	CompatibleVersion = "5.4.117"
+	ProductVersion    = "5.4"
+	BuildNumber       = 54117
+)
+
+// PublicVersion returns the version that anonymous callers see. A secured server shows only the
+// protocol version, because the release would reveal its known flaws.
+func PublicVersion(s *server.Server) string {
+	if s.Security() != nil {
+		return ProductVersion
+	}
+	return s.Version()
+}
