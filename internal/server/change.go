@@ -11,6 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -24,13 +27,13 @@ func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Comman
 	if err != nil {
 		return result, err
 	}
-	if _, err = s.awaitDirectory(ctx, result.Index); err != nil {
+	if _, err = s.awaitReplicaMap(ctx, result.Index); err != nil {
 		err = fmt.Errorf("%s is decided, but has not taken effect on this node yet: %w", cmd.Type(), err)
 	}
 	return result, err
 }
 
-// CreateDatabase makes a database, and returns when it can be used on this node. On a full disk it makes none: *storage.DiskFullError. A *DatabaseLoadError means
+// CreateDatabase makes a database, and returns when it can be used on this node. On a full disk it makes none: *storage.DiskFullError. A *replica.LoadError means
 // that it was decided and could not be opened. A record that asks for encryption is refused with *EncryptionRefusedError where that cannot
 // be had.
 func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state.CreateDatabase) (cluster.Result, error) {
@@ -42,7 +45,7 @@ func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state
 	if err := s.checkRoom(cmd.Name); err != nil {
 		return cluster.Result{}, err
 	}
-	result, err := s.putRecord(ctx, &state.Database{Name: cmd.Name}, cmd.Record, func(record json.RawMessage) (cluster.Result, error) {
+	result, err := s.ongoing.PutRecord(ctx, &state.Database{Name: cmd.Name}, cmd.Record, func(record json.RawMessage) (cluster.Result, error) {
 		cmd.Record = record
 		return s.Propose(ctx, requestID, cmd)
 	})
@@ -76,7 +79,7 @@ func (s *Server) probeRoom(name string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Allocate(0, newDatabaseBytes), f.Close(), s.fs.Remove(name))
+	return errors.Join(f.Allocate(0, replica.InitialBytes), f.Close(), s.fs.Remove(name))
 }
 
 func holds(decided *state.State, name, tag string) bool {
@@ -86,14 +89,14 @@ func holds(decided *state.State, name, tag string) bool {
 
 // UpdateDatabase replaces a database's record.
 func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state.UpdateDatabase) (result cluster.Result, err error) {
-	d, ok := s.caughtUp(ctx).Database(cmd.Name)
+	d, ok := s.taskConfig.SyncedState(ctx).Database(cmd.Name)
 	if !ok {
 		d = &state.Database{Name: cmd.Name} // the cluster says that it is missing
 	}
-	if cmd.Record, err = withoutShownBackups(d, cmd.Record); err != nil {
+	if cmd.Record, err = backups.RemoveFromRecord(d, cmd.Record); err != nil {
 		return result, err
 	}
-	return s.putRecord(ctx, d, cmd.Record, func(record json.RawMessage) (cluster.Result, error) {
+	return s.ongoing.PutRecord(ctx, d, cmd.Record, func(record json.RawMessage) (cluster.Result, error) {
 		cmd.Record = record
 		return s.Propose(ctx, requestID, cmd)
 	})
@@ -101,12 +104,12 @@ func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state
 
 // DeleteDatabases begins to delete databases, and waits up to wait (0: Cluster.OperationTimeoutInSec) until all nodes that
 // can be reached have removed their copies. pending are the tags of nodes that have not: their copies go later. A *DatabaseEraseError
-// means that files are left here that could not be removed, a *LastMemberError that nothing was done.
+// means that files are left here that could not be removed, a *membership.LastMemberError that nothing was done.
 func (s *Server) DeleteDatabases(
 	ctx context.Context, requestID string, cmd state.DeleteDatabases, wait time.Duration,
 ) (result cluster.Result, pending []string, err error) {
 	for _, name := range cmd.Names {
-		if err := s.keepsMember(name, cmd.FromNodes); err != nil {
+		if err := s.membership.CheckLastMember(name, cmd.FromNodes); err != nil {
 			return result, nil, err
 		}
 	}
@@ -144,7 +147,7 @@ func (s *Server) awaitOthers(ctx context.Context, deleted []state.Outcome) (pend
 		}
 		slices.Sort(pending)
 		pending = slices.Compact(pending)
-		away := s.unreachable(ctx)
+		away := s.membership.Unreachable(ctx)
 		if !slices.ContainsFunc(pending, func(tag string) bool { return !away[tag] }) {
 			return pending
 		}
@@ -159,8 +162,8 @@ func (s *Server) awaitOthers(ctx context.Context, deleted []state.Outcome) (pend
 
 // awaitRemoval waits until the database called name, which is being deleted, is gone from this node.
 func (s *Server) awaitRemoval(ctx context.Context, name string) error {
-	u, ok := s.directory.Load().find(name)
-	if !ok || u.record.Deletion == state.NotDeleting {
+	u, ok := s.replicas.Load().find(name)
+	if !ok || u.Record.Deletion == state.NotDeleting {
 		return nil // gone already, and perhaps made anew
 	}
 	select {
@@ -214,23 +217,47 @@ func (s *Server) PutClientConfiguration(ctx context.Context, requestID string, c
 func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 	ctx, cancel := s.bounded(ctx)
 	defer cancel()
-	_, err := s.awaitDirectory(ctx, index)
+	_, err := s.awaitReplicaMap(ctx, index)
 	return err
 }
 
-// awaitDirectory waits for a directory that follows the State of index or a later one.
-func (s *Server) awaitDirectory(ctx context.Context, index uint64) (*directory, error) {
+// awaitReplicaMap waits for a directory that follows the State of index or a later one.
+func (s *Server) awaitReplicaMap(ctx context.Context, index uint64) (*replicaMap, error) {
 	for {
-		d := s.directory.Load()
+		d := s.replicas.Load()
 		if d.index >= index {
 			return d, nil
 		}
 		select {
 		case <-d.next:
 		case <-s.closing:
-			return nil, &ClosedError{}
+			return nil, &replica.ServerClosedError{}
 		case <-ctx.Done():
 			return nil, fmt.Errorf("wait for cluster index %d: %w", index, ctx.Err())
 		}
 	}
+}
+
+// ProposeValues is Propose for commands about compare-exchange values and identities, which open and close nothing: it returns
+// when the command is applied here.
+func (s *Server) ProposeValues(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
+	ctx, cancel := s.bounded(ctx)
+	defer cancel()
+	return s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
+}
+
+// PromoteReplica makes the copy of a database on a node a member of its group.
+func (s *Server) PromoteReplica(ctx context.Context, requestID string, cmd state.PromoteReplica) (cluster.Result, error) {
+	return s.Propose(ctx, requestID, cmd)
+}
+
+// Record returns the record of a database after catching up with the leader, or a *state.DatabaseMissingError.
+func (s *Server) Record(ctx context.Context, database string) (*state.Database, error) {
+	return s.taskConfig.Record(ctx, database)
+}
+
+// WithRedactedTasks returns a copy of d whose record lists its backup tasks, ongoing tasks and
+// connection strings as clients read them, with masks in place of secrets.
+func WithRedactedTasks(d *state.Database) *state.Database {
+	return ongoing.AddToRecord(backups.AddToRecord(d))
 }

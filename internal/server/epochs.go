@@ -6,10 +6,16 @@ import (
 )
 
 // epochOptions returns how the unit's replica protects itself against files that were rolled back.
-func (u *unit) epochOptions(s *Server) *replication.EpochOptions {
+func (u *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	return &replication.EpochOptions{
 		Allowed: func() bool { return s.hasVersion(state.DurabilityVersion) },
 		IsNew:   !u.existed,
 		Rand:    s.newRand(),
 	}
+}
+
+// hasVersion reports whether the cluster has a version, or is a single node that may raise it by itself.
+func (s *Server) hasVersion(version int) bool {
+	limit := s.config.Cluster.VersionMax
+	return s.cluster.State().ClusterVersion() >= version || s.cluster.IsAlone() && (limit == 0 || limit >= version)
 }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
 const (
@@ -29,7 +31,7 @@ func (s *Server) HiLoTag(ctx context.Context, name string) (string, error) {
 		return "", err
 	}
 	tag := s.NodeTag()
-	peers := slices.DeleteFunc(confirming(&u.latest.Load().Topology), func(t string) bool { return t == tag })
+	peers := slices.DeleteFunc(replica.ConfirmingNodes(&u.Latest().Topology), func(t string) bool { return t == tag })
 	if u.synced.wait(ctx, peers) {
 		return tag, nil
 	}

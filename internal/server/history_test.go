@@ -88,6 +88,6 @@ func BenchmarkHistory_Sample(b *testing.B) {
 	fill(b, create(b, s, "db"), "Orders", 100)
 	b.ReportAllocs()
 	for b.Loop() {
-		s.SampleHistory()
+		s.Monitor().SampleHistory()
 	}
 }

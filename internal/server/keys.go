@@ -17,7 +17,6 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/storage"
-	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
@@ -126,25 +125,14 @@ func (s *Server) encryption(ctx context.Context, record *state.Database) (*stora
 	return &storage.Encryption{Key: key, Memory: s.decrypted, Random: s.secrets}, nil
 }
 
-// keysOutside returns what derives the keys for messages to other replicas; nil when the database is not encrypted.
-func (u *unit) keysOutside() func() *crypt.Outside {
-	if u.key == nil {
-		return nil
-	}
-	return func() *crypt.Outside {
-		defer u.key.Close()
-		return crypt.NewOutside(u.key.Open(), u.record.ID)
-	}
-}
-
 // keyOf returns the key of an encrypted database, for what the cluster keeps of it: that of the open database, or else, as while it is being opened, that
 // of its file. It waits for a database that is just being made. The key is left to the collector.
 func (s *Server) keyOf(d *state.Database) (*secret.Sealed, error) {
-	if u, ok := s.directory.Load().find(d.Name); ok && u.record.ID == d.ID {
+	if u, ok := s.replicas.Load().find(d.Name); ok && u.Record.ID == d.ID {
 		select {
 		case <-u.settled:
-			if u.key != nil {
-				return u.key, nil
+			if u.Key != nil {
+				return u.Key, nil
 			}
 		default:
 		}
@@ -155,11 +143,11 @@ func (s *Server) keyOf(d *state.Database) (*secret.Sealed, error) {
 	if _, missing := errors.AsType[*keyring.KeyMissingError](err); !missing {
 		return key, err
 	}
-	if _, cause := s.awaitDirectory(ctx, s.cluster.State().Index); cause != nil {
+	if _, cause := s.awaitReplicaMap(ctx, s.cluster.State().Index); cause != nil {
 		return nil, cause
 	}
-	if u, cause := s.settled(ctx, d.Name); cause == nil && u.record.ID == d.ID && u.key != nil {
-		return u.key, nil
+	if u, cause := s.settled(ctx, d.Name); cause == nil && u.Record.ID == d.ID && u.Key != nil {
+		return u.Key, nil
 	}
 	return nil, err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
 // offlineWork is work on the files of a database that nobody may have open meanwhile. A unit of its own does it: the unit
@@ -25,19 +26,19 @@ type offlineWork struct {
 // offline runs work on the database called name while it is closed on this node, and returns its error when callers can use
 // the database again. The options are those that the database is opened with. When ctx ends, the context of work ends.
 //
-// Errors before work begins: *state.DatabaseMissingError, *ClosedError, the reason of other such work on the database.
+// Errors before work begins: *state.DatabaseMissingError, *replica.ServerClosedError, the reason of other such work on the database.
 func (s *Server) offline(ctx context.Context, name string, reason error, work func(ctx context.Context, o database.Options) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	w := &offlineWork{name: name, reason: reason, cancel: cancel, done: make(chan error, 1)}
-	w.run = func(unit context.Context, o database.Options) error {
-		defer context.AfterFunc(unit, cancel)() // the server closes
+	w.run = func(localReplica context.Context, o database.Options) error {
+		defer context.AfterFunc(localReplica, cancel)() // the server closes
 		return work(ctx, o)
 	}
 	select {
 	case s.offlineWanted <- w:
 	case <-s.closing:
-		return &ClosedError{}
+		return &replica.ServerClosedError{}
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -49,7 +50,7 @@ func (s *Server) offline(ctx context.Context, name string, reason error, work fu
 // awaitReturn waits until another unit has taken the place of the one that did w, and has settled.
 func (s *Server) awaitReturn(ctx context.Context, w *offlineWork) {
 	for {
-		d := s.directory.Load()
+		d := s.replicas.Load()
 		if u, ok := d.find(w.name); !ok || u.offline != w {
 			_, _ = s.Database(context.WithoutCancel(ctx), w.name) // its error is for those who want the database
 			return
@@ -63,7 +64,7 @@ func (s *Server) awaitReturn(ctx context.Context, w *offlineWork) {
 }
 
 // refusal says why w cannot be done on the database of record, whose unit is u; nil when it can.
-func (w *offlineWork) refusal(record *state.Database, u *unit) error {
+func (w *offlineWork) refusal(record *state.Database, u *localReplica) error {
 	switch {
 	case record.Deletion != state.NotDeleting:
 		return &state.DatabaseMissingError{Name: w.name}
@@ -75,17 +76,17 @@ func (w *offlineWork) refusal(record *state.Database, u *unit) error {
 	return nil
 }
 
-// newOfflineUnit returns a unit that does w after before. Callers get its reason from now on.
-func newOfflineUnit(record *state.Database, before *unit, w *offlineWork) *unit {
-	u := newUnit(record, before)
+// newOfflineReplica returns a unit that does w after before. Callers get its reason from now on.
+func newOfflineReplica(record *state.Database, before *localReplica, w *offlineWork) *localReplica {
+	u := newLocalReplica(record, before)
 	u.offline, u.err = w, w.reason
 	close(u.settled)
 	return u
 }
 
 // workOffline does the unit's work.
-func (u *unit) workOffline(ctx context.Context, s *Server) {
-	o, err := s.databaseOptions(ctx, u.record)
+func (u *localReplica) workOffline(ctx context.Context, s *Server) {
+	o, err := s.databaseOptions(ctx, u.Record)
 	if err == nil {
 		defer o.DestroyKey()
 		err = ctx.Err()
@@ -97,9 +98,9 @@ func (u *unit) workOffline(ctx context.Context, s *Server) {
 }
 
 // isBack tells whether the unit did work on a closed database and has ended: it is time to open the database.
-func (u *unit) isBack() bool { return u.offline != nil && u.hasEnded() }
+func (u *localReplica) isBack() bool { return u.offline != nil && u.hasEnded() }
 
-func (u *unit) hasEnded() bool {
+func (u *localReplica) hasEnded() bool {
 	select {
 	case <-u.ended:
 		return true

@@ -50,17 +50,17 @@ func (s *Server) followCatchUps(ctx context.Context) {
 	tick := time.NewTicker(s.config.Cluster.Observer.CheckEvery)
 	defer tick.Stop()
 	for {
-		d := s.directory.Load()
+		d := s.replicas.Load()
 		var again <-chan time.Time
 		for key, u := range d.units {
-			if key != state.Key(u.record.Name) || !u.isCatchingUp(s) { // each unit may stand there twice
+			if key != state.Key(u.Record.Name) || !u.isCatchingUp(s) { // each unit may stand there twice
 				continue
 			}
 			if again = tick.C; u.status().Loaded && u.checking.CompareAndSwap(false, true) {
 				s.units.Go(func() {
 					defer u.checking.Store(false)
 					if err := u.checkCurrent(ctx, s); err != nil && ctx.Err() == nil {
-						s.log.Debug("a replica is not up to date yet", "db", u.record.Name, "err", err)
+						s.log.Debug("a replica is not up to date yet", "db", u.Record.Name, "err", err)
 					}
 				})
 			}
@@ -75,15 +75,15 @@ func (s *Server) followCatchUps(ctx context.Context) {
 }
 
 // isCatchingUp tells whether the unit's replica waits for the observer to promote it.
-func (u *unit) isCatchingUp(s *Server) bool {
-	record, tag := u.latest.Load(), s.NodeTag()
+func (u *localReplica) isCatchingUp(s *Server) bool {
+	record, tag := u.Latest(), s.NodeTag()
 	return s.cluster.State().ClusterVersion() >= state.ObserverVersion && record.Deletion == state.NotDeleting && !record.Disabled &&
 		(slices.Contains(record.Topology.Promotables, tag) || slices.Contains(record.Topology.Rehabs, tag))
 }
 
 // checkCurrent tries once to reach the position that the mentor has now, and notes how far that went.
-func (u *unit) checkCurrent(ctx context.Context, s *Server) error {
-	record, began := u.latest.Load(), s.now()
+func (u *localReplica) checkCurrent(ctx context.Context, s *Server) error {
+	record, began := u.Latest(), s.now()
 	ctx, cancel := context.WithTimeout(ctx, currentWithin)
 	defer cancel()
 	p := progress{id: record.ID, stamp: record.Topology.Stamp.Index}
@@ -91,22 +91,22 @@ func (u *unit) checkCurrent(ctx context.Context, s *Server) error {
 		p = *before
 	}
 	u.noteProgress(s, p)
-	if _, err := s.awaitDirectory(ctx, record.Etag); err != nil { // the database has the indexes of the record then
+	if _, err := s.awaitReplicaMap(ctx, record.Etag); err != nil { // the database has the indexes of the record then
 		return err
 	}
 	position, err := s.positionOf(ctx, s.cluster.State().Mentor(record, s.NodeTag()), record)
 	if err != nil {
 		return fmt.Errorf("ask the mentor: %w", err)
 	}
-	if err := u.db.AwaitKnown(ctx, position); err != nil {
+	if err := u.DB.AwaitKnown(ctx, position); err != nil {
 		return err
 	}
-	if err := u.writeTransactions(ctx, s, s.cluster.State().Index); err != nil {
+	if err := u.clusterTx.ApplyUpTo(ctx, s.cluster.State().Index); err != nil {
 		return err
 	}
 	p.data = began
 	u.noteProgress(s, p)
-	for _, x := range u.db.Indexes().All() {
+	for _, x := range u.DB.Indexes().All() {
 		if x.Status() == "Disabled" {
 			continue
 		}
@@ -120,21 +120,18 @@ func (u *unit) checkCurrent(ctx context.Context, s *Server) error {
 }
 
 // noteProgress keeps p, and has the leader told at once if it is news.
-func (u *unit) noteProgress(s *Server, p progress) {
+func (u *localReplica) noteProgress(s *Server, p progress) {
 	now := s.now()
 	if before := u.progress.Swap(&p); before == nil || before.told(now) != p.told(now) {
-		select {
-		case s.news <- struct{}{}:
-		default:
-		}
+		s.monitor.ReportNow()
 	}
 }
 
 // catchUps returns how far the promotables and rehabs of this node are, those first that are furthest.
 func (s *Server) catchUps() (list []peers.CatchUp) {
 	now := s.now()
-	for key, u := range s.directory.Load().units {
-		if p := u.progress.Load(); p != nil && key == state.Key(u.record.Name) && u.isCatchingUp(s) {
+	for key, u := range s.replicas.Load().units {
+		if p := u.progress.Load(); p != nil && key == state.Key(u.Record.Name) && u.isCatchingUp(s) {
 			list = append(list, p.told(now))
 		}
 	}
@@ -183,18 +180,18 @@ func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 		return
 	}
 	var known changevector.Vector
-	err = u.db.View(func(tx *storage.ReadTx) (err error) { known, err = u.db.Store().Known(tx); return err })
+	err = u.DB.View(func(tx *storage.ReadTx) (err error) { known, err = u.DB.Store().Known(tx); return err })
 	if err == nil && conn.Send(positionFound, known.AppendText(nil)) == nil {
 		_, _, _ = conn.Receive() // the other side closes when it has read all
 	}
 }
 
 // filled makes this node's copy a member of its group, now that it has all that a member had, in a cluster whose version has no observer.
-func (u *unit) filled(s *Server, from replication.Member) {
+func (u *localReplica) filled(s *Server, from replication.Member) {
 	if s.cluster.State().ClusterVersion() >= state.ObserverVersion {
 		return
 	}
-	record, tag := u.latest.Load(), s.NodeTag()
+	record, tag := u.Latest(), s.NodeTag()
 	if !slices.Contains(record.Topology.Promotables, tag) || !slices.Contains(record.Topology.Members, from.Tag) || !u.promoting.CompareAndSwap(false, true) {
 		return
 	}

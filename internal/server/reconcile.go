@@ -40,7 +40,7 @@ func (s *Server) awaitReason(ctx context.Context, followed *state.State, changed
 			return work, true
 		case <-retry:
 			s.decrypted.Shrink()
-			for _, u := range s.directory.Load().units {
+			for _, u := range s.replicas.Load().units {
 				if u.mayWorkLater() {
 					return nil, true
 				}
@@ -53,8 +53,8 @@ func (s *Server) awaitReason(ctx context.Context, followed *state.State, changed
 
 // passOver publishes the same directory for a later State, in which only tasks have made progress: no unit looks at that.
 func (s *Server) passOver(index uint64) {
-	before := s.directory.Load()
-	s.directory.Store(&directory{index: index, units: before.units, forgotten: before.forgotten, next: make(chan struct{})})
+	before := s.replicas.Load()
+	s.replicas.Store(&replicaMap{index: index, units: before.units, forgotten: before.forgotten, next: make(chan struct{})})
 	close(before.next)
 }
 
@@ -62,16 +62,16 @@ func (s *Server) passOver(index uint64) {
 // any. What a caller finds from here on is what decided says; databases that are no longer wanted are closed behind its
 // back.
 func (s *Server) follow(ctx context.Context, decided *state.State, work *offlineWork) {
-	before := s.directory.Load()
-	next := &directory{index: decided.Index, units: make(map[string]*unit, len(before.units)), next: make(chan struct{})}
-	var started []*unit
+	before := s.replicas.Load()
+	next := &replicaMap{index: decided.Index, units: make(map[string]*localReplica, len(before.units)), next: make(chan struct{})}
+	var started []*localReplica
 	for record := range decided.AllDatabases() {
 		record, ok := record.On(s.cluster.Tag())
 		if !ok {
 			continue
 		}
 		key := state.Key(record.Name)
-		u, isNew := nextUnit(record, cmp.Or(before.units[key], before.forgotten[key]), work)
+		u, isNew := nextReplica(record, cmp.Or(before.units[key], before.forgotten[key]), work)
 		if isNew {
 			u.existed = before.units == nil
 			started = append(started, u)
@@ -82,7 +82,7 @@ func (s *Server) follow(ctx context.Context, decided *state.State, work *offline
 		next.units[record.Name] = u
 	}
 	s.forget(before, next)
-	s.directory.Store(next)
+	s.replicas.Store(next)
 	close(before.next)
 	for _, u := range started {
 		s.units.Go(func() { u.run(ctx, s) })
@@ -94,14 +94,14 @@ func (s *Server) follow(ctx context.Context, decided *state.State, work *offline
 
 // forget closes databases that the State does not name any more. Usually this node has deleted them before; but a node that was away for long, or was removed from the
 // cluster, hears only that they are gone. Their files stay.
-func (s *Server) forget(before, next *directory) {
-	for _, units := range []map[string]*unit{before.units, before.forgotten} {
+func (s *Server) forget(before, next *replicaMap) {
+	for _, units := range []map[string]*localReplica{before.units, before.forgotten} {
 		for name, u := range units {
-			if key := state.Key(u.record.Name); name != key || next.units[key] != nil || u.isClosed() {
+			if key := state.Key(u.Record.Name); name != key || next.units[key] != nil || u.isClosed() {
 				continue
 			}
 			if next.forgotten == nil {
-				next.forgotten = map[string]*unit{}
+				next.forgotten = map[string]*localReplica{}
 			}
 			next.forgotten[name] = u
 			if !u.forgotten {
@@ -115,18 +115,18 @@ func (s *Server) forget(before, next *directory) {
 	}
 }
 
-// nextUnit returns the unit that record asks for after u, which may be u itself, and may be nil.
-func nextUnit(record *state.Database, u *unit, work *offlineWork) (next *unit, isNew bool) {
+// nextReplica returns the unit that record asks for after u, which may be u itself, and may be nil.
+func nextReplica(record *state.Database, u *localReplica, work *offlineWork) (next *localReplica, isNew bool) {
 	if work != nil && state.Key(work.name) == state.Key(record.Name) {
 		work.taken = true
 		err := work.refusal(record, u)
 		if err == nil {
-			return newOfflineUnit(record, u, work), true
+			return newOfflineReplica(record, u, work), true
 		}
 		work.done <- err
 	}
-	if u == nil || u.forgotten || aimOf(u.record) != aimOf(record) || u.mayWorkLater() || u.isBack() {
-		return newUnit(record, u), true
+	if u == nil || u.forgotten || desiredStateOf(u.Record) != desiredStateOf(record) || u.mayWorkLater() || u.isBack() {
+		return newLocalReplica(record, u), true
 	}
 	return u, false
 }

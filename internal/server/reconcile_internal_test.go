@@ -7,19 +7,19 @@ import (
 )
 
 // A node hears only that it has lost a database, and next that it has the same one again.
-func TestNextUnit_OpensAForgottenDatabaseAnew(t *testing.T) {
+func TestNextReplica_ReopensForgottenDatabase(t *testing.T) {
 	record := &state.Database{Name: "db", ID: "id"}
-	u := newUnit(record, nil)
+	u := newLocalReplica(record, nil)
 	close(u.settled)
 	close(u.ended)
-	if _, isNew := nextUnit(record, u, nil); isNew {
+	if _, isNew := nextReplica(record, u, nil); isNew {
 		t.Fatal("the same record opens the database again")
 	}
 	var s Server
-	next := &directory{}
-	s.forget(&directory{units: map[string]*unit{"db": u}}, next)
+	next := &replicaMap{}
+	s.forget(&replicaMap{units: map[string]*localReplica{"db": u}}, next)
 	s.units.Wait()
-	if _, isNew := nextUnit(record, next.forgotten["db"], nil); !isNew {
+	if _, isNew := nextReplica(record, next.forgotten["db"], nil); !isNew {
 		t.Error("callers get the database that was closed")
 	}
 }

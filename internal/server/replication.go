@@ -6,24 +6,9 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
-
-// services are what other nodes ask this one for, besides what belongs to the cluster.
-func (s *Server) services() map[string]transport.Service {
-	return map[string]transport.Service{
-		replication.ChangesService: {Run: s.receiveChanges, FromCopies: true},
-		replication.ContentService: {Run: s.sendContent, ToCopies: true},
-		replication.StagingService: {Run: s.receiveStaging},
-		positionService:            {Run: s.sendPosition},
-		drainService:               {Run: s.sendDrainProgress},
-		workersService:             {Run: s.answerOfWorkers},
-		workerPortService:          {Run: s.sendWorkerPort},
-		backupService:              {Run: s.answerOfBackups},
-		sinksService:               {Run: s.answerOfSinks},
-		keyService:                 {Run: s.sendKey},
-	}
-}
 
 // receiveChanges takes in what another copy of a database sends.
 func (s *Server) receiveChanges(ctx context.Context, conn *transport.Conn) {
@@ -36,7 +21,7 @@ func (s *Server) receiveChanges(ctx context.Context, conn *transport.Conn) {
 		replication.Refuse(conn, err)
 		return
 	}
-	if err := u.links.Receive(ctx, conn, open); ctx.Err() == nil {
+	if err := u.Links.Receive(ctx, conn, open); ctx.Err() == nil {
 		s.log.Debug("replication from a node ended", "db", open.Database, "node", open.Tag, "err", err)
 		replication.Refuse(conn, err)
 	}
@@ -66,7 +51,7 @@ func (s *Server) receiveStaging(ctx context.Context, conn *transport.Conn) {
 	}
 	u, err := s.copyOf(ctx, wanted.Database, wanted.GroupID)
 	if err == nil {
-		err = u.links.ReceiveStaging(ctx, conn, wanted)
+		err = u.Links.ReceiveStaging(ctx, conn, wanted)
 	}
 	if err != nil && ctx.Err() == nil {
 		s.log.Debug("failed to stage an attachment", "db", wanted.Database, "node", conn.Peer.Tag, "err", err)
@@ -74,7 +59,7 @@ func (s *Server) receiveStaging(ctx context.Context, conn *transport.Conn) {
 }
 
 // copyOf returns the unit that has this node's copy of a database open.
-func (s *Server) copyOf(ctx context.Context, name, id string) (*unit, error) {
+func (s *Server) copyOf(ctx context.Context, name, id string) (*localReplica, error) {
 	u, err := s.settled(ctx, name)
 	if err != nil {
 		return nil, err
@@ -82,26 +67,26 @@ func (s *Server) copyOf(ctx context.Context, name, id string) (*unit, error) {
 	if u.err != nil {
 		return nil, u.err
 	}
-	if u.record.ID != id {
+	if u.Record.ID != id {
 		return nil, &state.DatabaseMissingError{Name: name} // one of the same name
 	}
 	return u, nil
 }
 
 // link replicates the open database with the nodes that a record names.
-func (u *unit) link(s *Server, record *state.Database) {
-	u.links.SetQuorum(quorumOf(s.config, record, s.NodeTag()))
-	u.links.SetLinks(externalLinks(record))
+func (u *localReplica) link(s *Server, record *state.Database) {
+	u.Links.SetQuorum(quorumOf(s.config, record, s.NodeTag()))
+	u.Links.SetLinks(ongoing.ExternalLinks(record))
 	var leaving []string
 	for _, l := range record.Topology.Leaving {
 		leaving = append(leaving, l.Tag)
 	}
-	u.links.Follow(s.othersOf(record, record.Topology.Nodes()), s.othersOf(record, leaving)...)
+	u.Links.Follow(s.othersOf(record, record.Topology.Nodes()), s.othersOf(record, leaving)...)
 }
 
 // mentoring says how the copy on the node called tag is to be fed, as far as this node knows.
-func (u *unit) mentoring(s *Server, tag string) replication.Mentoring {
-	record := u.latest.Load()
+func (u *localReplica) mentoring(s *Server, tag string) replication.Mentoring {
+	record := u.Latest()
 	if slices.Contains(record.Topology.Members, tag) {
 		return replication.Mentoring{}
 	}
@@ -121,8 +106,8 @@ func (s *Server) Replication(ctx context.Context, name string) ([]replication.Li
 	if u.err != nil {
 		return nil, u.err
 	}
-	if err := u.links.Measure(); err != nil {
+	if err := u.Links.Measure(); err != nil {
 		return nil, err
 	}
-	return u.links.States(), nil
+	return u.Links.States(), nil
 }

@@ -13,30 +13,33 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
-	"github.com/rookerydb/rookery/internal/base/tail"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
-	"github.com/rookerydb/rookery/internal/base/vfs/watchfs"
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/query/script"
 	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/server/membership"
+	"github.com/rookerydb/rookery/internal/server/monitor"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/storage/secret"
-	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
-	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
 // Options says what to open. Config, FS, Now, Rand and Logger are required.
@@ -81,22 +84,16 @@ type Sizes struct {
 type Server struct {
 	config    config.Config
 	fs        vfs.FS
-	disk      *watchfs.FS // the same
+	disk      *monitor.Disk // watches fs
 	now       func() time.Time
 	log       *slog.Logger
 	version   string
 	startedAt time.Time
 	layout    layout
 	profile   memory.Profile
-	batches   *subscription.Budget // shared by the hubs of all databases
-	etlBudget *memory.Budget       // likewise by their ETL tasks
 	sizes     Sizes
-	machine   *memory.Machine
-	memory    memory.Board
-	moments   *tail.Log[Moment]
 	requests  atomic.Uint64 // that have ended
 	events    *eventlog.Log
-	cut       atomic.Pointer[[]string] // see cutNodes
 
 	lock       io.Closer // of the data directory
 	operations *operation.Registry
@@ -110,20 +107,20 @@ type Server struct {
 	scripts    *script.Engine // of all databases
 	executor   *executor.Executor
 	pacer      *replication.Pacer
-	targets    target.Options
-	drivers    load.Drivers
-	consumers  consume.Drivers
 
-	backupTurns    chan struct{}                   // holds one element for each backup or drill that runs
-	backupProblems atomic.Pointer[[]peers.Problem] // of the backup tasks that this node holds
-
-	restores  restores
-	pins      restore.Pins
-	directory atomic.Pointer[directory]
-	loads     chan struct{} // holds one element for each database that is being opened
+	// The services are set before servicesReady is closed.
+	servicesReady chan struct{}
+	taskConfig    *taskconfig.Service
+	clusterTx     *clustertx.Service
+	subscriptions *subscriptions.Service
+	membership    *membership.Service
+	backups       *backups.Service
+	ongoing       *ongoing.Service
+	monitor       *monitor.Service
+	replicas      atomic.Pointer[replicaMap]
+	loads         chan struct{} // holds one element for each database that is being opened
 
 	offlineWanted chan *offlineWork // to the reconcile loop; no capacity, so that none is forgotten in it
-	news          chan struct{}     // capacity 1: the leader is to hear of this node at once
 	bell          chan struct{}     // capacity 1: a unit has ended whose database must be brought back
 
 	randMu sync.Mutex
@@ -132,7 +129,7 @@ type Server struct {
 	running context.Context    //nolint:containedctx // ends when Close begins, with what the server does by itself
 	closing <-chan struct{}    // closed when Close begins
 	stop    context.CancelFunc // of the goroutines below
-	follows sync.WaitGroup     // the reconcile loop, and who keeps memory
+	follows sync.WaitGroup     // the background loops of the server and its services
 	units   sync.WaitGroup
 	close   func() error // once
 
@@ -145,18 +142,14 @@ type Server struct {
 func Open(o Options) (*Server, error) {
 	s := &Server{
 		config: o.Config, fs: o.FS, now: o.Now, log: o.Logger, version: o.Version, startedAt: o.Now(), rand: o.Rand,
-		layout: layout{root: o.Config.DataDir}, machine: o.Machine, profile: profileOf(o), sizes: o.Sizes, loads: make(chan struct{}, o.Config.ConcurrentLoads),
-		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), moments: tail.New[Moment](momentsMax),
+		layout: layout{root: o.Config.DataDir}, profile: profileOf(o), sizes: o.Sizes, loads: make(chan struct{}, o.Config.ConcurrentLoads),
+		offlineWanted: make(chan *offlineWork), bell: make(chan struct{}, 1), servicesReady: make(chan struct{}),
 	}
-	s.news, s.drivers, s.consumers = make(chan struct{}, 1), o.Drivers, o.Consumers
-	s.targets, s.backupTurns = s.targetOptions(o), make(chan struct{}, max(1, o.Config.Backup.ConcurrentMax))
-	s.batches = subscription.NewBudget(s.profile.DeliveryBytes)
-	s.etlBudget = memory.NewBudget(s.profile.DeliveryBytes)
 	if o.Config.RunInMemory {
 		s.fs = memfs.New(memfs.WithoutCrashes())
 	}
-	s.disk = watchfs.New(s.fs, s.diskPatience())
-	s.fs = s.disk
+	s.disk = monitor.NewDisk(s.fs, s.layout.probe(), o.Config.Cluster.ElectionTimeout)
+	s.fs = s.disk.FS()
 	s.pacer = replication.NewPacer(o.Now, s.requests.Load)
 	s.operations = operation.New(operation.Options{Now: o.Now, Logger: o.Logger})
 	if s.secrets = o.Secrets; s.secrets == nil {
@@ -171,7 +164,7 @@ func Open(o Options) (*Server, error) {
 	streams, beginStop := context.WithCancel(ctx)
 	s.stopping, s.beginStop = streams.Done(), beginStop
 	s.close = sync.OnceValue(s.shutDown)
-	s.directory.Store(&directory{next: make(chan struct{})})
+	s.replicas.Store(&replicaMap{next: make(chan struct{})})
 	if err := s.start(ctx, o); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -182,14 +175,13 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	if err := s.lockDataDir(); err != nil {
 		return err
 	}
-	s.emptyBackupTemp()
 	s.ticker = time.NewTicker(s.config.Cluster.ElectionTimeout / ticksPerElection)
 	peers := security.NewPeers(o.Network)
 	network, guard := s.networkOf(o.Network, peers)
 	compared, equalAtJoin := s.config.Compared()
 	var err error
 	s.cluster, err = cluster.Open(cluster.Options{
-		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C, NodeURL: o.URL, Network: network, Guard: guard, Services: s.services(),
+		FS: s.fs, Dir: s.layout.system(), Now: s.now, Rand: s.newRand(), Logger: s.log, Ticks: s.ticker.C, NodeURL: o.URL, Network: network, Guard: guard, Services: s.peerServices(),
 		Settings: compared, EqualAtJoin: equalAtJoin, Build: s.version, VersionMax: s.config.Cluster.VersionMax,
 		PulseSilence:    pulseSilence * s.config.Cluster.ElectionTimeout,
 		CommandBytesMax: s.config.Cluster.CommandBytesMax, IgnoreInvalidJournal: s.config.Storage.IgnoreInvalidJournal,
@@ -197,39 +189,45 @@ func (s *Server) start(ctx context.Context, o Options) error {
 		Encryption:    values.Encryption{Key: s.keyOf, Random: s.secrets},
 		SnapshotEvery: s.sizes.SnapshotEvery,
 		Decided:       o.Decided,
-		DiskHangs:     s.diskIsSick, StalledAfter: s.diskPatience(),
+		DiskHangs:     s.disk.StalledRecently, StalledAfter: s.disk.StallAfter(),
 	})
 	if err != nil {
-		return fmt.Errorf("open the state of the cluster: %w%s", err, wayOut(err))
+		return fmt.Errorf("open the state of the cluster: %w%s", err, replica.RecoveryHint(err))
 	}
-	s.openEvents()
+	s.events = eventlog.Open(eventlog.Options{FS: s.fs, Path: s.layout.events(), Now: s.now, Logger: s.log})
+	monitor.RecordStart(s.events, s.NodeTag(), s.version)
 	if err := s.secure(ctx, o, peers); err != nil {
 		return err
 	}
 	if err := s.openAudit(ctx, o); err != nil {
 		return err
 	}
-	s.announce(ctx, o.URL, "")
+	s.newServices(o)
+	s.backups.RemoveTempFiles()
+	s.membership.Announce(o.URL, "")
 	if !s.cluster.HasFormerDatabases() { // else reconcile begins with that
 		s.follow(ctx, s.cluster.State(), nil)
 	}
-	s.follows.Go(func() { s.reconcile(ctx) })
-	if every := s.config.Cluster.ExpireValuesEvery; every > 0 {
-		s.follows.Go(func() { s.expireLoop(ctx, every) })
+
+	// These loops run until Close, which waits for them before it closes the databases.
+	loops := []func(context.Context){
+		s.reconcile,
+		s.followCatchUps,
+		s.clusterTx.RunExpiration,
+		s.clusterTx.RunApplier,
+		s.membership.RunDrain,
+		s.membership.RunObserver,
+		s.membership.RunComparison,
+		s.backups.RunWatcher,
+		s.monitor.RunHealthReports,
+		s.monitor.RunDiskProbe,
+		s.monitor.RunWatcher,
 	}
-	s.follows.Go(func() { s.followTransactions(ctx) })
-	s.follows.Go(func() { s.keepDrained(ctx) })
-	s.startTelling(ctx)
-	s.follows.Go(func() { s.probeDisk(ctx) })
-	s.follows.Go(func() { s.watchCluster(ctx) })
-	s.follows.Go(func() { s.observe(ctx) })
-	s.follows.Go(func() { s.followCatchUps(ctx) })
-	s.follows.Go(func() { s.compareNodes(ctx) })
-	s.follows.Go(func() { s.watchBackups(ctx) })
-	if s.machine != nil {
-		keeper := newMemoryKeeper(s)
-		s.follows.Go(func() { keeper.run(ctx) })
-		s.follows.Go(func() { s.keepHistory(ctx) })
+	if o.Machine != nil {
+		loops = append(loops, s.monitor.MemoryLoop(), s.monitor.RunHistory)
+	}
+	for _, loop := range loops {
+		s.follows.Go(func() { loop(ctx) })
 	}
 	return nil
 }
@@ -259,10 +257,10 @@ func (s *Server) shutDown() error {
 	s.follows.Wait()
 	s.units.Wait()
 	err := s.closeAudit()
-	last := s.directory.Swap(&directory{next: make(chan struct{})})
+	last := s.replicas.Swap(&replicaMap{next: make(chan struct{})})
 	close(last.next)
 	for name, u := range last.units {
-		if name == state.Key(u.record.Name) { // each unit may stand there twice
+		if name == state.Key(u.Record.Name) { // each unit may stand there twice
 			err = errors.Join(err, u.closeOpen())
 		}
 	}
@@ -270,7 +268,10 @@ func (s *Server) shutDown() error {
 	if s.cluster != nil {
 		err = errors.Join(err, s.cluster.Close())
 	}
-	s.closeEvents()
+	if s.events != nil {
+		monitor.RecordStop(s.events, s.NodeTag())
+		s.events.Close()
+	}
 	if s.ticker != nil {
 		s.ticker.Stop()
 	}
@@ -336,4 +337,17 @@ func (s *Server) erase(name string) error {
 		return fmt.Errorf("erase %s: %w", dir, err)
 	}
 	return nil
+}
+
+// profileOf returns the sizes for the machine, with what an operator has set.
+func profileOf(o Options) memory.Profile {
+	var limit memory.Limit
+	if o.Machine != nil {
+		limit = o.Machine.Limit()
+	}
+	p := memory.ProfileOf(limit.Bytes)
+	if o.Config.Memory.LowBytes > 0 {
+		p.LowBytes = o.Config.Memory.LowBytes
+	}
+	return p
 }

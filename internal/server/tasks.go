@@ -6,24 +6,45 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// newJobs returns the background jobs of the database that the unit has opened.
-func (u *unit) newJobs(s *Server) *job.Set {
-	return job.New(u.withOngoing(s, job.Options{
-		DB: u.db, DatabaseID: u.record.ID, Cluster: s.cluster, Now: s.now, Logger: s.log, Keys: u.keysOutside(), Random: s.secrets, Serve: u.serve, Backup: u.runBackups,
-		FirstLive:       func() string { return u.firstLive(s.NodeTag()) },
-		ElectionTimeout: s.config.Cluster.ElectionTimeout, CleanTombstonesEvery: s.config.CleanTombstonesEvery,
-	}))
+// newJobs returns the background jobs of the database that u has opened.
+func (u *localReplica) newJobs(s *Server) *job.Set {
+	return job.New(job.Options{
+		DB:                   u.DB,
+		DatabaseID:           u.Record.ID,
+		Cluster:              s.cluster,
+		FirstLive:            func() string { return u.firstLive(s.NodeTag()) },
+		Keys:                 u.ExternalKeys(),
+		Random:               s.secrets,
+		ElectionTimeout:      s.config.Cluster.ElectionTimeout,
+		CleanTombstonesEvery: s.config.CleanTombstonesEvery,
+		Now:                  s.now,
+		Logger:               s.log,
+	}, serviceJobs(u.subscriptions, u.backups, u.ongoing.Load())...)
+}
+
+// serviceJobs returns the jobs that the services add to the built-in ones, in the order in which
+// their tasks are listed.
+func serviceJobs(s *subscriptions.Replica, b *backups.Replica, o *ongoing.Replica) []job.Job {
+	return append([]job.Job{subscriptions.Job(s), backups.Job(b)}, ongoing.Jobs(o)...)
+}
+
+// savedTasks returns the tasks of a database that is not open on this node.
+func savedTasks(now *state.State, d *state.Database) []job.TaskStatus {
+	return job.Tasks(now, d, serviceJobs(nil, nil, nil)...)
 }
 
 // firstLive returns the first member that the node with a tag can reach. It owns all tasks at cluster version 1, where nodes of older builds choose likewise. While nodes are
 // cut off from each other, several may take themselves for the first.
-func (u *unit) firstLive(own string) string {
-	links := u.links.States()
-	for _, tag := range u.latest.Load().Topology.Members {
+func (u *localReplica) firstLive(own string) string {
+	links := u.Links.States()
+	for _, tag := range u.Latest().Topology.Members {
 		isDown := slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && !l.Connected && l.Err != nil })
 		if tag == own || !isDown {
 			return tag
@@ -34,40 +55,15 @@ func (u *unit) firstLive(own string) string {
 
 // Tasks returns how the tasks of a database stand. It never waits, and needs no replica on this node.
 func (s *Server) Tasks(now *state.State, d *state.Database) []job.TaskStatus {
-	u := s.openUnit(d)
+	u := s.openReplica(d.Name, d.ID)
 	if u == nil {
-		return job.Tasks(now, d)
+		return savedTasks(now, d)
 	}
-	list, withLag := u.jobs.Tasks(now, d), u.lagCounter(s)
+	list, withLag := u.Jobs.Tasks(now, d), u.LagCounter(s.now)
 	for i := range list {
 		list[i] = withLag(list[i])
 	}
 	return list
-}
-
-// lagCounter returns job.Set.WithLag for the tasks of one list. After lagTimeMax it counts no more: thousands of subscriptions may each have a long backlog.
-func (u *unit) lagCounter(s *Server) func(job.TaskStatus) job.TaskStatus {
-	until := s.now().Add(lagTimeMax)
-	return func(t job.TaskStatus) job.TaskStatus {
-		if s.now().After(until) {
-			return t
-		}
-		return u.jobs.WithLag(t)
-	}
-}
-
-// openUnit returns the unit that has a database open on this node, or nil. It never waits.
-func (s *Server) openUnit(d *state.Database) *unit {
-	if u, ok := s.directory.Load().find(d.Name); ok && u.record.ID == d.ID {
-		select {
-		case <-u.settled:
-			if u.db != nil && !u.isClosed() {
-				return u
-			}
-		default:
-		}
-	}
-	return nil
 }
 
 // Task returns how one task stands. Errors: *state.DatabaseMissingError, *job.TaskMissingError.
@@ -77,12 +73,12 @@ func (s *Server) Task(database, name string) (job.TaskStatus, error) {
 	if err != nil {
 		return job.TaskStatus{}, err
 	}
-	u := s.openUnit(d)
+	u := s.openReplica(d.Name, d.ID)
 	if u == nil {
-		return job.Find(job.Tasks(now, d), name)
+		return job.Find(savedTasks(now, d), name)
 	}
-	t, err := job.Find(u.jobs.Tasks(now, d), name)
-	return u.jobs.WithLag(t), err
+	t, err := job.Find(u.Jobs.Tasks(now, d), name)
+	return u.Jobs.WithLag(t), err
 }
 
 // TaskChange is what an operator asks of a task. What is zero stays.
@@ -105,12 +101,12 @@ func (s *Server) ChangeTask(ctx context.Context, requestID, database, name strin
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	if to := change.Assign; to != nil && to.Mentor != "" && !u.latest.Load().Topology.Has(to.Mentor) { // before a mistake raises the version of a node that is alone
-		return cluster.Result{}, &state.NodeMissingError{Tag: to.Mentor, Database: u.record.Name}
+	if to := change.Assign; to != nil && to.Mentor != "" && !u.Latest().Topology.Has(to.Mentor) { // before a mistake raises the version of a node that is alone
+		return cluster.Result{}, &state.NodeMissingError{Tag: to.Mentor, Database: u.Record.Name}
 	}
-	cmd := state.ChangeTask{Name: u.record.Name, DatabaseID: u.record.ID, Task: t.Task.TaskName, Paused: change.Paused, Assign: change.Assign}
+	cmd := state.ChangeTask{Name: u.Record.Name, DatabaseID: u.Record.ID, Task: t.Task.TaskName, Paused: change.Paused, Assign: change.Assign}
 	if change.RestartFrom != "" {
-		if cmd.Restart, err = u.jobs.Restart(t, change.RestartFrom); err != nil {
+		if cmd.Restart, err = u.Jobs.Restart(t, change.RestartFrom); err != nil {
 			return cluster.Result{}, err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
@@ -21,7 +22,7 @@ func quorumOf(node config.Config, record *state.Database, self string) replicati
 		c = own.Consistency
 	}
 	t := &record.Topology
-	tags := confirming(t)
+	tags := replica.ConfirmingNodes(t)
 	size := len(tags)
 	if c.Majority {
 		tags = t.Nodes()

@@ -18,7 +18,7 @@ const afterAdoption = 5 * time.Second
 var autoIndexCleanup = Job{
 	Name: "AutoIndexCleanup", Place: EachNode,
 	Failed: "failed to delete unused auto-indexes",
-	Plan: func(o Options, _ []byte) (Plan, error) {
+	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		var next time.Duration
 		pass := func(ctx context.Context) (int64, error) {
 			if err := o.DB.Indexes().DropProvisional(); err != nil {
@@ -40,5 +40,5 @@ var autoIndexCleanup = Job{
 			return int64(len(cmd.Remove)), nil
 		}
 		return Plan{Pass: pass, Next: func() time.Duration { return next }, Wake: o.DB.Indexes().Built()}, nil
-	},
+	}),
 }

@@ -16,10 +16,10 @@ import (
 // Its position is the last conflicting version that it has looked at, such as B:123/1a2b3c4d: the node, its etag, and a checksum of the replica's ID and the configuration. On
 // another replica or with another configuration it looks at all conflicts, which are only those that are still open. An operator may leave the checksum out.
 var conflictResolution = Job{
-	Name: "ConflictResolution", Place: OneNode, Member: "ConflictSolverConfig",
+	Name: "ConflictResolution", Place: OneNode,
 	Refused: "failed to apply the configuration of conflict resolution",
 	Failed:  "conflicts not resolved",
-	Plan: func(o Options, text []byte) (Plan, error) {
+	Tasks: FromRecord("ConflictSolverConfig", func(o Options, text []byte) (Plan, error) {
 		c, err := resolution.Parse(text)
 		if err != nil || c == nil {
 			return Plan{}, err
@@ -45,7 +45,7 @@ var conflictResolution = Job{
 			return lagOf(open, since), err
 		}
 		return Plan{Every: 250 * time.Millisecond, Pass: pass, Lag: lag}, nil
-	},
+	}),
 	Seek: func(_ Options, from string) (string, error) {
 		if !conflictPosition.MatchString(from) {
 			return "", &PointError{From: from, Want: Beginning + ", or a node and its etag such as B:123"}

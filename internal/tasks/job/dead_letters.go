@@ -11,12 +11,12 @@ import (
 var deadLetterCleanup = Job{
 	Name: "DeadLetterCleanup", Place: EachNode,
 	Failed: "dead letters not removed",
-	Plan: func(o Options, _ []byte) (Plan, error) {
+	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		return Plan{Every: time.Minute, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := deadletter.Sweep(ctx, o.DB, o.isDeleted)
 			return int64(removed), err
 		}}, nil
-	},
+	}),
 }
 
 // isDeleted takes the ID of a subscription or the Key of an ongoing task, which are both log indexes. It is false for one that this node has not heard of yet.

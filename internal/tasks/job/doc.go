@@ -1,8 +1,11 @@
 // Package job has the background jobs of a database: what is done to it again and again while it is open, without anybody asking. A job that one node does for all replicas
 // is a task: it has an owner, a term and progress in the cluster's state. docs/tasks.md tells operators of them.
 //
-// Start at jobs (table.go), the list of all, with a file for each. A Set is the list at work on one open database: Follow starts its jobs as the database's record configures them, and
-// may be called with another record at any time; Close ends them. States tells how they stand on this node, and Tasks (status.go) how the tasks stand in the cluster.
+// Start at Job and Definition (table.go). A Job yields the Definitions that a database has for it,
+// as Go values. The built-in jobs have a file each; the server adds rows for subscriptions, backups
+// and ongoing tasks when it calls New. A Set runs the jobs of one open database: Follow starts and
+// stops them to match a version of the database's record, and Close stops them all. States reports
+// the jobs on this node, and Tasks (status.go) reports the tasks in the cluster.
 //
 // Each job has one goroutine (work.go), while there is something to do. It waits for the clock, and Close waits for it. What a pass does lies in packages of their own, where it is more
 // than a few lines: expiry, rollup, tombstone.

@@ -10,7 +10,7 @@ import (
 
 // expiration deletes the documents whose @expires has passed.
 var expiration = Job{
-	Name: "Expiration", Place: OneNode, Member: "Expiration", Plan: onSchedule(docstore.Expiration),
+	Name: "Expiration", Place: OneNode, Tasks: FromRecord("Expiration", onSchedule(docstore.Expiration)),
 	Refused: "failed to apply the expiration configuration",
 	Failed:  "documents whose time has come not deleted or refreshed",
 }

@@ -129,7 +129,7 @@ func (g *group) start(table []job.Job, fields string) {
 		if err := m.db.Indexes().Follow(nil, nil); err != nil {
 			g.t.Fatal(err)
 		}
-		m.Follow(d.Field, d.Subscriptions...)
+		m.Follow(d)
 	}
 	synctest.Wait()
 }

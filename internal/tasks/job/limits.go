@@ -1,15 +1,18 @@
 package job
 
-import "time"
+import (
+	"time"
+)
 
 const (
 	// saveEvery is the shortest time between two saves of a task that does not ask for them: so much is done again when its owner is lost.
 	saveEvery = 5 * time.Second
 	// saveGrace is how long the progress of a subscription waits for the Save that mostly follows, before it is saved unasked.
 	saveGrace = 200 * time.Millisecond
-	// servePauseMin and servePauseMax bound the pause after a subscription has failed, which doubles while it keeps failing.
-	servePauseMin = 250 * time.Millisecond
-	servePauseMax = 30 * time.Second
+	// restartPauseMin is the first pause after a long pass has failed.
+	restartPauseMin = 250 * time.Millisecond
+	// RestartPauseMax is the longest pause before a long pass that has failed starts again.
+	RestartPauseMax = 30 * time.Second
 	// entryBytesMax ends an entry of claims or saves; the next one takes the rest.
 	entryBytesMax = 512 << 10
 	// othersMax bounds the tasks that an error names.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"strconv"
 	"strings"
 	"sync"
@@ -58,7 +59,7 @@ func startPrinting(g *group) *printer {
 	}
 	g.start([]job.Job{{
 		Name: printing, Place: job.OneNode, Seek: func(_ job.Options, from string) (string, error) { return from, nil },
-		Plan: func(o job.Options, _ []byte) (job.Plan, error) {
+		Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Every: time.Second, Pass: func(ctx context.Context) (int64, error) {
 				if err := o.Task.Confirm(ctx); err != nil {
 					return 0, err
@@ -68,7 +69,7 @@ func startPrinting(g *group) *printer {
 				o.Task.Advance(strconv.Itoa(last + 1))
 				return 1, nil
 			}}, nil
-		},
+		}),
 	}}, `{}`)
 	return p
 }
@@ -249,9 +250,9 @@ func TestTask_SavesOnRequest(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A", "B")
 		g.prefer(printing, "A")
 		held := make(chan *job.Task, 1)
-		g.start([]job.Job{{Name: printing, Place: job.OneNode, Plan: func(o job.Options, _ []byte) (job.Plan, error) {
+		g.start([]job.Job{{Name: printing, Place: job.OneNode, Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Pass: func(ctx context.Context) (int64, error) { held <- o.Task; <-ctx.Done(); return 0, nil }}, nil
-		}}}, `{}`)
+		})}}, `{}`)
 		first := <-held
 		old, err := first.Term(t.Context())
 		for _, position := range []string{"1", "2", "3"} {
@@ -281,9 +282,9 @@ func TestTerm_CanBeGivenUpBehindAnotherClaim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, state.ObserverVersion, "A")
 		held := make(chan *job.Task, 1)
-		g.start([]job.Job{{Name: printing, Place: job.OneNode, Plan: func(o job.Options, _ []byte) (job.Plan, error) {
+		g.start([]job.Job{{Name: printing, Place: job.OneNode, Tasks: job.FromRecord("", func(o job.Options, _ []byte) (job.Plan, error) {
 			return job.Plan{Pass: func(ctx context.Context) (int64, error) { held <- o.Task; <-ctx.Done(); return 0, nil }}, nil
-		}}}, `{}`)
+		})}}, `{}`)
 		task := <-held
 		g.nodes["A"].connect(false, true)
 		terms := make(chan uint64, 2)
@@ -374,27 +375,27 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 		var mu sync.Mutex
 		running := map[string]string{} // the tags of the nodes, by task
 		names := strings.Split("abcdefghijklmnopqrstuvwxyz", "")
+		plan := func(o job.Options, name string) job.Plan {
+			return job.Plan{Pass: func(ctx context.Context) (int64, error) {
+				tag := o.Cluster.Tag()
+				mu.Lock()
+				running[name] += tag
+				mu.Unlock()
+				<-ctx.Done()
+				mu.Lock()
+				defer mu.Unlock()
+				running[name] = strings.Replace(running[name], tag, "", 1)
+				return 0, nil
+			}}
+		}
 		g.start([]job.Job{{
-			Name: "Feed", Place: job.OneNode, Member: "Feeds",
-			Split: func(text []byte) map[string][]byte {
-				all := map[string][]byte{}
-				for name := range strings.FieldsSeq(strings.Trim(string(text), `"`)) {
-					all[name] = []byte(name)
+			Name: "Feed", Place: job.OneNode,
+			Tasks: func(d *state.Database) iter.Seq[job.Definition] {
+				var all []job.Definition
+				for name := range strings.FieldsSeq(strings.Trim(string(d.Field("Feeds")), `"`)) {
+					all = append(all, job.Definition{Name: name, Plan: func(o job.Options) (job.Plan, error) { return plan(o, name), nil }})
 				}
-				return all
-			},
-			Plan: func(o job.Options, name []byte) (job.Plan, error) {
-				return job.Plan{Pass: func(ctx context.Context) (int64, error) {
-					tag := o.Cluster.Tag()
-					mu.Lock()
-					running[string(name)] += tag
-					mu.Unlock()
-					<-ctx.Done()
-					mu.Lock()
-					defer mu.Unlock()
-					running[string(name)] = strings.Replace(running[string(name)], tag, "", 1)
-					return 0, nil
-				}}, nil
+				return job.SortedByName(all)
 			},
 		}}, fmt.Sprintf(`{"Feeds":%q}`, strings.Join(names, " ")))
 		owners := func() (all string) {
@@ -417,7 +418,7 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 			}
 		}
 		for _, m := range g.nodes {
-			m.Follow(record{"Feeds": "a"}.member)
+			m.Follow(record{"Feeds": "a"}.database())
 		}
 		synctest.Wait()
 		if got := owners(); got != after[:1] {

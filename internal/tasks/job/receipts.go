@@ -10,10 +10,10 @@ import (
 var receiptCleanup = Job{
 	Name: "ReceiptCleanup", Place: EachNode,
 	Failed: "receipts not removed",
-	Plan: func(o Options, _ []byte) (Plan, error) {
+	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		return Plan{Every: receipt.Retention / 4, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := o.DB.CleanReceipts(ctx)
 			return int64(removed), err
 		}}, nil
-	},
+	}),
 }

@@ -2,6 +2,7 @@ package job
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"time"
 
@@ -15,25 +16,21 @@ import (
 // That is also what delivers the documents of a Delayed subscription. While there is one, the job runs on time, however it is configured. It is one task for all of them: two
 // owners that touched a document at the same moment would make a conflict of it.
 var refresh = Job{
-	Name: "Refresh", Place: OneNode, Member: "Refresh", Amend: amendRefresh, Plan: planRefresh,
+	Name: "Refresh", Place: OneNode, Tasks: refreshTasks,
 	Refused: "failed to apply the refresh configuration",
 	Failed:  "documents whose time has come not deleted or refreshed",
 }
 
-// onTime stands for the configuration of refresh while a subscription is Delayed. It is no JSON, so no record has it.
-const onTime = "on time"
-
-func amendRefresh(text []byte, subscriptions []state.Subscription) []byte {
-	if slices.ContainsFunc(subscriptions, func(s state.Subscription) bool { return s.Delayed }) {
-		return []byte(onTime)
+// refreshTasks ignores the configuration in the record while the database has a Delayed subscription.
+func refreshTasks(d *state.Database) iter.Seq[Definition] {
+	if !slices.ContainsFunc(d.Subscriptions, func(s state.Subscription) bool { return s.Delayed }) {
+		return FromRecord("Refresh", onSchedule(docstore.Refresh))(d)
 	}
-	return text
+	// This Config is not JSON, so it differs from every configuration in a record.
+	return slices.Values([]Definition{{Config: []byte("on time"), Plan: planRefreshOnTime}})
 }
 
-func planRefresh(o Options, text []byte) (Plan, error) {
-	if string(text) != onTime {
-		return onSchedule(docstore.Refresh)(o, text)
-	}
+func planRefreshOnTime(o Options) (Plan, error) {
 	plan, err := onSchedule(docstore.Refresh)(o, []byte("{}")) // for its lag
 	plan.Every = onTimeRestart
 	plan.Pass = func(ctx context.Context) (int64, error) {

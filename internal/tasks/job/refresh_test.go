@@ -1,7 +1,6 @@
 package job_test
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"testing"
@@ -21,7 +20,6 @@ func TestRefresh_IsOnTimeWhileASubscriptionIsDelayed(t *testing.T) {
 		b.Set = job.New(job.Options{
 			DB: b.db.DB, DatabaseID: groupID, Cluster: newGroup(t, state.FirstVersion, "A").nodes["A"], Now: time.Now, FirstLive: func() string { return "A" },
 			CleanTombstonesEvery: time.Minute, ElectionTimeout: time.Second, Logger: slog.New(slog.DiscardHandler),
-			Serve: func(ctx context.Context, _ state.Subscription, _ *job.Task) error { <-ctx.Done(); return nil },
 		})
 		defer b.db.MustClose()
 		defer b.Close()
@@ -39,7 +37,7 @@ func TestRefresh_IsOnTimeWhileASubscriptionIsDelayed(t *testing.T) {
 			})
 		}
 		off := record{"Refresh": `{"Disabled":true}`}
-		b.Follow(off.member, state.Subscription{ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", SubscriptionOptions: state.SubscriptionOptions{Delayed: true}})
+		b.Follow(off.database(state.Subscription{ID: 1, Etag: 1, Name: "jobs", Query: "from Jobs", SubscriptionOptions: state.SubscriptionOptions{Delayed: true}}))
 		delay("late", time.Minute)
 		b.pass(time.Second)
 		delay("early", 2*time.Second)
@@ -51,7 +49,7 @@ func TestRefresh_IsOnTimeWhileASubscriptionIsDelayed(t *testing.T) {
 		b.pass(57 * time.Second)
 		wantWaiting("late", false)
 
-		b.Follow(off.member)
+		b.Follow(off.database())
 		b.pass(0)
 		delay("never", time.Second)
 		b.pass(2 * time.Minute)

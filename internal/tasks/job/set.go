@@ -36,8 +36,8 @@ func (ws *works) add(w *work) {
 	ws.list, ws.byName[w.name] = append(ws.list, w), w
 }
 
-// New returns the jobs of a database, none of which has started.
-func New(o Options) *Set { return newSet(jobs, o) }
+// New returns the jobs of a database: the built-in ones, followed by extra. None has started yet.
+func New(o Options, extra ...Job) *Set { return newSet(slices.Concat(builtin, extra), o) }
 
 func newSet(table []Job, o Options) *Set {
 	s := &Set{o: o, table: table}
@@ -49,8 +49,8 @@ func newSet(table []Job, o Options) *Set {
 	})
 	all := &works{byName: map[state.TaskName]*work{}}
 	for i := range table {
-		if j := &table[i]; j.Split == nil && j.Serve == nil {
-			all.add(s.newWork(j, state.TaskName{Kind: j.Name, Name: j.Name}))
+		for def := range table[i].definitions(&state.Database{}) { // the jobs that exist without configuration
+			all.add(s.newWork(&table[i], def.name))
 		}
 	}
 	s.works.Store(all)
@@ -69,9 +69,10 @@ func (s *Set) newWork(j *Job, name state.TaskName) *work {
 // find returns the work with a name, or nil.
 func (s *Set) find(name state.TaskName) *work { return s.works.Load().byName[name] }
 
-// Follow starts and ends jobs as a record says, whose members member returns, and as the subscriptions of the database do. Where a job is configured as before, it goes on; where its
-// configuration cannot be read, that is logged, and it goes on as well. Follow waits for no pass: that of a new configuration begins when the one before has ended.
-func (s *Set) Follow(member func(name string) []byte, subscriptions ...state.Subscription) {
+// Follow starts and stops jobs to match the definitions in d. A job whose definition is unchanged
+// keeps running. So does a job whose new configuration cannot be read, which is logged. Follow does
+// not wait for passes: the first pass of a new definition begins when the previous pass has ended.
+func (s *Set) Follow(d *state.Database) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closed {
@@ -81,7 +82,7 @@ func (s *Set) Follow(member func(name string) []byte, subscriptions ...state.Sub
 	all := &works{list: make([]*work, 0, len(before.list)), byName: make(map[state.TaskName]*work, len(before.list))}
 	var changed []definition
 	for i := range s.table {
-		for def := range s.table[i].definitions(member, subscriptions) {
+		for def := range s.table[i].definitions(d) {
 			w := before.byName[def.name]
 			if w == nil {
 				w = s.newWork(&s.table[i], def.name)
@@ -158,7 +159,7 @@ func (s *Set) saveLast() {
 func (s *Set) States() []State {
 	var list []State
 	for _, w := range s.works.Load().list {
-		if w.job.Serve == nil && !w.name.IsOngoing() {
+		if w.name.Kind != state.SubscriptionKind && !w.name.IsOngoing() {
 			now, _ := w.current()
 			list = append(list, now)
 		}

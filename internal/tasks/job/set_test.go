@@ -22,11 +22,13 @@ import (
 // record is what a database is configured with, by member.
 type record map[string]string
 
-func (r record) member(name string) []byte {
-	if text, ok := r[name]; ok {
-		return []byte(text)
+// database returns a database whose record has the properties of r.
+func (r record) database(subscriptions ...state.Subscription) *state.Database {
+	d := &state.Database{Subscriptions: subscriptions}
+	for name, text := range r {
+		d = d.WithField(name, []byte(text))
 	}
-	return nil
+	return d
 }
 
 // bench is a set of jobs at work, whose log can be read. It runs in a bubble, in which time only goes on when everybody waits.
@@ -91,8 +93,8 @@ func (b *bench) wantState(want job.State) {
 // counting is a job that does pass every so many seconds, as it is configured.
 func counting(pass func(ctx context.Context) (int64, error)) job.Job {
 	return job.Job{
-		Name: "Counting", Place: job.OneNode, Member: "Count", Refused: "count not configured", Failed: "not counted",
-		Plan: func(_ job.Options, text []byte) (job.Plan, error) {
+		Name: "Counting", Place: job.OneNode, Refused: "count not configured", Failed: "not counted",
+		Tasks: job.FromRecord("Count", func(_ job.Options, text []byte) (job.Plan, error) {
 			var seconds int
 			if len(text) == 0 {
 				return job.Plan{}, nil
@@ -101,7 +103,7 @@ func counting(pass func(ctx context.Context) (int64, error)) job.Job {
 				return job.Plan{}, err
 			}
 			return job.Plan{Every: time.Duration(seconds) * time.Second, Pass: pass}, nil
-		},
+		}),
 	}
 }
 
@@ -117,7 +119,7 @@ func TestSet_FollowsConfigurations(t *testing.T) {
 			}
 		}
 		follow := func(r record) {
-			b.Follow(r.member)
+			b.Follow(r.database())
 			synctest.Wait()
 		}
 		follow(record{})
@@ -157,7 +159,7 @@ func TestSet_FollowsConfigurations(t *testing.T) {
 func TestSet_EndsInTheMiddleOfAPass(t *testing.T) {
 	for name, end := range map[string]func(*bench){
 		"close":     func(b *bench) { b.Close() },
-		"configure": func(b *bench) { b.Follow(record{}.member); b.pass(time.Second) },
+		"configure": func(b *bench) { b.Follow(record{}.database()); b.pass(time.Second) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -169,7 +171,7 @@ func TestSet_EndsInTheMiddleOfAPass(t *testing.T) {
 					return 3, ctx.Err()
 				})})
 				began := time.Now()
-				b.Follow(record{"Count": "1"}.member)
+				b.Follow(record{"Count": "1"}.database())
 				b.pass(time.Minute)
 				b.wantState(job.State{Name: "Counting", Place: job.OneNode, Enabled: true})
 				end(b)
@@ -196,7 +198,7 @@ func TestSet_GoesOnAfterAFailure(t *testing.T) {
 		})})
 		began := time.Now()
 		at := func(second int) time.Time { return began.Add(time.Duration(second) * time.Second) }
-		b.Follow(record{"Count": "10"}.member)
+		b.Follow(record{"Count": "10"}.database())
 		b.pass(3 * time.Second)
 		failed := job.Run{Start: began, Duration: 2 * time.Second, Err: full}
 		b.wantState(job.State{Name: "Counting", Place: job.OneNode, Enabled: true, Next: at(10), Last: failed, LastFailed: failed})
@@ -218,7 +220,7 @@ func TestSet_LeavesWorkToAnotherNode(t *testing.T) {
 		})})
 		began := time.Now()
 		b.others.Store(true)
-		b.Follow(record{"Count": "10"}.member)
+		b.Follow(record{"Count": "10"}.database())
 		b.pass(time.Second)
 		b.wantState(job.State{Name: "Counting", Place: job.OneNode, Enabled: true, Next: began.Add(10 * time.Second)})
 		b.others.Store(false)
@@ -232,14 +234,14 @@ func TestSet_WakesJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passes []time.Duration
 		began, wake := time.Now(), make(chan struct{})
-		b := start(t, []job.Job{{Plan: func(job.Options, []byte) (job.Plan, error) {
+		b := start(t, []job.Job{{Tasks: job.FromRecord("", func(job.Options, []byte) (job.Plan, error) {
 			return job.Plan{
 				Wake: wake,
 				Next: func() time.Duration { return time.Duration(len(passes)) * time.Minute },
 				Pass: func(context.Context) (int64, error) { passes = append(passes, time.Since(began)); return 0, nil },
 			}, nil
-		}}})
-		b.Follow(record{}.member)
+		})}})
+		b.Follow(record{}.database())
 		b.pass(70 * time.Second)
 		wake <- struct{}{}
 		b.pass(200 * time.Second)

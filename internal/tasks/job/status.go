@@ -2,6 +2,7 @@ package job
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -76,16 +77,16 @@ func (e *PointError) Error() string {
 	return fmt.Sprintf("the task cannot restart from %q: use %s", e.From, e.Want)
 }
 
-// Tasks returns the tasks of a database on a node that has no open replica of it: without lag, and without the progress of an encrypted one.
-func Tasks(s *state.State, d *state.Database) []TaskStatus {
+// Tasks returns the tasks of a database on a node that has no open replica of it. They have no lag,
+// and no progress if the database is encrypted. extra is as in New.
+func Tasks(s *state.State, d *state.Database, extra ...Job) []TaskStatus {
 	var list []TaskStatus
-	for i := range jobs {
-		j := &jobs[i]
+	for _, j := range slices.Concat(builtin, extra) {
 		if j.Place != OneNode {
 			continue
 		}
-		for def := range j.definitions(Members(d), d.Subscriptions) {
-			if plan, err := j.plan(Options{}, def); err == nil && plan.Pass != nil {
+		for def := range j.definitions(d) {
+			if plan, err := def.Plan(Options{}); err == nil && plan.Pass != nil {
 				progress, _ := (&Options{}).decode(d.Task(def.name)) // a sealed one stays empty
 				list = append(list, j.status(s, d, def.name, progress))
 			}
@@ -103,6 +104,20 @@ func (s *Set) Tasks(now *state.State, d *state.Database) []TaskStatus {
 		}
 	}
 	return list
+}
+
+// Status returns the status of one task without its lag, even if the set has not started it yet.
+// s is nil on a node without an open replica, which cannot read the progress of an encrypted database.
+func (s *Set) Status(now *state.State, d *state.Database, name state.TaskName) TaskStatus {
+	row := &Job{Name: name.Kind}
+	if s == nil {
+		progress, _ := (&Options{}).decode(d.Task(name))
+		return row.status(now, d, name, progress)
+	}
+	if i := slices.IndexFunc(s.table, func(j Job) bool { return j.Name == name.Kind }); i >= 0 {
+		row = &s.table[i]
+	}
+	return s.status(row, now, d, name)
 }
 
 // status returns how a task stands, also one that the set has yet to follow.
@@ -135,7 +150,7 @@ func (s *Set) newest(now *state.State, saved state.Task) Progress {
 		t.mu.Lock()
 		progress, known := t.progress, t.known
 		t.mu.Unlock()
-		if known == saved.Term && (modeOf(now) != byTerm || (w.job.Serve != nil || saved.IsOngoing()) && saved.Holder == s.o.Cluster.Tag()) {
+		if known == saved.Term && (modeOf(now) != byTerm || (saved.Kind == state.SubscriptionKind || saved.IsOngoing()) && saved.Holder == s.o.Cluster.Tag()) {
 			return progress
 		}
 	}
@@ -144,16 +159,6 @@ func (s *Set) newest(now *state.State, saved state.Task) Progress {
 		progress.LastError = Failure{At: s.o.Now().UTC(), Node: s.o.Cluster.Tag(), Message: err.Error()}
 	}
 	return progress
-}
-
-// Positions returns the saved position of each subscription of d, in their order. One that cannot be read is the beginning.
-func (s *Set) Positions(d *state.Database) []string {
-	positions := make([]string, len(d.Subscriptions))
-	for i, def := range d.Subscriptions {
-		progress, _ := s.o.decode(d.Task(def.Task()))
-		positions[i] = progress.Position
-	}
-	return positions
 }
 
 func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p Progress) TaskStatus {
@@ -211,7 +216,7 @@ func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 		}
 	case t.Task.Kind == state.BackupKind: // its position is all that it knows of its backups
 		return nil, &PointError{From: from, Want: `"run now" to make a backup at once`}
-	case from == Beginning && w.job.Serve == nil:
+	case from == Beginning && t.Task.Kind != state.SubscriptionKind:
 	case w.job.Seek == nil:
 		return nil, &PointError{From: from, Want: Beginning + ", as it has no other position to go back to"}
 	default:

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -32,7 +34,7 @@ func startServed(t *testing.T, names ...string) *served {
 	for _, name := range names {
 		s.create(name)
 	}
-	s.start([]job.Job{{Name: state.SubscriptionKind, Place: job.OneNode, Serve: func(o job.Options, def state.Subscription) job.Plan {
+	plan := func(o job.Options, def state.Subscription) job.Plan {
 		return job.Plan{Pass: func(ctx context.Context) (int64, error) {
 			s.note(def, o.Task, "begins at "+o.Task.Position())
 			<-ctx.Done()
@@ -40,7 +42,18 @@ func startServed(t *testing.T, names ...string) *served {
 			s.note(def, nil, "ends")
 			return 0, nil
 		}}
-	}}}, `{}`)
+	}
+	tasks := func(d *state.Database) iter.Seq[job.Definition] {
+		var all []job.Definition
+		for _, def := range d.Subscriptions {
+			all = append(all, job.Definition{
+				Name: def.Name, Key: def.ID, Etag: def.Etag,
+				Plan: func(o job.Options) (job.Plan, error) { return plan(o, def), nil },
+			})
+		}
+		return slices.Values(all)
+	}
+	s.start([]job.Job{{Name: state.SubscriptionKind, Place: job.OneNode, Tasks: tasks}}, `{}`)
 	s.passes = nil
 	return s
 }
@@ -63,7 +76,7 @@ func (s *served) definition(name string) state.Subscription {
 
 func (s *served) follow() {
 	d, _ := s.state().Database("db1")
-	s.a.Follow(d.Field, d.Subscriptions...)
+	s.a.Follow(d)
 }
 
 func (s *served) wantPasses(want ...string) {

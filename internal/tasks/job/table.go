@@ -2,11 +2,11 @@ package job
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
 	"iter"
 	"log/slog"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,8 +17,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// jobs is what each open database has done to it in the background. They start in this order.
-var jobs = append([]Job{
+// builtin lists the jobs that every open database has. They start in this order, before the jobs
+// that the caller of New adds.
+var builtin = []Job{
 	timeSeriesPolicies,
 	expiration,
 	refresh,
@@ -27,29 +28,15 @@ var jobs = append([]Job{
 	deadLetterCleanup,
 	autoIndexCleanup,
 	conflictResolution,
-	subscriptions,
-	backups,
-}, ongoingTasks()...)
+}
 
 // Job is a row of the table.
 type Job struct {
 	Name  string // as those who ask for states are told
 	Place Place
-	// Member is the one of the database's record that configures the job. Empty: nothing there does.
-	Member string
-	// Amend returns the text that Plan gets in the place of that member's, where subscriptions need something of the job. Nil: they do not.
-	Amend func(text []byte, subscriptions []state.Subscription) []byte
-	// Split is for a kind of which a database has any number of tasks: it returns their configurations in that member, by their names. Nil: there is one, named as the job.
-	Split func(text []byte) map[string][]byte
-	// Plan reads the text of one, a JSON object; empty and null are no configuration. A Plan without Pass is nothing to do. That of a task is also asked for
-	// with empty Options, to list tasks: only the functions in the Plan use them.
-	Plan func(o Options, text []byte) (Plan, error)
-	// Serve stands in the place of Member, Split and Plan in the row whose tasks are the subscriptions of the database, which are no part of its record.
-	Serve func(o Options, def state.Subscription) Plan
-	// Etag, if there is one, returns that of the definition in a text, where the cluster's state has one. No pass begins with an outdated one.
-	Etag func(text []byte) uint64
-	// Key, if there is one, returns what stays the same in a text when its task is renamed.
-	Key func(text []byte) uint64
+	// Tasks yields the definitions that a database has for this job, in the order in which they are
+	// listed. Most jobs yield exactly one (see FromRecord); a kind such as backups yields any number.
+	Tasks func(d *state.Database) iter.Seq[Definition]
 	// Seek returns the position for a point that an operator names, or a *PointError. Nil: the task restarts from the beginning only.
 	Seek func(o Options, from string) (position string, err error)
 
@@ -57,79 +44,78 @@ type Job struct {
 	Refused, Failed string
 }
 
-// definition is the configuration of one work.
-type definition struct {
-	name         state.TaskName
-	text         []byte
-	subscription *state.Subscription // in the place of text
-	textEtag     uint64              // see Job.Etag
-	key          uint64              // see Job.Key
+// Definition is the configuration of one instance of a job, such as one backup task. A Set restarts
+// the instance when Etag or Config changes.
+type Definition struct {
+	// Name is the name of the task. Empty means the name of the job.
+	Name string
+	// Key stays the same when the task is renamed, so that the renamed task waits for the last pass
+	// under its old name. It is 0 if tasks are only identified by name.
+	Key uint64
+	// Etag is the version of the definition in the cluster's state, or 0 if it has none. No pass
+	// begins with an outdated version.
+	Etag uint64
+	// Config is the configuration of a job that has no Etag. It is only compared.
+	Config []byte
+	// Plan returns what the definition asks for. A Plan without Pass means that there is nothing to
+	// do. To list tasks, Plan is also called with empty Options, so only the functions in its
+	// result may use them.
+	Plan func(o Options) (Plan, error)
 }
 
-// etag returns that of the subscription, backup schedule or ongoing task; 0 for other work.
-func (def definition) etag() uint64 {
-	if def.subscription == nil {
-		return def.textEtag
+// FromRecord returns Job.Tasks for a job that runs once for each database, and that a property of
+// the database record configures. plan receives the JSON of the property; empty and null mean that
+// the job is not configured. An empty property name means that the job has no configuration.
+func FromRecord(
+	property string, plan func(o Options, config []byte) (Plan, error),
+) func(*state.Database) iter.Seq[Definition] {
+	return func(d *state.Database) iter.Seq[Definition] {
+		var config []byte
+		if property != "" {
+			config = d.Field(property)
+		}
+		return slices.Values([]Definition{{
+			Config: config,
+			Plan:   func(o Options) (Plan, error) { return plan(o, config) },
+		}})
 	}
-	return def.subscription.Etag
 }
 
-// succeeds tells whether def takes the place of old: by its name, or as a task that was renamed.
+// SortedByName yields the definitions in list in the order of their names. It sorts list in place.
+func SortedByName(list []Definition) iter.Seq[Definition] {
+	slices.SortFunc(list, func(a, b Definition) int { return strings.Compare(a.Name, b.Name) })
+	return slices.Values(list)
+}
+
+// definition is a Definition with the full name of its task.
+type definition struct {
+	Definition
+	name state.TaskName
+}
+
+// succeeds reports whether def replaces old, because it has the same name or is the renamed task.
 func (def definition) succeeds(old definition) bool {
-	isRenamed := def.key != 0 && def.key == old.key || def.subscription != nil && old.subscription != nil && def.subscription.ID == old.subscription.ID
+	isRenamed := def.Key != 0 && def.Key == old.Key
 	return def.name.Kind == old.name.Kind && (isRenamed || strings.EqualFold(def.name.Name, old.name.Name))
 }
 
-// clone returns a definition that keeps no list of all subscriptions alive.
-func (def definition) clone() definition {
-	if def.text = bytes.Clone(def.text); def.subscription != nil {
-		def.subscription = new(*def.subscription)
-	}
+// detached returns a copy for later comparisons, which does not keep the database record alive.
+func (def definition) detached() definition {
+	def.Config = bytes.Clone(def.Config)
+	def.Plan = nil
 	return def
 }
 
-// definitions yields each work that a record and the subscriptions of a database ask of j.
-func (j *Job) definitions(member func(name string) []byte, subscriptions []state.Subscription) iter.Seq[definition] {
+// definitions yields the definitions that d has for j.
+func (j *Job) definitions(d *state.Database) iter.Seq[definition] {
 	return func(yield func(definition) bool) {
-		if j.Serve != nil {
-			for i := range subscriptions {
-				if !yield(definition{name: subscriptions[i].Task(), subscription: &subscriptions[i]}) {
-					return
-				}
-			}
-			return
-		}
-		var text []byte
-		if j.Member != "" {
-			text = member(j.Member)
-		}
-		if j.Amend != nil {
-			text = j.Amend(text, subscriptions)
-		}
-		named := map[string][]byte{j.Name: text}
-		if j.Split != nil {
-			named = j.Split(text)
-		}
-		for _, name := range slices.Sorted(maps.Keys(named)) {
-			def := definition{name: state.TaskName{Kind: j.Name, Name: name}, text: named[name]}
-			if j.Etag != nil {
-				def.textEtag = j.Etag(def.text)
-			}
-			if j.Key != nil {
-				def.key = j.Key(def.text)
-			}
-			if !yield(def) {
+		for def := range j.Tasks(d) {
+			name := state.TaskName{Kind: j.Name, Name: cmp.Or(def.Name, j.Name)}
+			if !yield(definition{Definition: def, name: name}) {
 				return
 			}
 		}
 	}
-}
-
-func (j *Job) plan(o Options, def definition) (Plan, error) {
-	if j.Serve != nil {
-		return j.Serve(o, *def.subscription), nil
-	}
-	return j.Plan(o, def.text)
 }
 
 // Place says who runs a job, of the nodes that have the database.
@@ -170,16 +156,6 @@ type Options struct {
 	Keys   func() *crypt.Outside
 	Random io.Reader
 
-	// Serve is the pass of a subscription: it serves its workers until ctx ends.
-	Serve func(ctx context.Context, def state.Subscription, hold *Task) error
-	// Backup is the pass of a backup task: it follows its schedule until ctx ends.
-	Backup func(ctx context.Context, def state.Backup, hold *Task) error
-	// Ongoing is the pass of an ongoing task: it moves data until ctx ends, which it does when def or its connection string changes. After an error it starts again.
-	Ongoing func(ctx context.Context, def state.OngoingTask, hold *Task) error
-	// OngoingLag is Plan.Lag of such a task. OngoingSeek is Job.Seek, also for Beginning; it gets the position that the task has.
-	OngoingLag  func(def state.OngoingTask, position string) (Lag, error)
-	OngoingSeek func(def state.OngoingTask, position, from string) (string, error)
-
 	ElectionTimeout      time.Duration // of the cluster
 	CleanTombstonesEvery time.Duration // longer than snapshots are held
 
@@ -194,4 +170,20 @@ type Cluster interface {
 	HasLeader() (bool, <-chan struct{})
 	Barrier(ctx context.Context) error
 	Propose(ctx context.Context, p cluster.Proposal) (cluster.Result, error)
+}
+
+// LongPass returns the plan of a task that stays in one pass until it fails. run reports its own
+// progress with Task.Count. The pause before the next pass doubles while the task keeps failing.
+func LongPass(run func(ctx context.Context) error) Plan {
+	var pause time.Duration // before the next pass
+	pass := func(ctx context.Context) (int64, error) {
+		began := time.Now()
+		err := run(ctx)
+		if time.Since(began) > RestartPauseMax {
+			pause = 0
+		}
+		pause = min(max(2*pause, restartPauseMin), RestartPauseMax)
+		return 0, err
+	}
+	return Plan{Pass: pass, Next: func() time.Duration { return pause }}
 }

@@ -54,7 +54,7 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 		}
 		b.db.MustDo(&database.ChangeSeries{In: bundle.SeriesChange{ID: "new/1", Name: "HR", Appends: []timeseries.Entry{{At: timeseries.InstantOf(began), Values: []float64{7}}}}})
 
-		b.Follow(record{}.member)
+		b.Follow(record{}.database())
 		synctest.Wait()
 		want(map[string]int64{"TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 
@@ -62,7 +62,7 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 			"Expiration": `{"DeleteFrequencyInSec":100}`, "Refresh": `{"RefreshFrequencyInSec":110}`,
 			"TimeSeries": `{"PolicyCheckFrequency":"00:01:40","Collections":{"Users":{"Policies":[{"Name":"ByMinute","AggregationTime":{"Value":60,"Unit":"Second"},"RetentionTime":{"Value":864000,"Unit":"Second"}}]}}}`,
 		}
-		b.Follow(configured.member)
+		b.Follow(configured.database())
 		b.pass(99 * time.Second)
 		want(map[string]int64{"TimeSeriesPolicies": 0, "Expiration": 0, "Refresh": 0, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0})
 		b.pass(2 * time.Second)
@@ -92,7 +92,7 @@ func TestJobs_WorkByTheClock(t *testing.T) {
 func TestJobs_RefuseConfigurations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := start(t, nil)
-		b.Follow(record{"Expiration": `{"DeleteFrequencyInSec":0}`, "Refresh": `[]`, "TimeSeries": `{"Collections":{"Users":null}}`}.member)
+		b.Follow(record{"Expiration": `{"DeleteFrequencyInSec":0}`, "Refresh": `[]`, "TimeSeries": `{"Collections":{"Users":null}}`}.database())
 		b.wantLog(`level=ERROR msg="failed to apply the time series configuration" db=db1 err="the time series configuration of collection \"Users\" is empty"
 level=ERROR msg="failed to apply the expiration configuration" db=db1 err="configuration of expiration or refresh: DeleteFrequencyInSec is 0, wanted 1 to 31622400"
 level=ERROR msg="failed to apply the refresh configuration" db=db1 err="configuration of expiration or refresh: it is array, expected an object"

@@ -9,10 +9,10 @@ import (
 
 // timeSeriesPolicies rolls up time series, and removes entries that are too old.
 var timeSeriesPolicies = Job{
-	Name: "TimeSeriesPolicies", Place: OneNode, Member: "TimeSeries",
+	Name: "TimeSeriesPolicies", Place: OneNode,
 	Refused: "failed to apply the time series configuration",
 	Failed:  "policies of time series not applied",
-	Plan: func(o Options, text []byte) (Plan, error) {
+	Tasks: FromRecord("TimeSeries", func(o Options, text []byte) (Plan, error) {
 		c, err := timeseries.ParseConfiguration(text)
 		if err != nil || c.IsIdle() {
 			return Plan{}, err
@@ -26,5 +26,5 @@ var timeSeriesPolicies = Job{
 			return done, err
 		}
 		return Plan{Every: c.CheckFrequency(), Pass: pass}, nil // no lag: counting it would read all series
-	},
+	}),
 }

@@ -10,7 +10,7 @@ import (
 var tombstoneCleanup = Job{
 	Name: "TombstoneCleanup", Place: EachNode,
 	Failed: "tombstones not removed",
-	Plan: func(o Options, _ []byte) (Plan, error) {
+	Tasks: FromRecord("", func(o Options, _ []byte) (Plan, error) {
 		c := tombstone.Cleaner{DB: o.DB}
 		return Plan{Every: o.CleanTombstonesEvery, Pass: func(ctx context.Context) (int64, error) {
 			removed, err := c.Pass(ctx)
@@ -19,5 +19,5 @@ var tombstoneCleanup = Job{
 			}
 			return int64(removed), err
 		}}, nil
-	},
+	}),
 }

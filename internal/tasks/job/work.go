@@ -47,18 +47,18 @@ type work struct {
 
 func (w *work) follows(def definition) bool {
 	old := w.followed
-	return old != nil && bytes.Equal(old.text, def.text) && old.etag() == def.etag()
+	return old != nil && old.Etag == def.Etag && bytes.Equal(old.Config, def.Config)
 }
 
 // follow takes another configuration, and tells whether that has started a goroutine. Its first pass begins when the goroutine before has ended, and those in after.
 func (w *work) follow(def definition, after []<-chan struct{}, running *sync.WaitGroup) (started bool) {
-	plan, err := w.job.plan(w.o, def)
+	plan, err := def.Plan(w.o)
 	if err != nil {
 		w.o.Logger.Error(w.job.Refused, "db", w.o.DB.Name(), "err", err) //nolint:sloglint // a constant of the table
 		return false
 	}
 	w.end()
-	def = def.clone()
+	def = def.detached()
 	w.followed = &def
 	if plan.Pass == nil {
 		return false
@@ -81,7 +81,7 @@ func (w *work) follow(def definition, after []<-chan struct{}, running *sync.Wai
 			w.run(ctx, plan)
 			return
 		}
-		w.o.Task.own(ctx, def.etag(), func(held context.Context) { w.run(held, plan) })
+		w.o.Task.own(ctx, def.Etag, func(held context.Context) { w.run(held, plan) })
 	})
 	return true
 }

@@ -244,7 +244,7 @@ func (h *handler) tellChangedTask(r *web.Request, id, index uint64) error {
 			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
 		} else if def, ok := d.BackupByID(id); ok {
 			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
-		} else if def, err := (server.OngoingRef{ID: id}).Find(d); err == nil {
+		} else if def, err := (server.OngoingRef{ID: id}).FindOngoing(d); err == nil {
 			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
 		}
 	}

@@ -1,0 +1,127 @@
+package backups
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/tasks/backup/cron"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// TestResult is what came of trying a definition on this node.
+type TestResult struct {
+	Full, Incremental ScheduleTestResult
+	TimeZoneError     *string
+	Targets           []TargetTestResult
+}
+
+// ScheduleTestResult has the next times of a cron expression.
+type ScheduleTestResult struct {
+	Next  []time.Time
+	Error *string
+}
+
+// TargetTestResult says whether a file could be written to a target, and read back.
+type TargetTestResult struct {
+	Target, Location string
+	Error            *string
+}
+
+// Test tries a definition, which may be incomplete, without saving it. database is empty for a server-wide one. The error is about the request, not about a target.
+func (s *Service) Test(ctx context.Context, database string, task definition.Task, byOperator bool) (trial TestResult, err error) {
+	var d *state.Database
+	var old state.Backup
+	switch ref := (taskconfig.Ref{ID: task.TaskID}); {
+	case task.TaskID == 0:
+	case database == "":
+		var wide state.ServerWideBackup
+		wide, err = s.findServerWide(ctx, ref)
+		old = wide.Backup
+	default:
+		if d, old, err = s.findBackup(ctx, database, ref); old.ServerWide {
+			err = serverWideError(old)
+		}
+	}
+	if err != nil {
+		return trial, err
+	}
+	task.BackupEncryptionSettings = nil
+	def, _, err := s.completeDefinition(d, old, task.Definition, byOperator)
+	if err != nil {
+		return trial, err
+	}
+	zone, err := cron.Zone(def.TimeZone)
+	if trial.TimeZoneError = textOf(err); err != nil {
+		zone = time.UTC
+	}
+	trial.Full = s.tryTimes("FullBackupFrequency", def.FullBackupFrequency, zone)
+	trial.Incremental = s.tryTimes("IncrementalBackupFrequency", def.IncrementalBackupFrequency, zone)
+	trial.Targets = make([]TargetTestResult, len(def.Enabled()))
+	var trying sync.WaitGroup
+	for i, to := range def.Enabled() {
+		trying.Go(func() {
+			trial.Targets[i] = TargetTestResult{Target: string(to.Kind()), Location: to.Location(), Error: textOf(s.tryTarget(ctx, to))}
+		})
+	}
+	trying.Wait()
+	return trial, nil
+}
+
+func textOf(err error) *string {
+	if err == nil {
+		return nil
+	}
+	return new(err.Error())
+}
+
+func (s *Service) tryTimes(property string, text *string, zone *time.Location) ScheduleTestResult {
+	times, err := definition.ParseTimes(property, text, zone)
+	trial := ScheduleTestResult{Next: []time.Time{}, Error: textOf(err)}
+	for at := times.Next(s.now()); !at.IsZero() && len(trial.Next) < trialTimes; at = times.Next(at) {
+		trial.Next = append(trial.Next, at)
+	}
+	return trial
+}
+
+// tryTarget does all that a backup needs of a target. The right to delete is not among that.
+func (s *Service) tryTarget(ctx context.Context, to target.Destination) error {
+	if to.Local != nil {
+		if err := s.taskConfig.CheckTargets(target.Settings{Local: to.Local}); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, trialWait)
+	defer cancel()
+	o := s.targets
+	o.Backoff.Attempts = 1 // somebody waits
+	t, err := o.Open(ctx, to)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = t.Close() }() // all is durable when a call returns
+	name, content := "connection-test-"+rand.Text()+".txt", []byte("Rookery wrote this file to test a backup target. You can delete it.\n")
+	if err := t.Put(ctx, name, target.Bytes(content), time.Time{}); err != nil {
+		return err
+	}
+	defer func() { _ = t.Remove(ctx, name) }()
+	switch read, err := target.ReadAll(ctx, t, name); {
+	case err != nil:
+		return fmt.Errorf("a file was written, but cannot be read back: %w", err)
+	case !bytes.Equal(read, content):
+		return errors.New("a file was written, but it came back changed")
+	}
+	for _, err := range t.List(ctx, name) {
+		if err != nil {
+			return fmt.Errorf("a file was written, but files cannot be listed: %w", err)
+		}
+	}
+	return nil
+}

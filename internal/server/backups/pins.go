@@ -1,0 +1,42 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/noderpc"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+)
+
+// pinnedBackups asks all nodes which backups their restores are reading. It fails if a node does not
+// respond, because that node may be in the middle of a restore, unless the node has been away for
+// longer than pinAwayMax. See ADR 0112.
+func (s *Service) pinnedBackups(ctx context.Context) ([]archive.ID, error) {
+	ctx, cancel := context.WithTimeout(ctx, pinWait+noderpc.StatusTimeout)
+	defer cancel()
+	nodes := s.cluster.State().Nodes
+	pinned, failures := make([][]archive.ID, len(nodes)), make([]error, len(nodes))
+	var requests sync.WaitGroup
+	for i, node := range nodes {
+		if node.IsAway() && s.now().Sub(node.AwaySince) > pinAwayMax {
+			continue
+		}
+		requests.Go(func() {
+			switch answer, err := s.askOfBackups(ctx, node.Tag, &state.Database{}, backupRequest{Ask: askPins}); {
+			case answer.Error != nil: // An older build does not know the question, and has no pins.
+			case err != nil:
+				failures[i] = fmt.Errorf("node %s does not respond", node.Tag)
+			case answer.PinsPending:
+				failures[i] = fmt.Errorf("a restore on node %s is still choosing its backup", node.Tag)
+			default:
+				pinned[i] = answer.Pins
+			}
+		})
+	}
+	requests.Wait()
+	return slices.Concat(pinned...), errors.Join(failures...)
+}

@@ -1,0 +1,190 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"iter"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/tasks/backup"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// Replica runs the backup tasks of one open database.
+type Replica struct {
+	*replica.Replica
+	backups *schedule.Set
+}
+
+// NewReplica returns the service's state for a replica that was just opened. The caller closes it
+// after the replica's jobs.
+func (s *Service) NewReplica(r *replica.Replica) *Replica {
+	rep := &Replica{Replica: r}
+	rep.backups = schedule.New(schedule.Options{
+		Database: rep.Record.Name, NodeTag: s.cluster.Tag(), Now: s.now, Logger: s.log, Operations: backupOperations{s, rep.Record.Name},
+		Open: func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (schedule.Runner, definition.Timetable, error) {
+			def, err := s.wholeDefinition(rep.Record, b)
+			if err == nil {
+				err = cmp.Or(def.ValidateSchedule(), s.checkApproved(b, def))
+			}
+			if err != nil {
+				return nil, definition.Timetable{}, err
+			}
+			times, _ := def.Timetable() // it is valid
+			runner, err := rep.newRunner(s, b, def, backup.Options{Confirm: confirm, OnBackup: onBackup})
+			return runner, times, err
+		},
+		Sweep: func(ctx context.Context, keep func(uint64) bool) error {
+			return backup.Sweep(ctx, rep.DB, s.fs, s.databaseDir(rep.Record.Name), keep)
+		},
+	})
+	return rep
+}
+
+// Close cancels one-time backups, and waits for them.
+func (r *Replica) Close() { r.backups.Close() }
+
+// Job returns the job that follows the schedule of each backup task in one long pass. r may be nil
+// if the job is only used to list tasks.
+func Job(r *Replica) job.Job {
+	return job.Job{
+		Name:   state.BackupKind,
+		Place:  job.OneNode,
+		Tasks:  r.definitions,
+		Failed: "backup task stopped, and starts again",
+	}
+}
+
+func (r *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
+	var list []job.Definition
+	for _, b := range d.Backups {
+		plan := func(o job.Options) (job.Plan, error) {
+			// The schedule reports its own progress to the task.
+			pass := func(ctx context.Context) (int64, error) { return 0, r.backups.Run(ctx, b, o.Task) }
+			return job.Plan{Every: job.RestartPauseMax, Pass: pass}, nil
+		}
+		list = append(list, job.Definition{Name: b.Name, Etag: b.Etag, Plan: plan})
+	}
+	return job.SortedByName(list)
+}
+
+// newRunner returns what makes the backups of a definition, with the options in o that depend on the task. b is zero for a one-time backup.
+func (rep *Replica) newRunner(s *Service, b state.Backup, def definition.Definition, o backup.Options) (schedule.Runner, error) {
+	key, err := s.backupKey(rep.Record, def)
+	if err != nil {
+		return nil, err
+	}
+	c := schedule.ConfigOf(def, s.now())
+	c.TaskID, c.Name, c.Key, c.Destinations = b.ID, b.Name, key, destinationsOf(rep.Record, b, def)
+	if limit := s.config.Backup.BytesPerSecond; limit > 0 {
+		c.BytesPerSecond = min(cmp.Or(c.BytesPerSecond, limit), limit)
+	}
+	o.DB, o.Cluster, o.NodeTag, o.Open, o.FS, o.Dir = rep.DB, s.cluster, s.cluster.Tag(), s.openTarget, s.fs, s.databaseDir(rep.Record.Name)
+	o.Now, o.Random, o.Logger, o.Turn = s.now, s.random, s.log, s.backupTurn
+	o.Pinned = s.pinnedBackups
+	o.DatabaseKey, o.Keys = rep.Key, rep.ExternalKeys()
+	o.TempFS, o.TempDir = s.backupTemp()
+	return schedule.NewRunner(o, c), nil
+}
+
+// backupTurn waits until this node has room for one more backup.
+func (s *Service) backupTurn(ctx context.Context) (done func(), err error) {
+	select {
+	case s.backupTurns <- struct{}{}:
+		return func() { <-s.backupTurns }, nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// backupKey returns the key of the backups that a definition makes of a database; nil if they are not encrypted.
+func (s *Service) backupKey(d *state.Database, def definition.Definition) (*archive.Key, error) {
+	if def.EncryptionMode(d.Encrypted) == definition.UseDatabaseKey {
+		if !d.Encrypted {
+			return nil, errNoDatabaseKey
+		}
+		key, err := s.node.DatabaseKey(d)
+		if err != nil {
+			return nil, err
+		}
+		defer key.Close()
+		return archive.NewKey(key.Open()), nil
+	}
+	provided, err := def.ProvidedKey()
+	if provided == nil {
+		return nil, err
+	}
+	defer clear(provided[:])
+	return archive.NewKey(provided), nil
+}
+
+var errNoDatabaseKey = &definition.InvalidError{
+	Why: "the EncryptionMode UseDatabaseKey needs one encrypted database. Use UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database uses its own key",
+}
+
+// StartOnce begins a full backup on this node that belongs to no task. id is a reserved one for its operation, or 0. Errors: those of Database, and of a definition that cannot run.
+func (s *Service) StartOnce(ctx context.Context, database string, def definition.Definition, byOperator bool, id operation.ID) (operation.ID, error) {
+	rep, err := s.replicas.Await(ctx, database)
+	if err != nil {
+		return 0, err
+	}
+	if def.Continuous {
+		return 0, &definition.InvalidError{Why: "a one-time backup cannot be Continuous: create a backup task"}
+	}
+	if def, err = def.WithSecretsOf(definition.Definition{}, nil); err != nil {
+		return 0, err
+	}
+	if err := cmp.Or(s.checkPrivileges(def, definition.Definition{}, byOperator), def.ValidateRun(), s.taskConfig.CheckTargets(def.Settings)); err != nil {
+		return 0, err
+	}
+	operations := backupOperations{s, rep.Record.Name}
+	if id != 0 && !operations.IsWaiting(int64(id)) {
+		return 0, &operation.IDTakenError{ID: id}
+	}
+	def.FullBackupFrequency, def.IncrementalBackupFrequency, def.RetentionPolicy = nil, nil, nil
+	runner, err := rep.newRunner(s, state.Backup{}, def, backup.Options{})
+	if err != nil {
+		return 0, err
+	}
+	if id == 0 {
+		id = operation.ID(operations.Reserve())
+	}
+	rep.backups.Once(int64(id), runner)
+	return id, nil
+}
+
+// backupOperations are the operations of one database, as its backup tasks use them.
+type backupOperations struct {
+	service  *Service
+	database string
+}
+
+// backupOperationKinds are the kinds of those.
+var backupOperationKinds = map[schedule.Kind]string{
+	schedule.Full: "DatabaseBackup", schedule.Incremental: "DatabaseBackup", schedule.Drill: "RestoreDrill", schedule.Verify: "BackupVerification",
+}
+
+func (o backupOperations) Reserve() int64 { return int64(o.service.operations.Reserve(o.database)) }
+
+func (o backupOperations) Run(ctx context.Context, id int64, kind schedule.Kind, task string, work func(context.Context, func(any)) (any, error)) error {
+	spec := operation.Spec{Database: o.database, Kind: backupOperationKinds[kind], Description: task, Needs: access.AdminDatabase}
+	_, err := o.service.operations.Run(ctx, operation.ID(id), spec, work)
+	return err
+}
+
+func (o backupOperations) Cancel(id int64) {
+	_ = o.service.operations.Kill(o.database, operation.ID(id)) // one that is forgotten is over
+}
+
+func (o backupOperations) IsClosing() bool { return o.service.node.Context().Err() != nil }
+
+func (o backupOperations) IsWaiting(id int64) bool {
+	status, err := o.service.operations.Status(o.database, operation.ID(id))
+	return err == nil && status.StartedAt.IsZero()
+}

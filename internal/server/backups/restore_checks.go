@@ -1,0 +1,151 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
+)
+
+// prepare finds the backup, and refuses what would fail later. It changes nothing.
+func (r *restoration) prepare(ctx context.Context) error {
+	for _, step := range []func(context.Context) error{r.checkRequest, r.checkName, r.find, r.chooseKeys, r.checkRoom} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *restoration) checkRequest(context.Context) error {
+	q := &r.request
+	switch nodes := len(r.s.cluster.State().Nodes); {
+	case q.DatabaseName == "":
+		return restore.Invalidf("DatabaseName is missing: give a name for the new database")
+	case q.DataDirectory != "":
+		return restore.Invalidf("DataDirectory is not supported: all databases are in the server's DataDir")
+	case q.ReplicationFactor < 0 || q.ReplicationFactor > nodes:
+		return restore.Invalidf("ReplicationFactor is %d, but must be between 1 and the number of nodes, %d", q.ReplicationFactor, nodes)
+	case q.EncryptionKey == "":
+		return nil
+	case q.Encrypted != nil && !*q.Encrypted:
+		return restore.Invalidf("EncryptionKey is the key of the new database, but Encrypted is false: the key of the backup is BackupEncryptionSettings.Key")
+	}
+	r.key = new([archive.KeyBytes]byte)
+	return restore.ParseKey(r.key, q.EncryptionKey, "EncryptionKey")
+}
+
+// checkName also looks at the directory: a failed restore erases that, so it must have nothing that anybody wants.
+func (r *restoration) checkName(context.Context) error {
+	if err := state.ValidateName(r.name); err != nil {
+		return err
+	}
+	now := r.s.cluster.State()
+	if _, exists := now.DatabaseID(r.name); exists {
+		taken := &state.DatabaseExistsError{Name: r.name}
+		if _, lives := now.Database(r.name); !lives {
+			taken.Deleting = now.Deleting(r.name)
+		}
+		return taken
+	}
+	dir := r.s.databaseDir(r.name)
+	names, err := r.s.fs.List(dir)
+	if len(names) > 0 {
+		return restore.Invalidf("the directory %q is not empty: it has the files of a deleted database, or a stored key. Choose another name, or move the directory away", dir)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+func (r *restoration) find(ctx context.Context) (err error) {
+	source := r.request.Source
+	if source.FromTask == nil { // official clients give one key for an encrypted database and its backup
+		source.BackupEncryptionSettings.Key = cmp.Or(source.BackupEncryptionSettings.Key, r.request.EncryptionKey)
+	}
+	if r.backup, err = r.s.openBackup(ctx, source, &r.s.pins); err != nil {
+		return err
+	}
+	if r.exports, err = r.backup.FindExports(); err != nil || len(r.exports) > 0 {
+		return err
+	}
+	if r.path, err = r.backup.Find(); err != nil {
+		return fmt.Errorf("%s: %w", r.backup.Target.Location(), err)
+	}
+	r.note(r.path.Notes...)
+	if last := r.path.Last(); r.request.BackupEncryptionSettings.Key != "" && !last.Encrypted && !last.DatabaseEncrypted {
+		r.note("A key was given for the backup, but the backup is not encrypted.")
+	}
+	if r.request.SkipIndexes {
+		r.path.Indexes = nil
+	}
+	return restore.CheckFormat(r.path)
+}
+
+func (r *restoration) isSnapshot() bool {
+	return len(r.exports) == 0 && r.path.Last().Kind == archive.Snapshot
+}
+
+// chooseKeys decides whether the database is encrypted, and with which key. Data that was encrypted is never written in clear unless the request says so.
+func (r *restoration) chooseKeys(ctx context.Context) error {
+	was := len(r.exports) == 0 && r.path.Last().DatabaseEncrypted
+	if r.isSnapshot() && r.path.Documents.Identity.Encrypted {
+		was, r.sourceKey = true, new([archive.KeyBytes]byte)
+		if err := r.backup.DatabaseKey(r.path, r.sourceKey); err != nil {
+			return err
+		}
+	}
+	if r.encrypted = was || r.key != nil; r.request.Encrypted != nil {
+		r.encrypted = *r.request.Encrypted
+	}
+	if !r.encrypted {
+		return nil
+	}
+	r.key = cmp.Or(r.key, r.sourceKey)
+	err := r.s.node.CheckEncryption(ctx, r.name)
+	switch {
+	case err != nil && r.request.Encrypted == nil && r.request.EncryptionKey == "":
+		return fmt.Errorf("the original was encrypted, so the restored database is too unless Encrypted is false, but %w", err)
+	case err != nil || r.request.ReplicationFactor <= 1 || r.s.security != nil:
+	case r.key == nil:
+		return restore.Invalidf("without TLS, nodes do not send each other keys: give an EncryptionKey, and store it on the nodes of the other replicas afterwards")
+	default:
+		r.note(fmt.Sprintf("Without TLS, nodes do not send each other keys: store the database's key on the nodes of the other replicas (POST /admin/secrets?name=%s).", r.name))
+	}
+	return err
+}
+
+// converts tells whether the pages of a snapshot are not encrypted as those of the new database are to be.
+func (r *restoration) converts() bool {
+	if r.sourceKey == nil {
+		return r.encrypted
+	}
+	return !r.encrypted || *r.key != *r.sourceKey
+}
+
+func (r *restoration) checkRoom(context.Context) error {
+	needed := int64(replica.InitialBytes)
+	for _, e := range r.exports {
+		if e.Full {
+			needed += e.Size
+		}
+	}
+	if r.isSnapshot() && r.converts() {
+		r.path.Indexes = nil // they are built again
+		needed += r.path.Documents.DataBytes
+	}
+	needed += restore.Room(r.path)
+	if free, known := vfs.FreeBytes(r.s.fs, r.s.databasesDir); known && free < needed {
+		return &storage.DiskFullError{Err: fmt.Errorf("restoring database %q needs at least %d MiB, and %d MiB are free: %w", r.name, needed>>20, free>>20, vfs.ErrNoSpace)}
+	}
+	return nil
+}

@@ -1,0 +1,247 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/browse"
+	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
+	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
+	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// DocumentsRequest asks for documents of a backup, under the names that requests have. It holds secrets: never log it.
+type DocumentsRequest struct {
+	restore.Source
+	IDs         []string `json:"Ids"`
+	Collection  string
+	Into        string // a database of this node; a preview may have none
+	Preview     bool
+	OnlyMissing bool // documents that exist stay as they are
+}
+
+// DocumentsPoint says which restore point documents are from.
+type DocumentsPoint struct {
+	SourceDatabase string
+	Kind           archive.Kind
+	Timeline       string
+	Transaction    uint64
+	Time           time.Time
+	Notes          []string
+}
+
+// DocumentsResult says what became of the documents.
+type DocumentsResult struct {
+	Message string
+	DocumentsPoint
+	browse.Result
+}
+
+func (q *DocumentsRequest) check() error {
+	switch {
+	case (len(q.IDs) == 0) == (q.Collection == ""):
+		return restore.Invalidf("give either Ids, a list of document IDs, or Collection")
+	case len(q.IDs) > browse.IDsMax:
+		return restore.Invalidf("Ids has %d entries, but may have %d at most: send several requests, or restore the Collection with OnlyMissing", len(q.IDs), browse.IDsMax)
+	case q.Into == "" && !q.Preview:
+		return restore.Invalidf("Into is missing: name the database that gets the documents, or set Preview to look at them")
+	}
+	for i, id := range q.IDs {
+		if id == "" {
+			return restore.Invalidf("Ids[%d] is empty", i)
+		}
+	}
+	return nil
+}
+
+// documentsSource is the restore point that a DocumentsRequest names.
+type documentsSource struct {
+	*DocumentsRequest
+	backup *restore.Backup
+	path   plan.Path
+	key    *[archive.KeyBytes]byte // of the pages of an encrypted snapshot
+	into   *database.DB
+}
+
+// findDocuments refuses what can be known before a page is fetched. The caller closes the result.
+func (s *Service) findDocuments(ctx context.Context, q *DocumentsRequest) (d *documentsSource, err error) {
+	if err := q.check(); err != nil {
+		return nil, err
+	}
+	d = &documentsSource{DocumentsRequest: q}
+	if q.Into != "" {
+		if d.into, err = s.node.Database(ctx, q.Into); err != nil {
+			return nil, err
+		}
+	}
+	if d.backup, err = s.openBackup(ctx, q.Source, &s.pins); err != nil {
+		return nil, err
+	}
+	if err := d.find(); err != nil {
+		d.close()
+		return nil, err
+	}
+	return d, nil
+}
+
+func (d *documentsSource) find() (err error) {
+	if d.path, err = d.backup.Find(); err != nil {
+		return fmt.Errorf("%s: %w", d.backup.Target.Location(), err)
+	}
+	last, sealedPages := d.path.Last(), d.path.Documents.Identity.Encrypted
+	if (last.DatabaseEncrypted || sealedPages) && !d.Preview && !d.into.Env().Identity().Encrypted {
+		return restore.Invalidf("database %q was encrypted, and %q is not: its documents would be stored in clear. Name an encrypted database, "+
+			"or restore the whole backup with Encrypted set to false", last.Database, d.into.Name())
+	}
+	if sealedPages {
+		d.key = new([archive.KeyBytes]byte)
+		return d.backup.DatabaseKey(d.path, d.key)
+	}
+	return nil
+}
+
+func (d *documentsSource) close() {
+	if d.key != nil {
+		clear(d.key[:])
+	}
+	_ = d.backup.Close() // it was only read
+}
+
+// withDocuments opens the point for as long as fn runs.
+func (s *Service) withDocuments(ctx context.Context, d *documentsSource, fn func(*browse.Backup, DocumentsPoint) error) error {
+	b, done, err := s.openPoint(ctx, d.backup.Target, d.backup.Key, d.path, d.key, d.selection())
+	if err != nil {
+		return err
+	}
+	defer done()
+	last := d.path.Last()
+	return fn(b, DocumentsPoint{
+		SourceDatabase: last.Database, Kind: last.Kind, Timeline: d.path.Point.Timeline, Transaction: uint64(b.Tx), Time: b.Time,
+		Notes: append([]string{}, d.path.Notes...),
+	})
+}
+
+func (q *DocumentsRequest) selection() browse.Selection {
+	return browse.Selection{IDs: q.IDs, Collection: q.Collection}
+}
+
+// openPoint opens a restore point in a scratch directory, until done is called. pagesKey is nil unless the pages of a snapshot are encrypted.
+func (s *Service) openPoint(
+	ctx context.Context, t target.Target, key *archive.Key, p plan.Path, pagesKey *[archive.KeyBytes]byte, only browse.Selection,
+) (b *browse.Backup, done func(), err error) {
+	random, last := s.node.NewRand(), p.Last()
+	fs, temp := s.backupTemp()
+	o := database.Options{
+		Name: last.Database, Dir: path.Join(temp, fmt.Sprintf("browse-%016x", random.Uint64())), FS: fs, NodeTag: s.cluster.Tag(), DatabaseID: state.NewDatabaseID(random),
+		Now: s.now, Rand: random, Logger: s.log,
+		Storage: database.StorageOptions{
+			FlushAboveBytes: s.profile.FlushAboveBytes, MaxUnflushedBytes: s.profile.MaxUnflushedBytes, PoolBytesMax: s.profile.PoolBytesMax, TxPageBytesMax: s.profile.TxPageBytesMax,
+		},
+	}
+	if pagesKey != nil || last.Kind == archive.Logical && (last.Encrypted || last.DatabaseEncrypted) {
+		if o.Encryption, err = s.scratchEncryption(pagesKey); err != nil {
+			return nil, nil, err
+		}
+	}
+	if b, err = browse.Open(ctx, browse.Options{Target: t, Key: key, Path: p, Database: o, Only: only}); err != nil {
+		o.DestroyKey()
+		return nil, nil, explainKey(err)
+	}
+	return b, func() {
+		if err := b.Close(); err != nil {
+			s.log.Warn("failed to remove temporary files of a backup that was read", "dir", o.Dir, "err", err)
+		}
+		o.DestroyKey()
+	}, nil
+}
+
+// scratchEncryption encrypts with a copy of key; without one, with a key that is never stored.
+func (s *Service) scratchEncryption(key *[archive.KeyBytes]byte) (*storage.Encryption, error) {
+	own := new([archive.KeyBytes]byte)
+	if key != nil {
+		*own = *key
+	} else if _, err := io.ReadFull(s.random, own[:]); err != nil {
+		return nil, err
+	}
+	sealed, err := secret.Seal(own, s.random, secret.Options{MustLock: s.config.Encryption.MustLock})
+	return &storage.Encryption{Key: sealed, Memory: s.decrypted, Random: s.random}, err
+}
+
+// PreviewDocuments calls show with the restore point that q names, and the database Into; that is nil if q has none. It does not ask who wants them.
+func (s *Service) PreviewDocuments(ctx context.Context, q DocumentsRequest, show func(backup, current *database.DB, at DocumentsPoint) error) error {
+	d, err := s.findDocuments(ctx, &q)
+	if err != nil {
+		return err
+	}
+	defer d.close()
+	return s.withDocuments(ctx, d, func(b *browse.Backup, at DocumentsPoint) error { return show(b.DB, d.into, at) })
+}
+
+// StartDocumentsRestore begins an operation of the server that writes documents of a backup into a database, as new versions.
+func (s *Service) StartDocumentsRestore(ctx context.Context, q DocumentsRequest) (operation.ID, error) {
+	d, err := s.findDocuments(ctx, &q)
+	if err != nil {
+		return 0, err
+	}
+	id, err := s.operations.Start(operation.Spec{Kind: "DocumentsRestore", Description: d.into.Name()}, func(ctx context.Context, report func(any)) (result any, err error) {
+		defer d.close()
+		err = d.into.RunLoad(ctx, func(ctx context.Context) (err error) {
+			result, err = s.restoreDocuments(ctx, d, report)
+			return err
+		})
+		return result, err
+	})
+	if err != nil {
+		d.close()
+	}
+	return id, err
+}
+
+func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, report func(any)) (result DocumentsResult, err error) {
+	var data clusterdata.Data
+	dataErr := d.backup.ClusterData(ctx, d.path, data.Add)
+	err = s.withDocuments(ctx, d, func(b *browse.Backup, at DocumentsPoint) (err error) {
+		result.DocumentsPoint = at
+		if dataErr != nil { // the documents are of use without it
+			result.Notes = append(result.Notes, fmt.Sprintf("Some documents may lack their atomic guards: %v.", dataErr))
+		}
+		result.Result, err = browse.Recover(ctx, b.DB, d.into, browse.Recovery{
+			Selection: d.selection(), OnlyMissing: d.OnlyMissing, HadGuard: data.HasGuard,
+			Guard: func(ids []string) error {
+				guards := make([]values.MissingGuard, len(ids))
+				for i, id := range ids {
+					guards[i].ID = id
+				}
+				return values.RestoreGuards(ctx, d.into.Name(), guards, s.executor.InCluster(d.into).Propose)
+			},
+			Progress: func(r browse.Result) { report(struct{ Processed, Total int64 }{r.Processed(), r.Total}) },
+		})
+		return err
+	})
+	if result.Restored > 0 {
+		s.log.Info("documents restored", "db", d.into.Name(), "source", result.SourceDatabase, "as_of", result.Time, "documents", result.Restored)
+	}
+	switch {
+	case ctx.Err() != nil:
+		return result, errors.Join(ctx.Err(), err)
+	case err != nil:
+		return result, fmt.Errorf("%w; %d documents were restored before that", err, result.Restored)
+	case result.Total == 0:
+		return result, restore.Invalidf("the backup has no documents in collection %q: check its spelling, or choose an earlier point", d.Collection)
+	}
+	result.NotFound = append([]string{}, result.NotFound...)
+	result.Message = fmt.Sprintf("Restored %d of %d documents into %q.", result.Restored, result.Total, d.into.Name())
+	return result, nil
+}

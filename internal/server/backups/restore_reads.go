@@ -1,0 +1,69 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/tasks/backup/browse"
+)
+
+// restoreReads answers reads of a database from its backup while that is being restored. The point is opened for the first reader: a
+// restore that nobody reads from pays nothing.
+type restoreReads struct {
+	mu     sync.Mutex // guards what follows; held during a read, as requests to the target go one at a time anyway
+	open   func() (*browse.Backup, func(), error)
+	backup *browse.Backup
+	done   func()
+}
+
+// offerReads lets others read the documents of a snapshot until the result is called, which must be before the backup is released.
+func (r *restoration) offerReads(ctx context.Context) (end func()) {
+	if !r.isSnapshot() { // a logical backup has no index to find a document by
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	reads, point := &r.running.reads, r.path
+	reads.mu.Lock()
+	defer reads.mu.Unlock()
+	reads.open = func() (*browse.Backup, func(), error) {
+		return r.s.openPoint(ctx, r.backup.Target, r.backup.Key, point, r.sourceKey, browse.Selection{})
+	}
+	return func() {
+		cancel()
+		reads.mu.Lock()
+		defer reads.mu.Unlock()
+		if reads.backup != nil {
+			reads.done()
+		}
+		reads.open, reads.backup = nil, nil
+	}
+}
+
+// ViewRestoring calls fn with the documents that the database called name will have when its restore on this node has ended. fn must not
+// wait for a client. *state.RestoringError when they cannot be read so, or not any more.
+func (s *Service) ViewRestoring(name string, fn func(*database.DB) error) (err error) {
+	id, _ := s.cluster.State().DatabaseID(name)
+	running := s.restores.find(id)
+	if running == nil {
+		return &state.RestoringError{Name: name}
+	}
+	reads := &running.reads
+	reads.mu.Lock()
+	defer reads.mu.Unlock()
+	if reads.open == nil {
+		return &state.RestoringError{Name: name}
+	}
+	if reads.backup == nil {
+		reads.backup, reads.done, err = reads.open()
+	}
+	if err == nil {
+		err = fn(reads.backup.DB)
+	}
+	if errors.Is(err, context.Canceled) { // the restore has ended meanwhile
+		return &state.RestoringError{Name: name}
+	}
+	return err
+}

@@ -1,0 +1,156 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/noderpc"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// Status is how the backups of a database stand.
+type Status struct {
+	Record      *state.Database
+	Tasks       []Task
+	HasSchedule bool               // one of them is enabled
+	LastProven  time.Time          // when a restore drill last passed
+	Warnings    []schedule.Warning // the worst first
+	// Unknown says that this node cannot read the status: the database is encrypted, and not open here.
+	Unknown bool
+}
+
+// Task is a schedule with how it stands.
+type Task struct {
+	state.Backup
+	Task   job.TaskStatus
+	Status schedule.Status
+	Live   bool // Status is what the owner says now, and not what it has saved last
+}
+
+// SavedStatus tells how the backups of a database stand by what this node knows. It never waits, and needs no replica here.
+func (s *Service) SavedStatus(now *state.State, d *state.Database) Status {
+	all, rep := Status{Record: d}, s.replicas.Find(d.Name, d.ID)
+	var jobs *job.Set
+	if rep != nil {
+		jobs = rep.Jobs
+	}
+	all.Unknown = rep == nil && d.Encrypted && len(d.Backups) > 0
+	for _, b := range d.Backups {
+		t := Task{Backup: b, Task: jobs.Status(now, d, b.Task())}
+		if rep != nil {
+			t.Status, t.Live = rep.backups.Status(b.ID)
+		}
+		if !t.Live {
+			t.Status = schedule.ParseStatus(t.Task.Progress.Position, b.ID).Follow(b, s.now().UTC())
+			if r := t.Status.Running; r != nil && (r.Node != t.Task.Owner.Tag || t.Task.Task.Paused) {
+				t.Status.Running = nil
+			}
+			if !d.Disabled { // which takes no writes
+				hasMoved := t.Status.Node != t.Task.Owner.Tag // and the new owner has saved nothing yet
+				t.Status = t.Status.Unattended(s.now(), hasMoved || t.Task.State == job.Stopped || t.Task.State == job.Paused)
+			}
+		}
+		all.Tasks = append(all.Tasks, t)
+	}
+	s.judge(&all)
+	return all
+}
+
+// Status is SavedStatus with what the owners of the tasks say, where they answer. The error is a *state.DatabaseMissingError.
+func (s *Service) Status(ctx context.Context, database string) (Status, error) {
+	now := s.taskConfig.SyncedState(ctx)
+	d, err := now.Find(database)
+	if err != nil {
+		return Status{}, err
+	}
+	all := s.SavedStatus(now, d)
+	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
+	defer cancel()
+	var asking sync.WaitGroup
+	for i := range all.Tasks {
+		t := &all.Tasks[i]
+		if owner := t.Task.Owner.Tag; !t.Live && owner != "" && !t.Task.Task.Paused {
+			asking.Go(func() {
+				if answer, err := s.askOfBackups(ctx, owner, d, backupRequest{Ask: askStatus, TaskID: t.ID}); err == nil && answer.Status != nil {
+					t.Status, t.Live = *answer.Status, true
+				}
+			})
+		}
+	}
+	asking.Wait()
+	s.judge(&all)
+	return all, nil
+}
+
+// Find returns one of the tasks. The error is a *state.BackupMissingError.
+func (b *Status) Find(ref taskconfig.Ref) (Task, error) {
+	for _, t := range b.Tasks {
+		if ref.Matches(t.ID, t.Name) {
+			return t, nil
+		}
+	}
+	return Task{}, &state.BackupMissingError{ID: ref.ID, Name: ref.Name}
+}
+
+// LastProven returns when a restore drill of a database last passed; zero if none has, as far as this node knows.
+func (s *Service) LastProven(d *state.Database) time.Time {
+	return s.SavedStatus(s.cluster.State(), d).LastProven
+}
+
+// judge sums up the tasks.
+func (s *Service) judge(all *Status) {
+	now, isBusy := s.now(), false
+	all.Warnings = []schedule.Warning{}
+	warn := func(kind schedule.WarningKind, id uint64, format string, args ...any) {
+		all.Warnings = append(all.Warnings, schedule.Warning{Kind: kind, TaskID: id, Text: fmt.Sprintf(format, args...)})
+	}
+	for _, t := range all.Tasks {
+		if proven := t.Status.LastProven(); proven.After(all.LastProven) {
+			all.LastProven = proven
+		}
+		if t.Task.Task.Paused {
+			continue
+		}
+		all.HasSchedule, isBusy = true, isBusy || t.Status.Running != nil
+		if t.Task.State == job.Stopped && !all.Record.Disabled {
+			warn(schedule.NotRunning, t.ID, "Backup task %q runs nowhere: %s.", t.Name, t.Task.Owner.Why)
+		}
+		all.Warnings = append(all.Warnings, t.Status.Warnings(t.Name, now)...)
+	}
+	for _, k := range taskconfig.InactiveTasks(all.Record, state.RecordBackups) {
+		if !k.Disabled {
+			warn(schedule.NotRunning, 0, "The backup definition %.80q is only stored in the database record, and does not run. Create a backup task with this name to replace it.", k.Name)
+			break
+		}
+	}
+	switch after := s.config.Backup.WarnAfter; {
+	case after == 0:
+	case len(all.Tasks) == 0:
+		warn(schedule.NoSchedule, 0, "This database has no backup task.")
+	case !all.HasSchedule:
+		warn(schedule.NoSchedule, 0, "All backup tasks of this database are disabled.")
+	case all.Unknown && all.LastProven.IsZero():
+	case all.LastProven.IsZero():
+		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill yet.")
+	case now.Sub(all.LastProven) > after && (!isBusy || now.Sub(all.LastProven)-after > provingMax): // a weekly backup has its drill when a week is just over
+		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.", all.LastProven.UTC().Format(time.DateOnly))
+	}
+	schedule.SortWarnings(all.Warnings)
+}
+
+// Unprotected returns for how long the writes of the database are in no target of a continuous task; ok is false if there is none.
+func (b *Status) Unprotected() (least time.Duration, ok bool) {
+	for _, t := range b.Tasks {
+		for _, to := range t.Status.Targets {
+			if to.Continuous && !t.Task.Task.Paused && (!ok || to.UnprotectedFor < least) {
+				least, ok = to.UnprotectedFor, true
+			}
+		}
+	}
+	return least, ok
+}

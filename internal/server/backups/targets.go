@@ -1,0 +1,80 @@
+package backups
+
+import (
+	"context"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// backupTempName is the directory for restore drills and files on their way. Each start empties it.
+const backupTempName = "BackupTemp"
+
+// openTarget opens a backup target within the limits of this node's settings. It does not ask who wants it.
+func (s *Service) openTarget(ctx context.Context, d target.Destination) (target.Target, error) {
+	return s.targets.Open(ctx, d)
+}
+
+// backupTemp returns where backups and restores keep temporary files. The directory may not exist yet.
+func (s *Service) backupTemp() (fs vfs.FS, dir string) {
+	if dir := s.config.Backup.TempDir; dir != "" && s.targets.FS != nil {
+		return s.targets.FS, path.Join(filepath.ToSlash(dir), backupTempName)
+	}
+	return s.fs, path.Join(s.config.DataDir, backupTempName)
+}
+
+// RemoveTempFiles removes what a crash has left.
+func (s *Service) RemoveTempFiles() {
+	fs, dir := s.backupTemp()
+	if _, err := fs.Stat(dir); err != nil {
+		return
+	}
+	if err := fs.RemoveAll(dir); err != nil {
+		s.log.Warn("failed to remove temporary files of backups", "dir", dir, "err", err)
+	}
+}
+
+// taskSource returns a target of a backup task, and the key of its files, which may be nil. which is a kind of target; empty: the first.
+func (s *Service) taskSource(ctx context.Context, database string, taskID uint64, which string) (target.Destination, *archive.Key, error) {
+	d, b, err := s.findBackup(ctx, database, taskconfig.Ref{ID: taskID})
+	if err != nil {
+		return target.Destination{}, nil, err
+	}
+	def, err := s.wholeDefinition(d, b)
+	if err != nil {
+		return target.Destination{}, nil, err
+	}
+	for _, to := range destinationsOf(d, b, def) {
+		if which == "" || strings.EqualFold(which, string(to.Kind())) {
+			key, err := s.backupKey(d, def)
+			return to, key, err
+		}
+	}
+	return target.Destination{}, nil, target.Invalidf("backup task %q has no enabled target %q: it has %q", b.Name, which, def.TargetKinds())
+}
+
+// destinationsOf gives each database its own folder in the targets of a server-wide schedule.
+func destinationsOf(d *state.Database, b state.Backup, def definition.Definition) []target.Destination {
+	list := def.Enabled()
+	for i := range list {
+		if b.ServerWide {
+			list[i] = list[i].Sub(backupFolder(d))
+		}
+	}
+	return list
+}
+
+func backupFolder(d *state.Database) string {
+	if target.CheckName(d.Name) != nil {
+		return replica.DirName(d.Name) + "_"
+	}
+	return d.Name
+}

@@ -1,0 +1,166 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
+)
+
+var backupProblemNames = map[peers.ProblemKind]string{
+	problemKindOf(schedule.Failed): "a failed backup", problemKindOf(schedule.DrillFailed): "a failed restore drill", problemKindOf(schedule.VerifyFailed): "a failed backup verification",
+	problemKindOf(schedule.Unprotected): "unprotected writes", problemKindOf(schedule.Gap): "a gap in the backup log",
+}
+
+// problemKindOf makes a warning a problem of the node. The watcher of each node turns those into events.
+func problemKindOf(kind schedule.WarningKind) peers.ProblemKind {
+	return peers.OfBackups + peers.ProblemKind(kind)
+}
+
+// backupWatcher tells what is wrong with the backups of this node's databases.
+type backupWatcher struct {
+	service  *Service
+	problems map[problemKey]seenProblem
+	lookedAt time.Time // for databases without a proven backup
+	toldAt   time.Time
+	unproven []string // that were told of then
+}
+
+type problemKey struct {
+	database string
+	kind     schedule.WarningKind
+}
+
+type seenProblem struct {
+	text string
+	at   time.Time // last
+}
+
+// RunWatcher looks at the backup tasks of this node once a second, until ctx ends.
+func (s *Service) RunWatcher(ctx context.Context) {
+	w := backupWatcher{service: s, problems: map[problemKey]seenProblem{}, lookedAt: s.now()}
+	ticker := time.NewTicker(watchEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			w.look()
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Problems returns the problems of the backup tasks that this node holds, as RunWatcher last saw
+// them. The caller must not modify the result.
+func (s *Service) Problems() []peers.Problem {
+	if list := s.problems.Load(); list != nil {
+		return *list
+	}
+	return nil
+}
+
+// ProblemName returns a phrase such as "a failed backup" for a kind that Problems uses, and the
+// empty string for any other kind.
+func (s *Service) ProblemName(kind peers.ProblemKind) string { return backupProblemNames[kind] }
+
+func (w *backupWatcher) look() {
+	s := w.service
+	decided, now := s.cluster.State(), s.now()
+	if decided.ClusterVersion() >= state.BackupsVersion { // else there never was a task
+		for rep := range s.replicas.All() {
+			if d, ok := decided.Database(rep.Record.Name); ok && d.ID == rep.Record.ID {
+				w.lookAt(decided, d, rep, now)
+			}
+		}
+		w.publish(now)
+	}
+	if now.Sub(w.lookedAt).Abs() >= unprovenLookEvery {
+		w.lookedAt = now
+		w.tellUnproven(decided, now)
+	}
+}
+
+// lookAt releases what is held for tasks that are gone from this node, and notes the warnings of the others.
+func (w *backupWatcher) lookAt(decided *state.State, d *state.Database, rep *Replica, now time.Time) {
+	s := w.service
+	var keep []uint64
+	for _, b := range d.Backups {
+		if t := d.Task(b.Task()); !t.Paused && cmp.Or(decided.TaskOwner(d, t).Tag, s.cluster.Tag()) == s.cluster.Tag() { // one without an owner may come back here
+			keep = append(keep, b.ID)
+		}
+		status, isHeld := rep.backups.Status(b.ID)
+		if !isHeld {
+			continue
+		}
+		for _, warning := range status.Warnings(b.Name, now) {
+			key := problemKey{d.Name, warning.Kind}
+			if _, known := w.problems[key]; !known {
+				s.log.Warn("backup problem", "db", d.Name, "problem", warning.Kind, "detail", warning.Text)
+			}
+			w.problems[key] = seenProblem{text: warning.Text, at: now}
+		}
+	}
+	rep.backups.Keep(keep)
+}
+
+func (w *backupWatcher) publish(now time.Time) {
+	var list []peers.Problem
+	for key, p := range w.problems {
+		if over := now.Sub(p.at).Abs(); over > 0 && (key.kind != schedule.Unprotected || over >= backupProblemStays) {
+			w.service.log.Info("backup problem is over", "db", key.database, "problem", key.kind)
+			delete(w.problems, key)
+			continue
+		}
+		list = append(list, peers.Problem{Kind: problemKindOf(key.kind), Database: key.database, Text: p.text})
+	}
+	slices.SortFunc(list, func(a, b peers.Problem) int {
+		return cmp.Or(cmp.Compare(a.Database, b.Database), cmp.Compare(a.Kind, b.Kind))
+	})
+	w.service.problems.Store(&list)
+}
+
+// tellUnproven warns of all databases without a recent proven backup in one line: when there is a new one, and else once a day.
+func (w *backupWatcher) tellUnproven(decided *state.State, now time.Time) {
+	s := w.service
+	if s.config.Backup.WarnAfter == 0 || s.config.RunInMemory {
+		return
+	}
+	var names []string
+	for d := range decided.Databases() {
+		if s.replicas.Find(d.Name, d.ID) != nil && s.isUnproven(s.SavedStatus(decided, d), now) {
+			names = append(names, d.Name)
+		}
+	}
+	isNew := func(name string) bool {
+		_, known := slices.BinarySearch(w.unproven, name)
+		return !known
+	}
+	if len(names) == 0 || !slices.ContainsFunc(names, isNew) && now.Sub(w.toldAt).Abs() < unprovenTellEvery {
+		return
+	}
+	text := strings.Join(names[:min(len(names), unprovenNamesMax)], ", ")
+	if more := len(names) - unprovenNamesMax; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	s.log.Warn("databases without a recent proven backup", "databases", text, "hint", "create a backup task, or set Backup.WarnAfterInHrs=0")
+	s.events.Add(eventlog.Event{Kind: eventlog.TaskEvent, Severity: eventlog.Warning, Node: s.cluster.Tag(), Text: "Databases without a recent proven backup: " + text})
+	w.toldAt, w.unproven = now, slices.Sorted(slices.Values(names))
+}
+
+// isUnproven gives a new task time for its first backup.
+func (s *Service) isUnproven(all Status, now time.Time) bool {
+	isNew := func(t Task) bool {
+		return !t.Task.Task.Paused && now.Sub(t.CreatedAt) < s.config.Backup.WarnAfter
+	}
+	return slices.ContainsFunc(all.Warnings, func(w schedule.Warning) bool {
+		return w.Kind == schedule.NoSchedule || w.Kind == schedule.NotProven && !(all.LastProven.IsZero() && slices.ContainsFunc(all.Tasks, isNew))
+	})
+}

@@ -1,0 +1,237 @@
+package clustertx
+
+import (
+	"context"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// Guards are the atomic guards of some documents, as they were at one index of the cluster's log.
+//
+// To clients a guard is a part of the change vector: the entry RAFT. It comes back with what they write, and says which state of the document they
+// have seen. Read guards first and documents after them, from DatabaseAt(Index): what a document says is then never older than its guard.
+type Guards struct {
+	Index uint64 // at which all of them were so
+
+	id string            // of the database's decisions in change vectors
+	of map[string]uint64 // index of each guard, by its key; those that are missing are not there
+
+	restored   map[string]bool // keys of the guards that values.RestoreGuards has written
+	epochStart uint64          // entries before this index may have been lost in a recovery of the cluster
+}
+
+// Guards reads the guards of the documents called ids, as this node has applied them. Sessions use View.
+func (s *Service) Guards(name string, ids []string) (Guards, error) {
+	d, ok := s.cluster.State().Database(name)
+	if !ok {
+		return Guards{}, &state.DatabaseMissingError{Name: name}
+	}
+	if err := s.checkComplete(d); err != nil {
+		return Guards{}, err
+	}
+	g := Guards{id: d.Topology.ClusterTransactionID, of: make(map[string]uint64, len(ids))}
+	g.restored, g.epochStart = map[string]bool{}, state.EpochStart(s.cluster.State().Index)
+	err := s.cluster.ViewValues(name, func(v *values.View) error {
+		var err error
+		if g.Index, err = v.Index(); err != nil {
+			return err
+		}
+		for _, id := range ids {
+			if id == "" {
+				continue
+			}
+			value, ok, err := v.Get(values.GuardKey(id))
+			if err != nil {
+				return err
+			}
+			if ok {
+				g.of[values.GuardKey(id)] = value.Index
+				g.restored[values.GuardKey(id)] = value.IsRestoredGuard()
+			}
+		}
+		return nil
+	})
+	return g, err
+}
+
+// Vector returns the change vector of a document with its guard in it: that of the last cluster-wide transaction, which ordinary writes keep. It is
+// another only where the guard was changed, or removed, by hand, or was restored.
+func (g *Guards) Vector(id, changeVector string) string {
+	v, err := changevector.Parse(changeVector)
+	guard := int64(g.of[values.GuardKey(id)])
+	written := v.Etag(docstore.DecisionTag, g.id)
+	if err != nil || written == guard || written > int64(g.Index) { // the last: written after the guard was read
+		return changeVector
+	}
+	if g.isOutdated(id, v) {
+		return changeVector
+	}
+	if guard != 0 {
+		return v.With(docstore.DecisionTag, guard, g.id).String()
+	}
+	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Tag == docstore.DecisionTag && e.DatabaseID == g.id }).String()
+}
+
+// OfMissing returns the guard that is left of a document that is not there, as a change vector with which it can be written anew; ok is false
+// when there is none.
+func (g *Guards) OfMissing(id string) (index uint64, changeVector string, ok bool) {
+	index, ok = g.of[values.GuardKey(id)]
+	if !ok {
+		return 0, "", false
+	}
+	return index, changevector.Vector{}.With(docstore.DecisionTag, int64(index), g.id).String(), true
+}
+
+// guard says of each document in cmd which guard its caller has seen, and refuses what an ordinary write has changed since. That is looked at
+// before the decision, on this node: what is written in the moment between the two is overwritten.
+func (s *Service) guard(ctx context.Context, cmd *values.Transaction, seen []string) error {
+	if cmd.Unguarded || len(cmd.Documents) == 0 {
+		return nil
+	}
+	ids := make([]string, len(cmd.Documents))
+	for i := range cmd.Documents {
+		ids[i] = cmd.Documents[i].ID
+	}
+	for {
+		guards, err := s.Guards(cmd.Name, ids)
+		if err != nil {
+			return err
+		}
+		db, err := s.DatabaseAt(ctx, cmd.Name, guards.Index)
+		if err != nil {
+			return err
+		}
+		var missing []values.MissingGuard
+		err = db.View(func(tx *storage.ReadTx) (err error) {
+			missing, err = guards.setConditions(tx, db.Store().Documents(), cmd.Documents, seen)
+			return err
+		})
+		if err != nil || len(missing) == 0 {
+			return err
+		}
+		// Another transaction may write the documents meanwhile, so they are read again afterwards.
+		if err := values.RestoreGuards(ctx, cmd.Name, missing, s.executor.InCluster(db).Propose); err != nil {
+			return err
+		}
+	}
+}
+
+// storedVersion is the change vector of a document or of its tombstone. It is empty if the
+// database has neither.
+type storedVersion struct {
+	vector changevector.Vector
+	exists bool
+}
+
+func loadVersion(tx *storage.ReadTx, store *docstore.Store, id string) (storedVersion, error) {
+	doc, exists, err := store.Get(tx, id)
+	text := doc.ChangeVector
+	if err == nil && !exists {
+		var deleted docstore.Tombstone
+		deleted, _, err = store.Tombstone(tx, id)
+		text = deleted.ChangeVector
+	}
+	if err != nil {
+		return storedVersion{}, err
+	}
+	vector, err := changevector.Parse(text)
+	return storedVersion{vector: vector, exists: exists}, err
+}
+
+// setConditions sets the guard that each write expects. If documents lack the guard that they
+// should have, it returns them, and the conditions must be set again when the guards exist.
+func (g *Guards) setConditions(
+	tx *storage.ReadTx, store *docstore.Store, writes []values.DocumentWrite, seen []string,
+) (missing []values.MissingGuard, err error) {
+	for i := range writes {
+		w := &writes[i]
+		stored, err := loadVersion(tx, store, w.ID)
+		if err != nil {
+			return nil, err
+		}
+		guard := g.of[values.GuardKey(w.ID)]
+		w.Guard = 0
+		switch {
+		case seen[i] == "" && w.Document == nil:
+			w.AnyGuard = true
+		case g.isOutdated(w.ID, stored.vector) && (stored.exists || guard != 0):
+			missing = append(missing, values.MissingGuard{ID: w.ID, Index: guard})
+		case seen[i] != "":
+			if w.Guard, err = g.expected(w.ID, seen[i], stored); err != nil {
+				return nil, err
+			}
+		case !stored.exists && g.indexIn(stored.vector) <= g.Index:
+			// An ordinary delete leaves the guard behind. A transaction after g.Index has removed it.
+			w.Guard = guard
+		}
+	}
+	return missing, nil
+}
+
+// isOutdated reports whether the transaction that wrote a version is missing from the cluster's
+// log, so that the document's guard does not reflect it. That happens if the documents come from
+// another database, or if replication delivered a transaction that a recovery then lost.
+func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
+	guard, written := g.of[values.GuardKey(id)], g.indexIn(v)
+	if written == 0 {
+		return guard == 0 && g.isInherited(v)
+	}
+	return guard < written && written < g.epochStart
+}
+
+// indexIn returns the index of this database's last transaction in v, or 0 if there is none.
+func (g *Guards) indexIn(v changevector.Vector) uint64 {
+	return uint64(v.Etag(docstore.DecisionTag, g.id))
+}
+
+// isInherited reports whether v has a transaction of a database that this one was restored from.
+func (g *Guards) isInherited(v changevector.Vector) bool {
+	return slices.ContainsFunc(v, func(e changevector.Entry) bool {
+		return e.Tag == docstore.DecisionTag && e.DatabaseID != g.id
+	})
+}
+
+// expected returns the guard that belongs to seen, the change vector with which the caller loaded
+// a document. It returns a *StaleDocumentError for a change that the guard would not reveal.
+func (g *Guards) expected(id, seen string, stored storedVersion) (uint64, error) {
+	stale := &StaleDocumentError{ID: id, Seen: seen}
+	known, err := changevector.Parse(seen)
+	if stored.exists {
+		stale.Actual = stored.vector.String()
+	}
+	if err != nil {
+		return 0, stale // any text may come; what is no change vector is none that a document has
+	}
+	index := g.indexIn(known)
+	order := changevector.Compare(g.ordinary(stored.vector), g.ordinary(known))
+	if !stored.exists {
+		// A transaction that deletes a document removes its guard. If the caller names no guard
+		// either, only the tombstone shows the delete, or the absence of a restored document.
+		deleted := g.indexIn(stored.vector) != 0 && (order == changevector.Equal || order == changevector.After)
+		if index == 0 && (deleted || len(stored.vector) == 0 && g.isInherited(known)) {
+			return 0, stale
+		}
+		return index, nil
+	}
+	if order == changevector.After || order == changevector.Conflict { // if Before, another node was quicker
+		return 0, stale
+	}
+	// Queries and ordinary loads return the stored change vector, which lacks a restored guard.
+	key := values.GuardKey(id)
+	if g.restored[key] && index == g.indexIn(stored.vector) && index < g.of[key] {
+		return g.of[key], nil
+	}
+	return index, nil
+}
+
+// ordinary returns v without the entries of cluster-wide transactions.
+func (g *Guards) ordinary(v changevector.Vector) changevector.Vector {
+	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool {
+		return e.DatabaseID == g.id && (e.Tag == docstore.DecisionTag || e.Tag == docstore.OrderTag)
+	})
+}

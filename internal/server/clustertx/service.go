@@ -1,0 +1,73 @@
+package clustertx
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
+)
+
+// Node is what the service needs from the server.
+type Node interface {
+	// Database returns an open database, and waits while it is being opened.
+	Database(ctx context.Context, name string) (*database.DB, error)
+	// ProposeValues commits a command that opens and closes no database, and returns when this node
+	// has applied it.
+	ProposeValues(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
+}
+
+// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+type Options struct {
+	Node     Node
+	Replicas replica.Source[*Replica]
+	Config   config.Config
+	Cluster  *cluster.Cluster
+	Executor *executor.Executor
+	Now      func() time.Time
+	Logger   *slog.Logger
+}
+
+// Service runs the cluster-wide transactions of one node. Its methods are safe for concurrent use.
+type Service struct {
+	node     Node
+	replicas replica.Source[*Replica]
+	config   config.Config
+	cluster  *cluster.Cluster
+	executor *executor.Executor
+	now      func() time.Time
+	log      *slog.Logger
+}
+
+// New returns a Service. It starts no goroutines.
+func New(o Options) *Service {
+	return &Service{
+		node:     o.Node,
+		replicas: o.Replicas,
+		config:   o.Config,
+		cluster:  o.Cluster,
+		executor: o.Executor,
+		now:      o.Now,
+		log:      o.Logger,
+	}
+}
+
+// Replica tracks which cluster-wide transactions an open replica has applied.
+type Replica struct {
+	*replica.Replica
+	service *Service
+
+	writing chan struct{} // holds an element while transactions are being applied
+	written atomic.Uint64 // the database has all transactions up to this log index, and perhaps more
+}
+
+// NewReplica returns the service's state for a replica that was just opened.
+func (s *Service) NewReplica(r *replica.Replica) *Replica {
+	return &Replica{Replica: r, service: s, writing: make(chan struct{}, 1)}
+}

@@ -1,0 +1,314 @@
+package clustertx
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/values"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// The documents of cluster-wide transactions come from rows in the cluster's environment. Whoever needs them in the database writes them: the
+// request that had them decided, one that knows of them, a unit that opens the database, and, for those that nobody asked for again,
+// RunApplier. They take turns, and the database remembers how far it is.
+
+// Transact has a cluster-wide transaction decided, and returns when its documents are in this node's database, which it returns too. Where seen[i] is
+// not empty, it is the change vector in which the caller knows cmd.Documents[i].
+//
+// Errors: those of values.Transaction, *StaleDocumentError, *LogBehindError, *PendingError, and those of Database.
+func (s *Service) Transact(
+	ctx context.Context, requestID string, cmd values.Transaction, seen []string,
+) (cluster.Result, *database.DB, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	err := s.checkLogIsCurrent(ctx, &cmd)
+	if err == nil {
+		err = s.guard(ctx, &cmd, seen)
+	}
+	if err != nil {
+		if err := s.unlessRepeated(ctx, requestID, err); err != nil {
+			return cluster.Result{}, nil, err
+		}
+	}
+	if s.cluster.State().ClusterVersion() >= state.DurabilityVersion && len(cmd.Documents) > 0 {
+		// A database that is not available here is reported after the decision.
+		if db, err := s.node.Database(ctx, cmd.Name); err == nil {
+			if err := recordBases(db, cmd.Documents, seen); err != nil {
+				return cluster.Result{}, nil, err
+			}
+		}
+	}
+	result, err := s.cluster.Propose(ctx, cluster.Proposal{Command: cmd, RequestID: requestID})
+	if err != nil {
+		return result, nil, err
+	}
+	if result.Transaction == nil {
+		return result, nil, &state.InvalidCommandError{Field: "raft-request-id", Why: "was used for a request of another kind before"}
+	}
+	db, err := s.DatabaseAt(ctx, cmd.Name, result.Index)
+	if err == nil {
+		err = db.TrackCommitted(ctx) // another goroutine may have written the documents
+	}
+	if err != nil {
+		err = &PendingError{Name: cmd.Name, Index: result.Index, Cause: err}
+	}
+	return result, db, err
+}
+
+// checkLogIsCurrent refuses a transaction if the database has seen higher indexes than the log has,
+// as after the System directory was replaced by an older copy. The database would take the
+// transaction for one that it has applied already, and skip it.
+func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction) error {
+	d, ok := s.cluster.State().Database(cmd.Name)
+	if !ok || len(cmd.Documents) == 0 {
+		return nil
+	}
+	db, err := s.node.Database(ctx, cmd.Name)
+	if err != nil {
+		return err
+	}
+	guards := Guards{id: d.Topology.ClusterTransactionID}
+	var newest uint64
+	err = db.View(func(tx *storage.ReadTx) error {
+		last, err := db.Store().LastDecision(tx, guards.id)
+		newest = uint64(last)
+		for i := 0; err == nil && i < len(cmd.Documents); i++ {
+			var index uint64
+			index, err = guards.writtenAt(tx, db.Store().Documents(), cmd.Documents[i].ID)
+			newest = max(newest, index)
+			tx.Forget()
+		}
+		return err
+	})
+	if err != nil || newest <= s.cluster.State().Index {
+		return err
+	}
+	if err := s.cluster.Barrier(ctx); err != nil { // documents can arrive before the log does
+		return err
+	}
+	if index := s.cluster.State().Index; newest > index {
+		return &LogBehindError{Name: cmd.Name, DatabaseIndex: newest, LogIndex: index}
+	}
+	return nil
+}
+
+// recordBases sets the Base of each write: the versions that this node or the caller has seen.
+func recordBases(db *database.DB, writes []values.DocumentWrite, seen []string) error {
+	return db.View(func(tx *storage.ReadTx) error {
+		for i := range writes {
+			base, err := db.Store().CurrentVector(tx, writes[i].ID)
+			if err != nil {
+				return err
+			}
+			if i < len(seen) {
+				known, _ := changevector.Parse(seen[i]) // a text that is not a change vector adds nothing
+				base = changevector.Merge(base, known)
+			}
+			writes[i].Base = new(base.String())
+		}
+		return nil
+	})
+}
+
+// unlessRepeated returns refusal, this node's reason not to propose a transaction, unless the cluster has decided on that request before: then the first
+// outcome counts, whatever has happened to the documents since.
+func (s *Service) unlessRepeated(ctx context.Context, requestID string, refusal error) error {
+	if _, stale := errors.AsType[*StaleDocumentError](refusal); stale && requestID != "" && !s.cluster.KnowsRequest(requestID) {
+		if err := s.cluster.Barrier(ctx); err != nil { // documents can arrive before the log does
+			return err
+		}
+	}
+	if s.cluster.KnowsRequest(requestID) {
+		return nil
+	}
+	return refusal
+}
+
+// DatabaseAt is Database once it has all documents of cluster-wide transactions that were decided up to index.
+func (s *Service) DatabaseAt(ctx context.Context, name string, index uint64) (*database.DB, error) {
+	rep, err := s.replicas.Await(ctx, name)
+	if err == nil && rep.written.Load() < index {
+		err = rep.ApplyUpTo(ctx, index)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return rep.DB, nil
+}
+
+// catchUp writes what was decided while the database was not open. What stands in the way is no reason not to open it: it can be read.
+func (rep *Replica) CatchUp(ctx context.Context) {
+	s := rep.service
+	if err := rep.ApplyUpTo(ctx, s.cluster.State().Index); err != nil && ctx.Err() == nil {
+		s.log.Error("failed to apply cluster-wide transactions", "db", rep.Record.Name, "err", err)
+	}
+}
+
+// writeTransactions brings the open database up to index, unless somebody else has done so meanwhile.
+func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
+	s := rep.service
+	select {
+	case rep.writing <- struct{}{}:
+		defer func() { <-rep.writing }()
+	case <-ctx.Done():
+		return fmt.Errorf("wait for the cluster-wide transactions of database %q: %w", rep.Record.Name, ctx.Err())
+	}
+	if err := s.cluster.WaitIndex(ctx, index); err != nil {
+		return err
+	}
+	for rep.written.Load() < index {
+		now := s.cluster.State().Index // what was decided up to it can be read
+		batch, more, err := rep.nextTransactions(s.cluster)
+		if err == nil && len(batch.Commands) > 0 {
+			err = rep.DB.Do(ctx, batch)
+		}
+		if err != nil {
+			return err
+		}
+		if !more {
+			rep.written.Store(now)
+		}
+	}
+	return nil
+}
+
+// nextTransactions returns the first transactions that the database lacks, and whether there may be more.
+func (rep *Replica) nextTransactions(c *cluster.Cluster) (batch *database.Batch, more bool, err error) {
+	last, err := rep.DB.LastDecision(rep.Record.Topology.ClusterTransactionID)
+	if err != nil {
+		return nil, false, err
+	}
+	batch = &database.Batch{}
+	err = c.PendingTransactions(rep.Record, uint64(last), func(list iter.Seq2[values.PendingTransaction, error]) error {
+		n := 0
+		for t, err := range list {
+			if err != nil {
+				return err
+			}
+			cmd, err := decided(t, rep.Record.Topology.ClusterTransactionID)
+			if err != nil {
+				return err
+			}
+			batch.Commands = append(batch.Commands, cmd)
+			if n += cmd.SizeBytes(); n >= transactionsBytes || len(batch.Commands) == transactionsMax {
+				more = true
+				break
+			}
+		}
+		return nil
+	})
+	return batch, more, err
+}
+
+// decided returns the command that writes the documents of t.
+func decided(t values.PendingTransaction, id string) (*database.Decided, error) {
+	cmd := &database.Decided{
+		Decision: docstore.Decision{Index: int64(t.Index), ID: id, At: t.At},
+		Writes:   make([]database.DecidedWrite, len(t.Documents)),
+	}
+	for i, d := range t.Documents {
+		cmd.Writes[i] = database.DecidedWrite{ID: d.ID, SaveBefore: d.SaveBefore, Base: d.Base}
+		if d.Document == nil {
+			continue
+		}
+		var err error
+		if cmd.Writes[i].Data, err = jsondoc.Parse(d.Document); err != nil {
+			return nil, fmt.Errorf("document %q of cluster-wide transaction %d: %w", d.ID, t.Index, err)
+		}
+	}
+	return cmd, nil
+}
+
+// RunApplier looks at each tick whether there are rows of transactions, has them written where nobody has, and tells the cluster of
+// those that this node does not need any more.
+func (s *Service) RunApplier(ctx context.Context) {
+	clock := time.NewTicker(transactionsLookEvery)
+	defer clock.Stop()
+	for {
+		select {
+		case <-clock.C:
+			s.ApplyPending(ctx)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// ApplyPending is one look of RunApplier.
+func (s *Service) ApplyPending(ctx context.Context) {
+	defer s.announceAppliedTransactions()
+	first, err := s.cluster.DatabasesWithTransactions()
+	if err != nil {
+		s.log.Error("failed to read cluster-wide transactions", "err", err)
+		return
+	}
+	if len(first) == 0 {
+		return
+	}
+	for d := range s.cluster.State().Databases() {
+		index, ok := first[d.ID]
+		if !ok || !d.Topology.Has(s.cluster.Tag()) || d.IsRestoring() {
+			continue
+		}
+		if err := s.settle(ctx, d, index); err != nil && ctx.Err() == nil {
+			s.log.Warn("cluster-wide transactions are pending", "db", d.Name, "err", err)
+		}
+	}
+}
+
+// settle has the database of d written, if it is open, and confirms that when first, the oldest transaction in a row, is among what it has.
+func (s *Service) settle(ctx context.Context, d *state.Database, first uint64) error {
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	db, err := s.DatabaseAt(ctx, d.Name, s.cluster.State().Index)
+	if errors.As(err, new(*replica.DisabledError)) || errors.As(err, new(*replica.CompactingError)) || errors.As(err, new(*replica.LoadError)) {
+		return nil // they wait until it is open; why it is not was said before
+	}
+	if err != nil {
+		return err
+	}
+	last, err := db.LastDecision(d.Topology.ClusterTransactionID)
+	if err != nil || uint64(last) < first || db.GroupID() != d.ID || s.cluster.HoldsTransactions(d.ID) {
+		return err
+	}
+	_, err = s.node.ProposeValues(ctx, "", values.ConfirmTransactions{Name: d.Name, DatabaseID: d.ID, Tag: s.cluster.Tag(), Index: uint64(last)})
+	return err
+}
+
+// announceAppliedTransactions passes to the replication of each open database which transactions
+// all its replicas have applied. Their tombstones are removed only after that.
+func (s *Service) announceAppliedTransactions() {
+	now := s.cluster.State()
+	if now.ClusterVersion() < state.DurabilityVersion {
+		return
+	}
+	for d := range now.Databases() {
+		rep := s.replicas.Find(d.Name, d.ID)
+		if rep == nil || len(d.Topology.Nodes()) == 1 {
+			continue
+		}
+		if err := rep.announceAppliedTransactions(s.cluster); err != nil {
+			s.log.Warn("failed to read the progress of cluster-wide transactions", "db", d.Name, "err", err)
+		}
+	}
+}
+
+func (rep *Replica) announceAppliedTransactions(c *cluster.Cluster) error {
+	return c.ViewValues(rep.Record.Name, func(v *values.View) error {
+		index, err := v.ConfirmedTransactions()
+		if err == nil && index > 0 {
+			rep.Links.SetAppliedTransactions(docstore.DecisionsUpTo(rep.Record.Topology.ClusterTransactionID, int64(index)))
+		}
+		return err
+	})
+}

@@ -1,4 +1,0 @@
-package server
-
-// SampleHistory takes one round of samples.
-func (s *Server) SampleHistory() { s.sampleHistory() }

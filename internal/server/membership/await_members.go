@@ -1,0 +1,40 @@
+package membership
+
+import (
+	"context"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// OtherMembers returns how many nodes besides this one are members or rehabs of a database group. Errors are those of Database.
+func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
+	rep, err := s.replicas.Await(ctx, name)
+	if err != nil {
+		return 0, err
+	}
+	return len(slices.DeleteFunc(replica.ConfirmingNodes(&rep.Latest().Topology), func(tag string) bool { return tag == s.cluster.Tag() })), nil
+}
+
+// AwaitMembers returns when n other members or rehabs of a database group have, durably, the writes up to a position, and this one has them, too. The zero position stands for
+// all that was written to this node's replica before the call. When ctx ends before that, have says how many they are.
+func (s *Service) AwaitMembers(ctx context.Context, name string, at changevector.Entry, n int) (have int, err error) {
+	rep, err := s.replicas.Await(ctx, name)
+	if err != nil {
+		return 0, err
+	}
+	switch _, id := rep.DB.Store().Owner(); at.DatabaseID {
+	case id:
+	case "":
+		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { at.Etag, err = rep.DB.Store().LastEtag(tx); return err })
+		at.Tag, at.DatabaseID = rep.DB.Store().Owner()
+	default:
+		err = rep.DB.AwaitKnown(ctx, changevector.Vector{at})
+	}
+	if err != nil {
+		return 0, err
+	}
+	return rep.Links.Await(ctx, at, n, func(tag string) bool { return slices.Contains(replica.ConfirmingNodes(&rep.Latest().Topology), tag) })
+}

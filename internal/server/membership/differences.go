@@ -1,0 +1,65 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+)
+
+// RunComparison reports, until ctx ends, when the settings or the builds of the nodes begin or cease to differ.
+func (s *Service) RunComparison(ctx context.Context) {
+	if allowed, version := s.config.Cluster.VersionMax, s.cluster.State().ClusterVersion(); allowed > 0 && allowed < version {
+		s.log.Warn("the cluster version is above Cluster.MaximalAllowedClusterVersion already, and cannot be lowered", "version", version, "allowed", allowed)
+	}
+	var differences []cluster.Difference
+	var upgrade string
+	for pause(ctx, compareEvery) {
+		differences, upgrade = s.reportDifferences(differences), s.reportUpgrade(upgrade)
+	}
+}
+
+// reportDifferences returns the differences, and reports how they have changed.
+func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Difference {
+	now := s.cluster.Differences()
+	for _, d := range now {
+		if !slices.Contains(before, d) {
+			s.log.Warn("a setting differs between nodes: give all of them the same value", "setting", d.Key, "node", d.Node, "value", d.Value, "other_node", d.OtherNode, "other_value", d.OtherValue)
+			s.events.Add(eventlog.Event{Kind: eventlog.SettingsEvent, Severity: eventlog.Warning, Node: d.Node, Text: d.String()})
+		}
+	}
+	for i, d := range before {
+		same := func(other cluster.Difference) bool { return other.Key == d.Key }
+		if slices.IndexFunc(before, same) == i && !slices.ContainsFunc(now, same) {
+			s.log.Info("a setting is the same on all nodes again", "setting", d.Key)
+			s.events.Add(eventlog.Event{Kind: eventlog.SettingsEvent, Severity: eventlog.Good, Text: fmt.Sprintf("%s is the same on all nodes again", d.Key)})
+		}
+	}
+	return now
+}
+
+// reportUpgrade returns what an unfinished upgrade waits for, and reports it if that is new.
+func (s *Service) reportUpgrade(before string) string {
+	u := s.cluster.Upgrade()
+	if u.State == cluster.UpgradeDone {
+		if before != "" {
+			s.log.Info("the upgrade of the cluster is finished", "version", u.ClusterVersion)
+		}
+		return ""
+	}
+	if u.Text == before || slices.ContainsFunc(u.Nodes, func(b cluster.NodeBuild) bool { return b.NewestVersion == 0 }) { // after a start, the others take a moment to connect
+		return before
+	}
+	s.log.Warn("the upgrade of the cluster is not finished", "version", u.ClusterVersion, "state", u.Text)
+	s.events.Add(eventlog.Event{Kind: eventlog.VersionEvent, Severity: eventlog.Info, Text: u.Text})
+	return u.Text
+}
+
+// FinishUpgrade raises the cluster version. Errors are those of cluster.FinishUpgrade.
+func (s *Service) FinishUpgrade(ctx context.Context, requestID string) (cluster.Upgrade, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	return s.cluster.FinishUpgrade(ctx, requestID)
+}

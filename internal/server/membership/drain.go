@@ -1,0 +1,170 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// To drain a node, the cluster only marks it. That moves its tasks and mentoring, and puts it last for clients. The node does the rest itself (RunDrain), so a drain
+// outlasts the request that began it; and it says how far it is (drain_progress.go).
+
+// Drain takes a node out of service, and with moveReplicas also moves its replicas to other nodes. It returns when that has begun.
+// Errors: *state.NodeMissingError, *state.VersionError, *MaintenanceError, and those of Propose.
+func (s *Service) Drain(ctx context.Context, requestID, tag string, moveReplicas bool) error {
+	now := s.cluster.State()
+	if _, ok := now.Node(tag); ok && !slices.ContainsFunc(now.Nodes, func(n state.Node) bool { return n.Tag != tag && !n.Draining }) {
+		return &MaintenanceError{Tag: tag, Act: "drained", Reason: "no other node is in service", Remedy: "add a node, or resume one that is draining"}
+	}
+	_, err := s.node.Propose(ctx, requestID, state.SetDraining{Tag: tag, Draining: true, MoveReplicas: moveReplicas})
+	return err
+}
+
+// Resume puts a drained node back into service. Replicas that were added or moved stay where they are. Errors: *state.NodeMissingError, *state.VersionError, and those of Propose.
+func (s *Service) Resume(ctx context.Context, requestID, tag string) error {
+	_, err := s.node.Propose(ctx, requestID, state.SetDraining{Tag: tag})
+	return err
+}
+
+// RunDrain does this node's part whenever it is draining, until ctx ends.
+func (s *Service) RunDrain(ctx context.Context) {
+	var offered time.Time
+	for ctx.Err() == nil {
+		now, changed := s.cluster.Changed()
+		own, _ := now.Node(s.cluster.Tag())
+		if !own.Draining {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+			}
+			continue
+		}
+		staying := s.stayingNodes(ctx, now)
+		if s.cluster.Leadership().Role == raft.Leader && s.now().Sub(offered) >= offerLeadAfter*s.config.Cluster.ElectionTimeout {
+			offered = s.now()
+			_ = s.cluster.OfferLead(ctx, func(tag string) bool { return staying[tag] }) // fails only when the node stops
+		}
+		if own.MovesReplicas {
+			s.moveReplicas(ctx, staying)
+		}
+		pause(ctx, peersLookEvery)
+	}
+}
+
+// pause waits, and is false when ctx ends before.
+func pause(ctx context.Context, length time.Duration) bool {
+	timer := time.NewTimer(length)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// stayingNodes returns the tags of the other nodes that can take over from this one.
+func (s *Service) stayingNodes(ctx context.Context, now *state.State) map[string]bool {
+	away, staying := s.Unreachable(ctx), map[string]bool{}
+	for _, n := range now.Nodes {
+		if n.Tag != s.cluster.Tag() && !away[n.Tag] && !n.IsAway() && !n.Draining {
+			staying[n.Tag] = true
+		}
+	}
+	return staying
+}
+
+// moveReplicas takes the next step for each replica of this node.
+func (s *Service) moveReplicas(ctx context.Context, staying map[string]bool) {
+	tag := s.cluster.Tag()
+	for listed := range s.cluster.State().Databases() {
+		now := s.cluster.State() // with the steps before, so that replicas spread
+		d, ok := now.Database(listed.Name)
+		if own, _ := now.Node(tag); !ok || !own.MovesReplicas || !d.Topology.Has(tag) {
+			continue
+		}
+		var err error
+		switch step := planMove(now, d, tag, staying); {
+		case step.addOn != "":
+			_, err = s.node.Propose(ctx, "", state.MoveReplica{Name: d.Name, From: tag, To: step.addOn})
+		case step.drops:
+			err = s.dropReplicas(ctx, tag, []string{d.Name}, s.Unreachable(ctx), true)
+		}
+		if err != nil {
+			s.log.Debug("a replica does not move yet", "db", d.Name, "err", err)
+			return
+		}
+	}
+}
+
+// moveStep is what comes next for a replica that moves.
+type moveStep struct {
+	addOn string // the node that gets a new replica
+	drops bool   // the replica here can go
+	lost  bool   // and no node is left to get another
+	why   string // it is still here, for people
+}
+
+// planMove decides about the replica of d on the node called tag: add another, wait until that is a member, drop this one.
+func planMove(now *state.State, d *state.Database, tag string, staying map[string]bool) moveStep {
+	t := &d.Topology
+	to, isMoving := t.MovesTo(tag)
+	hasMember := slices.ContainsFunc(t.Members, func(other string) bool { return staying[other] })
+	switch {
+	case d.Disabled:
+		return moveStep{why: "it is disabled, and cannot move until you enable it"}
+	case isMoving && !slices.Contains(t.Members, to):
+		return moveStep{why: fmt.Sprintf("its new replica on node %s is being filled", to)}
+	case isMoving && hasMember:
+		return moveStep{drops: true, why: "it has moved to node " + to}
+	case isMoving:
+		return moveStep{why: "its other members are unreachable or draining"}
+	}
+	var step moveStep
+	fewest := 0
+	for _, n := range now.Nodes {
+		_, leaves := t.Leaves(n.Tag)
+		switch {
+		case n.Draining || t.Has(n.Tag):
+		case leaves || !staying[n.Tag]:
+			if step.addOn == "" {
+				step.why = fmt.Sprintf("node %s cannot take a replica yet", n.Tag)
+			}
+		default:
+			if count := replicasOn(now, n.Tag); step.addOn == "" || count < fewest {
+				step, fewest = moveStep{addOn: n.Tag, why: "it is moving to node " + n.Tag}, count
+			}
+		}
+	}
+	switch {
+	case step.why != "":
+		return step
+	case hasMember:
+		return moveStep{drops: true, lost: true, why: "all other nodes have a replica already"}
+	}
+	return moveStep{why: "no other node is a member that stays"}
+}
+
+func replicasOn(now *state.State, tag string) (n int) {
+	for d := range now.Databases() {
+		if d.Topology.Has(tag) {
+			n++
+		}
+	}
+	return n
+}
+
+// MaintenanceError reports a node that cannot be drained or replaced as things are.
+type MaintenanceError struct{ Tag, Act, Reason, Remedy string }
+
+// Kind implements the fault package's contract.
+func (e *MaintenanceError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *MaintenanceError) Error() string {
+	return fmt.Sprintf("node %s cannot be %s because %s: %s", e.Tag, e.Act, e.Reason, e.Remedy)
+}

@@ -1,0 +1,204 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/noderpc"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+// DrainService is the name of the service between nodes that returns a DrainProgress. The request
+// is a log index, which the node applies before it responds.
+const DrainService = "drain"
+
+// DrainProgress says how far a node is out of service.
+type DrainProgress struct {
+	NodeTag                string
+	Draining, MoveReplicas bool
+	SafeToStop             bool
+	Waiting                []string // why it is not
+	Warnings               []string // what stopping it costs all the same
+	Databases              []DrainedDatabase
+}
+
+// DrainedDatabase is a replica on a draining node.
+type DrainedDatabase struct {
+	Name  string
+	State string // one of the constants below
+}
+
+// The states of a DrainedDatabase.
+const (
+	drainReplicated  = "Replicated"
+	drainReplicating = "Replicating"
+	drainOnlyHere    = "OnlyHere"
+	drainDisabled    = "Disabled"
+	drainFailed      = "Failed"
+	drainMoving      = "Moving"
+	drainHandingOver = "HandingOver"
+)
+
+// DrainProgress returns how far the drain of a node is. That takes up to drainLookFor while replicas lag. The error is a *state.NodeMissingError.
+func (s *Service) DrainProgress(ctx context.Context, tag string) (DrainProgress, error) {
+	now := s.cluster.State()
+	node, ok := now.Node(tag)
+	p := progressOf(node)
+	switch {
+	case !ok:
+		return p, &state.NodeMissingError{Tag: tag}
+	case !node.Draining:
+		return p, nil
+	case tag == s.cluster.Tag():
+		return s.ownDrainProgress(ctx), nil
+	}
+	if err := s.askDrainProgress(ctx, tag, now.Index, &p); err != nil {
+		p = progressOf(node)
+		p.Waiting = append(p.Waiting, fmt.Sprintf("node %s does not respond: %v", tag, err))
+	}
+	return p, nil
+}
+
+func progressOf(n state.Node) DrainProgress {
+	return DrainProgress{NodeTag: n.Tag, Draining: n.Draining, MoveReplicas: n.MovesReplicas, Waiting: []string{}, Warnings: []string{}, Databases: []DrainedDatabase{}}
+}
+
+func (s *Service) askDrainProgress(ctx context.Context, tag string, index uint64, p *DrainProgress) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*drainLookFor)
+	defer cancel()
+	return noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: DrainService}, index, p)
+}
+
+// ServeDrainProgress answers askDrainProgress. When it cannot, the other node sees the connection end.
+func (s *Service) ServeDrainProgress(ctx context.Context, conn *transport.Conn) {
+	ctx, cancel := context.WithTimeout(ctx, 3*drainLookFor)
+	defer cancel()
+	noderpc.Serve(conn, func(index uint64) (DrainProgress, bool) {
+		if s.cluster.WaitIndex(ctx, index) != nil {
+			return DrainProgress{}, false
+		}
+		return s.ownDrainProgress(ctx), true
+	})
+}
+
+func (s *Service) ownDrainProgress(ctx context.Context) DrainProgress {
+	now := s.cluster.State()
+	own, _ := now.Node(s.cluster.Tag())
+	p := progressOf(own)
+	if !own.Draining {
+		return p
+	}
+	ctx, cancel := context.WithTimeout(ctx, drainLookFor)
+	defer cancel()
+	staying := s.stayingNodes(ctx, now)
+	p.judgeVotes(now, own, staying)
+	if s.cluster.Leadership().Role == raft.Leader && now.Voters() > 1 {
+		p.Waiting = append(p.Waiting, "it is still the leader")
+	}
+	for d := range now.Databases() {
+		_, leaves := d.Topology.Leaves(own.Tag)
+		switch {
+		case leaves:
+			p.wait(d, drainHandingOver, "it hands over its last writes")
+		case !d.Topology.Has(own.Tag):
+		case own.MovesReplicas:
+			step := planMove(now, d, own.Tag, staying)
+			if p.wait(d, drainMoving, step.why); step.lost {
+				p.Warnings = append(p.Warnings, fmt.Sprintf("database %q loses a replica: %s", d.Name, step.why))
+			}
+		default:
+			s.judgeReplica(ctx, &p, d, staying)
+		}
+	}
+	p.SafeToStop = len(p.Waiting) == 0
+	return p
+}
+
+// judgeVotes says whether the cluster keeps its majority without a node.
+func (p *DrainProgress) judgeVotes(now *state.State, own state.Node, staying map[string]bool) {
+	var missing []string
+	for _, n := range now.Nodes {
+		if n.Role == state.Member && n.Tag != own.Tag && !staying[n.Tag] {
+			missing = append(missing, n.Tag)
+		}
+	}
+	switch voters := now.Voters(); {
+	case own.Role != state.Member || 2*(voters-1-len(missing)) > voters:
+	case len(missing) == 0: // waiting would not help
+		p.Warnings = append(p.Warnings, fmt.Sprintf("the cluster has no majority while node %s is down", own.Tag))
+	default:
+		p.Waiting = append(p.Waiting, "the cluster would lose its majority; unreachable or draining: "+strings.Join(missing, ", "))
+	}
+}
+
+// judgeReplica says whether the members that stay have all that was written to this node's replica of d.
+func (s *Service) judgeReplica(ctx context.Context, p *DrainProgress, d *state.Database, staying map[string]bool) {
+	others := slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return tag == p.NodeTag })
+	switch {
+	case len(others) == 0:
+		p.warn(d, drainOnlyHere, fmt.Sprintf("has no member on another node, and is unavailable while node %s is down", p.NodeTag))
+		return
+	case d.Disabled:
+		p.warn(d, drainDisabled, "is disabled: writes that it has not replicated stay on this node")
+		return
+	}
+	if others = slices.DeleteFunc(others, func(tag string) bool { return !staying[tag] }); len(others) == 0 {
+		p.wait(d, drainReplicating, "its other members are unreachable or draining")
+		return
+	}
+	if err := s.node.AwaitLoad(ctx, d.Name); err != nil {
+		p.wait(d, drainReplicating, "it is being loaded")
+		return
+	}
+	var last int64
+	rep, err := s.replicas.Await(ctx, d.Name)
+	if err == nil {
+		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { last, err = rep.DB.Store().LastEtag(tx); return err })
+	}
+	if err != nil {
+		p.warn(d, drainFailed, fmt.Sprintf("cannot be read: writes that it has not replicated stay on this node (%v)", err))
+		return
+	}
+	now, jobs := s.cluster.State(), rep.Jobs.States()
+	for _, t := range d.Tasks {
+		runs := t.Kind == state.SubscriptionKind || slices.ContainsFunc(jobs, func(j job.State) bool { return j.Name == t.Name && j.Enabled }) // one that was switched off keeps its holder
+		if next := now.TaskOwner(d, *t).Tag; runs && t.Holder == p.NodeTag && next != p.NodeTag && next != "" {
+			p.Waiting = append(p.Waiting, fmt.Sprintf("database %q: task %s is moving to node %s", d.Name, t.Name, next))
+		}
+	}
+	for {
+		links := rep.Links.States()
+		if slices.ContainsFunc(links, func(l replication.LinkState) bool {
+			return slices.Contains(others, l.Tag) && s.now().Sub(l.LastWrite) < drainQuietFor
+		}) {
+			p.wait(d, drainReplicating, "clients still write to this node")
+			return
+		}
+		lagging := slices.DeleteFunc(slices.Clone(others), func(tag string) bool {
+			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Confirmed >= last })
+		})
+		if len(lagging) == 0 {
+			p.Databases = append(p.Databases, DrainedDatabase{Name: d.Name, State: drainReplicated})
+			return
+		}
+		if !pause(ctx, replicaPollEvery) {
+			p.wait(d, drainReplicating, "its last writes have not reached "+strings.Join(lagging, ", "))
+			return
+		}
+	}
+}
+
+func (p *DrainProgress) wait(d *state.Database, as, why string) {
+	p.Databases, p.Waiting = append(p.Databases, DrainedDatabase{Name: d.Name, State: as}), append(p.Waiting, fmt.Sprintf("database %q: %s", d.Name, why))
+}
+
+func (p *DrainProgress) warn(d *state.Database, as, what string) {
+	p.Databases, p.Warnings = append(p.Databases, DrainedDatabase{Name: d.Name, State: as}), append(p.Warnings, fmt.Sprintf("database %q %s", d.Name, what))
+}

@@ -1,0 +1,243 @@
+package membership
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+// PublishAddress tells the cluster that this node listens for others at address, a host with a port, and that its HTTP API is at url.
+func (s *Service) PublishAddress(url, address string) {
+	s.cluster.TellAddress(address)
+	s.Announce(url, address)
+}
+
+// NodeInfo is what a node says of itself to those who want to connect to it.
+type NodeInfo struct {
+	NodeAddress string // for other nodes, as host and port
+	NodeTag     string
+	ServerID    string `json:"ServerId"`
+}
+
+// AddNode lets the node at a URL of its HTTP API join the cluster. Errors: *cluster.JoinError, *state.NodeExistsError, and those of cluster.ChangeMembers.
+func (s *Service) AddNode(ctx context.Context, requestID, nodeURL, tag string, watcher bool) (cluster.MemberResult, error) {
+	if security.HasAuthority(s.cluster.State()) || s.security != nil {
+		return cluster.MemberResult{}, mistake.TokenMissing.Errorf("a node cannot be added to a secured cluster by its URL")
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	nodeURL = strings.TrimRight(nodeURL, "/")
+	info, err := s.nodeInfoOf(ctx, nodeURL)
+	var result cluster.MemberResult
+	if err == nil {
+		result, err = s.addNode(ctx, requestID, cluster.NewNode{Address: info.NodeAddress, URL: nodeURL, Tag: tag, Watcher: watcher})
+	}
+	if err != nil {
+		s.noteRefusedJoin(nodeURL, err.Error())
+	}
+	return result, err
+}
+
+// ServeJoins lets in the nodes that come with a token, until l is closed. The node must be secured.
+func (s *Service) ServeJoins(l net.Listener) {
+	s.security.ServeJoins(l, security.Joins{
+		Add: func(ctx context.Context, n cluster.NewNode) (cluster.MemberResult, error) {
+			return s.addNode(ctx, "", n)
+		},
+		Audit: func(e audit.Entry) {
+			if e.Outcome == audit.Refused {
+				s.noteRefusedJoin(e.From, e.Reason)
+			}
+			s.node.Audit(e)
+		},
+	})
+}
+
+func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNode) (cluster.MemberResult, error) {
+	if tag := strings.ToUpper(n.Tag); changevector.IsCrossedTag(tag) || tag == changevector.DecisionTag || tag == changevector.OrderTag { // not in Apply: older builds would decide otherwise
+		return cluster.MemberResult{}, &state.InvalidCommandError{Field: "Tag", Why: tag + " has a meaning of its own in change vectors: choose another"}
+	}
+	if err := s.reachableFrom(n.Address); err != nil {
+		return cluster.MemberResult{}, err
+	}
+	return s.ChangeMembers(ctx, cluster.MemberChange{Request: requestID, Add: &n})
+}
+
+// MoveNode says that the node called tag is reached at a URL of its HTTP API now. Errors: *AddressError, *cluster.JoinError when no node is there,
+// *state.InvalidCommandError when another one is, and those of cluster.SetAddress.
+func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) (cluster.MemberResult, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	nodeURL = strings.TrimRight(nodeURL, "/")
+	info, err := s.nodeInfoOf(ctx, nodeURL)
+	if err != nil {
+		return cluster.MemberResult{}, err
+	}
+	if node, ok := s.cluster.State().Node(tag); ok && (info.NodeTag != tag || node.Instance != "" && info.ServerID != node.Instance) {
+		return cluster.MemberResult{}, &state.InvalidCommandError{Field: "URL", Why: fmt.Sprintf("%s belongs to a node other than %s", nodeURL, tag)}
+	}
+	result, err := s.cluster.SetAddress(ctx, requestID, tag, nodeURL, info.NodeAddress)
+	return cluster.MemberResult{Index: result.Index, Tag: tag}, err
+}
+
+// Discover looks for the other nodes of this one's cluster by way of the one at a URL of its HTTP API: they may have new addresses. isBehind says that the cluster has recovered
+// without this node, which has to join again.
+func (s *Service) Discover(ctx context.Context, nodeURL string) (isBehind bool, err error) {
+	info, err := s.nodeInfoOf(ctx, strings.TrimRight(nodeURL, "/"))
+	if err == nil && s.security == nil { // else they have met already
+		_, err = s.cluster.Meet(ctx, info.NodeAddress)
+	}
+	refused, ok := errors.AsType[*transport.RefusedError](err)
+	return ok && refused.Behind, err
+}
+
+// ChangeMembers changes the members of the cluster. Errors are those of cluster.ChangeMembers.
+func (s *Service) ChangeMembers(ctx context.Context, change cluster.MemberChange) (cluster.MemberResult, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	return s.cluster.ChangeMembers(ctx, change)
+}
+
+// Reelect makes the leader hand over to another voter, if there is one. Errors are those of ChangeMembers.
+func (s *Service) Reelect(ctx context.Context) error {
+	if s.cluster.State().Voters() == 1 {
+		return nil
+	}
+	_, err := s.ChangeMembers(ctx, cluster.MemberChange{Reelect: true})
+	return err
+}
+
+// reachableFrom refuses a node on another machine as long as this one tells addresses that mean something on its own machine only.
+func (s *Service) reachableFrom(address string) error {
+	own, _ := s.cluster.State().Node(s.cluster.Tag())
+	here, err := url.Parse(own.URL)
+	if err != nil || !security.IsLoopback(here.Hostname()) {
+		return nil
+	}
+	if host, _, err := net.SplitHostPort(address); err == nil && !security.IsLoopback(host) {
+		return &cluster.JoinError{
+			Node: address, Reason: fmt.Sprintf("it is on another machine, and would be told that this node is at %s", own.URL),
+			Remedy: "set ServerUrl, or PublicServerUrl, of this node to an address that others can reach, and restart it",
+		}
+	}
+	return nil
+}
+
+// nodeInfoOf asks the node at a URL who it is, and where it listens for others.
+func (s *Service) nodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
+	if s.security == nil {
+		return plainNodeInfoOf(ctx, nodeURL)
+	}
+	address, err := TLSAddressOf(nodeURL)
+	if err != nil {
+		return NodeInfo{}, err
+	}
+	peer, err := s.cluster.Meet(ctx, address)
+	return NodeInfo{NodeAddress: address, NodeTag: peer.Tag, ServerID: peer.Instance}, err
+}
+
+// TLSAddressOf returns host and port of a secured node, which serves other nodes on its https port. The error is an *AddressError.
+func TLSAddressOf(nodeURL string) (string, error) {
+	u, err := url.Parse(nodeURL)
+	if err != nil || u.Host == "" || u.Scheme != "https" {
+		return "", &AddressError{URL: nodeURL, TLS: true}
+	}
+	return net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443")), nil
+}
+
+func plainNodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
+	fail := func(reason, remedy string) (NodeInfo, error) {
+		return NodeInfo{}, &cluster.JoinError{Node: nodeURL, Reason: reason, Remedy: remedy}
+	}
+	u, err := url.Parse(nodeURL)
+	if err != nil || u.Host == "" || u.Scheme != "http" {
+		return NodeInfo{}, &AddressError{URL: nodeURL}
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, nodeURL+"/info/tcp", nil)
+	if err != nil {
+		return NodeInfo{}, &AddressError{URL: nodeURL}
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return fail(fmt.Sprintf("no answer: %v", err), "check the URL, and that the node is running")
+	}
+	defer func() { _ = response.Body.Close() }()
+	text, err := io.ReadAll(io.LimitReader(response.Body, infoBytesMax))
+	var info NodeInfo
+	if err == nil {
+		err = json.Unmarshal(text, &info)
+	}
+	if err != nil || response.StatusCode != http.StatusOK {
+		return fail(fmt.Sprintf("its answer (status %d) is not that of a node", response.StatusCode), "check the URL")
+	}
+	host, port, err := net.SplitHostPort(info.NodeAddress)
+	if err != nil {
+		return fail("it does not listen for other nodes", "set ServerUrl.Tcp there")
+	}
+	if addr, err := netip.ParseAddr(host); security.IsLoopback(host) && !security.IsLoopback(u.Hostname()) || err == nil && addr.IsUnspecified() {
+		host = u.Hostname() // it is reached by that name
+	}
+	info.NodeAddress = net.JoinHostPort(host, port)
+	return info, nil
+}
+
+// AddressError reports what is no URL of a node.
+type AddressError struct {
+	URL string
+	TLS bool // the cluster is secured
+}
+
+// Kind implements the fault package's contract.
+func (e *AddressError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *AddressError) Error() string {
+	scheme := "http"
+	if e.TLS {
+		scheme = "https"
+	}
+	return fmt.Sprintf("%q is not the URL of a node: expected one such as %s://10.0.0.2:8080", e.URL, scheme)
+}
+
+// TransferLeadership lets another node lead, before this one stops.
+func (s *Service) TransferLeadership(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 2*s.config.Cluster.ElectionTimeout)
+	defer cancel()
+	if err := s.cluster.HandOver(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		s.log.Debug("no other node leads yet", "err", err)
+	}
+}
+
+// RecordFailedJoin records why this node cannot join the cluster of the node at seed.
+func (s *Service) RecordFailedJoin(seed string, why error) {
+	s.events.AddRepeated(eventlog.Event{Kind: eventlog.RefusalEvent, Severity: eventlog.Warning, Text: withoutPassword(seed, fmt.Sprintf("This node cannot join the cluster at %s: %v", seed, why))})
+}
+
+func (s *Service) noteRefusedJoin(from, why string) {
+	s.events.AddRepeated(eventlog.Event{Kind: eventlog.RefusalEvent, Severity: eventlog.Warning, Text: withoutPassword(from, fmt.Sprintf("The node at %s was not added: %s", from, why))})
+}
+
+// withoutPassword returns a text that quotes a URL without the password in that.
+func withoutPassword(address, text string) string {
+	if u, err := url.Parse(address); err == nil && u.User != nil {
+		return strings.ReplaceAll(text, address, u.Redacted())
+	}
+	return text
+}

@@ -1,0 +1,145 @@
+package membership
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/observer"
+	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// looksPerElection is how often the leader looks for silent nodes in one election timeout.
+const looksPerElection = 5
+
+// observing runs the cluster observer while this node leads.
+type observing struct {
+	service *Service
+	leader  string          // the last one that was known
+	term    uint64          // of watch
+	watch   *observer.Watch // nil while another node leads
+	judged  time.Time       // when the groups were looked at last
+	hurry   bool            // a group is changing: look at the next tick
+	reports map[string]report
+}
+
+// report is what a node has said of itself, read once.
+type report struct {
+	at     time.Time
+	record *peers.Record
+}
+
+// RunObserver lets the observer act until ctx ends.
+func (s *Service) RunObserver(ctx context.Context) {
+	o := observing{service: s}
+	tick := time.NewTicker(s.config.Cluster.ElectionTimeout / looksPerElection)
+	defer tick.Stop()
+	for {
+		now, changed := s.cluster.Changed()
+		ticks := tick.C
+		if now.ClusterVersion() < state.ObserverVersion || len(now.Nodes) == 1 && !now.Nodes[0].IsAway() {
+			o.watch, ticks = nil, nil
+		} else {
+			o.look(ctx, now)
+			changed = nil
+		}
+		select {
+		case <-ticks:
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// ObserverOptions returns the times and limits by which this node decides while it leads.
+func (s *Service) ObserverOptions() observer.Options {
+	c := s.config.Cluster
+	return observer.Options{
+		ElectionTimeout: c.ElectionTimeout, SuspectAfter: c.Observer.SuspectAfter, Stabilization: c.Observer.Stabilization,
+		RotateAfter: c.Observer.RotateAfter, RehabAfter: c.Observer.RehabAfter, ReplaceAfter: c.Observer.ReplaceAfter,
+		DistanceMax: c.Observer.DistanceMax, HardDelete: c.Observer.HardDelete,
+	}
+}
+
+func (o *observing) look(ctx context.Context, decided *state.State) {
+	s := o.service
+	lead, now := s.cluster.Leadership(), s.now()
+	if lead.Role != raft.Leader {
+		o.watch, o.reports = nil, nil
+	} else if o.watch == nil || o.term != lead.Term {
+		o.watch, o.term = observer.NewWatch(s.ObserverOptions(), now, o.leader), lead.Term
+	}
+	if lead.Leader != "" {
+		o.leader = lead.Leader
+	}
+	if o.watch == nil {
+		return
+	}
+	presence := o.watch.Look(decided, now, func(id uint64) time.Time {
+		if id == s.cluster.RaftID() {
+			return now
+		}
+		return s.cluster.LastHeard(id)
+	})
+	for _, cmd := range presence {
+		if !o.propose(ctx, cmd) {
+			return
+		}
+		o.hurry = true
+	}
+	if len(presence) == 0 && (o.hurry || now.Sub(o.judged) >= s.config.Cluster.Observer.DecideEvery) {
+		o.judge(ctx, decided, now)
+	}
+}
+
+// judge takes the next step for each database group.
+func (o *observing) judge(ctx context.Context, decided *state.State, now time.Time) {
+	reports := o.recentReports(now)
+	changes := observer.Decide(o.watch.View(decided, reports), o.service.ObserverOptions())
+	o.judged, o.hurry = now, len(changes) > 0 && o.propose(ctx, state.Regroup{Term: o.term, Changes: changes})
+	for _, r := range reports {
+		o.hurry = o.hurry || len(r.CatchingUp) > 0 && !decided.ObserverSuspended()
+	}
+}
+
+// recentReports returns what the nodes have said of themselves lately, by tag.
+func (o *observing) recentReports(now time.Time) map[string]*peers.Record {
+	recent, read := map[string]*peers.Record{}, map[string]report{}
+	for _, told := range o.service.cluster.Told() {
+		if now.Sub(told.At) > o.service.ObserverOptions().ReportAgeMax() {
+			continue
+		}
+		r := o.reports[told.Tag]
+		if !r.at.Equal(told.At) {
+			record, err := peers.DecodeRecord(told.Text)
+			if err != nil {
+				continue // the status of the cluster shows that
+			}
+			r = report{at: told.At, record: &record}
+		}
+		recent[told.Tag], read[told.Tag] = r.record, r
+	}
+	o.reports = read
+	return recent
+}
+
+// propose has a decision made, and logs it. It does not wait for the next leader, who has a view of its own.
+func (o *observing) propose(ctx context.Context, cmd state.Command) bool {
+	s := o.service
+	bounded, cancel := context.WithTimeout(ctx, 2*s.config.Cluster.ElectionTimeout)
+	defer cancel()
+	result, err := s.cluster.Propose(bounded, cluster.Proposal{Command: cmd})
+	if err != nil {
+		s.log.Debug("a decision of the observer was not confirmed", "command", cmd.Type(), "err", err)
+		return false
+	}
+	list := s.cluster.State().Decisions()
+	for _, d := range slices.DeleteFunc(slices.Clone(list), func(d state.Decision) bool { return d.Index != result.Index }) {
+		s.log.Info("the observer has decided", "decision", d.Text())
+	}
+	return true
+}

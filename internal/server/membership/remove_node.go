@@ -1,0 +1,176 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// Removal is a request to take a node out of the cluster.
+type Removal struct {
+	Tag       string
+	RequestID string // may be empty
+	Force     bool   // remove the node even if the cluster loses its majority
+}
+
+// RemoveNode removes a node from the cluster. A reachable node first hands over the writes that only it has. An unreachable one is removed at once, and
+// warnings says what may be lost. A place that ReplaceNode keeps is given up. Errors: *DrainError, *LastMemberError, and those of ChangeMembers.
+func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
+	tag := removal.Tag
+	if err := s.checkRemoval(ctx, removal); err != nil {
+		return result, nil, err
+	}
+	if _, reserved := s.cluster.State().Reservation(tag); reserved {
+		canceled, err := s.node.Propose(ctx, "", state.ReserveTag{Tag: tag, Cancel: true})
+		if _, ok := s.cluster.State().Node(tag); err != nil || !ok {
+			return cluster.MemberResult{Index: canceled.Index, Tag: tag}, nil, err
+		}
+	}
+	return s.removeNode(ctx, removal)
+}
+
+// checkRemoval refuses a removal that would cost the majority. The leader checks that again when it
+// removes the node, but by then the node has given up its replicas.
+func (s *Service) checkRemoval(ctx context.Context, removal Removal) error {
+	if removal.Force {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	return s.cluster.CheckRemoval(ctx, removal.Tag)
+}
+
+func (s *Service) removeNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
+	tag := removal.Tag
+	left, err := s.vacate(ctx, tag)
+	if err != nil {
+		return result, nil, err
+	}
+	result, err = s.ChangeMembers(ctx, cluster.MemberChange{Remove: tag, Request: removal.RequestID, Force: removal.Force})
+	if err != nil || len(left) == 0 {
+		return result, nil, err
+	}
+	s.log.Warn("removed an unreachable node: writes that it had not replicated are lost to the cluster", "node", tag, "databases", left)
+	return result, []string{fmt.Sprintf("node %s was unreachable: any writes to %s that it had not replicated are lost to the cluster. "+
+		"They are still in its data directory, where 'rookery salvage' can read them", tag, strings.Join(left, ", "))}, nil
+}
+
+// vacate takes a node out of the database groups that go on without it, and waits until it has handed over its writes (leaving.go).
+// It returns the databases for which that did not happen because the node is unreachable.
+func (s *Service) vacate(ctx context.Context, tag string) (left []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	if err := s.cluster.Barrier(ctx); err != nil {
+		return nil, err
+	}
+	look := time.NewTicker(peersLookEvery)
+	defer look.Stop()
+	for {
+		now, changed := s.cluster.Changed()
+		if node, ok := now.Node(tag); !ok || node.Role == state.Member && now.Voters() == 1 {
+			return nil, nil // the removal will be refused, and must not cost the node its replicas
+		}
+		held, leaving := sharedDatabases(now, tag)
+		away := s.Unreachable(ctx)
+		if left = slices.Concat(held, leaving); len(left) == 0 || away[tag] {
+			return left, nil
+		}
+		if err := s.dropReplicas(ctx, tag, held, away, false); err != nil {
+			return nil, err
+		}
+		select {
+		case <-changed:
+		case <-look.C:
+		case <-ctx.Done():
+			return nil, &DrainError{Tag: tag, Reason: "it is still handing over " + strings.Join(left, ", "), Remedy: "repeat the command"}
+		}
+	}
+}
+
+// sharedDatabases returns the databases with a replica on a node and on others: those that it serves, and those that it is handing over.
+func sharedDatabases(now *state.State, tag string) (held, leaving []string) {
+	for d := range now.Databases() {
+		switch _, leaves := d.Topology.Leaves(tag); {
+		case d.Deletion != state.NotDeleting:
+		case leaves:
+			leaving = append(leaving, d.Name)
+		case d.Topology.Has(tag) && len(d.Topology.Nodes()) > 1:
+			held = append(held, d.Name)
+		}
+	}
+	return held, leaving
+}
+
+// Unreachable returns the tags of the nodes to which the last connection has failed.
+func (s *Service) Unreachable(ctx context.Context) map[string]bool {
+	away := map[string]bool{}
+	for _, p := range s.cluster.Peers(ctx) {
+		away[p.Tag] = p.IsDown()
+	}
+	return away
+}
+
+// dropReplicas has a node give up its replicas of databases: all of them, or none if one has nobody to take its writes.
+func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, away map[string]bool, erase bool) error {
+	if len(names) == 0 {
+		return nil
+	}
+	for _, name := range names {
+		if err := s.CheckLastMember(name, []string{tag}); err != nil {
+			return err
+		}
+		switch d, err := s.cluster.State().Find(name); {
+		case err != nil:
+			return err
+		case d.Disabled:
+			return &DrainError{Tag: tag, Reason: fmt.Sprintf("database %q is disabled, and does not replicate", name), Remedy: "enable it"}
+		case !slices.ContainsFunc(d.Topology.Members, func(other string) bool { return other != tag && !away[other] }):
+			return &DrainError{Tag: tag, Reason: fmt.Sprintf("no other member of database %q is reachable", name), Remedy: "start one, or add a replica"}
+		}
+	}
+	_, err := s.node.Propose(ctx, "", state.DeleteDatabases{Names: names, FromNodes: []string{tag}, IgnoreLock: true, HardDelete: erase})
+	return err
+}
+
+// DrainError reports a node that stays in the cluster because it may have writes that no other node has.
+type DrainError struct{ Tag, Reason, Remedy string }
+
+// Kind implements the fault package's contract.
+func (e *DrainError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *DrainError) Error() string {
+	return fmt.Sprintf("node %s was not removed because %s: %s. To remove it without its unreplicated writes, stop it first", e.Tag, e.Reason, e.Remedy)
+}
+
+// CheckLastMember refuses to take a database from nodes when others have replicas, but none that is complete.
+func (s *Service) CheckLastMember(name string, from []string) error {
+	d, ok := s.cluster.State().Database(name)
+	if !ok {
+		return nil // the cluster will say so
+	}
+	goes := func(tag string) bool { return slices.Contains(from, tag) }
+	filling := slices.DeleteFunc(slices.Concat(d.Topology.Promotables, d.Topology.Rehabs), goes)
+	if len(from) > 0 && len(filling) > 0 && !slices.ContainsFunc(d.Topology.Members, func(tag string) bool { return !goes(tag) }) {
+		return &LastMemberError{Name: d.Name, Filling: filling}
+	}
+	return nil
+}
+
+// LastMemberError reports that a database would be left with replicas that are still being filled.
+type LastMemberError struct {
+	Name    string
+	Filling []string // nodes
+}
+
+// Kind implements the fault package's contract.
+func (e *LastMemberError) Kind() fault.Kind { return fault.Conflict }
+
+func (e *LastMemberError) Error() string {
+	return fmt.Sprintf("database %q would have no complete replica: wait until node %s is a member", e.Name, strings.Join(e.Filling, ", "))
+}

@@ -1,0 +1,62 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+)
+
+// ReplaceNode removes a node that is down, and keeps its place for an empty one that joins from nodeURL, or from the old URL if that is empty. The new node gets new IDs
+// for Raft and for its replicas, as it knows neither how the old one has voted nor what it has written. Repeating the call does no harm.
+// Errors: *AddressError, *MaintenanceError, *state.NodeMissingError, *state.VersionError, and those of RemoveNode.
+func (s *Service) ReplaceNode(ctx context.Context, removal Removal, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
+	tag := removal.Tag
+	if u, err := url.Parse(nodeURL); nodeURL != "" && (err != nil || u.Host == "" || u.User != nil || u.Scheme != s.scheme()) {
+		return result, nil, &AddressError{URL: nodeURL, TLS: s.security != nil}
+	}
+	if err := s.awaitDown(ctx, tag); err != nil {
+		return result, nil, err
+	}
+	if err := s.checkRemoval(ctx, removal); err != nil {
+		return result, nil, err
+	}
+	reserved, err := s.node.Propose(ctx, "", state.ReserveTag{Tag: tag, URL: strings.TrimRight(nodeURL, "/")})
+	if err != nil {
+		return result, nil, err
+	}
+	now := s.cluster.State()
+	if r, ok := now.Reservation(tag); ok {
+		s.events.Add(eventlog.Event{Kind: eventlog.MembershipEvent, Severity: eventlog.Info, Node: tag, Text: fmt.Sprintf("The next node that joins from %s replaces node %s", r.URL, tag)})
+	}
+	if _, ok := now.Node(tag); !ok {
+		return cluster.MemberResult{Index: reserved.Index, Tag: tag}, nil, nil
+	}
+	return s.removeNode(ctx, removal)
+}
+
+func (s *Service) scheme() string {
+	if s.security != nil {
+		return "https"
+	}
+	return "http"
+}
+
+// awaitDown refuses a node that responds. One that was stopped a moment ago may still look as if it did.
+func (s *Service) awaitDown(ctx context.Context, tag string) error {
+	ctx, cancel := context.WithTimeout(ctx, s.pulseSilence+2*s.config.Cluster.ElectionTimeout+downNoticedAfter)
+	defer cancel()
+	for tag != s.cluster.Tag() {
+		if _, ok := s.cluster.State().Node(tag); !ok || s.Unreachable(ctx)[tag] {
+			return nil
+		}
+		if !pause(ctx, peersLookEvery) {
+			break
+		}
+	}
+	return &MaintenanceError{Tag: tag, Act: "replaced", Reason: "it is running", Remedy: "drain it and stop it first"}
+}

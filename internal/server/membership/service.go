@@ -1,0 +1,71 @@
+package membership
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+// Node is what the service needs from the server.
+type Node interface {
+	// Propose commits a command, and returns when this node has begun to act on it.
+	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
+	// AwaitLoad waits until the attempt to open a database has ended, whether or not it succeeded.
+	AwaitLoad(ctx context.Context, name string) error
+	// Audit records an event in the audit log, if the node has one.
+	Audit(e audit.Entry)
+	// Go runs work in a goroutine. The server cancels its context and waits for it when it closes.
+	Go(work func(ctx context.Context))
+	// Context returns a context that ends when the server begins to close.
+	Context() context.Context
+}
+
+// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+type Options struct {
+	Node         Node
+	Replicas     replica.Source[*replica.Replica]
+	Config       config.Config
+	Cluster      *cluster.Cluster
+	Security     *security.Service // nil on a node without TLS
+	Events       *eventlog.Log
+	PulseSilence time.Duration // after which the connection to a silent node is opened again
+	Now          func() time.Time
+	Logger       *slog.Logger
+}
+
+// Service changes the members of the cluster and of its database groups on behalf of one node. Its
+// methods are safe for concurrent use.
+type Service struct {
+	node         Node
+	replicas     replica.Source[*replica.Replica]
+	config       config.Config
+	cluster      *cluster.Cluster
+	security     *security.Service
+	events       *eventlog.Log
+	pulseSilence time.Duration
+	now          func() time.Time
+	log          *slog.Logger
+}
+
+// New returns a Service. It starts no goroutines.
+func New(o Options) *Service {
+	return &Service{
+		node:         o.Node,
+		replicas:     o.Replicas,
+		config:       o.Config,
+		cluster:      o.Cluster,
+		security:     o.Security,
+		events:       o.Events,
+		pulseSilence: o.PulseSilence,
+		now:          o.Now,
+		log:          o.Logger,
+	}
+}

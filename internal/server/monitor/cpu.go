@@ -1,0 +1,61 @@
+package monitor
+
+import (
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// CPUTimes are processor times, summed up over all processors since a start long ago: only differences say anything.
+type CPUTimes struct {
+	Process       time.Duration // of this process
+	Machine, Idle time.Duration // of the machine, idle time among it
+}
+
+// CPUTimes returns how they stand now; ok is false on systems that do not tell.
+func (s *Service) CPUTimes() (t CPUTimes, ok bool) {
+	return readCPUTimes(os.DirFS("/"))
+}
+
+// SharesSince returns how much of all processors this process and the whole machine used since an earlier reading; nil where the system does not tell.
+func (t CPUTimes) SharesSince(was CPUTimes) (process, machine *float64) {
+	all := t.Machine - was.Machine
+	if all <= 0 {
+		return nil, nil
+	}
+	own := min(1, float64(t.Process-was.Process)/float64(all))
+	every := min(1, max(0, 1-float64(t.Idle-was.Idle)/float64(all)))
+	return &own, &every
+}
+
+// readCPUTimes reads /proc as Linux has it: proc(5), stat and pid/stat. Their unit is 10 ms on every Linux that Go runs on.
+func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
+	const tick = 10 * time.Millisecond
+	machine, err1 := fs.ReadFile(root, "proc/stat")
+	process, err2 := fs.ReadFile(root, "proc/self/stat")
+	if err1 != nil || err2 != nil {
+		return t, false
+	}
+	first, _, _ := strings.Cut(string(machine), "\n")
+	fields := strings.Fields(first)
+	const user, idle, waiting, stolen = 1, 4, 5, 8
+	own := strings.Fields(string(process[strings.LastIndexByte(string(process), ')')+1:])) // the name before may hold anything
+	const userTime, systemTime = 11, 12
+	if len(fields) <= stolen || fields[0] != "cpu" || len(own) <= systemTime {
+		return t, false
+	}
+	ticks := func(text string) time.Duration {
+		n, err := strconv.ParseInt(text, 10, 64)
+		ok = ok && err == nil
+		return time.Duration(n) * tick
+	}
+	ok = true
+	for i := user; i <= stolen; i++ {
+		t.Machine += ticks(fields[i])
+	}
+	t.Idle = ticks(fields[idle]) + ticks(fields[waiting])
+	t.Process = ticks(own[userTime]) + ticks(own[systemTime])
+	return t, ok
+}

@@ -1,0 +1,100 @@
+package monitor
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/watchfs"
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+)
+
+const (
+	// diskPatienceMin is how long a durable write may take at least until the disk is said to hang. With a probe every half of it, and an election of up to
+	// 0.6 s, a leader is replaced within 2 s.
+	diskPatienceMin = 900 * time.Millisecond
+	// diskSickFor is how long a disk counts as sick after it has hung: one that is slow does so again with the next write.
+	diskSickFor = 5 * time.Second
+)
+
+// DiskStalledError reports that a durable write of this node is overdue, or was a moment ago.
+type DiskStalledError struct{ After time.Duration }
+
+// Kind implements the fault package's contract.
+func (e *DiskStalledError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *DiskStalledError) Error() string {
+	return fmt.Sprintf("the disk of this node takes more than %v for a write: use another node, and check the disk", e.After)
+}
+
+// Disk watches the file system of the data directory for durable writes that take too long.
+type Disk struct {
+	fs         *watchfs.FS
+	probePath  string
+	stallAfter time.Duration
+}
+
+// NewDisk returns a Disk that watches fs. probePath is a file that RunDiskProbe may overwrite. The
+// time that a write may take grows with electionTimeout, because an operator who allows more time
+// for elections has slower machines.
+func NewDisk(fs vfs.FS, probePath string, electionTimeout time.Duration) *Disk {
+	stallAfter := max(diskPatienceMin, 3*electionTimeout)
+	return &Disk{fs: watchfs.New(fs, stallAfter), probePath: probePath, stallAfter: stallAfter}
+}
+
+// FS returns the watched file system. Only writes that go through it are timed.
+func (d *Disk) FS() vfs.FS { return d.fs }
+
+// StallAfter returns how long a durable write may take before the disk counts as stalled.
+func (d *Disk) StallAfter() time.Duration { return d.stallAfter }
+
+// StalledRecently reports whether a durable write is overdue, or was in the last few seconds.
+func (d *Disk) StalledRecently() bool { return d.fs.HungWithin(diskSickFor) }
+
+// DiskStalled reports whether a durable write is overdue right now.
+func (s *Service) DiskStalled() bool { return s.disk.fs.Hangs() }
+
+// DiskProblem returns a *DiskStalledError while clients and tasks are better off on another node. A node that is alone never does.
+func (s *Service) DiskProblem() error {
+	if !s.disk.StalledRecently() || s.cluster.IsAlone() {
+		return nil
+	}
+	return &DiskStalledError{After: s.disk.stallAfter}
+}
+
+// RunDiskProbe writes a block now and then, until ctx ends. A leader does so because it would not notice a hanging disk while it is idle, and a sick node
+// because nobody else sends it writes that show whether it has recovered.
+func (s *Service) RunDiskProbe(ctx context.Context) {
+	clock := time.NewTicker(s.disk.stallAfter / 2)
+	defer clock.Stop()
+	var file vfs.File
+	var block []byte
+	for {
+		select {
+		case <-clock.C:
+		case <-ctx.Done():
+			if file != nil {
+				_ = file.Close() // it holds nothing
+			}
+			return
+		}
+		if s.cluster.State().Voters() < 2 || s.cluster.Leadership().Role != raft.Leader && !s.disk.StalledRecently() {
+			continue
+		}
+		var err error
+		if file == nil {
+			block = vfs.AlignedBytes(vfs.AlignBytes)
+			file, err = s.disk.fs.Open(s.disk.probePath, vfs.Write|vfs.Create|vfs.WriteThrough)
+		}
+		if err != nil {
+			file = nil
+		} else {
+			_, err = file.WriteAt(block, 0)
+		}
+		if err != nil { // such a disk responds, and those who have data for it report its errors
+			s.log.Debug("the probe of the disk failed", "err", err)
+		}
+	}
+}

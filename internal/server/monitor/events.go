@@ -1,0 +1,34 @@
+package monitor
+
+import (
+	"fmt"
+
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+)
+
+// Events returns the events of this node's log that q selects.
+func (s *Service) Events(q eventlog.Query) ([]eventlog.Event, eventlog.Status) {
+	return s.events.List(q)
+}
+
+// RecordStart adds the start of a node to its event log. It is a warning if the last event in the
+// log is not the one that RecordStop writes. version may be empty.
+func RecordStart(events *eventlog.Log, tag, version string) {
+	e := eventlog.Event{Kind: eventlog.NodeEvent, Severity: eventlog.Info, Node: tag, Text: fmt.Sprintf("Node %s started", tag)}
+	if version != "" {
+		e.Text += " with version " + version
+	}
+	if last, _ := events.List(eventlog.Query{Limit: 1}); len(last) > 0 && last[0].Text != stoppedText(last[0].Node) {
+		e.Severity = eventlog.Warning
+		e.Text += " after an unclean shutdown"
+	}
+	events.Add(e)
+}
+
+// RecordStop adds the clean shutdown of a node to its event log. No event may follow it.
+func RecordStop(events *eventlog.Log, tag string) {
+	events.Unfold()
+	events.Add(eventlog.Event{Kind: eventlog.NodeEvent, Severity: eventlog.Info, Node: tag, Text: stoppedText(tag)})
+}
+
+func stoppedText(tag string) string { return fmt.Sprintf("Node %s stopped", tag) }

@@ -1,0 +1,191 @@
+package monitor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// RunHealthReports has this node tell the others how it is, until ctx ends. One goroutine looks, another one speaks: a disk that hangs stops the first, and the second says so.
+func (s *Service) RunHealthReports(ctx context.Context) {
+	var latest atomic.Pointer[healthSample]
+	latest.Store(&healthSample{at: s.now(), record: peers.Record{Started: s.startedAt.UTC(), Version: s.version}})
+	var sampling sync.WaitGroup
+	defer sampling.Wait()
+	sampling.Go(func() {
+		l := healthSampler{service: s, at: s.now(), databases: map[string]seen{}}
+		l.times, _ = s.CPUTimes()
+		for everySecond(ctx, nil) {
+			latest.Store(&healthSample{at: s.now(), record: l.record()})
+		}
+	})
+	for again := true; again; again = everySecond(ctx, s.reportNow) {
+		l := latest.Load()
+		r := l.record
+		if took := s.now().Sub(l.at); took > stuckAfter {
+			r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", took.Round(time.Second))})
+		} else if err := s.DiskProblem(); err != nil {
+			r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: err.Error()})
+		}
+		r.Unreached = s.cutNodes()
+		r.CatchingUp = s.node.CatchUps()
+		if err := s.cluster.Tell(r); err != nil {
+			s.log.Error("failed to tell other nodes the state of this one", "err", err)
+			return
+		}
+		if len(r.CatchingUp) > 0 {
+			s.cluster.TellLeader()
+		}
+	}
+}
+
+// ReportNow makes RunHealthReports publish the next report at once. It never blocks.
+func (s *Service) ReportNow() {
+	select {
+	case s.reportNow <- struct{}{}:
+	default:
+	}
+}
+
+// everySecond waits for the time to tell, or for news. It is false when ctx ends.
+func everySecond(ctx context.Context, news <-chan struct{}) bool {
+	timer := time.NewTimer(tellEvery)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-news:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// healthSample is how this node was at a time.
+type healthSample struct {
+	at     time.Time
+	record peers.Record
+}
+
+// healthSampler finds out how this node is.
+type healthSampler struct {
+	service   *Service
+	at        time.Time // of the last look
+	requests  uint64
+	times     CPUTimes
+	databases map[string]seen // those that were open, by name
+	slow      uint64          // disk operations that took too long, since they began to
+	slowAt    time.Time       // of the last one
+}
+
+// seen is what is known of an open database. It is read again when there was a commit.
+type seen struct {
+	tx     storage.TxID
+	slowIO uint64
+	peers.Database
+}
+
+func (l *healthSampler) record() peers.Record {
+	s, now := l.service, l.service.now()
+	r := peers.Record{Started: s.startedAt.UTC(), Version: s.version}
+	if err := s.cluster.Failed(); err != nil {
+		r.Problems = append(r.Problems, peers.Problem{Kind: peers.LogFailed, Text: err.Error()})
+	}
+	if err := s.cluster.Excluded(); err != nil {
+		r.Problems = append(r.Problems, peers.Problem{Kind: peers.Excluded, Text: err.Error()})
+	}
+	l.readDatabases(&r)
+	r.Problems = append(r.Problems, s.problems.Problems()...)
+	if l.slow > 0 && now.Sub(l.slowAt) < slowShownFor {
+		r.Problems = append(r.Problems, peers.Problem{Kind: peers.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", l.slow, s.config.Storage.SlowIOAfter)})
+	} else {
+		l.slow = 0
+	}
+	status := s.memory.Status()
+	if status.Severity != memory.Normal {
+		r.Problems = append(r.Problems, peers.Problem{Kind: peers.LowMemory, Text: fmt.Sprintf("%d MiB of memory are available.", status.AvailableBytes>>20)})
+	}
+	times, _ := s.CPUTimes()
+	r.Load.CPU, r.Load.MachineCPU = times.SharesSince(l.times)
+	requests := s.node.Requests()
+	r.Load.RequestsPerSecond = float64(requests-l.requests) / max(now.Sub(l.at), time.Millisecond).Seconds()
+	r.Load.MemoryBytes, r.Load.AvailableBytes = memory.ReadNow(os.DirFS("/")).ResidentBytes, status.AvailableBytes
+	l.at, l.times, l.requests = now, times, requests
+	return r
+}
+
+// readDatabases looks at the databases of this node, in the order of their names.
+func (l *healthSampler) readDatabases(r *peers.Record) {
+	open := map[string]seen{}
+	r.Problems = append(r.Problems, l.service.node.LoadFailures()...)
+	for rep := range l.service.replicas.All() {
+		name := rep.Record.Name
+		if p, ok := problemOf(rep); ok {
+			r.Problems = append(r.Problems, p)
+		}
+		d, err := l.read(rep, r)
+		if err != nil {
+			continue // it is being closed, or has failed, which is a problem already
+		}
+		open[name] = d
+		r.Databases = append(r.Databases, d.Database)
+	}
+	l.databases = open
+	slices.SortFunc(r.Databases, func(a, b peers.Database) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(r.Problems, func(a, b peers.Problem) int { return cmp.Compare(a.Database, b.Database) })
+}
+
+// problemOf says why an open database takes no writes.
+func problemOf(rep *Replica) (peers.Problem, bool) {
+	err := rep.DB.Failed()
+	if err == nil && rep.DB.Refused() != nil {
+		err = rep.DB.CanWrite() // finds out whether there is room again
+	}
+	if err == nil {
+		return peers.Problem{}, false
+	}
+	p := peers.Problem{Kind: peers.DatabaseFailed, Database: rep.Record.Name, Text: err.Error()}
+	if storage.IsDiskFull(err) {
+		p.Kind = peers.DiskFull
+	}
+	return p, true
+}
+
+// read returns what is told of an open database, and adds to the load of the node.
+func (l *healthSampler) read(rep *Replica, r *peers.Record) (d seen, err error) {
+	stats := rep.DB.StorageStats()
+	d, known := l.databases[rep.Record.Name]
+	if known && stats.SlowIO > d.slowIO {
+		l.slow, l.slowAt = l.slow+stats.SlowIO-d.slowIO, l.service.now()
+	}
+	if !known || stats.Tx != d.tx {
+		now, err := rep.DB.Stats()
+		if err != nil {
+			return d, err
+		}
+		d = seen{tx: stats.Tx, Database: peers.Database{Name: rep.Record.Name, Etag: now.Documents.LastEtag, Documents: now.Documents.Documents}}
+		if err := rep.Links.Measure(); err != nil {
+			return d, err
+		}
+	}
+	d.slowIO, d.Links = stats.SlowIO, nil
+	r.Load.PendingWrites += rep.DB.WritesQueued()
+	for _, s := range rep.Links.States() {
+		link := peers.Link{To: s.Tag, IsDown: !s.Connected, Items: s.Behind.Items, Bytes: s.Behind.Bytes, Lag: s.Behind.For}
+		link.Relays = s.Relays
+		if s.Err != nil {
+			link.Error = s.Err.Error()
+		}
+		d.Links = append(d.Links, link)
+	}
+	return d, nil
+}

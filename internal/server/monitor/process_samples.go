@@ -1,0 +1,30 @@
+package monitor
+
+import (
+	"os"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
+)
+
+// ProcessSample is how the process stood once.
+type ProcessSample struct {
+	At time.Time
+	memory.Reading
+	AvailableBytes int64 // on the machine, or to its group of processes
+	Processor      CPUTimes
+}
+
+// sampleProcess reads how the process stands.
+func (s *Service) sampleProcess() ProcessSample {
+	m := ProcessSample{At: s.now().UTC(), Reading: memory.ReadNow(os.DirFS("/")), AvailableBytes: s.memory.Status().AvailableBytes}
+	m.Processor, _ = s.CPUTimes()
+	return m
+}
+
+// ProcessSamples returns those of the last half hour, oldest first: somebody who comes after something has happened wants to see it. They are kept as long as somebody looks
+// after memory.
+func (s *Service) ProcessSamples() []ProcessSample {
+	list, _ := s.processSamples.Since(0, processSamplesMax, nil)
+	return list
+}

@@ -1,0 +1,101 @@
+package monitor
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/base/tail"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+)
+
+// Node is what the service needs from the server.
+type Node interface {
+	// CatchUps returns the progress of this node's promotables and rehabs.
+	CatchUps() []peers.CatchUp
+	// LoadFailures returns a problem for each database that should be open on this node and is not.
+	LoadFailures() []peers.Problem
+	// Requests returns the number of requests that the node has completed.
+	Requests() uint64
+}
+
+// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+type Options struct {
+	Node         Node
+	Replicas     replica.Source[*Replica]
+	Problems     ProblemSource // of backup tasks
+	Config       config.Config
+	Cluster      *cluster.Cluster
+	Events       *eventlog.Log
+	Disk         *Disk
+	Machine      *memory.Machine // nil means that memory is not monitored
+	Profile      memory.Profile  // sizes of caches and budgets
+	PageMemory   *secret.Arena   // holds decrypted pages
+	ReportAgeMax time.Duration   // after which the observer ignores the report of a node
+	Version      string          // of the product
+	StartedAt    time.Time
+	Now          func() time.Time
+	Logger       *slog.Logger
+}
+
+// Service monitors one node. Its methods are safe for concurrent use.
+type Service struct {
+	node         Node
+	replicas     replica.Source[*Replica]
+	problems     ProblemSource
+	config       config.Config
+	cluster      *cluster.Cluster
+	events       *eventlog.Log
+	disk         *Disk
+	machine      *memory.Machine
+	profile      memory.Profile
+	decrypted    *secret.Arena
+	reportAgeMax time.Duration
+	version      string
+	startedAt    time.Time
+	now          func() time.Time
+	log          *slog.Logger
+
+	memory         memory.Board
+	processSamples *tail.Log[ProcessSample]
+	cut            atomic.Pointer[[]string] // see cutNodes
+	reportNow      chan struct{}            // capacity 1; see ReportNow
+}
+
+// New returns a Service. It starts no goroutines.
+func New(o Options) *Service {
+	return &Service{
+		node:           o.Node,
+		replicas:       o.Replicas,
+		problems:       o.Problems,
+		config:         o.Config,
+		cluster:        o.Cluster,
+		events:         o.Events,
+		disk:           o.Disk,
+		machine:        o.Machine,
+		profile:        o.Profile,
+		decrypted:      o.PageMemory,
+		reportAgeMax:   o.ReportAgeMax,
+		version:        o.Version,
+		startedAt:      o.StartedAt,
+		now:            o.Now,
+		log:            o.Logger,
+		processSamples: tail.New[ProcessSample](processSamplesMax),
+		reportNow:      make(chan struct{}, 1),
+	}
+}
+
+// ProblemSource is another part of the node whose problems appear in the node's health reports.
+type ProblemSource interface {
+	// Problems returns the current problems. It must not block, and the caller must not modify the result.
+	Problems() []peers.Problem
+	// ProblemName returns a phrase such as "a failed backup" for one of the source's kinds of
+	// problems, and the empty string for any other kind.
+	ProblemName(kind peers.ProblemKind) string
+}

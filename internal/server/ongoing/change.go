@@ -1,0 +1,216 @@
+package ongoing
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+)
+
+// Change is an ongoing task as somebody puts it. Parse makes one.
+type Change struct {
+	Kind string
+	ID   uint64 // of the task that it replaces; 0: it is new
+	Name string // empty: it stays, or one is made up
+	// Replace says that without an ID it replaces the task with its name, if there is one. A hub always does.
+	Replace bool
+	// Etag, unless it is 0, is that of the task from which Definition was made. If that has changed since, the error is a *state.OngoingConflictError.
+	Etag uint64
+
+	Definition       json.RawMessage   // see state.OngoingTask
+	Secrets          map[string]string // by the names of their members; hidden.Mask keeps the stored one
+	ConnectionString string
+	Disabled         bool
+	Mentor           string
+	Pinned           bool
+
+	RequestID string
+}
+
+// unknownTaskError reports a change of a task that does not exist. It is not NotFound, which official clients take for an empty result.
+type unknownTaskError struct{ error }
+
+func (e unknownTaskError) Kind() fault.Kind { return fault.Invalid }
+
+func (e unknownTaskError) Unwrap() error { return e.error }
+
+func asUnknown(err error) error {
+	if _, ok := errors.AsType[*state.OngoingMissingError](err); ok {
+		return unknownTaskError{err}
+	}
+	return err
+}
+
+// Find returns a task with its database. Errors: *state.DatabaseMissingError, *state.OngoingMissingError.
+func (s *Service) Find(ctx context.Context, database string, ref taskconfig.Ref) (*state.Database, state.OngoingTask, error) {
+	d, err := s.taskConfig.Record(ctx, database)
+	if err != nil {
+		return nil, state.OngoingTask{}, err
+	}
+	t, err := ref.FindOngoing(d)
+	return d, t, err
+}
+
+// Put creates or replaces an ongoing task of any kind. It connects to nothing.
+func (s *Service) Put(ctx context.Context, database string, c Change) (taskconfig.Result, error) {
+	now := s.taskConfig.SyncedState(ctx)
+	d, err := now.Find(database)
+	if err != nil {
+		return taskconfig.Result{}, err
+	}
+	result, isRepeated := now.Repeats(c.RequestID)
+	if !isRepeated {
+		cmd, err := s.prepareOngoing(d, c)
+		if err != nil {
+			return taskconfig.Result{}, err
+		}
+		proposed, err := s.node.Propose(ctx, c.RequestID, cmd)
+		if err != nil {
+			return taskconfig.Result{}, err
+		}
+		result = state.Result{Index: proposed.Index, Outcomes: proposed.Outcomes}
+	}
+	done := taskconfig.NewResult(result.Index, result.Index, result.Outcomes)
+	if kind, _ := state.FindOngoingKind(c.Kind); !kind.IsEtl {
+		if d, ok := s.cluster.State().Database(database); ok {
+			t, _ := d.OngoingByName(done.Name)
+			done.ID = cmp.Or(t.ID, c.ID, done.ID)
+		}
+	}
+	return done, nil
+}
+
+// Check returns the error that Put would, as far as one node can tell, and changes nothing.
+func (s *Service) Check(d *state.Database, c Change) error {
+	_, err := s.prepareOngoing(d, c)
+	return err
+}
+
+// prepareOngoing checks all that it can, before a mistake raises the version of a node that is alone.
+func (s *Service) prepareOngoing(d *state.Database, c Change) (cmd state.PutOngoingTask, err error) {
+	kind, _ := state.FindOngoingKind(c.Kind)
+	old, err := c.replaced(d, kind)
+	if err != nil {
+		return cmd, err
+	}
+	t := state.OngoingTask{Key: old.Key, ID: old.ID, Etag: cmp.Or(c.Etag, old.Etag), Kind: c.Kind, Name: cmp.Or(c.Name, old.Name, c.freeName(d, kind)), Definition: c.Definition}
+	if kind.Connection != "" {
+		t.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString}
+	}
+	if err := t.Check(); err != nil {
+		return cmd, err
+	}
+	if _, ok := d.ConnectionString(t.ConnectionString); !ok && kind.Connection != "" {
+		return cmd, d.MissingConnection(t.ConnectionString)
+	}
+	oldSecrets, unread := s.secretsOf(d, old)
+	if c.Secrets, err = withStoredSecrets(c.Secrets, oldSecrets); err != nil {
+		return cmd, cmp.Or(unread, err)
+	}
+	if check := kindOf(c.Kind).Check; check != nil {
+		if err := check(s.ongoingOf(d, t), old, &c); err != nil {
+			return cmd, err
+		}
+	}
+	t.Definition = c.Definition
+	if t.Secrets, err = s.taskConfig.SealSecrets(d, c.Secrets, oldSecrets, old.Secrets); err != nil {
+		return cmd, err
+	}
+	cmd = state.PutOngoingTask{Name: d.Name, DatabaseID: d.ID, Task: t, Paused: &c.Disabled}
+	cmd.Assign, err = taskconfig.Reassign(d, old.Task(), c.assignment())
+	return cmd, err
+}
+
+// replaced returns the task whose place c takes; zero for a new one.
+func (c *Change) replaced(d *state.Database, kind state.OngoingKind) (old state.OngoingTask, err error) {
+	switch {
+	case c.ID != 0:
+		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil && slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.Member), func(k taskconfig.InactiveTask) bool { return k.TaskID == c.ID }) {
+			err = nil // it takes the place of one that the record only keeps
+		}
+	case c.Replace || c.Kind == state.HubKind:
+		old, _ = taskconfig.Ref{Kind: c.Kind, Name: c.Name}.FindOngoing(d)
+	}
+	if old.ServerWide {
+		return old, &state.OngoingConflictError{Name: old.Name, Why: state.IsServerWide}
+	}
+	return old, asUnknown(err)
+}
+
+func (c *Change) assignment() state.Assignment {
+	return taskconfig.NewAssignment(c.Mentor, c.Pinned)
+}
+
+// freeName is empty for a hub, which sinks know by its name.
+func (c *Change) freeName(d *state.Database, kind state.OngoingKind) string {
+	var name string
+	switch {
+	case kind.IsEtl:
+		name = "ETL to "
+	case c.Kind == state.ReplicationKind:
+		name = "External Replication to "
+	case c.Kind == state.SinkKind:
+		name = "Replication Sink for "
+	case c.Kind == state.QueueSinkKind:
+		name = "Queue Sink for "
+	default:
+		return ""
+	}
+	return taskconfig.FreeName(name+c.ConnectionString, func(name string) bool {
+		_, taken := d.OngoingByName(name)
+		return taken
+	})
+}
+
+func withStoredSecrets(sent, stored map[string]string) (map[string]string, error) {
+	whole := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(sent)) {
+		if whole[name] = sent[name]; sent[name] != hidden.Mask {
+			continue
+		}
+		if whole[name] = stored[name]; stored[name] == "" {
+			return nil, &state.InvalidCommandError{Field: name, Why: fmt.Sprintf("is %s, which only stands for a stored secret: send the secret itself", hidden.Mask)}
+		}
+	}
+	return whole, nil
+}
+
+// secretsOf returns those of a task of d, by the names of their members.
+func (s *Service) secretsOf(d *state.Database, t state.OngoingTask) (map[string]string, error) {
+	secrets, err := s.taskConfig.OpenSecrets(d, t.Secrets)
+	if err != nil {
+		return nil, fmt.Errorf("the credentials of task %q cannot be read: %w", t.Name, err)
+	}
+	return secrets, nil
+}
+
+// SetDisabled disables or enables an ongoing task. Its ID stays.
+func (s *Service) SetDisabled(ctx context.Context, requestID, database string, ref taskconfig.Ref, disable bool) (taskconfig.Result, error) {
+	d, t, err := s.Find(ctx, database, ref)
+	if err != nil {
+		return taskconfig.Result{}, asUnknown(err)
+	}
+	result, err := s.node.Propose(ctx, requestID, state.ChangeTask{Name: d.Name, DatabaseID: d.ID, Task: t.Task(), Paused: &disable})
+	return taskconfig.Result{ID: t.ID, Index: result.Index, Name: t.Name}, err
+}
+
+// Delete deletes an ongoing task with its position. What it has sent stays; its dead letters go a little later.
+func (s *Service) Delete(ctx context.Context, requestID, database string, ref taskconfig.Ref) (taskconfig.Result, error) {
+	d, t, err := s.Find(ctx, database, ref)
+	if before, ok := s.cluster.State().Repeats(requestID); ok {
+		return taskconfig.NewResult(ref.ID, before.Index, before.Outcomes), nil
+	}
+	if err != nil {
+		return taskconfig.Result{}, asUnknown(err)
+	}
+	result, err := s.node.Propose(ctx, requestID, state.DeleteOngoingTask{Name: d.Name, DatabaseID: d.ID, Key: t.Key})
+	return taskconfig.NewResult(t.ID, result.Index, result.Outcomes), err
+}

@@ -1,0 +1,80 @@
+package ongoing
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
+func nameOfConnection(c connection.String) state.ConnectionName {
+	return state.ConnectionName{Type: string(c.Type), Name: c.Name}
+}
+
+// PutConnectionString creates or replaces a connection string of a database. Its tasks start again with it. It connects to nothing.
+func (s *Service) PutConnectionString(ctx context.Context, requestID, database string, c connection.String, byOperator bool) (cluster.Result, error) {
+	d, err := s.taskConfig.Record(ctx, database)
+	if err != nil {
+		return cluster.Result{}, err
+	}
+	old, _ := d.ConnectionString(nameOfConnection(c))
+	stored, err := s.prepareConnection(d, old, c, byOperator)
+	if err != nil {
+		return cluster.Result{}, err
+	}
+	return s.node.Propose(ctx, requestID, state.PutConnectionString{Name: d.Name, DatabaseID: d.ID, String: stored})
+}
+
+// prepareConnection checks a string that takes the place of old, which is zero for a new one, and returns it as the cluster keeps it. d is nil for a server-wide one.
+func (s *Service) prepareConnection(d *state.Database, old state.ConnectionString, c connection.String, byOperator bool) (stored state.ConnectionString, err error) {
+	stored.ConnectionName = nameOfConnection(c)
+	if c.HasMasks() || !byOperator {
+		stored.Etag = old.Etag
+	}
+	if c, stored.ByOperator, err = s.completeConnection(d, old, c, byOperator); err != nil {
+		return stored, err
+	}
+	shown, secrets := c.Split()
+	oldSecrets, _ := s.connectionSecrets(d, old) // none are kept of those that cannot be read
+	stored.Definition = shown.JSON()
+	stored.Secrets, err = s.taskConfig.SealSecrets(d, secrets, oldSecrets, old.Secrets)
+	return stored, cmp.Or(err, stored.Check())
+}
+
+// completeConnection refuses a string that the caller may not use, and gives it the secrets of old that it only has masks for.
+func (s *Service) completeConnection(d *state.Database, old state.ConnectionString, c connection.String, byOperator bool) (_ connection.String, approved bool, err error) {
+	if old.ServerWide && d != nil {
+		return c, false, &state.ConnectionConflictError{Name: old.Name, Why: state.IsServerWide}
+	}
+	if err := c.Validate(); err != nil {
+		return c, false, err
+	}
+	was := RedactedConnection(d, old)
+	secrets, unread := s.connectionSecrets(d, old)
+	if c, err = c.WithSecretsOf(was, secrets); err != nil {
+		return c, false, cmp.Or(unread, err)
+	}
+	was, _ = was.Join(secrets) // one that lacks some is not the same
+	approved = byOperator || old.ByOperator && c.IsSame(was)
+	return c, approved, cmp.Or(c.Validate(), s.checkConnection(c, approved), s.taskConfig.CheckTargets(c.Settings))
+}
+
+// checkConnection keeps the administrator of a database from using the node's files, programs, secrets and certificate, beyond what an operator has approved.
+func (s *Service) checkConnection(c connection.String, approved bool) error {
+	return s.taskConfig.CheckPrivileges(c.Privileges(), c.Settings, approved)
+}
+
+// DeleteConnectionString deletes one that no task uses.
+func (s *Service) DeleteConnectionString(ctx context.Context, requestID, database string, name state.ConnectionName) (cluster.Result, error) {
+	now := s.taskConfig.SyncedState(ctx)
+	d, err := now.Find(database)
+	if err != nil {
+		return cluster.Result{}, err
+	}
+	if missing := d.MissingConnection(name); now.ClusterVersion() < state.OngoingVersion && !missing.IsKept { // a mistake must not raise the version of a node that is alone
+		return cluster.Result{}, missing
+	}
+	return s.node.Propose(ctx, requestID, state.DeleteConnectionString{Name: d.Name, DatabaseID: d.ID, String: name})
+}

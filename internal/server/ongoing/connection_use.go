@@ -1,0 +1,158 @@
+package ongoing
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+)
+
+// Connection returns a connection string of d with its secrets, if this node may use it. Errors: *state.ConnectionMissingError, *connection.InvalidError, *taskconfig.PrivilegeError.
+func (s *Service) Connection(d *state.Database, name state.ConnectionName) (connection.String, error) {
+	stored, ok := d.ConnectionString(name)
+	if !ok {
+		return connection.String{}, d.MissingConnection(name)
+	}
+	secrets, err := s.connectionSecrets(d, stored)
+	if err != nil {
+		return connection.String{}, err
+	}
+	c, err := RedactedConnection(d, stored).Join(secrets)
+	if err != nil {
+		return connection.String{}, err
+	}
+	if err := s.checkConnection(c, stored.ByOperator || s.security == nil); err != nil { // the settings of this node may differ
+		return connection.String{}, fmt.Errorf("an operator has to save the connection string %q: %w", c.Name, err)
+	}
+	return c, nil
+}
+
+func (s *Service) connectionSecrets(d *state.Database, stored state.ConnectionString) (connection.Secrets, error) {
+	if stored.ServerWide {
+		d = nil
+	}
+	secrets, err := s.taskConfig.OpenSecrets(d, stored.Secrets)
+	if err != nil {
+		return nil, fmt.Errorf("the credentials of connection string %q cannot be read: %w", stored.Name, err)
+	}
+	return secrets, nil
+}
+
+// lacksConnection says why a task that comes from a backup or an export cannot connect yet.
+func lacksConnection(d *state.Database, t state.OngoingTask) error {
+	if _, ok := d.ConnectionString(t.ConnectionString); !ok {
+		return d.MissingConnection(t.ConnectionString)
+	}
+	if len(t.Secrets) == 0 && t.Kind == state.SinkKind && membersOf(t.Definition)["CertificateWithPrivateKey"] != nil {
+		return &state.OngoingConflictError{Name: t.Name, Why: "lacks its certificate, because backups and exports do not contain secrets: put the task again with it"}
+	}
+	return nil
+}
+
+// nodeFor returns what this node gives to a string that Connection has returned.
+func (s *Service) nodeFor(d *state.Database, c connection.String) load.Node {
+	stored, _ := d.ConnectionString(nameOfConnection(c))
+	return s.nodeWith(d, c, stored.ByOperator)
+}
+
+func (s *Service) nodeWith(d *state.Database, c connection.String, approved bool) load.Node {
+	node := load.Node{Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name)}
+	if s.security != nil {
+		if node.RootCAs = s.security.RootCAs(); approved && c.UsesNodeCertificate() {
+			node.Certificate = s.security.OwnCertificate
+		}
+	}
+	if c.Type == connection.Raven {
+		node.Policy.Nodes = s.nodesOnLoopback()
+	}
+	return node
+}
+
+// nodesOnLoopback lets tasks reach the other databases of a cluster on one machine. They get no more there than their author: either it asks who connects, or it asks nobody.
+func (s *Service) nodesOnLoopback() (list []netip.AddrPort) {
+	for _, n := range s.cluster.State().Nodes {
+		u, err := url.Parse(n.URL)
+		if err != nil || s.security != nil && u.Scheme != "https" {
+			continue
+		}
+		if at, err := netip.ParseAddrPort(strings.Replace(u.Host, "localhost:", "127.0.0.1:", 1)); err == nil && at.Addr().IsLoopback() {
+			list = append(list, at)
+		}
+	}
+	return list
+}
+
+// driverFor returns the driver that a connection string needs. The error is a *connection.InvalidError.
+func (s *Service) driverFor(c connection.String) (load.Driver, error) {
+	name, err := c.Driver()
+	if err == nil && s.drivers[name] == nil {
+		err = connection.Invalidf("%q needs the driver for %s, which this build of the server does not include: use the full build", c.Name, name)
+	}
+	return s.drivers[name], err
+}
+
+// ConnectionTest says which connection string to try, and for what.
+type ConnectionTest struct {
+	Stored     state.ConnectionName // or else:
+	Sent       *connection.String   // whose masks stand for the stored secrets
+	ByOperator bool
+	Kind       string // of the tasks that it is for; may be empty
+	AllowPlain bool   // as AllowEtlOnNonEncryptedChannel
+}
+
+// TestConnection connects from this node, and changes nothing there. An error is about the string itself; what the other system says is in the report.
+func (s *Service) TestConnection(ctx context.Context, database string, test ConnectionTest) (load.Report, error) {
+	d, err := s.taskConfig.Record(ctx, database)
+	if err != nil {
+		return load.Report{}, err
+	}
+	var c connection.String
+	var node load.Node
+	if test.Sent == nil {
+		c, err = s.Connection(d, test.Stored)
+		node = s.nodeFor(d, c)
+	} else {
+		sent := *test.Sent
+		sent.Name = cmp.Or(sent.Name, "(test)")
+		old, _ := d.ConnectionString(nameOfConnection(sent))
+		var approved bool
+		c, approved, err = s.completeConnection(d, old, sent, test.ByOperator)
+		node = s.nodeWith(d, c, approved)
+	}
+	if err != nil {
+		return load.Report{}, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, connectionTestTimeout)
+	defer cancel()
+	node.RequireTLS = node.RequireTLS && !test.AllowPlain
+	report, err := s.tryConnection(ctx, d, c, node, test.Kind)
+	report.Server, report.Error, report.Note = c.RedactText(report.Server), c.RedactText(report.Error), c.RedactText(report.Note)
+	missing := make([]string, len(report.Missing))
+	for i, text := range report.Missing {
+		missing[i] = c.RedactText(text)
+	}
+	report.Missing = missing
+	return report, c.Redact(err)
+}
+
+func (s *Service) tryConnection(ctx context.Context, d *state.Database, c connection.String, node load.Node, kind string) (load.Report, error) {
+	if own := kindOf(kind).Test; own != nil {
+		return own(ctx, s, d, c, node), nil
+	}
+	driver, err := s.driverFor(c)
+	if err != nil {
+		return load.Report{}, err
+	}
+	to, err := driver(load.Options{Connection: c, Task: "connection-test", Source: "/databases/" + d.Name, Node: node})
+	if err != nil {
+		return load.Report{}, err
+	}
+	defer to.Close()
+	return to.Check(ctx), nil
+}

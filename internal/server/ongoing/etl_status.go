@@ -1,0 +1,110 @@
+package ongoing
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// ETLStatus is an ETL task as it stands, with each of its transforms.
+type ETLStatus struct {
+	state.OngoingTask
+	Owner      string
+	Sum        etl.Status
+	Transforms []etl.Status
+}
+
+// ETLStatuses returns that of the task with a name, or for the empty one those of all, by this node's replica. Errors are those of FindETL.
+func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list []ETLStatus, err error) {
+	var o boundTask
+	var tasks []state.OngoingTask
+	if name == "" {
+		if o, err = s.openOngoing(ctx, database); err == nil {
+			tasks = o.d.Ongoing
+		}
+	} else {
+		o, err = s.openETL(ctx, database, name)
+		tasks = append(tasks, o.def)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, o.def = range tasks {
+		if !etl.IsKind(o.def.Kind) {
+			continue
+		}
+		status := o.replica.Jobs.Status(s.cluster.State(), o.d, o.def.Task())
+		transforms, err := o.etlStatus(status)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, ETLStatus{OngoingTask: o.def, Owner: status.Owner.Tag, Sum: etl.Sum(transforms), Transforms: transforms})
+	}
+	return list, nil
+}
+
+// etlStatus returns how each transform stands. What keeps the whole pass from running is the reason of all.
+func (o boundTask) etlStatus(status job.TaskStatus) ([]etl.Status, error) {
+	var list []etl.Status
+	var err error
+	if o.replica != nil {
+		list, err = o.replica.etl.Status(o.def, status.Progress.Position, status.Task.Paused)
+	} else {
+		list, err = etl.SavedStatus(o.def, status.Progress.Position, status.Task.Paused, o.s.now())
+	}
+	whole := detailsOf(status)
+	isOwn := slices.ContainsFunc(list, func(s etl.Status) bool { return s.State == etl.Retrying }) && status.State != job.Stopped
+	missing := lacksConnection(o.d, o.def)
+	for i := range list {
+		s := &list[i]
+		if whole.Status == Retrying && !isOwn && s.State != etl.Paused {
+			s.State, s.Reason = etl.Retrying, whole.Reason
+		}
+		if missing != nil {
+			s.Reason = missing.Error()
+		}
+		if o.s.cluster.Tag() != status.Owner.Tag {
+			s.BatchSize, s.Batches = 0, nil
+		}
+	}
+	return list, err
+}
+
+func detailsOfETL(o boundTask, status job.TaskStatus, details *Details) {
+	transforms, err := o.etlStatus(status)
+	if err != nil {
+		details.Reason = cmp.Or(details.Reason, err.Error())
+		return
+	}
+	sum := etl.Sum(transforms)
+	details.Status, details.Reason, details.NextTry, details.Guarantee, details.Note = string(sum.State), sum.Reason, sum.NextTry, sum.Guarantee, sum.Note
+	if o.replica != nil {
+		details.DeadLetters, details.HeldTombstones = new(int64(sum.DeadLetters)), &sum.HeldTombstones
+	}
+}
+
+func lagOfETL(o boundTask, position string) (job.Lag, error) {
+	lag, err := o.replica.etl.Lag(o.def, position)
+	return job.Lag{Items: lag.Documents, More: lag.AtLeast, Since: lag.Oldest}, err
+}
+
+// positionOfETL shows none for several transforms: no one vector tells where they are.
+func positionOfETL(_ boundTask, position string) string {
+	if progress := etl.ReadProgress(position); len(progress) == 1 {
+		return feed.ChangeVector(progress[0].Position)
+	}
+	return ""
+}
+
+// membersOfETL names the first URL of a Raven destination, which is where the task begins to look for it.
+func membersOfETL(o boundTask, _ job.TaskStatus, members map[string]any) {
+	stored, _ := o.d.ConnectionString(o.def.ConnectionString)
+	if to := RedactedConnection(o.d, stored); o.def.Kind == state.RavenEtlKind && len(to.URLs) > 0 {
+		members["DestinationUrl"] = to.URLs[0]
+	}
+}

@@ -1,0 +1,242 @@
+package ongoing
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
+)
+
+// InboundPeer is another cluster that asks to replicate with a database.
+type InboundPeer struct {
+	Database   string
+	DatabaseID string          // that it expects; empty: any
+	Hub        string          // empty: it is an external replication, and only sends
+	Mode       definition.Mode // that a sink asks for
+	Here       bool            // it cannot reach the node that the hub prefers
+
+	Address string
+	TLS     bool
+	Chain   []*x509.Certificate // of its handshake
+	// Caller returns who it is by the usual credentials, as these stand at that moment. It never waits.
+	Caller func() (access.Caller, error)
+}
+
+// Admission is what an applicant is told, and may do.
+type Admission struct {
+	Answer dial.Answer   // with a Why, this node does not serve
+	Caller access.Caller // for the audit log; that of a sink's certificate has no grant
+
+	service   *Service
+	replica   *Replica
+	applicant InboundPeer
+	terms     terms
+}
+
+// terms are all that decides how an applicant is served.
+type terms struct {
+	record *state.Database
+	caller access.Caller
+	task   state.OngoingTask // of the hub
+	hub    definition.Hub
+	mentor string
+	rights definition.Rights
+	mode   definition.Mode
+}
+
+func (t terms) equal(other terms) bool {
+	return t.record.ID == other.record.ID && t.task.Etag == other.task.Etag && t.mentor == other.mentor && t.mode == other.mode && t.caller.Name == other.caller.Name &&
+		slices.Equal(t.rights.HubToSink, other.rights.HubToSink) && slices.Equal(t.rights.SinkToHub, other.rights.SinkToHub)
+}
+
+// Admit decides about an applicant. Whoever has no right learns nothing, not even whether the database exists.
+func (s *Service) Admit(ctx context.Context, a InboundPeer) (*Admission, error) {
+	now := s.cluster.State()
+	t, err := s.termsFor(now, a)
+	if err != nil {
+		return nil, err
+	}
+	admission := &Admission{Answer: s.answerFor(now, t, a.Here), Caller: t.caller, service: s, applicant: a, terms: t}
+	if admission.Answer.Why != "" {
+		return admission, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	if now.ClusterVersion() < state.OngoingVersion { // the first connection; see state.StartsReplication
+		if err := s.cluster.PreferVersion(ctx, state.DurabilityVersion); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.cluster.RequireVersion(ctx, "replication from another cluster", state.OngoingVersion); err != nil {
+		return nil, err
+	}
+	if admission.replica, err = s.replicas.Await(ctx, t.record.Name); err != nil {
+		return nil, err
+	}
+	if admission.replica.Record.ID != t.record.ID { // The name belongs to another database now.
+		return nil, &state.DatabaseMissingError{Name: t.record.Name}
+	}
+	return admission, admission.replica.external.hasRoom()
+}
+
+func (s *Service) termsFor(now *state.State, a InboundPeer) (t terms, err error) {
+	t.record, _ = now.Database(a.Database)
+	if t.record != nil && a.Hub != "" {
+		t.task, _ = hubNamed(t.record, a.Hub)
+	}
+	registered, isRegistered, err := s.identifyApplicant(&t, a)
+	switch {
+	case err != nil:
+		return t, err
+	case t.record == nil || a.DatabaseID != "" && a.DatabaseID != t.record.ID:
+		return t, &state.DatabaseMissingError{Name: a.Database}
+	case t.record.Disabled:
+		return t, &replica.DisabledError{Name: t.record.Name}
+	case t.record.Encrypted && !a.TLS:
+		return t, &kindError{Of: fault.Forbidden, Text: fmt.Sprintf("database %q is encrypted, and replicates only over TLS: use the https address", t.record.Name)}
+	case a.Hub == "":
+		return t, nil
+	case t.task.Key == 0:
+		return t, missingHub(t.record, a.Hub)
+	case t.record.Task(t.task.Task()).Paused:
+		return t, &kindError{Of: fault.Unavailable, Text: fmt.Sprintf("hub %q is disabled", t.task.Name)}
+	}
+	t.mentor = t.record.Task(t.task.Task()).Mentor
+	if t.hub, err = definition.ParseHub(t.task.Definition); err != nil {
+		return t, err
+	}
+	switch {
+	case isRegistered:
+		t.rights = t.hub.RightsOf(registered)
+	case t.hub.WithFiltering:
+		return t, errNoHubAccess(t.task.Name, "it filters")
+	case t.caller.May(access.WriteDatabase, a.Database):
+		t.rights.Mode = definition.HubToSink | definition.SinkToHub
+	default:
+		t.rights.Mode = definition.HubToSink
+	}
+	t.mode, err = t.hub.Grant(t.rights, a.Mode)
+	return t, err
+}
+
+// identifyApplicant sets t.caller. A certificate that is registered for the hub goes by that, whatever else it may do.
+func (s *Service) identifyApplicant(t *terms, a InboundPeer) (paths definition.Paths, isRegistered bool, err error) {
+	if t.task.Key != 0 && s.security != nil {
+		if found, ok, err := s.security.IdentifySink(hubOf(t.record, t.task), a.Chain); ok {
+			t.caller = access.Caller{Via: access.ViaCertificate, ID: found.Thumbprint, Name: found.Name}
+			return definition.Paths{HubToSink: found.HubToSink, SinkToHub: found.SinkToHub}, true, err
+		}
+	}
+	t.caller, err = a.Caller()
+	switch {
+	case a.Hub != "" && mistake.Of(err) == mistake.Unregistered:
+		return paths, false, errNoHubAccess(a.Hub, "it does not exist, or this one is not registered or was revoked")
+	case err != nil:
+		return paths, false, err
+	case a.Hub == "":
+		return paths, false, t.caller.Check(access.WriteDatabase, a.Database)
+	}
+	return paths, false, t.caller.Check(access.ReadDatabase, a.Database)
+}
+
+func errNoHubAccess(hub, why string) error {
+	return &kindError{Of: fault.Forbidden, Text: fmt.Sprintf("hub %.128q refuses these credentials, as %s: ask its administrator to run 'rookery replication hub grant'", hub, why)}
+}
+
+func hubOf(d *state.Database, def state.OngoingTask) security.Hub {
+	return security.Hub{DatabaseID: d.ID, Key: def.Key}
+}
+
+func hubNamed(d *state.Database, name string) (state.OngoingTask, bool) {
+	def, err := taskconfig.Ref{Kind: state.HubKind, Name: name}.FindOngoing(d)
+	return def, err == nil
+}
+
+func missingHub(d *state.Database, name string) error {
+	text := fmt.Sprintf("database %q has no hub %.128q", d.Name, name)
+	if i := slices.IndexFunc(d.Ongoing, func(def state.OngoingTask) bool { return def.Kind == state.HubKind }); i >= 0 {
+		text += fmt.Sprintf("; there is %q", d.Ongoing[i].Name)
+	}
+	return &kindError{Of: fault.Invalid, Text: text} // some clients take a 404 for success, even that of a revocation
+}
+
+// answerFor says which nodes serve an applicant. Any member does, since a tunnel leads to one node only.
+func (s *Service) answerFor(now *state.State, t terms, here bool) dial.Answer {
+	own := s.cluster.Tag()
+	answer, tags, hub := dial.Answer{DatabaseID: t.record.ID, NodeTag: own, Mode: t.mode}, slices.Clone(t.record.Topology.Members), t.record.Task(t.task.Task())
+	if i := slices.Index(tags, hub.Mentor); i >= 0 {
+		tags[0], tags[i] = tags[i], tags[0]
+	}
+	if hub.Pinned {
+		tags = slices.DeleteFunc(tags, func(tag string) bool { return tag != hub.Mentor })
+	}
+	for _, tag := range tags[:min(len(tags), dial.LearnedMax)] {
+		if n, ok := now.Node(tag); ok && n.URL != "" {
+			answer.URLs = append(answer.URLs, n.URL)
+		}
+	}
+	switch preferred, _ := now.Node(hub.Mentor); {
+	case hub.Pinned && hub.Mentor != own:
+		answer.Why = fmt.Sprintf("the hub is pinned to node %s, and this is node %s", hub.Mentor, own)
+	case !slices.Contains(tags, own):
+		answer.Why = fmt.Sprintf("node %s has no up-to-date replica of the database: connect to node %s", own, strings.Join(tags, " or "))
+	case !here && hub.Mentor != own && tags[0] == hub.Mentor && preferred.URL != "":
+		answer.Why, answer.Otherwise = "the hub prefers node "+hub.Mentor, true
+	}
+	return answer
+}
+
+// Serve replicates on conn until that fails or the terms change, and closes it.
+func (a *Admission) Serve(ctx context.Context, conn net.Conn) {
+	defer func() { _ = conn.Close() }() // if the session does not begin
+	s, rep := a.service, a.replica
+	session, err := a.session()
+	if err == nil {
+		err = rep.external.run(ctx, s, a.check, func(ctx context.Context) error { return rep.Links.Exchange(ctx, conn, session) })
+	}
+	if _, refused := errors.AsType[*replication.RefusedError](err); refused {
+		s.log.Warn("replication with another cluster refused", "db", rep.Record.Name, "from", a.applicant.Address, "err", err)
+	} else {
+		s.log.Debug("replication with another cluster ended", "db", rep.Record.Name, "from", a.applicant.Address, "err", err)
+	}
+}
+
+func (a *Admission) session() (replication.Session, error) {
+	t := a.terms
+	session := replication.Session{Peer: t.caller.Name, Address: a.applicant.Address}
+	if t.task.Key == 0 {
+		session.Receive = &replication.Flow{}
+		return session, nil
+	}
+	send, err1 := flowOf(t.mode, definition.HubToSink, t.rights.HubToSink)
+	receive, err2 := flowOf(t.mode, definition.SinkToHub, t.rights.SinkToHub)
+	if receive != nil {
+		receive.PreventDeletions = t.hub.PreventsDeletions()
+	}
+	session.Link, session.Send, session.Receive, session.Delay = linkName(t.task), send, receive, t.hub.Delay.Duration()
+	return session, cmp.Or(err1, err2)
+}
+
+// check fails unless the applicant would be admitted now, and on the same terms.
+func (a *Admission) check(now *state.State) error {
+	t, err := a.service.termsFor(now, a.applicant)
+	if err == nil && (!t.equal(a.terms) || a.service.answerFor(now, t, true).Why != "") {
+		return errTermsChanged
+	}
+	return err
+}

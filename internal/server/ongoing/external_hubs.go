@@ -1,0 +1,166 @@
+package ongoing
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/noderpc"
+	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+)
+
+// SinksService is the name of the service between nodes that lists the sinks connected to a node.
+const SinksService = "hub sinks"
+
+var errHubsUnsecured = &kindError{
+	Of: fault.Invalid, Text: "filters and certificates of hubs need a secured server (--secure); this one lets every sink in: connect it by the URL and the name of the hub",
+}
+
+func (s *Service) findHub(ctx context.Context, database, name string) (*state.Database, state.OngoingTask, error) {
+	d, err := s.taskConfig.Record(ctx, database)
+	if err != nil {
+		return nil, state.OngoingTask{}, err
+	}
+	def, ok := hubNamed(d, name)
+	if !ok {
+		return nil, def, missingHub(d, name)
+	}
+	return d, def, nil
+}
+
+// HubAccesses returns the certificates that a hub lets in.
+func (s *Service) HubAccesses(ctx context.Context, database, hub string) ([]security.HubAccess, error) {
+	d, def, err := s.findHub(ctx, database, hub)
+	if err != nil || s.security == nil {
+		return nil, err
+	}
+	return s.security.HubAccesses(hubOf(d, def)), nil
+}
+
+// PutHubAccess lets a certificate into a hub, or changes its name and paths.
+func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, name string, c *x509.Certificate, paths definition.Paths) error {
+	d, def, err := s.findHub(ctx, database, hub)
+	if err != nil {
+		return err
+	}
+	parsed, err := definition.ParseHub(def.Definition)
+	switch err = cmp.Or(err, paths.Check()); {
+	case err != nil:
+		return err
+	case s.security == nil:
+		return errHubsUnsecured
+	case parsed.WithFiltering && paths.Directions() == 0:
+		return &kindError{Of: fault.Invalid, Text: fmt.Sprintf(`hub %q filters: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`, def.Name)}
+	}
+	a := security.HubAccess{Hub: hubOf(d, def), Name: name, HubToSink: paths.HubToSink, SinkToHub: paths.SinkToHub}
+	return s.afterAccessChange(ctx, s.security.PutHubAccess(ctx, requestID, a, c))
+}
+
+// DeleteHubAccess locks a certificate out of a hub.
+func (s *Service) DeleteHubAccess(ctx context.Context, requestID, database, hub, thumbprint string) error {
+	d, def, err := s.findHub(ctx, database, hub)
+	if err != nil {
+		return err
+	}
+	if s.security == nil {
+		return errHubsUnsecured
+	}
+	return s.afterAccessChange(ctx, s.security.DeleteHubAccess(ctx, requestID, hubOf(d, def), thumbprint))
+}
+
+// afterAccessChange returns when the sessions on this node that a change affects have been told to end.
+func (s *Service) afterAccessChange(ctx context.Context, err error) error {
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
+	defer cancel()
+	return s.node.AwaitIndex(ctx, s.cluster.State().Index)
+}
+
+// NewSinkCertificate is security.Service.IssueSink.
+func (s *Service) NewSinkCertificate(name string, lifetime time.Duration) (*cert.Pair, error) {
+	if s.security == nil {
+		return nil, errHubsUnsecured
+	}
+	return s.security.IssueSink(name, lifetime)
+}
+
+// ConnectedSink is a database that is connected to a hub.
+type ConnectedSink struct {
+	Node                      string // of the hub's cluster
+	Access, Address, Database string
+	Mode                      definition.Mode
+	Since                     time.Time
+	Lag, HeldTombstones       int64
+}
+
+type sinksQuestion struct{ Database, DatabaseID, Link string }
+
+// ConnectedSinks asks all members of a database's group. One that does not respond in time counts as having none.
+func (s *Service) ConnectedSinks(ctx context.Context, d *state.Database, hub state.OngoingTask) []ConnectedSink {
+	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
+	defer cancel()
+	q, lists := sinksQuestion{d.Name, d.ID, linkName(hub)}, make([][]ConnectedSink, len(d.Topology.Members))
+	var asking sync.WaitGroup
+	for i, tag := range d.Topology.Members {
+		asking.Go(func() { lists[i] = s.askOfSinks(ctx, tag, q) })
+	}
+	asking.Wait()
+	all := slices.Concat(lists...)
+	slices.SortFunc(all, func(a, b ConnectedSink) int {
+		return cmp.Or(cmp.Compare(a.Access, b.Access), cmp.Compare(a.Database, b.Database), a.Since.Compare(b.Since))
+	})
+	return all
+}
+
+func (s *Service) askOfSinks(ctx context.Context, tag string, q sinksQuestion) (list []ConnectedSink) {
+	if tag == s.cluster.Tag() {
+		return s.ownSinks(q)
+	}
+	if noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: SinksService}, q, &list) != nil {
+		return nil
+	}
+	return list
+}
+
+// ServeSinks handles a connection to SinksService.
+func (s *Service) ServeSinks(conn *transport.Conn) {
+	noderpc.Serve(conn, func(q sinksQuestion) ([]ConnectedSink, bool) { return s.ownSinks(q), true })
+}
+
+func (s *Service) ownSinks(q sinksQuestion) (list []ConnectedSink) {
+	rep := s.replicas.Find(q.Database, q.DatabaseID)
+	if rep == nil {
+		return nil
+	}
+	for _, p := range rep.Links.Peers(q.Link) {
+		if p.Connected {
+			list = append(list, ConnectedSink{
+				Node: s.cluster.Tag(), Access: p.Peer, Address: p.Address, Database: p.Database, Mode: modeOfSink(p), Since: p.Since,
+				Lag: p.Behind.Items, HeldTombstones: p.HeldTombstones,
+			})
+		}
+	}
+	return list
+}
+
+func modeOfSink(p replication.PeerStatus) (m definition.Mode) {
+	if p.Sends {
+		m |= definition.HubToSink
+	}
+	if p.Receives {
+		m |= definition.SinkToHub
+	}
+	return m
+}

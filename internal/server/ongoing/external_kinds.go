@@ -1,0 +1,115 @@
+package ongoing
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+	"github.com/rookerydb/rookery/internal/tasks/taskdef"
+)
+
+// The members of a sink that are its secrets.
+const (
+	SinkCertificateProperty = "CertificateWithPrivateKey"
+	sinkPasswordMember      = "CertificatePassword"
+)
+
+func externalKind() ongoingKind {
+	return ongoingKind{Check: checkExternal, Run: runExternal, Lag: lagOfLink, Details: tellLink, Members: addExternalMembers}
+}
+
+func hubKind() ongoingKind {
+	return ongoingKind{Check: checkHub, Lag: lagOfLink, Details: tellHub, Members: addHubMembers}
+}
+
+func sinkKind() ongoingKind {
+	return ongoingKind{Check: checkSink, Run: runSink, Lag: lagOfLink, Details: tellLink, Members: addSinkMembers}
+}
+
+func checkExternal(o boundTask, _ state.OngoingTask, change *Change) error {
+	_, err := definition.ParseExternal(change.Definition)
+	return cmp.Or(err, o.checkTLS())
+}
+
+func checkHub(o boundTask, _ state.OngoingTask, change *Change) error {
+	hub, err := definition.ParseHub(change.Definition)
+	if err == nil && hub.WithFiltering && o.s.security == nil {
+		return errHubsUnsecured
+	}
+	return err
+}
+
+// checkSink keeps the stored certificate unless the change has one, which is empty to remove it.
+func checkSink(o boundTask, old state.OngoingTask, change *Change) error {
+	_, err := definition.ParseSink(change.Definition)
+	if err := cmp.Or(err, o.checkTLS()); err != nil {
+		return err
+	}
+	if _, sent := change.Secrets[SinkCertificateProperty]; !sent {
+		if change.Secrets, err = o.s.secretsOf(o.d, old); err != nil {
+			return err
+		}
+	}
+	m := membersOf(change.Definition)
+	for _, name := range taskdef.SecretMembers {
+		if delete(m, name); change.Secrets[SinkCertificateProperty] != "" && change.Secrets[name] != "" {
+			m.set(name, hidden.Mask)
+		}
+	}
+	if change.Definition = state.MustMarshal(m); change.Secrets[SinkCertificateProperty] == "" {
+		change.Secrets = nil
+		return nil
+	}
+	_, err = parseSinkCertificate(change.Secrets)
+	return err
+}
+
+// checkTLS tells at once what the dialer would refuse.
+func (o boundTask) checkTLS() error {
+	urls := o.shownTarget().URLs
+	if i := slices.IndexFunc(urls, func(u string) bool { return !strings.HasPrefix(strings.ToLower(u), "https://") }); i >= 0 && o.d.Encrypted {
+		return &kindError{Of: fault.Invalid, Text: fmt.Sprintf("database %q is encrypted, and %s does not use TLS: use an https address", o.d.Name, urls[i])}
+	}
+	return nil
+}
+
+func (o boundTask) sinkCertificate() (*cert.Pair, error) {
+	secrets, err := o.s.secretsOf(o.d, o.def)
+	if err != nil {
+		return nil, err
+	}
+	if secrets[SinkCertificateProperty] == "" { // as after a restore
+		return nil, &kindError{Of: fault.Invalid, Text: "the sink's certificate is not stored here: put the task again with " + SinkCertificateProperty}
+	}
+	return parseSinkCertificate(secrets)
+}
+
+func parseSinkCertificate(secrets map[string]string) (*cert.Pair, error) {
+	data, err := base64.StdEncoding.DecodeString(secrets[SinkCertificateProperty])
+	if err != nil {
+		return nil, &kindError{Of: fault.Invalid, Text: SinkCertificateProperty + " must be a PFX or PEM file in base64"}
+	}
+	defer clear(data)
+	return cert.ParsePair(data, secrets[sinkPasswordMember], SinkCertificateProperty)
+}
+
+// HubJSON is TaskJSON for a hub, with the defaults of what its definition leaves out.
+func HubJSON(d *state.Database, def state.OngoingTask) []byte {
+	m := membersOf(TaskJSON(d, def))
+	hub, _ := definition.ParseHub(def.Definition) // it was checked
+	m.set("Mode", hub.Mode)
+	m.set("WithFiltering", hub.WithFiltering)
+	m.set("PreventDeletionsMode", cmp.Or(hub.PreventDeletionsMode, "None"))
+	m.set("DelayReplicationFor", spanOf(hub.Delay.Duration()))
+	return state.MustMarshal(m)
+}
+
+func spanOf(d time.Duration) definition.Span { return definition.Span(d) }

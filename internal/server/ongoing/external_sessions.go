@@ -1,0 +1,205 @@
+package ongoing
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
+)
+
+// externalSessions are the connections of one open database with other clusters. Each goes on only while what allowed it stays the same.
+type externalSessions struct {
+	nextTry sync.Map // time.Time by the key of a task that waits to connect
+
+	mu      sync.Mutex // guards what follows
+	all     map[*externalSession]struct{}
+	basis   sessionsBasis // of the last check
+	closed  bool
+	running sync.WaitGroup
+}
+
+type externalSession struct {
+	check func(*state.State) error
+	end   context.CancelCauseFunc
+}
+
+// sessionsBasis is what sessions depend on, of all that the cluster decides.
+type sessionsBasis struct {
+	tasks    string
+	accesses *state.SecurityTable
+}
+
+var (
+	errTermsChanged = errors.New("its definition or its rights have changed")
+	errUnitClosed   = &kindError{Of: fault.Unavailable, Text: "the database is being closed"}
+)
+
+// run calls exchange with a context that ends when check fails. The error is never nil.
+func (x *externalSessions) run(ctx context.Context, s *Service, check func(*state.State) error, exchange func(context.Context) error) error {
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	one := &externalSession{check: check, end: end}
+	if err := x.add(one); err != nil {
+		return err
+	}
+	defer x.remove(one)
+	if err := check(s.cluster.State()); err != nil { // follow has missed what was decided since the caller looked
+		return err
+	}
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { end(one.watch(ctx, s)) })
+	end(exchange(ctx))
+	return context.Cause(ctx)
+}
+
+// watch is for what follow does not see: certificates that expire, and the rights of users.
+func (one *externalSession) watch(ctx context.Context, s *Service) error {
+	ticker := time.NewTicker(sessionCheckEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			if err := one.check(s.cluster.State()); err != nil {
+				return err
+			}
+		case <-s.node.Stopping():
+			return &replica.ServerClosedError{}
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (x *externalSessions) add(one *externalSession) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err := x.refusal(); err != nil {
+		return err
+	}
+	if x.all == nil {
+		x.all = map[*externalSession]struct{}{}
+	}
+	x.all[one] = struct{}{}
+	x.running.Add(1)
+	return nil
+}
+
+// hasRoom returns why add would fail now.
+func (x *externalSessions) hasRoom() error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.refusal()
+}
+
+func (x *externalSessions) refusal() error {
+	switch {
+	case x.closed:
+		return errUnitClosed
+	case len(x.all) >= externalSessionsMax:
+		return &kindError{Of: fault.Unavailable, Text: fmt.Sprintf("the database has %d connections with other clusters on this node, which is the limit", externalSessionsMax)}
+	}
+	return nil
+}
+
+func (x *externalSessions) remove(one *externalSession) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	delete(x.all, one)
+	x.running.Done()
+}
+
+// follow ends the sessions that a decision affects, before whoever asked for it is answered.
+func (x *externalSessions) follow(now *state.State, d *state.Database, tag string) {
+	var due []*externalSession
+	x.mu.Lock()
+	if len(x.all) == 0 {
+		x.basis = sessionsBasis{}
+	} else if basis := basisOfSessions(now, d, tag); basis != x.basis {
+		x.basis = basis
+		for one := range x.all {
+			due = append(due, one)
+		}
+	}
+	x.mu.Unlock()
+	for _, one := range due {
+		if err := one.check(now); err != nil {
+			one.end(err)
+		}
+	}
+}
+
+func basisOfSessions(now *state.State, d *state.Database, tag string) sessionsBasis {
+	var text strings.Builder
+	fmt.Fprint(&text, slices.Contains(d.Topology.Members, tag))
+	for _, def := range d.Ongoing {
+		if isExternalKind(def.Kind) {
+			t := d.Task(def.Task())
+			fmt.Fprintln(&text, def.Etag, t.Paused, t.Mentor, t.Pinned)
+		}
+	}
+	return sessionsBasis{tasks: text.String(), accesses: now.Security(security.HubAccessKind)}
+}
+
+// close ends all sessions, and waits for them.
+func (x *externalSessions) close() {
+	x.mu.Lock()
+	x.closed = true
+	for one := range x.all {
+		one.end(errUnitClosed)
+	}
+	x.mu.Unlock()
+	x.running.Wait()
+}
+
+func isExternalKind(kind string) bool {
+	return kind == state.ReplicationKind || kind == state.HubKind || kind == state.SinkKind
+}
+
+func linkName(def state.OngoingTask) string { return strconv.FormatUint(def.Key, 10) }
+
+func ExternalLinks(d *state.Database) (links []replication.Link) {
+	for _, def := range d.Ongoing {
+		if link, ok := externalLink(def); ok {
+			links = append(links, link)
+		}
+	}
+	return links
+}
+
+// externalLink returns that of a task. A definition that cannot be read counts as one that sends, so that no tombstone goes by mistake.
+func externalLink(def state.OngoingTask) (link replication.Link, ok bool) {
+	link = replication.Link{Name: linkName(def), Sends: true}
+	switch def.Kind {
+	case state.HubKind:
+		hub, err := definition.ParseHub(def.Definition)
+		link.Many, link.Sends = true, err != nil || hub.Mode.Has(definition.HubToSink)
+	case state.SinkKind:
+		sink, err := definition.ParseSink(def.Definition)
+		link.Sends = err != nil || sink.Mode.Has(definition.SinkToHub)
+	}
+	return link, isExternalKind(def.Kind)
+}
+
+// flowOf returns what a side allows in a direction; nil if the mode lacks it. No paths means all documents.
+func flowOf(mode, direction definition.Mode, paths []string) (*replication.Flow, error) {
+	if !mode.Has(direction) {
+		return nil, nil
+	}
+	if len(paths) == 0 {
+		return &replication.Flow{}, nil
+	}
+	parsed, err := replication.ParsePaths(paths)
+	return &replication.Flow{Paths: parsed}, err
+}

@@ -1,0 +1,76 @@
+package ongoing
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/taskdef"
+)
+
+// members are those of a definition.
+type members taskdef.Members
+
+func membersOf(text []byte) members { return members(taskdef.MembersOf(text)) }
+
+func (m members) take(name string, value any) error { return taskdef.Members(m).Take(name, value) }
+
+func (m members) set(name string, value any) { taskdef.Members(m).Set(name, value) }
+
+// Parse is taskdef.Parse for a change.
+func Parse(kind string, text []byte) (Change, error) {
+	t, err := taskdef.Parse(kind, text)
+	return Change{
+		Kind: t.Kind, ID: t.ID, Name: t.Name, Definition: t.Definition, Secrets: t.Secrets, ConnectionString: t.ConnectionString, Disabled: t.Disabled, Mentor: t.Mentor, Pinned: t.Pinned,
+	}, err
+}
+
+// TaskJSON returns a task as clients read it in the record, with masks for its secrets.
+func TaskJSON(d *state.Database, t state.OngoingTask) json.RawMessage { return taskdef.JSON(d, t) }
+
+// ETLKind returns the kind of the ETL task in a text: by its EtlType, or else by the connection string that it names.
+func ETLKind(d *state.Database, text []byte) (string, error) {
+	m, err := taskdef.ParseMembers(text)
+	var etlType, name string
+	if err == nil {
+		err = errors.Join(m.Take("EtlType", &etlType), m.Take("ConnectionStringName", &name))
+	}
+	if err != nil {
+		return "", err
+	}
+	for _, kind := range state.OngoingKinds {
+		_, has := d.ConnectionString(state.ConnectionName{Type: kind.Connection, Name: name})
+		if kind.IsEtl && (strings.EqualFold(etlType, kind.Connection) || etlType == "" && has) {
+			return kind.Name, nil
+		}
+	}
+	if etlType == "" && name != "" {
+		return "", d.MissingConnection(state.ConnectionName{Name: name})
+	}
+	if etlType == "" {
+		return state.RavenEtlKind, nil // the only one that older clients leave it out for
+	}
+	return "", &state.InvalidCommandError{Field: "EtlType", Why: fmt.Sprintf("is %q: use Raven, Sql, Olap, ElasticSearch or Queue", etlType)}
+}
+
+// StoredJSON returns what TaskJSON would after c was put: the check of a kind may complete a definition. One that it refuses comes back as it is.
+func (s *Service) StoredJSON(d *state.Database, c Change) json.RawMessage {
+	cmd, err := s.prepareOngoing(d, c)
+	if err != nil {
+		kind, _ := state.FindOngoingKind(c.Kind)
+		cmd.Task = state.OngoingTask{Kind: c.Kind, Name: c.Name, Definition: c.Definition, ConnectionString: state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString}}
+	}
+	return TaskJSON(d, cmd.Task)
+}
+
+// RedactedConnection returns a connection string of d as callers see it: with masks for its secrets.
+func RedactedConnection(d *state.Database, stored state.ConnectionString) connection.String {
+	c, _ := connection.Parse(stored.Definition) // one that cannot be read says so when it is used
+	if c.Name = stored.Name; stored.ServerWide && d != nil {
+		c.Database = d.Name
+	}
+	return c
+}

@@ -1,0 +1,160 @@
+package ongoing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// queueSinkKind is the row of queue sinks in the table of ongoing tasks.
+func queueSinkKind() ongoingKind {
+	return ongoingKind{Check: checkQueueSink, Run: runQueueSink, Lag: queueSinkLag, Seek: seekQueueSink, Details: queueSinkDetails, Members: queueSinkMembers}
+}
+
+func checkQueueSink(o boundTask, _ state.OngoingTask, change *Change) error {
+	m, mentor := membersOf(change.Definition), ""
+	if err := m.take("MentorName", &mentor); err != nil { // as the Node client spells it
+		return err
+	}
+	change.Mentor = cmp.Or(change.Mentor, mentor)
+	def, err := queuesink.Parse(change.Definition)
+	if err != nil {
+		return err
+	}
+	if err := def.Check(o.s.scripts); err != nil {
+		return err
+	}
+	broker := o.queueSink().BrokerType
+	if def.BrokerType != "" && def.BrokerType != "None" && !strings.EqualFold(string(def.BrokerType), string(broker)) {
+		return &queuesink.DefinitionError{Member: "BrokerType", Why: "the connection string is for " + string(broker)}
+	}
+	_ = m.take("BrokerType", &def.BrokerType) // Parse has read it
+	m.set("BrokerType", broker)
+	change.Definition = state.MustMarshal(m)
+	to, node, err := o.connect()
+	if err == nil {
+		_, err = o.consumer(to, node, nil)
+	}
+	if err != nil {
+		return nil //nolint:nilerr // what is wrong with the connection string alone is for the task to tell: it is corrected apart, and differs between environments
+	}
+	for i, s := range def.Scripts {
+		if _, err := o.consumer(to, node, s.Queues); err != nil {
+			return &queuesink.DefinitionError{Member: fmt.Sprintf("Scripts[%d].Queues", i), Why: to.RedactText(err.Error())}
+		}
+	}
+	return nil
+}
+
+// queueSink returns the definition, with the broker that its connection string has now.
+func (o boundTask) queueSink() queuesink.Definition {
+	def, _ := queuesink.Parse(o.def.Definition) // the pass reports one that cannot be read
+	if stored, ok := o.d.ConnectionString(o.def.ConnectionString); ok {
+		def.BrokerType = RedactedConnection(o.d, stored).BrokerType
+	}
+	return def
+}
+
+// consumer makes one for the queues of a script, without connecting.
+func (o boundTask) consumer(to connection.String, node load.Node, queues []string) (consume.Consumer, error) {
+	name, err := to.Driver()
+	if err != nil {
+		return nil, err
+	}
+	if o.s.consumers[name] == nil {
+		return nil, connection.Invalidf("%q needs the driver for %s, which this build of the server does not include: use the full build", to.Name, name)
+	}
+	return o.s.consumers[name](consume.Options{Connection: to, Queues: queues, Name: "rookery-" + o.d.Name + "-" + o.def.Name, Node: node})
+}
+
+func runQueueSink(ctx context.Context, o boundTask, hold *job.Task) error {
+	def, err := queuesink.Parse(o.def.Definition)
+	if err != nil {
+		return err
+	}
+	to, node, err := o.connect()
+	if err != nil {
+		return err
+	}
+	if err := def.Check(o.s.scripts); err != nil { // a restore or an import has not
+		return err
+	}
+	node.Logger = o.s.log.With("db", o.d.Name, "task", o.def.Name)
+	return queuesink.Run(ctx, queuesink.Options{
+		DB: o.replica.DB, Values: executor.ValuesOf(o.s.cluster, o.d.Name, o.d.ID), Now: o.s.now, Key: o.def.Key, Definition: def, Task: hold, Replicas: o.replica.Links,
+		Consumer: func(queues []string) (consume.Consumer, error) { return o.consumer(to, node, queues) }, Redact: to.Redact, Logger: node.Logger,
+	})
+}
+
+// queueSinkLag is what the owner last saw waiting at the broker.
+func queueSinkLag(_ boundTask, position string) (job.Lag, error) {
+	told := queuesink.StatusOf(position)
+	if told.Reason != "" { // the lag is not known
+		return job.Lag{}, errors.New(told.Reason)
+	}
+	return job.Lag{Items: told.Backlog}, nil
+}
+
+func seekQueueSink(o boundTask, _, from string) (string, error) {
+	switch {
+	case o.queueSink().BrokerType != connection.Kafka:
+		return "", &job.PointError{From: from, Want: "pause and resume: RabbitMQ keeps no message that was acknowledged"}
+	case from != string(consume.Beginning) && from != string(consume.Latest):
+		return "", &job.PointError{From: from, Want: "beginning or latest"}
+	}
+	return queuesink.RestartAt(consume.Start(from), o.s.now()), nil
+}
+
+func queueSinkDetails(o boundTask, status job.TaskStatus, details *Details) {
+	def, told := o.queueSink(), queuesink.StatusOf(status.Progress.Position)
+	if details.Status == Retrying && details.Reason == told.Reason {
+		details.NextTry = told.NextTry
+	}
+	details.Guarantee, details.Note = def.Guarantee(told)
+	if o.replica == nil {
+		return
+	}
+	if counts, err := o.replica.Failures.For(o.d, o.def.Key).Count(deadletter.List{DB: o.replica.DB, Task: o.def.Key}); err == nil {
+		details.DeadLetters = new(int64(counts.Dead))
+	}
+}
+
+func queueSinkMembers(o boundTask, _ job.TaskStatus, members map[string]any) {
+	if stored, ok := o.d.ConnectionString(o.def.ConnectionString); ok {
+		to := RedactedConnection(o.d, stored)
+		members["BrokerType"], members["Url"] = to.BrokerType, to.Location()
+	}
+}
+
+// TestQueueSink runs a script of a sink for a message on this node's replica, and writes nothing. Without a name it is the one that reads the message's queue, or else the first.
+func (s *Service) TestQueueSink(ctx context.Context, database string, o queuesink.Options, script string, m consume.Message) (queuesink.Trial, error) {
+	d, err := s.cluster.State().Find(database)
+	if err != nil {
+		return queuesink.Trial{}, err
+	}
+	if err := o.Definition.Check(s.scripts); err != nil {
+		return queuesink.Trial{}, err
+	}
+	scripts := o.Definition.Scripts
+	at := max(0, slices.IndexFunc(scripts, func(one queuesink.Script) bool { return slices.Contains(one.Queues, m.Queue) }))
+	if script != "" {
+		if at = slices.IndexFunc(scripts, func(one queuesink.Script) bool { return strings.EqualFold(one.Name, script) }); at < 0 {
+			return queuesink.Trial{}, &queuesink.DefinitionError{Member: "Script", Why: "the sink has none of that name; its first is " + scripts[0].Name}
+		}
+	}
+	m.Queue = cmp.Or(m.Queue, scripts[at].Queues[0])
+	o.Values, o.Now = executor.ValuesOf(s.cluster, d.Name, d.ID), s.now
+	return queuesink.Try(ctx, o, &scripts[at], &m)
+}

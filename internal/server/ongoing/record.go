@@ -1,0 +1,164 @@
+package ongoing
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
+// Clients read ongoing tasks and connection strings in the lists and maps of a record. Tasks that they put there are kept beside those, and never run. Connection strings
+// that they put there are taken out and stored as such, so that their secrets are sealed; those that earlier releases have kept stay as they are.
+
+// AddToRecord returns d with its backup tasks, ongoing tasks and connection strings in its record, with masks for secrets.
+func AddToRecord(d *state.Database) *state.Database {
+	shown := d
+	for _, kind := range state.OngoingKinds {
+		var list, kept []json.RawMessage
+		for _, t := range d.Ongoing {
+			if t.Kind == kind.Name {
+				list = append(list, TaskJSON(d, t))
+			}
+		}
+		if list != nil {
+			_ = json.Unmarshal(d.Field(kind.Member), &kept) // what is no list cannot stand beside them
+			shown = shown.WithField(kind.Member, state.MustMarshal(append(list, kept...)))
+		}
+	}
+	for _, of := range state.ConnectionTypes {
+		if own, member := RedactedConnections(d, of), state.RecordConnections(of); len(own) > 0 {
+			all := membersOf(d.Field(member))
+			maps.Copy(all, own)
+			shown = shown.WithField(member, state.MustMarshal(all))
+		}
+	}
+	return shown
+}
+
+// RedactedConnections returns the connection strings of a type by their names, with masks for secrets.
+func RedactedConnections(d *state.Database, connectionType string) map[string]json.RawMessage {
+	named := map[string]json.RawMessage{}
+	for _, c := range d.ConnectionStrings {
+		if c.Type == connectionType {
+			named[c.Name] = RedactedConnection(d, c).JSON()
+		}
+	}
+	return named
+}
+
+// PutRecord proposes a record without what AddToRecord has put into it, and then the connection strings that are new in it. d is the database that it replaces, or an empty one.
+func (s *Service) PutRecord(ctx context.Context, d *state.Database, record json.RawMessage, propose func(json.RawMessage) (cluster.Result, error)) (result cluster.Result, err error) {
+	var brought []connection.String
+	record, err = taskconfig.MapProperties(record, func(name string, value jsondoc.Value) ([]byte, error) {
+		if i := slices.IndexFunc(state.OngoingKinds, func(k state.OngoingKind) bool { return k.Member == name }); i >= 0 && value.Kind() == jsondoc.Array {
+			return withoutShownOngoing(d, state.OngoingKinds[i], value)
+		}
+		if of, ok := strings.CutSuffix(name, state.RecordConnections("")); ok && slices.Contains(state.ConnectionTypes, of) && value.Kind() == jsondoc.Object {
+			return s.withoutConnections(d, connection.Type(of), value, &brought)
+		}
+		return value.Raw(), nil
+	})
+	if err == nil {
+		result, err = propose(record)
+	}
+	for i := 0; err == nil && i < len(brought); i++ {
+		var put cluster.Result
+		if put, err = s.PutConnectionString(ctx, "", d.Name, brought[i], true); err != nil { // only operators put records
+			err = fmt.Errorf("the record of database %q is stored, but its connection string %q is not: %w", d.Name, brought[i].Name, err)
+		}
+		result.Index = put.Index
+	}
+	return result, err
+}
+
+// withoutShownOngoing refuses a task that was changed in the record: ignoring that would look like a success.
+func withoutShownOngoing(d *state.Database, kind state.OngoingKind, list jsondoc.Value) ([]byte, error) {
+	kept, before := []json.RawMessage{}, taskconfig.InactiveTasks(d, kind.Member)
+	for item := range list.Items() {
+		var sent taskconfig.InactiveTask
+		_ = json.Unmarshal(item.Raw(), &sent) // it may be anything
+		t, missing := taskconfig.Ref{Kind: kind.Name, Name: sent.Name}.FindOngoing(d)
+		if missing != nil && sent.TaskID != 0 {
+			t, missing = taskconfig.Ref{Kind: kind.Name, ID: sent.TaskID}.FindOngoing(d)
+		}
+		switch {
+		case missing != nil || slices.Contains(before, sent) && (sent.TaskID != t.ID || sent.Name != t.Name):
+			kept = append(kept, item.Raw())
+		case !agrees(item.Raw(), TaskJSON(d, t)):
+			return nil, &state.OngoingConflictError{Name: t.Name, Why: "differs from the one in this record: read the record again, and change tasks with their own routes"}
+		}
+	}
+	return state.MustMarshal(kept), nil
+}
+
+// withoutConnections leaves what was kept before, and what cannot be stored as a connection string. It adds those that are new or changed to brought.
+func (s *Service) withoutConnections(d *state.Database, of connection.Type, named jsondoc.Value, brought *[]connection.String) ([]byte, error) {
+	kept, before := members{}, membersOf(d.Field(state.RecordConnections(string(of))))
+	for name, value := range named.Fields() {
+		c, err := connection.ParseAs(value.Raw(), of, name)
+		old, exists := d.ConnectionString(state.ConnectionName{Type: string(of), Name: name})
+		if exists && agrees(value.Raw(), RedactedConnection(d, old).JSON()) {
+			continue
+		}
+		if err == nil && (c.Type != of || !strings.EqualFold(c.Name, name)) {
+			err = connection.Invalidf("%q stands in the record under another name or type", c.Name)
+		}
+		if err == nil {
+			_, _, err = s.completeConnection(d, old, c, true)
+		}
+		if err == nil {
+			err = (&state.ConnectionString{ConnectionName: nameOfConnection(c), Definition: c.JSON()}).Check()
+		}
+		switch wasKept := before[name] != nil && agrees(value.Raw(), before[name]); {
+		case exists && err != nil:
+			return nil, err
+		case err != nil && !wasKept && value.Kind() != jsondoc.Null: // no task could use it
+			return nil, fmt.Errorf("connection string %q in the database record: %w", name, err)
+		case !exists && (err != nil || wasKept || !s.node.HasVersion(state.OngoingVersion)):
+			kept[name] = value.Raw()
+		default:
+			*brought = append(*brought, c)
+		}
+	}
+	if len(kept) == named.Len() {
+		return named.Raw(), nil
+	}
+	return state.MustMarshal(kept), nil
+}
+
+// agrees tells whether JSON that was sent back says nothing else than what was shown. Clients with typed records drop the members that they do not know, and add their defaults.
+func agrees(sent, shown []byte) bool {
+	var a, b any
+	return json.Unmarshal(sent, &a) == nil && json.Unmarshal(shown, &b) == nil && valuesAgree("", a, b)
+}
+
+func valuesAgree(member string, sent, shown any) bool {
+	switch sent := sent.(type) {
+	case nil:
+		return true
+	case map[string]any:
+		known, ok := shown.(map[string]any)
+		for name, value := range sent {
+			if was, has := known[name]; has && !valuesAgree(name, value, was) {
+				return false
+			}
+		}
+		return ok || len(sent) == 0
+	case []any:
+		known, _ := shown.([]any)
+		return slices.EqualFunc(sent, known, func(a, b any) bool { return valuesAgree(member, a, b) })
+	case string:
+		known, _ := shown.(string)
+		isFlags := strings.HasSuffix(member, "Mode") // "HubToSink, SinkToHub"
+		return sent == known || shown == nil && sent == "00:00:00" || isFlags && strings.ReplaceAll(sent, " ", "") == strings.ReplaceAll(known, " ", "")
+	}
+	return sent == shown || shown == nil && (sent == false || sent == 0.0)
+}

@@ -1,0 +1,49 @@
+package ongoing
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+func (o boundTask) run(ctx context.Context, hold *job.Task) error {
+	run := kindOf(o.def.Kind).Run
+	if run == nil {
+		<-ctx.Done()
+		return nil
+	}
+	if o.def.ConnectionString.Type == "" {
+		return run(ctx, o, hold)
+	}
+	if err := lacksConnection(o.d, o.def); err != nil { // only a decision mends that, and it ends this pass
+		o.s.log.Warn("a task waits for its credentials", "db", o.d.Name, "task", o.def.Name, "err", err)
+		hold.Report(err)
+		<-ctx.Done()
+		return nil
+	}
+	to, _, err := o.connect()
+	if err != nil {
+		return err
+	}
+	return to.Redact(run(ctx, o, hold))
+}
+
+var errNoLag = errors.New("this kind of task has no lag")
+
+func (o boundTask) lag(position string) (job.Lag, error) {
+	if lag := kindOf(o.def.Kind).Lag; lag != nil {
+		return lag(o, position)
+	}
+	return job.Lag{}, errNoLag
+}
+
+func (o boundTask) seek(position, from string) (string, error) {
+	if seek := kindOf(o.def.Kind).Seek; seek != nil {
+		return seek(o, position, from)
+	}
+	if from != job.Beginning {
+		return "", &job.PointError{From: from, Want: job.Beginning + ", as it has no other position to go back to"}
+	}
+	return "", nil
+}

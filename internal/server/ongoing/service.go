@@ -1,0 +1,94 @@
+package ongoing
+
+import (
+	"context"
+	"log/slog"
+	"math/rand/v2"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query/script"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
+)
+
+// Node is what the service needs from the server.
+type Node interface {
+	// Propose commits a command, and returns when this node has begun to act on it.
+	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
+	// AwaitIndex waits until this node has acted on the log up to index.
+	AwaitIndex(ctx context.Context, index uint64) error
+	// HasVersion reports whether the cluster has a version, or is a single node that may raise its
+	// version to it.
+	HasVersion(version int) bool
+	// NewRand returns a generator that the caller owns.
+	NewRand() *rand.Rand
+	// Stopping returns a channel that is closed when long-lived connections must end.
+	Stopping() <-chan struct{}
+}
+
+// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+type Options struct {
+	Node       Node
+	Replicas   replica.Source[*Replica]
+	Config     config.Config
+	Cluster    *cluster.Cluster
+	Security   *security.Service // nil on a node without TLS
+	TaskConfig *taskconfig.Service
+	Targets    target.Options  // the targets that this node allows
+	Drivers    load.Drivers    // for the destinations of ETL tasks
+	Consumers  consume.Drivers // for the brokers of queue sinks
+	Scripts    *script.Engine
+	Profile    memory.Profile // sizes of caches and budgets
+	Events     *eventlog.Log
+	Now        func() time.Time
+	Logger     *slog.Logger
+}
+
+// Service manages the ongoing tasks and connection strings of all databases on one node. Its
+// methods are safe for concurrent use.
+type Service struct {
+	node       Node
+	replicas   replica.Source[*Replica]
+	config     config.Config
+	cluster    *cluster.Cluster
+	security   *security.Service
+	taskConfig *taskconfig.Service
+	targets    target.Options
+	drivers    load.Drivers
+	consumers  consume.Drivers
+	scripts    *script.Engine
+	events     *eventlog.Log
+	now        func() time.Time
+	log        *slog.Logger
+
+	etlBudget *memory.Budget // shared by the ETL tasks of all databases
+}
+
+// New returns a Service. It starts no goroutines.
+func New(o Options) *Service {
+	return &Service{
+		node:       o.Node,
+		replicas:   o.Replicas,
+		config:     o.Config,
+		cluster:    o.Cluster,
+		security:   o.Security,
+		taskConfig: o.TaskConfig,
+		targets:    o.Targets,
+		drivers:    o.Drivers,
+		consumers:  o.Consumers,
+		scripts:    o.Scripts,
+		events:     o.Events,
+		now:        o.Now,
+		log:        o.Logger,
+		etlBudget:  memory.NewBudget(o.Profile.DeliveryBytes),
+	}
+}

@@ -1,0 +1,98 @@
+package ongoing
+
+import (
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/etl/load"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// What an ongoing task is doing.
+const (
+	Running  = "Running"
+	Idle     = "Idle"
+	Retrying = "Retrying"
+	Paused   = "Paused"
+)
+
+// Details is how an ongoing task stands, beyond what all tasks tell. What is zero does not apply.
+type Details struct {
+	Status         string
+	Reason         string // why it is retrying or paused
+	NextTry        time.Time
+	Guarantee      load.Guarantee
+	Note           string
+	DeadLetters    *int64
+	HeldTombstones *int64
+}
+
+// Status is an ongoing task as it stands.
+type Status struct {
+	state.OngoingTask
+	Status           job.TaskStatus
+	Position         string // as operators read it
+	Driver, Location string // of its connection string; empty without one
+	Details          Details
+}
+
+func (s *Service) ongoingOf(d *state.Database, def state.OngoingTask) boundTask {
+	return boundTask{s: s, replica: s.replicas.Find(d.Name, d.ID), d: d, def: def}
+}
+
+// Status returns how an ongoing task stands, without its lag. It never waits, and needs no replica on this node.
+func (s *Service) Status(now *state.State, d *state.Database, def state.OngoingTask) Status {
+	var jobs *job.Set
+	if rep := s.replicas.Find(d.Name, d.ID); rep != nil {
+		jobs = rep.Jobs
+	}
+	return s.Describe(d, def, jobs.Status(now, d, def.Task()))
+}
+
+// Describe is Status for a status that Tasks has returned.
+func (s *Service) Describe(d *state.Database, def state.OngoingTask, status job.TaskStatus) Status {
+	o, kind := s.ongoingOf(d, def), kindOf(def.Kind)
+	told := Status{OngoingTask: def, Status: status, Details: detailsOf(status)}
+	told.Status.Seekable = kind.Seek != nil
+	if kind.Position != nil {
+		told.Position = kind.Position(o, status.Progress.Position)
+	}
+	if kind.Details != nil {
+		kind.Details(o, status, &told.Details)
+	}
+	if status.Task.Paused {
+		told.Details.Status, told.Details.NextTry = Paused, time.Time{}
+	}
+	if def.ConnectionString.Type == "" {
+		return told
+	}
+	if stored, ok := d.ConnectionString(def.ConnectionString); ok {
+		to := RedactedConnection(d, stored)
+		told.Location = to.Location()
+		told.Driver, _ = to.Driver() // the pass reports one that there is none for
+	}
+	if err := lacksConnection(d, def); err != nil { // also while it is paused, as after a restore
+		told.Details.Reason = err.Error()
+	}
+	return told
+}
+
+func detailsOf(status job.TaskStatus) Details {
+	details := Details{Status: Running}
+	switch {
+	case status.Progress.Failing:
+		details.Status, details.Reason = Retrying, status.Progress.LastError.Message
+	case status.State == job.Stopped:
+		details.Status, details.Reason = Retrying, status.Owner.Why
+	case status.Lag != nil && status.Lag.Items == 0:
+		details.Status = Idle
+	}
+	return details
+}
+
+// AddProperties adds what the kind of a task tells of it in GET /task.
+func (s *Service) AddProperties(d *state.Database, t Status, members map[string]any) {
+	if add := kindOf(t.Kind).Members; add != nil {
+		add(s.ongoingOf(d, t.OngoingTask), t.Status, members)
+	}
+}

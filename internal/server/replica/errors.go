@@ -1,0 +1,79 @@
+package replica
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+// DisabledError reports a database that an operator has closed for use.
+type DisabledError struct{ Name string }
+
+// Kind implements the fault package's contract.
+func (e *DisabledError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *DisabledError) Error() string {
+	return fmt.Sprintf("database %q is disabled: enable it first", e.Name)
+}
+
+// LoadError reports a database that could not be opened. Others are not touched by that.
+type LoadError struct {
+	Name  string
+	Cause error
+}
+
+// Kind is Corrupt when the cause is; otherwise Unavailable: it may open at the next start.
+func (e *LoadError) Kind() fault.Kind {
+	if fault.Of(e.Cause) == fault.Corrupt {
+		return fault.Corrupt
+	}
+	return fault.Unavailable
+}
+
+// Unwrap returns what stood in the way.
+func (e *LoadError) Unwrap() error { return e.Cause }
+
+func (e *LoadError) Error() string {
+	return fmt.Sprintf("database %q could not be opened: %v%s", e.Name, e.Cause, RecoveryHint(e.Cause))
+}
+
+// RecoveryHint names the setting that opens an environment in spite of what is wrong with it; empty when there is none.
+func RecoveryHint(err error) string {
+	if !storage.IsInvalidJournal(err) {
+		return ""
+	}
+	return "; set Storage.Dangerous.IgnoreInvalidJournalErrors=true to open it with the data before the damage and lose the rest"
+}
+
+// CompactingError reports a database that cannot be used for a while, because its files are being rewritten.
+type CompactingError struct{ Name string }
+
+// Kind implements the fault package's contract.
+func (e *CompactingError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *CompactingError) Error() string {
+	return fmt.Sprintf("database %q is being compacted on this node: try again later, or ask another node", e.Name)
+}
+
+// ServerClosedError reports a call on a server that is closed or closing.
+type ServerClosedError struct{}
+
+// Kind implements the fault package's contract.
+func (e *ServerClosedError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *ServerClosedError) Error() string { return "the server is closed" }
+
+// ElsewhereError reports a database of which this node has no copy.
+type ElsewhereError struct {
+	Name  string
+	Nodes []string // that have one
+}
+
+// Kind implements the fault package's contract.
+func (e *ElsewhereError) Kind() fault.Kind { return fault.NotFound }
+
+func (e *ElsewhereError) Error() string {
+	return fmt.Sprintf("database %q is not on this node: ask %s", e.Name, strings.Join(e.Nodes, ", "))
+}

@@ -1,0 +1,35 @@
+package replica
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+)
+
+// FailureCounters remember how many retries and dead letters the subscriptions of a database have.
+type FailureCounters struct {
+	mu   sync.Mutex // guards byID
+	byID map[uint64]*deadletter.Counter
+}
+
+// For returns the counter for a subscription or a queue sink of d.
+func (f *FailureCounters) For(d *state.Database, id uint64) *deadletter.Counter {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.byID == nil {
+		f.byID = map[uint64]*deadletter.Counter{}
+	}
+	if len(f.byID) > 2*(len(d.Subscriptions)+len(d.Ongoing)) { // most are of deleted ones
+		maps.DeleteFunc(f.byID, func(id uint64, _ *deadletter.Counter) bool {
+			_, ok := d.SubscriptionByID(id)
+			return !ok && !slices.ContainsFunc(d.Ongoing, func(t state.OngoingTask) bool { return t.Key == id })
+		})
+	}
+	if f.byID[id] == nil {
+		f.byID[id] = &deadletter.Counter{}
+	}
+	return f.byID[id]
+}

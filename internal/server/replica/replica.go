@@ -1,0 +1,80 @@
+package replica
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+// Replica is the copy of a database on this node. The server sets all fields before it passes the
+// replica to a service, except Jobs, which it sets before any job starts. They do not change
+// afterwards. A Replica must not be copied.
+type Replica struct {
+	// Record is the database record with which the replica was opened. Its name and ID stay valid;
+	// Latest returns the current version of everything else.
+	Record   *state.Database
+	DB       *database.DB
+	Key      *secret.Sealed // nil unless the database is encrypted
+	Links    *replication.Set
+	Jobs     *job.Set
+	Failures FailureCounters
+
+	latest atomic.Pointer[state.Database]
+}
+
+// Latest returns the newest version of the database record that this node has applied.
+func (r *Replica) Latest() *state.Database { return r.latest.Load() }
+
+// SwapLatest stores a newer version of the record and returns the previous one. Only the server calls it.
+func (r *Replica) SwapLatest(record *state.Database) *state.Database { return r.latest.Swap(record) }
+
+// ExternalKeys returns a function that derives the keys for data that leaves the database's files,
+// such as messages to other replicas. It returns nil if the database is not encrypted.
+func (r *Replica) ExternalKeys() func() *crypt.Outside {
+	if r.Key == nil {
+		return nil
+	}
+	return func() *crypt.Outside {
+		defer r.Key.Close()
+		return crypt.NewOutside(r.Key.Open(), r.Record.ID)
+	}
+}
+
+// LagCounter returns a function that adds the lag to the tasks of one listing. The function stops
+// counting after lagTimeMax, because thousands of subscriptions may each have a long backlog.
+func (r *Replica) LagCounter(now func() time.Time) func(job.TaskStatus) job.TaskStatus {
+	deadline := now().Add(lagTimeMax)
+	return func(t job.TaskStatus) job.TaskStatus {
+		if now().After(deadline) {
+			return t
+		}
+		return r.Jobs.WithLag(t)
+	}
+}
+
+// Source finds the open replicas of a node. T is a pointer to Replica, or to the type in which a
+// service keeps its state for one replica. The server may close a replica at any time after it was
+// returned; calls on its database then fail.
+type Source[T any] interface {
+	// Await returns the replica of the database called name, and waits while it is being opened. Its
+	// errors are *state.DatabaseMissingError, *state.RestoringError, those of this package, and
+	// that of ctx.
+	Await(ctx context.Context, name string) (T, error)
+	// Find returns the replica of the database with this name and ID, or nil if it is not open. It never waits.
+	Find(name, id string) T
+	// All yields the replicas that are open, in no particular order.
+	All() iter.Seq[T]
+}
+
+// ConfirmingNodes returns the tags of the nodes whose confirmation counts for a caller that waits
+// for replicas. Rehabs count, because otherwise the majority would shrink with each failed node.
+func ConfirmingNodes(t *state.Topology) []string { return slices.Concat(t.Members, t.Rehabs) }

@@ -1,0 +1,56 @@
+package samples
+
+import (
+	"slices"
+	"time"
+)
+
+// Sample is a value with the time at which it was read.
+type Sample[T any] struct {
+	At    time.Time
+	Value T
+}
+
+// Window has the samples of the last retention, taken every Interval. Equal ones in a row are stored once. The zero value is empty.
+type Window[T comparable] struct {
+	runs []sampleRun[T] // oldest first
+}
+
+type sampleRun[T comparable] struct {
+	first, last time.Time
+	value       T
+}
+
+// Add notes a sample, and forgets those that have become too old.
+func (r *Window[T]) Add(at time.Time, value T) {
+	// Where a sample was missed nobody knows the value, so the run ends.
+	if n := len(r.runs); n > 0 && r.runs[n-1].value == value && at.Sub(r.runs[n-1].last).Abs() < Interval*3/2 {
+		r.runs[n-1].last = at
+	} else {
+		r.runs = append(r.runs, sampleRun[T]{at, at, value})
+	}
+	kept := slices.IndexFunc(r.runs, func(run sampleRun[T]) bool { return at.Sub(run.last) <= retention })
+	r.runs = slices.Delete(r.runs, 0, max(kept, len(r.runs)-samplesMax))
+}
+
+// Newest returns the last value; ok is false if there is none.
+func (r *Window[T]) Newest() (value T, ok bool) {
+	if len(r.runs) == 0 {
+		return value, false
+	}
+	return r.runs[len(r.runs)-1].value, true
+}
+
+// Samples returns them oldest first.
+func (r *Window[T]) Samples() (list []Sample[T]) {
+	for _, run := range slices.Backward(r.runs) {
+		for at := run.last; run.first.Sub(at) < Interval/2; at = at.Add(-Interval) {
+			if len(list) == samplesMax || len(list) > 0 && list[0].At.Sub(at) > retention {
+				break
+			}
+			list = append(list, Sample[T]{at.UTC(), run.value})
+		}
+	}
+	slices.Reverse(list)
+	return list
+}

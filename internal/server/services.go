@@ -1,0 +1,238 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+	"math/rand/v2"
+
+	"github.com/rookerydb/rookery/internal/cluster/peers"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
+	"github.com/rookerydb/rookery/internal/server/membership"
+	"github.com/rookerydb/rookery/internal/server/monitor"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/replication"
+)
+
+// ClusterTx returns the service for cluster-wide transactions and compare-exchange values.
+func (s *Server) ClusterTx() *clustertx.Service { return s.clusterTx }
+
+// SubscriptionService returns the service for subscriptions.
+func (s *Server) SubscriptionService() *subscriptions.Service { return s.subscriptions }
+
+// Membership returns the service that adds, drains and removes nodes.
+func (s *Server) Membership() *membership.Service { return s.membership }
+
+// BackupService returns the service for backups and restores.
+func (s *Server) BackupService() *backups.Service { return s.backups }
+
+// Ongoing returns the service for ETL, queue sinks, external replication and connection strings.
+func (s *Server) Ongoing() *ongoing.Service { return s.ongoing }
+
+// Monitor returns the service that reports the health of the node and the cluster.
+func (s *Server) Monitor() *monitor.Service { return s.monitor }
+
+// newServices creates the services. The cluster, the event log and security must be open.
+func (s *Server) newServices(o Options) {
+	node := serviceNode{s}
+	// Folders of backup targets are on the real disk even if the databases are in memory, and a slow
+	// target does not count as a stalled disk of the node. So targets use o.FS and not s.fs.
+	targets := target.Options{
+		FS: o.FS, LocalRoot: s.config.Backup.LocalRoot, Programs: s.config.Backup.Programs,
+		Secrets: s, Connect: o.OpenTarget, Policy: s.config.Outgoing,
+	}
+	s.taskConfig = taskconfig.New(taskconfig.Options{
+		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Targets: targets, Random: s.secrets,
+	})
+	s.clusterTx = clustertx.New(clustertx.Options{
+		Node: node, Config: s.config, Cluster: s.cluster, Now: s.now, Logger: s.log,
+		Replicas: newReplicaSource(s, func(r *localReplica) *clustertx.Replica { return r.clusterTx }),
+		Executor: s.executor,
+	})
+	s.subscriptions = subscriptions.New(subscriptions.Options{
+		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
+		Replicas:   newReplicaSource(s, func(r *localReplica) *subscriptions.Replica { return r.subscriptions }),
+		TaskConfig: s.taskConfig,
+		Profile:    s.profile,
+	})
+	s.membership = membership.New(membership.Options{
+		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
+		Replicas:     newReplicaSource(s, func(r *localReplica) *replica.Replica { return &r.Replica }),
+		Events:       s.events,
+		PulseSilence: pulseSilence * s.config.Cluster.ElectionTimeout,
+	})
+	s.backups = backups.New(backups.Options{
+		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
+		Replicas:     newReplicaSource(s, func(r *localReplica) *backups.Replica { return r.backups }),
+		TaskConfig:   s.taskConfig,
+		Targets:      targets,
+		FS:           s.fs,
+		DatabasesDir: s.layout.databases(),
+		Keyring:      s.keys,
+		PageMemory:   s.decrypted,
+		Profile:      s.profile,
+		Executor:     s.executor,
+		Operations:   s.operations,
+		Events:       s.events,
+		Random:       s.secrets,
+	})
+	s.ongoing = ongoing.New(ongoing.Options{
+		Node: node, Config: s.config, Cluster: s.cluster, Security: s.security, Now: s.now, Logger: s.log,
+		Replicas:   newReplicaSource(s, func(r *localReplica) *ongoing.Replica { return r.ongoing.Load() }),
+		TaskConfig: s.taskConfig,
+		Targets:    targets,
+		Drivers:    o.Drivers,
+		Consumers:  o.Consumers,
+		Scripts:    s.scripts,
+		Profile:    s.profile,
+		Events:     s.events,
+	})
+	s.monitor = monitor.New(monitor.Options{
+		Node: node, Config: s.config, Cluster: s.cluster, Now: s.now, Logger: s.log,
+		Replicas:     newReplicaSource(s, func(r *localReplica) *monitor.Replica { return r.monitor }),
+		Problems:     s.backups,
+		Events:       s.events,
+		Disk:         s.disk,
+		Machine:      o.Machine,
+		Profile:      s.profile,
+		PageMemory:   s.decrypted,
+		ReportAgeMax: s.membership.ObserverOptions().ReportAgeMax(),
+		Version:      s.version,
+		StartedAt:    s.startedAt,
+	})
+	close(s.servicesReady)
+}
+
+// peerServices returns the handlers for connections from other nodes, apart from the cluster's own.
+func (s *Server) peerServices() map[string]transport.Service {
+	// The cluster opens before the services exist, so their handlers wait for newServices.
+	whenReady := func(run func(context.Context, *transport.Conn)) transport.Service {
+		return transport.Service{Run: func(ctx context.Context, conn *transport.Conn) {
+			select {
+			case <-s.servicesReady:
+				run(ctx, conn)
+			case <-ctx.Done():
+			}
+		}}
+	}
+	return map[string]transport.Service{
+		replication.ChangesService: {Run: s.receiveChanges, FromCopies: true},
+		replication.ContentService: {Run: s.sendContent, ToCopies: true},
+		replication.StagingService: {Run: s.receiveStaging},
+		positionService:            {Run: s.sendPosition},
+		keyService:                 {Run: s.sendKey},
+
+		membership.DrainService: whenReady(func(ctx context.Context, conn *transport.Conn) {
+			s.membership.ServeDrainProgress(ctx, conn)
+		}),
+		subscriptions.WorkersService: whenReady(func(_ context.Context, conn *transport.Conn) {
+			s.subscriptions.ServeWorkers(conn)
+		}),
+		subscriptions.WorkerPortService: whenReady(func(_ context.Context, conn *transport.Conn) {
+			s.subscriptions.ServeWorkerPort(conn)
+		}),
+		backups.PeerService: whenReady(func(ctx context.Context, conn *transport.Conn) {
+			s.backups.ServePeer(ctx, conn)
+		}),
+		ongoing.SinksService: whenReady(func(_ context.Context, conn *transport.Conn) {
+			s.ongoing.ServeSinks(conn)
+		}),
+	}
+}
+
+// serviceNode implements the Node interfaces of all services. It adds the methods that only
+// services may call to the exported methods of Server. The interfaces document them.
+type serviceNode struct{ *Server }
+
+func (n serviceNode) Context() context.Context { return n.running }
+
+func (n serviceNode) Go(work func(context.Context)) { n.follows.Go(func() { work(n.running) }) }
+
+func (n serviceNode) NewRand() *rand.Rand { return n.newRand() }
+
+func (n serviceNode) HasVersion(version int) bool { return n.hasVersion(version) }
+
+func (n serviceNode) Requests() uint64 { return n.requests.Load() }
+
+func (n serviceNode) CatchUps() []peers.CatchUp { return n.catchUps() }
+
+func (n serviceNode) DatabaseKey(d *state.Database) (*secret.Sealed, error) { return n.keyOf(d) }
+
+func (n serviceNode) DatabaseOptions(ctx context.Context, record *state.Database) (database.Options, error) {
+	return n.databaseOptions(ctx, record)
+}
+
+func (n serviceNode) DatabaseAt(ctx context.Context, name string, index uint64) (*database.DB, error) {
+	return n.clusterTx.DatabaseAt(ctx, name, index)
+}
+
+func (n serviceNode) CheckEncryption(ctx context.Context, name string) error {
+	_, err := n.mayEncrypt(ctx, name, json.RawMessage(`{"Encrypted":true}`))
+	return err
+}
+
+func (n serviceNode) AwaitRemoval(ctx context.Context, name string) error {
+	return n.awaitRemoval(ctx, name)
+}
+
+func (n serviceNode) AwaitLoad(ctx context.Context, name string) error {
+	_, err := n.settled(ctx, name)
+	return err
+}
+
+func (n serviceNode) LoadFailures() []peers.Problem {
+	var list []peers.Problem
+	for r := range n.replicas.Load().settled() {
+		if r.DB == nil && r.Record.Deletion == state.NotDeleting && !r.Record.Disabled && r.offline == nil {
+			list = append(list, peers.Problem{Kind: peers.DatabaseFailed, Database: r.Record.Name, Text: r.err.Error()})
+		}
+	}
+	return list
+}
+
+// replicaSource is a replica.Source that returns one service's part of each local replica.
+type replicaSource[T any] struct {
+	server *Server
+	part   func(*localReplica) *T
+}
+
+func newReplicaSource[T any](s *Server, part func(*localReplica) *T) replica.Source[*T] {
+	return &replicaSource[T]{server: s, part: part}
+}
+
+func (src *replicaSource[T]) Await(ctx context.Context, name string) (*T, error) {
+	r, err := src.server.settled(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if r.err != nil {
+		return nil, r.err
+	}
+	return src.part(r), nil
+}
+
+func (src *replicaSource[T]) Find(name, id string) *T {
+	if r := src.server.openReplica(name, id); r != nil {
+		return src.part(r)
+	}
+	return nil
+}
+
+func (src *replicaSource[T]) All() iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		for r := range src.server.replicas.Load().settled() {
+			if r.DB != nil && !yield(src.part(r)) {
+				return
+			}
+		}
+	}
+}

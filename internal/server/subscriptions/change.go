@@ -1,0 +1,264 @@
+package subscriptions
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/webhook"
+)
+
+// SubscriptionRef selects a subscription: by its ID, or without one by its name.
+type SubscriptionRef = taskconfig.Ref
+
+// Change is what somebody asks of a subscription. What is nil stays, or has its default in a new one.
+type Change struct {
+	SubscriptionRef // with an ID, Name is the new name
+
+	// Define returns the definition that is wanted in the place of old, or refuses the change. It is called again when old was changed meanwhile.
+	Define           func(old state.Subscription) (state.Subscription, error)
+	From             *string // where it starts, as feed.Start takes it
+	Disabled, Pinned *bool
+	Mentor           *string
+}
+
+// Result says what came of a Change.
+type Result struct {
+	SubscriptionRef
+	Index    uint64 // of the log: a node that has come so far has the subscription as it was asked for
+	Modified bool
+}
+
+// InvalidError reports a query, an ordering key or a starting point that no subscription can have.
+type InvalidError struct{ Cause error }
+
+// Kind implements the fault package's contract.
+func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
+
+func (e *InvalidError) Error() string { return e.Cause.Error() }
+
+func (e *InvalidError) Unwrap() error { return e.Cause }
+
+// Create defines a subscription. If the name has that definition already, nothing changes. Errors: those of Database, Propose and state.CreateSubscription,
+// *InvalidError.
+func (s *Service) Create(ctx context.Context, requestID, dbName string, c Change) (Result, error) {
+	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) { return e.create(ctx, c) })
+}
+
+// Update changes a subscription. One that does not exist is created if createNew says so; an ID that is asked for is then its name, if it has no other. Errors: those
+// of Create and state.UpdateSubscription.
+func (s *Service) Update(ctx context.Context, requestID, dbName string, c Change, createNew bool) (Result, error) {
+	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) {
+		c := c
+		old, err := c.FindSubscription(e.record)
+		if err != nil && createNew {
+			if c.Name == "" && c.ID != 0 {
+				c.Name = strconv.FormatUint(c.ID, 10)
+			}
+			c.ID = 0
+			if old, err = c.FindSubscription(e.record); err != nil {
+				return e.create(ctx, c)
+			}
+		}
+		if err != nil {
+			return Result{}, err
+		}
+		return e.update(ctx, old, c)
+	})
+}
+
+// Delete removes a subscription, unless check refuses its definition. Errors: those of Database, Propose and state.DeleteSubscription.
+func (s *Service) Delete(ctx context.Context, requestID, dbName string, ref SubscriptionRef, check func(state.Subscription) error) (Result, error) {
+	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) {
+		def, err := ref.FindSubscription(e.record)
+		if err == nil {
+			err = check(def)
+		}
+		if err != nil {
+			return Result{}, err
+		}
+		return e.propose(ctx, def.ID, state.DeleteSubscription{Name: e.record.Name, DatabaseID: e.record.ID, ID: def.ID})
+	})
+}
+
+// subscriptionEdit is one try to change a subscription, on one State.
+type subscriptionEdit struct {
+	subscriptionView
+	requestID string
+}
+
+// decideSubscription makes tries until one is not overtaken by another request.
+func (s *Service) decideSubscription(
+	ctx context.Context, requestID, dbName string, try func(*subscriptionEdit) (Result, error),
+) (done Result, err error) {
+	for range subscriptionTriesMax {
+		e := subscriptionEdit{requestID: requestID}
+		if e.subscriptionView, err = s.viewSubscriptions(ctx, dbName); err != nil {
+			return done, err
+		}
+		done, err = try(&e)
+		_, changed := errors.AsType[*state.SubscriptionConflictError](err)
+		exists, taken := errors.AsType[*state.SubscriptionExistsError](err)
+		if taken {
+			_, knew := e.record.Subscription(exists.Name)
+			changed = !knew
+		}
+		if !changed {
+			break
+		}
+	}
+	return done, err
+}
+
+func (e *subscriptionEdit) create(ctx context.Context, c Change) (Result, error) {
+	def, err := c.Define(state.Subscription{Name: c.Name})
+	if err != nil {
+		return Result{}, err
+	}
+	if old, ok := e.record.Subscription(def.Name); ok {
+		if def.Name = old.Name; old.SameDefinition(def) {
+			return e.unchanged(old), nil
+		}
+		return Result{}, &state.SubscriptionExistsError{Name: old.Name}
+	}
+	cmd := state.CreateSubscription{Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def, Paused: c.Disabled != nil && *c.Disabled}
+	if err := e.check(def); err != nil {
+		return Result{}, err
+	}
+	if cmd.Assign, err = e.assignment(state.Assignment{}, c); err != nil {
+		return Result{}, err
+	}
+	if c.From == nil {
+		c.From = new("")
+	}
+	if cmd.Progress, err = e.start(job.Progress{}, *c.From); err != nil {
+		return Result{}, err
+	}
+	return e.propose(ctx, 0, cmd)
+}
+
+func (e *subscriptionEdit) update(ctx context.Context, old state.Subscription, c Change) (Result, error) {
+	def, err := c.Define(old)
+	if err != nil {
+		return Result{}, err
+	}
+	if c.ID != 0 && c.Name != "" {
+		def.Name = c.Name
+	}
+	t := e.task(old)
+	cmd := state.UpdateSubscription{Name: e.record.Name, DatabaseID: e.record.ID, Subscription: def}
+	if c.Disabled != nil && *c.Disabled != t.Task.Paused {
+		cmd.Paused = c.Disabled
+	}
+	was := state.Assignment{Mentor: t.Task.Mentor, Pinned: t.Task.Pinned}
+	assigned, err := e.assignment(was, c)
+	if assigned != was {
+		cmd.Assign = &assigned
+	}
+	if err == nil && !old.SameDefinition(def) {
+		err = e.check(def)
+	}
+	if err == nil && c.From != nil {
+		cmd.Restart, err = e.start(t.Progress, *c.From)
+	}
+	switch {
+	case err != nil:
+		return Result{}, err
+	case old.SameDefinition(def) && cmd.Paused == nil && cmd.Assign == nil && cmd.Restart == nil:
+		return e.unchanged(old), nil
+	}
+	return e.propose(ctx, old.ID, cmd)
+}
+
+// check refuses a definition that cannot run. Like all checks here, it comes before the proposal, which may raise the version of a node that is alone.
+func (e *subscriptionEdit) check(def state.Subscription) error {
+	return Check(e.replica.DB, def)
+}
+
+// Check refuses a definition that cannot run on a database.
+func Check(db *database.DB, def state.Subscription) error {
+	if err := cmp.Or(def.Check(), webhook.Check(def.Webhook)); err != nil {
+		return err
+	}
+	scripts, _ := db.Scripts()
+	_, err := query.NewMatcher(def.Query, query.MatcherOptions{OrderBy: def.OrderBy, Scripts: scripts})
+	return blameSubscription(err)
+}
+
+func (e *subscriptionEdit) start(p job.Progress, from string) ([]byte, error) {
+	position, err := feed.Start(e.replica.DB, job.FeedPoint(from))
+	if err != nil {
+		return nil, blameSubscription(err)
+	}
+	task := state.Task{TaskName: state.TaskName{Kind: state.SubscriptionKind}}
+	progress, err := e.replica.Jobs.WithPosition(job.TaskStatus{Task: task, Progress: p}, position)
+	return progress, blameSubscription(err)
+}
+
+func blameSubscription(err error) error {
+	if kind := fault.Of(err); err != nil && (kind == fault.Invalid || kind == fault.TooLarge) {
+		return &InvalidError{Cause: err}
+	}
+	return err
+}
+
+// assignment returns where a subscription is to run after a change.
+func (e *subscriptionEdit) assignment(was state.Assignment, c Change) (state.Assignment, error) {
+	to := was
+	if c.Mentor != nil {
+		to.Mentor, to.Pinned = *c.Mentor, to.Pinned && *c.Mentor != ""
+	}
+	if c.Pinned != nil {
+		to.Pinned = *c.Pinned
+	}
+	switch {
+	case to != was && to.Mentor != "" && !e.record.Topology.Has(to.Mentor):
+		return was, &state.NodeMissingError{Tag: to.Mentor, Database: e.record.Name}
+	case to.Pinned && to.Mentor == "":
+		return was, &state.InvalidCommandError{Field: "PinToMentorNode", Why: "needs a MentorNode"}
+	}
+	return to, nil
+}
+
+func (e *subscriptionEdit) unchanged(def state.Subscription) Result {
+	return Result{SubscriptionRef: SubscriptionRef{ID: def.ID, Name: def.Name}, Index: e.now.Index}
+}
+
+// propose has cmd decided, which is about the subscription with an ID; 0 for a new one.
+func (e *subscriptionEdit) propose(ctx context.Context, id uint64, cmd state.Command) (Result, error) {
+	result, err := e.service.node.Propose(ctx, e.requestID, cmd)
+	switch {
+	case err != nil:
+		return Result{}, err
+	case len(result.Outcomes) != 1:
+		return Result{}, &state.InvalidCommandError{Field: "raft-request-id", Why: fmt.Sprintf("%q was used for another request", e.requestID)}
+	case id == 0:
+		id = result.Index
+	}
+	return Result{SubscriptionRef: SubscriptionRef{ID: id, Name: result.Outcomes[0].Name}, Index: result.Index, Modified: true}, nil
+}
+
+// HasWritesOf tells whether a change vector speaks of writes that a database has, so that a subscription can start from it.
+func HasWritesOf(db *database.DB, text string) bool {
+	position, err := changevector.Parse(text)
+	if err != nil || len(position) == 0 {
+		return false
+	}
+	var known changevector.Vector
+	if db.View(func(tx *storage.ReadTx) (err error) { known, err = db.Store().Known(tx); return err }) != nil {
+		return false // the caller finds that out with its next write
+	}
+	order := changevector.Compare(position.Local(), known)
+	return order == changevector.Equal || order == changevector.Before
+}

@@ -1,0 +1,112 @@
+package subscriptions
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/samples"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+)
+
+// Delivery is how far a subscription has come.
+type Delivery struct {
+	Delivered int64
+	Lag       job.Lag
+	LagKnown  bool
+
+	// What Lag was counted for.
+	etag     int64
+	position string
+}
+
+// history holds the recent samples of the subscriptions of one database.
+type history struct {
+	mu         sync.Mutex                           // guards deliveries
+	deliveries map[uint64]*samples.Window[Delivery] // by the IDs of the subscriptions that this node owns
+}
+
+// Sample adds a sample to the history of each subscription that this node owns. lastEtag is the
+// database's last etag at the time now.
+func (r *Replica) Sample(now time.Time, lastEtag int64) {
+	v, err := r.viewSubscriptions(r.service)
+	if err != nil {
+		return // The database was deleted.
+	}
+	r.history.add(now, v.deliveries(lastEtag, now.Add(historyLagTimeMax)))
+}
+
+// deliveries reads those of the subscriptions that this node owns. After until it counts no more lag.
+func (v *subscriptionView) deliveries(etag int64, until time.Time) map[uint64]Delivery {
+	all := map[uint64]Delivery{}
+	for _, def := range v.record.Subscriptions {
+		t := v.task(def)
+		if t.Owner.Tag != v.service.cluster.Tag() {
+			continue
+		}
+		d := Delivery{Delivered: t.Progress.Processed, etag: etag, position: t.Progress.Position}
+		if was := v.replica.history.lastDelivery(def.ID); was.hasLagOf(d) {
+			d = was
+		} else if !v.service.now().After(until) {
+			if lag := v.replica.Jobs.WithLag(t).Lag; lag != nil {
+				d.Lag, d.LagKnown = *lag, true
+			}
+		}
+		all[def.ID] = d
+	}
+	return all
+}
+
+// hasLagOf says whether counting again would give the same: nothing has moved, or only beyond where counting stops.
+func (d Delivery) hasLagOf(next Delivery) bool {
+	return d.LagKnown && d.Delivered == next.Delivered && d.position == next.position && (d.etag == next.etag || d.Lag.More)
+}
+
+func (h *history) lastDelivery(id uint64) (d Delivery) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if r := h.deliveries[id]; r != nil {
+		d, _ = r.Newest()
+	}
+	return d
+}
+
+// add notes one round of samples. Subscriptions that are not among them were deleted or have moved, and are forgotten.
+func (h *history) add(at time.Time, deliveries map[uint64]Delivery) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	kept := make(map[uint64]*samples.Window[Delivery], len(deliveries))
+	for id, d := range deliveries {
+		if kept[id] = h.deliveries[id]; kept[id] == nil {
+			kept[id] = &samples.Window[Delivery]{}
+		}
+		kept[id].Add(at, d)
+	}
+	h.deliveries = kept
+}
+
+func (h *history) of(def state.Subscription) []samples.Sample[Delivery] {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if r := h.deliveries[def.ID]; r != nil {
+		return r.Samples()
+	}
+	return nil
+}
+
+// DeliveryHistory returns the last five minutes of a subscription as its owner has them, oldest first, and the tag of that node. Without an owner both are empty.
+// Errors: those of Find, *OwnerUnreachableError.
+func (s *Service) DeliveryHistory(ctx context.Context, database string, ref SubscriptionRef) (list []samples.Sample[Delivery], owner string, err error) {
+	v, err := s.viewSubscriptions(ctx, database)
+	if err != nil {
+		return nil, "", err
+	}
+	def, err := ref.FindSubscription(v.record)
+	if err != nil {
+		return nil, "", err
+	}
+	one := Subscription{Subscription: def, Status: v.task(def)}
+	answers, errs := v.askOwners(ctx, []Subscription{one}, workersQuestion{History: true})
+	return answers[0].History, one.Status.Owner.Tag, errs[0]
+}

@@ -1,0 +1,134 @@
+package subscriptions
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/query"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/tasks/executor"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+	"github.com/rookerydb/rookery/internal/tasks/webhook"
+)
+
+// ConsumerPrefix precedes the name of a subscription in the list of consumers for which a replica
+// keeps tombstones.
+const ConsumerPrefix = "subscriptions/"
+
+// Replica serves the subscriptions of one open database.
+type Replica struct {
+	*replica.Replica
+	service *Service
+	hub     *subscription.Hub
+	history history
+
+	sources map[string]feed.Source // by query; only FeedTasks uses it
+}
+
+// NewReplica returns the service's state for a replica that was just opened. The caller closes it
+// before the replica's jobs.
+func (s *Service) NewReplica(r *replica.Replica) *Replica {
+	name, id := r.Record.Name, r.Record.ID
+	runWebhook := func(ctx context.Context, def state.Subscription, w *subscription.Worker) error {
+		return webhook.Run(ctx, def, w, webhook.Options{
+			Database: name, DatabaseID: id, Policy: s.config.Outgoing, Secrets: s.node, Jitter: s.node.NewRand().Float64,
+		})
+	}
+	hub := subscription.New(subscription.Options{
+		DB:             r.DB,
+		DatabaseID:     id,
+		Cluster:        s.cluster,
+		Replicas:       r.Links,
+		Values:         executor.ValuesOf(s.cluster, name, id),
+		Webhook:        runWebhook,
+		Budget:         s.batches,
+		ConnectionsMax: s.config.WorkersMax,
+		Now:            s.now,
+		Logger:         s.log,
+	})
+	return &Replica{Replica: r, service: s, hub: hub}
+}
+
+// Close disconnects all workers.
+func (r *Replica) Close() { r.hub.Close() }
+
+// Job returns the job that serves each subscription in one long pass. r may be nil if the job is
+// only used to list tasks.
+func Job(r *Replica) job.Job {
+	return job.Job{
+		Name:   state.SubscriptionKind,
+		Place:  job.OneNode,
+		Tasks:  r.definitions,
+		Seek:   func(o job.Options, from string) (string, error) { return feed.Start(o.DB, job.FeedPoint(from)) },
+		Failed: "subscription stopped, and starts again",
+	}
+}
+
+func (r *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
+	return func(yield func(job.Definition) bool) {
+		for i := range d.Subscriptions {
+			def := &d.Subscriptions[i]
+			plan := func(o job.Options) (job.Plan, error) { return r.plan(o, *def), nil }
+			if !yield(job.Definition{Name: def.Name, Key: def.ID, Etag: def.Etag, Plan: plan}) {
+				return
+			}
+		}
+	}
+}
+
+func (r *Replica) plan(o job.Options, def state.Subscription) job.Plan {
+	plan := job.LongPass(func(ctx context.Context) error {
+		_, err := r.hub.Run(ctx, def, o.Task)
+		if _, gone := errors.AsType[*webhook.GoneError](err); gone {
+			return o.Task.Pause(ctx, err)
+		}
+		return err
+	})
+	// The query is parsed on demand, because most subscriptions are idle or run on other nodes.
+	source := sync.OnceValues(func() (feed.Source, error) { return sourceOf(def) })
+	plan.Lag = func(position string) (job.Lag, error) {
+		from, err := source()
+		if err != nil {
+			return job.Lag{}, err
+		}
+		behind, err := feed.LagOf(o.DB, from, position)
+		return job.Lag{Items: behind.Documents, More: behind.AtLeast, Since: behind.Oldest}, err
+	}
+	return plan
+}
+
+// sourceOf returns the part of the change feed that a subscription reads.
+func sourceOf(def state.Subscription) (feed.Source, error) {
+	m, err := query.NewMatcher(def.Query, query.MatcherOptions{})
+	if err != nil {
+		return feed.Source{}, err
+	}
+	return feed.Source{Collection: m.Collection(), Deletes: def.Deletes, Revisions: m.Revisions()}, nil
+}
+
+// FeedTasks returns the subscriptions of d at their saved positions, for the replica's
+// feed.Follower. It must not be called concurrently.
+func (r *Replica) FeedTasks(d *state.Database) []feed.Task {
+	var list []feed.Task
+	cached := r.sources
+	r.sources = map[string]feed.Source{}
+	for _, def := range d.Subscriptions {
+		source, ok := cached[def.Query]
+		if !ok {
+			var err error
+			if source, err = sourceOf(def); err != nil {
+				continue // The owner reports the error, and delivers nothing.
+			}
+		}
+		r.sources[def.Query] = source
+		source.Deletes = def.Deletes
+		position := r.Jobs.SavedPosition(d, def.Task())
+		list = append(list, feed.Task{Name: ConsumerPrefix + def.Name, Source: source, Position: position})
+	}
+	return list
+}

@@ -1,0 +1,71 @@
+package subscriptions
+
+import (
+	"context"
+	"log/slog"
+	"math/rand/v2"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/memory"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/replica"
+	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// Node is what the service needs from the server.
+type Node interface {
+	// Propose commits a command, and returns when this node has begun to act on it.
+	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
+	// NewRand returns a generator that the caller owns.
+	NewRand() *rand.Rand
+	// Secret returns a named secret of the server.
+	Secret(name string) (hidden.Value, error)
+}
+
+// Options holds the dependencies of a Service. All are required unless their comment says otherwise.
+type Options struct {
+	Node       Node
+	Replicas   replica.Source[*Replica]
+	Config     config.Config
+	Cluster    *cluster.Cluster
+	Security   *security.Service // nil on a node without TLS
+	TaskConfig *taskconfig.Service
+	Profile    memory.Profile // sizes of caches and budgets
+	Now        func() time.Time
+	Logger     *slog.Logger
+}
+
+// Service manages the subscriptions of all databases on one node. Its methods are safe for
+// concurrent use.
+type Service struct {
+	node       Node
+	replicas   replica.Source[*Replica]
+	config     config.Config
+	cluster    *cluster.Cluster
+	security   *security.Service
+	taskConfig *taskconfig.Service
+	now        func() time.Time
+	log        *slog.Logger
+
+	batches *subscription.Budget // shared by the hubs of all databases
+}
+
+// New returns a Service. It starts no goroutines.
+func New(o Options) *Service {
+	return &Service{
+		node:       o.Node,
+		replicas:   o.Replicas,
+		config:     o.Config,
+		cluster:    o.Cluster,
+		security:   o.Security,
+		taskConfig: o.TaskConfig,
+		now:        o.Now,
+		log:        o.Logger,
+		batches:    subscription.NewBudget(o.Profile.DeliveryBytes),
+	}
+}

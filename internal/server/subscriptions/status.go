@@ -1,0 +1,169 @@
+package subscriptions
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/noderpc"
+	"github.com/rookerydb/rookery/internal/server/samples"
+	"github.com/rookerydb/rookery/internal/tasks/deadletter"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// WorkersService is the name of the service between nodes with which the owner of subscriptions
+// reports their live status or drops their workers.
+const WorkersService = "subscription workers"
+
+type workersQuestion struct {
+	Database, DatabaseID string
+	Names                []string
+	Drop                 bool   `json:",omitempty"`
+	WorkerID             string `json:",omitempty"` // to drop; empty: all
+	History              bool   `json:",omitempty"` // asks for that alone
+}
+
+// served is what the owner of a subscription tells.
+type served struct {
+	subscription.Status
+	Lag     *job.Lag                   `json:",omitempty"` // from its position, which may be ahead of the saved one
+	History []samples.Sample[Delivery] `json:",omitempty"`
+}
+
+// LiveStatus is a subscription with what it does right now. Its Status has the lag, if that is known.
+type LiveStatus struct {
+	Subscription
+	Served    subscription.Status // zero if it has no owner, or that does not answer
+	Unreached error               // why the owner does not
+	Failed    deadletter.Counts   // by this node's replica
+}
+
+// Status is Find with what their owners say.
+func (s *Service) Status(ctx context.Context, database string, ref SubscriptionRef) ([]LiveStatus, error) {
+	v, err := s.viewSubscriptions(ctx, database)
+	if err != nil {
+		return nil, err
+	}
+	found, err := v.find(ref)
+	if err != nil {
+		return nil, err
+	}
+	answers, errs := v.askOwners(ctx, found, workersQuestion{})
+	list, withLag := make([]LiveStatus, len(found)), v.replica.LagCounter(s.now)
+	for i, one := range found {
+		if one.Status.Lag = answers[i].Lag; errs[i] != nil || one.Status.Owner.Tag == "" {
+			one.Status = withLag(one.Status)
+		}
+		list[i] = LiveStatus{Subscription: one, Served: answers[i].Status, Unreached: errs[i]}
+		if list[i].Failed, err = v.replica.Failures.For(v.record, one.ID).Count(deadletter.List{DB: v.replica.DB, Task: one.ID}); err != nil {
+			return nil, err
+		}
+	}
+	return list, nil
+}
+
+// DropWorkers ends the worker with an ID, or all, of a subscription, on whichever node owns it. Errors: those of Find, *OwnerUnreachableError.
+func (s *Service) DropWorkers(ctx context.Context, database string, ref SubscriptionRef, workerID string) error {
+	v, err := s.viewSubscriptions(ctx, database)
+	if err != nil {
+		return err
+	}
+	def, err := ref.FindSubscription(v.record)
+	if err != nil {
+		return err
+	}
+	_, errs := v.askOwners(ctx, []Subscription{{Subscription: def, Status: v.task(def)}}, workersQuestion{Drop: true, WorkerID: workerID})
+	return errs[0]
+}
+
+// askOwners puts a question to the owners of subscriptions, once to each, and all at the same time. Both results have an element for each subscription.
+func (v *subscriptionView) askOwners(ctx context.Context, list []Subscription, q workersQuestion) ([]served, []error) {
+	places := map[string][]int{} // in list, by owner
+	for i, one := range list {
+		if tag := one.Status.Owner.Tag; tag != "" {
+			places[tag] = append(places[tag], i)
+		}
+	}
+	answers, errs := make([]served, len(list)), make([]error, len(list))
+	var asking sync.WaitGroup
+	for tag, its := range places {
+		q := q
+		q.Database, q.DatabaseID = v.record.Name, v.record.ID
+		for _, i := range its {
+			q.Names = append(q.Names, list[i].Name)
+		}
+		asking.Go(func() {
+			told, err := v.askOwner(ctx, tag, q)
+			for n, i := range its {
+				if err != nil {
+					errs[i] = &OwnerUnreachableError{Tag: tag, Cause: err}
+				} else {
+					answers[i] = told[n]
+				}
+			}
+		})
+	}
+	asking.Wait()
+	return answers, errs
+}
+
+func (v *subscriptionView) askOwner(ctx context.Context, tag string, q workersQuestion) (told []served, err error) {
+	if tag == v.service.cluster.Tag() {
+		return v.answer(q), nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
+	defer cancel()
+	err = noderpc.Call(ctx, v.service.cluster, noderpc.Endpoint{Tag: tag, Service: WorkersService}, q, &told)
+	if err == nil && len(told) != len(q.Names) {
+		err = fmt.Errorf("it tells of %d subscriptions, not of %d", len(told), len(q.Names))
+	}
+	return told, err
+}
+
+// ServeWorkers handles a connection to WorkersService. It does not respond if the database is not open.
+func (s *Service) ServeWorkers(conn *transport.Conn) {
+	noderpc.Serve(conn, func(q workersQuestion) ([]served, bool) {
+		rep := s.replicas.Find(q.Database, q.DatabaseID)
+		if rep == nil || len(q.Names) > state.SubscriptionsMax {
+			return nil, false
+		}
+		v, err := rep.viewSubscriptions(s)
+		if err != nil {
+			return nil, false
+		}
+		return v.answer(q), true
+	})
+}
+
+func (v *subscriptionView) answer(q workersQuestion) []served {
+	told, withLag := make([]served, len(q.Names)), v.replica.LagCounter(v.service.now)
+	for i, name := range q.Names {
+		switch def, ok := v.record.Subscription(name); {
+		case !ok: // the node that asks is ahead, or behind
+		case q.History:
+			told[i].History = v.replica.history.of(def)
+		case q.Drop:
+			v.replica.hub.Drop(def.Name, q.WorkerID)
+		default:
+			told[i] = served{Status: v.replica.hub.Status(def.Name), Lag: withLag(v.task(def)).Lag}
+		}
+	}
+	return told
+}
+
+// OwnerUnreachableError reports that the node which owns a subscription did not answer.
+type OwnerUnreachableError struct {
+	Tag   string
+	Cause error
+}
+
+// Kind implements the fault package's contract.
+func (e *OwnerUnreachableError) Kind() fault.Kind { return fault.Unavailable }
+
+func (e *OwnerUnreachableError) Error() string {
+	return fmt.Sprintf("node %s owns the subscription and does not respond: %v", e.Tag, e.Cause)
+}

@@ -1,0 +1,80 @@
+package subscriptions
+
+import (
+	"context"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/job"
+	"github.com/rookerydb/rookery/internal/tasks/subscription"
+)
+
+// Hub returns the hub of the database called name, which workers connect to. The caller does not close it. Errors are those of Database.
+func (s *Service) Hub(ctx context.Context, name string) (*subscription.Hub, error) {
+	rep, err := s.replicas.Await(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return rep.hub, nil
+}
+
+// Subscription is a definition with its task.
+type Subscription struct {
+	state.Subscription
+	Status job.TaskStatus
+}
+
+// Find returns the subscription that ref selects, or for a zero ref all, sorted by name. They have no lag. Errors: those of Database, *state.SubscriptionMissingError.
+func (s *Service) Find(ctx context.Context, database string, ref SubscriptionRef) ([]Subscription, error) {
+	v, err := s.viewSubscriptions(ctx, database)
+	if err != nil {
+		return nil, err
+	}
+	return v.find(ref)
+}
+
+// subscriptionView is the subscriptions of a database that is open on this node, at one State.
+type subscriptionView struct {
+	service *Service
+	replica *Replica
+	now     *state.State
+	record  *state.Database
+}
+
+// viewSubscriptions first catches up with the leader, if there is one: a worker may have been confirmed, or a subscription created, on another node a moment ago.
+func (s *Service) viewSubscriptions(ctx context.Context, database string) (subscriptionView, error) {
+	s.taskConfig.SyncedState(ctx)
+	rep, err := s.replicas.Await(ctx, database)
+	if err != nil {
+		return subscriptionView{}, err
+	}
+	return rep.viewSubscriptions(s)
+}
+
+func (rep *Replica) viewSubscriptions(s *Service) (subscriptionView, error) {
+	now := s.cluster.State()
+	d, ok := now.Database(rep.Record.Name)
+	if !ok || d.ID != rep.Record.ID {
+		return subscriptionView{}, &state.DatabaseMissingError{Name: rep.Record.Name}
+	}
+	return subscriptionView{service: s, replica: rep, now: now, record: d}, nil
+}
+
+func (v *subscriptionView) task(def state.Subscription) job.TaskStatus {
+	return v.replica.Jobs.Status(v.now, v.record, def.Task())
+}
+
+func (v *subscriptionView) find(ref SubscriptionRef) ([]Subscription, error) {
+	definitions := v.record.Subscriptions
+	if ref != (SubscriptionRef{}) {
+		def, err := ref.FindSubscription(v.record)
+		if err != nil {
+			return nil, err
+		}
+		definitions = []state.Subscription{def}
+	}
+	list := make([]Subscription, len(definitions))
+	for i, def := range definitions {
+		list[i] = Subscription{Subscription: def, Status: v.task(def)}
+	}
+	return list, nil
+}

@@ -1,0 +1,109 @@
+package subscriptions
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/noderpc"
+)
+
+const (
+	// WorkerPortService is the name of the service between nodes that returns a node's WorkerPort.
+	// It is needed because the cluster's state does not contain the certificates of nodes.
+	WorkerPortService = "worker-port"
+	// workerPortTimeout is how long a worker waits for that, before it is sent to the node that it has asked.
+	workerPortTimeout = 2 * time.Second
+)
+
+// WorkerPort says where the TCP workers of subscriptions connect to a node.
+type WorkerPort struct {
+	NodeTag, ServerID string
+	Address           string // a host with a port; empty: nowhere
+	// Certificate is the DER form of the one that a client is shown that names no host in its handshake, as those of Node.js do. Nil without TLS.
+	Certificate []byte
+}
+
+// OwnWorkerPort returns the port of this node. local is the address at which a client has reached it, or nil: a certificate may be for one IP address only.
+func (s *Service) OwnWorkerPort(local net.Addr) WorkerPort {
+	p := WorkerPort{NodeTag: s.cluster.Tag(), ServerID: s.cluster.NodeID(), Address: s.cluster.NodeAddress()}
+	if s.security == nil || p.Address == "" {
+		return p
+	}
+	hello := &tls.ClientHelloInfo{}
+	if local != nil {
+		hello.Conn = arrivingAt{local: local}
+	}
+	shown, _ := s.WorkerCertificate(hello) // it never fails
+	p.Certificate = shown.Certificate[0]
+	return p
+}
+
+// arrivingAt stands for a connection in a handshake that is only imagined. The choice of a certificate asks for nothing but its local address.
+type arrivingAt struct {
+	net.Conn
+	local net.Addr
+}
+
+func (c arrivingAt) LocalAddr() net.Addr { return c.local }
+
+// WorkerCertificate chooses the certificate on the port for workers. If that is not the https port, a client that names no host has come by the address that it was told.
+// The node must be secured.
+func (s *Service) WorkerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	var host string
+	if !s.config.SharesTLSPort() {
+		host, _, _ = net.SplitHostPort(s.cluster.NodeAddress())
+	}
+	return s.security.CertificateFor(hello, host), nil
+}
+
+// WorkerPortOf returns the port of the node with a tag. If there is no such node, or a secured one does not respond, it is OwnWorkerPort(local): there a worker is told why.
+func (s *Service) WorkerPortOf(ctx context.Context, tag string, local net.Addr) WorkerPort {
+	node, ok := s.cluster.State().Node(tag)
+	switch {
+	case !ok || node.Address == "" || tag == s.cluster.Tag():
+	case s.security == nil:
+		return WorkerPort{NodeTag: tag, ServerID: node.Instance, Address: node.Address}
+	default:
+		p, err := s.askWorkerPort(ctx, tag)
+		if err == nil {
+			return p
+		}
+		s.log.Debug("the owner of a subscription does not respond", "node", tag, "err", err)
+	}
+	return s.OwnWorkerPort(local)
+}
+
+func (s *Service) askWorkerPort(ctx context.Context, tag string) (p WorkerPort, err error) {
+	ctx, cancel := context.WithTimeout(ctx, workerPortTimeout)
+	defer cancel()
+	err = noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: WorkerPortService}, nil, &p)
+	return p, err
+}
+
+// ServeWorkerPort handles a connection to WorkerPortService. Nodes connect to the same address as workers.
+func (s *Service) ServeWorkerPort(conn *transport.Conn) {
+	noderpc.Serve(conn, func(struct{}) (WorkerPort, bool) { return s.OwnWorkerPort(conn.LocalAddr()), true })
+}
+
+// Owner returns the tag of the node that is to serve a subscription; empty if none can, or there is no such subscription. It needs no replica on this node.
+// The error is a *state.DatabaseMissingError.
+func (s *Service) Owner(ctx context.Context, database, name string) (string, error) {
+	for asked := false; ; asked = true {
+		now := s.cluster.State()
+		d, err := now.Find(database)
+		if err == nil {
+			if def, ok := d.Subscription(name); ok {
+				return now.TaskOwner(d, d.Task(def.Task())).Tag, nil
+			}
+		}
+		if asked {
+			return "", err
+		}
+		bounded, cancel := context.WithTimeout(ctx, workerPortTimeout)
+		_ = s.cluster.Barrier(bounded) // it may have been created on another node a moment ago; without a leader, what this node knows has to do
+		cancel()
+	}
+}

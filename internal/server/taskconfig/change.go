@@ -1,0 +1,147 @@
+package taskconfig
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+// Ref selects a task by its ID, or by its name if ID is 0. Names are case-insensitive.
+type Ref struct {
+	Kind string // of an ongoing task; empty matches all kinds
+	ID   uint64
+	Name string
+}
+
+// Matches reports whether ref selects the task with this ID and name. It ignores Kind.
+func (ref Ref) Matches(id uint64, name string) bool {
+	return id == ref.ID || ref.ID == 0 && strings.EqualFold(name, ref.Name)
+}
+
+// FindBackup returns the backup task of d that ref selects, or a *state.BackupMissingError.
+func (ref Ref) FindBackup(d *state.Database) (state.Backup, error) {
+	for _, b := range d.Backups {
+		if ref.Matches(b.ID, b.Name) {
+			return b, nil
+		}
+	}
+	return state.Backup{}, &state.BackupMissingError{ID: ref.ID, Name: ref.Name}
+}
+
+// FindOngoing returns the ongoing task of d that ref selects, or a *state.OngoingMissingError.
+func (ref Ref) FindOngoing(d *state.Database) (state.OngoingTask, error) {
+	for _, t := range d.Ongoing {
+		if (ref.Kind == "" || strings.EqualFold(ref.Kind, t.Kind)) && ref.Matches(t.ID, t.Name) {
+			return t, nil
+		}
+	}
+	name := state.TaskName{Kind: ref.Kind, Name: ref.Name}
+	return state.OngoingTask{}, &state.OngoingMissingError{TaskName: name, ID: ref.ID}
+}
+
+// FindSubscription returns the subscription of d that ref selects, or a *state.SubscriptionMissingError.
+func (ref Ref) FindSubscription(d *state.Database) (state.Subscription, error) {
+	def, ok := d.Subscription(ref.Name)
+	if ref.ID != 0 {
+		def, ok = d.SubscriptionByID(ref.ID)
+	}
+	if !ok {
+		return def, &state.SubscriptionMissingError{Name: ref.Name, ID: ref.ID}
+	}
+	return def, nil
+}
+
+// ServerWide is a list of tasks that apply to all databases.
+type ServerWide[T any] struct {
+	Tasks    []T // belongs to the cluster's state, and must not be modified
+	Identify func(T) (id uint64, name string)
+}
+
+// ServerWideBackups returns the server-wide backup tasks of s.
+func ServerWideBackups(s *state.State) ServerWide[state.ServerWideBackup] {
+	return ServerWide[state.ServerWideBackup]{
+		Tasks:    s.ServerWideBackups,
+		Identify: func(b state.ServerWideBackup) (uint64, string) { return b.ID, b.Name },
+	}
+}
+
+// ServerWideReplications returns the server-wide external replications of s.
+func ServerWideReplications(s *state.State) ServerWide[state.ServerWideReplication] {
+	return ServerWide[state.ServerWideReplication]{
+		Tasks:    s.ServerWideReplications,
+		Identify: func(r state.ServerWideReplication) (uint64, string) { return r.Task.ID, r.Task.Name },
+	}
+}
+
+// List returns a new slice with the tasks that ref selects. The zero Ref selects all of them.
+func (w ServerWide[T]) List(ref Ref) []T {
+	return slices.DeleteFunc(slices.Clone(w.Tasks), func(t T) bool {
+		return ref != Ref{} && !ref.Matches(w.Identify(t))
+	})
+}
+
+// Find returns the task that ref selects, and reports whether there is one.
+func (w ServerWide[T]) Find(ref Ref) (task T, ok bool) {
+	for _, t := range w.Tasks {
+		if ref.Matches(w.Identify(t)) {
+			return t, true
+		}
+	}
+	return task, false
+}
+
+// HasName reports whether one of the tasks has this name.
+func (w ServerWide[T]) HasName(name string) bool {
+	_, ok := w.Find(Ref{Name: name})
+	return ok
+}
+
+// Result describes a committed change of a task.
+type Result struct {
+	ID    uint64 // of the task
+	Index uint64 // of the change in the cluster's log
+	Name  string
+}
+
+// NewResult returns the Result for the task with this ID, from the log index and the outcomes of
+// its command. Name is empty if there are no outcomes, which happens when a client has used the
+// request ID for another kind of request before.
+func NewResult(id, index uint64, outcomes []state.Outcome) Result {
+	result := Result{ID: id, Index: index}
+	if len(outcomes) > 0 {
+		result.Name = outcomes[0].Name
+	}
+	return result
+}
+
+// FreeName returns the first of "name", "name #2", "name #3" and so on that is not taken.
+func FreeName(name string, isTaken func(string) bool) string {
+	free := name
+	for n := 2; isTaken(free); n++ {
+		free = fmt.Sprintf("%s #%d", name, n)
+	}
+	return free
+}
+
+// NewAssignment returns the assignment that a client asks for. A task without a mentor is never pinned.
+func NewAssignment(mentor string, pinned bool) state.Assignment {
+	return state.Assignment{Mentor: strings.ToUpper(mentor), Pinned: pinned && mentor != ""}
+}
+
+// Reassign returns the Assign field of a command that gives a task of d the assignment to. It is
+// nil if the task has that assignment already, which stays valid even if the mentor has left.
+//
+// A new mentor without a replica is a *state.NodeMissingError. The cluster checks that too, but
+// proposing the command may raise the cluster version of a single node, which an invalid request
+// must not do.
+func Reassign(d *state.Database, task state.TaskName, to state.Assignment) (*state.Assignment, error) {
+	if current := d.Task(task); to.Mentor == current.Mentor && to.Pinned == current.Pinned {
+		return nil, nil
+	}
+	if to.Mentor != "" && !d.Topology.Has(to.Mentor) {
+		return nil, &state.NodeMissingError{Tag: to.Mentor, Database: d.Name}
+	}
+	return &to, nil
+}

@@ -1,0 +1,10 @@
+// Package taskconfig has what backup tasks, ongoing tasks and connection strings share when they
+// are defined or changed.
+//
+// Start at Ref and Result (change.go), which select a task and describe a change; the same file
+// chooses names and checks assignments. Service reads an up-to-date cluster state (service.go),
+// seals the secrets of definitions (secrets.go) and checks what a caller may use on this node
+// (privileges.go). record.go handles tasks that clients have stored in a database record.
+//
+// The package starts no goroutines and has no locks.
+package taskconfig

@@ -1,0 +1,57 @@
+package taskconfig
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+func (s *Service) CheckPrivileges(privileges []definition.Privilege, targets target.Settings, byOperator bool) error {
+	for _, p := range privileges {
+		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDir(targets.Local.FolderPath)) {
+			return &PrivilegeError{p}
+		}
+	}
+	return nil
+}
+
+// isInDataDir matters where Backup.LocalRootPath contains the data directory.
+func (s *Service) isInDataDir(folder string) bool {
+	if !filepath.IsAbs(folder) {
+		folder = filepath.Join(s.config.Backup.LocalRoot, folder)
+	}
+	isIn := func(dir, path string) bool {
+		dir, _ = filepath.Abs(dir) // without a working directory both stay empty, and are equal
+		path, _ = filepath.Abs(path)
+		below, err := filepath.Rel(strings.ToLower(dir), strings.ToLower(path))
+		return err == nil && filepath.IsLocal(below)
+	}
+	return isIn(s.config.DataDir, folder) && isIn(s.config.Backup.LocalRoot, s.config.DataDir)
+}
+
+// CheckTargets refuses targets that this node's settings do not allow.
+func (s *Service) CheckTargets(targets target.Settings) error {
+	for _, to := range targets.Enabled() {
+		if err := s.targets.Check(to); err != nil {
+			return err
+		}
+		if l := to.Local; l != nil && l.FolderPath != "" && s.config.Backup.LocalRoot == "" && !filepath.IsAbs(l.FolderPath) {
+			return target.Invalidf("LocalSettings.FolderPath is %q: use an absolute path on the server, or set Backup.LocalRootPath", l.FolderPath)
+		}
+	}
+	return nil
+}
+
+// PrivilegeError reports a backup definition or a connection string that only an operator may use.
+type PrivilegeError struct{ definition.Privilege }
+
+// Kind implements the fault package's contract.
+func (e *PrivilegeError) Kind() fault.Kind { return fault.Forbidden }
+
+func (e *PrivilegeError) Error() string {
+	return fmt.Sprintf("%s needs the clearance Operator: the administrator of a database may not %s", e.Property, e.Does)
+}

@@ -1,0 +1,104 @@
+package taskconfig
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/storage/crypt"
+)
+
+// The secrets of backup tasks, ongoing tasks and connection strings are sealed alike, under the labels that backups have. The first byte says with which key. See ADR 0088.
+const (
+	byClusterKey  = 'c' // in a secured cluster
+	byDatabaseKey = 'd' // else, for a task of an encrypted database
+	byNoKey       = 'p' // else: such a server has no key that all its nodes share
+)
+
+// secretsOwner keeps the secrets of one database's tasks from opening as another's. d is nil for a server-wide schedule.
+func secretsOwner(d *state.Database) string {
+	if d == nil {
+		return "all databases"
+	}
+	return "database " + d.ID
+}
+
+func (s *Service) seal(d *state.Database, secrets map[string]string) ([]byte, error) {
+	if len(secrets) == 0 {
+		return nil, nil
+	}
+	plain := state.MustMarshal(secrets)
+	defer clear(plain)
+	switch {
+	case s.security != nil:
+		sealed, err := s.security.SealBackup(secretsOwner(d), plain)
+		return append([]byte{byClusterKey}, sealed...), err
+	case d == nil || !d.Encrypted:
+		return append([]byte{byNoKey}, plain...), nil
+	}
+	var nonce [crypt.OutsideNonceBytes]byte
+	if _, err := io.ReadFull(s.random, nonce[:]); err != nil {
+		return nil, err
+	}
+	keys, err := s.outsideKeys(d)
+	if err != nil {
+		return nil, err
+	}
+	defer keys.Wipe()
+	return keys.AppendValue([]byte{byDatabaseKey}, plain, &nonce, []byte("backup task")), nil
+}
+
+// SealSecrets is seal that keeps the stored bytes where they will do, so that a task whose definition has not changed goes on.
+func (s *Service) SealSecrets(d *state.Database, secrets, old map[string]string, stored []byte) ([]byte, error) {
+	if len(secrets) > 0 && maps.Equal(secrets, old) && (s.security == nil || stored[0] == byClusterKey) {
+		return stored, nil
+	}
+	return s.seal(d, secrets)
+}
+
+// OpenSecrets undoes seal.
+func (s *Service) OpenSecrets(d *state.Database, stored []byte) (secrets map[string]string, err error) {
+	if len(stored) == 0 {
+		return nil, nil
+	}
+	var plain []byte
+	switch by, sealed := stored[0], stored[1:]; {
+	case by == byNoKey:
+		plain = append(plain, sealed...)
+	case by == byClusterKey && s.security != nil:
+		plain, err = s.security.UnsealBackup(secretsOwner(d), sealed)
+	case by == byDatabaseKey && d != nil:
+		plain, err = s.openWithDatabaseKey(d, sealed)
+	default:
+		err = errors.New("this node runs without the cluster key")
+	}
+	defer clear(plain)
+	if err == nil && json.Unmarshal(plain, &secrets) != nil { // its error could quote them
+		return nil, errors.New("they are damaged")
+	}
+	return secrets, err
+}
+
+func (s *Service) openWithDatabaseKey(d *state.Database, sealed []byte) ([]byte, error) {
+	keys, err := s.outsideKeys(d)
+	if err != nil {
+		return nil, err
+	}
+	defer keys.Wipe()
+	plain, ok := keys.OpenValue(nil, sealed, []byte("backup task"))
+	if !ok {
+		return nil, errors.New("the replicas of this encrypted database have different keys")
+	}
+	return plain, nil
+}
+
+func (s *Service) outsideKeys(d *state.Database) (*crypt.Outside, error) {
+	key, err := s.node.DatabaseKey(d)
+	if err != nil {
+		return nil, err
+	}
+	defer key.Close()
+	return crypt.NewOutside(key.Open(), d.ID), nil
+}

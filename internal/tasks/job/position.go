@@ -1,0 +1,54 @@
+package job
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
+)
+
+// FeedPoint returns the point of feed.Start for the short words of operators, and any other as it is.
+func FeedPoint(from string) string {
+	switch strings.ToLower(from) {
+	case Beginning:
+		return ""
+	case "now", "last":
+		return feed.LastDocument
+	}
+	return from
+}
+
+// ShownPosition returns the position as operators read it, and can restart from it.
+func (t *TaskStatus) ShownPosition() string {
+	switch t.Task.Kind {
+	case state.SubscriptionKind:
+		return feed.ChangeVector(t.Progress.Position)
+	case state.BackupKind:
+		return lastBackupIn(t.Progress.Position)
+	}
+	return t.Progress.Position
+}
+
+// lastBackupIn returns the time of the last backup in a position, which is a schedule.Status.
+func lastBackupIn(position string) string {
+	var status struct{ LastBackup time.Time }
+	if json.Unmarshal([]byte(position), &status) != nil || status.LastBackup.IsZero() {
+		return ""
+	}
+	return status.LastBackup.Format(time.RFC3339)
+}
+
+// WithPosition returns the progress of t at another position, for the Restart of a state.ChangeTask.
+func (s *Set) WithPosition(t TaskStatus, position string) (progress []byte, err error) {
+	t.Progress.Position, t.Progress.Failing = position, false
+	return s.o.encode(t.Task.TaskName, t.Progress)
+}
+
+// SavedPosition returns the position that the cluster has stored for a task. All work before it is
+// done, whichever node continues. A position that cannot be read counts as the beginning.
+func (s *Set) SavedPosition(d *state.Database, name state.TaskName) string {
+	progress, _ := s.o.decode(d.Task(name))
+	return progress.Position
+}
