@@ -221,7 +221,7 @@ func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 	return err
 }
 
-// awaitReplicaMap waits for a directory that follows the State of index or a later one.
+// awaitReplicaMap waits for a replicaMap that follows the State of index or a later one.
 func (s *Server) awaitReplicaMap(ctx context.Context, index uint64) (*replicaMap, error) {
 	for {
 		d := s.replicas.Load()

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// follow lets the unit's database do what a newer record says without being opened anew; one that is being opened will do so then.
+// follow lets the localReplica's database do what a newer record says without being opened anew; one that is being opened will do so then.
 func (u *localReplica) follow(s *Server, decided *state.State, record *state.Database) {
 	code := u.code.Swap(decided.CodeEtag) // of analyzers that all databases have
 	upgraded := u.clusterVersion.Swap(int64(decided.ClusterVersion())) != int64(decided.ClusterVersion())

@@ -5,7 +5,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// epochOptions returns how the unit's replica protects itself against files that were rolled back.
+// epochOptions returns how the localReplica's replica protects itself against files that were rolled back.
 func (u *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	return &replication.EpochOptions{
 		Allowed: func() bool { return s.hasVersion(state.DurabilityVersion) },

@@ -19,7 +19,7 @@ import (
 // A node that deletes its copy of a database, while others keep theirs, may have writes that none of them has. It took no new ones since it heard of its deletion, and hands
 // over those from before first. The copy is opened again for that, by nobody else: so it makes no difference whether the node was running, or was away.
 
-// isLeaving tells whether the unit deletes a copy of a database that others keep.
+// isLeaving tells whether the localReplica deletes a copy of a database that others keep.
 func (u *localReplica) isLeaving(s *Server) bool {
 	d, ok := s.cluster.State().Database(u.Record.Name)
 	if !ok || d.ID != u.Record.ID {

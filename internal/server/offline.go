@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
-// offlineWork is work on the files of a database that nobody may have open meanwhile. A unit of its own does it: the unit
-// before it is closed, callers get reason, and a unit that brings the database back follows. When the record asks for
+// offlineWork is work on the files of a database that nobody may have open meanwhile. A localReplica of its own does it: the localReplica
+// before it is closed, callers get reason, and a localReplica that brings the database back follows. When the record asks for
 // something else, such as deletion, the work is cancelled.
 type offlineWork struct {
 	name   string
@@ -47,7 +47,7 @@ func (s *Server) offline(ctx context.Context, name string, reason error, work fu
 	return err
 }
 
-// awaitReturn waits until another unit has taken the place of the one that did w, and has settled.
+// awaitReturn waits until another localReplica has taken the place of the one that did w, and has settled.
 func (s *Server) awaitReturn(ctx context.Context, w *offlineWork) {
 	for {
 		d := s.replicas.Load()
@@ -63,7 +63,7 @@ func (s *Server) awaitReturn(ctx context.Context, w *offlineWork) {
 	}
 }
 
-// refusal says why w cannot be done on the database of record, whose unit is u; nil when it can.
+// refusal says why w cannot be done on the database of record, whose localReplica is u; nil when it can.
 func (w *offlineWork) refusal(record *state.Database, u *localReplica) error {
 	switch {
 	case record.Deletion != state.NotDeleting:
@@ -76,7 +76,7 @@ func (w *offlineWork) refusal(record *state.Database, u *localReplica) error {
 	return nil
 }
 
-// newOfflineReplica returns a unit that does w after before. Callers get its reason from now on.
+// newOfflineReplica returns a localReplica that does w after before. Callers get its reason from now on.
 func newOfflineReplica(record *state.Database, before *localReplica, w *offlineWork) *localReplica {
 	u := newLocalReplica(record, before)
 	u.offline, u.err = w, w.reason
@@ -84,7 +84,7 @@ func newOfflineReplica(record *state.Database, before *localReplica, w *offlineW
 	return u
 }
 
-// workOffline does the unit's work.
+// workOffline does the localReplica's work.
 func (u *localReplica) workOffline(ctx context.Context, s *Server) {
 	o, err := s.databaseOptions(ctx, u.Record)
 	if err == nil {
@@ -97,7 +97,7 @@ func (u *localReplica) workOffline(ctx context.Context, s *Server) {
 	u.offline.done <- err
 }
 
-// isBack tells whether the unit did work on a closed database and has ended: it is time to open the database.
+// isBack tells whether the localReplica did work on a closed database and has ended: it is time to open the database.
 func (u *localReplica) isBack() bool { return u.offline != nil && u.hasEnded() }
 
 func (u *localReplica) hasEnded() bool {

@@ -53,7 +53,7 @@ func (s *Server) followCatchUps(ctx context.Context) {
 		d := s.replicas.Load()
 		var again <-chan time.Time
 		for key, u := range d.units {
-			if key != state.Key(u.Record.Name) || !u.isCatchingUp(s) { // each unit may stand there twice
+			if key != state.Key(u.Record.Name) || !u.isCatchingUp(s) { // each localReplica may stand there twice
 				continue
 			}
 			if again = tick.C; u.status().Loaded && u.checking.CompareAndSwap(false, true) {
@@ -74,7 +74,7 @@ func (s *Server) followCatchUps(ctx context.Context) {
 	}
 }
 
-// isCatchingUp tells whether the unit's replica waits for the observer to promote it.
+// isCatchingUp tells whether the localReplica's replica waits for the observer to promote it.
 func (u *localReplica) isCatchingUp(s *Server) bool {
 	record, tag := u.Latest(), s.NodeTag()
 	return s.cluster.State().ClusterVersion() >= state.ObserverVersion && record.Deletion == state.NotDeleting && !record.Disabled &&

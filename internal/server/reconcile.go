@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// reconcile follows the cluster's decisions until ctx ends. It is the only goroutine that publishes directories.
+// reconcile follows the cluster's decisions until ctx ends. It is the only goroutine that publishes replicaMaps.
 func (s *Server) reconcile(ctx context.Context) {
 	retry := time.NewTicker(retryEvery)
 	defer retry.Stop()
@@ -51,14 +51,14 @@ func (s *Server) awaitReason(ctx context.Context, followed *state.State, changed
 	}
 }
 
-// passOver publishes the same directory for a later State, in which only tasks have made progress: no unit looks at that.
+// passOver publishes the same replicaMap for a later State, in which only tasks have made progress: no localReplica looks at that.
 func (s *Server) passOver(index uint64) {
 	before := s.replicas.Load()
 	s.replicas.Store(&replicaMap{index: index, units: before.units, forgotten: before.forgotten, next: make(chan struct{})})
 	close(before.next)
 }
 
-// follow publishes the directory of what is decided, and starts a unit for each database that has to change, and for work, if there is
+// follow publishes the replicaMap of what is decided, and starts a localReplica for each database that has to change, and for work, if there is
 // any. What a caller finds from here on is what decided says; databases that are no longer wanted are closed behind its
 // back.
 func (s *Server) follow(ctx context.Context, decided *state.State, work *offlineWork) {
@@ -115,7 +115,7 @@ func (s *Server) forget(before, next *replicaMap) {
 	}
 }
 
-// nextReplica returns the unit that record asks for after u, which may be u itself, and may be nil.
+// nextReplica returns the localReplica that record asks for after u, which may be u itself, and may be nil.
 func nextReplica(record *state.Database, u *localReplica, work *offlineWork) (next *localReplica, isNew bool) {
 	if work != nil && state.Key(work.name) == state.Key(record.Name) {
 		work.taken = true

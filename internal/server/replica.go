@@ -23,18 +23,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// localReplica brings one database of this node to where a record says it should be: open, closed, or gone. It does so once;
-// when the record asks for something else, another unit follows it. Its fields are written before settled is closed,
-// and read after it.
+// localReplica brings one database of this node to the state that its record asks for: open, closed
+// or deleted. It does so once; when the record asks for another state, a new localReplica follows
+// it. Its fields are written before settled is closed, and read afterwards.
 type localReplica struct {
 	replica.Replica // DB is nil unless the database is open
 
 	before *localReplica // does its part first, and leaves its database to this one to close; nil for the first
 
-	again   bool         // the unit before has tried the same, and said so in the log
+	again   bool         // the localReplica before has tried the same, and said so in the log
 	offline *offlineWork // what to do with the closed database instead; nil for most
 	settled chan struct{}
-	ended   chan struct{} // closed when the next unit may go on; after settled, which work on a closed database closes first
+	ended   chan struct{} // closed when the next localReplica may go on; after settled, which work on a closed database closes first
 	err     error         // why callers do not get a database; never nil when DB is nil
 
 	// The services' parts of an open database. The reconcile loop reads ongoing while the database is
@@ -63,14 +63,15 @@ type localReplica struct {
 
 	unread bool // the copy could not be opened to hand over its writes
 
-	forgotten bool // it is closed or being closed, as the State did not name it; only who publishes directories looks
+	forgotten bool // it is closed or being closed, as the State did not name it; only who publishes replicaMaps looks
 
 	closing atomic.Bool
 	closed  chan struct{} // closed when closeOpen has done its work
 
 }
 
-// desiredState is what a record asks of a node. Units differ when their aims do.
+// desiredState is the part of a record that decides whether a database is open on this node. When
+// it changes, the database gets a new localReplica.
 type desiredState struct {
 	id        string
 	disabled  bool
@@ -95,7 +96,7 @@ func newLocalReplica(record *state.Database, before *localReplica) *localReplica
 	return u
 }
 
-// mayWorkLater tells whether the unit has failed to open or delete its database for a reason that may pass by itself.
+// mayWorkLater tells whether the localReplica has failed to open or delete its database for a reason that may pass by itself.
 func (u *localReplica) mayWorkLater() bool {
 	select {
 	case <-u.settled:
@@ -109,7 +110,7 @@ func (u *localReplica) mayWorkLater() bool {
 	}
 }
 
-// run does the unit's part. When ctx ends, it leaves the database closed, as it was.
+// run does the localReplica's part. When ctx ends, it leaves the database closed, as it was.
 func (u *localReplica) run(ctx context.Context, s *Server) {
 	u.closeBefore(s)
 	if u.offline != nil {
@@ -124,7 +125,7 @@ func (u *localReplica) run(ctx context.Context, s *Server) {
 		u.clusterTx.CatchUp(ctx)
 	}
 	close(u.settled)
-	u.configure(s) // a record that came since found the unit at work
+	u.configure(s) // a record that came since found the localReplica at work
 	close(u.ended)
 }
 
@@ -152,7 +153,7 @@ func (u *localReplica) reach(ctx context.Context, s *Server) {
 	}
 }
 
-// closeBefore waits for the unit before this one and closes what it has opened.
+// closeBefore waits for the localReplica before this one and closes what it has opened.
 func (u *localReplica) closeBefore(s *Server) {
 	if u.before == nil {
 		return
@@ -166,14 +167,14 @@ func (u *localReplica) closeBefore(s *Server) {
 	u.before = nil // it may be forgotten, with all before it
 }
 
-// closeDatabase closes what the settled unit has opened, if anything.
+// closeDatabase closes what the settled localReplica has opened, if anything.
 func (u *localReplica) closeDatabase(s *Server) {
 	if err := u.closeOpen(); err != nil {
 		s.log.Error("database not closed cleanly", "db", u.Record.Name, "err", err)
 	}
 }
 
-// closeOpen closes what the settled unit has opened, if anything, and who works on it before that. Only the first call does so; others wait for it.
+// closeOpen closes what the settled localReplica has opened, if anything, and who works on it before that. Only the first call does so; others wait for it.
 func (u *localReplica) closeOpen() error {
 	if u.closing.Swap(true) {
 		<-u.closed
@@ -332,7 +333,7 @@ func (u *localReplica) remove(ctx context.Context, s *Server) error {
 	}
 }
 
-// status says how the unit's database is.
+// status says how the localReplica's database is.
 func (u *localReplica) status() DatabaseStatus {
 	st := DatabaseStatus{Name: u.Record.Name, Disabled: u.Record.Disabled}
 	select {

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// replicaMap is what this node has of the cluster's databases at one State. It is immutable; the units in it move on.
+// replicaMap holds the local replicas of this node at one index of the cluster's state. The map is
+// immutable, but the replicas in it keep changing.
 type replicaMap struct {
 	index uint64 // of the State
 	// units are found by the name as it was given at creation and by its key, so that the usual spelling needs no
@@ -21,10 +22,10 @@ type replicaMap struct {
 	units map[string]*localReplica
 	// forgotten are those of databases that the State does not name any more, until they are closed; by their keys.
 	forgotten map[string]*localReplica
-	next      chan struct{} // closed when there is a newer directory
+	next      chan struct{} // closed when there is a newer replicaMap
 }
 
-// find returns the unit of the database called name, in any case.
+// find returns the localReplica of the database called name, in any case.
 func (d *replicaMap) find(name string) (*localReplica, bool) {
 	u, ok := d.units[name]
 	if !ok {
@@ -56,7 +57,7 @@ func (s *Server) Jobs(ctx context.Context, name string) ([]job.State, error) {
 	return u.Jobs.States(), nil
 }
 
-// settled returns the unit of the database called name when it has done its part.
+// settled returns the localReplica of the database called name when it has done its part.
 func (s *Server) settled(ctx context.Context, name string) (*localReplica, error) {
 	u, ok := s.replicas.Load().find(name)
 	if !ok {
@@ -104,7 +105,7 @@ type DatabaseStatus struct {
 func (s *Server) Databases() []DatabaseStatus {
 	var list []DatabaseStatus
 	for name, u := range s.replicas.Load().units {
-		if name == u.Record.Name && u.Record.Deletion == state.NotDeleting { // each unit may stand there twice
+		if name == u.Record.Name && u.Record.Deletion == state.NotDeleting { // each localReplica may stand there twice
 			list = append(list, u.status())
 		}
 	}

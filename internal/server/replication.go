@@ -58,7 +58,7 @@ func (s *Server) receiveStaging(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
-// copyOf returns the unit that has this node's copy of a database open.
+// copyOf returns the localReplica that has this node's copy of a database open.
 func (s *Server) copyOf(ctx context.Context, name, id string) (*localReplica, error) {
 	u, err := s.settled(ctx, name)
 	if err != nil {

@@ -121,7 +121,7 @@ type Server struct {
 	loads         chan struct{} // holds one element for each database that is being opened
 
 	offlineWanted chan *offlineWork // to the reconcile loop; no capacity, so that none is forgotten in it
-	bell          chan struct{}     // capacity 1: a unit has ended whose database must be brought back
+	bell          chan struct{}     // capacity 1: a localReplica has ended whose database must be brought back
 
 	randMu sync.Mutex
 	rand   *mathrand.Rand
@@ -260,7 +260,7 @@ func (s *Server) shutDown() error {
 	last := s.replicas.Swap(&replicaMap{next: make(chan struct{})})
 	close(last.next)
 	for name, u := range last.units {
-		if name == state.Key(u.Record.Name) { // each unit may stand there twice
+		if name == state.Key(u.Record.Name) { // each localReplica may stand there twice
 			err = errors.Join(err, u.closeOpen())
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 )
 
-// ChangeOptions is who asks for a change of a backup task.
+// ChangeOptions describes the request that changes a backup task.
 type ChangeOptions struct {
 	RequestID  string
 	ByOperator bool // else the caller administers only the database
@@ -169,7 +169,7 @@ func (s *Service) Delete(ctx context.Context, database string, ref taskconfig.Re
 	return s.proposeBackup(ctx, by, id, state.DeleteBackup{Name: d.Name, DatabaseID: d.ID, ID: id})
 }
 
-// ListServerWide returns the server-wide schedules that ref selects, or for a zero ref all.
+// ListServerWide returns the server-wide backup tasks that ref selects. The zero ref selects all.
 func (s *Service) ListServerWide(ctx context.Context, ref taskconfig.Ref) []state.ServerWideBackup {
 	return taskconfig.ServerWideBackups(s.taskConfig.SyncedState(ctx)).List(ref)
 }
@@ -181,7 +181,8 @@ func (s *Service) findServerWide(ctx context.Context, ref taskconfig.Ref) (state
 	return state.ServerWideBackup{}, &state.BackupMissingError{ID: ref.ID, Name: ref.Name}
 }
 
-// PutServerWide creates a schedule for all databases, or replaces the one with the TaskID, or else with the name.
+// PutServerWide creates a backup task for all databases, or replaces the one with the TaskID, or
+// else the one with the name.
 func (s *Service) PutServerWide(ctx context.Context, task definition.Task, by ChangeOptions) (taskconfig.Result, error) {
 	old, err := s.findServerWide(ctx, taskconfig.Ref{ID: task.TaskID, Name: task.Name})
 	if err != nil && task.TaskID != 0 {

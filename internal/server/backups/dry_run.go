@@ -16,7 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// TestResult is what came of trying a definition on this node.
+// TestResult is the result of testing a backup definition on this node.
 type TestResult struct {
 	Full, Incremental ScheduleTestResult
 	TimeZoneError     *string
@@ -29,13 +29,14 @@ type ScheduleTestResult struct {
 	Error *string
 }
 
-// TargetTestResult says whether a file could be written to a target, and read back.
+// TargetTestResult reports whether a file could be written to a target and read back.
 type TargetTestResult struct {
 	Target, Location string
 	Error            *string
 }
 
-// Test tries a definition, which may be incomplete, without saving it. database is empty for a server-wide one. The error is about the request, not about a target.
+// Test tests a definition, which may be incomplete, without saving it. database is empty for a
+// server-wide task. The error is about the request; failures of targets are in the result.
 func (s *Service) Test(ctx context.Context, database string, task definition.Task, byOperator bool) (trial TestResult, err error) {
 	var d *state.Database
 	var old state.Backup

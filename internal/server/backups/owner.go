@@ -77,7 +77,8 @@ func newRemoteError(err error) *remoteError {
 	return &remoteError{Of: fault.Of(err), Text: err.Error()}
 }
 
-// Start has the owner of a task run a backup, a drill or a verification now, and returns that node with its operation.
+// Start makes the owner of a task run a backup, a drill or a verification now. It returns the
+// owner's tag and the ID of the operation there.
 func (s *Service) Start(ctx context.Context, database string, ref taskconfig.Ref, kind schedule.Kind) (owner string, id operation.ID, err error) {
 	d, b, err := s.findBackup(ctx, database, ref)
 	if err != nil {
@@ -102,7 +103,8 @@ func (s *Service) ownerOfBackup(d *state.Database, b state.Backup) (string, erro
 	}
 }
 
-// Delay ends the backup that a task is making, and has it made again later. id is that of the task, or of the backup's operation.
+// Delay cancels the running backup of a task and schedules it again after the delay. id is the ID
+// of the task or of the backup's operation.
 func (s *Service) Delay(ctx context.Context, database string, id uint64, by time.Duration) error {
 	all, err := s.Status(ctx, database)
 	if err != nil {
@@ -120,8 +122,10 @@ func (s *Service) Delay(ctx context.Context, database string, id uint64, by time
 	return &state.BackupMissingError{ID: id}
 }
 
-// Operation looks for an operation of a database's backup tasks on the other nodes of its group, and cancels it if that is wanted. Clients ask any node about it.
-// The error is an *operation.MissingError, or says that a node which may have it does not answer.
+// Operation looks for an operation of a database's backup tasks on the other nodes of its group,
+// because clients may send their request to any node. If cancels is true it also cancels the
+// operation. The error is an *operation.MissingError, or reports that a node that may have the
+// operation does not respond.
 func (s *Service) Operation(ctx context.Context, database string, id operation.ID, cancels bool) (operation.Status, error) {
 	var failed error = &operation.MissingError{ID: id}
 	now := s.cluster.State()
@@ -177,7 +181,7 @@ func (s *Service) askOfBackups(ctx context.Context, tag string, d *state.Databas
 	return answer, nil
 }
 
-// ServePeer answers askOfBackups.
+// ServePeer handles a connection to PeerService.
 func (s *Service) ServePeer(ctx context.Context, conn *transport.Conn) {
 	noderpc.Serve(conn, func(q backupRequest) (backupResponse, bool) {
 		response, err := s.answerBackupQuestion(ctx, q)

@@ -13,7 +13,7 @@ import (
 
 // Clients read backup tasks in the member PeriodicBackups of a record. What they put there, now or with an earlier release, is kept beside those, and never runs.
 
-// RedactedBackup returns a task of a database as callers see it: with masks for secrets.
+// RedactedBackup returns a backup task of d as clients read it, with masks in place of secrets.
 func RedactedBackup(d *state.Database, b state.Backup) definition.Task {
 	t := d.Task(b.Task())
 	shown := shownTask(b, t.Paused, state.Assignment{Mentor: t.Mentor, Pinned: t.Pinned})
@@ -23,7 +23,7 @@ func RedactedBackup(d *state.Database, b state.Backup) definition.Task {
 	return shown
 }
 
-// RedactedServerWideBackup is RedactedBackup for a schedule of all databases.
+// RedactedServerWideBackup is like RedactedBackup for a server-wide task.
 func RedactedServerWideBackup(b state.ServerWideBackup) definition.Task {
 	shown := shownTask(b.Backup, b.Paused, b.Assign)
 	shown.ExcludedDatabases = append([]string{}, b.Excluded...)
@@ -39,7 +39,8 @@ func shownTask(b state.Backup, paused bool, to state.Assignment) definition.Task
 	return t
 }
 
-// AddToRecord returns d with its backup tasks in its record.
+// AddToRecord returns a copy of d whose record lists its backup tasks, with masks in place of
+// secrets. It returns d itself if there are none.
 func AddToRecord(d *state.Database) *state.Database {
 	if len(d.Backups) == 0 {
 		return d
@@ -52,7 +53,8 @@ func AddToRecord(d *state.Database) *state.Database {
 	return d.WithField(state.RecordBackups, state.MustMarshal(append(list, kept...)))
 }
 
-// RemoveFromRecord undoes AddToRecord for a record that is put back. A task that was changed in it is refused: ignoring that would look like a success.
+// RemoveFromRecord undoes AddToRecord for a record that a client sends back. It returns an error if
+// the client has changed a task in the record, because ignoring the change would look like success.
 func RemoveFromRecord(d *state.Database, record json.RawMessage) (json.RawMessage, error) {
 	return taskconfig.MapProperties(record, func(name string, value jsondoc.Value) ([]byte, error) {
 		if name != state.RecordBackups || value.Kind() != jsondoc.Array {

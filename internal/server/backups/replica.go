@@ -128,7 +128,8 @@ var errNoDatabaseKey = &definition.InvalidError{
 	Why: "the EncryptionMode UseDatabaseKey needs one encrypted database. Use UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database uses its own key",
 }
 
-// StartOnce begins a full backup on this node that belongs to no task. id is a reserved one for its operation, or 0. Errors: those of Database, and of a definition that cannot run.
+// StartOnce starts a full backup on this node that belongs to no task. id is a reserved operation
+// ID, or 0. Errors: those of replica.Source.Await, and those of an invalid definition.
 func (s *Service) StartOnce(ctx context.Context, database string, def definition.Definition, byOperator bool, id operation.ID) (operation.ID, error) {
 	rep, err := s.replicas.Await(ctx, database)
 	if err != nil {

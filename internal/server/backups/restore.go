@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// RestoreRequest asks for a new database from a backup, under the names that requests have. It holds secrets: never log it.
+// RestoreRequest is the body of a request to create a database from a backup. It contains secrets
+// and must not be logged.
 type RestoreRequest struct {
 	restore.Source
 	DatabaseName      string
@@ -28,13 +29,13 @@ type RestoreRequest struct {
 	DataDirectory       string // refused
 }
 
-// RestoreProgress says how far a restore is.
+// RestoreProgress is the progress of a restore.
 type RestoreProgress struct {
 	Stage, Message string
 	restore.Progress
 }
 
-// RestoreResult says what a restore has made.
+// RestoreResult describes a restored database.
 type RestoreResult struct {
 	Message          string
 	DatabaseName     string
@@ -53,7 +54,8 @@ type RestoreResult struct {
 	TasksOff, Notes  []string
 }
 
-// Open lists the backups that a request names, within the limits of this node's settings. It does not ask who wants them. The caller closes the result.
+// Open lists the backups in source, within the limits of this node's settings. It does not check
+// the caller's permissions. The caller closes the result.
 func (s *Service) Open(ctx context.Context, source restore.Source) (*restore.Backup, error) {
 	return s.openBackup(ctx, source, nil)
 }
@@ -68,8 +70,10 @@ func (s *Service) openBackup(ctx context.Context, source restore.Source, pins *r
 	return restore.Open(ctx, restore.Options{Open: s.openTarget, Task: task, Pins: pins}, source)
 }
 
-// StartRestore begins an operation of the server that restores a database on this node. What can be known before the first byte is fetched is its own error. When it
-// returns, the database exists and refuses all requests with *state.RestoringError. If the operation fails or is canceled, the database is deleted.
+// StartRestore starts an operation that restores a database on this node. It returns the errors
+// that can be detected before any data is fetched. When it returns, the database exists and refuses
+// all requests with *state.RestoringError. If the operation fails or is canceled, the database is
+// deleted.
 func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (operation.ID, error) {
 	r := &restoration{s: s, request: request, name: request.DatabaseName}
 	if err := r.prepare(ctx); err != nil {

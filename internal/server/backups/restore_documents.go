@@ -22,7 +22,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// DocumentsRequest asks for documents of a backup, under the names that requests have. It holds secrets: never log it.
+// DocumentsRequest is the body of a request for documents of a backup. It contains secrets and must
+// not be logged.
 type DocumentsRequest struct {
 	restore.Source
 	IDs         []string `json:"Ids"`
@@ -32,7 +33,7 @@ type DocumentsRequest struct {
 	OnlyMissing bool // documents that exist stay as they are
 }
 
-// DocumentsPoint says which restore point documents are from.
+// DocumentsPoint identifies the restore point from which documents were read.
 type DocumentsPoint struct {
 	SourceDatabase string
 	Kind           archive.Kind
@@ -42,7 +43,7 @@ type DocumentsPoint struct {
 	Notes          []string
 }
 
-// DocumentsResult says what became of the documents.
+// DocumentsResult is the result of restoring documents.
 type DocumentsResult struct {
 	Message string
 	DocumentsPoint
@@ -179,7 +180,8 @@ func (s *Service) scratchEncryption(key *[archive.KeyBytes]byte) (*storage.Encry
 	return &storage.Encryption{Key: sealed, Memory: s.decrypted, Random: s.random}, err
 }
 
-// PreviewDocuments calls show with the restore point that q names, and the database Into; that is nil if q has none. It does not ask who wants them.
+// PreviewDocuments calls show with the restore point that q selects and with the database q.Into,
+// which is nil if q names none. It does not check the caller's permissions.
 func (s *Service) PreviewDocuments(ctx context.Context, q DocumentsRequest, show func(backup, current *database.DB, at DocumentsPoint) error) error {
 	d, err := s.findDocuments(ctx, &q)
 	if err != nil {

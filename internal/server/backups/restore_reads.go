@@ -42,8 +42,9 @@ func (r *restoration) offerReads(ctx context.Context) (end func()) {
 	}
 }
 
-// ViewRestoring calls fn with the documents that the database called name will have when its restore on this node has ended. fn must not
-// wait for a client. *state.RestoringError when they cannot be read so, or not any more.
+// ViewRestoring calls fn with the documents that a database will have when its restore on this node
+// has finished. fn must not wait for a client. The error is a *state.RestoringError if the backup
+// cannot be read in this way, or if the restore has ended.
 func (s *Service) ViewRestoring(name string, fn func(*database.DB) error) (err error) {
 	id, _ := s.cluster.State().DatabaseID(name)
 	running := s.restores.find(id)

@@ -64,7 +64,8 @@ func (s *Service) StopRestore(id string) {
 	}
 }
 
-// WatchRestore has the database of record deleted if its restore ends without finishing it, or has ended so before this process began.
+// WatchRestore deletes the database of record if its restore ends without finishing, or was
+// interrupted before this process started.
 func (s *Service) WatchRestore(ctx context.Context, record *state.Database) {
 	if r := s.restores.find(record.ID); r != nil {
 		select {

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// Status is how the backups of a database stand.
+// Status is the status of all backup tasks of a database.
 type Status struct {
 	Record      *state.Database
 	Tasks       []Task
@@ -24,7 +24,7 @@ type Status struct {
 	Unknown bool
 }
 
-// Task is a schedule with how it stands.
+// Task is a backup task with its status.
 type Task struct {
 	state.Backup
 	Task   job.TaskStatus
@@ -32,7 +32,8 @@ type Task struct {
 	Live   bool // Status is what the owner says now, and not what it has saved last
 }
 
-// SavedStatus tells how the backups of a database stand by what this node knows. It never waits, and needs no replica here.
+// SavedStatus returns the status of a database's backups from what this node knows. It never waits,
+// and needs no replica on this node.
 func (s *Service) SavedStatus(now *state.State, d *state.Database) Status {
 	all, rep := Status{Record: d}, s.replicas.Find(d.Name, d.ID)
 	var jobs *job.Set
@@ -61,7 +62,8 @@ func (s *Service) SavedStatus(now *state.State, d *state.Database) Status {
 	return all
 }
 
-// Status is SavedStatus with what the owners of the tasks say, where they answer. The error is a *state.DatabaseMissingError.
+// Status is like SavedStatus, but uses the live status from each owner that responds. The error is
+// a *state.DatabaseMissingError.
 func (s *Service) Status(ctx context.Context, database string) (Status, error) {
 	now := s.taskConfig.SyncedState(ctx)
 	d, err := now.Find(database)
@@ -143,7 +145,8 @@ func (s *Service) judge(all *Status) {
 	schedule.SortWarnings(all.Warnings)
 }
 
-// Unprotected returns for how long the writes of the database are in no target of a continuous task; ok is false if there is none.
+// Unprotected returns for how long the database has had writes that are in no target of a
+// continuous task. ok is false if it has no such task.
 func (b *Status) Unprotected() (least time.Duration, ok bool) {
 	for _, t := range b.Tasks {
 		for _, to := range t.Status.Targets {

@@ -31,7 +31,8 @@ func (s *Service) backupTemp() (fs vfs.FS, dir string) {
 	return s.fs, path.Join(s.config.DataDir, backupTempName)
 }
 
-// RemoveTempFiles removes what a crash has left.
+// RemoveTempFiles removes the temporary files that a crash has left. It must be called before any
+// backup or restore runs.
 func (s *Service) RemoveTempFiles() {
 	fs, dir := s.backupTemp()
 	if _, err := fs.Stat(dir); err != nil {

@@ -43,7 +43,7 @@ type seenProblem struct {
 	at   time.Time // last
 }
 
-// RunWatcher looks at the backup tasks of this node once a second, until ctx ends.
+// RunWatcher checks the backup tasks of this node for problems once a second, until ctx ends.
 func (s *Service) RunWatcher(ctx context.Context) {
 	w := backupWatcher{service: s, problems: map[problemKey]seenProblem{}, lookedAt: s.now()}
 	ticker := time.NewTicker(watchEvery)

@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// StaleDocumentError reports a cluster-wide transaction of which nothing was written, because an ordinary write has changed a document since its
-// caller read it.
+// StaleDocumentError reports a cluster-wide transaction that wrote nothing, because an ordinary
+// write changed a document after the caller read it.
 type StaleDocumentError struct {
 	ID           string
 	Seen, Actual string // change vectors
@@ -21,8 +21,8 @@ func (e *StaleDocumentError) Error() string {
 		e.ID, e.Actual, e.Seen)
 }
 
-// PendingError reports a cluster-wide transaction that was decided, and whose documents are not in this node's database yet. They
-// will be: the same request again waits for that, and does nothing else.
+// PendingError reports a cluster-wide transaction that is committed, but whose documents this node
+// has not applied yet. It will apply them; repeating the request only waits for that.
 type PendingError struct {
 	Name  string // of the database
 	Index uint64

@@ -11,10 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Guards are the atomic guards of some documents, as they were at one index of the cluster's log.
+// Guards holds the atomic guards of some documents at one index of the cluster's log.
 //
-// To clients a guard is a part of the change vector: the entry RAFT. It comes back with what they write, and says which state of the document they
-// have seen. Read guards first and documents after them, from DatabaseAt(Index): what a document says is then never older than its guard.
+// Clients see a guard as the entry RAFT of a change vector. They send it back with a write, to say
+// which version of the document they have read. Read the guards first and the documents afterwards,
+// from DatabaseAt(Index), so that no document is older than its guard.
 type Guards struct {
 	Index uint64 // at which all of them were so
 
@@ -25,7 +26,8 @@ type Guards struct {
 	epochStart uint64          // entries before this index may have been lost in a recovery of the cluster
 }
 
-// Guards reads the guards of the documents called ids, as this node has applied them. Sessions use View.
+// Guards reads the guards of the documents with these IDs from this node's state, which may be
+// stale. Sessions use View.
 func (s *Service) Guards(name string, ids []string) (Guards, error) {
 	d, ok := s.cluster.State().Database(name)
 	if !ok {
@@ -59,8 +61,9 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 	return g, err
 }
 
-// Vector returns the change vector of a document with its guard in it: that of the last cluster-wide transaction, which ordinary writes keep. It is
-// another only where the guard was changed, or removed, by hand, or was restored.
+// Vector returns the change vector of a document with its guard. That is normally changeVector
+// itself, because ordinary writes keep the entry of the last cluster-wide transaction. It differs
+// if the guard was restored, or was changed or removed by hand.
 func (g *Guards) Vector(id, changeVector string) string {
 	v, err := changevector.Parse(changeVector)
 	guard := int64(g.of[values.GuardKey(id)])
@@ -77,8 +80,8 @@ func (g *Guards) Vector(id, changeVector string) string {
 	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Tag == docstore.DecisionTag && e.DatabaseID == g.id }).String()
 }
 
-// OfMissing returns the guard that is left of a document that is not there, as a change vector with which it can be written anew; ok is false
-// when there is none.
+// OfMissing returns the guard that remains of a missing document, and a change vector with which
+// the document can be created again. ok is false if there is no guard.
 func (g *Guards) OfMissing(id string) (index uint64, changeVector string, ok bool) {
 	index, ok = g.of[values.GuardKey(id)]
 	if !ok {

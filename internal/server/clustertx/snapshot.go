@@ -14,17 +14,20 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/planted"
 )
 
-// Snapshot is a snapshot of a database as a cluster-wide session reads it.
+// Snapshot is a read transaction with the guards of the documents that a cluster-wide session
+// loads.
 type Snapshot struct {
 	DB     *database.DB
 	Tx     *storage.ReadTx
 	Guards Guards
 }
 
-// View is a linearizable read of the documents called ids. It calls read once, with a snapshot that has every cluster-wide transaction that was
-// decided before the call, and in which these documents show each transaction completely or not at all. holding is as in database.DB.ViewBy.
+// View is a linearizable read of the documents with these IDs. It calls read once, with a snapshot
+// that has every cluster-wide transaction committed before the call, and in which these documents
+// show each transaction completely or not at all. holding is as in database.DB.ViewBy.
 //
-// Errors: those of cluster.Cluster.Barrier and Database, *IncompleteReplicaError, and what read returns.
+// Errors: those of cluster.Cluster.Barrier and Node.Database, *IncompleteReplicaError, and that of
+// read.
 func (s *Service) View(ctx context.Context, name string, ids []string, holding *database.Holding, read func(Snapshot) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()

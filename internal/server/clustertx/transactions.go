@@ -22,10 +22,12 @@ import (
 // request that had them decided, one that knows of them, a unit that opens the database, and, for those that nobody asked for again,
 // RunApplier. They take turns, and the database remembers how far it is.
 
-// Transact has a cluster-wide transaction decided, and returns when its documents are in this node's database, which it returns too. Where seen[i] is
-// not empty, it is the change vector in which the caller knows cmd.Documents[i].
+// Transact commits a cluster-wide transaction, waits until this node has applied its documents, and
+// returns the database. If seen[i] is not empty, it is the change vector with which the caller
+// loaded cmd.Documents[i].
 //
-// Errors: those of values.Transaction, *StaleDocumentError, *LogBehindError, *PendingError, and those of Database.
+// Errors: those of values.Transaction and Node.Database, *StaleDocumentError, *LogBehindError and
+// *PendingError.
 func (s *Service) Transact(
 	ctx context.Context, requestID string, cmd values.Transaction, seen []string,
 ) (cluster.Result, *database.DB, error) {
@@ -134,7 +136,8 @@ func (s *Service) unlessRepeated(ctx context.Context, requestID string, refusal 
 	return refusal
 }
 
-// DatabaseAt is Database once it has all documents of cluster-wide transactions that were decided up to index.
+// DatabaseAt returns an open database once it has the documents of all cluster-wide transactions up
+// to a log index.
 func (s *Service) DatabaseAt(ctx context.Context, name string, index uint64) (*database.DB, error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err == nil && rep.written.Load() < index {
@@ -146,7 +149,8 @@ func (s *Service) DatabaseAt(ctx context.Context, name string, index uint64) (*d
 	return rep.DB, nil
 }
 
-// catchUp writes what was decided while the database was not open. What stands in the way is no reason not to open it: it can be read.
+// CatchUp applies the transactions that were committed while the database was closed. A failure is
+// only logged, because the database can still be read.
 func (rep *Replica) CatchUp(ctx context.Context) {
 	s := rep.service
 	if err := rep.ApplyUpTo(ctx, s.cluster.State().Index); err != nil && ctx.Err() == nil {
@@ -154,7 +158,7 @@ func (rep *Replica) CatchUp(ctx context.Context) {
 	}
 }
 
-// writeTransactions brings the open database up to index, unless somebody else has done so meanwhile.
+// ApplyUpTo applies the transactions up to a log index, unless another goroutine has done so.
 func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 	s := rep.service
 	select {
@@ -229,8 +233,7 @@ func decided(t values.PendingTransaction, id string) (*database.Decided, error) 
 	return cmd, nil
 }
 
-// RunApplier looks at each tick whether there are rows of transactions, has them written where nobody has, and tells the cluster of
-// those that this node does not need any more.
+// RunApplier calls ApplyPending periodically until ctx ends.
 func (s *Service) RunApplier(ctx context.Context) {
 	clock := time.NewTicker(transactionsLookEvery)
 	defer clock.Stop()
@@ -244,7 +247,8 @@ func (s *Service) RunApplier(ctx context.Context) {
 	}
 }
 
-// ApplyPending is one look of RunApplier.
+// ApplyPending applies the committed transactions that no request has applied, and confirms to the
+// cluster which ones this node no longer needs.
 func (s *Service) ApplyPending(ctx context.Context) {
 	defer s.announceAppliedTransactions()
 	first, err := s.cluster.DatabasesWithTransactions()

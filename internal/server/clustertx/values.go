@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// RunExpiration removes expired compare-exchange values at each tick of a clock, until ctx ends.
+// RunExpiration calls ExpireValues periodically while this node is the leader, until ctx ends. It
+// returns at once if the settings turn expiration off.
 func (s *Service) RunExpiration(ctx context.Context) {
 	every := s.config.Cluster.ExpireValuesEvery
 	if every <= 0 {
@@ -28,8 +29,8 @@ func (s *Service) RunExpiration(ctx context.Context) {
 	}
 }
 
-// ExpireValues removes the compare-exchange values of all databases whose time has come. What fails is logged and waits for the
-// next time. Nothing is proposed where nothing is due.
+// ExpireValues deletes the expired compare-exchange values of all databases. It proposes nothing if
+// none has expired. A failure is logged, and the next call tries again.
 func (s *Service) ExpireValues(ctx context.Context) {
 	for d := range s.cluster.State().Databases() {
 		if d.KeepsExpired() {
@@ -59,7 +60,8 @@ func (s *Service) expireValues(ctx context.Context, name string) error {
 	}
 }
 
-// ReadValues calls read with the compare-exchange values and identities of a database, with all that was decided anywhere before the call. It takes Cluster.OperationTimeoutInSec at most.
+// ReadValues calls read with the compare-exchange values and identities of a database, including
+// all changes committed before the call. It takes at most Cluster.OperationTimeoutInSec.
 func (s *Service) ReadValues(ctx context.Context, name string, read func(*values.View) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()

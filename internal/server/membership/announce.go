@@ -8,10 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// announce tells the cluster where this node is reached, when that has changed. It tries until it is decided, behind the caller's
-// back: among several nodes there may be no leader yet, and they may need each other's new addresses to have one. A node alone decides at once,
-// so its caller waits for the first try.
-// address is where other nodes connect to it; empty: as before.
+// Announce stores this node's addresses in the cluster's state if they have changed. url is that of
+// the HTTP API. address is where other nodes connect; empty keeps the current one.
+//
+// It retries in the background until the change is committed, because the nodes may need each
+// other's new addresses to elect a leader. On a single node, which commits at once, it waits for
+// the first attempt.
 func (s *Service) Announce(url, address string) {
 	nodes := s.cluster.State()
 	if node, _ := nodes.Node(s.cluster.Tag()); url == "" || node.URL == url && (address == "" || node.Address == address) {

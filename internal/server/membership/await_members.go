@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// OtherMembers returns how many nodes besides this one are members or rehabs of a database group. Errors are those of Database.
+// OtherMembers returns how many nodes besides this one are members or rehabs of a database group.
+// Errors are those of replica.Source.Await.
 func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {
@@ -18,8 +19,9 @@ func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
 	return len(slices.DeleteFunc(replica.ConfirmingNodes(&rep.Latest().Topology), func(tag string) bool { return tag == s.cluster.Tag() })), nil
 }
 
-// AwaitMembers returns when n other members or rehabs of a database group have, durably, the writes up to a position, and this one has them, too. The zero position stands for
-// all that was written to this node's replica before the call. When ctx ends before that, have says how many they are.
+// AwaitMembers waits until this replica and n other members or rehabs have durably stored the
+// writes up to a position. The zero position means all writes to this replica before the call. If
+// ctx ends first, have is the number of other replicas that have them.
 func (s *Service) AwaitMembers(ctx context.Context, name string, at changevector.Entry, n int) (have int, err error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {

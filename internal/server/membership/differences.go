@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// RunComparison reports, until ctx ends, when the settings or the builds of the nodes begin or cease to differ.
+// RunComparison logs and records an event whenever the settings or builds of the nodes begin or
+// cease to differ, until ctx ends.
 func (s *Service) RunComparison(ctx context.Context) {
 	if allowed, version := s.config.Cluster.VersionMax, s.cluster.State().ClusterVersion(); allowed > 0 && allowed < version {
 		s.log.Warn("the cluster version is above Cluster.MaximalAllowedClusterVersion already, and cannot be lowered", "version", version, "allowed", allowed)

@@ -14,8 +14,9 @@ import (
 // To drain a node, the cluster only marks it. That moves its tasks and mentoring, and puts it last for clients. The node does the rest itself (RunDrain), so a drain
 // outlasts the request that began it; and it says how far it is (drain_progress.go).
 
-// Drain takes a node out of service, and with moveReplicas also moves its replicas to other nodes. It returns when that has begun.
-// Errors: *state.NodeMissingError, *state.VersionError, *MaintenanceError, and those of Propose.
+// Drain takes a node out of service, and with moveReplicas also moves its replicas to other nodes.
+// It returns when the drain has begun. Errors: *state.NodeMissingError, *state.VersionError,
+// *MaintenanceError, and those of Node.Propose.
 func (s *Service) Drain(ctx context.Context, requestID, tag string, moveReplicas bool) error {
 	now := s.cluster.State()
 	if _, ok := now.Node(tag); ok && !slices.ContainsFunc(now.Nodes, func(n state.Node) bool { return n.Tag != tag && !n.Draining }) {
@@ -31,7 +32,7 @@ func (s *Service) Resume(ctx context.Context, requestID, tag string) error {
 	return err
 }
 
-// RunDrain does this node's part whenever it is draining, until ctx ends.
+// RunDrain hands over leadership and moves replicas whenever this node is draining, until ctx ends.
 func (s *Service) RunDrain(ctx context.Context) {
 	var offered time.Time
 	for ctx.Err() == nil {
@@ -159,7 +160,8 @@ func replicasOn(now *state.State, tag string) (n int) {
 	return n
 }
 
-// MaintenanceError reports a node that cannot be drained or replaced as things are.
+// MaintenanceError reports a node that cannot be drained or replaced in the cluster's current
+// state.
 type MaintenanceError struct{ Tag, Act, Reason, Remedy string }
 
 // Kind implements the fault package's contract.

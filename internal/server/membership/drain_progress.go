@@ -19,7 +19,7 @@ import (
 // is a log index, which the node applies before it responds.
 const DrainService = "drain"
 
-// DrainProgress says how far a node is out of service.
+// DrainProgress describes how far a node is drained.
 type DrainProgress struct {
 	NodeTag                string
 	Draining, MoveReplicas bool
@@ -46,7 +46,8 @@ const (
 	drainHandingOver = "HandingOver"
 )
 
-// DrainProgress returns how far the drain of a node is. That takes up to drainLookFor while replicas lag. The error is a *state.NodeMissingError.
+// DrainProgress returns the progress of a node's drain. It takes up to drainLookFor while replicas
+// lag. The error is a *state.NodeMissingError.
 func (s *Service) DrainProgress(ctx context.Context, tag string) (DrainProgress, error) {
 	now := s.cluster.State()
 	node, ok := now.Node(tag)
@@ -76,7 +77,7 @@ func (s *Service) askDrainProgress(ctx context.Context, tag string, index uint64
 	return noderpc.Call(ctx, s.cluster, noderpc.Endpoint{Tag: tag, Service: DrainService}, index, p)
 }
 
-// ServeDrainProgress answers askDrainProgress. When it cannot, the other node sees the connection end.
+// ServeDrainProgress handles a connection to DrainService.
 func (s *Service) ServeDrainProgress(ctx context.Context, conn *transport.Conn) {
 	ctx, cancel := context.WithTimeout(ctx, 3*drainLookFor)
 	defer cancel()

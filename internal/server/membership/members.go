@@ -24,20 +24,22 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// PublishAddress tells the cluster that this node listens for others at address, a host with a port, and that its HTTP API is at url.
+// PublishAddress informs the cluster that this node listens for other nodes at address, a host with
+// a port, and that its HTTP API is at url.
 func (s *Service) PublishAddress(url, address string) {
 	s.cluster.TellAddress(address)
 	s.Announce(url, address)
 }
 
-// NodeInfo is what a node says of itself to those who want to connect to it.
+// NodeInfo is what a node publishes about itself for nodes that want to connect to it.
 type NodeInfo struct {
 	NodeAddress string // for other nodes, as host and port
 	NodeTag     string
 	ServerID    string `json:"ServerId"`
 }
 
-// AddNode lets the node at a URL of its HTTP API join the cluster. Errors: *cluster.JoinError, *state.NodeExistsError, and those of cluster.ChangeMembers.
+// AddNode adds the node whose HTTP API is at nodeURL to the cluster. Errors: *cluster.JoinError,
+// *state.NodeExistsError, and those of cluster.ChangeMembers.
 func (s *Service) AddNode(ctx context.Context, requestID, nodeURL, tag string, watcher bool) (cluster.MemberResult, error) {
 	if security.HasAuthority(s.cluster.State()) || s.security != nil {
 		return cluster.MemberResult{}, mistake.TokenMissing.Errorf("a node cannot be added to a secured cluster by its URL")
@@ -56,7 +58,7 @@ func (s *Service) AddNode(ctx context.Context, requestID, nodeURL, tag string, w
 	return result, err
 }
 
-// ServeJoins lets in the nodes that come with a token, until l is closed. The node must be secured.
+// ServeJoins accepts nodes that join with a token, until l is closed. This node must be secured.
 func (s *Service) ServeJoins(l net.Listener) {
 	s.security.ServeJoins(l, security.Joins{
 		Add: func(ctx context.Context, n cluster.NewNode) (cluster.MemberResult, error) {
@@ -81,8 +83,9 @@ func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNo
 	return s.ChangeMembers(ctx, cluster.MemberChange{Request: requestID, Add: &n})
 }
 
-// MoveNode says that the node called tag is reached at a URL of its HTTP API now. Errors: *AddressError, *cluster.JoinError when no node is there,
-// *state.InvalidCommandError when another one is, and those of cluster.SetAddress.
+// MoveNode records that the HTTP API of the node with this tag is now at nodeURL. Errors:
+// *AddressError, *cluster.JoinError if no node responds there, *state.InvalidCommandError if
+// another node does, and those of cluster.SetAddress.
 func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) (cluster.MemberResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
@@ -98,8 +101,9 @@ func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) 
 	return cluster.MemberResult{Index: result.Index, Tag: tag}, err
 }
 
-// Discover looks for the other nodes of this one's cluster by way of the one at a URL of its HTTP API: they may have new addresses. isBehind says that the cluster has recovered
-// without this node, which has to join again.
+// Discover learns the current addresses of the cluster's nodes from the node whose HTTP API is at
+// nodeURL. isBehind reports that the cluster was recovered without this node, which must join
+// again.
 func (s *Service) Discover(ctx context.Context, nodeURL string) (isBehind bool, err error) {
 	info, err := s.nodeInfoOf(ctx, strings.TrimRight(nodeURL, "/"))
 	if err == nil && s.security == nil { // else they have met already
@@ -199,7 +203,7 @@ func plainNodeInfoOf(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	return info, nil
 }
 
-// AddressError reports what is no URL of a node.
+// AddressError reports a string that is not the URL of a node.
 type AddressError struct {
 	URL string
 	TLS bool // the cluster is secured
@@ -216,7 +220,7 @@ func (e *AddressError) Error() string {
 	return fmt.Sprintf("%q is not the URL of a node: expected one such as %s://10.0.0.2:8080", e.URL, scheme)
 }
 
-// TransferLeadership lets another node lead, before this one stops.
+// TransferLeadership hands the leadership to another node before this one stops.
 func (s *Service) TransferLeadership(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.config.Cluster.ElectionTimeout)
 	defer cancel()

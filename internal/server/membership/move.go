@@ -7,9 +7,13 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// MoveDatabase puts a database on nodes, and on no others. It returns the index of the last decision, when others are still under way: new replicas are filled, and old ones
-// deleted once what only they have is elsewhere. Called again with the same nodes, it does what is left to do: a *LastMemberError means that new replicas were added, and the old ones
-// can go when one of these is a member. Other errors are those of state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
+// MoveDatabase places the replicas of a database on exactly these nodes, and returns the log index
+// of its last command. It does not wait until new replicas are filled, or until old ones have
+// handed over their writes and are deleted.
+//
+// Calling it again with the same nodes does what remains. A *LastMemberError means that the new
+// replicas were added, and that the old ones can be removed once a new one is a member. Other
+// errors are those of state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
 func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, nodes []string) (index uint64, err error) {
 	step := func(what string, cmd state.Command) error {
 		if requestID != "" {

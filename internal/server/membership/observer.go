@@ -32,7 +32,7 @@ type report struct {
 	record *peers.Record
 }
 
-// RunObserver lets the observer act until ctx ends.
+// RunObserver runs the cluster observer whenever this node is the leader, until ctx ends.
 func (s *Service) RunObserver(ctx context.Context) {
 	o := observing{service: s}
 	tick := time.NewTicker(s.config.Cluster.ElectionTimeout / looksPerElection)
@@ -55,7 +55,7 @@ func (s *Service) RunObserver(ctx context.Context) {
 	}
 }
 
-// ObserverOptions returns the times and limits by which this node decides while it leads.
+// ObserverOptions returns the timeouts and limits that the observer uses on this node.
 func (s *Service) ObserverOptions() observer.Options {
 	c := s.config.Cluster
 	return observer.Options{

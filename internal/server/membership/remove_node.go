@@ -61,7 +61,7 @@ func (s *Service) removeNode(ctx context.Context, removal Removal) (result clust
 		"They are still in its data directory, where 'rookery salvage' can read them", tag, strings.Join(left, ", "))}, nil
 }
 
-// vacate takes a node out of the database groups that go on without it, and waits until it has handed over its writes (leaving.go).
+// vacate takes a node out of the database groups that go on without it, and waits until it has handed over its writes (server/handover.go).
 // It returns the databases for which that did not happen because the node is unreachable.
 func (s *Service) vacate(ctx context.Context, tag string) (left []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
@@ -148,7 +148,8 @@ func (e *DrainError) Error() string {
 	return fmt.Sprintf("node %s was not removed because %s: %s. To remove it without its unreplicated writes, stop it first", e.Tag, e.Reason, e.Remedy)
 }
 
-// CheckLastMember refuses to take a database from nodes when others have replicas, but none that is complete.
+// CheckLastMember returns a *LastMemberError if deleting a database from these nodes would leave
+// only replicas that are not members.
 func (s *Service) CheckLastMember(name string, from []string) error {
 	d, ok := s.cluster.State().Database(name)
 	if !ok {

@@ -11,9 +11,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
-// ReplaceNode removes a node that is down, and keeps its place for an empty one that joins from nodeURL, or from the old URL if that is empty. The new node gets new IDs
-// for Raft and for its replicas, as it knows neither how the old one has voted nor what it has written. Repeating the call does no harm.
-// Errors: *AddressError, *MaintenanceError, *state.NodeMissingError, *state.VersionError, and those of RemoveNode.
+// ReplaceNode removes a node that is down, and reserves its place for an empty node that joins from
+// nodeURL, or from the old URL if nodeURL is empty. The new node gets new Raft and replica IDs,
+// because it knows neither the votes nor the writes of the old one. The call is idempotent.
+//
+// Errors: *AddressError, *MaintenanceError, *state.NodeMissingError, *state.VersionError, and those
+// of RemoveNode.
 func (s *Service) ReplaceNode(ctx context.Context, removal Removal, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	if u, err := url.Parse(nodeURL); nodeURL != "" && (err != nil || u.Host == "" || u.User != nil || u.Scheme != s.scheme()) {

@@ -8,18 +8,20 @@ import (
 	"time"
 )
 
-// CPUTimes are processor times, summed up over all processors since a start long ago: only differences say anything.
+// CPUTimes holds CPU times, summed over all CPUs since an arbitrary start. Only differences are
+// meaningful.
 type CPUTimes struct {
 	Process       time.Duration // of this process
 	Machine, Idle time.Duration // of the machine, idle time among it
 }
 
-// CPUTimes returns how they stand now; ok is false on systems that do not tell.
+// CPUTimes returns the current CPU times. ok is false on systems that do not provide them.
 func (s *Service) CPUTimes() (t CPUTimes, ok bool) {
 	return readCPUTimes(os.DirFS("/"))
 }
 
-// SharesSince returns how much of all processors this process and the whole machine used since an earlier reading; nil where the system does not tell.
+// SharesSince returns the shares of all CPUs that this process and the whole machine have used
+// since an earlier reading. They are nil if the system does not provide CPU times.
 func (t CPUTimes) SharesSince(was CPUTimes) (process, machine *float64) {
 	all := t.Machine - was.Machine
 	if all <= 0 {

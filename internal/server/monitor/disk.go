@@ -56,7 +56,8 @@ func (d *Disk) StalledRecently() bool { return d.fs.HungWithin(diskSickFor) }
 // DiskStalled reports whether a durable write is overdue right now.
 func (s *Service) DiskStalled() bool { return s.disk.fs.Hangs() }
 
-// DiskProblem returns a *DiskStalledError while clients and tasks are better off on another node. A node that is alone never does.
+// DiskProblem returns a *DiskStalledError while clients and tasks should prefer another node. It
+// always returns nil in a cluster of one node.
 func (s *Service) DiskProblem() error {
 	if !s.disk.StalledRecently() || s.cluster.IsAlone() {
 		return nil
@@ -64,8 +65,9 @@ func (s *Service) DiskProblem() error {
 	return &DiskStalledError{After: s.disk.stallAfter}
 }
 
-// RunDiskProbe writes a block now and then, until ctx ends. A leader does so because it would not notice a hanging disk while it is idle, and a sick node
-// because nobody else sends it writes that show whether it has recovered.
+// RunDiskProbe periodically writes a block until ctx ends. A leader does so because it would not
+// notice a stalled disk while it is idle. A node with a stalled disk does so because it receives no
+// other writes that would show its recovery.
 func (s *Service) RunDiskProbe(ctx context.Context) {
 	clock := time.NewTicker(s.disk.stallAfter / 2)
 	defer clock.Stop()

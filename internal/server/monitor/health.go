@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// RunHealthReports has this node tell the others how it is, until ctx ends. One goroutine looks, another one speaks: a disk that hangs stops the first, and the second says so.
+// RunHealthReports gossips this node's health until ctx ends. Sampling can block on a stalled disk,
+// so it runs in a second goroutine, and a stale sample is reported as a stall.
 func (s *Service) RunHealthReports(ctx context.Context) {
 	var latest atomic.Pointer[healthSample]
 	latest.Store(&healthSample{at: s.now(), record: peers.Record{Started: s.startedAt.UTC(), Version: s.version}})

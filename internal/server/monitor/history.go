@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Activity is how far a database has come. Rates are differences between two of them.
+// Activity is a sample of a database's counters. Rates are differences between two samples.
 type Activity struct {
 	LastEtag  int64
 	Indexed   int64 // documents that its indexes have mapped since it was loaded
@@ -71,7 +71,8 @@ func (r *Replica) sample(now time.Time) {
 	r.onSample(now, a.LastEtag)
 }
 
-// ActivityHistory returns the last five minutes of a database on this node, oldest first. It is empty unless the database is open and the server has a Machine.
+// ActivityHistory returns the samples of the last five minutes of a database on this node, oldest
+// first. It is empty unless the database is open and RunHistory runs.
 func (s *Service) ActivityHistory(database string) []samples.Sample[Activity] {
 	d, ok := s.cluster.State().Database(database)
 	if !ok {

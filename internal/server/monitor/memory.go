@@ -93,7 +93,7 @@ func (k *memoryMonitor) give() {
 	k.givenBack++
 }
 
-// MemoryStatus returns what is known of memory by the last look at it.
+// MemoryStatus returns the result of the last check of memory.
 func (s *Service) MemoryStatus() memory.Status { return s.memory.Status() }
 
 // MemoryLimit returns how much memory the server plans with.
@@ -115,7 +115,7 @@ func (s *Service) InstalledMemory() int64 {
 // MemoryProfile returns the sizes that follow from the limit.
 func (s *Service) MemoryProfile() memory.Profile { return s.profile }
 
-// MemoryReport tells where the memory of this process is. It takes some milliseconds.
+// MemoryReport returns a breakdown of this process's memory. It takes a few milliseconds.
 func (s *Service) MemoryReport() memory.Report {
 	return memory.ReportNow(os.DirFS("/"), absolute(s.config.DataDir), s.decrypted.Stats().Bytes)
 }

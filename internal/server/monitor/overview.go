@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// ClusterOverview is the whole cluster as this node knows it: what was decided, and what each node says of itself.
+// ClusterOverview is the cluster as this node knows it: the committed state, and each node's last
+// health report.
 type ClusterOverview struct {
 	State *state.State
 	cluster.Leadership
@@ -75,7 +76,7 @@ func (s *Service) addDifferences(o *ClusterOverview) {
 	}
 }
 
-// IsSuspect tells whether the last report of a node is too old for the observer to go by.
+// IsSuspect reports whether the last report of a node is too old for the observer to use.
 func (s *Service) IsSuspect(n NodeOverview) bool {
 	return s.now().Sub(n.Heard) > s.reportAgeMax
 }

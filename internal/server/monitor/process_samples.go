@@ -7,7 +7,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/memory"
 )
 
-// ProcessSample is how the process stood once.
+// ProcessSample holds the memory and CPU usage of the process at one point in time.
 type ProcessSample struct {
 	At time.Time
 	memory.Reading
@@ -22,8 +22,8 @@ func (s *Service) sampleProcess() ProcessSample {
 	return m
 }
 
-// ProcessSamples returns those of the last half hour, oldest first: somebody who comes after something has happened wants to see it. They are kept as long as somebody looks
-// after memory.
+// ProcessSamples returns the samples of the last half hour, oldest first. There are none unless the
+// loop of MemoryLoop runs.
 func (s *Service) ProcessSamples() []ProcessSample {
 	list, _ := s.processSamples.Since(0, processSamplesMax, nil)
 	return list

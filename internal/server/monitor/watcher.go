@@ -25,7 +25,8 @@ type watcher struct {
 	election uint64 // the same
 }
 
-// RunWatcher notes events until ctx ends. It looks soon after each decision, and once a second.
+// RunWatcher records events until ctx ends. It checks the cluster shortly after each change of its
+// state, and once a second.
 func (s *Service) RunWatcher(ctx context.Context) {
 	w := watcher{service: s}
 	rounds := time.NewTicker(tellEvery)

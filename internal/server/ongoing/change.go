@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
 
-// Change is an ongoing task as somebody puts it. Parse makes one.
+// Change is a request to create or replace an ongoing task. Parse reads one from JSON.
 type Change struct {
 	Kind string
 	ID   uint64 // of the task that it replaces; 0: it is new
@@ -88,7 +88,8 @@ func (s *Service) Put(ctx context.Context, database string, c Change) (taskconfi
 	return done, nil
 }
 
-// Check returns the error that Put would, as far as one node can tell, and changes nothing.
+// Check returns the error that Put would return, as far as this node can know it. It changes
+// nothing.
 func (s *Service) Check(d *state.Database, c Change) error {
 	_, err := s.prepareOngoing(d, c)
 	return err
@@ -202,7 +203,8 @@ func (s *Service) SetDisabled(ctx context.Context, requestID, database string, r
 	return taskconfig.Result{ID: t.ID, Index: result.Index, Name: t.Name}, err
 }
 
-// Delete deletes an ongoing task with its position. What it has sent stays; its dead letters go a little later.
+// Delete deletes an ongoing task and its position. Data that it has sent stays at the destination;
+// its dead letters are removed a little later.
 func (s *Service) Delete(ctx context.Context, requestID, database string, ref taskconfig.Ref) (taskconfig.Result, error) {
 	d, t, err := s.Find(ctx, database, ref)
 	if before, ok := s.cluster.State().Repeats(requestID); ok {

@@ -66,7 +66,7 @@ func (s *Service) checkConnection(c connection.String, approved bool) error {
 	return s.taskConfig.CheckPrivileges(c.Privileges(), c.Settings, approved)
 }
 
-// DeleteConnectionString deletes one that no task uses.
+// DeleteConnectionString deletes a connection string that no task uses.
 func (s *Service) DeleteConnectionString(ctx context.Context, requestID, database string, name state.ConnectionName) (cluster.Result, error) {
 	now := s.taskConfig.SyncedState(ctx)
 	d, err := now.Find(database)

@@ -97,7 +97,7 @@ func (s *Service) driverFor(c connection.String) (load.Driver, error) {
 	return s.drivers[name], err
 }
 
-// ConnectionTest says which connection string to try, and for what.
+// ConnectionTest selects the connection string to test, and the kind of task to test it for.
 type ConnectionTest struct {
 	Stored     state.ConnectionName // or else:
 	Sent       *connection.String   // whose masks stand for the stored secrets
@@ -106,7 +106,8 @@ type ConnectionTest struct {
 	AllowPlain bool   // as AllowEtlOnNonEncryptedChannel
 }
 
-// TestConnection connects from this node, and changes nothing there. An error is about the string itself; what the other system says is in the report.
+// TestConnection connects to another system from this node, and changes nothing there. The error is
+// about the connection string itself; the response of the other system is in the report.
 func (s *Service) TestConnection(ctx context.Context, database string, test ConnectionTest) (load.Report, error) {
 	d, err := s.taskConfig.Record(ctx, database)
 	if err != nil {

@@ -123,7 +123,8 @@ func (o boundTask) restartETL(position, transform, from string) (string, error) 
 	return progress.String(), err
 }
 
-// FeedTasks returns the transforms of all ETL tasks of d at their saved positions.
+// FeedTasks returns the transforms of all ETL tasks of d at their saved positions, for the
+// replica's feed.Follower. It also drops the state of deleted ETL tasks.
 func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
 	rep.etl.Forget(func(key uint64) bool {
 		_, ok := d.OngoingByKey(key)
@@ -137,8 +138,9 @@ func (rep *Replica) FeedTasks(d *state.Database) (list []feed.Task) {
 	return list
 }
 
-// PutETL creates an ETL task from the JSON of clients, or with an ID replaces one. A task that has paused itself goes on if its definition changes: clients send back the
-// Disabled that they have read. Errors are those of Parse and Put.
+// PutETL creates an ETL task from a client's JSON, or replaces the task with this ID. A task that
+// has paused itself resumes if its definition changes, because clients send back the Disabled that
+// they have read. Errors are those of Parse and Put.
 func (s *Service) PutETL(ctx context.Context, requestID, database string, id uint64, text []byte) (taskconfig.Result, error) {
 	d, c, err := s.parseETL(ctx, database, text)
 	if err != nil {
@@ -166,7 +168,9 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 	return d, c, err
 }
 
-// ResetETL has a transform of a task start again from a point, or all for the empty name. Errors: those of FindETL and Propose, *definition.TransformMissingError, *feed.StartError.
+// ResetETL restarts a transform of a task from a point. The empty name means all transforms.
+// Errors: those of FindETL and Node.Propose, *definition.TransformMissingError and
+// *feed.StartError.
 func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
 	o, err := s.openETL(ctx, database, name)
 	if err != nil {
@@ -184,7 +188,8 @@ func (s *Service) ResetETL(ctx context.Context, requestID, database, name, trans
 	return s.node.Propose(ctx, requestID, cmd)
 }
 
-// FindETL returns the ETL task with a name. Errors: those of Database, *state.OngoingMissingError.
+// FindETL returns the ETL task with this name. Errors: those of replica.Source.Await, and
+// *state.OngoingMissingError.
 func (s *Service) FindETL(ctx context.Context, database, name string) (state.OngoingTask, error) {
 	o, err := s.openETL(ctx, database, name)
 	return o.def, err
@@ -211,7 +216,8 @@ func (s *Service) openOngoing(ctx context.Context, database string) (boundTask, 
 	return boundTask{s: s, replica: rep, d: d}, err
 }
 
-// ETLTask returns a task for a dry run or a check, with what runs it: the one in a text, which need not be stored, or else the one with a name.
+// ETLTask returns a task and its runner for a dry run or a check. The task is the one defined in
+// text, which need not be stored, or the one with this name if text is empty.
 func (s *Service) ETLTask(ctx context.Context, database, name string, text []byte) (*etl.Runner, etl.Task, error) {
 	o, err := s.openETL(ctx, database, name)
 	if _, missing := errors.AsType[*state.OngoingMissingError](err); len(text) > 0 && (err == nil || missing) {

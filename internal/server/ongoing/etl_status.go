@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// ETLStatus is an ETL task as it stands, with each of its transforms.
+// ETLStatus is the status of an ETL task and of each of its transforms.
 type ETLStatus struct {
 	state.OngoingTask
 	Owner      string
@@ -19,7 +19,8 @@ type ETLStatus struct {
 	Transforms []etl.Status
 }
 
-// ETLStatuses returns that of the task with a name, or for the empty one those of all, by this node's replica. Errors are those of FindETL.
+// ETLStatuses returns the status of the ETL task with this name, or of all for the empty name, as
+// this node's replica sees it. Errors are those of FindETL.
 func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list []ETLStatus, err error) {
 	var o boundTask
 	var tasks []state.OngoingTask

@@ -22,7 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
 )
 
-// InboundPeer is another cluster that asks to replicate with a database.
+// InboundPeer is another cluster that has connected to replicate with a database.
 type InboundPeer struct {
 	Database   string
 	DatabaseID string          // that it expects; empty: any
@@ -37,7 +37,7 @@ type InboundPeer struct {
 	Caller func() (access.Caller, error)
 }
 
-// Admission is what an applicant is told, and may do.
+// Admission holds the response to an InboundPeer and the terms on which it may replicate.
 type Admission struct {
 	Answer dial.Answer   // with a Why, this node does not serve
 	Caller access.Caller // for the audit log; that of a sink's certificate has no grant
@@ -64,7 +64,8 @@ func (t terms) equal(other terms) bool {
 		slices.Equal(t.rights.HubToSink, other.rights.HubToSink) && slices.Equal(t.rights.SinkToHub, other.rights.SinkToHub)
 }
 
-// Admit decides about an applicant. Whoever has no right learns nothing, not even whether the database exists.
+// Admit decides whether a peer may replicate with a database. A peer without permission learns
+// nothing, not even whether the database exists.
 func (s *Service) Admit(ctx context.Context, a InboundPeer) (*Admission, error) {
 	now := s.cluster.State()
 	t, err := s.termsFor(now, a)

@@ -38,7 +38,7 @@ func (s *Service) findHub(ctx context.Context, database, name string) (*state.Da
 	return d, def, nil
 }
 
-// HubAccesses returns the certificates that a hub lets in.
+// HubAccesses returns the certificates that may connect to a hub.
 func (s *Service) HubAccesses(ctx context.Context, database, hub string) ([]security.HubAccess, error) {
 	d, def, err := s.findHub(ctx, database, hub)
 	if err != nil || s.security == nil {
@@ -47,7 +47,7 @@ func (s *Service) HubAccesses(ctx context.Context, database, hub string) ([]secu
 	return s.security.HubAccesses(hubOf(d, def)), nil
 }
 
-// PutHubAccess lets a certificate into a hub, or changes its name and paths.
+// PutHubAccess allows a certificate to connect to a hub, or changes its name and paths.
 func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, name string, c *x509.Certificate, paths definition.Paths) error {
 	d, def, err := s.findHub(ctx, database, hub)
 	if err != nil {
@@ -66,7 +66,7 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, na
 	return s.afterAccessChange(ctx, s.security.PutHubAccess(ctx, requestID, a, c))
 }
 
-// DeleteHubAccess locks a certificate out of a hub.
+// DeleteHubAccess revokes the access of a certificate to a hub.
 func (s *Service) DeleteHubAccess(ctx context.Context, requestID, database, hub, thumbprint string) error {
 	d, def, err := s.findHub(ctx, database, hub)
 	if err != nil {
@@ -88,7 +88,7 @@ func (s *Service) afterAccessChange(ctx context.Context, err error) error {
 	return s.node.AwaitIndex(ctx, s.cluster.State().Index)
 }
 
-// NewSinkCertificate is security.Service.IssueSink.
+// NewSinkCertificate issues a certificate for a sink. It fails on a node without TLS.
 func (s *Service) NewSinkCertificate(name string, lifetime time.Duration) (*cert.Pair, error) {
 	if s.security == nil {
 		return nil, errHubsUnsecured
@@ -107,7 +107,8 @@ type ConnectedSink struct {
 
 type sinksQuestion struct{ Database, DatabaseID, Link string }
 
-// ConnectedSinks asks all members of a database's group. One that does not respond in time counts as having none.
+// ConnectedSinks returns the sinks that are connected to a hub on any member of the database group.
+// A member that does not respond in time counts as having none.
 func (s *Service) ConnectedSinks(ctx context.Context, d *state.Database, hub state.OngoingTask) []ConnectedSink {
 	ctx, cancel := context.WithTimeout(ctx, noderpc.StatusTimeout)
 	defer cancel()

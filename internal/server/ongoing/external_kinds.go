@@ -101,7 +101,8 @@ func parseSinkCertificate(secrets map[string]string) (*cert.Pair, error) {
 	return cert.ParsePair(data, secrets[sinkPasswordMember], SinkCertificateProperty)
 }
 
-// HubJSON is TaskJSON for a hub, with the defaults of what its definition leaves out.
+// HubJSON is like TaskJSON for a hub, but adds the defaults of properties that the definition
+// omits.
 func HubJSON(d *state.Database, def state.OngoingTask) []byte {
 	m := membersOf(TaskJSON(d, def))
 	hub, _ := definition.ParseHub(def.Definition) // it was checked

@@ -169,6 +169,8 @@ func isExternalKind(kind string) bool {
 
 func linkName(def state.OngoingTask) string { return strconv.FormatUint(def.Key, 10) }
 
+// ExternalLinks returns the replication links for the tasks of d that replicate with other
+// clusters.
 func ExternalLinks(d *state.Database) (links []replication.Link) {
 	for _, def := range d.Ongoing {
 		if link, ok := externalLink(def); ok {

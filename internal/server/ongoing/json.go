@@ -20,7 +20,7 @@ func (m members) take(name string, value any) error { return taskdef.Members(m).
 
 func (m members) set(name string, value any) { taskdef.Members(m).Set(name, value) }
 
-// Parse is taskdef.Parse for a change.
+// Parse reads a Change for a task of this kind from a client's JSON. See taskdef.Parse.
 func Parse(kind string, text []byte) (Change, error) {
 	t, err := taskdef.Parse(kind, text)
 	return Change{
@@ -31,7 +31,8 @@ func Parse(kind string, text []byte) (Change, error) {
 // TaskJSON returns a task as clients read it in the record, with masks for its secrets.
 func TaskJSON(d *state.Database, t state.OngoingTask) json.RawMessage { return taskdef.JSON(d, t) }
 
-// ETLKind returns the kind of the ETL task in a text: by its EtlType, or else by the connection string that it names.
+// ETLKind returns the kind of the ETL task in text, from its EtlType or else from the type of its
+// connection string.
 func ETLKind(d *state.Database, text []byte) (string, error) {
 	m, err := taskdef.ParseMembers(text)
 	var etlType, name string
@@ -56,7 +57,8 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 	return "", &state.InvalidCommandError{Field: "EtlType", Why: fmt.Sprintf("is %q: use Raven, Sql, Olap, ElasticSearch or Queue", etlType)}
 }
 
-// StoredJSON returns what TaskJSON would after c was put: the check of a kind may complete a definition. One that it refuses comes back as it is.
+// StoredJSON returns what TaskJSON would return after c was put, because the check of a kind may
+// complete a definition. An invalid definition is returned unchanged.
 func (s *Service) StoredJSON(d *state.Database, c Change) json.RawMessage {
 	cmd, err := s.prepareOngoing(d, c)
 	if err != nil {
@@ -66,7 +68,8 @@ func (s *Service) StoredJSON(d *state.Database, c Change) json.RawMessage {
 	return TaskJSON(d, cmd.Task)
 }
 
-// RedactedConnection returns a connection string of d as callers see it: with masks for its secrets.
+// RedactedConnection returns a connection string of d as clients read it, with masks in place of
+// secrets.
 func RedactedConnection(d *state.Database, stored state.ConnectionString) connection.String {
 	c, _ := connection.Parse(stored.Definition) // one that cannot be read says so when it is used
 	if c.Name = stored.Name; stored.ServerWide && d != nil {

@@ -138,7 +138,9 @@ func queueSinkMembers(o boundTask, _ job.TaskStatus, members map[string]any) {
 	}
 }
 
-// TestQueueSink runs a script of a sink for a message on this node's replica, and writes nothing. Without a name it is the one that reads the message's queue, or else the first.
+// TestQueueSink runs a script of a queue sink for one message on this node's replica, and writes
+// nothing. If script is empty, it runs the script that reads the message's queue, or else the first
+// one.
 func (s *Service) TestQueueSink(ctx context.Context, database string, o queuesink.Options, script string, m consume.Message) (queuesink.Trial, error) {
 	d, err := s.cluster.State().Find(database)
 	if err != nil {

@@ -18,7 +18,8 @@ import (
 // Clients read ongoing tasks and connection strings in the lists and maps of a record. Tasks that they put there are kept beside those, and never run. Connection strings
 // that they put there are taken out and stored as such, so that their secrets are sealed; those that earlier releases have kept stay as they are.
 
-// AddToRecord returns d with its backup tasks, ongoing tasks and connection strings in its record, with masks for secrets.
+// AddToRecord returns a copy of d whose record lists its ongoing tasks and connection strings, with
+// masks in place of secrets. It returns d itself if there are none.
 func AddToRecord(d *state.Database) *state.Database {
 	shown := d
 	for _, kind := range state.OngoingKinds {
@@ -54,7 +55,9 @@ func RedactedConnections(d *state.Database, connectionType string) map[string]js
 	return named
 }
 
-// PutRecord proposes a record without what AddToRecord has put into it, and then the connection strings that are new in it. d is the database that it replaces, or an empty one.
+// PutRecord calls propose with a client's record, without what AddToRecord has added to it. It then
+// stores the connection strings that are new or changed in the record. d is the database that the
+// record replaces, or an empty one with its name.
 func (s *Service) PutRecord(ctx context.Context, d *state.Database, record json.RawMessage, propose func(json.RawMessage) (cluster.Result, error)) (result cluster.Result, err error) {
 	var brought []connection.String
 	record, err = taskconfig.MapProperties(record, func(name string, value jsondoc.Value) ([]byte, error) {

@@ -12,12 +12,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
 
-// ListServerWide returns the one with a name, or without a name all.
+// ListServerWide returns the server-wide replication with this name, or all for the empty name.
 func (s *Service) ListServerWide(ctx context.Context, name string) []state.ServerWideReplication {
 	return taskconfig.ServerWideReplications(s.taskConfig.SyncedState(ctx)).List(taskconfig.Ref{Name: name})
 }
 
-// RedactedServerWideReplication returns one as clients put it, with masks for its secrets.
+// RedactedServerWideReplication returns a server-wide replication in the form in which clients put
+// it, with masks in place of secrets.
 func RedactedServerWideReplication(r state.ServerWideReplication) json.RawMessage {
 	m := membersOf(RedactedConnection(nil, r.To).JSON())
 	delete(m, "Type")

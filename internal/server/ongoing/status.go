@@ -16,7 +16,8 @@ const (
 	Paused   = "Paused"
 )
 
-// Details is how an ongoing task stands, beyond what all tasks tell. What is zero does not apply.
+// Details is the part of an ongoing task's status that other tasks do not have. A zero field does
+// not apply.
 type Details struct {
 	Status         string
 	Reason         string // why it is retrying or paused
@@ -27,7 +28,7 @@ type Details struct {
 	HeldTombstones *int64
 }
 
-// Status is an ongoing task as it stands.
+// Status is an ongoing task with its status.
 type Status struct {
 	state.OngoingTask
 	Status           job.TaskStatus
@@ -40,7 +41,8 @@ func (s *Service) ongoingOf(d *state.Database, def state.OngoingTask) boundTask 
 	return boundTask{s: s, replica: s.replicas.Find(d.Name, d.ID), d: d, def: def}
 }
 
-// Status returns how an ongoing task stands, without its lag. It never waits, and needs no replica on this node.
+// Status returns the status of an ongoing task without its lag. It never waits, and needs no
+// replica on this node.
 func (s *Service) Status(now *state.State, d *state.Database, def state.OngoingTask) Status {
 	var jobs *job.Set
 	if rep := s.replicas.Find(d.Name, d.ID); rep != nil {
@@ -49,7 +51,7 @@ func (s *Service) Status(now *state.State, d *state.Database, def state.OngoingT
 	return s.Describe(d, def, jobs.Status(now, d, def.Task()))
 }
 
-// Describe is Status for a status that Tasks has returned.
+// Describe is like Status, for a caller that already has the task's job.TaskStatus.
 func (s *Service) Describe(d *state.Database, def state.OngoingTask, status job.TaskStatus) Status {
 	o, kind := s.ongoingOf(d, def), kindOf(def.Kind)
 	told := Status{OngoingTask: def, Status: status, Details: detailsOf(status)}
@@ -90,7 +92,8 @@ func detailsOf(status job.TaskStatus) Details {
 	return details
 }
 
-// AddProperties adds what the kind of a task tells of it in GET /task.
+// AddProperties adds the properties that are specific to the task's kind to a response of GET
+// /task.
 func (s *Service) AddProperties(d *state.Database, t Status, members map[string]any) {
 	if add := kindOf(t.Kind).Members; add != nil {
 		add(s.ongoingOf(d, t.OngoingTask), t.Status, members)

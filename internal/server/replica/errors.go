@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// DisabledError reports a database that an operator has closed for use.
+// DisabledError reports a database that an operator has disabled.
 type DisabledError struct{ Name string }
 
 // Kind implements the fault package's contract.
@@ -18,7 +18,7 @@ func (e *DisabledError) Error() string {
 	return fmt.Sprintf("database %q is disabled: enable it first", e.Name)
 }
 
-// LoadError reports a database that could not be opened. Others are not touched by that.
+// LoadError reports a database that could not be opened. Other databases are not affected.
 type LoadError struct {
 	Name  string
 	Cause error
@@ -39,7 +39,8 @@ func (e *LoadError) Error() string {
 	return fmt.Sprintf("database %q could not be opened: %v%s", e.Name, e.Cause, RecoveryHint(e.Cause))
 }
 
-// RecoveryHint names the setting that opens an environment in spite of what is wrong with it; empty when there is none.
+// RecoveryHint returns a suffix for the message of err that names the setting with which a damaged
+// environment can be opened. It is empty if no setting helps.
 func RecoveryHint(err error) string {
 	if !storage.IsInvalidJournal(err) {
 		return ""
@@ -65,7 +66,7 @@ func (e *ServerClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ServerClosedError) Error() string { return "the server is closed" }
 
-// ElsewhereError reports a database of which this node has no copy.
+// ElsewhereError reports a database that has no replica on this node.
 type ElsewhereError struct {
 	Name  string
 	Nodes []string // that have one

@@ -9,13 +9,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
 
-// FailureCounters remember how many retries and dead letters the subscriptions of a database have.
+// FailureCounters caches the numbers of retries and dead letters of a database's tasks. The zero
+// value is ready for use.
 type FailureCounters struct {
 	mu   sync.Mutex // guards byID
 	byID map[uint64]*deadletter.Counter
 }
 
-// For returns the counter for a subscription or a queue sink of d.
+// For returns the counter of the subscription with this ID, or of the queue sink with this key.
 func (f *FailureCounters) For(d *state.Database, id uint64) *deadletter.Counter {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -11,7 +11,8 @@ type Sample[T any] struct {
 	Value T
 }
 
-// Window has the samples of the last retention, taken every Interval. Equal ones in a row are stored once. The zero value is empty.
+// Window holds the samples of the last five minutes, taken every Interval. Consecutive equal
+// samples are stored once. The zero value is empty.
 type Window[T comparable] struct {
 	runs []sampleRun[T] // oldest first
 }
@@ -21,7 +22,7 @@ type sampleRun[T comparable] struct {
 	value       T
 }
 
-// Add notes a sample, and forgets those that have become too old.
+// Add records a sample, and drops the samples that have become too old.
 func (r *Window[T]) Add(at time.Time, value T) {
 	// Where a sample was missed nobody knows the value, so the run ends.
 	if n := len(r.runs); n > 0 && r.runs[n-1].value == value && at.Sub(r.runs[n-1].last).Abs() < Interval*3/2 {
@@ -33,7 +34,7 @@ func (r *Window[T]) Add(at time.Time, value T) {
 	r.runs = slices.Delete(r.runs, 0, max(kept, len(r.runs)-samplesMax))
 }
 
-// Newest returns the last value; ok is false if there is none.
+// Newest returns the last value. ok is false if there is none.
 func (r *Window[T]) Newest() (value T, ok bool) {
 	if len(r.runs) == 0 {
 		return value, false
@@ -41,7 +42,7 @@ func (r *Window[T]) Newest() (value T, ok bool) {
 	return r.runs[len(r.runs)-1].value, true
 }
 
-// Samples returns them oldest first.
+// Samples returns the samples, oldest first.
 func (r *Window[T]) Samples() (list []Sample[T]) {
 	for _, run := range slices.Backward(r.runs) {
 		for at := run.last; run.first.Sub(at) < Interval/2; at = at.Add(-Interval) {

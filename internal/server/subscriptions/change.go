@@ -22,7 +22,8 @@ import (
 // SubscriptionRef selects a subscription: by its ID, or without one by its name.
 type SubscriptionRef = taskconfig.Ref
 
-// Change is what somebody asks of a subscription. What is nil stays, or has its default in a new one.
+// Change is a request to create or update a subscription. A nil field keeps its value, or gets its
+// default in a new subscription.
 type Change struct {
 	SubscriptionRef // with an ID, Name is the new name
 
@@ -33,14 +34,14 @@ type Change struct {
 	Mentor           *string
 }
 
-// Result says what came of a Change.
+// Result is the outcome of a Change.
 type Result struct {
 	SubscriptionRef
 	Index    uint64 // of the log: a node that has come so far has the subscription as it was asked for
 	Modified bool
 }
 
-// InvalidError reports a query, an ordering key or a starting point that no subscription can have.
+// InvalidError reports an invalid query, ordering key or starting point of a subscription.
 type InvalidError struct{ Cause error }
 
 // Kind implements the fault package's contract.
@@ -50,14 +51,16 @@ func (e *InvalidError) Error() string { return e.Cause.Error() }
 
 func (e *InvalidError) Unwrap() error { return e.Cause }
 
-// Create defines a subscription. If the name has that definition already, nothing changes. Errors: those of Database, Propose and state.CreateSubscription,
+// Create creates a subscription. It changes nothing if one with the same name and definition
+// exists. Errors: those of replica.Source.Await, Node.Propose and state.CreateSubscription, and
 // *InvalidError.
 func (s *Service) Create(ctx context.Context, requestID, dbName string, c Change) (Result, error) {
 	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) { return e.create(ctx, c) })
 }
 
-// Update changes a subscription. One that does not exist is created if createNew says so; an ID that is asked for is then its name, if it has no other. Errors: those
-// of Create and state.UpdateSubscription.
+// Update changes a subscription. If it does not exist and createNew is true, Update creates it;
+// without a name, the requested ID becomes its name. Errors: those of Create and
+// state.UpdateSubscription.
 func (s *Service) Update(ctx context.Context, requestID, dbName string, c Change, createNew bool) (Result, error) {
 	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) {
 		c := c
@@ -78,7 +81,8 @@ func (s *Service) Update(ctx context.Context, requestID, dbName string, c Change
 	})
 }
 
-// Delete removes a subscription, unless check refuses its definition. Errors: those of Database, Propose and state.DeleteSubscription.
+// Delete deletes a subscription, unless check returns an error for its definition. Errors: those of
+// replica.Source.Await, Node.Propose and state.DeleteSubscription.
 func (s *Service) Delete(ctx context.Context, requestID, dbName string, ref SubscriptionRef, check func(state.Subscription) error) (Result, error) {
 	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) {
 		def, err := ref.FindSubscription(e.record)
@@ -186,7 +190,7 @@ func (e *subscriptionEdit) check(def state.Subscription) error {
 	return Check(e.replica.DB, def)
 }
 
-// Check refuses a definition that cannot run on a database.
+// Check returns an error if a subscription with this definition cannot run on db.
 func Check(db *database.DB, def state.Subscription) error {
 	if err := cmp.Or(def.Check(), webhook.Check(def.Webhook)); err != nil {
 		return err
@@ -249,7 +253,8 @@ func (e *subscriptionEdit) propose(ctx context.Context, id uint64, cmd state.Com
 	return Result{SubscriptionRef: SubscriptionRef{ID: id, Name: result.Outcomes[0].Name}, Index: result.Index, Modified: true}, nil
 }
 
-// HasWritesOf tells whether a change vector speaks of writes that a database has, so that a subscription can start from it.
+// HasWritesOf reports whether db has all writes of the change vector in text, so that a
+// subscription can start from it.
 func HasWritesOf(db *database.DB, text string) bool {
 	position, err := changevector.Parse(text)
 	if err != nil || len(position) == 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// Delivery is how far a subscription has come.
+// Delivery is a sample of the progress of a subscription.
 type Delivery struct {
 	Delivered int64
 	Lag       job.Lag
@@ -95,8 +95,9 @@ func (h *history) of(def state.Subscription) []samples.Sample[Delivery] {
 	return nil
 }
 
-// DeliveryHistory returns the last five minutes of a subscription as its owner has them, oldest first, and the tag of that node. Without an owner both are empty.
-// Errors: those of Find, *OwnerUnreachableError.
+// DeliveryHistory returns the samples that the owner of a subscription has of the last five
+// minutes, oldest first, and the owner's tag. Both are empty if it has no owner. Errors: those of
+// Find, and *OwnerUnreachableError.
 func (s *Service) DeliveryHistory(ctx context.Context, database string, ref SubscriptionRef) (list []samples.Sample[Delivery], owner string, err error) {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {

@@ -34,7 +34,8 @@ type served struct {
 	History []samples.Sample[Delivery] `json:",omitempty"`
 }
 
-// LiveStatus is a subscription with what it does right now. Its Status has the lag, if that is known.
+// LiveStatus is a subscription with the status that its owner reports. Its Status includes the lag,
+// if that is known.
 type LiveStatus struct {
 	Subscription
 	Served    subscription.Status // zero if it has no owner, or that does not answer
@@ -42,7 +43,7 @@ type LiveStatus struct {
 	Failed    deadletter.Counts   // by this node's replica
 }
 
-// Status is Find with what their owners say.
+// Status is like Find, but adds the live status from the owner of each subscription.
 func (s *Service) Status(ctx context.Context, database string, ref SubscriptionRef) ([]LiveStatus, error) {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {
@@ -66,7 +67,8 @@ func (s *Service) Status(ctx context.Context, database string, ref SubscriptionR
 	return list, nil
 }
 
-// DropWorkers ends the worker with an ID, or all, of a subscription, on whichever node owns it. Errors: those of Find, *OwnerUnreachableError.
+// DropWorkers disconnects the worker with this ID from a subscription, on whichever node owns it.
+// An empty ID means all workers. Errors: those of Find, and *OwnerUnreachableError.
 func (s *Service) DropWorkers(ctx context.Context, database string, ref SubscriptionRef, workerID string) error {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {
@@ -155,7 +157,7 @@ func (v *subscriptionView) answer(q workersQuestion) []served {
 	return told
 }
 
-// OwnerUnreachableError reports that the node which owns a subscription did not answer.
+// OwnerUnreachableError reports that the node that owns a subscription did not respond.
 type OwnerUnreachableError struct {
 	Tag   string
 	Cause error

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// Hub returns the hub of the database called name, which workers connect to. The caller does not close it. Errors are those of Database.
+// Hub returns the hub to which the workers of a database connect. The caller does not close it.
+// Errors are those of replica.Source.Await.
 func (s *Service) Hub(ctx context.Context, name string) (*subscription.Hub, error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {
@@ -17,13 +18,15 @@ func (s *Service) Hub(ctx context.Context, name string) (*subscription.Hub, erro
 	return rep.hub, nil
 }
 
-// Subscription is a definition with its task.
+// Subscription is the definition of a subscription with the status of its task.
 type Subscription struct {
 	state.Subscription
 	Status job.TaskStatus
 }
 
-// Find returns the subscription that ref selects, or for a zero ref all, sorted by name. They have no lag. Errors: those of Database, *state.SubscriptionMissingError.
+// Find returns the subscription that ref selects, or all of them, sorted by name, for the zero ref.
+// Their status has no lag. Errors: those of replica.Source.Await, and
+// *state.SubscriptionMissingError.
 func (s *Service) Find(ctx context.Context, database string, ref SubscriptionRef) ([]Subscription, error) {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {

@@ -18,7 +18,7 @@ const (
 	workerPortTimeout = 2 * time.Second
 )
 
-// WorkerPort says where the TCP workers of subscriptions connect to a node.
+// WorkerPort describes where the TCP workers of subscriptions connect to a node.
 type WorkerPort struct {
 	NodeTag, ServerID string
 	Address           string // a host with a port; empty: nowhere
@@ -26,7 +26,8 @@ type WorkerPort struct {
 	Certificate []byte
 }
 
-// OwnWorkerPort returns the port of this node. local is the address at which a client has reached it, or nil: a certificate may be for one IP address only.
+// OwnWorkerPort returns the port of this node. local is the address at which the client has reached
+// the node, or nil; it matters because a certificate may be valid for one IP address only.
 func (s *Service) OwnWorkerPort(local net.Addr) WorkerPort {
 	p := WorkerPort{NodeTag: s.cluster.Tag(), ServerID: s.cluster.NodeID(), Address: s.cluster.NodeAddress()}
 	if s.security == nil || p.Address == "" {
@@ -49,8 +50,9 @@ type arrivingAt struct {
 
 func (c arrivingAt) LocalAddr() net.Addr { return c.local }
 
-// WorkerCertificate chooses the certificate on the port for workers. If that is not the https port, a client that names no host has come by the address that it was told.
-// The node must be secured.
+// WorkerCertificate chooses the certificate for a handshake on the port for workers. If that is not
+// the https port, a client that sends no host name is assumed to have used the node's published
+// address. The node must be secured.
 func (s *Service) WorkerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	var host string
 	if !s.config.SharesTLSPort() {
@@ -59,7 +61,8 @@ func (s *Service) WorkerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificat
 	return s.security.CertificateFor(hello, host), nil
 }
 
-// WorkerPortOf returns the port of the node with a tag. If there is no such node, or a secured one does not respond, it is OwnWorkerPort(local): there a worker is told why.
+// WorkerPortOf returns the port of the node with this tag. If there is no such node, or a secured
+// one does not respond, it returns OwnWorkerPort(local), where the worker will learn the reason.
 func (s *Service) WorkerPortOf(ctx context.Context, tag string, local net.Addr) WorkerPort {
 	node, ok := s.cluster.State().Node(tag)
 	switch {
@@ -88,8 +91,9 @@ func (s *Service) ServeWorkerPort(conn *transport.Conn) {
 	noderpc.Serve(conn, func(struct{}) (WorkerPort, bool) { return s.OwnWorkerPort(conn.LocalAddr()), true })
 }
 
-// Owner returns the tag of the node that is to serve a subscription; empty if none can, or there is no such subscription. It needs no replica on this node.
-// The error is a *state.DatabaseMissingError.
+// Owner returns the tag of the node that should serve a subscription. It is empty if no node can,
+// or if the subscription does not exist. Owner needs no replica on this node. The error is a
+// *state.DatabaseMissingError.
 func (s *Service) Owner(ctx context.Context, database, name string) (string, error) {
 	for asked := false; ; asked = true {
 		now := s.cluster.State()

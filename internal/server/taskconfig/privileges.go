@@ -10,6 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
+// CheckPrivileges returns a *PrivilegeError if a definition needs privileges that its author lacks.
+// Only an operator may use the node's files, programs and secrets. The administrator of a database
+// may use folders below Backup.LocalRootPath, except the data directory.
 func (s *Service) CheckPrivileges(privileges []definition.Privilege, targets target.Settings, byOperator bool) error {
 	for _, p := range privileges {
 		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDir(targets.Local.FolderPath)) {
@@ -33,7 +36,7 @@ func (s *Service) isInDataDir(folder string) bool {
 	return isIn(s.config.DataDir, folder) && isIn(s.config.Backup.LocalRoot, s.config.DataDir)
 }
 
-// CheckTargets refuses targets that this node's settings do not allow.
+// CheckTargets returns an error for targets that this node's settings do not allow.
 func (s *Service) CheckTargets(targets target.Settings) error {
 	for _, to := range targets.Enabled() {
 		if err := s.targets.Check(to); err != nil {

@@ -7,19 +7,23 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// InactiveTask is an entry that the record only keeps.
+// InactiveTask is a task that a client has stored in a list of the database record. It never runs.
 type InactiveTask struct {
 	TaskID   uint64
 	Name     string
 	Disabled bool
 }
 
+// InactiveTasks returns the tasks in a property of the record of d. It returns none if the property
+// is not a list.
 func InactiveTasks(d *state.Database, member string) (list []InactiveTask) {
 	_ = json.Unmarshal(d.Field(member), &list) // it may be anything, and then has none
 	return list
 }
 
-// MapProperties returns an object with the values that f returns, in the same order. What is no object stays as it is: the cluster says what is wrong.
+// MapProperties returns a JSON object with the same properties in the same order, and with the
+// values that f returns. Input that is not an object is returned unchanged, for the cluster to
+// reject.
 func MapProperties(object json.RawMessage, f func(name string, value jsondoc.Value) ([]byte, error)) (json.RawMessage, error) {
 	doc, err := jsondoc.Parse(object)
 	if err != nil || doc.Root().Kind() != jsondoc.Object || doc.Root().Len() == 0 {

@@ -50,7 +50,9 @@ func (s *Service) seal(d *state.Database, secrets map[string]string) ([]byte, er
 	return keys.AppendValue([]byte{byDatabaseKey}, plain, &nonce, []byte("backup task")), nil
 }
 
-// SealSecrets is seal that keeps the stored bytes where they will do, so that a task whose definition has not changed goes on.
+// SealSecrets encrypts the secrets of a task or connection string of d, which is nil for a
+// server-wide one. old and stored are the previous secrets in plain and in sealed form. If they are
+// still valid, it returns stored, so that a task whose definition has not changed is not restarted.
 func (s *Service) SealSecrets(d *state.Database, secrets, old map[string]string, stored []byte) ([]byte, error) {
 	if len(secrets) > 0 && maps.Equal(secrets, old) && (s.security == nil || stored[0] == byClusterKey) {
 		return stored, nil
@@ -58,7 +60,7 @@ func (s *Service) SealSecrets(d *state.Database, secrets, old map[string]string,
 	return s.seal(d, secrets)
 }
 
-// OpenSecrets undoes seal.
+// OpenSecrets decrypts the result of SealSecrets.
 func (s *Service) OpenSecrets(d *state.Database, stored []byte) (secrets map[string]string, err error) {
 	if len(stored) == 0 {
 		return nil, nil
