@@ -2,56 +2,47 @@ package main
 
 import (
 	"io"
-	"maps"
 	"slices"
 	"testing"
 
 	"github.com/spf13/cobra"
 
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
 func TestCommands_DeclareTheirAccess(t *testing.T) {
+	t.Parallel()
 	cfg, _, err := config.Parse([]string{"--RunInMemory", "--ServerUrl=http://127.0.0.1:0"}, nil, nil)
-	must(t, err)
-	n, err := startNode(cfg, newLogs(io.Discard, cfg), nil)
-	must(t, err)
-	defer func() { must(t, n.Kill()) }()
+	clitest.Must(t, err)
+	n, err := launch.Start(launch.Options{Config: cfg, Logs: launch.NewLogs(io.Discard, cfg)})
+	clitest.Must(t, err)
+	defer func() { clitest.Must(t, n.Kill()) }()
 	var served struct {
 		Routes []struct{ Method, Path, Needs string }
 	}
-	must(t, getJSON(t.Context(), n.url+"/debug/routes", &served))
+	clitest.Must(t, cli.GetJSON(t.Context(), n.URL+"/debug/routes", &served))
 	needs := map[string]string{}
 	for _, r := range served.Routes {
 		needs[r.Method+" "+r.Path] = r.Needs
 	}
 
-	left := maps.Clone(commandsAccess)
 	for todo := []*cobra.Command{newRootCommand()}; len(todo) > 0; todo = slices.Concat(todo[1:], todo[0].Commands()) {
-		cmd, path := todo[0], pathOf(todo[0])
-		if isGroup(cmd) {
+		cmd, path := todo[0], cli.CommandPath(todo[0])
+		if cli.IsGroup(cmd) {
 			continue
 		}
-		a, declared := left[path]
-		delete(left, path)
+		a, declared := cli.DeclaredAccess(cmd)
 		switch {
 		case !declared:
-			t.Errorf("rookery %s does not say who may run it: add it to commandsAccess in access.go", path)
-		case a.route == "":
-		case needs[a.route] != a.needs.String():
-			t.Errorf("rookery %s declares %q, and %s needs %q", path, a.needs, a.route, needs[a.route])
+			t.Errorf("rookery %s does not declare its access: use cli.Requires, cli.UsesFiles or cli.UsesNoData", path)
+		case a.Route == "":
+		case needs[a.Route] != a.Permission:
+			t.Errorf("rookery %s declares %q, and %s needs %q", path, a.Permission, a.Route, needs[a.Route])
 		case cmd.Flag("cert") == nil:
-			t.Errorf("rookery %s calls the API, and takes no credentials: use withCredentials", path)
+			t.Errorf("rookery %s calls the API, and takes no credentials: use cli.WithCredentials", path)
 		}
-	}
-	for path := range left {
-		t.Errorf("commandsAccess has %q, which is no command", path)
-	}
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -20,6 +19,9 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbook"
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
@@ -60,7 +62,7 @@ func canaryIn(data []byte) string {
 
 // securedRun is a secured node, and commands with its administrator's certificate. All that they put out is searched for the canary.
 type securedRun struct {
-	*listening
+	*launch.Node
 	t        *testing.T
 	dir, pem string
 	settings []string
@@ -77,13 +79,13 @@ func (s *securedRun) search(where string, data []byte) {
 func (s *securedRun) start() {
 	s.t.Helper()
 	cfg, warnings, err := config.Parse(s.settings, []string{"ROOKERY_License=" + canary}, nil)
-	must(s.t, err)
+	clitest.Must(s.t, err)
 	s.search("the warnings", fmt.Append(nil, warnings))
 	out, err := os.OpenFile(filepath.Join(s.dir, "server.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	must(s.t, err)
+	clitest.Must(s.t, err)
 	s.t.Cleanup(func() { _ = out.Close() })
-	s.listening, err = startNode(cfg, logbook.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug}), slog.LevelDebug), nil)
-	must(s.t, err)
+	s.Node, err = launch.Start(launch.Options{Config: cfg, Logs: logbook.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelDebug}), slog.LevelDebug)})
+	clitest.Must(s.t, err)
 }
 
 // run runs a command, and fails unless its output or error contains want.
@@ -107,7 +109,7 @@ const noError = "error: <nil>"
 // ask sends a request, and searches the answer, or the message of its error.
 func (s *securedRun) ask(ctx context.Context, succeeds bool, method, path, body string) {
 	s.t.Helper()
-	answer, err := call(ctx, method, s.url+path, body)
+	answer, err := cli.Call(ctx, method, s.URL+path, body)
 	if (err == nil) != succeeds {
 		s.t.Errorf("%s %s: %v", method, path, err)
 	}
@@ -124,28 +126,28 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 		"--Security.Certificate.Password=" + canary, "--Backup.Azure.AccountKey=" + canary, "--Etl.ConnectionString=" + canary,
 	}
 	s.start()
-	defer func() { must(t, s.Kill()) }()
+	defer func() { clitest.Must(t, s.Kill()) }()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	ctx, err := credentials{certFile: s.pem}.attach(ctx)
-	must(t, err)
-	client, _ := ctx.Value(httpClientKey{}).(*http.Client)
-	watch, _, err := websocket.Dial(ctx, s.url+"/admin/traffic-watch", &websocket.DialOptions{HTTPClient: client}) //nolint:bodyclose // the connection owns it
-	must(t, err)
+	ctx, err := cli.Credentials{CertFile: s.pem}.Attach(ctx)
+	clitest.Must(t, err)
+	client := cli.HTTPClient(ctx)
+	watch, _, err := websocket.Dial(ctx, s.URL+"/admin/traffic-watch", &websocket.DialOptions{HTTPClient: client}) //nolint:bodyclose // the connection owns it
+	clitest.Must(t, err)
 	defer func() { _ = watch.CloseNow() }()
 	watch.SetReadLimit(-1)
 
 	// Secrets are planted, properly and by mistake.
 	file := filepath.Join(t.TempDir(), "credentials.json")
-	must(t, os.WriteFile(file, []byte(`{"Name":"`+canary+`"}`+"\n"), 0o600))
-	s.run(canary+"\n", noError, "secret", "set", s.url, "etl/orders")
-	s.run("", noError, "secret", "set", s.url, "backup/s3", "--file", file)
-	s.run(canary, noError, "secret", "set", s.url, "old")
-	s.run("", noError, "secret", "delete", s.url, "old")
-	s.run("", "use --file", "secret", "set", s.url, "a", canary)
-	s.run(canary, "[secret-without-tls]", "secret", "set", strings.Replace(s.url, "https", "http", 1), "a")
-	s.run(strings.Repeat(canary, 9000), "expected 1 to 65536", "secret", "set", s.url, "large")
-	s.run("", "backup/s3", "secret", "list", s.url)
+	clitest.Must(t, os.WriteFile(file, []byte(`{"Name":"`+canary+`"}`+"\n"), 0o600))
+	s.run(canary+"\n", noError, "secret", "set", s.URL, "etl/orders")
+	s.run("", noError, "secret", "set", s.URL, "backup/s3", "--file", file)
+	s.run(canary, noError, "secret", "set", s.URL, "old")
+	s.run("", noError, "secret", "delete", s.URL, "old")
+	s.run("", "use --file", "secret", "set", s.URL, "a", canary)
+	s.run(canary, "[secret-without-tls]", "secret", "set", strings.Replace(s.URL, "https", "http", 1), "a")
+	s.run(strings.Repeat(canary, 9000), "expected 1 to 65536", "secret", "set", s.URL, "large")
+	s.run("", "backup/s3", "secret", "list", s.URL)
 
 	key := base64.StdEncoding.EncodeToString([]byte(strings.Repeat(canary, 3)[:32]))
 	s.ask(ctx, false, "POST", "/admin/secrets?name=Safe", key+"!")
@@ -156,7 +158,7 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 	s.ask(ctx, false, "PUT", "/admin/certificates?password="+canary, `{"Password":"`+canary)
 
 	pfx, err := nodetest.Stranger(t, time.Now()).PFX(canary)
-	must(t, err)
+	clitest.Must(t, err)
 	upload := `{"Name":"app","SecurityClearance":"Operator","Certificate":"` + base64.StdEncoding.EncodeToString(pfx) + `","Password":"` + canary
 	s.ask(ctx, true, "PUT", "/admin/certificates", upload+`"}`)
 	s.ask(ctx, false, "PUT", "/admin/certificates", upload+`-wrong"}`)
@@ -169,10 +171,10 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 	var served struct {
 		Routes []struct{ Method, Path string }
 	}
-	must(t, getJSON(ctx, s.url+"/debug/routes", &served))
+	clitest.Must(t, cli.GetJSON(ctx, s.URL+"/debug/routes", &served))
 	for _, r := range served.Routes {
 		if r.Method == "GET" {
-			answer, err := call(ctx, "GET", s.url+strings.Replace(r.Path, "{db}", "Safe", 1)+"?name=Safe&compression=none", "")
+			answer, err := cli.Call(ctx, "GET", s.URL+strings.Replace(r.Path, "{db}", "Safe", 1)+"?name=Safe&compression=none", "")
 			s.search(r.Path, answer)
 			s.search(r.Path, fmt.Append(nil, err))
 		}
@@ -180,19 +182,19 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 	s.ask(ctx, true, "GET", "/?last", "")
 	for text := []byte(nil); !bytes.Contains(text, []byte("/?last")); s.search("the traffic watch", text) {
 		_, text, err = watch.Read(ctx)
-		must(t, err)
+		clitest.Must(t, err)
 	}
 
 	// The audit log has it all, and is verified in each way.
-	must(t, s.Server.AuditLog().Maintain(ctx))
-	s.run("", "name=etl/orders", "audit", "list", s.url, "--limit=2000")
+	clitest.Must(t, s.Server.AuditLog().Maintain(ctx))
+	s.run("", "name=etl/orders", "audit", "list", s.URL, "--limit=2000")
 	s.run("", "name=etl/orders", "audit", "list", s.dir)
-	s.run("", "anchored up to", "audit", "verify", s.url)
-	s.run("", "anchored up to", "audit", "verify", s.dir, "--cluster", s.url, "--node", "A")
+	s.run("", "anchored up to", "audit", "verify", s.URL)
+	s.run("", "anchored up to", "audit", "verify", s.dir, "--cluster", s.URL, "--node", "A")
 	s.run("", "without an anchor", "audit", "verify", filepath.Join(s.dir, "audit"))
 	s.run("", "no audit entries", "audit", "verify", t.TempDir())
-	must(t, s.Kill())
-	must(t, filepath.WalkDir(s.dir, func(name string, entry fs.DirEntry, err error) error {
+	clitest.Must(t, s.Kill())
+	clitest.Must(t, filepath.WalkDir(s.dir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
@@ -203,24 +205,24 @@ func TestSecrets_AppearNowhere(t *testing.T) {
 
 	// The store opens under a new master key. The node finds that its audit log was deleted meanwhile.
 	s.run("", noError, "key", "rotate", "--DataDir="+s.dir, "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
-	must(t, os.RemoveAll(filepath.Join(s.dir, "audit")))
+	clitest.Must(t, os.RemoveAll(filepath.Join(s.dir, "audit")))
 	s.start()
 	for name, want := range map[string]string{"etl/orders": canary, "backup/s3": `{"Name":"` + canary + `"}` + "\n"} {
 		if got, err := s.Server.Secret(name); err != nil || got.Reveal() != want {
 			t.Errorf("%s is %q: %v", name, got.Reveal(), err)
 		}
 	}
-	must(t, s.Server.AuditLog().Maintain(ctx))
-	s.run("", "does not match its anchor\nerror: 1 problems found", "audit", "verify", s.url)
+	clitest.Must(t, s.Server.AuditLog().Maintain(ctx))
+	s.run("", "does not match its anchor\nerror: 1 problems found", "audit", "verify", s.URL)
 }
 
 func TestCanary_IsFoundInAnyForm(t *testing.T) {
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
 	w, err := archive.Create("a")
-	must(t, err)
+	clitest.Must(t, err)
 	fmt.Fprint(w, strings.Repeat("x", 100), base64.StdEncoding.EncodeToString([]byte("a"+canary+"bc")), strings.Repeat("x", 100))
-	if must(t, archive.Close()); canaryIn(packed.Bytes()) == "" {
+	if clitest.Must(t, archive.Close()); canaryIn(packed.Bytes()) == "" {
 		t.Error("not found")
 	}
 }

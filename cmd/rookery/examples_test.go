@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
@@ -64,7 +65,7 @@ func accepted(args []string) (*cobra.Command, error) {
 func TestExamples_AreValidCalls(t *testing.T) {
 	called := map[string][]string{} // by the lines, which groups share with their commands
 	for _, cmd := range allCommands(newRootCommand()) {
-		isShown := isGroup(cmd) && cmd.Example != ""
+		isShown := cli.IsGroup(cmd) && cmd.Example != ""
 		for line := range strings.Lines(cmd.Example) {
 			line = strings.TrimSpace(line)
 			if _, seen := called[line]; !seen {
@@ -73,10 +74,10 @@ func TestExamples_AreValidCalls(t *testing.T) {
 					if err != nil {
 						t.Errorf("%s\n%v", line, err)
 					}
-					called[line] = append(called[line], pathOf(found))
+					called[line] = append(called[line], cli.CommandPath(found))
 				}
 			}
-			isShown = isShown || slices.Contains(called[line], pathOf(cmd))
+			isShown = isShown || slices.Contains(called[line], cli.CommandPath(cmd))
 		}
 		if !isShown {
 			t.Errorf("%s has no example: add one to it, or to its group", cmd.CommandPath())

@@ -2,18 +2,18 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
-)
 
-// Exit codes: scripts may tell a bad call (2) from a failure (1).
-const (
-	exitFailure = 1
-	exitUsage   = 2
+	"github.com/rookerydb/rookery/cmd/rookery/internal/admin"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/data"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/demo"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/offline"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/task"
 )
 
 func main() {
@@ -21,24 +21,9 @@ func main() {
 	root := newRootCommand()
 	root.SetArgs(withServe(os.Args[1:]))
 	if err := root.ExecuteContext(context.Background()); err != nil {
-		fmt.Fprintln(forTerminal(os.Stderr), "rookery:", err)
-		os.Exit(exitCode(err))
+		fmt.Fprintln(cli.TerminalSafe(os.Stderr), "rookery:", err)
+		os.Exit(cli.ExitCode(err))
 	}
-}
-
-// exitCode is what the process ends with. An error that knows a code of its own has ExitCode.
-func exitCode(err error) int {
-	var own interface {
-		error
-		ExitCode() int
-	}
-	switch {
-	case errors.As(err, &own):
-		return own.ExitCode()
-	case isUsage(err):
-		return exitUsage
-	}
-	return exitFailure
 }
 
 // withServe lets settings without a command mean "serve": client test drivers start the binary with settings alone.
@@ -70,45 +55,17 @@ You can also paste the address of a page of the Studio.
 The exit code is 0 for success, 1 if the work failed, and 2 for a mistake in the command line.`,
 		Example: `  rookery demo
   rookery query http://127.0.0.1:8080/Northwind "from Orders limit 3"`,
-		Version:       version,
-		SilenceUsage:  true,
-		SilenceErrors: true,
+		Version: buildVersion(),
 	}
 	root.SetVersionTemplate("{{.Version}}\n")
-	addGroup(root, "Server", newServeCommand(), newDemoCommand())
-	addGroup(root, "Data", remoteCommands(
-		newQueryCommand(),
-		newShellCommand(),
-		newSchemaCommand(),
-		newDocumentCommand(),
-		newRevisionCommand(),
-		newImportCommand(),
-		newExportCommand(),
-		newSubscribeCommand(),
-		newCompareExchangeCommand(),
-		newIdentityCommand(),
-	)...)
-	addGroup(root, "Administration", remoteCommands(
-		newDatabaseCommand(), newIndexCommand(), newDefinitionsCommand(), newSettingsCommand(), newBackupCommand(), newRestoreCommand(), newSubscriptionCommand(), newETLCommand(), newQueueSinkCommand(), newTaskCommand(),
-		newReplicationCommand(),
-		newConnectionStringCommand(), newClusterCommand(), newMaintenanceCommand(),
-	)...)
-	addGroup(root, "Monitoring", remoteCommands(newHealthcheckCommand(), newLogsCommand(), newOperationCommand(), newDebugPackageCommand())...)
-	addGroup(root, "Security", remoteCommands(newCertCommand(), newAPIKeyCommand(), newSecretCommand(), newAuditCommand())...)
-	addGroup(root, "Files of a stopped server", newCheckCommand(), newInspectCommand(), newCompactCommand(), newSalvageCommand(), newKeyCommand())
+	cli.AddGroup(root, "Server", newServeCommand(), demo.NewCommand())
+	cli.AddGroup(root, "Data", append(data.Commands(), cli.WithCredentials(task.NewSubscribeCommand()))...)
+	cli.AddGroup(root, "Administration", append(admin.Commands(), task.Commands()...)...)
+	cli.AddGroup(root, "Monitoring", admin.MonitoringCommands()...)
+	cli.AddGroup(root, "Security", admin.SecurityCommands()...)
+	cli.AddGroup(root, "Files of a stopped server", offline.Commands()...)
 	root.AddCommand(newVersionCommand(), newManCommand())
-	adoptCobraCommands(root)
-	explainOffline(root)
-	withUsageChecks(root)
-	hideGroupUsage(root)
-	shareExamples(root)
-	return withAccess(root)
-}
-
-// remoteCommands gives the flags for secured servers to commands that call the API.
-func remoteCommands(commands ...*cobra.Command) []*cobra.Command {
-	for _, cmd := range commands {
-		withCredentials(cmd)
-	}
-	return commands
+	offline.AddHints(root)
+	cli.Finish(root)
+	return root
 }

@@ -11,11 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
 // newManCommand is for those who package the program, so the help does not list it.
 func newManCommand() *cobra.Command {
-	return &cobra.Command{
+	return cli.UsesFiles(&cobra.Command{
 		Use: "man DIR", Short: "Write a man page for each command to a directory", Hidden: true, Args: cobra.ExactArgs(1),
 		Example: "  rookery man ./man1",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -24,7 +26,7 @@ func newManCommand() *cobra.Command {
 			}
 			return writeManPages(args[0], cmd.Root())
 		},
-	}
+	})
 }
 
 // writeManPages writes the pages of cmd and of all commands below it. They have no date, so that packages are reproducible.

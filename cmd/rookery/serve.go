@@ -7,24 +7,20 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
-	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// parentPollEvery is how often a node started by a test driver looks whether the driver still lives.
-const parentPollEvery = 500 * time.Millisecond
-
 func newServeCommand() *cobra.Command {
-	return &cobra.Command{
+	return cli.UsesFiles(&cobra.Command{
 		Use:   "serve [--Key=Value]…",
 		Short: "Start the server",
 		Long: `Start the server. Stop it with Ctrl-C, SIGTERM, or "shutdown" on standard input.
@@ -48,7 +44,7 @@ override earlier ones. See docs/settings.md for all settings. The most common:
 			}
 			return serve(cmd, args)
 		},
-	}
+	})
 }
 
 // serve runs a node until one of the ways to stop it is used.
@@ -59,22 +55,22 @@ func serve(cmd *cobra.Command, args []string) error {
 	}
 	cfg, warnings, err := config.Parse(args, os.Environ(), os.ReadFile)
 	if err != nil {
-		return explainSetting(err)
+		return launch.ExplainSettingError(err)
 	}
-	logs := newLogs(cmd.ErrOrStderr(), cfg)
+	logs := launch.NewLogs(cmd.ErrOrStderr(), cfg)
 	log := slog.New(logs)
 	for _, w := range warnings {
 		log.Warn("setting", "warning", w.String())
 	}
 	// Whoever reads the address may use any of the ways to stop at once, so they are watched before it is printed.
-	stopper := newStopper(cfg, cmd.InOrStdin())
-	defer stopper.release()
-	n, err := startNode(cfg, logs, stopper.stop)
+	stopper := launch.NewStopper(cfg, cmd.InOrStdin())
+	defer stopper.Close()
+	n, err := launch.Start(launch.Options{Config: cfg, Logs: logs, Version: buildVersion(), RequestStop: stopper.RequestStop})
 	if err != nil {
 		return err
 	}
 	// One write for the whole line: test drivers read what has come so far.
-	fmt.Fprint(cmd.OutOrStdout(), "Server available on: "+n.url+"\n")
+	fmt.Fprint(cmd.OutOrStdout(), "Server available on: "+n.URL+"\n")
 	notifyReady(log)
 	if err := invite(cmd.Context(), cmd.OutOrStdout(), n); err != nil {
 		log.Warn("no join token was created", "err", err)
@@ -82,7 +78,7 @@ func serve(cmd *cobra.Command, args []string) error {
 	if cfg.Cluster.Join != "" {
 		go tellJoined(cmd.OutOrStdout(), n.Server.Cluster())
 	}
-	reason, err := stopper.wait(n)
+	reason, err := stopper.Wait(n)
 	if err != nil {
 		return errors.Join(err, n.Server.Close())
 	}
@@ -90,12 +86,9 @@ func serve(cmd *cobra.Command, args []string) error {
 	return n.Stop()
 }
 
-// tokenSetting is what "--token" stands for.
-const tokenSetting = "--Cluster.Token="
-
 // spellOut writes the short flags "--secure", "--join URL" and "--token TOKEN" as the settings that they are.
 func spellOut(args []string) []string {
-	settings := map[string]string{"--join": "--Cluster.Join=", "--token": tokenSetting}
+	settings := map[string]string{"--join": "--Cluster.Join=", "--token": launch.TokenSetting}
 	var out []string
 	for i := 0; i < len(args); i++ {
 		flag, value, hasValue := strings.Cut(args[i], "=")
@@ -116,7 +109,7 @@ func spellOut(args []string) []string {
 
 // readToken replaces the token "-" with the first word of standard input, which other users cannot see in the list of processes.
 func readToken(args []string, stdin io.Reader) error {
-	i := slices.Index(args, tokenSetting+"-")
+	i := slices.Index(args, launch.TokenSetting+"-")
 	if i < 0 {
 		return nil
 	}
@@ -124,19 +117,19 @@ func readToken(args []string, stdin io.Reader) error {
 	if _, err := fmt.Fscan(stdin, &token); err != nil {
 		return fmt.Errorf("read the join token from standard input: %w", err)
 	}
-	args[i] = tokenSetting + token
+	args[i] = launch.TokenSetting + token
 	return nil
 }
 
 // invite prints how other nodes join, on the first start of a secured cluster.
-func invite(ctx context.Context, out io.Writer, n *listening) error {
+func invite(ctx context.Context, out io.Writer, n *launch.Node) error {
 	sec := n.Server.Security()
 	if sec == nil || !sec.Founded() {
 		return nil
 	}
 	_, token, err := sec.NewJoinToken(ctx, security.JoinToken{Name: "first start"}, security.TokenLifetime)
 	if err == nil {
-		fmt.Fprintf(out, "\nTo add a node, run this on its machine within an hour:\n\n  %s\n\n", security.JoinCommand(n.url, token))
+		fmt.Fprintf(out, "\nTo add a node, run this on its machine within an hour:\n\n  %s\n\n", security.JoinCommand(n.URL, token))
 	}
 	return err
 }
@@ -155,81 +148,4 @@ func tellJoined(out io.Writer, c *cluster.Cluster) {
 			return
 		}
 	}
-}
-
-// stopper watches for the wishes to stop a node.
-type stopper struct {
-	signals chan os.Signal // capacity 1: one wish is enough
-	asked   <-chan struct{}
-	console chan struct{} // capacity 1, too
-	parent  int           // process to live as long as; 0 for none
-}
-
-func newStopper(cfg config.Config, stdin io.Reader) *stopper {
-	s := &stopper{signals: make(chan os.Signal, 1), asked: watchStdin(stdin), console: make(chan struct{}, 1), parent: cfg.ParentProcessID}
-	signal.Notify(s.signals, os.Interrupt, syscall.SIGTERM)
-	return s
-}
-
-// stop is the wish of a client. It does not wait.
-func (s *stopper) stop() {
-	select {
-	case s.console <- struct{}{}:
-	default:
-	}
-}
-
-// release gives the signals back to their usual effect.
-func (s *stopper) release() { signal.Stop(s.signals) }
-
-// wait blocks until somebody asks the node to stop, and says who. An error means that serving itself failed.
-func (s *stopper) wait(n *listening) (reason string, err error) {
-	var poll <-chan time.Time
-	if s.parent > 0 {
-		ticker := time.NewTicker(parentPollEvery)
-		defer ticker.Stop()
-		poll = ticker.C
-	}
-	for {
-		select {
-		case sig := <-s.signals:
-			return sig.String(), nil
-		case <-s.asked:
-			return "standard input", nil
-		case <-s.console:
-			return "console script", nil
-		case err := <-n.Served():
-			return "", fmt.Errorf("serve %s: %w", n.url, err)
-		case err := <-n.Failed():
-			return "", err
-		case <-poll:
-			if !processExists(s.parent) {
-				return "parent process is gone", nil
-			}
-		}
-	}
-}
-
-// watchStdin reports when standard input holds the word shutdown. Test drivers send it without a line end, so what has come
-// is looked at after each read. The end of the input means nothing: it is closed when a node runs in the background.
-func watchStdin(r io.Reader) <-chan struct{} {
-	asked := make(chan struct{})
-	go func() {
-		const word = "shutdown"
-		var seen string
-		buf := make([]byte, 256)
-		for {
-			n, err := r.Read(buf)
-			seen += string(buf[:n])
-			if strings.Contains(strings.ToLower(seen), word) {
-				close(asked)
-				return
-			}
-			seen = seen[max(0, len(seen)-len(word)):]
-			if err != nil {
-				return
-			}
-		}
-	}()
-	return asked
 }

@@ -1,0 +1,185 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+)
+
+const (
+	// followEvery is how often a node is asked for new events, and followPatience how long it may take to answer.
+	followEvery    = 500 * time.Millisecond
+	followPatience = 10 * time.Second
+)
+
+// eventsAnswer is a page of a node's event log.
+type eventsAnswer struct {
+	Started time.Time
+	Last    uint64
+	Error   string
+	Results []eventlog.Event
+}
+
+func newEventsCommand() *cobra.Command {
+	var follow, asJSON bool
+	var limit int
+	var since time.Duration
+	filters := map[string]*string{}
+	cmd := cli.WithOutput(&cobra.Command{
+		Use: "events URL", Short: "Show elections, decisions, joins and other events of the cluster", Args: cobra.ExactArgs(1),
+		Long: fmt.Sprintf("Show the event log of the node at URL, oldest first. Each node keeps its last %d events, across restarts.", eventlog.EventsMax),
+		Example: `  rookery cluster events http://127.0.0.1:8080 --follow
+  rookery cluster events http://127.0.0.1:8080 --kind election,observer --since 2h`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			form, err := cmd.Flags().GetString("output")
+			if err != nil {
+				return err
+			}
+			if asJSON {
+				form = "ndjson"
+			}
+			if form, err = cli.OutputFormat(form, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
+				return err
+			}
+			switch {
+			case follow && form != "table" && form != "ndjson":
+				return cli.Usagef("--follow cannot write %s: use table or ndjson", form)
+			case limit < 0 || since < 0:
+				return cli.Usagef("--limit and --since must not be negative")
+			}
+			r := eventReader{address: strings.TrimRight(args[0], "/") + "/admin/cluster/events", filters: url.Values{}, form: form, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr()}
+			for name, value := range filters {
+				if *value != "" {
+					r.filters.Set(name, *value)
+				}
+			}
+			if since > 0 {
+				r.filters.Set("since", time.Now().Add(-since).UTC().Format(time.RFC3339Nano))
+			}
+			if err := r.newest(cmd.Context(), limit); err != nil || !follow {
+				return err
+			}
+			return r.follow(cmd.Context())
+		},
+	})
+	flags := cmd.Flags()
+	flags.BoolVarP(&follow, "follow", "f", false, "keep printing new events, also after a restart of the node")
+	flags.BoolVar(&asJSON, "json", false, "print one JSON object per line, like --output ndjson")
+	flags.IntVar(&limit, "limit", 50, "maximum number of past events")
+	flags.DurationVar(&since, "since", 0, "only events of this last `duration`, such as 30m")
+	filters["kind"] = flags.String("kind", "", "only these `kinds`, separated by commas: node, election, membership, refusal, observer, replica, task, settings, version")
+	filters["severity"] = flags.String("severity", "", "only this `severity`: info, good or warning")
+	filters["node"] = flags.String("node", "", "only events about the node with this `tag`")
+	filters["database"] = flags.String("database", "", "only events about the database with this `name`")
+	filters["text"] = flags.String("text", "", "only events that contain this `text`")
+	cmd.MarkFlagsMutuallyExclusive("json", "output")
+	return cli.Requires(access.Operate, "GET /admin/cluster/events", cmd)
+}
+
+// eventReader prints the event log of a node.
+type eventReader struct {
+	address    string
+	filters    url.Values
+	form       string
+	out, notes io.Writer
+	seen       eventsAnswer // the last one
+}
+
+func (r *eventReader) ask(ctx context.Context, size int, after string) (answer eventsAnswer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, followPatience)
+	defer cancel()
+	params := maps.Clone(r.filters)
+	params.Set("pageSize", strconv.Itoa(size))
+	if after != "" {
+		params.Set("after", after)
+	}
+	err = cli.GetJSON(ctx, r.address+"?"+params.Encode(), &answer)
+	return answer, err
+}
+
+func (r *eventReader) newest(ctx context.Context, limit int) error {
+	answer, err := r.ask(ctx, limit, "")
+	if err != nil {
+		return err
+	}
+	slices.Reverse(answer.Results)
+	return r.print(answer)
+}
+
+// follow prints new events until ctx ends. It waits for a node that is down.
+func (r *eventReader) follow(ctx context.Context) error {
+	for isDown := false; ; {
+		select {
+		case <-time.After(followEvery):
+		case <-ctx.Done():
+			return nil
+		}
+		answer, err := r.next(ctx)
+		if err != nil && !isDown && ctx.Err() == nil {
+			fmt.Fprintf(r.notes, "waiting for the node: %s\n", eventlog.Printable(err.Error()))
+		}
+		if isDown = err != nil; isDown {
+			continue
+		}
+		if err := r.print(answer); err != nil {
+			return err
+		}
+	}
+}
+
+// next returns the events that were not printed yet.
+func (r *eventReader) next(ctx context.Context) (eventsAnswer, error) {
+	answer, err := r.ask(ctx, eventlog.EventsMax, strconv.FormatUint(r.seen.Last, 10))
+	if err != nil || answer.Started.Equal(r.seen.Started) {
+		return answer, err
+	}
+	// After a crash, the numbers of events that had not reached the disk are given again.
+	answer, err = r.ask(ctx, eventlog.EventsMax, "0")
+	answer.Results = slices.DeleteFunc(answer.Results, func(e eventlog.Event) bool { return e.Number <= r.seen.Last && e.At.Before(answer.Started) })
+	return answer, err
+}
+
+func (r *eventReader) print(answer eventsAnswer) error {
+	if answer.Error != "" && r.seen.Error == "" {
+		cli.PrintWarnings(r.notes, []string{"new events will not survive a restart: " + eventlog.Printable(answer.Error)})
+	}
+	r.seen = answer
+	if r.form == "table" { // not printTable, which cuts long texts
+		for _, e := range answer.Results {
+			line := fmt.Sprintf("%s  %-7s  %-10s  %s", e.At.Local().Format("2006-01-02 15:04:05.000"), e.Severity, e.Kind, eventText(e))
+			if _, err := fmt.Fprintln(r.out, eventlog.Printable(line)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	rows := make([]json.RawMessage, len(answer.Results))
+	for i, e := range answer.Results {
+		var err error
+		if rows[i], err = json.Marshal(e); err != nil {
+			return err
+		}
+	}
+	return cli.PrintRows(r.out, r.form, rows)
+}
+
+func eventText(e eventlog.Event) string {
+	if e.Count == 0 {
+		return e.Text
+	}
+	return fmt.Sprintf("%s (repeated %s)", e.Text, cmp.Or(map[uint32]string{1: "once"}[e.Count], fmt.Sprint(e.Count, " times")))
+}

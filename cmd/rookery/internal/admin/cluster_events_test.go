@@ -1,0 +1,75 @@
+package admin
+
+import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
+	"github.com/rookerydb/rookery/internal/server/eventlog"
+)
+
+// A node crashes before its second event is on disk, and gives that number to another one.
+func TestClusterEvents_FollowOverACrash(t *testing.T) {
+	t.Parallel()
+	first := eventlog.Event{Number: 1, At: time.Unix(1, 0), Text: "first\x1b[2J\u009b"}
+	before := eventsAnswer{Started: time.Unix(1, 0), Last: 2, Results: []eventlog.Event{{Number: 2, At: time.Unix(2, 0), Text: "unsaved", Count: 3}, first}}
+	after := eventsAnswer{Started: time.Unix(3, 0), Last: 2, Results: []eventlog.Event{first, {Number: 2, At: time.Unix(3, 0), Text: "restarted"}}}
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := before
+		if n, err := strconv.ParseUint(r.URL.Query().Get("after"), 10, 64); err == nil {
+			answer = after
+			answer.Results = slices.DeleteFunc(slices.Clone(after.Results), func(e eventlog.Event) bool { return e.Number <= n })
+		}
+		_ = json.NewEncoder(w).Encode(answer)
+	}))
+	defer node.Close()
+	var out strings.Builder
+	r := eventReader{address: node.URL, filters: url.Values{}, form: "table", out: &out, notes: &out}
+	if err := r.newest(t.Context(), 10); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		answer, err := r.next(t.Context())
+		if err == nil {
+			err = r.print(answer)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var got []string
+	for line := range strings.Lines(out.String()) {
+		got = append(got, strings.Join(strings.Fields(line)[2:], " "))
+	}
+	if want := []string{"first [2J", "unsaved (repeated 3 times)", "restarted"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestClusterEvents_Filters(t *testing.T) {
+	t.Parallel()
+	address := clitest.StartSample(t)
+	address = address[:strings.LastIndex(address, "/")]
+	f := func(want string, args ...string) {
+		t.Helper()
+		out, _, err := program.Run(t, "", append([]string{"cluster", "events", address}, args...)...)
+		if err != nil {
+			out = err.Error()
+		}
+		if !strings.Contains(out, want) || want == "" && out != "" {
+			t.Errorf("%q: got %q, want %q", args, out, want)
+		}
+	}
+	f(`"Kind":"Node","Severity":"Info","Node":"A","Text":"Node A started`, "--json", "--since", "1h", "--node", "a")
+	f("Info     Node        Node A started", "-o", "table")
+	f("", "--kind", "election")
+	f("one of Node, Election", "--kind", "weather")
+	f("use table or ndjson", "--follow", "-o", "csv")
+}

@@ -1,0 +1,116 @@
+package admin
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+const suspendedText = "The observer is suspended: it changes no database group until 'rookery cluster resume'."
+
+// newObserverCommands returns the commands of "cluster" that are about its observer.
+func newObserverCommands() []*cobra.Command {
+	var database string
+	decisions := cli.WithOutput(&cobra.Command{
+		Use: "decisions URL", Short: "Show what the observer has decided, and why", Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error { return showDecisions(cmd, args[0], database) },
+	})
+	decisions.Flags().StringVar(&database, "database", "", "only the decisions about this database")
+	toggle := func(use, short string, suspended bool, done string) *cobra.Command {
+		return &cobra.Command{
+			Use: use + " URL", Short: short, Args: cobra.ExactArgs(1),
+			RunE: func(cmd *cobra.Command, args []string) error {
+				if _, err := cli.Call(cmd.Context(), http.MethodPost, args[0]+"/admin/cluster/observer/suspend?value="+strconv.FormatBool(suspended), ""); err != nil {
+					return err
+				}
+				fmt.Fprintln(cmd.OutOrStdout(), done)
+				return nil
+			},
+		}
+	}
+	return []*cobra.Command{
+		cli.Requires(access.Operate, "GET /admin/cluster/observer/decisions", decisions),
+		cli.Requires(access.AdminCluster, "POST /admin/cluster/observer/suspend",
+			toggle("suspend", "Stop the observer from changing database groups", true, "observer suspended")),
+		cli.Requires(access.AdminCluster, "POST /admin/cluster/observer/suspend",
+			toggle("resume", "Let the observer change database groups again", false, "observer resumed")),
+	}
+}
+
+// showDecisions prints the decisions, oldest first.
+func showDecisions(cmd *cobra.Command, address, database string) error {
+	address += "/admin/cluster/observer/decisions"
+	if database != "" {
+		address += "?database=" + url.QueryEscape(database)
+	}
+	text, err := cli.Call(cmd.Context(), http.MethodGet, address, "")
+	if err != nil {
+		return err
+	}
+	var seen struct {
+		Suspended   bool
+		ObserverLog []struct {
+			Date                                    time.Time
+			Database, Node, Action, Reason, Message string
+		}
+	}
+	if err := json.Unmarshal(text, &seen); err != nil {
+		return fmt.Errorf("read the decisions: %w", err)
+	}
+	if seen.Suspended {
+		fmt.Fprintln(cmd.ErrOrStderr(), suspendedText)
+	}
+	form, err := cmd.Flags().GetString("output")
+	if err != nil {
+		return err
+	}
+	if form, err = cli.OutputFormat(form, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
+		return err
+	}
+	if form == "table" { // not printTable, which would cut the reasons
+		for _, d := range slices.Backward(seen.ObserverLog) {
+			fmt.Fprintf(cmd.OutOrStdout(), "%s  %s\n", d.Date.Local().Format(time.DateTime), cli.OneLine(d.Message))
+		}
+		return nil
+	}
+	type line struct{ Time, Database, Node, Action, Reason string }
+	var rows []any
+	for _, d := range slices.Backward(seen.ObserverLog) {
+		rows = append(rows, line{d.Date.Format(time.RFC3339Nano), d.Database, d.Node, d.Action, d.Reason})
+	}
+	return cli.Show(cmd, rows)
+}
+
+// seenCatchUp is a promotable or a rehab.
+type seenCatchUp struct{ Node, Role, Mentor, Replaces, Status string }
+
+// catchingUp returns the replicas that are not members.
+func (c *seenCluster) catchingUp() (rows []any) {
+	type line struct{ Database, Node, Role, Mentor, Replaces, State string }
+	states := map[string]string{
+		"Ok": "Up to date", "NotResponding": "No response", "Faulted": "Failed", "WaitingForResponse": "Starting",
+		"ChangeVectorNotMerged": "Catching up", "IndexNotUpToDate": "Indexing",
+	}
+	for _, d := range c.Databases {
+		for _, r := range d.CatchingUp {
+			rows = append(rows, line{d.Name, r.Node, r.Role, r.Mentor, r.Replaces, states[r.Status]})
+		}
+	}
+	return rows
+}
+
+func (c *seenCluster) suspension() []any {
+	if !c.ObserverSuspended {
+		return nil
+	}
+	return []any{struct{ Observer string }{"Suspended"}}
+}

@@ -1,0 +1,200 @@
+package admin
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+)
+
+// seenCluster is what a node tells of the whole cluster.
+type seenCluster struct {
+	Upgrade           seenUpgrade
+	ObserverSuspended bool
+	Nodes             []struct {
+		Tag, URL, Role string
+		Responds       bool
+		LastHeard      *time.Time
+		AwaySince      *time.Time
+		Error          *string
+		Problems       []struct{ Database, Text string }
+		Load           struct {
+			CPU               *float64
+			Memory            int64
+			RequestsPerSecond float64
+			PendingWrites     int
+		}
+	}
+	Databases []struct {
+		Name       string
+		Members    []string
+		CatchingUp []seenCatchUp
+		Links      []struct {
+			From, To                       string
+			Connected                      bool
+			Pending, PendingBytes, LagInMs int64
+			Reason                         *string
+		}
+	}
+	Events []struct {
+		At   time.Time
+		Text string
+	}
+}
+
+// shownEvents is how many events a table is followed by.
+const shownEvents = 10
+
+// clusterStatus shows the cluster as any of its nodes knows it: in a table all of it, in other forms the nodes.
+func clusterStatus(cmd *cobra.Command, args []string) error {
+	text, err := cli.Call(cmd.Context(), http.MethodGet, args[0]+"/admin/cluster/status", "")
+	if err != nil {
+		return err
+	}
+	var seen seenCluster
+	if err := json.Unmarshal(text, &seen); err != nil {
+		return fmt.Errorf("read the state of the cluster: %w", err)
+	}
+	form, err := cmd.Flags().GetString("output")
+	if err != nil {
+		return err
+	}
+	if form, err = cli.OutputFormat(form, cli.IsTerminal(cmd.OutOrStdout())); err != nil {
+		return err
+	}
+	if form != "table" {
+		return cli.Show(cmd, seen.nodes())
+	}
+	for _, rows := range [][]any{seen.nodeLines(time.Now()), seen.Upgrade.notice(), seen.suspension(), seen.catchingUp(), seen.singleReplicas(), seen.lags(), seen.events()} {
+		if len(rows) == 0 {
+			continue
+		}
+		if err := cli.ShowFull(cmd, rows); err != nil {
+			return err
+		}
+		fmt.Fprintln(cmd.OutOrStdout())
+	}
+	return nil
+}
+
+// nodes returns the nodes for programs.
+func (c *seenCluster) nodes() (rows []any) {
+	type node struct {
+		Node, URL, Role   string
+		Leader, Connected bool
+		Error             string
+		Problems          []string
+		CPU               *float64
+		MemoryBytes       int64
+		RequestsPerSecond float64
+		PendingWrites     int
+		Away              bool
+		OnlyReplicaOf     []string // the databases that would not survive the loss of the node
+	}
+	for _, n := range c.Nodes {
+		row := node{
+			Node: n.Tag, URL: n.URL, Role: n.Role, Leader: n.Role == "Leader", Connected: n.Responds, Problems: []string{},
+			CPU: n.Load.CPU, MemoryBytes: n.Load.Memory, RequestsPerSecond: n.Load.RequestsPerSecond, PendingWrites: n.Load.PendingWrites, Away: n.AwaySince != nil,
+			OnlyReplicaOf: c.onlyReplicasOn(n.Tag),
+		}
+		if row.Leader {
+			row.Role = "Member"
+		}
+		if n.Error != nil {
+			row.Error = *n.Error
+		}
+		for _, p := range n.Problems {
+			row.Problems = append(row.Problems, problemText(p.Database, p.Text))
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+func problemText(database, text string) string {
+	if database == "" {
+		return text
+	}
+	return database + ": " + text
+}
+
+// nodeLines returns the nodes for people.
+func (c *seenCluster) nodeLines(now time.Time) (rows []any) {
+	type line struct {
+		Node, URL, Role, State string
+		CPU, Memory            string
+		Requests               string `json:"Requests/s"`
+		Writes                 int    `json:"Pending writes"`
+		Problems               string
+	}
+	for _, n := range c.Nodes {
+		l := line{Node: n.Tag, URL: n.URL, Role: n.Role, State: "Up"}
+		var problems []string
+		switch {
+		case n.Responds:
+			l.Memory, l.Requests, l.Writes = cli.FormatSize(n.Load.Memory), fmt.Sprintf("%.0f", n.Load.RequestsPerSecond), n.Load.PendingWrites
+			if n.Load.CPU != nil {
+				l.CPU = fmt.Sprintf("%.0f%%", 100**n.Load.CPU)
+			}
+			for _, p := range n.Problems {
+				problems = append(problems, problemText(p.Database, p.Text))
+			}
+		case n.LastHeard == nil:
+			l.State = "No response"
+		default:
+			l.State = fmt.Sprintf("No response for %v", now.Sub(*n.LastHeard).Round(time.Second))
+		}
+		if n.AwaySince != nil {
+			l.State = fmt.Sprintf("Away for %v", max(0, now.Sub(*n.AwaySince)).Round(time.Second))
+		}
+		if n.Error != nil {
+			problems = append(problems, *n.Error)
+		}
+		l.Problems = strings.Join(problems, "; ")
+		rows = append(rows, l)
+	}
+	return rows
+}
+
+// lags returns the replicas that lag, or one line that says that none does.
+func (c *seenCluster) lags() (rows []any) {
+	type line struct{ Database, From, To, Lag, Pending, Reason string }
+	links, silent := 0, map[string]bool{}
+	for _, n := range c.Nodes {
+		silent[n.Tag] = !n.Responds
+	}
+	for _, d := range c.Databases {
+		for _, l := range d.Links {
+			links++
+			if l.Pending == 0 && (l.Connected || silent[l.From] || silent[l.To]) {
+				continue
+			}
+			row := line{
+				Database: d.Name, From: l.From, To: l.To, Lag: (time.Duration(l.LagInMs) * time.Millisecond).Round(100 * time.Millisecond).String(),
+				Pending: fmt.Sprintf("%d changes, %s", l.Pending, cli.FormatSize(l.PendingBytes)),
+			}
+			if l.Reason != nil {
+				row.Reason = *l.Reason
+			}
+			rows = append(rows, row)
+		}
+	}
+	if len(rows) == 0 && links > 0 && !slices.Contains(slices.Collect(maps.Values(silent)), true) {
+		rows = append(rows, struct{ Replication string }{"All replicas are up to date."})
+	}
+	return rows
+}
+
+func (c *seenCluster) events() (rows []any) {
+	for _, e := range c.Events[:min(len(c.Events), shownEvents)] {
+		rows = append(rows, struct{ Time, Event string }{e.At.Local().Format(time.DateTime), e.Text})
+	}
+	return rows
+}

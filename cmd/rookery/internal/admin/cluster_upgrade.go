@@ -1,0 +1,81 @@
+package admin
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// seenUpgrade is what a node tells of an upgrade.
+type seenUpgrade struct {
+	State, Text string
+	Nodes       []struct {
+		Tag, Build    string
+		NewestVersion int
+		Obstacle      string
+	}
+}
+
+func newUpgradeCommand() *cobra.Command {
+	var dryRun bool
+	cmd := &cobra.Command{
+		Use: "upgrade URL", Short: "Show the build of each node, and switch on new features once all nodes are upgraded", Args: cobra.ExactArgs(1),
+		Long: `Show the build of each node, and finish a rolling upgrade by raising the cluster version.
+
+Until then, the cluster works without the features of the new build, and you can go back to the older build.
+Afterwards, older builds cannot run in this cluster. Nothing changes unless every node is reachable and upgraded.`,
+		Example: `  rookery cluster upgrade http://127.0.0.1:8080 --dry-run
+  rookery cluster upgrade http://127.0.0.1:8080`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			u, err := callUpgrade(cmd, http.MethodGet, args[0])
+			if err == nil {
+				err = cli.ShowFull(cmd, u.nodes())
+			}
+			if err == nil && !dryRun {
+				u, err = callUpgrade(cmd, http.MethodPost, args[0])
+			}
+			if err == nil {
+				fmt.Fprintln(cmd.ErrOrStderr(), u.Text) // the rows may be JSON or CSV for a program
+			}
+			return err
+		},
+	}
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only show the nodes, and whether the upgrade can be finished")
+	return cli.Requires(access.AdminCluster, "POST /admin/cluster/upgrade", cli.WithOutput(cmd))
+}
+
+func callUpgrade(cmd *cobra.Command, method, address string) (u seenUpgrade, err error) {
+	text, err := cli.Call(cmd.Context(), method, address+"/admin/cluster/upgrade", "")
+	if err != nil {
+		return u, err
+	}
+	if err := json.Unmarshal(text, &u); err != nil {
+		return u, fmt.Errorf("read the state of the upgrade: %w", err)
+	}
+	return u, nil
+}
+
+func (u *seenUpgrade) nodes() (rows []any) {
+	type node struct {
+		Node, Build   string
+		NewestVersion int
+		Problem       string
+	}
+	for _, n := range u.Nodes {
+		rows = append(rows, node{n.Tag, n.Build, n.NewestVersion, n.Obstacle})
+	}
+	return rows
+}
+
+// notice returns a line for the status of a cluster whose upgrade is not finished. Older servers tell no state.
+func (u *seenUpgrade) notice() []any {
+	if u.State == "" || u.State == "Done" {
+		return nil
+	}
+	return []any{struct{ Upgrade string }{u.Text}}
+}

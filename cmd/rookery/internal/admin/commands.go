@@ -1,0 +1,39 @@
+package admin
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+)
+
+// Commands returns the top-level commands that manage databases, indexes and the cluster.
+func Commands() []*cobra.Command {
+	return cli.AllWithCredentials(
+		newDatabaseCommand(),
+		newIndexCommand(),
+		newDefinitionsCommand(),
+		newSettingsCommand(),
+		newClusterCommand(),
+		newMaintenanceCommand(),
+	)
+}
+
+// MonitoringCommands returns the top-level commands that observe a running server.
+func MonitoringCommands() []*cobra.Command {
+	return cli.AllWithCredentials(
+		newHealthcheckCommand(),
+		newLogsCommand(),
+		newOperationCommand(),
+		newDebugPackageCommand(),
+	)
+}
+
+// SecurityCommands returns the top-level commands for credentials, secrets and the audit log.
+func SecurityCommands() []*cobra.Command {
+	return cli.AllWithCredentials(
+		newCertCommand(),
+		newAPIKeyCommand(),
+		newSecretCommand(),
+		newAuditCommand(),
+	)
+}

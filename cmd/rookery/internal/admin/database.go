@@ -1,0 +1,283 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+func newDatabaseCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "database", Short: "Create, configure and delete databases", SuggestFor: []string{"db"},
+		Example: `  rookery database list http://127.0.0.1:8080
+  rookery database create http://127.0.0.1:8080/Shop
+  rookery database sample-data http://127.0.0.1:8080/Shop
+  rookery database stats http://127.0.0.1:8080/Shop
+  rookery database collections http://127.0.0.1:8080/Shop
+  rookery database storage http://127.0.0.1:8080/Shop
+  rookery database record http://127.0.0.1:8080/Shop
+  rookery database compact http://127.0.0.1:8080/Shop --indexes
+  rookery database disable http://127.0.0.1:8080/Shop
+  rookery database enable http://127.0.0.1:8080/Shop
+  rookery database reload http://127.0.0.1:8080/Shop
+  rookery database lock http://127.0.0.1:8080/Shop
+  rookery database unlock http://127.0.0.1:8080/Shop
+  rookery database delete http://127.0.0.1:8080/Shop --yes`,
+	}
+	cmd.AddCommand(
+		newDatabaseListCommand(),
+		newDatabaseCreateCommand(),
+		newDatabaseDeleteCommand(),
+		newDatabaseCompactCommand(),
+		cli.Requires(access.Operate, "POST /admin/databases/enable",
+			onWholeDatabase("enable", "Load a disabled database", "enabled", func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "enable") })),
+		cli.Requires(access.Operate, "POST /admin/databases/disable",
+			onWholeDatabase("disable", "Unload a database, and refuse requests to it", "disabled", func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "disable") })),
+		newReloadCommand(),
+		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
+			onWholeDatabase("lock", "Protect a database from being deleted", "locked: it cannot be deleted", setDatabaseLock("PreventDeletesError"))),
+		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
+			onWholeDatabase("unlock", "Allow deleting a database again", "unlocked", setDatabaseLock("Unlock"))),
+		cli.Requires(access.WriteDatabase, "POST /databases/{db}/studio/sample-data",
+			onWholeDatabase("sample-data", "Add the sample data of the demo to an empty database", "filled with sample data", func(ctx context.Context, db cli.Remote) error {
+				return db.Exchange(ctx, http.MethodPost, "/studio/sample-data", nil, nil, nil)
+			})),
+		newDatabaseStatsCommand(),
+		newCollectionsCommand(),
+		newStorageCommand(),
+		newRecordCommand(),
+		newDatabaseDebugCommand(),
+		newReplicaCommand(),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/expiration/config",
+			newExpiryCommand("expiration", "Show or set the deletion of documents at their @expires time", "DeleteFrequencyInSec")),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/refresh/config",
+			newExpiryCommand("refresh", "Show or set the rewriting of documents at their @refresh time", "RefreshFrequencyInSec")),
+		newCompressionCommand(),
+		newConflictSolverCommand(),
+		newPolicyCommand(),
+		newAnalyzerCommand(),
+		newSorterCommand(),
+	)
+	return cmd
+}
+
+// onWholeDatabase returns a command that does one thing to a database, and says so.
+func onWholeDatabase(verb, short, done string, do func(context.Context, cli.Remote) error) *cobra.Command {
+	return cli.DatabaseCommand(verb+" URL/DATABASE", short, cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		return cli.PrintIfOK(cmd, do(cmd.Context(), db), "Database %q %s.", db.Name, done)
+	})
+}
+
+// listedDatabase is what any node knows of a database, also of a disabled one.
+type listedDatabase struct {
+	Name, LockMode        string
+	Disabled, IsEncrypted bool
+	Backup                struct{ LastProven time.Time }
+	NodesTopology         struct {
+		Members, Promotables, Rehabs       []string
+		PromotablesStatus, DemotionReasons map[string]string
+		DynamicNodesDistribution           bool
+	}
+}
+
+func (d *listedDatabase) nodes() []string {
+	return slices.Concat(d.NodesTopology.Members, d.NodesTopology.Promotables, d.NodesTopology.Rehabs)
+}
+
+func (d *listedDatabase) row() any {
+	state := "Online"
+	if d.Disabled {
+		state = "Disabled"
+	}
+	return struct {
+		Name, State, Nodes string
+		SurvivesNodeLoss   bool
+		Encrypted, Locked  bool
+		LastProvenBackup   string
+	}{
+		d.Name, state, strings.Join(d.nodes(), ","), len(d.NodesTopology.Members) > 1,
+		d.IsEncrypted, d.LockMode != "Unlock", cli.FormatTime(d.Backup.LastProven),
+	}
+}
+
+// getListedDatabase returns the entry of the database in the list of all. Routes of the server take a misspelled name for success.
+func getListedDatabase(ctx context.Context, d cli.Remote) (*listedDatabase, error) {
+	var all struct{ Databases []*listedDatabase }
+	if err := d.Server().Get(ctx, "/databases", nil, &all); err != nil {
+		return nil, err
+	}
+	for _, one := range all.Databases {
+		if strings.EqualFold(one.Name, d.Name) {
+			return one, nil
+		}
+	}
+	return nil, fmt.Errorf("database %q does not exist%s", d.Name, cli.MissingDatabaseHint(ctx, d.Server().BaseURL, d.Name))
+}
+
+func newDatabaseListCommand() *cobra.Command {
+	return cli.Requires(access.AnyUser, "GET /databases",
+		cli.WithOutput(cli.ServerCommand("list URL", "List the databases with their states and nodes", cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
+			var all struct{ Databases []json.RawMessage }
+			if err := server.Get(cmd.Context(), "/databases", nil, &all); err != nil {
+				return err
+			}
+			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, all.Databases, "No databases. Create one with rookery database create."), (*listedDatabase).row, cli.FullTable)
+		})))
+}
+
+func newDatabaseCreateCommand() *cobra.Command {
+	var replicas uint16
+	var encrypted, ifMissing bool
+	var nodes []string
+	var keyFile string
+	cmd := cli.DatabaseCommand("create URL/DATABASE", "Create a database", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		if ifMissing {
+			if _, err := getListedDatabase(cmd.Context(), db); err == nil {
+				return cli.PrintIfOK(cmd, nil, "Database %q already exists.", db.Name)
+			}
+		}
+		if err := storeEncryptionKey(cmd, db, keyFile); err != nil {
+			return err
+		}
+		record := map[string]any{"DatabaseName": db.Name, "Encrypted": encrypted || keyFile != ""}
+		factor := int(replicas)
+		if len(nodes) > 0 {
+			record["Topology"], factor = map[string]any{"Members": nodes}, len(nodes)
+		}
+		var made struct{ Topology struct{ Members []string } }
+		err := db.Server().Exchange(cmd.Context(), http.MethodPut, "/admin/databases", cli.Params("name", db.Name, "replicationFactor", fmt.Sprint(factor)), record, &made)
+		if failed, ok := errors.AsType[*cli.RemoteError](err); ok && failed.StatusCode == http.StatusConflict && ifMissing { // another caller was faster
+			if _, missing := getListedDatabase(cmd.Context(), db); missing == nil {
+				return cli.PrintIfOK(cmd, nil, "Database %q already exists.", db.Name)
+			}
+		}
+		if err == nil {
+			cli.WarnOfSingleReplica(cmd, db)
+		}
+		return cli.PrintIfOK(cmd, err, "Database %q created on node %s.", db.Name, strings.Join(made.Topology.Members, ", "))
+	})
+	cmd.Flags().Uint16Var(&replicas, "replicas", 1, "`number` of nodes that keep a replica")
+	cmd.Flags().StringSliceVar(&nodes, "nodes", nil, "`tags` of the nodes that keep a replica, comma-separated (default: the cluster chooses)")
+	cmd.Flags().BoolVar(&encrypted, "encrypted", false, "encrypt the files with a new key; you cannot change this later")
+	cmd.Flags().StringVar(&keyFile, "database-key", "", "encrypt the files with the key in this `file`, as 'rookery key generate' prints it")
+	cmd.Flags().BoolVar(&ifMissing, "if-not-exists", false, "succeed without a change if the database exists")
+	cmd.MarkFlagsMutuallyExclusive("replicas", "nodes")
+	cmd.Example = `  rookery database create http://127.0.0.1:8080/Shop --if-not-exists
+  rookery key generate > vault.key
+  rookery database create https://localhost:8080/Vault --database-key vault.key`
+	return cli.Requires(access.Operate, "PUT /admin/databases", cmd)
+}
+
+// storeEncryptionKey gives the server the key of a database that is about to be created, if file names one.
+func storeEncryptionKey(cmd *cobra.Command, d cli.Remote, file string) error {
+	if file == "" {
+		return nil
+	}
+	if !strings.HasPrefix(d.BaseURL, "https:") && !cli.IsLoopbackURL(d.BaseURL) { // the server would refuse it too, but only after it has crossed the network
+		return mistake.SecretInClear.Errorf("%s has no TLS", d.Server().BaseURL)
+	}
+	key, err := cli.ReadKeyFile(cmd, file)
+	if err != nil {
+		return err
+	}
+	return d.Server().Upload(cmd.Context(), http.MethodPost, "/admin/secrets", cli.Params("name", d.Name), strings.NewReader(key), "text/plain", nil)
+}
+
+func newDatabaseDeleteCommand() *cobra.Command {
+	var keep bool
+	cmd := cli.DatabaseCommand("delete URL/DATABASE", "Delete a database on all nodes", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		found, err := getListedDatabase(cmd.Context(), db)
+		if err != nil {
+			return err
+		}
+		backup := cmp.Or(cli.FormatTime(found.Backup.LastProven), "none")
+		if err := found.deletable(); err != nil {
+			return err
+		}
+		if err := cli.Confirm(cmd, "delete the database %q on node %s (last proven backup: %s)", found.Name, strings.Join(found.nodes(), ", "), backup); err != nil {
+			return err
+		}
+		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, nil, keep), "Database %q deleted.", found.Name)
+	})
+	cmd.Flags().BoolVar(&keep, "keep-files", false, "leave the files of the database on disk")
+	cmd.SuggestFor = []string{"drop", "remove"}
+	return cli.Requires(access.Operate, "DELETE /admin/databases", cli.WithConfirmation(cmd))
+}
+
+// deletable refuses a locked database: in one lock mode, the server ignores a delete without a word.
+func (d *listedDatabase) deletable() error {
+	if d.LockMode != "Unlock" {
+		return fmt.Errorf("database %q is locked: run 'rookery database unlock' first", d.Name)
+	}
+	return nil
+}
+
+// deleteDatabase deletes the replicas on some nodes, or on all.
+func deleteDatabase(cmd *cobra.Command, db cli.Remote, nodes []string, keepFiles bool) error {
+	var deleted struct{ PendingDeletes []string }
+	body := map[string]any{"DatabaseNames": []string{db.Name}, "HardDelete": !keepFiles, "FromNodes": nodes}
+	err := db.Server().Exchange(cmd.Context(), http.MethodDelete, "/admin/databases", nil, body, &deleted)
+	if len(deleted.PendingDeletes) > 0 {
+		cli.Notef(cmd, "warning: node %s has not confirmed yet, and deletes its replica when it can", strings.Join(deleted.PendingDeletes, ", "))
+	}
+	return err
+}
+
+// toggleDatabase enables or disables the database.
+func toggleDatabase(ctx context.Context, d cli.Remote, verb string) error {
+	if _, err := getListedDatabase(ctx, d); err != nil {
+		return err
+	}
+	var toggled struct {
+		Status []struct {
+			Success bool
+			Reason  string
+		}
+	}
+	err := d.Server().Exchange(ctx, http.MethodPost, "/admin/databases/"+verb, nil, map[string]any{"DatabaseNames": []string{d.Name}}, &toggled)
+	if err == nil && len(toggled.Status) == 1 && !toggled.Status[0].Success {
+		return fmt.Errorf("cannot %s database %q: %s", verb, d.Name, toggled.Status[0].Reason)
+	}
+	return err
+}
+
+func setDatabaseLock(mode string) func(context.Context, cli.Remote) error {
+	return func(ctx context.Context, db cli.Remote) error {
+		if _, err := getListedDatabase(ctx, db); err != nil {
+			return err
+		}
+		return db.Server().Exchange(ctx, http.MethodPost, "/admin/databases/set-lock", nil, map[string]any{"DatabaseNames": []string{db.Name}, "Mode": mode}, nil)
+	}
+}
+
+func newDatabaseCompactCommand() *cobra.Command {
+	var withIndexes bool
+	cmd := cli.DatabaseCommand("compact URL/DATABASE", "Reclaim the disk space of deleted data on a running server", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		var indexes struct{ Results []string }
+		if withIndexes {
+			if err := db.Get(cmd.Context(), "/indexes", cli.Params("namesOnly", "true"), &indexes); err != nil {
+				return err
+			}
+		}
+		var sizes struct{ BytesBefore, BytesAfter int64 }
+		body := map[string]any{"DatabaseName": db.Name, "Documents": true, "Indexes": indexes.Results}
+		err := cli.Operation{Name: "compaction", Remote: db.Server(), Path: "/admin/compact", Body: body}.Run(cmd, &sizes)
+		return cli.PrintIfOK(cmd, err, "Database %q compacted from %s to %s.", db.Name, cli.FormatSize(sizes.BytesBefore), cli.FormatSize(sizes.BytesAfter))
+	})
+	cmd.Flags().BoolVar(&withIndexes, "indexes", false, "also rebuild all indexes")
+	return cli.Requires(access.Operate, "POST /admin/compact",
+		cli.WithLongHelp(cmd, `Only the replica on the node at URL is compacted. It refuses requests meanwhile, and needs free disk space for a copy of the
+live data. If you interrupt the command, the database is unchanged.`))
+}

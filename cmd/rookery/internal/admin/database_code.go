@@ -1,0 +1,90 @@
+package admin
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newAnalyzerCommand() *cobra.Command {
+	cmd := codeKind("Analyzer").command("Manage the analyzers for full-text search", "FILE contains a recipe: a tokenizer and filters, as JSON. See docs/definitions.md.")
+	cmd.Example = `  echo '{"Tokenizer": "Standard", "Filters": ["LowerCase", "AsciiFolding"]}' | rookery database analyzer put http://127.0.0.1:8080/Northwind Folded -
+  rookery database analyzer list http://127.0.0.1:8080/Northwind
+  rookery database analyzer delete http://127.0.0.1:8080/Northwind Folded`
+	return cmd
+}
+
+func newSorterCommand() *cobra.Command {
+	cmd := codeKind("Sorter").command("Manage the sorters for custom sort orders", "FILE contains a JavaScript function that returns a sort key. See docs/definitions.md.")
+	cmd.Example = `  echo "size => ['s', 'm', 'l'].indexOf(size)" | rookery database sorter put http://127.0.0.1:8080/Northwind Sizes -
+  rookery database sorter list http://127.0.0.1:8080/Northwind
+  rookery database sorter delete http://127.0.0.1:8080/Northwind Sizes`
+	return cmd
+}
+
+// codeKind is Analyzer or Sorter: named code of a database, or of all databases.
+type codeKind string
+
+type namedCode struct{ Name, Code string }
+
+func (k codeKind) word() string { return strings.ToLower(string(k)) }
+
+func (k codeKind) command(short, file string) *cobra.Command {
+	cmd := cli.WithLongHelp(&cobra.Command{Use: k.word(), Short: short}, "Without DATABASE, the commands are about those that all databases share.")
+	list := cli.ServerCommand("list URL[/DATABASE]", "List the "+k.word()+"s with their code", cobra.ExactArgs(1), func(cmd *cobra.Command, at cli.Remote, _ []string) error {
+		all, err := k.list(cmd, at)
+		if err != nil {
+			return err
+		}
+		return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, all, "No "+k.word()+"s. Create one with rookery database "+k.word()+" put."))
+	})
+	put := cli.ServerCommand("put URL[/DATABASE] NAME FILE", "Create or replace the "+k.word()+" NAME", cli.NonEmptyArgs(3, 3), k.put)
+	remove := cli.ServerCommand("delete URL[/DATABASE] NAME", "Delete the "+k.word()+" NAME", cli.NonEmptyArgs(2, 2), k.delete)
+	route := k.word() + "s"
+	cmd.AddCommand(
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/"+route, cli.WithOutput(list)),
+		cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/"+route,
+			cli.WithLongHelp(put, file+` Use "-" for standard input.`)),
+		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/"+route, remove),
+	)
+	return cmd
+}
+
+func (k codeKind) list(cmd *cobra.Command, at cli.Remote) ([]namedCode, error) {
+	var got map[string][]namedCode
+	err := at.Get(cmd.Context(), at.ScopedPath("/"+k.word()+"s"), nil, &got)
+	return got[string(k)+"s"], err
+}
+
+func (k codeKind) put(cmd *cobra.Command, at cli.Remote, args []string) error {
+	code, err := cli.ReadFileOrStdin(cmd.InOrStdin(), args[1])
+	if err != nil {
+		return err
+	}
+	body := map[string][]namedCode{string(k) + "s": {{args[0], strings.TrimSpace(string(code))}}}
+	return cli.PrintIfOK(cmd, at.Exchange(cmd.Context(), http.MethodPut, "/admin/"+k.word()+"s", nil, body, nil), "%s %q saved.", k, args[0])
+}
+
+func (k codeKind) delete(cmd *cobra.Command, at cli.Remote, args []string) error {
+	isIt := func(c namedCode) bool { return strings.EqualFold(c.Name, args[0]) }
+	all, err := k.list(cmd, at)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(all, isIt) {
+		return fmt.Errorf("%s %q does not exist", k.word(), args[0])
+	}
+	if err := at.Exchange(cmd.Context(), http.MethodDelete, "/admin/"+k.word()+"s", cli.Params("name", args[0]), nil, nil); err != nil {
+		return err
+	}
+	if all, err = k.list(cmd, at); slices.ContainsFunc(all, isIt) {
+		return cli.PrintIfOK(cmd, nil, "Database %q now uses the %s %q that all databases share. To delete that one, leave DATABASE out of the URL.", at.Name, k.word(), args[0])
+	}
+	return cli.PrintIfOK(cmd, err, "%s %q deleted.", k, args[0])
+}

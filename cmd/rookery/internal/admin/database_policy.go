@@ -1,0 +1,171 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// rawPolicy is the name of the policy for entries that are not rolled up.
+const rawPolicy = "rawpolicy"
+
+func newPolicyCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "time-series", Short: "Set the retention, rollups and value names of time series",
+		Example: `  rookery database time-series set http://127.0.0.1:8080/Northwind Products --keep 30d
+  rookery database time-series set http://127.0.0.1:8080/Northwind Products ByDay --aggregate 1d --keep 24mo
+  rookery database time-series list http://127.0.0.1:8080/Northwind
+  rookery database time-series name-values http://127.0.0.1:8080/Northwind Products Prices Net Gross
+  rookery database time-series delete http://127.0.0.1:8080/Northwind Products ByDay`,
+	}
+	cmd.AddCommand(
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/timeseries/config",
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the policies of all collections", cobra.ExactArgs(1), listPolicies))),
+		newPolicySetCommand(),
+		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/timeseries/policy",
+			cli.DatabaseCommand("delete URL/DATABASE COLLECTION POLICY", "Delete a rollup policy; existing rollups stay", cli.NonEmptyArgs(3, 3), deletePolicy)),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/timeseries/names/config",
+			cli.DatabaseCommand("name-values URL/DATABASE COLLECTION SERIES NAME…", "Name the values of a time series", cli.NonEmptyArgs(4, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				body := map[string]any{"Collection": args[0], "TimeSeries": args[1], "ValueNames": args[2:], "Update": true}
+				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/timeseries/names/config", nil, body, nil), "Value names of %q saved.", args[1])
+			})),
+	)
+	return cmd
+}
+
+// period is a length of time in a policy, and a flag for one. Months have no fixed length.
+type period struct {
+	Value int64
+	Unit  string
+}
+
+var forever = period{math.MaxInt32, "None"}
+
+func (p *period) Type() string { return "period" }
+
+func (p *period) String() string {
+	switch {
+	case p.Unit == "Month":
+		return fmt.Sprint(p.Value, "mo")
+	case p.Unit == "":
+		return ""
+	case p.Unit != "Second":
+		return "forever"
+	}
+	for i, seconds := range []int64{24 * 60 * 60, 60 * 60, 60} {
+		if p.Value%seconds == 0 {
+			return fmt.Sprint(p.Value/seconds, "dhm"[i:i+1])
+		}
+	}
+	return fmt.Sprint(p.Value, "s")
+}
+
+func (p *period) Set(text string) error {
+	var d cli.DurationFlag
+	count, inMonths := strings.CutSuffix(text, "mo")
+	switch months, err := strconv.ParseUint(count, 10, 16); {
+	case text == "forever":
+		*p = forever
+	case inMonths && err == nil && months > 0:
+		*p = period{int64(months), "Month"}
+	case d.Set(text) == nil && d > 0 && time.Duration(d)%time.Second == 0:
+		*p = period{int64(time.Duration(d) / time.Second), "Second"}
+	default:
+		return cli.Usagef("expected a period such as 90s, 12h, 30d or 6mo, or forever")
+	}
+	return nil
+}
+
+type policy struct {
+	Name            string
+	AggregationTime period `json:",omitzero"`
+	RetentionTime   period
+}
+
+// getPolicies returns those of each collection, the raw one first.
+func getPolicies(cmd *cobra.Command, d cli.Remote) (map[string][]policy, error) {
+	var got struct {
+		Collections map[string]struct {
+			RawPolicy *policy
+			Policies  []policy
+		}
+	}
+	err := d.Get(cmd.Context(), "/timeseries/config", nil, &got)
+	all := map[string][]policy{}
+	for name, c := range got.Collections {
+		if all[name] = c.Policies; c.RawPolicy != nil {
+			all[name] = slices.Insert(c.Policies, 0, policy{Name: rawPolicy, RetentionTime: c.RawPolicy.RetentionTime})
+		}
+	}
+	return all, err
+}
+
+// findPolicy returns nil if there is none.
+func findPolicy(cmd *cobra.Command, d cli.Remote, collection, name string) (*policy, error) {
+	all, err := getPolicies(cmd, d)
+	for key, list := range all {
+		if i := slices.IndexFunc(list, func(p policy) bool { return strings.EqualFold(p.Name, name) }); i >= 0 && strings.EqualFold(key, collection) {
+			return &list[i], nil
+		}
+	}
+	return nil, err
+}
+
+func listPolicies(cmd *cobra.Command, db cli.Remote, _ []string) error {
+	all, err := getPolicies(cmd, db)
+	if err != nil {
+		return err
+	}
+	type line struct{ Collection, Policy, Aggregate, Keep string }
+	var rows []line
+	for _, collection := range slices.Sorted(maps.Keys(all)) {
+		for _, p := range all[collection] {
+			rows = append(rows, line{collection, p.Name, p.AggregationTime.String(), p.RetentionTime.String()})
+		}
+	}
+	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No policies: all entries are kept. Create one with rookery database time-series set."))
+}
+
+func newPolicySetCommand() *cobra.Command {
+	var aggregate, keep period
+	cmd := cli.DatabaseCommand("set URL/DATABASE COLLECTION [POLICY]", "Set the retention of raw entries, or create or change a rollup", cli.NonEmptyArgs(2, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		name := append(args[1:], rawPolicy)[0]
+		p, err := findPolicy(cmd, db, args[0], name)
+		if err != nil {
+			return err
+		}
+		p = cmp.Or(p, &policy{Name: name, RetentionTime: forever})
+		p.AggregationTime, p.RetentionTime = cmp.Or(aggregate, p.AggregationTime), cmp.Or(keep, p.RetentionTime)
+		if strings.EqualFold(name, rawPolicy) != (p.AggregationTime == period{}) {
+			return cli.Usagef("a rollup needs both a POLICY name and --aggregate")
+		}
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/timeseries/policy", cli.Params("collection", args[0]), p, nil), "Policy %q of %q saved.", p.Name, args[0])
+	})
+	cmd.Flags().Var(&aggregate, "aggregate", "interval of the rollup, such as 1h, 1d or 1mo")
+	cmd.Flags().Var(&keep, "keep", "delete entries that are older than this, such as 30d or 24mo, or forever")
+	cmd.MarkFlagsOneRequired("aggregate", "keep")
+	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/timeseries/policy",
+		cli.WithLongHelp(cmd, "Without POLICY, --keep is for the raw entries. A rollup writes to a time series named SERIES@POLICY."))
+}
+
+func deletePolicy(cmd *cobra.Command, db cli.Remote, args []string) error {
+	p, err := findPolicy(cmd, db, args[0], args[1])
+	if err != nil {
+		return err
+	}
+	if p == nil {
+		return fmt.Errorf("collection %q has no policy %q: 'rookery database time-series list' shows them", args[0], args[1])
+	}
+	return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/timeseries/policy", cli.Params("collection", args[0], "name", p.Name), nil, nil), "Policy %q deleted.", p.Name)
+}

@@ -1,0 +1,132 @@
+package admin
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// remoteSize is a size as the protocol has it.
+type remoteSize struct{ SizeInBytes int64 }
+
+// isTable tells whether cmd prints a table, which is for people: programs get sizes in bytes.
+func isTable(cmd *cobra.Command) bool {
+	form, _ := cli.OutputFormat(cmd.Flag("output").Value.String(), cli.IsTerminal(cmd.OutOrStdout()))
+	return form == "table"
+}
+
+func sizeFor(cmd *cobra.Command, bytes int64) any {
+	if isTable(cmd) {
+		return cli.FormatSize(bytes)
+	}
+	return bytes
+}
+
+func newDatabaseStatsCommand() *cobra.Command {
+	cmd := cli.DatabaseCommand("stats URL/DATABASE", "Show the counts and sizes of a database on one node", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		var text json.RawMessage
+		if err := db.Get(cmd.Context(), "/stats/detailed", nil, &text); err != nil {
+			return err
+		}
+		if !isTable(cmd) {
+			return cli.ShowObject(cmd, text)
+		}
+		var s struct {
+			CountOfDocuments, CountOfDocumentsConflicts, CountOfRevisionDocuments, CountOfTombstones, CountOfAttachments  int64
+			CountOfCounterEntries, CountOfTimeSeriesSegments, CountOfIdentities, CountOfCompareExchange, LastDatabaseEtag int64
+
+			Indexes                          []struct{ IsStale bool }
+			SizeOnDisk                       remoteSize
+			DatabaseID, DatabaseChangeVector string
+		}
+		if err := json.Unmarshal(text, &s); err != nil {
+			return err
+		}
+		indexes := len(s.Indexes)
+		stale := len(slices.DeleteFunc(s.Indexes, func(x struct{ IsStale bool }) bool { return !x.IsStale }))
+		return cli.ShowAll(cmd, []struct{ Property, Value any }{
+			{"Documents", s.CountOfDocuments},
+			{"Documents in conflict", s.CountOfDocumentsConflicts},
+			{"Revisions", s.CountOfRevisionDocuments},
+			{"Tombstones", s.CountOfTombstones},
+			{"Attachments", s.CountOfAttachments},
+			{"Counters", s.CountOfCounterEntries},
+			{"Time series segments", s.CountOfTimeSeriesSegments},
+			{"Identities", s.CountOfIdentities},
+			{"Compare-exchange values", s.CountOfCompareExchange},
+			{"Indexes", indexes},
+			{"Stale indexes", stale},
+			{"Size on disk", cli.FormatSize(s.SizeOnDisk.SizeInBytes)},
+			{"Last etag", s.LastDatabaseEtag},
+			{"Change vector", s.DatabaseChangeVector},
+			{"Database ID", s.DatabaseID},
+		})
+	})
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/stats/detailed",
+		cli.WithLongHelp(cli.WithOutput(cmd), "The formats json, ndjson and csv have all properties of the API."))
+}
+
+func newCollectionsCommand() *cobra.Command {
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/collections/stats/detailed",
+		cli.WithOutput(cli.DatabaseCommand("collections URL/DATABASE", "List the collections with their counts and sizes", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			var got struct {
+				Collections map[string]struct {
+					CountOfDocuments                             int64
+					DocumentsSize, RevisionsSize, TombstonesSize remoteSize
+				}
+			}
+			if err := db.Get(cmd.Context(), "/collections/stats/detailed", nil, &got); err != nil {
+				return err
+			}
+			var rows []struct{ Name, Documents, Size, RevisionsSize, TombstonesSize any }
+			for _, name := range slices.Sorted(maps.Keys(got.Collections)) {
+				c := got.Collections[name]
+				rows = append(rows, struct{ Name, Documents, Size, RevisionsSize, TombstonesSize any }{
+					name, c.CountOfDocuments, sizeFor(cmd, c.DocumentsSize.SizeInBytes), sizeFor(cmd, c.RevisionsSize.SizeInBytes), sizeFor(cmd, c.TombstonesSize.SizeInBytes),
+				})
+			}
+			return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No collections. Storing a document creates its collection."))
+		})))
+}
+
+func newStorageCommand() *cobra.Command {
+	type environment struct {
+		Name, Type string
+		Report     struct {
+			TotalBytes int64
+			DataFile   struct{ AllocatedSpaceInBytes, UsedSpaceInBytes, FreeSpaceInBytes int64 }
+		}
+	}
+	cmd := cli.DatabaseCommand("storage URL/DATABASE", "Show the disk space of the documents and of each index", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		var got struct{ Results []json.RawMessage }
+		if err := db.Get(cmd.Context(), "/debug/storage/report", nil, &got); err != nil {
+			return err
+		}
+		return cli.ShowResults(cmd, got.Results, func(e *environment) any {
+			file := e.Report.DataFile
+			return struct{ Name, Type, Total, Used, Free, Journals any }{
+				e.Name, e.Type, sizeFor(cmd, e.Report.TotalBytes), sizeFor(cmd, file.UsedSpaceInBytes), sizeFor(cmd, file.FreeSpaceInBytes),
+				sizeFor(cmd, e.Report.TotalBytes-file.AllocatedSpaceInBytes),
+			}
+		}, cli.FullTable)
+	})
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/debug/storage/report",
+		cli.WithLongHelp(cli.WithOutput(cmd), `Free space is reused for new data; "rookery database compact" returns it to the disk. The formats json and ndjson list
+every table and tree.`))
+}
+
+func newRecordCommand() *cobra.Command {
+	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/record",
+		cli.DatabaseCommand("record URL/DATABASE", "Print the whole configuration of a database as JSON", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			var record json.RawMessage
+			if err := db.Get(cmd.Context(), "/admin/record", nil, &record); err != nil {
+				return err
+			}
+			return cli.PrintJSON(cmd, record)
+		}))
+}

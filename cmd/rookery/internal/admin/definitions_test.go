@@ -1,0 +1,41 @@
+package admin
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestReadDefinitionFiles_TakesWhatEditorsSave(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	write := func(name, text string) {
+		t.Helper()
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, text := range map[string]string{
+		"etl/a.JSON": "\uFEFF{}", "etl/b.json": "\xff\xfe{\x00}\x00", "etl/.#a.json": "{", "etl/a.json~": "{", ".git/c.json": "{", "README.md": "#",
+	} {
+		write(name, text)
+	}
+	files, err := readDefinitionFiles(dir)
+	var got []string
+	for _, f := range files {
+		got = append(got, f.File+" "+string(f.Definition))
+	}
+	if want := "etl/a.JSON {}, etl/b.json {}"; err != nil || strings.Join(got, ", ") != want {
+		t.Errorf("got %q, %v; want %s", got, err, want)
+	}
+
+	write("etl/c.json", "{\r\n  \"Name\": \"c\",\r\n}")
+	if _, err := readDefinitionFiles(dir); err == nil || !strings.Contains(err.Error(), "c.json: line ") {
+		t.Errorf("got %v, want the file and the line", err)
+	}
+}

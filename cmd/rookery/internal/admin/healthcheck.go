@@ -1,0 +1,91 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+func newHealthcheckCommand() *cobra.Command {
+	var timeout time.Duration
+	var server, database string
+	var local bool
+	cmd := &cobra.Command{
+		Use:   "healthcheck [URL[/DATABASE]]",
+		Short: "Check whether a server is ready; exits with 0 if it is",
+		Example: `  rookery healthcheck http://127.0.0.1:8080
+  rookery healthcheck http://127.0.0.1:8080/Northwind --timeout 2s`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 && (cmd.Flags().Changed("url") || database != "" || local) {
+				return cli.Usagef("name the server and the database once: as an argument, or with flags")
+			}
+			ctx, cancel := context.WithTimeout(cmd.Context(), timeout)
+			defer cancel()
+			if local {
+				var err error
+				if ctx, server, err = configuredServer(ctx); err != nil {
+					return err
+				}
+			}
+			cmd.SetContext(ctx)
+			a, err := cli.ParseAddress(append(args, server)[0], cli.DefaultScheme(cmd))
+			if err != nil {
+				return err
+			}
+			if a.Path != "" && (a.Database == "" || cli.IsServedAt(cmd, a.Server+"/"+a.Path)) {
+				a = cli.Address{Server: a.Server + "/" + a.Path}
+			}
+			switch a.Database = cmp.Or(database, a.Database); {
+			case local: // the other routes need credentials on a secured server
+				err = a.Remote().Exchange(ctx, http.MethodGet, "/build/version", url.Values{"health": {"check"}}, nil, nil)
+			case a.Database == "":
+				err = a.Remote().Exchange(ctx, http.MethodGet, "/info/tcp", url.Values{"tcp": {"health-check"}}, nil, nil)
+			default:
+				err = a.Remote().Exchange(ctx, http.MethodGet, "/healthcheck", nil, nil, nil)
+			}
+			if errors.Is(err, context.DeadlineExceeded) {
+				return fmt.Errorf("%s did not respond within %v", a.Server, timeout)
+			}
+			return cli.PrintIfOK(cmd, err, "healthy")
+		},
+	}
+	cmd.Flags().StringVar(&server, "url", cli.ExampleURL, "server URL, if there is no argument")
+	cmd.Flags().StringVar(&database, "database", "", "also check this database, if there is no argument")
+	cmd.Flags().DurationVar(&timeout, "timeout", 5*time.Second, "maximum time to wait")
+	cmd.Flags().BoolVar(&local, "local", false, "find the server by the ROOKERY_… settings in the environment, and trust its certificate authority")
+	cmd.MarkFlagsMutuallyExclusive("local", "url")
+	cmd.MarkFlagsMutuallyExclusive("local", "database") // which needs credentials
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/healthcheck", cmd)
+}
+
+// configuredServer returns the URL of the server that the environment's settings describe, and a context that trusts its certificate authority.
+// The health check of a container has nothing else to go by.
+func configuredServer(ctx context.Context) (context.Context, string, error) {
+	cfg, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
+	if err != nil {
+		return nil, "", err
+	}
+	e := cfg.ServerURLs[0]
+	if addr, err := netip.ParseAddr(e.Host); err == nil && addr.IsUnspecified() {
+		e.Host = "127.0.0.1" // a wildcard of either family takes both
+	}
+	if e.IsTLS() {
+		ctx, err = cli.Credentials{CAFile: filepath.Join(cfg.DataDir, security.DirName, security.AuthoritiesFile)}.Attach(ctx)
+	}
+	return ctx, e.String(), err
+}

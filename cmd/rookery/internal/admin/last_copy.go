@@ -1,0 +1,106 @@
+package admin
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+)
+
+// seenCopies is where the databases of a cluster are.
+type seenCopies struct {
+	Nodes []struct {
+		Tag, URL, Role string
+		Responds       bool
+		Problems       []struct{ Database, Kind string }
+	}
+	Databases []struct {
+		Name                         string
+		Members, Promotables, Rehabs []string
+	}
+}
+
+// isHealthy tells whether a node responds, and has no problem with a database.
+func (c *seenCopies) isHealthy(tag, database string) bool {
+	for _, n := range c.Nodes {
+		if n.Tag == tag {
+			return n.Responds && !slices.ContainsFunc(n.Problems, func(p struct{ Database, Kind string }) bool {
+				return p.Database == database && !strings.HasPrefix(p.Kind, "Backup") // a failed backup says nothing of the replica
+			})
+		}
+	}
+	return false
+}
+
+// removal returns lines that say what a node is and holds, and the databases of which no other node is a member.
+func (c *seenCopies) removal(tag string, proven map[string]time.Time) (lines, last []string) {
+	for _, n := range c.Nodes {
+		if strings.EqualFold(n.Tag, tag) {
+			state := map[bool]string{true: "up", false: "no response"}[n.Responds]
+			tag, lines = n.Tag, append(lines, fmt.Sprintf("node %s at %s: %s, %s", n.Tag, n.URL, strings.ToLower(n.Role), state))
+		}
+	}
+	for _, d := range c.Databases {
+		if !slices.Contains(slices.Concat(d.Members, d.Promotables, d.Rehabs), tag) {
+			continue
+		}
+		others := slices.DeleteFunc(slices.Clone(d.Members), func(other string) bool { return other == tag })
+		if len(others) == 0 {
+			last = append(last, d.Name)
+		}
+		healthy := slices.DeleteFunc(others, func(other string) bool { return !c.isHealthy(other, d.Name) })
+		backup := "none"
+		if at := proven[d.Name]; !at.IsZero() {
+			backup = cli.FormatTime(at)
+		}
+		lines = append(lines, fmt.Sprintf("  %s: other healthy replicas: %s; last proven backup: %s", d.Name, cli.JoinOrNone(healthy), backup))
+	}
+	return lines, last
+}
+
+// guardLastCopies makes a command that removes a node, whose arguments are a URL and a tag, say what it removes. It goes on with the last replica of a database only if
+// the caller has named that database.
+func guardLastCopies(cmd *cobra.Command) *cobra.Command {
+	lose := cmd.Flags().StringArray("lose", nil, "go on even though the node has the last complete replica of this `database`; can be repeated")
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		server := strings.TrimRight(args[0], "/")
+		var copies seenCopies
+		if err := cli.CallJSON(cmd.Context(), http.MethodGet, server+"/admin/cluster/status", "", &copies); err != nil {
+			return err
+		}
+		lines, last := copies.removal(args[1], lastProven(cmd, server))
+		for _, line := range lines {
+			fmt.Fprintln(cmd.ErrOrStderr(), cli.OneLine(line))
+		}
+		last = slices.DeleteFunc(last, func(name string) bool {
+			return slices.ContainsFunc(*lose, func(named string) bool { return strings.EqualFold(named, name) })
+		})
+		if len(last) == 0 || len(copies.Nodes) == 1 { // the server refuses to remove the only node
+			return nil
+		}
+		return fmt.Errorf("nothing was changed: node %s has the last complete replica of %s. Move it with 'rookery node drain --move-replicas', or give it up with --lose %s",
+			args[1], strings.Join(last, ", "), strings.Join(last, " --lose "))
+	}
+	return cmd
+}
+
+// lastProven returns when the backups of databases have last passed a restore drill. What the node cannot tell counts as never.
+func lastProven(cmd *cobra.Command, server string) map[string]time.Time {
+	var list struct {
+		Databases []struct {
+			Name   string
+			Backup struct{ LastProven time.Time }
+		}
+	}
+	_ = cli.CallJSON(cmd.Context(), http.MethodGet, server+"/databases", "", &list)
+	times := map[string]time.Time{}
+	for _, d := range list.Databases {
+		times[d.Name] = d.Backup.LastProven
+	}
+	return times
+}

@@ -1,0 +1,28 @@
+package admin
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestRemoval_NamesOtherCopies(t *testing.T) {
+	var copies seenCopies
+	err := json.Unmarshal([]byte(`{"Nodes":[{"Tag":"A","Url":"http://a","Role":"Leader","Responds":true},{"Tag":"B","Responds":true,"Problems":[{"Database":"sick"},{"Database":"shop","Kind":"BackupFailed"}]},{"Tag":"C"}],
+		"Databases":[{"Name":"shop","Members":["A","B","C"]},{"Name":"sick","Members":["A","B"]},{"Name":"solo","Members":["A"],"Promotables":["B"]},{"Name":"far","Members":["B"]}]}`), &copies)
+	if err != nil {
+		t.Fatal(err)
+	}
+	proven := time.Date(2030, 5, 1, 2, 0, 0, 0, time.Local)
+	lines, last := copies.removal("a", map[string]time.Time{"shop": proven})
+	want := []string{
+		"node A at http://a: leader, up",
+		"  shop: other healthy replicas: B; last proven backup: 2030-05-01 02:00:00",
+		"  sick: other healthy replicas: none; last proven backup: none",
+		"  solo: other healthy replicas: none; last proven backup: none",
+	}
+	if !slices.Equal(lines, want) || !slices.Equal(last, []string{"solo"}) {
+		t.Errorf("got %q, and the last replica of %q", lines, last)
+	}
+}

@@ -1,0 +1,117 @@
+package admin
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// drainPollEvery is how often "node drain" asks how far it is.
+const drainPollEvery = 300 * time.Millisecond
+
+func newMaintenanceCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "node",
+		Short: "Show the load of a node; drain, resume and replace it",
+		Long:  "Show the load of a node; drain, resume and replace it. With a TAG, URL is that of any running node of the cluster.",
+		Example: `  rookery node stats http://127.0.0.1:8080
+  rookery node memory http://127.0.0.1:8080
+  rookery node drain http://127.0.0.1:8080 B
+  rookery node resume http://127.0.0.1:8080 B
+  rookery node replace http://127.0.0.1:8080 C`,
+	}
+	var moves bool
+	var timeout time.Duration
+	drain := &cobra.Command{
+		Use: "drain URL TAG", Short: "Take a node out of service, and wait until it is safe to stop", Args: cobra.ExactArgs(2),
+		Long: "Take a node out of service, and wait until it is safe to stop. Leadership, tasks and clients move to other nodes.\n" +
+			"The node stays drained, also after a restart or if you interrupt this command, until you run 'rookery node resume'.",
+		RunE: func(cmd *cobra.Command, args []string) error { return drainNode(cmd, args[0], args[1], moves, timeout) },
+	}
+	drain.Flags().BoolVar(&moves, "move-replicas", false, "also move its replicas to other nodes, and delete them here")
+	drain.Flags().DurationVar(&timeout, "timeout", 0, "fail if it is not safe to stop by then (default: wait forever)")
+	var newURL string
+	replace := &cobra.Command{
+		Use: "replace URL TAG", Short: "Let an empty node take the place of one that is down", Args: cobra.ExactArgs(2),
+		Long: "Let an empty node take the place of one that is down. The old node is removed. The next node that joins from its URL\n" +
+			"gets its tag and role, and its databases are filled from the other replicas.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			address := nodeRoute(args[0], "replace", args[1]) + "&url=" + url.QueryEscape(newURL) + forceParam(cmd)
+			return changeNodes(cmd, http.MethodPost, address, "removed; an empty node that joins from "+cmp.Or(newURL, "its URL")+" takes its place")
+		},
+	}
+	replace.Flags().StringVar(&newURL, "new-url", "", "URL of the new node, if it differs from that of the old one")
+	cmd.AddCommand(
+		cli.Requires(access.Operate, "GET /admin/stats",
+			newReportCommand("stats", "Show the CPU, memory, requests and disk I/O of a node", "/admin/stats")),
+		cli.Requires(access.Operate, "GET /admin/debug/memory/stats",
+			newReportCommand("memory", "Show what a node uses its memory for", "/admin/debug/memory/stats")),
+	)
+	cmd.AddCommand(
+		cli.Requires(access.AdminCluster, "POST /admin/cluster/drain", drain),
+		cli.Requires(access.AdminCluster, "POST /admin/cluster/replace", guardLastCopies(withForce(replace))),
+		cli.Requires(access.AdminCluster, "DELETE /admin/cluster/drain", &cobra.Command{
+			Use: "resume URL TAG", Short: "Put a drained node back into service", Args: cobra.ExactArgs(2),
+			RunE: func(cmd *cobra.Command, args []string) error {
+				return changeNodes(cmd, http.MethodDelete, nodeRoute(args[0], "drain", args[1]), "resumed")
+			},
+		}),
+	)
+	return cmd
+}
+
+func nodeRoute(server, act, tag string) string {
+	return strings.TrimRight(server, "/") + "/admin/cluster/" + act + "?nodeTag=" + url.QueryEscape(tag)
+}
+
+// drainNode starts a drain, and prints what it waits for whenever that is something new.
+func drainNode(cmd *cobra.Command, server, tag string, moves bool, timeout time.Duration) error {
+	route, out, began := nodeRoute(server, "drain", tag), cmd.OutOrStdout(), time.Now()
+	method, address := http.MethodPost, route+"&moveReplicas="+strconv.FormatBool(moves)
+	var waiting, warned []string
+	for {
+		var p struct {
+			Draining, SafeToStop bool
+			Waiting, Warnings    []string
+		}
+		if err := cli.CallJSON(cmd.Context(), method, address, "", &p); err != nil {
+			return err
+		}
+		if method == http.MethodPost {
+			fmt.Fprintf(out, "draining node %s\n", tag)
+		}
+		for _, why := range p.Waiting {
+			if !slices.Contains(waiting, why) {
+				fmt.Fprintln(out, "waiting:", why)
+			}
+		}
+		p.Warnings = slices.DeleteFunc(p.Warnings, func(text string) bool { return slices.Contains(warned, text) })
+		cli.PrintWarnings(cmd.ErrOrStderr(), p.Warnings)
+		method, address, waiting, warned = http.MethodGet, route, p.Waiting, append(warned, p.Warnings...)
+		switch {
+		case p.SafeToStop:
+			fmt.Fprintf(out, "node %s is safe to stop\n", tag)
+			return nil
+		case !p.Draining:
+			return errors.New("the node was resumed before it was safe to stop")
+		case timeout > 0 && time.Since(began) >= timeout:
+			return fmt.Errorf("node %s is not safe to stop after %v, and keeps draining: %s", tag, timeout, strings.Join(waiting, "; "))
+		}
+		select {
+		case <-time.After(drainPollEvery):
+		case <-cmd.Context().Done():
+			return cmd.Context().Err()
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package admin
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newSettingsCommand() *cobra.Command {
+	cmd := cli.WithLongHelp(&cobra.Command{
+		Use: "settings", Short: "Show the settings of a server, and change those of a database", SuggestFor: []string{"config", "configuration"},
+		Example: `  rookery settings list http://127.0.0.1:8080 --changed
+  rookery settings list http://127.0.0.1:8080/Northwind
+  rookery settings set http://127.0.0.1:8080/Northwind Patching.MaxStepsForScript 50000 --reload
+  rookery settings get http://127.0.0.1:8080/Northwind Patching.MaxStepsForScript
+  rookery settings unset http://127.0.0.1:8080/Northwind Patching.MaxStepsForScript`,
+	}, `A server reads its settings when it starts: see "rookery serve --help". A database can override some of them.`)
+	set := cli.ServerCommand("set URL[/DATABASE] KEY VALUE", "Override a setting for a database", cli.NonEmptyArgs(3, 3), changeSetting)
+	unset := cli.ServerCommand("unset URL[/DATABASE] KEY", "Let a database use the server's setting again", cli.NonEmptyArgs(2, 2), changeSetting)
+	for _, c := range []*cobra.Command{set, unset} {
+		c.Flags().Bool("reload", false, "reload the database, so that the change takes effect now; requests fail meanwhile")
+		cli.WithLongHelp(c, "The change takes effect when the database reloads. Without DATABASE, the command says how to change the server's setting.")
+	}
+	cmd.AddCommand(
+		newSettingsListCommand(),
+		cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/configuration/settings", set),
+		cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/configuration/settings", unset),
+		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/configuration/settings",
+			cli.ServerCommand("get URL[/DATABASE] KEY", "Print the value of a setting", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, at cli.Remote, args []string) error {
+				s, err := getSetting(cmd, at, args[0])
+				return cli.PrintIfOK(cmd, err, "%s", s.Value)
+			})),
+	)
+	return cmd
+}
+
+type remoteSetting struct {
+	Key, Value, Default, Source string
+	Acts, OfDatabases           bool
+}
+
+func getSettings(cmd *cobra.Command, d cli.Remote) (texts []json.RawMessage, list []remoteSetting, err error) {
+	var got struct{ Settings []json.RawMessage }
+	if err := d.Get(cmd.Context(), "/admin/configuration/settings", nil, &got); err != nil {
+		return nil, nil, err
+	}
+	err = json.Unmarshal(cli.JoinArray(got.Settings), &list)
+	return got.Settings, list, err
+}
+
+func getSetting(cmd *cobra.Command, d cli.Remote, key string) (remoteSetting, error) {
+	_, all, err := getSettings(cmd, d)
+	if err != nil {
+		return remoteSetting{}, err
+	}
+	var keys []string
+	for _, s := range all {
+		if keys = append(keys, s.Key); strings.EqualFold(s.Key, key) {
+			return s, nil
+		}
+	}
+	return remoteSetting{}, cli.Usagef("unknown setting %q%s", key, cmp.Or(cli.DidYouMean(key, keys), ": 'rookery settings list' shows all"))
+}
+
+func newSettingsListCommand() *cobra.Command {
+	var changed bool
+	cmd := cli.ServerCommand("list URL[/DATABASE] [TEXT]", "List settings with their values and sources", cobra.RangeArgs(1, 2), func(cmd *cobra.Command, at cli.Remote, args []string) error {
+		texts, all, err := getSettings(cmd, at)
+		if err != nil {
+			return err
+		}
+		var shown []json.RawMessage
+		for i, s := range all {
+			isDefault, matches := s.Source == "Default", strings.Contains(strings.ToLower(s.Key), strings.ToLower(strings.Join(args, "")))
+			if matches && (!isDefault || s.Acts && !changed) && (at.Name == "" || s.OfDatabases) {
+				shown = append(shown, texts[i])
+			}
+		}
+		return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, shown, "No settings match."), func(s *remoteSetting) any {
+			return struct{ Key, Value, Default, Source string }{s.Key, s.Value, s.Default, s.Source}
+		}, cli.FullTable)
+	})
+	cmd.Flags().BoolVar(&changed, "changed", false, "only settings that were set")
+	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/configuration/settings",
+		cli.WithLongHelp(cli.WithOutput(cmd), `For a database, the list has the settings that it can override. With TEXT, it has only keys that contain the text. The formats
+json and ndjson also describe each setting.`))
+}
+
+// changeSetting sets the key in args to the value after it, or removes it if there is none.
+func changeSetting(cmd *cobra.Command, at cli.Remote, args []string) error {
+	s, err := getSetting(cmd, at, args[0])
+	if err != nil {
+		return err
+	}
+	if at.Name == "" || !s.OfDatabases {
+		advice := fmt.Sprintf("a server reads %s when it starts: change --%[1]s, ROOKERY_%s or its settings file, and restart it", s.Key, strings.ReplaceAll(s.Key, ".", "_"))
+		if s.OfDatabases {
+			advice += ". To change it for one database, add the database to the URL"
+		}
+		return cli.Usagef("%s", advice)
+	}
+	var record struct{ Settings cli.Object }
+	if err := at.Get(cmd.Context(), "/admin/record", nil, &record); err != nil {
+		return err
+	}
+	own := cli.Object{}
+	maps.Copy(own, record.Settings)
+	if had := own.Remove(s.Key); len(args) == 2 {
+		own[s.Key] = args[1]
+	} else if !had {
+		return cli.PrintIfOK(cmd, nil, "Database %q does not override %s.", at.Name, s.Key)
+	}
+	if err := at.Exchange(cmd.Context(), http.MethodPut, "/admin/configuration/settings", nil, own, nil); err != nil {
+		return err
+	}
+	if reload, _ := cmd.Flags().GetBool("reload"); !reload {
+		return cli.PrintIfOK(cmd, nil, "Setting %s saved. It takes effect after 'rookery database reload'.", s.Key)
+	}
+	if err := reloadDatabase(cmd, at); err != nil {
+		return fmt.Errorf("the setting was saved, but the reload failed: %w", err)
+	}
+	return cli.PrintIfOK(cmd, nil, "Setting %s saved, and database %q reloaded.", s.Key, at.Name)
+}

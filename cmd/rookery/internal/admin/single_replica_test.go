@@ -1,0 +1,61 @@
+package admin
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+// startScriptedServer starts a server that responds to each "METHOD /path" with a fixed body.
+func startScriptedServer(t *testing.T, responses map[string]string) string {
+	t.Helper()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body := responses[r.Method+" "+r.URL.Path]
+		_, _ = io.WriteString(w, strings.ReplaceAll(body, "$force", r.URL.Query().Get("force")))
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func TestDatabaseCreate_WarnsOfTheDefaultOfOneReplica(t *testing.T) {
+	t.Parallel()
+	f := func(nodes string, want bool, flags ...string) {
+		t.Helper()
+		url := startScriptedServer(t, map[string]string{
+			"PUT /admin/databases":  `{"Topology":{"Members":["A"]}}`,
+			"GET /cluster/topology": `{"Topology":{"AllNodes":` + nodes + `}}`,
+		})
+		_, notes, err := program.Run(t, "", append([]string{"database", "create", url + "/Shop"}, flags...)...)
+		if got := strings.Contains(notes, "has one replica"); err != nil || got != want {
+			t.Errorf("nodes %s, flags %q: got %q and %v, want a warning: %v", nodes, flags, notes, err, want)
+		}
+	}
+	f(`{"A":"a","B":"b"}`, true)
+	f(`{"A":"a","B":"b"}`, false, "--replicas", "1")
+	f(`{"A":"a","B":"b"}`, false, "--nodes", "A")
+	f(`{"A":"a"}`, false)
+}
+
+func TestClusterStatus_ShowsDatabasesWithOneReplica(t *testing.T) {
+	t.Parallel()
+	url := startScriptedServer(t, map[string]string{
+		"GET /admin/cluster/status": `{"Nodes":[{"Tag":"A"},{"Tag":"B"}],
+			"Databases":[{"Name":"Safe","Members":["A","B"]},{"Name":"Shop","Members":["B"],"Rehabs":["A"]}]}`,
+	})
+	for form, want := range map[string]string{"table": "would not survive the loss of node B", "ndjson": `"OnlyReplicaOf":["Shop"]`} {
+		out, _, err := program.Run(t, "", "cluster", "status", url, "--output", form)
+		if err != nil || !strings.Contains(out, want) || strings.Contains(out, "Safe") {
+			t.Errorf("%s: got %q and %v, want %q", form, out, err, want)
+		}
+	}
+}
+
+func TestClusterDemote_PassesForce(t *testing.T) {
+	t.Parallel()
+	url := startScriptedServer(t, map[string]string{"POST /admin/cluster/demote": `{"NodeTag":"force=$force"}`})
+	if out, _, err := program.Run(t, "", "cluster", "demote", url, "B", "--force"); err != nil || !strings.Contains(out, "force=true") {
+		t.Errorf("got %q and %v", out, err)
+	}
+}

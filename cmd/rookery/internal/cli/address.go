@@ -1,0 +1,191 @@
+package cli
+
+import (
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// ExampleURL is the default address of a server and of the demo.
+const ExampleURL = "http://127.0.0.1:8080"
+
+// Address is a parsed URL argument: a server and, optionally, one of its databases.
+type Address struct {
+	Server   string // http://127.0.0.1:8080
+	Database string
+	Path     string // as written, unless it is that of the Studio or of the API: a proxy may serve the server under it
+}
+
+// ParseAddress parses URL and URL/DATABASE. It also accepts the URLs of Studio views and of API
+// routes. The scheme applies if text has none.
+func ParseAddress(text, scheme string) (Address, error) {
+	whole, hasScheme := text, strings.Contains(text, "://")
+	if !hasScheme {
+		whole = scheme + "://" + text
+	}
+	u, err := url.Parse(whole)
+	// Without scheme and port, any word would be a host: the name of a database or of a file, too.
+	if err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" || !hasScheme && u.Port() == "" {
+		return Address{}, Usagef("%q is not a URL: expected one such as %s for a server, or %[2]s/shop for a database", text, ExampleURL)
+	}
+	if _, err := strconv.ParseUint(u.Port(), 10, 16); err != nil && u.Port() != "" {
+		return Address{}, Usagef("%q is not a URL: a port is at most 65535", text)
+	}
+	a := Address{Server: (&url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host}).String()}
+	path := strings.Trim(u.EscapedPath(), "/")
+	first, rest, _ := strings.Cut(path, "/")
+	switch {
+	case first == "studio" && (rest != "" || strings.Contains(text, "#") || strings.HasSuffix(u.Path, "/")): // URL/studio is a database
+		if view, ok := strings.CutPrefix(u.EscapedFragment(), "/db/"); ok {
+			view, _, _ = strings.Cut(view, "?")
+			a.Database, _, _ = strings.Cut(view, "/")
+		}
+	case first == "databases" && rest != "":
+		a.Database, _, _ = strings.Cut(rest, "/")
+	case rest == "":
+		a.Database, a.Path = first, path
+	default:
+		a.Path = path
+	}
+	if a.Database, err = url.PathUnescape(a.Database); err != nil {
+		return Address{}, Usagef("%q is not a URL: %v", text, err)
+	}
+	return a, nil
+}
+
+// Remote returns the database that a names, or its server if it names no database.
+func (a Address) Remote() Remote {
+	if a.Database == "" {
+		return Remote{BaseURL: a.Server}
+	}
+	return Remote{BaseURL: a.Server + "/databases/" + url.PathEscape(a.Database), Name: a.Database}
+}
+
+// ParseServerOrDatabase parses a URL[/DATABASE] argument.
+func ParseServerOrDatabase(text string) (Remote, error) {
+	a, err := ParseAddress(text, "http")
+	if err == nil && a.Database == "" && a.Path != "" {
+		err = Usagef("%q has no database name: expected a URL such as %s/shop", text, a.Server)
+	}
+	return a.Remote(), err
+}
+
+// ParseDatabaseURL parses a URL/DATABASE argument. A missing database is a usage error.
+func ParseDatabaseURL(text string) (Remote, error) {
+	db, err := ParseServerOrDatabase(text)
+	if err == nil && db.Name == "" {
+		err = Usagef("%q has no database name: expected a URL such as %s/shop. 'rookery database list %[2]s' shows the names", text, db.BaseURL)
+	}
+	return db, err
+}
+
+// URLArgument returns the first argument in the usage line of cmd, such as URL, URL/DATABASE or
+// URL|DIR. It returns "" if that argument cannot be a URL.
+func URLArgument(cmd *cobra.Command) string {
+	if words := strings.Fields(cmd.Use); len(words) > 1 && strings.Contains(words[1], "URL") {
+		return words[1]
+	}
+	return ""
+}
+
+// LooksLikeURL reports whether text is a URL rather than a file name.
+func LooksLikeURL(text string) bool {
+	if strings.Contains(text, "://") {
+		return true
+	}
+	_, err := ParseAddress(text, "http")
+	return err == nil && !exists(text)
+}
+
+// checkAddress refuses a first argument that is not the URL that cmd takes.
+func checkAddress(cmd *cobra.Command, args []string) (err error) {
+	switch form := URLArgument(cmd); {
+	case form == "" || len(args) == 0 || strings.Contains(form, "|") && !LooksLikeURL(args[0]):
+	case form == "URL/DATABASE":
+		_, err = ParseDatabaseURL(args[0])
+	default:
+		_, err = ParseAddress(args[0], "http")
+	}
+	return err
+}
+
+// spellOutAddress rewrites the first argument, so that commands meet one form only: the URL of the server, or that of a database in the API.
+func spellOutAddress(cmd *cobra.Command, args []string) error {
+	form := URLArgument(cmd)
+	if form == "" || len(args) == 0 || strings.Contains(form, "|") && !LooksLikeURL(args[0]) {
+		return nil
+	}
+	a, err := ParseAddress(args[0], DefaultScheme(cmd))
+	if err != nil {
+		return err
+	}
+	switch route := cmd.Annotations[routeAnnotation]; {
+	case a.Path != "" && a.Database == "":
+		args[0] = a.Server + "/" + a.Path
+	case strings.Contains(form, "DATABASE") || strings.Contains(route, "{db}"):
+		args[0] = a.Remote().BaseURL
+	case a.Path != "" && IsServedAt(cmd, a.Server+"/"+a.Path):
+		args[0] = a.Server + "/" + a.Path
+	case a.Database != "" && !strings.HasPrefix(route, http.MethodGet): // "cluster remove URL/shop B" must not be taken for a change of shop alone
+		return Usagef("this command is for the whole server, not for the database %q: use %s", a.Database, a.Server)
+	default:
+		args[0] = a.Server
+	}
+	return nil
+}
+
+// DefaultScheme returns the scheme for a URL that has none: https if the user gave credentials, and
+// http otherwise.
+func DefaultScheme(cmd *cobra.Command) string {
+	if HTTPClient(cmd.Context()) != http.DefaultClient {
+		return "https"
+	}
+	return "http"
+}
+
+// IsServedAt reports whether the API responds under base, as it does behind a proxy that adds a
+// path prefix.
+func IsServedAt(cmd *cobra.Command, base string) bool {
+	var build struct{ FullVersion string }
+	return GetJSON(cmd.Context(), base+"/build/version", &build) == nil && build.FullVersion != ""
+}
+
+// DatabaseCommand returns a command whose first argument is URL/DATABASE. The function do receives
+// the remaining arguments.
+func DatabaseCommand(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, db Remote, args []string) error) *cobra.Command {
+	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) error {
+		db, err := ParseDatabaseURL(args[0])
+		if err != nil {
+			return err
+		}
+		return do(cmd, db, args[1:])
+	}}
+}
+
+// ServerCommand is like [DatabaseCommand] for a first argument of URL or URL[/DATABASE]. If the
+// user names no database, at.Name is empty.
+func ServerCommand(use, short string, args cobra.PositionalArgs, do func(cmd *cobra.Command, at Remote, args []string) error) *cobra.Command {
+	return &cobra.Command{Use: use, Short: short, Args: args, RunE: func(cmd *cobra.Command, args []string) (err error) {
+		at := Remote{BaseURL: args[0]}
+		if URLArgument(cmd) != "URL" {
+			if at, err = ParseServerOrDatabase(args[0]); err != nil {
+				return err
+			}
+		}
+		return do(cmd, at, args[1:])
+	}}
+}
+
+// IsLoopbackURL reports whether the host of a URL is localhost or a loopback address.
+func IsLoopbackURL(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	ip, _ := netip.ParseAddr(u.Hostname()) // a name is no loopback address
+	return u.Hostname() == "localhost" || ip.IsLoopback()
+}

@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"testing"
+)
+
+func TestParseAddress(t *testing.T) {
+	f := func(text, want string) {
+		t.Helper()
+		at, err := ParseServerOrDatabase(text)
+		if err != nil {
+			at.BaseURL = ""
+		}
+		if at.BaseURL != want || err != nil && !IsUsageError(err) {
+			t.Errorf("%s: got %q, %v; want %q", text, at.BaseURL, err, want)
+		}
+	}
+	f("http://h:1/", "http://h:1")
+	f("h:1/shop/", "http://h:1/databases/shop")
+	f("[::1]:1/shop", "http://[::1]:1/databases/shop")
+	f("HTTPS://h/databases/shop/docs?id=a", "https://h/databases/shop")
+	f("http://h/studio/#/db/my%20shop/documents?collection=a/b", "http://h/databases/my%20shop")
+	f("http://h/studio/index.html#/cluster", "http://h")
+	f("http://h/studio", "http://h/databases/studio")
+	f("http://h/databases", "http://h/databases/databases")
+	f("shop", "") // no host is asked for a word in the wrong place
+	f("orders.json", "")
+	f("h:99999", "")
+	f("http://h/shop/orders", "")
+}
+
+func FuzzParseAddress(f *testing.F) {
+	f.Add("h:1/studio/#/db/a%2Fb/documents")
+	f.Fuzz(func(t *testing.T, text string) {
+		at, err := ParseServerOrDatabase(text)
+		if err != nil {
+			return
+		}
+		if again, err := ParseServerOrDatabase(at.BaseURL); err != nil || again != at { // commands read what spellOutAddress wrote
+			t.Errorf("%q is %v, and then %v, %v", text, at, again, err)
+		}
+	})
+}

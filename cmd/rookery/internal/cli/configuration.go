@@ -1,0 +1,132 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// Object is a JSON object that a command edits in place, so that properties unknown to this program
+// are preserved.
+type Object map[string]any
+
+// UnmarshalJSON keeps numbers as they are written.
+func (o *Object) UnmarshalJSON(text []byte) error {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	return d.Decode((*map[string]any)(o))
+}
+
+// keyLike returns the key that is name in any case, or else name.
+func (o Object) keyLike(name string) string {
+	for key := range o {
+		if strings.EqualFold(key, name) {
+			return key
+		}
+	}
+	return name
+}
+
+// Child returns the object under name, and adds an empty one if there is none.
+func (o Object) Child(name string) Object {
+	name = o.keyLike(name)
+	inner, _ := o[name].(map[string]any)
+	if inner == nil {
+		inner = map[string]any{}
+		o[name] = inner
+	}
+	return inner
+}
+
+// Remove deletes the property name, ignoring case, and reports whether it existed.
+func (o Object) Remove(name string) bool {
+	name = o.keyLike(name)
+	_, had := o[name]
+	delete(o, name)
+	return had
+}
+
+// Configuration describes a part of the database record that one command both shows and changes.
+type Configuration struct {
+	Verb, Short string
+	Path        string // GET path reads it, and POST /admin + path replaces it
+	Default     Object // what holds while there is none
+	Change      func(cmd *cobra.Command, c Object) error
+
+	Read  func(cmd *cobra.Command, db Remote) (Object, error) // these two instead of path
+	Write func(cmd *cobra.Command, db Remote, c Object) error
+}
+
+// Command returns the command for c, with more appended to its long help. The caller adds the flags
+// that c.Change reads.
+func (c Configuration) Command(more string) *cobra.Command {
+	if c.Path != "" {
+		c.Read = func(cmd *cobra.Command, db Remote) (got Object, err error) {
+			err = db.Get(cmd.Context(), c.Path, nil, &got)
+			return got, err
+		}
+		c.Write = func(cmd *cobra.Command, db Remote, changed Object) error {
+			return db.Exchange(cmd.Context(), http.MethodPost, "/admin"+c.Path, nil, changed, nil)
+		}
+	}
+	cmd := WithOutput(DatabaseCommand(c.Verb+" URL/DATABASE", c.Short, cobra.ExactArgs(1), c.run))
+	return WithLongHelp(cmd, "Without flags, the command shows the configuration. Flags change only what they name.\n"+more)
+}
+
+func (c Configuration) run(cmd *cobra.Command, db Remote, _ []string) error {
+	now, err := c.Read(cmd, db)
+	if err != nil {
+		return err
+	}
+	if now == nil {
+		now = c.Default
+	}
+	changes := false
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { changes = changes || f.Changed && f.Name != "output" })
+	if changes {
+		if err := c.Change(cmd, now); err != nil {
+			return err
+		}
+		if err := c.Write(cmd, db, now); err != nil {
+			return err
+		}
+		Notef(cmd, "Configuration saved.")
+	}
+	return ShowObject(cmd, now)
+}
+
+// WithEnableFlags adds the flags --enable and --disable to cmd.
+func WithEnableFlags(cmd *cobra.Command, what string) *cobra.Command {
+	cmd.Flags().Bool("enable", false, "turn "+what+" on")
+	cmd.Flags().Bool("disable", false, "turn "+what+" off")
+	cmd.MarkFlagsMutuallyExclusive("enable", "disable")
+	return cmd
+}
+
+// ApplyEnableFlags sets the property Disabled if a flag of [WithEnableFlags] was given.
+func ApplyEnableFlags(cmd *cobra.Command, c Object) {
+	for flag, disables := range map[string]bool{"enable": false, "disable": true} {
+		if on, _ := cmd.Flags().GetBool(flag); cmd.Flags().Changed(flag) {
+			c["Disabled"] = on == disables
+		}
+	}
+}
+
+// SetIfChanged sets the property name to value if the user gave the flag.
+func SetIfChanged(cmd *cobra.Command, flag string, c Object, name string, value any) {
+	if cmd.Flags().Changed(flag) {
+		c[name] = value
+	}
+}
+
+// NullIfZero returns nil for 0, which means no limit, and n otherwise.
+func NullIfZero(n uint32) any {
+	if n == 0 {
+		return nil
+	}
+	return n
+}

@@ -1,0 +1,155 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/client"
+	"github.com/rookerydb/rookery/internal/server/cert"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+)
+
+// Credentials authenticate a command to a secured server, and name the certificate authority that
+// the command trusts.
+type Credentials struct {
+	CertFile, CAFile string
+	keyFile, key     string // of an API key; the key itself is never an argument, where other users could read it
+}
+
+// keyFileBytesMax is far more than an API key with white space around it.
+const keyFileBytesMax = 4 << 10
+
+type httpClientKey struct{}
+
+// WithCredentials adds the flags for secured servers to cmd and its subcommands.
+func WithCredentials(cmd *cobra.Command) *cobra.Command {
+	var c Credentials
+	cmd.PersistentFlags().StringVar(&c.CertFile, "cert", "", "client certificate `file`, PFX or PEM (default $ROOKERY_CERT; password in $ROOKERY_CERT_PASSWORD)")
+	cmd.PersistentFlags().StringVar(&c.CAFile, "ca", "", "PEM `file` with the server's certificate authority, if the certificate lacks it (default $ROOKERY_CA)")
+	cmd.PersistentFlags().StringVar(&c.keyFile, "key-file", "", "`file` with an API key (default: the key in $ROOKERY_API_KEY)")
+	cmd.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		if c.CertFile == "" { // a flag wins over the environment
+			c.key = os.Getenv("ROOKERY_API_KEY")
+		}
+		c.CertFile, c.CAFile = cmp.Or(c.CertFile, os.Getenv("ROOKERY_CERT")), cmp.Or(c.CAFile, os.Getenv("ROOKERY_CA"))
+		ctx, err := c.Attach(cmd.Context())
+		if err == nil {
+			cmd.SetContext(ctx)
+		}
+		return err
+	}
+	return cmd
+}
+
+// Attach returns a context whose requests are sent with c.
+func (c Credentials) Attach(ctx context.Context) (context.Context, error) {
+	if c == (Credentials{}) {
+		return ctx, nil
+	}
+	settings, err := c.tls()
+	if err != nil {
+		return nil, err
+	}
+	transport, err := c.withKey(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: settings})
+	if err != nil {
+		return nil, err
+	}
+	return context.WithValue(ctx, httpClientKey{}, &http.Client{Transport: transport}), nil
+}
+
+// withKey returns a transport that logs in with the API key, if there is one.
+func (c Credentials) withKey(base http.RoundTripper) (http.RoundTripper, error) {
+	source := "ROOKERY_API_KEY"
+	switch {
+	case strings.HasPrefix(c.keyFile, "rk1-") && len(c.keyFile) > 64: // the error of Open would print it
+		return nil, Usagef("--key-file takes the name of a file, not the key: other users can read the arguments of a process")
+	case c.keyFile != "":
+		file, err := os.Open(c.keyFile)
+		if err != nil {
+			return nil, fmt.Errorf("read the API key: %w", err)
+		}
+		defer file.Close()
+		text, err := io.ReadAll(io.LimitReader(file, keyFileBytesMax))
+		if err != nil {
+			return nil, fmt.Errorf("read the API key: %w", err)
+		}
+		source, c.key = c.keyFile, string(text)
+	case c.key == "":
+		return base, nil
+	}
+	transport, err := client.NewKeyTransport(c.key, base)
+	if err != nil {
+		return nil, mistake.KeyFormat.Errorf("%s does not contain an API key", source)
+	}
+	return transport, nil
+}
+
+func (c Credentials) tls() (*tls.Config, error) {
+	roots, err := x509.SystemCertPool()
+	if err != nil {
+		roots = x509.NewCertPool()
+	}
+	settings := &tls.Config{RootCAs: roots}
+	if c.CAFile != "" {
+		text, err := os.ReadFile(c.CAFile)
+		if err != nil {
+			return nil, fmt.Errorf("read the certificate authority: %w", err)
+		}
+		if !roots.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("%s has no certificate in PEM format", c.CAFile)
+		}
+	}
+	if c.CertFile == "" {
+		return settings, nil
+	}
+	data, err := os.ReadFile(c.CertFile)
+	if err != nil {
+		return nil, fmt.Errorf("read the client certificate: %w", err)
+	}
+	pair, err := cert.ParsePair(data, os.Getenv("ROOKERY_CERT_PASSWORD"), c.CertFile)
+	if err != nil {
+		return nil, err
+	}
+	for _, issuer := range pair.Issuers {
+		roots.AddCert(issuer)
+	}
+	// It is sent whichever issuers the server names, so that a refusal can say what is wrong with it.
+	settings.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair.TLS(), nil }
+	return settings, nil
+}
+
+// sendRequest sends a request with the credentials of its context, and explains a connection that fails.
+func sendRequest(req *http.Request) (*http.Response, error) {
+	resp, err := HTTPClient(req.Context()).Do(req)
+	if err != nil {
+		return nil, ExplainConnectionError(req.URL.Scheme+"://"+req.URL.Host, err)
+	}
+	return resp, nil
+}
+
+// HTTPClient returns the client that [Credentials.Attach] stored in ctx, or http.DefaultClient.
+func HTTPClient(ctx context.Context) *http.Client {
+	attached, _ := ctx.Value(httpClientKey{}).(*http.Client)
+	return cmp.Or(attached, http.DefaultClient)
+}
+
+// ExplainConnectionError turns a dial or login error into a short message for the user.
+func ExplainConnectionError(address string, err error) error {
+	if refusal, ok := errors.AsType[*client.ServerError](err); ok && refusal.Message != "" {
+		return errors.New(refusal.Message)
+	}
+	if err = mistake.OfDial(address, err); mistake.Of(err) == mistake.Unreachable && IsLoopbackURL(address) {
+		return fmt.Errorf("%w\n%s", err, "Start a server with 'rookery serve', or one with sample data with 'rookery demo'.")
+	}
+	return err
+}

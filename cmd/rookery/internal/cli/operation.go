@@ -1,0 +1,122 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"os/signal"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// OperationPollMin and OperationPollMax bound the interval between polls of an operation. Polling
+// starts fast because most operations are short.
+const (
+	OperationPollMin = 10 * time.Millisecond
+	OperationPollMax = 250 * time.Millisecond
+)
+
+// Operation is a request that starts a long-running operation on a server.
+type Operation struct {
+	Name   string // for people: "backup"
+	Remote Remote
+	Method string // POST if empty
+	Path   string
+	Params url.Values
+	Body   any
+}
+
+// StatusInProgress is the status of an operation that has not ended.
+const StatusInProgress = "InProgress"
+
+// ErrCanceled reports that an operation was canceled.
+var ErrCanceled = errors.New("canceled")
+
+// OperationState is the server's report on an operation.
+type OperationState struct {
+	Status   string
+	Progress OperationProgress
+	Result   json.RawMessage
+}
+
+// OperationProgress holds the progress counters of all kinds of operations.
+type OperationProgress struct{ Bytes, DoneBytes, TotalBytes, Processed, Total, GlobalProgress, GlobalTotal int64 }
+
+// Counts returns the completed and the total work, in bytes if the operation reports them.
+func (p OperationProgress) Counts() (done, total int64) {
+	if p.TotalBytes > 0 {
+		return cmp.Or(p.DoneBytes, p.Bytes), p.TotalBytes
+	}
+	return cmp.Or(p.Processed, p.GlobalProgress), cmp.Or(p.Total, p.GlobalTotal)
+}
+
+// Start starts the operation and returns its ID.
+func (o Operation) Start(ctx context.Context) (string, error) {
+	var begun struct{ OperationID json.Number }
+	err := o.Remote.Exchange(ctx, cmp.Or(o.Method, http.MethodPost), o.Path, o.Params, o.Body, &begun)
+	return begun.OperationID.String(), err
+}
+
+// Run starts the operation, shows its progress, and decodes its result. An interrupt cancels the
+// operation.
+func (o Operation) Run(cmd *cobra.Command, result any) error {
+	id, err := o.Start(cmd.Context())
+	if err != nil {
+		return err
+	}
+	interrupted, stop := signal.NotifyContext(cmd.Context(), os.Interrupt)
+	defer stop()
+	context.AfterFunc(interrupted, stop) // a second interrupt ends the command at once
+	return o.Wait(cmd, id, interrupted.Done(), result)
+}
+
+// Wait shows the progress of an operation until it ends, and decodes its result. Closing cancel,
+// which may be nil, cancels the operation.
+func (o Operation) Wait(cmd *cobra.Command, operationID string, cancel <-chan struct{}, result any) error {
+	id := url.Values{"id": {operationID}}
+	shown := NewProgress(cmd.ErrOrStderr(), o.Name, time.Now)
+	defer shown.End()
+	for pause := OperationPollMin; ; pause = min(2*pause, OperationPollMax) {
+		if ended, err := o.poll(cmd.Context(), id, shown, result); ended || err != nil {
+			return err
+		}
+		select {
+		case <-time.After(pause):
+		case <-cancel:
+			cancel = nil
+			if err := o.Cancel(cmd.Context(), id); err != nil {
+				return fmt.Errorf("the %s continues on the server: %w", o.Name, err)
+			}
+		}
+	}
+}
+
+func (o Operation) poll(ctx context.Context, id url.Values, shown *Progress, result any) (ended bool, err error) {
+	var state OperationState
+	if err := o.Remote.Get(ctx, "/operations/state", id, &state); err != nil {
+		return false, fmt.Errorf("the outcome of the %s is unknown: %w", o.Name, err)
+	}
+	switch state.Status {
+	case StatusInProgress:
+		shown.Update(state.Progress.Counts())
+		return false, nil
+	case "Completed":
+		return true, json.Unmarshal(state.Result, result)
+	case "Canceled":
+		return true, fmt.Errorf("the %s was %w", o.Name, ErrCanceled)
+	}
+	var failed struct{ Message string }
+	_ = json.Unmarshal(state.Result, &failed) // without a message it has failed all the same
+	return true, fmt.Errorf("the %s failed: %s", o.Name, OneLine(failed.Message))
+}
+
+// Cancel asks the server to cancel the operation whose ID is in the parameters id.
+func (o Operation) Cancel(ctx context.Context, id url.Values) error {
+	return o.Remote.Exchange(ctx, http.MethodPost, o.Remote.ScopedPath("/operations/kill"), id, nil, nil)
+}

@@ -1,0 +1,245 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+)
+
+// ShowAll is like [ShowFull] for rows of one type.
+func ShowAll[T any](cmd *cobra.Command, list []T) error {
+	rows := make([]any, len(list))
+	for i, r := range list {
+		rows[i] = r
+	}
+	return ShowFull(cmd, rows)
+}
+
+// ShowObject prints one object, as JSON or as a table with a row for each property.
+func ShowObject(cmd *cobra.Command, object any) error {
+	text, err := json.Marshal(object)
+	if err != nil {
+		return err
+	}
+	switch form, err := OutputFormat(cmd.Flag("output").Value.String(), IsTerminal(cmd.OutOrStdout())); {
+	case err != nil:
+		return err
+	case form == "json":
+		return PrintJSON(cmd, text)
+	case form == "ndjson":
+		return PrintRows(cmd.OutOrStdout(), form, []json.RawMessage{UnescapeHTML(text)})
+	}
+	rows, err := propertiesOf("", UnescapeHTML(text))
+	if err != nil {
+		return err
+	}
+	return ShowAll(cmd, rows)
+}
+
+type property struct{ Property, Value string }
+
+// propertiesOf returns the properties of an object, and those of objects in it with their paths.
+func propertiesOf(path string, object json.RawMessage) ([]property, error) {
+	r, err := ParseRow(object)
+	if err != nil {
+		return nil, err
+	}
+	var all []property
+	for _, name := range r.Names {
+		value := r.Cells[name]
+		var objects []json.RawMessage
+		isList := bytes.HasPrefix(value, []byte("[{")) && json.Unmarshal(value, &objects) == nil && !slices.ContainsFunc(objects, func(o json.RawMessage) bool { return o[0] != '{' })
+		if !isList && value[0] != '{' {
+			all = append(all, property{path + name, FormatCell(value)})
+			continue
+		}
+		if !isList {
+			objects = []json.RawMessage{value}
+		}
+		for i, object := range objects {
+			below := path + name + "."
+			if isList {
+				below = fmt.Sprintf("%s%s[%d].", path, name, i)
+			}
+			inner, err := propertiesOf(below, object)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, inner...)
+		}
+	}
+	return all, nil
+}
+
+// PrintJSON prints a value with indentation. It preserves numbers and the order of properties.
+func PrintJSON(cmd *cobra.Command, text []byte) error {
+	var b bytes.Buffer
+	if err := json.Indent(&b, UnescapeHTML(text), "", "  "); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintln(TerminalSafe(cmd.OutOrStdout()), b.String())
+	return err
+}
+
+// WithLimit adds the flags --limit and --output to cmd.
+func WithLimit(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().Uint32("limit", DefaultLimit, "maximum number of results")
+	return WithOutput(cmd)
+}
+
+// DefaultLimit is the default of --limit: roughly what fits into the scrollback of a terminal.
+const DefaultLimit = 100
+
+// PageSize returns the pageSize parameter for --limit. It requests one extra result, so that
+// [ApplyLimit] can detect that there are more.
+func PageSize(cmd *cobra.Command) string {
+	limit, _ := cmd.Flags().GetUint32("limit")
+	return fmt.Sprint(min(int64(limit)+1, 1<<31-1))
+}
+
+// ApplyLimit truncates list to --limit and prints a note if it did. For an empty list, it prints
+// the note none.
+func ApplyLimit[T any](cmd *cobra.Command, list []T, none string) []T {
+	limit, _ := cmd.Flags().GetUint32("limit")
+	if int64(len(list)) <= int64(limit) {
+		return NoteIfEmpty(cmd, list, none)
+	}
+	Notef(cmd, "Showing the first %d. Raise --limit to see more.", limit)
+	return list[:limit]
+}
+
+// NoteIfEmpty prints the note none if list is empty, and returns list.
+func NoteIfEmpty[T any](cmd *cobra.Command, list []T, none string) []T {
+	if len(list) == 0 {
+		Notef(cmd, "%s", none)
+	}
+	return list
+}
+
+// ShowResponse prints the whole response in the formats json and ndjson, and rows in other formats.
+func ShowResponse(cmd *cobra.Command, response json.RawMessage, rows []any) error {
+	form, err := OutputFormat(cmd.Flag("output").Value.String(), IsTerminal(cmd.OutOrStdout()))
+	switch {
+	case err != nil:
+		return err
+	case form == "json" || form == "ndjson":
+		return PrintRows(cmd.OutOrStdout(), form, []json.RawMessage{EscapeControls(response)})
+	case len(rows) == 0:
+		return nil
+	}
+	return ShowFull(cmd, rows)
+}
+
+// WithOutput adds the flag --output to cmd.
+func WithOutput(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().StringP("output", "o", "", "output format: table, json, ndjson, csv or spreadsheet")
+	return cmd
+}
+
+// Show prints rows in the format that --output selects. A table truncates long values.
+func Show(cmd *cobra.Command, rows []any) error { return showWith(cmd, rows, "table") }
+
+// ShowFull is like [Show], but does not truncate values. Use it for rows that contain messages.
+func ShowFull(cmd *cobra.Command, rows []any) error { return showWith(cmd, rows, FullTable) }
+
+func showWith(cmd *cobra.Command, rows []any, table string) error {
+	form, err := cmd.Flags().GetString("output")
+	if err != nil {
+		return err
+	}
+	if form, err = OutputFormat(form, IsTerminal(cmd.OutOrStdout())); err != nil {
+		return err
+	}
+	if form == "table" {
+		form = table
+	}
+	texts := make([]json.RawMessage, len(rows))
+	for i, r := range rows {
+		if texts[i], err = json.Marshal(r); err != nil {
+			return err
+		}
+		texts[i] = UnescapeHTML(texts[i])
+	}
+	return PrintRows(cmd.OutOrStdout(), form, texts)
+}
+
+// ShowResults prints results unchanged in the formats json and ndjson. For other formats, it
+// decodes each result and prints what row returns for it.
+func ShowResults[T any](cmd *cobra.Command, results []json.RawMessage, row func(*T) any, table string) error {
+	terminal := IsTerminal(cmd.OutOrStdout())
+	form, err := OutputFormat(cmd.Flag("output").Value.String(), terminal)
+	if err != nil {
+		return err
+	}
+	if form == "json" || form == "ndjson" {
+		for i := 0; terminal && i < len(results); i++ {
+			results[i] = EscapeControls(results[i])
+		}
+		return PrintRows(cmd.OutOrStdout(), form, results)
+	}
+	rows := make([]any, len(results))
+	for i, text := range results {
+		var result T
+		if err := json.Unmarshal(text, &result); err != nil {
+			return err
+		}
+		rows[i] = row(&result)
+	}
+	return showWith(cmd, rows, table)
+}
+
+// UnescapeHTML replaces the JSON escapes of <, > and &, which are frequent in index definitions,
+// with the characters themselves.
+func UnescapeHTML(text []byte) []byte {
+	out := make([]byte, 0, len(text))
+	for i := 0; i < len(text); i++ {
+		if text[i] != '\\' || i+1 == len(text) {
+			out = append(out, text[i])
+			continue
+		}
+		if i+6 <= len(text) {
+			if sign, ok := map[string]byte{`\u003c`: '<', `\u003e`: '>', `\u0026`: '&'}[string(text[i:i+6])]; ok {
+				out = append(out, sign)
+				i += 5
+				continue
+			}
+		}
+		out = append(out, text[i], text[i+1])
+		i++
+	}
+	return out
+}
+
+// OutputFormat validates the value of --output. The default is table on a terminal, and ndjson
+// otherwise.
+func OutputFormat(form string, terminal bool) (string, error) {
+	switch form {
+	case "table", "json", "ndjson", "csv", "spreadsheet":
+		return form, nil
+	case "":
+		if terminal {
+			return "table", nil
+		}
+		return "ndjson", nil
+	}
+	return "", Usagef("%q is not an output format: use table, json, ndjson, csv or spreadsheet", form)
+}
+
+// PrintWarnings prints each warning on its own line.
+func PrintWarnings(to io.Writer, warnings []string) {
+	for _, text := range warnings {
+		fmt.Fprintln(to, "warning:", text)
+	}
+}
+
+// PrintIfOK prints a line to standard output if err is nil, and otherwise returns err.
+func PrintIfOK(cmd *cobra.Command, err error, format string, args ...any) error {
+	if err == nil {
+		_, err = fmt.Fprintln(TerminalSafe(cmd.OutOrStdout()), fmt.Sprintf(format, args...))
+	}
+	return err
+}

@@ -1,0 +1,11 @@
+package cli
+
+import (
+	"testing"
+)
+
+func TestWithPlainSigns(t *testing.T) {
+	if got, want := string(UnescapeHTML([]byte(`{"a":"\\u003e \u003e\u003C\n\u0026"}`))), `{"a":"\\u003e >\u003C\n&"}`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

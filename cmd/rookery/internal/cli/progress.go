@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+)
+
+// How often progress is shown: a bar as often as the eye follows, a line as often as a log bears.
+const (
+	barEvery  = 100 * time.Millisecond
+	lineEvery = 5 * time.Second
+	barCells  = 30
+)
+
+// Progress shows the progress of long work: as a bar on a terminal, and otherwise as an occasional
+// line.
+type Progress struct {
+	w     io.Writer
+	Name  string
+	now   func() time.Time
+	bar   bool
+	every time.Duration
+	next  time.Time
+	shown bool
+}
+
+// NewProgress returns a progress display that writes to w. It stays silent for short work.
+func NewProgress(w io.Writer, name string, now func() time.Time) *Progress {
+	p := &Progress{w: w, Name: name, now: now, every: lineEvery}
+	if IsTerminal(w) {
+		p.bar, p.every = true, barEvery
+	}
+	p.next = now().Add(p.every) // quick work needs no progress
+	return p
+}
+
+// IsTerminal reports whether w is a terminal rather than a file or a pipe.
+func IsTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := f.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0 && os.Getenv("TERM") != "dumb"
+}
+
+// Update shows that done of total units are complete, unless the previous update was too recent.
+func (p *Progress) Update(done, total int64) {
+	now := p.now()
+	if now.Before(p.next) {
+		return
+	}
+	p.next, p.shown = now.Add(p.every), true
+	part := 0.0
+	if total > 0 {
+		part = min(1, float64(done)/float64(total))
+	}
+	if !p.bar {
+		fmt.Fprintf(p.w, "%s: %.0f %%\n", p.Name, part*100)
+		return
+	}
+	full := int(part * barCells)
+	fmt.Fprintf(p.w, "\r\x1b[K%s [%s%s] %3.0f %%", p.Name, strings.Repeat("#", full), strings.Repeat("-", barCells-full), part*100)
+}
+
+// End erases the bar, so that later output starts on an empty line.
+func (p *Progress) End() {
+	if p.bar && p.shown {
+		fmt.Fprint(p.w, "\r\x1b[K")
+	}
+}

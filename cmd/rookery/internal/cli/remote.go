@@ -1,0 +1,136 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// Remote is a running server, or one of its databases, reached through the HTTP API. Name is the
+// name of the database, and is empty for a server.
+type Remote struct {
+	BaseURL string // http://127.0.0.1:8080/databases/shop
+	Name    string
+}
+
+// Send sends a request and returns the response if it is a success. The caller must close the
+// response body.
+func (d Remote) Send(ctx context.Context, method, path string, params url.Values, body io.Reader, contentType string) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, method, d.BaseURL+path+"?"+params.Encode(), body)
+	if err != nil {
+		return nil, err
+	}
+	if contentType != "" {
+		req.Header.Set("Content-Type", contentType)
+	}
+	return Do(req)
+}
+
+// ReserveOperationID returns the ID for an operation that the caller is about to start.
+func (d Remote) ReserveOperationID(ctx context.Context) (id string, err error) {
+	var next struct{ ID json.Number }
+	err = d.Get(ctx, "/operations/next-operation-id", nil, &next)
+	return next.ID.String(), err
+}
+
+// OperationError returns the error of a failed operation, or otherwise if the server does not
+// report one.
+func (d Remote) OperationError(ctx context.Context, id string, otherwise error) error {
+	var state struct {
+		Status string
+		Result struct{ Message string }
+	}
+	if d.Get(ctx, "/operations/state", url.Values{"id": {id}}, &state) != nil || state.Result.Message == "" {
+		return otherwise
+	}
+	return &RemoteError{Message: state.Result.Message}
+}
+
+// Get sends a GET request and decodes the response into into, which may be nil.
+func (d Remote) Get(ctx context.Context, path string, params url.Values, into any) error {
+	return d.Exchange(ctx, http.MethodGet, path, params, nil, into)
+}
+
+// Exchange sends body as JSON and decodes the response into into. Both may be nil.
+func (d Remote) Exchange(ctx context.Context, method, path string, params url.Values, body, into any) error {
+	var content io.Reader
+	contentType := ""
+	if body != nil {
+		text, err := json.Marshal(body)
+		if err != nil {
+			return err
+		}
+		content, contentType = bytes.NewReader(text), "application/json"
+	}
+	return d.Upload(ctx, method, path, params, content, contentType, into)
+}
+
+// Upload sends content unchanged and decodes the response into into, which may be nil.
+func (d Remote) Upload(ctx context.Context, method, path string, params url.Values, content io.Reader, contentType string, into any) error {
+	resp, err := d.Send(ctx, method, path, params, content, contentType)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if into == nil {
+		return nil
+	}
+	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
+		return fmt.Errorf("the response of %s is not that of a Rookery server, or ended early: %w", resp.Request.URL.Host, err)
+	}
+	return nil
+}
+
+// GetJSON sends a GET request and decodes the JSON response.
+func GetJSON(ctx context.Context, address string, into any) error {
+	text, err := Call(ctx, http.MethodGet, address, "")
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
+}
+
+// Call sends a request and returns the body of a successful response.
+func Call(ctx context.Context, method, address, body string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader([]byte(body)))
+	if err != nil {
+		return nil, err
+	}
+	resp, err := Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	return io.ReadAll(resp.Body)
+}
+
+// CallJSON is like [Call], but decodes the JSON response.
+func CallJSON(ctx context.Context, method, address, body string, into any) error {
+	text, err := Call(ctx, method, address, body)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
+}
+
+// Server returns the server that hosts d, for routes outside of databases.
+func (d Remote) Server() Remote {
+	if d.Name == "" {
+		return d
+	}
+	return Remote{BaseURL: d.BaseURL[:strings.LastIndex(d.BaseURL, "/databases/")]}
+}
+
+// ScopedPath returns the path of a route that exists for both a database and the server. The
+// server's route has the prefix /admin.
+func (d Remote) ScopedPath(path string) string {
+	if d.Name == "" {
+		return "/admin" + path
+	}
+	return path
+}

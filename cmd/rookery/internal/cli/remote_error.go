@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
+)
+
+// RemoteError is an error response from a server.
+type RemoteError struct {
+	Message    string
+	Type       string
+	Problem    string           `json:"type"` // of RFC 9457; without this field, it would end up in Type
+	Import     *transfer.Report // what an import did before it stopped
+	StatusCode int
+}
+
+func (e *RemoteError) Error() string { return e.Message }
+
+// Kind classifies a value that the server rejects as a usage error, like a value that the command
+// rejects itself.
+func (e *RemoteError) Kind() fault.Kind {
+	if e.StatusCode == http.StatusBadRequest && e.Import == nil && (e.IsException("BadRequest") || e.IsException("InvalidQuery")) {
+		return fault.Invalid
+	}
+	return fault.Internal
+}
+
+// IsException reports whether the server named the given exception type, without its namespace and
+// the suffix "Exception".
+func (e *RemoteError) IsException(exception string) bool {
+	return strings.HasSuffix(e.Type, "."+exception+"Exception")
+}
+
+// ReplaceNotFound replaces a 404 response of a Rookery server, which often has no message, with the
+// formatted error. It returns other errors unchanged.
+func ReplaceNotFound(err error, format string, args ...any) error {
+	if failed, ok := errors.AsType[*RemoteError](err); ok && failed.StatusCode == http.StatusNotFound && failed.Type != notRookery {
+		return fmt.Errorf(format, args...)
+	}
+	return err
+}
+
+// notRookery is the Type of a response that comes from another program.
+const notRookery = "foreign"
+
+// errorBytesMax is far more than the report of an import takes.
+const errorBytesMax = 16 << 20
+
+// Do sends req with the credentials of its context. It returns a [*RemoteError] unless the response
+// is a success of the API. The caller must close the response body.
+func Do(req *http.Request) (*http.Response, error) {
+	resp, err := sendRequest(req)
+	if err != nil {
+		return nil, err
+	}
+	server := req.URL.Scheme + "://" + req.URL.Host
+	kind := resp.Header.Get("Content-Type")
+	isPage := strings.HasPrefix(kind, "text/html") && resp.Header.Get("Attachment-Hash") == ""
+	if resp.StatusCode < http.StatusMultipleChoices && !isPage {
+		return resp, nil
+	}
+	defer func() { _ = resp.Body.Close() }()
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, errorBytesMax))
+	failed := &RemoteError{StatusCode: resp.StatusCode}
+	switch line := strings.TrimSpace(string(text)); {
+	case json.Unmarshal(text, failed) == nil && failed.Message != "":
+		failed.Message += adviceFor(req.Context(), server, failed, resp.Header.Get("Database-Missing"))
+	case line == "" || strings.Contains(kind, "json"):
+		failed.Message = fmt.Sprintf("%s returned %s for %s", server, resp.Status, req.URL.Path)
+	case isPage || strings.ContainsAny(line, "<{\n"):
+		failed.Type, failed.Message = notRookery, fmt.Sprintf("%s returned a web page (%s): check that this is the address of a Rookery server", server, resp.Status)
+	default:
+		failed.Type, failed.Message = notRookery, fmt.Sprintf("%s returned %s: %.200s", server, resp.Status, line)
+	}
+	return nil, failed
+}
+
+// adviceFor returns what the command line can add to the message of a server.
+func adviceFor(ctx context.Context, server string, failed *RemoteError, missing string) string {
+	switch {
+	case missing != "":
+		return MissingDatabaseHint(ctx, server, missing)
+	case failed.IsException("DatabaseDisabled"):
+		return "\nEnable it with 'rookery database enable'."
+	case failed.IsException("DatabaseNotRelevant"):
+		return fmt.Sprintf("\n'rookery cluster status %s' shows the URLs of the nodes.", server)
+	case failed.IsException("DocumentConflict"):
+		return "\nSee the versions with 'rookery document conflict show'."
+	case failed.IsException("RouteNotFound"):
+		return "\nCheck the URL, and that the server is not older than this program."
+	}
+	return ""
+}
+
+// MissingDatabaseHint returns the text to append to the error for a database that does not exist.
+// It suggests a similar name if the server has one.
+func MissingDatabaseHint(ctx context.Context, server, name string) string {
+	var all struct{ Databases []string }
+	_ = GetJSON(ctx, server+"/databases?namesOnly=true", &all) // advice without a name is still advice
+	return fmt.Sprintf("%s\nList the databases with 'rookery database list %s', or create this one with 'rookery database create %[2]s/%s'.",
+		DidYouMean(name, all.Databases), server, url.PathEscape(name))
+}

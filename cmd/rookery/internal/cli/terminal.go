@@ -1,0 +1,75 @@
+package cli
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+)
+
+// TerminalSafe returns a writer that escapes control characters if w is a terminal, and w itself
+// otherwise.
+func TerminalSafe(w io.Writer) io.Writer {
+	if IsTerminal(w) {
+		return &escapingWriter{w: w}
+	}
+	return w
+}
+
+// escapingWriter writes control characters as JSON does, so JSON stays valid. Line breaks and tabs pass.
+type escapingWriter struct {
+	w       io.Writer
+	partial []byte // the first bytes of a character
+}
+
+func (e *escapingWriter) Write(p []byte) (int, error) {
+	var out []byte
+	text := append(e.partial, p...)
+	for utf8.FullRune(text) {
+		r, size := utf8.DecodeRune(text)
+		if text = text[size:]; IsControl(r) && r != '\n' && r != '\t' {
+			out = fmt.Appendf(out, `\u%04x`, r)
+		} else {
+			out = utf8.AppendRune(out, r)
+		}
+	}
+	e.partial = text
+	if _, err := e.w.Write(out); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// WithConfirmation adds the flag --yes, which [Confirm] reads, to cmd.
+func WithConfirmation(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().Bool("yes", false, "do not ask for confirmation; required without a terminal")
+	return cmd
+}
+
+// Confirm asks the user to confirm an irreversible action, unless --yes is set, and returns nil if
+// the user agrees. The formatted text completes the sentence "This will".
+func Confirm(cmd *cobra.Command, format string, args ...any) error {
+	if yes, _ := cmd.Flags().GetBool("yes"); yes {
+		return nil
+	}
+	what := OneLine(fmt.Sprintf(format, args...))
+	if in, ok := cmd.InOrStdin().(*os.File); !ok || !IsTerminal(in) || !IsTerminal(cmd.ErrOrStderr()) {
+		return Usagef("nothing was changed: this would %s. Add --yes to confirm", what)
+	}
+	fmt.Fprintf(cmd.ErrOrStderr(), "This will %s. Continue? [y/N] ", what)
+	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // no answer is a no
+	if line = strings.ToLower(strings.TrimSpace(line)); line != "y" && line != "yes" {
+		return errors.New("nothing was changed")
+	}
+	return nil
+}
+
+// Notef prints a line to standard error, where it does not mix with the results.
+func Notef(cmd *cobra.Command, format string, args ...any) {
+	fmt.Fprintln(TerminalSafe(cmd.ErrOrStderr()), fmt.Sprintf(format, args...))
+}

@@ -1,0 +1,21 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"io"
+	"testing"
+)
+
+func TestEscapingWriter_LetsNoControlCharacterAct(t *testing.T) {
+	const text, want = "é\x1b[2J\u009b\u202e\r\t\n", `é\u001b[2J\u009b\u202e\u000d` + "\t\n"
+	for i := range len(text) { // also when a character is split between two writes
+		var b bytes.Buffer
+		w := &escapingWriter{w: &b}
+		_, first := io.WriteString(w, text[:i])
+		_, second := io.WriteString(w, text[i:])
+		if err := cmp.Or(first, second); err != nil || b.String() != want {
+			t.Errorf("split at %d: got %q, %v; want %q", i, b.String(), err, want)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package clitest
+
+import (
+	"bytes"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+)
+
+// Program returns a new command tree for each run, because flags keep their values.
+type Program func() *cobra.Command
+
+// NewProgram returns a program that has only the commands that the given functions return.
+func NewProgram(groups ...func() []*cobra.Command) Program {
+	return func() *cobra.Command {
+		root := &cobra.Command{Use: "rookery"}
+		for _, commands := range groups {
+			root.AddCommand(commands()...)
+		}
+		cli.Finish(root)
+		return root
+	}
+}
+
+// Run runs the program with args and the standard input in. It returns the standard output,
+// the standard error and the error of the command.
+func (p Program) Run(t *testing.T, in string, args ...string) (out, notes string, err error) {
+	t.Helper()
+	var o, n bytes.Buffer
+	root := p()
+	root.SetArgs(args)
+	root.SetIn(strings.NewReader(in))
+	root.SetOut(&o)
+	root.SetErr(&n)
+	err = root.ExecuteContext(t.Context())
+	return o.String(), n.String(), err
+}
+
+// Outcome runs the program, and returns its exit code and all of its output, including the error.
+func (p Program) Outcome(t *testing.T, in string, args ...string) (int, string) {
+	t.Helper()
+	out, notes, err := p.Run(t, in, args...)
+	if err != nil {
+		return cli.ExitCode(err), out + notes + err.Error()
+	}
+	return 0, out + notes
+}
+
+// Expect runs the program, and checks its exit code and that its output contains text.
+func (p Program) Expect(t *testing.T, code int, text string, args ...string) {
+	t.Helper()
+	if gotCode, got := p.Outcome(t, "", args...); gotCode != code || !strings.Contains(got, text) {
+		t.Errorf("%q: got %d and %q, want %d and %q", args, gotCode, got, code, text)
+	}
+}
+
+// ExpectAt returns a function like Expect that passes url as the first argument of each command.
+func (p Program) ExpectAt(t *testing.T, url string) func(code int, text, command string, args ...string) {
+	t.Helper()
+	return func(code int, text, command string, args ...string) {
+		t.Helper()
+		p.Expect(t, code, text, append(append(strings.Fields(command), url), args...)...)
+	}
+}
+
+// Matcher returns a function that runs the program, checks that its output and error match the
+// regular expression want, and returns the standard output.
+func (p Program) Matcher(t *testing.T) func(want string, args ...string) string {
+	t.Helper()
+	return func(want string, args ...string) string {
+		t.Helper()
+		out, notes, err := p.Run(t, "", args...)
+		if err != nil {
+			notes += "error: " + err.Error()
+		}
+		if !regexp.MustCompile("(?s)" + want).MatchString(out + notes) {
+			t.Errorf("%q: got %q and %q, want %q", args, out, notes, want)
+		}
+		return out
+	}
+}

@@ -1,0 +1,169 @@
+package data
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newCompareExchangeCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "compare-exchange", Short: "Read and change cluster-wide compare-exchange values", SuggestFor: []string{"cmpxchg"},
+		Example: `  rookery compare-exchange put http://127.0.0.1:8080/Northwind emails/ada@example.com users/1
+  rookery compare-exchange list http://127.0.0.1:8080/Northwind --prefix emails/
+  rookery compare-exchange get http://127.0.0.1:8080/Northwind emails/ada@example.com
+  rookery compare-exchange delete http://127.0.0.1:8080/Northwind emails/ada@example.com`,
+	}
+	var prefix string
+	list := cli.DatabaseCommand("list URL/DATABASE", "List values with their keys and indexes", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		var got struct{ Results []json.RawMessage }
+		if err := db.Get(cmd.Context(), "/cmpxchg", cli.Params("startsWith", prefix, "pageSize", cli.PageSize(cmd)), &got); err != nil {
+			return err
+		}
+		return cli.ShowResults(cmd, cli.ApplyLimit(cmd, got.Results, "No values. Create one with rookery compare-exchange put."), (*exchangeValue).row, cli.FullTable)
+	})
+	list.Flags().StringVar(&prefix, "prefix", "", "only keys with this prefix")
+	put := cli.DatabaseCommand("put URL/DATABASE KEY VALUE", "Create a value, or replace one if its index still matches", cli.NonEmptyArgs(3, 3), putExchangeValue)
+	put.Flags().Uint64("index", 0, "replace the value that has this `index` (default: the key must be new)")
+	remove := cli.DatabaseCommand("delete URL/DATABASE KEY", "Delete a value", cli.NonEmptyArgs(2, 2), deleteExchangeValue)
+	remove.Flags().Uint64("index", 0, "fail unless the value has this `index` (default: its current one)")
+	cmd.AddCommand(
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/cmpxchg", cli.WithLimit(list)),
+		cli.Requires(access.WriteDatabase, "PUT /databases/{db}/cmpxchg",
+			cli.WithLongHelp(put, "VALUE is JSON or a plain string. Exits with 1 if the index does not match.")),
+		cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/cmpxchg", remove),
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/cmpxchg",
+			cli.WithOutput(cli.DatabaseCommand("get URL/DATABASE KEY", "Show a value with its index", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				v, err := getExchangeValue(cmd, db, args[0])
+				if err != nil {
+					return err
+				}
+				return cli.ShowObject(cmd, v.row())
+			}))),
+	)
+	return cmd
+}
+
+type exchangeValue struct {
+	Key   string
+	Index uint64
+	Value struct {
+		Object   json.RawMessage
+		Metadata json.RawMessage `json:"@metadata,omitempty"`
+	}
+	Successful bool
+}
+
+func (v *exchangeValue) row() any {
+	return struct{ Key, Index, Value any }{v.Key, v.Index, v.Value.Object}
+}
+
+func getExchangeValue(cmd *cobra.Command, d cli.Remote, key string) (*exchangeValue, error) {
+	var got struct{ Results []*exchangeValue }
+	if err := d.Get(cmd.Context(), "/cmpxchg", cli.Params("key", key), &got); err != nil {
+		return nil, err
+	}
+	if len(got.Results) == 0 {
+		return nil, fmt.Errorf("compare-exchange value %q does not exist", key)
+	}
+	return got.Results[0], nil
+}
+
+func putExchangeValue(cmd *cobra.Command, db cli.Remote, args []string) (err error) {
+	v := new(exchangeValue)
+	index, _ := cmd.Flags().GetUint64("index")
+	if index != 0 { // its metadata stays, with the time at which it expires
+		if v, err = getExchangeValue(cmd, db, args[0]); err != nil {
+			return err
+		}
+	}
+	if v.Value.Object = json.RawMessage(args[1]); !json.Valid(v.Value.Object) {
+		v.Value.Object, _ = json.Marshal(args[1]) // a string always is JSON
+	}
+	var got exchangeValue
+	if err := db.Exchange(cmd.Context(), http.MethodPut, "/cmpxchg", cli.Params("key", args[0], "index", fmt.Sprint(index)), v.Value, &got); err != nil {
+		return err
+	}
+	if !got.Successful {
+		return fmt.Errorf("nothing was changed: %q has the index %d. To replace its value, use --index %[2]d", args[0], got.Index)
+	}
+	return cli.PrintIfOK(cmd, nil, "Value %q saved with index %d.", args[0], got.Index)
+}
+
+func deleteExchangeValue(cmd *cobra.Command, db cli.Remote, args []string) error {
+	v, err := getExchangeValue(cmd, db, args[0])
+	if err != nil {
+		return err
+	}
+	if cmd.Flags().Changed("index") {
+		v.Index, _ = cmd.Flags().GetUint64("index")
+	}
+	var got exchangeValue
+	if err := db.Exchange(cmd.Context(), http.MethodDelete, "/cmpxchg", cli.Params("key", args[0], "index", fmt.Sprint(v.Index)), nil, &got); err != nil {
+		return err
+	}
+	if !got.Successful {
+		return fmt.Errorf("nothing was deleted: %q does not have the index %d", args[0], v.Index)
+	}
+	return cli.PrintIfOK(cmd, nil, "Value %q deleted.", args[0])
+}
+
+func newIdentityCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "identity", Short: "List and set the cluster-wide counters for document IDs", SuggestFor: []string{"identities"},
+		Example: `  rookery identity set http://127.0.0.1:8080/Northwind invoices 1000
+  rookery identity next http://127.0.0.1:8080/Northwind invoices
+  rookery identity list http://127.0.0.1:8080/Northwind`,
+	}
+	set := cli.DatabaseCommand("set URL/DATABASE NAME VALUE", "Set the latest value of an identity", cli.NonEmptyArgs(3, 3), setIdentity)
+	set.Flags().Bool("force", false, "also set a lower value, so that numbers are given out again")
+	cmd.AddCommand(
+		cli.Requires(access.WriteDatabase, "POST /databases/{db}/identity/seed", set),
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/debug/identities",
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the identities with their latest values", cobra.ExactArgs(1), listIdentities))),
+		cli.Requires(access.WriteDatabase, "POST /databases/{db}/identity/next",
+			cli.DatabaseCommand("next URL/DATABASE NAME", "Take the next value of an identity, and print it", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				var got struct{ NewIdentityValue int64 }
+				err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/next", cli.Params("name", args[0]), nil, &got)
+				return cli.PrintIfOK(cmd, err, "%d", got.NewIdentityValue)
+			})),
+	)
+	return cmd
+}
+
+func listIdentities(cmd *cobra.Command, db cli.Remote, _ []string) error {
+	var latest map[string]int64
+	if err := db.Get(cmd.Context(), "/debug/identities", nil, &latest); err != nil {
+		return err
+	}
+	type line struct{ Name, LatestValue any }
+	var rows []line
+	for _, name := range slices.Sorted(maps.Keys(latest)) {
+		rows = append(rows, line{name, latest[name]})
+	}
+	return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, rows, "No identities. Saving a document with an ID such as invoices| creates one."))
+}
+
+func setIdentity(cmd *cobra.Command, db cli.Remote, args []string) error {
+	value, err := strconv.ParseUint(args[1], 10, 63)
+	if err != nil {
+		return cli.Usagef("%q is not an integer of 0 or more", args[1])
+	}
+	var got struct{ NewSeedValue uint64 }
+	params := cli.Params("name", args[0], "value", fmt.Sprint(value), "force", cmd.Flag("force").Value.String())
+	if err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/seed", params, nil, &got); err != nil {
+		return err
+	}
+	if got.NewSeedValue != value {
+		return fmt.Errorf("nothing was changed: identity %q is already at %d. To lower it, add --force", args[0], got.NewSeedValue)
+	}
+	return cli.PrintIfOK(cmd, nil, "Identity %q set to %d.", args[0], value)
+}

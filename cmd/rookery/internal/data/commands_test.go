@@ -1,0 +1,6 @@
+package data
+
+import "github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
+
+// program has only the commands of this package.
+var program = clitest.NewProgram(Commands)

@@ -1,0 +1,208 @@
+package data
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newDocumentCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "document", Short: "Read, write, patch and delete documents and their extensions", SuggestFor: []string{"doc", "docs"},
+		Example: `  rookery document list http://127.0.0.1:8080/Northwind --collection Products --limit 5
+  rookery document get http://127.0.0.1:8080/Northwind products/1-A > product.json
+  rookery document put http://127.0.0.1:8080/Northwind products/1-A product.json
+  echo '{"Name": "Ada"}' | rookery document put http://127.0.0.1:8080/Northwind users/ada - --collection Users
+  rookery document patch http://127.0.0.1:8080/Northwind users/ada 'this.City = args.city' -p city=London
+  rookery document delete http://127.0.0.1:8080/Northwind users/ada
+  rookery document patch-by-query http://127.0.0.1:8080/Northwind 'from Products update { this.PricePerUnit *= 1.1 }' --yes
+  rookery document delete-by-query http://127.0.0.1:8080/Northwind 'from Orders where Freight < 1' --yes`,
+	}
+	cmd.AddCommand(
+		newDocumentListCommand(),
+		newDocumentPutCommand(),
+		newDocumentPatchCommand(),
+		newPatchByQueryCommand(),
+		newDeleteByQueryCommand(),
+		cli.Requires(access.ReadDatabase, "POST /databases/{db}/docs",
+			cli.DatabaseCommand("get URL/DATABASE ID…", "Print documents as JSON", cli.NonEmptyArgs(2, cli.Unlimited), getDocuments)),
+		cli.Requires(access.WriteDatabase, "POST /databases/{db}/bulk_docs",
+			cli.DatabaseCommand("delete URL/DATABASE ID…", "Delete documents, all or none", cli.NonEmptyArgs(2, cli.Unlimited), deleteDocuments)),
+		newAttachmentCommand(),
+		newCounterCommand(),
+		newTimeSeriesCommand(),
+		newConflictCommand(),
+	)
+	return cmd
+}
+
+// metadata is what the server knows of a document or a revision.
+type metadata struct {
+	ID           string `json:"@id"`
+	Collection   string `json:"@collection"`
+	ChangeVector string `json:"@change-vector"`
+	LastModified string `json:"@last-modified"`
+	Flags        string `json:"@flags"`
+	Attachments  []struct {
+		Name, ContentType string
+		Size              int64
+		Hash              string
+	} `json:"@attachments"`
+}
+
+type documentHead struct {
+	Metadata metadata `json:"@metadata"`
+}
+
+// loadDocuments returns one document for each ID. A missing one is an error.
+func loadDocuments(cmd *cobra.Command, d cli.Remote, ids []string, params url.Values) ([]json.RawMessage, error) {
+	var got struct{ Results []json.RawMessage }
+	if err := d.Exchange(cmd.Context(), http.MethodPost, "/docs", params, map[string]any{"Ids": ids}, &got); err != nil {
+		return nil, cli.ReplaceNotFound(err, "document %q does not exist", ids[0])
+	}
+	for i, id := range ids {
+		if i >= len(got.Results) || string(got.Results[i]) == "null" {
+			return nil, fmt.Errorf("document %q does not exist", id)
+		}
+	}
+	return got.Results, nil
+}
+
+// loadDocumentHead returns the metadata of a document. Many routes take a misspelled ID for a document without anything.
+func loadDocumentHead(cmd *cobra.Command, d cli.Remote, id string) (metadata, error) {
+	var head documentHead
+	found, err := loadDocuments(cmd, d, []string{id}, cli.Params("metadataOnly", "true"))
+	if err == nil {
+		err = json.Unmarshal(found[0], &head)
+	}
+	return head.Metadata, err
+}
+
+func getDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
+	found, err := loadDocuments(cmd, db, ids, nil)
+	for i := 0; err == nil && i < len(found); i++ {
+		err = cli.PrintJSON(cmd, found[i])
+	}
+	return err
+}
+
+func deleteDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
+	if _, err := loadDocuments(cmd, db, ids, cli.Params("metadataOnly", "true")); err != nil {
+		return fmt.Errorf("nothing was deleted: %w", err)
+	}
+	commands := make([]cli.Object, len(ids))
+	for i, id := range ids {
+		commands[i] = cli.Object{"Type": "DELETE", "Id": id}
+	}
+	err := db.Exchange(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": commands}, nil)
+	for _, id := range ids {
+		err = cli.PrintIfOK(cmd, err, "Document %q deleted.", id)
+	}
+	return err
+}
+
+func newDocumentListCommand() *cobra.Command {
+	var collection, prefix string
+	cmd := cli.DatabaseCommand("list URL/DATABASE", "List the IDs of documents, the last modified first", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		type line struct{ ID, Collection, LastModified, ChangeVector string }
+		var got struct {
+			Results []struct {
+				line
+				documentHead
+			}
+		}
+		path, params := "/docs", cli.Params("startsWith", prefix, "metadataOnly", "true", "pageSize", cli.PageSize(cmd))
+		if collection != "" {
+			path, params = "/studio/collections/preview", cli.Params("collection", collection, "column", "@id", "pageSize", cli.PageSize(cmd))
+		}
+		if err := db.Get(cmd.Context(), path, params, &got); err != nil {
+			return err
+		}
+		rows := make([]line, len(got.Results))
+		for i, r := range got.Results {
+			rows[i] = cmp.Or(r.line, line{r.Metadata.ID, r.Metadata.Collection, r.Metadata.LastModified, r.Metadata.ChangeVector})
+		}
+		return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No documents. 'rookery database collections' shows what the database has."))
+	})
+	cmd.Flags().StringVar(&collection, "collection", "", "only the documents of this collection")
+	cmd.Flags().StringVar(&prefix, "prefix", "", "only IDs with this prefix, ordered by ID")
+	cmd.MarkFlagsMutuallyExclusive("collection", "prefix")
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/docs",
+		cli.WithLongHelp(cli.WithLimit(cmd), `To see the fields of documents, and to filter and sort them, use "rookery query".`))
+}
+
+func newDocumentPutCommand() *cobra.Command {
+	var collection, ifMatch string
+	var isNew bool
+	cmd := cli.DatabaseCommand("put URL/DATABASE ID FILE", "Create or replace a document", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		doc, err := cli.ReadJSON(cmd, args[1])
+		if err != nil {
+			return err
+		}
+		if doc, err = inCollection(doc, collection); err != nil {
+			return err
+		}
+		var expected *string
+		if isNew || cmd.Flags().Changed("if-match") {
+			expected = &ifMatch // the empty change vector is that of no document
+		}
+		id, err := storeDocument(cmd, db, args[0], doc, expected)
+		return cli.PrintIfOK(cmd, err, "Document %q saved.", id)
+	})
+	cmd.Flags().StringVar(&collection, "collection", "", "collection of the document, if FILE has none in @metadata")
+	cmd.Flags().StringVar(&ifMatch, "if-match", "", "fail unless the document has this `change-vector`")
+	cmd.Flags().BoolVar(&isNew, "new", false, "fail if the document exists")
+	cmd.MarkFlagsMutuallyExclusive("if-match", "new")
+	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/bulk_docs",
+		cli.WithLongHelp(cmd, `FILE contains one JSON object, such as the output of "rookery document get". Use "-" for standard input. The server completes an
+ID that ends with / or |. For many documents, use "rookery import".`))
+}
+
+// storeDocument saves a document, and returns its complete ID. expected may be nil.
+func storeDocument(cmd *cobra.Command, d cli.Remote, id string, doc json.RawMessage, expected *string) (string, error) {
+	var got struct{ Results []metadata }
+	put := cli.Object{"Type": "PUT", "Id": id, "ChangeVector": expected, "Document": doc}
+	if err := d.Exchange(cmd.Context(), http.MethodPost, "/bulk_docs", nil, cli.Object{"Commands": []cli.Object{put}}, &got); err != nil || len(got.Results) == 0 {
+		return id, err
+	}
+	return got.Results[0].ID, nil
+}
+
+// inCollection returns a document with a collection in its metadata. Its fields keep their order and their digits.
+func inCollection(doc json.RawMessage, collection string) (json.RawMessage, error) {
+	if collection == "" {
+		return doc, nil
+	}
+	var all map[string]json.RawMessage
+	meta := cli.Object{}
+	if err := json.Unmarshal(doc, &all); err != nil {
+		return nil, err
+	}
+	if text := all["@metadata"]; text != nil && string(text) != "null" && json.Unmarshal(text, &meta) != nil {
+		return nil, cli.Usagef("@metadata must be an object")
+	}
+	if own, _ := meta["@collection"].(string); own != "" && !strings.EqualFold(own, collection) {
+		return nil, cli.Usagef("the file has the collection %q, not %q: leave out --collection, or change the file", own, collection)
+	}
+	meta["@collection"] = collection
+	fields, err := cli.ParseRow(doc)
+	out := bytes.NewBufferString("{")
+	for _, name := range fields.Names {
+		if value, isField := all[name]; isField {
+			quoted, _ := json.Marshal(name)
+			fmt.Fprintf(out, "%s:%s,", quoted, value)
+		}
+	}
+	text, _ := json.Marshal(meta) // it came from JSON
+	fmt.Fprintf(out, `"@metadata":%s}`, text)
+	return out.Bytes(), err
+}

@@ -1,0 +1,119 @@
+package data
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newConflictCommand() *cobra.Command {
+	cmd := cli.WithLongHelp(&cobra.Command{
+		Use: "conflict", Short: "List and resolve conflicts between replicas",
+		Example: `  rookery document conflict list http://127.0.0.1:8080/Northwind
+  rookery document conflict show http://127.0.0.1:8080/Northwind users/1
+  rookery document conflict resolve http://127.0.0.1:8080/Northwind users/1 --latest`,
+	}, `To resolve them automatically, see "rookery database conflict-resolution".`)
+	cmd.AddCommand(
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/replication/conflicts",
+			cli.WithLimit(cli.DatabaseCommand("list URL/DATABASE", "List the conflicting versions of all documents", cobra.ExactArgs(1), listConflicts))),
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/replication/conflicts",
+			cli.DatabaseCommand("show URL/DATABASE ID", "Print the conflicting versions of a document as JSON", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				versions, err := getConflictVersions(cmd, db, args[0])
+				if err != nil {
+					return err
+				}
+				text, err := json.Marshal(versions)
+				if err != nil {
+					return err
+				}
+				return cli.PrintJSON(cmd, text)
+			})),
+		newResolveCommand(),
+	)
+	return cmd
+}
+
+// conflictingVersion has no Doc if it is a delete.
+type conflictingVersion struct {
+	ID           string `json:"Id"`
+	Collection   string
+	LastModified time.Time
+	ChangeVector string
+	Doc          *json.RawMessage
+}
+
+func listConflicts(cmd *cobra.Command, db cli.Remote, _ []string) error {
+	var got struct{ Results []json.RawMessage }
+	if err := db.Get(cmd.Context(), "/replication/conflicts", cli.Params("pageSize", cli.PageSize(cmd)), &got); err != nil {
+		return err
+	}
+	return cli.ShowResults(cmd, cli.ApplyLimit(cmd, got.Results, "No conflicts."), func(v *conflictingVersion) any {
+		return struct{ ID, Collection, LastModified, Deleted, ChangeVector any }{v.ID, v.Collection, cli.FormatTime(v.LastModified), v.Doc == nil, v.ChangeVector}
+	}, cli.FullTable)
+}
+
+func getConflictVersions(cmd *cobra.Command, d cli.Remote, id string) ([]conflictingVersion, error) {
+	var got struct{ Results []conflictingVersion }
+	err := d.Get(cmd.Context(), "/replication/conflicts", cli.Params("docId", id), &got)
+	if err == nil && len(got.Results) == 0 {
+		err = fmt.Errorf("document %q is not in conflict", id)
+	}
+	return got.Results, err
+}
+
+func newResolveCommand() *cobra.Command {
+	var keep, file string
+	var latest, remove bool
+	cmd := cli.DatabaseCommand("resolve URL/DATABASE ID", "Resolve a conflict with one version, a merge or a delete", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		versions, err := getConflictVersions(cmd, db, args[0])
+		if err != nil {
+			return err
+		}
+		var doc *json.RawMessage
+		switch kept := slices.IndexFunc(versions, func(v conflictingVersion) bool { return v.ChangeVector == keep }); {
+		case remove:
+		case latest:
+			doc = slices.MaxFunc(versions, func(a, b conflictingVersion) int { return a.LastModified.Compare(b.LastModified) }).Doc
+		case kept >= 0:
+			doc = versions[kept].Doc
+		case file == "":
+			return cli.Usagef("no version has the change vector %q: 'rookery document conflict show' prints them", keep)
+		default:
+			if doc, err = readMerge(cmd, file, versions); err != nil {
+				return err
+			}
+		}
+		if doc == nil {
+			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/docs", cli.Params("id", args[0]), nil, nil), "Conflict in %q resolved: the document was deleted.", args[0])
+		}
+		_, err = storeDocument(cmd, db, args[0], *doc, nil)
+		return cli.PrintIfOK(cmd, err, "Conflict in %q resolved.", args[0])
+	})
+	cmd.Flags().BoolVar(&latest, "latest", false, "keep the version that was modified last")
+	cmd.Flags().StringVar(&keep, "keep", "", "keep the version with this `change-vector`")
+	cmd.Flags().StringVar(&file, "file", "", "save the merged document in this `file`; - reads standard input")
+	cmd.Flags().BoolVar(&remove, "delete", false, "delete the document")
+	cmd.MarkFlagsOneRequired("latest", "keep", "file", "delete")
+	cmd.MarkFlagsMutuallyExclusive("latest", "keep", "file", "delete")
+	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/bulk_docs", cmd)
+}
+
+// readMerge reads a document, which stays in the collection of the versions unless it names one.
+func readMerge(cmd *cobra.Command, file string, versions []conflictingVersion) (*json.RawMessage, error) {
+	doc, err := cli.ReadJSON(cmd, file)
+	if err != nil {
+		return nil, err
+	}
+	var head documentHead
+	if json.Unmarshal(doc, &head) == nil && head.Metadata.Collection == "" {
+		doc, err = inCollection(doc, versions[0].Collection)
+	}
+	return &doc, err
+}

@@ -1,0 +1,170 @@
+package data
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// withParameters gives a command the flag -p, whose values parameters returns.
+func withParameters(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().StringArrayP("param", "p", nil, "parameter as `name=value`; the value is JSON or a plain string; can be repeated")
+	return cmd
+}
+
+func parameters(cmd *cobra.Command) (map[string]json.RawMessage, error) {
+	texts, _ := cmd.Flags().GetStringArray("param")
+	a := asker{params: map[string]json.RawMessage{}}
+	for _, text := range texts {
+		if err := a.setParam(text); err != nil {
+			return nil, err
+		}
+	}
+	return a.params, nil
+}
+
+// patched is the result of a patch of one document.
+type patched struct {
+	Status           string
+	ModifiedDocument json.RawMessage
+	Debug            struct{ Info []string }
+}
+
+func (p *patched) printOutput(cmd *cobra.Command) {
+	for _, line := range p.Debug.Info {
+		cli.Notef(cmd, "output: %s", line)
+	}
+}
+
+func newDocumentPatchCommand() *cobra.Command {
+	var dryRun bool
+	cmd := cli.DatabaseCommand("patch URL/DATABASE ID SCRIPT", "Change a document with a script", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		values, err := parameters(cmd)
+		if err != nil {
+			return err
+		}
+		script, err := cli.ReadScript(cmd, args[1])
+		if err != nil {
+			return err
+		}
+		var got patched
+		params := cli.Params("id", args[0], "debug", "true", "test", strconv.FormatBool(dryRun))
+		err = db.Exchange(cmd.Context(), http.MethodPatch, "/docs", params, cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &got)
+		switch got.printOutput(cmd); {
+		case err != nil:
+			return err
+		case got.Status == "DocumentDoesNotExist":
+			return fmt.Errorf("document %q does not exist", args[0])
+		case dryRun:
+			return cli.PrintJSON(cmd, got.ModifiedDocument)
+		case got.Status == "NotModified":
+			return cli.PrintIfOK(cmd, nil, "Document %q unchanged.", args[0])
+		}
+		return cli.PrintIfOK(cmd, nil, "Document %q patched.", args[0])
+	})
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print the changed document without saving it")
+	return cli.Requires(access.WriteDatabase, "PATCH /databases/{db}/docs",
+		cli.WithLongHelp(withParameters(cmd), `SCRIPT is JavaScript: this is the document, and args has the parameters. Use @FILE for a file, or "-" for standard input.
+See docs/patching.md.`))
+}
+
+// byQuery is a change of all documents that a query finds.
+type byQuery struct {
+	dryRun, noWait, allowStale bool
+	rate                       uint32
+}
+
+func (b *byQuery) command(use, short, dryRun string, do func(cmd *cobra.Command, db cli.Remote, query cli.Object) error) *cobra.Command {
+	cmd := cli.DatabaseCommand(use+" URL/DATABASE QUERY", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		values, err := parameters(cmd)
+		if err != nil {
+			return err
+		}
+		text, err := cli.ReadScript(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		return do(cmd, db, cli.Object{"Query": text, "QueryParameters": values})
+	})
+	cmd.Flags().BoolVar(&b.dryRun, "dry-run", false, dryRun)
+	cmd.Flags().BoolVar(&b.noWait, "no-wait", false, "print the ID of the operation, and let it run on the server")
+	cmd.Flags().BoolVar(&b.allowStale, "allow-stale", false, "do not wait for the index to include all current writes")
+	cmd.Flags().Uint32Var(&b.rate, "rate", 0, "maximum `number` of documents per second (default: no limit)")
+	return cli.WithLongHelp(cli.WithConfirmation(withParameters(cmd)), `The documents are changed in many transactions: if you interrupt the command, those that were changed stay changed. Use @FILE to
+read QUERY from a file, or "-" for standard input.`)
+}
+
+// run asks, and then starts the operation.
+func (b *byQuery) run(cmd *cobra.Command, o cli.Operation, count func() (int64, error), done string) error {
+	if yes, _ := cmd.Flags().GetBool("yes"); !yes {
+		n, err := count()
+		if err != nil {
+			return err
+		}
+		if err := cli.Confirm(cmd, "%s the documents that match the query (now %d)", o.Name, n); err != nil {
+			return err
+		}
+	}
+	o.Path, o.Params = "/queries", url.Values{"allowStale": {strconv.FormatBool(b.allowStale)}}
+	if b.rate > 0 {
+		o.Params.Set("maxOpsPerSec", fmt.Sprint(b.rate))
+	}
+	if b.noWait {
+		id, err := o.Start(cmd.Context())
+		return cli.PrintIfOK(cmd, err, "%s", id)
+	}
+	var result struct{ Total int64 }
+	err := o.Run(cmd, &result)
+	return cli.PrintIfOK(cmd, err, "Documents %s: %d.", done, result.Total)
+}
+
+func newPatchByQueryCommand() *cobra.Command {
+	var b byQuery
+	return cli.Requires(access.WriteDatabase, "PATCH /databases/{db}/queries",
+		b.command("patch-by-query", "Change all documents that match a query", "count the matches and print the first one as changed, without saving", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
+			var tried struct {
+				TotalResults int64
+				Patched      *patched
+			}
+			try := func() (int64, error) {
+				err := db.Exchange(cmd.Context(), http.MethodPatch, "/queries/test", nil, cli.Object{"Query": query}, &tried)
+				return tried.TotalResults, err
+			}
+			if !b.dryRun {
+				return b.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}}, try, "patched")
+			}
+			if _, err := try(); err != nil {
+				return err
+			}
+			if cli.Notef(cmd, "Matching documents: %d. Nothing was saved.", tried.TotalResults); tried.Patched == nil {
+				return nil
+			}
+			tried.Patched.printOutput(cmd)
+			return cli.PrintJSON(cmd, tried.Patched.ModifiedDocument)
+		}))
+}
+
+func newDeleteByQueryCommand() *cobra.Command {
+	var b byQuery
+	return cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/queries",
+		b.command("delete-by-query", "Delete all documents that match a query", "count the matches without deleting them", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
+			count := func() (int64, error) {
+				var got struct{ TotalResults int64 }
+				counting := cli.Object{"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0, "WaitForNonStaleResults": !b.allowStale}
+				err := db.Exchange(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), counting, &got)
+				return got.TotalResults, err
+			}
+			if b.dryRun {
+				n, err := count()
+				return cli.PrintIfOK(cmd, err, "Matching documents: %d. Nothing was deleted.", n)
+			}
+			return b.run(cmd, cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}, count, "deleted")
+		}))
+}

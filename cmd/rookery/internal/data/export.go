@@ -1,0 +1,148 @@
+package data
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// exportFlags are the flags of rookery export.
+type exportFlags struct {
+	transferFlags
+	compression string
+	columns     string
+	delimiter   string
+	decimal     string
+	spreadsheet bool
+}
+
+func newExportCommand() *cobra.Command {
+	var flags exportFlags
+	cmd := &cobra.Command{
+		Use:   "export URL/DATABASE FILE",
+		Short: "Export a database to a file",
+		Long: `Export a database to FILE: documents with their attachments, counters, time series and revisions, plus indexes, identities,
+compare-exchange values and configuration. Import the file with "rookery import" or an official RavenDB client.
+
+The file extension sets the format unless you use --format. .csv and .jsonl contain documents only. Add .gz or .zst to
+compress the file. Use "-" for standard output. FILE appears under its name only when the export is complete.
+
+CSV has two forms. The exact one can be imported without loss. The one for --spreadsheet is for opening in Excel, LibreOffice
+or Google Sheets: codes keep their leading zeros, and no text runs as a formula.`,
+		Example: `  rookery export http://127.0.0.1:8080/Northwind shop.ravendbdump
+  rookery export http://127.0.0.1:8080/Northwind --collection Orders - --format lines | jq .Total
+  rookery export http://127.0.0.1:8080/Northwind --collection Products --spreadsheet products.csv`,
+		Args: cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			db, err := cli.ParseDatabaseURL(args[0])
+			if err != nil {
+				return err
+			}
+			return exportTo(cmd, db, args[1], &flags)
+		},
+	}
+	flags.register(cmd)
+	cmd.Flags().Var(cmd.Flag("only").Value, "collection", "the same as --only")
+	cmd.Flags().StringVar(&flags.compression, "compression", "", "none, gzip or zstd")
+	cmd.Flags().StringVar(&flags.columns, "columns", "", "CSV columns, comma-separated, e.g. @id,Name,Address.City (default: all)")
+	cmd.Flags().BoolVar(&flags.spreadsheet, "spreadsheet", false, "write CSV for Excel and other spreadsheets")
+	cmd.Flags().StringVar(&flags.delimiter, "delimiter", "", `CSV delimiter: one character, or "tab" (default: ",", or ";" with --decimal ",")`)
+	cmd.Flags().StringVar(&flags.decimal, "decimal", "", `decimal separator for --spreadsheet, "." or ","`)
+	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/smuggler/export", cmd)
+}
+
+// formOf tells form and compression by the name of a file; empty when it says nothing.
+func formOf(name string) (format, compression string) {
+	name = strings.ToLower(name)
+	for ending, c := range map[string]string{".gz": "gzip", ".zst": "zstd"} {
+		if cut, ok := strings.CutSuffix(name, ending); ok {
+			name, compression = cut, c
+		}
+	}
+	switch {
+	case strings.HasSuffix(name, ".csv"):
+		format = "csv"
+	case strings.HasSuffix(name, ".jsonl"), strings.HasSuffix(name, ".ndjson"):
+		format = "lines"
+	}
+	return format, compression
+}
+
+func exportTo(cmd *cobra.Command, db cli.Remote, name string, flags *exportFlags) error {
+	options, err := flags.options()
+	if err != nil {
+		return err
+	}
+	format, compression := formOf(name)
+	if flags.decimal != "" && !flags.spreadsheet {
+		return cli.Usagef("--decimal needs --spreadsheet: the exact form always has a decimal point")
+	}
+	params := url.Values{}
+	if flags.spreadsheet {
+		format = cmp.Or(format, "csv")
+		params.Set("spreadsheet", "true")
+	}
+	for key, value := range map[string]string{
+		"format": cmp.Or(flags.format, format), "compression": cmp.Or(flags.compression, compression), "columns": flags.columns,
+		"delimiter": flags.delimiter, "decimal": flags.decimal,
+	} {
+		if value != "" {
+			params.Set(key, value)
+		}
+	}
+	if name == "-" {
+		return export(cmd, db, params, options, cmd.OutOrStdout())
+	}
+	file, err := os.Create(name + ".new")
+	if err != nil {
+		return err
+	}
+	err = errors.Join(export(cmd, db, params, options, file), file.Sync(), file.Close())
+	if err != nil {
+		return errors.Join(err, os.Remove(file.Name()))
+	}
+	if err := os.Rename(file.Name(), name); err != nil {
+		return err
+	}
+	info, err := os.Stat(name)
+	if err == nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "exported %s to %s (%d bytes)\n", db.Name, name, info.Size())
+	}
+	return err
+}
+
+// export copies what the node answers. An answer that breaks off has its reason in the state of the operation.
+func export(cmd *cobra.Command, db cli.Remote, params url.Values, options []byte, w io.Writer) error {
+	ctx := cmd.Context()
+	id, err := db.ReserveOperationID(ctx)
+	if err != nil {
+		return err
+	}
+	params.Set("operationId", id)
+	resp, err := db.Send(ctx, http.MethodPost, "/smuggler/export", params, bytes.NewReader(options), "application/json")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	if _, err := io.Copy(w, resp.Body); err != nil {
+		return db.OperationError(ctx, id, err)
+	}
+	var state struct{ Result struct{ Notes []string } }
+	if db.Get(ctx, "/operations/state", url.Values{"id": {id}}, &state) == nil { // the file is whole even if this fails
+		for _, note := range state.Result.Notes {
+			fmt.Fprintln(cli.TerminalSafe(cmd.ErrOrStderr()), note)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,197 @@
+package data
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
+)
+
+// importFlags are the flags of rookery import.
+type importFlags struct {
+	transferFlags
+	texts                      map[string]*string   // by the name of their parameter
+	lists                      map[string]*[]string // the same, for those that can be repeated
+	source, resume             string
+	errorsMax                  int
+	dryRun, newIDs, singlePass bool
+}
+
+// importParameters are the flags that go to the server as they are. Each is named like its parameter, in kebab case.
+var importParameters = []struct {
+	name, usage string
+	repeated    bool
+}{
+	{name: "collection", usage: "collection for documents without one"},
+	{name: "id", usage: "field to use as the document ID when a document has none"},
+	{name: "idPrefix", usage: "prefix for IDs that are generated, or taken from --id or from another database"},
+	{name: "from", usage: "database that wrote the file: mongodb, couchdb, dynamodb, elasticsearch, postgresql, postgresql-copy, ravendb, or json to convert nothing (default: detected)"},
+	{name: "path", usage: "property that holds the array of documents, e.g. data or hits.hits"},
+	{name: "key", usage: "property that is part of the ID, e.g. DynamoDB's partition key; can be repeated", repeated: true},
+	{name: "encoding", usage: "text encoding, e.g. utf-8, utf-16 or windows-1252 (default: detected)"},
+	{name: "delimiter", usage: `CSV delimiter: one character, or "tab" (default: detected)`},
+	{name: "header", usage: `number of the CSV line with the column names, or "none" (default: detected)`},
+	{name: "decimal", usage: `decimal separator of formatted numbers in CSV, "." or ",", e.g. "," for 1.234,50`},
+	{name: "dateOrder", usage: "order of day and month in CSV dates such as 01/02/2024: dmy or mdy"},
+	{name: "null", usage: "CSV cell that stands for null, e.g. NULL"},
+	{name: "column", usage: "type of a CSV column, as `HEADER=TYPE`: text, number, boolean, date, json, array, mixed or skip; can be repeated", repeated: true},
+	{name: "rename", usage: "field name for a CSV column, as `HEADER=NAME`; can be repeated", repeated: true},
+}
+
+func newImportCommand() *cobra.Command {
+	flags := importFlags{texts: map[string]*string{}, lists: map[string]*[]string{}}
+	cmd := &cobra.Command{
+		Use:   "import URL/DATABASE FILE…",
+		Short: "Import files into a database",
+		Long: `Import each FILE into a database. Existing documents with the same ID are overwritten. Supported formats: files from
+"rookery export" and "rookery salvage", JSON Lines, JSON arrays, single JSON documents, CSV, and exports of other databases,
+optionally compressed with gzip or zstd. The format is detected from the content. Use "-" for standard input.
+
+Start with --dry-run: it shows columns, types, the first documents and all errors, and writes nothing.
+
+The import stops at the first error unless you allow more with --errors. An interrupted import prints what was written and
+the command that resumes it. Running the same command again is also safe: rows without an ID get one that is derived from
+the file's name, the row's number and its content, so they are not stored twice. Standard input has no name: give it one
+with --source for the same effect.`,
+		Example: `  rookery import http://127.0.0.1:8080/Northwind --dry-run products.csv
+  rookery import http://127.0.0.1:8080/Northwind --collection Products --id Sku --id-prefix products/ products.csv
+  rookery import http://127.0.0.1:8080/Northwind --collection Orders --errors 100 orders.jsonl
+  rookery import http://127.0.0.1:8080/Northwind shop.ravendbdump`,
+		Args: cobra.MinimumNArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			db, err := cli.ParseDatabaseURL(args[0])
+			if err != nil {
+				return err
+			}
+			return (&importRun{cmd: cmd, db: db, address: args[0], flags: &flags}).all(args[1:])
+		},
+	}
+	flags.register(cmd)
+	set := cmd.Flags()
+	for _, p := range importParameters {
+		if p.repeated {
+			flags.lists[p.name] = set.StringArray(flagOfParameter(p.name), nil, p.usage)
+		} else {
+			flags.texts[p.name] = set.String(flagOfParameter(p.name), "", p.usage)
+		}
+	}
+	set.BoolVar(&flags.dryRun, "dry-run", false, "show how the file would be imported, and write nothing")
+	set.IntVar(&flags.errorsMax, "errors", 0, "number of invalid items to skip before the import stops")
+	set.StringVar(&flags.resume, "resume", "", "resume a stopped import of the first FILE from this marker")
+	set.StringVar(&flags.source, "source", "", "name from which the IDs of rows without one are derived (default: the name of FILE)")
+	set.BoolVar(&flags.newIDs, "new-ids", false, "generate new IDs for rows without one, so that each run adds them again")
+	set.BoolVar(&flags.singlePass, "single-pass", false, "detect the types of CSV columns from the first rows, without reading the whole file first")
+	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/smuggler/import", cmd)
+}
+
+// flagOfParameter makes date-order of dateOrder.
+func flagOfParameter(name string) string {
+	if name == "maxErrors" {
+		return "errors"
+	}
+	var flag []byte
+	for _, c := range []byte(name) {
+		if 'A' <= c && c <= 'Z' {
+			flag, c = append(flag, '-'), c-'A'+'a'
+		}
+		flag = append(flag, c)
+	}
+	return string(flag)
+}
+
+// importFile is one file of the command line.
+type importFile struct {
+	name   string // "-" for standard input
+	source string // empty with --new-ids
+	resume string
+	size   int64 // 0 unless it can be read twice
+	stream bool  // a pipe, whose name says nothing about its content
+
+	retyped []dump.Column // whose first rows suggest another type than the whole file
+}
+
+// files looks at all files first, so that a misspelled name stops the command before anything is written.
+func (f *importFlags) files(names []string) ([]importFile, error) {
+	if f.source != "" && (f.newIDs || len(names) > 1) {
+		return nil, cli.Usagef("--source takes a single file, and cannot be combined with --new-ids")
+	}
+	files := make([]importFile, len(names))
+	for i, name := range names {
+		file := importFile{name: name, source: filepath.Base(name), stream: true}
+		if name != "-" {
+			info, err := os.Stat(name)
+			if err != nil {
+				return nil, err
+			}
+			if info.IsDir() {
+				return nil, fmt.Errorf("%s is a directory: name the files in it", name)
+			}
+			if info.Mode().IsRegular() && filepath.Dir(name) != "/dev" {
+				file.size, file.stream = info.Size(), false
+			}
+		}
+		switch {
+		case f.newIDs:
+			file.source = ""
+		case f.source != "":
+			file.source = f.source
+		case file.stream:
+			file.source = "stdin-" + strings.ToLower(rand.Text()[:10])
+		case slices.ContainsFunc(files[:i], func(other importFile) bool { return other.source == file.source }):
+			file.source = filepath.ToSlash(filepath.Clean(name)) // 2024/sales.csv and 2025/sales.csv may have equal rows
+		}
+		files[i] = file
+	}
+	files[0].resume = f.resume
+	return files, nil
+}
+
+// params returns the parameters for a file, and what the server will make of them.
+func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOptions, error) {
+	params := url.Values{"maxErrors": {strconv.Itoa(f.errorsMax)}}
+	set := func(name, value string) {
+		if value != "" {
+			params.Set(name, value)
+		}
+	}
+	for name, value := range f.texts {
+		set(name, *value)
+	}
+	for name, values := range f.lists {
+		params[name] = slices.Clone(*values)
+	}
+	set("format", f.format)
+	set("source", file.source)
+	set("resume", file.resume)
+	if file.size > 0 {
+		set("size", strconv.FormatInt(file.size, 10))
+	}
+	if f.dryRun {
+		set("dryRun", "true")
+	}
+	o, err := importOptionsOf(params)
+	return params, o, err
+}
+
+func importOptionsOf(params url.Values) (o transfer.ImportOptions, err error) {
+	err = o.SetParameters(func(name string) []string { return params[name] })
+	if bad, ok := errors.AsType[*transfer.ParameterError](err); ok {
+		err = fmt.Errorf("--%s is %q: expected %s", flagOfParameter(bad.Name), bad.Value, bad.Want)
+	}
+	if err != nil {
+		return o, cli.Usagef("%v", err)
+	}
+	return o, nil
+}

@@ -1,0 +1,210 @@
+package data
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"unicode/utf8"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
+)
+
+// importReport is what a node tells of an import.
+type importReport = transfer.Report
+
+// How much of a file a dry run shows.
+const (
+	previewRowsMax     = 10
+	previewWidthMax    = 150 // characters; further fields are only counted
+	previewProblemsMax = 20
+)
+
+// tellImport tells people what an import did. Warnings come last, where they are seen.
+func tellImport(w io.Writer, file importFile, r *importReport) {
+	for _, c := range file.retyped {
+		fmt.Fprintf(w, "%s: column %q: has the type %s, because %s\n", file.name, c.Header, c.Suggested, retypedReason(c))
+	}
+	for _, note := range r.Notes {
+		fmt.Fprintf(w, "%s: %s\n", file.name, withFlags(note))
+	}
+	tellProblems(w, file, r, len(r.Problems))
+	tellCounts(w, r, "written")
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(w, "%s: warning: %s\n", file.name, withFlags(warning))
+	}
+}
+
+func retypedReason(c dump.Column) string {
+	if c.Misfits == 0 {
+		return "the rows after the first ones say so"
+	}
+	return fmt.Sprintf("cells after the first rows do not fit the type %s (%d)", c.Type, c.Misfits)
+}
+
+func tellProblems(w io.Writer, file importFile, r *importReport, most int) {
+	shown := r.Problems[:min(most, len(r.Problems))]
+	for _, p := range shown {
+		id := ""
+		if p.ID != "" {
+			id = " " + strconv.Quote(p.ID)
+		}
+		fmt.Fprintf(w, "%s:%d:%d: %s%s: %s\n", file.name, p.Line, p.Column, p.Kind, id, withFlags(p.Message))
+	}
+	if more := r.ProblemCount - int64(len(shown)); more > 0 {
+		fmt.Fprintf(w, "%s: and %d more\n", file.name, more)
+	}
+}
+
+func tellCounts(w io.Writer, r *importReport, written string) {
+	for _, kind := range slices.Sorted(maps.Keys(r.Items)) {
+		c := r.Items[kind]
+		fmt.Fprintf(w, "%-20s %10d %s %10d skipped %10d failed\n", kind, c.WrittenCount, written, c.SkippedCount, c.ErroredCount)
+		old := r.ReplacedCount + r.UnchangedCount + r.DuplicateCount
+		if kind != "Documents" || old == 0 {
+			continue
+		}
+		for i, count := range []int64{c.WrittenCount - old, r.UnchangedCount, r.ReplacedCount, r.DuplicateCount} {
+			if count > 0 || i == 0 {
+				fmt.Fprintf(w, "%31d %s\n", count, [...]string{"new", "already there, unchanged", "in place of an existing document", "with an ID that is earlier in the file"}[i])
+			}
+		}
+	}
+}
+
+// optionWords are how the server's messages, which the Studio shows too, name the options.
+var optionWords = []struct{ words, flag string }{
+	{"set a collection", "--collection"},
+	{"the ID field", "--id"},
+	{"ID prefix", "--id-prefix"},
+	{"column's type", "--column HEADER=TYPE"},
+	{"date order", "--date-order"},
+	{"decimal separator", "--decimal"},
+	{"set the delimiter", "--delimiter"},
+	{"set the encoding", "--encoding"},
+	{"header line", "--header"},
+	{"null marker", "--null"},
+	{"rename ", "--rename HEADER=NAME"},
+	{"set the path", "--path"},
+	{"set the key", "--key"},
+	{"set the origin", "--from"},
+}
+
+// withFlags adds the flags to a message that speaks of options.
+func withFlags(message string) string {
+	var flags []string
+	for _, o := range optionWords {
+		if strings.Contains(message, o.words) {
+			flags = append(flags, o.flag)
+		}
+	}
+	if len(flags) > 0 {
+		message += " [" + strings.Join(flags, ", ") + "]"
+	}
+	return cli.OneLine(message)
+}
+
+var formatTitles = map[string]string{"dump": "dump", "lines": "JSON Lines", "array": "JSON array", "document": "one JSON document", "csv": "CSV"}
+
+// tellDryRun shows how a file would be imported, and which flag changes what.
+func tellDryRun(w io.Writer, file importFile, r *importReport) {
+	fmt.Fprintf(w, "Dry run of %s. Nothing is written.\n\n", file.name)
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	setting := func(name, value, flag string) {
+		if value != "" {
+			fmt.Fprintf(table, "%s\t%s\t%s\n", name, cli.OneLine(value), flag)
+		}
+	}
+	setting("Format", cmp.Or(formatTitles[r.Format], r.Format), "--format")
+	setting("Source format", r.Origin, "--from")
+	if t := r.Table; t != nil {
+		header := "none"
+		if t.HeaderLine > 0 {
+			header = fmt.Sprint("line ", t.HeaderLine)
+		}
+		setting("Encoding", t.Encoding, "--encoding")
+		setting("Delimiter", strings.Replace(strconv.Quote(t.Delimiter), `"\t"`, "tab", 1), "--delimiter")
+		setting("Header", header, "--header")
+		setting("Decimal separator", map[string]string{".": "point", ",": "comma"}[t.Decimal], "--decimal")
+		setting("Date order", t.DateOrder, "--date-order")
+	}
+	if len(r.Columns) > 0 {
+		fmt.Fprintln(table, "\nCOLUMN\tFIELD\tTYPE\tEMPTY\tSAMPLES\tWHY")
+		for _, c := range r.Columns {
+			if i := slices.IndexFunc(file.retyped, func(other dump.Column) bool { return other.Header == c.Header }); i >= 0 {
+				c.Reason = retypedReason(file.retyped[i])
+			}
+			fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%s\t%s\n", cli.OneLine(c.Header), cli.OneLine(c.Name), c.Type, c.Empty, cli.Truncate(cli.OneLine(strings.Join(c.Samples, " | "))), cli.OneLine(c.Reason))
+		}
+		fmt.Fprintln(table, "Change a column with --column HEADER=TYPE (text, number, boolean, date, json, array, mixed, skip) or --rename HEADER=NAME.")
+	}
+	_ = table.Flush() // like the other lines: a closed output is noticed by whoever closed it
+	tellPreview(w, r)
+	fmt.Fprintln(w)
+	for _, note := range r.Notes {
+		fmt.Fprintf(w, "note: %s\n", withFlags(note))
+	}
+	tellProblems(w, file, r, previewProblemsMax)
+	tellCounts(w, r, "to write")
+	for _, warning := range r.Warnings {
+		fmt.Fprintf(w, "warning: %s\n", withFlags(warning))
+	}
+	var advice []string
+	if r.SuggestedCollection != "" {
+		advice = append(advice, "--collection", r.SuggestedCollection)
+	}
+	if r.SuggestedID != "" {
+		advice = append(advice, "--id", r.SuggestedID)
+		if r.SuggestedIDPrefix != "" {
+			advice = append(advice, "--id-prefix", r.SuggestedIDPrefix)
+		}
+	}
+	if len(advice) > 0 {
+		fmt.Fprintf(w, "\nSuggested flags: %s\n", cli.OneLine(shellLine(advice...)))
+	}
+}
+
+// tellPreview shows the first documents with as many fields as fit. Strings have their quotes, as types are what it is about.
+func tellPreview(w io.Writer, r *importReport) {
+	var rows []cli.Row
+	for _, doc := range r.Preview[:min(len(r.Preview), previewRowsMax)] {
+		if taken, err := cli.ParseRow(doc); err == nil {
+			rows = append(rows, taken)
+		}
+	}
+	if len(rows) == 0 {
+		return
+	}
+	names, lines, width := cli.Columns(rows), make([]string, 1+len(rows)), 0
+	for i, name := range names {
+		cells := []string{cli.Truncate(cli.OneLine(name))}
+		for _, r := range rows {
+			if name == cli.IDColumn {
+				cells = append(cells, cli.OneLine(cli.FormatCell(r.Cells[name])))
+			} else {
+				cells = append(cells, cli.Truncate(cli.OneLine(string(r.Cells[name]))))
+			}
+		}
+		widest := 0
+		for _, text := range cells {
+			widest = max(widest, utf8.RuneCountInString(text))
+		}
+		if width += widest + 2; width > previewWidthMax && i > 1 {
+			lines[0] += fmt.Sprintf("(%d more)", len(names)-i)
+			break
+		}
+		for j, text := range cells {
+			lines[j] += fmt.Sprintf("%-*s", widest+2, text)
+		}
+	}
+	fmt.Fprintln(w, "\nFirst documents:")
+	for _, line := range lines {
+		fmt.Fprintln(w, strings.TrimRight(line, " "))
+	}
+}

@@ -1,0 +1,17 @@
+package data
+
+import (
+	"testing"
+)
+
+func TestWithFlags_NamesEachFlagOnce(t *testing.T) {
+	for message, flags := range map[string]string{
+		"set the null marker":         "--null",
+		"rename the columns":          "--rename HEADER=NAME",
+		`set the origin to "mongodb"`: "--from",
+	} {
+		if got, want := withFlags(message), message+" ["+flags+"]"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

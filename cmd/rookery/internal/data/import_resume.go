@@ -1,0 +1,117 @@
+package data
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/rookerydb/rookery/internal/documents/dump"
+)
+
+// tellResume says how far an interrupted import came, and how to go on. Unless the report is final, the server may have written more.
+func (r *importRun) tellResume(w io.Writer, file importFile, after []importFile, last *importReport, final bool) {
+	mark, _ := dump.ParseMark(cmp.Or(last.Mark, file.resume)) // without one, it starts over
+	if file.resume = ""; mark.Items > 0 {
+		file.resume = mark.String()
+	}
+	switch {
+	case !final && mark.Items == 0:
+		fmt.Fprintln(w, "\nThe import was interrupted. The first items may have been written.")
+	case !final:
+		fmt.Fprintf(w, "\nThe import was interrupted. The file is imported up to item %d, and possibly further.\n", mark.Items)
+	case mark.Items == 0:
+		fmt.Fprintln(w, "\nThe import stopped. Nothing of this file was written.")
+	default:
+		fmt.Fprintf(w, "\nThe import stopped. The file is imported up to item %d.\n", mark.Items)
+	}
+	if !final && r.flags.newIDs {
+		fmt.Fprintln(w, "Because of --new-ids, rows without an ID that were written after that will be stored twice.")
+	}
+	invalid := last.ProblemCount > int64(r.flags.errorsMax)
+	what := "To resume, run"
+	switch {
+	case invalid:
+		what = "Correct the invalid item, then run"
+	case mark.Items == 0:
+		what = "To try again, run"
+	}
+	if file.stream {
+		what += " this with the same input, from its beginning"
+	}
+	fmt.Fprintf(w, "%s:\n\n  %s\n\n", what, r.resumeCommand(file, after))
+	if invalid {
+		fmt.Fprint(w, "To skip invalid items instead, add --errors 100. To list them all, add --dry-run.\n\n")
+	}
+}
+
+// resumeCommand is the command line that imports the rest of a file, and the files after it.
+func (r *importRun) resumeCommand(file importFile, after []importFile) string {
+	common := []string{os.Args[0], "import", r.address}
+	r.cmd.Flags().Visit(func(f *pflag.Flag) {
+		list, repeated := f.Value.(pflag.SliceValue)
+		switch {
+		case f.Name == "resume" || f.Name == "source":
+		case repeated:
+			for _, value := range list.GetSlice() {
+				common = append(common, "--"+f.Name, value)
+			}
+		case f.Value.Type() != "bool":
+			common = append(common, "--"+f.Name, f.Value.String())
+		case f.Value.String() == "true":
+			common = append(common, "--"+f.Name)
+		}
+	})
+	// A source that is not the file's name needs a command of its own.
+	files := slices.Concat([]importFile{file}, after)
+	apart := slices.ContainsFunc(files, importFile.needsSource)
+	var lines []string
+	words := slices.Clone(common)
+	for i, f := range files {
+		if f.resume != "" {
+			words = append(words, "--resume="+f.resume)
+		}
+		if f.needsSource() {
+			words = append(words, "--source", f.source)
+		}
+		if f.name != "-" && strings.HasPrefix(f.name, "-") {
+			f.name = "./" + f.name
+		}
+		if words = append(words, f.name); apart || i == len(files)-1 {
+			lines, words = append(lines, shellLine(words...)), slices.Clone(common)
+		}
+	}
+	return strings.Join(lines, " &&\n  ")
+}
+
+func (f importFile) needsSource() bool {
+	return f.source != "" && (f.stream || f.source != filepath.Base(f.name))
+}
+
+// plainWord needs no quotes in any shell. zsh expands a word that begins with an equals sign.
+var plainWord = regexp.MustCompile(`^[\w./:+-][\w./:+=-]*$`)
+
+// shellLine joins words so that a shell takes them as they are.
+func shellLine(words ...string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		switch {
+		case plainWord.MatchString(word):
+			quoted[i] = word
+		case runtime.GOOS != "windows":
+			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		case plainWord.MatchString(strings.ReplaceAll(word, `\`, "/")):
+			quoted[i] = word
+		default: // as PowerShell has it
+			quoted[i] = "'" + strings.ReplaceAll(word, "'", "''") + "'"
+		}
+	}
+	return strings.Join(quoted, " ")
+}

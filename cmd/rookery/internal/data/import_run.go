@@ -1,0 +1,253 @@
+package data
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"mime/multipart"
+	"net/http"
+	"net/url"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/documents/dump"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
+)
+
+// importRun is one call of rookery import.
+type importRun struct {
+	cmd     *cobra.Command
+	db      cli.Remote
+	address string // of the database, as it was typed
+	flags   *importFlags
+	options []byte
+}
+
+func (r *importRun) all(names []string) error {
+	files, err := r.flags.files(names)
+	if err != nil {
+		return err
+	}
+	if r.options, err = r.flags.options(); err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(r.cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	defer context.AfterFunc(ctx, stop)() // a second interrupt ends the command at once
+	var failed error
+	for i, file := range files {
+		if err := r.one(ctx, file, files[i+1:]); err != nil {
+			if failed = errors.Join(failed, fmt.Errorf("%s: %w", file.name, err)); !r.flags.dryRun || ctx.Err() != nil || cli.IsUsageError(err) {
+				break
+			}
+		}
+	}
+	return failed
+}
+
+// one imports a file. Those after it are for the command that resumes.
+func (r *importRun) one(ctx context.Context, file importFile, after []importFile) error {
+	params, o, err := r.flags.params(file)
+	if err != nil {
+		return err
+	}
+	if file.size > 0 && !r.flags.singlePass {
+		err = r.read(file, "read", func(content *progressReader) error {
+			file.retyped, err = transfer.RetypedColumns(ctx, content, o.Read)
+			for _, c := range file.retyped {
+				params.Add("column", c.Header+"="+c.Suggested.String())
+			}
+			return err
+		})
+		if err != nil {
+			return orInterrupted(ctx, err)
+		}
+	}
+	return r.read(file, "import", func(content *progressReader) error {
+		if r.flags.dryRun {
+			return orInterrupted(ctx, r.dryRun(ctx, file, content, params))
+		}
+		return r.write(ctx, file, after, content, params)
+	})
+}
+
+// read gives a file to use, and shows how much of it was read.
+func (r *importRun) read(file importFile, verb string, use func(*progressReader) error) error {
+	content := r.cmd.InOrStdin()
+	if file.name != "-" {
+		f, err := os.Open(file.name)
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		content = f
+	}
+	shown := &progressReader{from: content, total: file.size, progress: cli.NewProgress(r.cmd.ErrOrStderr(), verb+" "+file.name, time.Now)}
+	defer shown.end()
+	return use(shown)
+}
+
+func orInterrupted(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return errors.New("interrupted")
+	}
+	return err
+}
+
+// write imports a file, and tells what was written, however it ends.
+func (r *importRun) write(ctx context.Context, file importFile, after []importFile, content *progressReader, params url.Values) error {
+	id, err := r.db.ReserveOperationID(ctx)
+	if err != nil {
+		return orInterrupted(ctx, err)
+	}
+	params.Set("operationId", id)
+	sending, lost := context.WithCancelCause(ctx)
+	defer lost(nil)
+	watch := watchImport(r.cmd.Context(), r.db, id, content, lost)
+	report, err := r.send(sending, content, params)
+	watch.stop()
+	w := r.cmd.ErrOrStderr()
+	refusal, answered := errors.AsType[*cli.RemoteError](err)
+	switch {
+	case err == nil:
+		if len(report.Items) == 0 && file.resume == "" {
+			fmt.Fprintf(w, "%s: no documents found; expected a dump, JSON Lines, or CSV with a header row\n", file.name)
+		}
+		tellImport(w, file, report)
+		return nil
+	case answered && refusal.Import != nil:
+		tellImport(w, file, refusal.Import)
+		if refusal.StatusCode < http.StatusInternalServerError && refusal.Import.Mark == (dump.Mark{}).String() && refusal.Import.ProblemCount == 0 {
+			fmt.Fprintf(w, "%s: nothing was written\n", file.name) // and the same command would fail again
+		} else {
+			r.tellResume(w, file, after, refusal.Import, true)
+		}
+		return errors.New(withoutResumeAdvice(refusal.Message))
+	case answered && refusal.StatusCode < http.StatusInternalServerError:
+		return err // before anything was written
+	}
+	err = orInterrupted(ctx, connectionFailure(err))
+	last, final := watch.outcome(r.cmd.Context())
+	if last.Mark != "" {
+		tellImport(w, file, last)
+	}
+	r.tellResume(w, file, after, last, final)
+	return err
+}
+
+// connectionFailure leaves out the URL of the request, with all its parameters.
+func connectionFailure(err error) error {
+	if failed, ok := errors.AsType[*os.PathError](err); ok {
+		return failed
+	}
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return fmt.Errorf("the connection to the server was lost: %w", failed.Err)
+	}
+	return err
+}
+
+// withoutResumeAdvice cuts off what the server tells callers of the HTTP API.
+func withoutResumeAdvice(message string) string {
+	message, _, _ = strings.Cut(message, transfer.ResumeAdvice)
+	return cli.OneLine(message)
+}
+
+func isMissingDatabase(err error) bool {
+	refusal, ok := errors.AsType[*cli.RemoteError](err)
+	return ok && refusal.IsException("DatabaseDoesNotExist")
+}
+
+func (r *importRun) createCommand() string {
+	return shellLine("rookery", "database", "create", r.address)
+}
+
+// dryRun shows what an import of the file would do.
+func (r *importRun) dryRun(ctx context.Context, file importFile, content io.Reader, params url.Values) error {
+	// A server that does not know the parameter would import the file, so it is asked with no documents first.
+	report, err := r.send(ctx, strings.NewReader("[]"), url.Values{"dryRun": {"true"}})
+	switch {
+	case isMissingDatabase(err):
+		report, err = r.dryRunHere(ctx, content, params)
+	case err != nil:
+		return err
+	case !report.DryRun:
+		return errors.New("the server is too old for --dry-run: upgrade it")
+	default:
+		report, err = r.send(ctx, content, params)
+		if refusal, ok := errors.AsType[*cli.RemoteError](err); ok {
+			report = refusal.Import
+		}
+	}
+	if report != nil && report.Format != "" {
+		tellDryRun(r.cmd.OutOrStdout(), file, report)
+	}
+	if err == nil && report.ProblemCount > int64(r.flags.errorsMax) {
+		err = fmt.Errorf("the import would stop at an invalid item: correct the file, or skip them all with --errors %d", report.ProblemCount)
+	}
+	return connectionFailure(err)
+}
+
+// dryRunHere is a dry run for a database that does not exist yet.
+func (r *importRun) dryRunHere(ctx context.Context, content io.Reader, params url.Values) (*importReport, error) {
+	o, err := importOptionsOf(params)
+	if err != nil {
+		return nil, err
+	}
+	if o.Options, err = dump.ParseOptions(r.options); err != nil {
+		return nil, err
+	}
+	warning := fmt.Sprintf("database %q does not exist yet: create it with %s", r.db.Name, r.createCommand())
+	if o.TransformScript != "" {
+		return nil, errors.New("--transform needs a database, and " + warning)
+	}
+	o.Now = time.Now()
+	report, err := transfer.Import(ctx, nil, nil, content, o, func(transfer.Report) {})
+	report.Warnings = append(report.Warnings, warning)
+	endProgress(content)
+	if err != nil {
+		err = errors.New(err.Error()) // the file is at fault, not the call
+	}
+	return &report, err
+}
+
+// send sends a file as a form, while it is being read.
+func (r *importRun) send(ctx context.Context, file io.Reader, params url.Values) (*importReport, error) {
+	defer endProgress(file)
+	body, w := io.Pipe()
+	defer context.AfterFunc(ctx, func() { w.CloseWithError(context.Cause(ctx)) })() // the request waits for its body, and standard input may be silent
+	form := multipart.NewWriter(w)
+	go func() { // ends when the request does, which closes its body
+		part, err := form.CreateFormField("importOptions")
+		if err == nil {
+			_, err = part.Write(r.options)
+		}
+		if err == nil {
+			part, err = form.CreateFormFile("file", "file")
+		}
+		if err == nil {
+			_, err = io.Copy(part, file)
+		}
+		if err == nil {
+			err = ctx.Err() // the interrupt has also ended the program that fed the pipe, in the middle of a row
+		}
+		if err == nil {
+			err = form.Close()
+		}
+		w.CloseWithError(err)
+	}()
+	resp, err := r.db.Send(ctx, http.MethodPost, "/smuggler/import", params, body, form.FormDataContentType())
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	report := &importReport{}
+	return report, json.NewDecoder(resp.Body).Decode(report)
+}

@@ -1,0 +1,297 @@
+package data
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/query/rql"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// queryFlags say how queries are asked and their answers shown.
+type queryFlags struct {
+	output  string
+	params  []string
+	wait    time.Duration
+	explain bool
+	timings bool
+}
+
+func newQueryCommand() *cobra.Command {
+	var flags queryFlags
+	cmd := &cobra.Command{
+		Use:   "query URL/DATABASE QUERY",
+		Short: "Run a query",
+		Long: `Run a query and print its results to standard output. Messages go to standard error. Use "-" to read the query from
+standard input.
+
+Results are printed as a table in a terminal, otherwise as one JSON object per line. Large results are streamed.
+A collection or field that no document has gets a hint with the nearest name.`,
+		Example: `  rookery query http://127.0.0.1:8080/Northwind "from Orders where Freight > 100 order by Freight as double desc limit 10"
+  rookery query http://127.0.0.1:8080/Northwind 'from Orders where Company = $c select OrderedAt, Freight' -p c=companies/1-A -o csv
+  rookery query http://127.0.0.1:8080/Northwind --explain "from Orders where ShipTo.City = 'London'"`,
+		Args: cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			db, err := cli.ParseDatabaseURL(args[0])
+			if err != nil {
+				return err
+			}
+			text := args[1]
+			if text == "-" {
+				all, err := io.ReadAll(cmd.InOrStdin())
+				if err != nil {
+					return fmt.Errorf("read the query: %w", err)
+				}
+				text = string(all)
+			}
+			a, err := newAsker(cmd, db, flags)
+			if err != nil {
+				return err
+			}
+			return a.ask(cmd.Context(), text)
+		},
+	}
+	flags.register(cmd)
+	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/queries", cmd)
+}
+
+func (f *queryFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVarP(&f.output, "output", "o", "", "output format: table, json, ndjson, csv or spreadsheet")
+	cmd.Flags().StringArrayVarP(&f.params, "param", "p", nil, "query parameter as name=value; the value is JSON or a plain string")
+	cmd.Flags().DurationVar(&f.wait, "wait", 0, "how long to wait for the index to include all current writes")
+	cmd.Flags().BoolVar(&f.explain, "explain", false, "show which indexes could answer the query without running it")
+	cmd.Flags().BoolVar(&f.timings, "timings", false, "show how long each step took")
+}
+
+// asker asks one database, and shows answers in one way.
+type asker struct {
+	db       cli.Remote
+	flags    queryFlags
+	params   map[string]json.RawMessage
+	out      io.Writer // for rows
+	notes    io.Writer // for all else
+	terminal bool      // out is one
+}
+
+func newAsker(cmd *cobra.Command, db cli.Remote, flags queryFlags) (*asker, error) {
+	a := &asker{db: db, flags: flags, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr(), params: map[string]json.RawMessage{}}
+	a.terminal = cli.IsTerminal(a.out)
+	a.out, a.notes = cli.TerminalSafe(a.out), cli.TerminalSafe(a.notes)
+	if err := a.setOutput(flags.output); err != nil {
+		return nil, err
+	}
+	for _, p := range flags.params {
+		if err := a.setParam(p); err != nil {
+			return nil, err
+		}
+	}
+	return a, nil
+}
+
+// setOutput chooses a form; "" is the usual one.
+func (a *asker) setOutput(form string) error {
+	form, err := cli.OutputFormat(form, a.terminal)
+	if err == nil {
+		a.flags.output = form
+	}
+	return err
+}
+
+// setParam reads name=value. What is no JSON is a text, so that ids need no quotes.
+func (a *asker) setParam(text string) error {
+	name, value, ok := strings.Cut(strings.TrimPrefix(text, "$"), "=")
+	if !ok || name == "" {
+		return cli.Usagef("%q is not a parameter: expected name=value", text)
+	}
+	raw := json.RawMessage(value)
+	if !json.Valid(raw) {
+		quoted, err := json.Marshal(value)
+		if err != nil {
+			return err
+		}
+		raw = quoted
+	}
+	a.params[name] = raw
+	return nil
+}
+
+// answer is what a node says to a query.
+type answer struct {
+	Results      []json.RawMessage
+	Includes     map[string]json.RawMessage
+	TotalResults int64
+	DurationInMs int64
+	IndexName    string
+	IsStale      bool
+	Timings      *timing
+	remarks
+}
+
+// remarks are what a node tells people about a query.
+type remarks struct {
+	Warnings []string
+	Hints    []struct{ Message string }
+}
+
+// timing is how long a step took, and the steps that it is made of.
+type timing struct {
+	DurationInMs float64
+	Timings      map[string]*timing
+}
+
+// ask sends a query and shows what comes back.
+func (a *asker) ask(ctx context.Context, text string) error {
+	if strings.TrimSpace(text) == "" {
+		return cli.Usagef("the query is empty")
+	}
+	if a.flags.explain {
+		return a.explain(ctx, text)
+	}
+	if a.flags.timings {
+		text = withTimings(text)
+	}
+	if a.flags.output == "ndjson" && a.flags.wait == 0 && !a.flags.timings {
+		return a.stream(ctx, text)
+	}
+	var got answer
+	if err := a.post(ctx, "/queries", nil, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) }); err != nil {
+		return err
+	}
+	if err := cli.PrintRows(a.out, a.flags.output, got.Results); err != nil {
+		return err
+	}
+	a.conclude(&got)
+	return nil
+}
+
+// withTimings adds the wish for timings. A text that is no query goes out as it is: the node says what is wrong with it.
+func withTimings(text string) string {
+	q, err := rql.Parse(text)
+	if err != nil {
+		return text
+	}
+	q.Include = append(q.Include, &rql.IncludeTimings{})
+	return q.String()
+}
+
+func (r *remarks) show(to io.Writer) {
+	cli.PrintWarnings(to, r.Warnings)
+	for _, hint := range r.Hints {
+		fmt.Fprintln(to, "hint:", cli.OneLine(hint.Message))
+	}
+}
+
+func (a *asker) conclude(got *answer) {
+	stale := ""
+	if got.IsStale {
+		stale = " (stale: recent writes are not indexed yet)"
+	}
+	fmt.Fprintf(a.notes, "%d of %d results in %d ms from %s%s\n", len(got.Results), got.TotalResults, got.DurationInMs, got.IndexName, stale)
+	if len(got.Includes) > 0 {
+		fmt.Fprintf(a.notes, "%d documents included\n", len(got.Includes))
+	}
+	if got.Timings != nil {
+		got.Timings.show(a.notes, "all", 0)
+	}
+	got.show(a.notes)
+}
+
+// post sends a query with its parameters, and gives a good answer to read.
+func (a *asker) post(ctx context.Context, path string, params url.Values, text string, read func(io.Reader) error) error {
+	body := map[string]any{"Query": text, "QueryParameters": a.params}
+	if a.flags.wait > 0 {
+		body["WaitForNonStaleResults"], body["WaitForNonStaleResultsTimeout"] = true, a.flags.wait.Milliseconds()
+	}
+	sent, err := json.Marshal(body)
+	if err != nil {
+		return err
+	}
+	resp, err := a.db.Send(ctx, http.MethodPost, path, params, bytes.NewReader(sent), "application/json")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	return read(resp.Body)
+}
+
+// stream writes rows as they come.
+func (a *asker) stream(ctx context.Context, text string) error {
+	return a.post(ctx, "/streams/queries", url.Values{"format": {"jsonl"}}, text, func(body io.Reader) error {
+		out := bufio.NewWriter(a.out)
+		lines := json.NewDecoder(body)
+		for {
+			var line struct {
+				Item  json.RawMessage
+				Stats remarks
+			}
+			err := lines.Decode(&line)
+			if errors.Is(err, io.EOF) {
+				return out.Flush()
+			}
+			if err != nil {
+				return errors.Join(out.Flush(), fmt.Errorf("the response ended early: %w", err))
+			}
+			line.Stats.show(a.notes)
+			if line.Item != nil {
+				_, _ = out.Write(line.Item)
+				if err := out.WriteByte('\n'); err != nil {
+					return err
+				}
+			}
+		}
+	})
+}
+
+// reason says why an index answers a query, or does not.
+type reason struct{ Index, Reason string }
+
+// explain tells which indexes could answer.
+func (a *asker) explain(ctx context.Context, text string) error {
+	var got struct {
+		Results   []reason
+		IndexName string // what answers; empty: nothing yet
+	}
+	err := a.post(ctx, "/queries", url.Values{"debug": {"explain"}}, text, func(body io.Reader) error { return json.NewDecoder(body).Decode(&got) })
+	if err != nil {
+		return err
+	}
+	for _, r := range got.Results {
+		fmt.Fprintf(a.out, "%s: %s\n", r.Index, r.Reason)
+	}
+	switch {
+	case got.IndexName == "":
+		fmt.Fprintln(a.notes, "running the query creates an auto-index for it")
+	case !slices.ContainsFunc(got.Results, func(r reason) bool { return r.Index == got.IndexName }):
+		fmt.Fprintf(a.out, "%s: answers the query, no other index is considered\n", got.IndexName)
+	}
+	return nil
+}
+
+// show writes the steps below each other, the longest first.
+func (t *timing) show(w io.Writer, name string, depth int) {
+	fmt.Fprintf(w, "%*s%-*s %8.2f ms\n", 2*depth, "", 24-2*depth, name, t.DurationInMs)
+	steps := make([]string, 0, len(t.Timings))
+	for step := range t.Timings {
+		steps = append(steps, step)
+	}
+	slices.SortFunc(steps, func(a, b string) int {
+		return cmp.Or(cmp.Compare(t.Timings[b].DurationInMs, t.Timings[a].DurationInMs), strings.Compare(a, b))
+	})
+	for _, step := range steps {
+		t.Timings[step].show(w, step, depth+1)
+	}
+}

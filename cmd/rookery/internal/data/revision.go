@@ -1,0 +1,204 @@
+package data
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newRevisionCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "revision", Short: "Configure, list and restore earlier versions of documents",
+		Example: `  rookery revision configure http://127.0.0.1:8080/Northwind --enable --keep 20 --keep-for 30d
+  rookery document patch http://127.0.0.1:8080/Northwind orders/1-A 'this.Freight = 0'
+  rookery revision list http://127.0.0.1:8080/Northwind orders/1-A
+  rookery revision get http://127.0.0.1:8080/Northwind orders/1-A 2
+  rookery revision restore http://127.0.0.1:8080/Northwind orders/1-A 2
+  rookery revision bin http://127.0.0.1:8080/Northwind
+  rookery revision revert http://127.0.0.1:8080/Northwind --time 2h --collection Orders --yes
+  rookery revision enforce http://127.0.0.1:8080/Northwind --yes
+  rookery revision delete http://127.0.0.1:8080/Northwind orders/1-A --yes`,
+	}
+	cmd.AddCommand(
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/revisions",
+			cli.WithLimit(cli.DatabaseCommand("list URL/DATABASE ID", "List the revisions of a document, newest first", cli.NonEmptyArgs(2, 2), listRevisions))),
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/revisions",
+			cli.WithLongHelp(cli.DatabaseCommand("get URL/DATABASE ID REVISION", "Print a revision as JSON", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				text, _, err := getRevision(cmd, db, args[0], args[1])
+				if err != nil {
+					return err
+				}
+				return cli.PrintJSON(cmd, text)
+			}), revisionHelp)),
+		cli.Requires(access.WriteDatabase, "POST /databases/{db}/revisions/revert/docs",
+			cli.WithLongHelp(cli.DatabaseCommand("restore URL/DATABASE ID REVISION", "Make a revision the current version of its document", cli.NonEmptyArgs(3, 3), restoreRevision),
+				revisionHelp+"\nThis also brings back a deleted document, with its attachments and counters. The replaced version stays as a revision.")),
+		cli.Requires(access.ReadDatabase, "GET /databases/{db}/revisions/bin",
+			cli.WithLimit(cli.DatabaseCommand("bin URL/DATABASE", "List deleted documents that still have revisions", cobra.ExactArgs(1), listRevisionsBin))),
+		newRevisionConfigureCommand(),
+		newRevertCommand(),
+		newEnforceCommand(),
+		newRevisionDeleteCommand(),
+	)
+	return cmd
+}
+
+const revisionHelp = `REVISION is a change vector, or a number from "rookery revision list": 1 is the newest. Numbers shift with every write.`
+
+func (m *metadata) isDelete() bool { return strings.Contains(m.Flags, "DeleteRevision") }
+
+func listRevisions(cmd *cobra.Command, db cli.Remote, args []string) error {
+	var got struct{ Results []documentHead }
+	if err := db.Get(cmd.Context(), "/revisions", cli.Params("id", args[0], "metadataOnly", "true", "pageSize", cli.PageSize(cmd)), &got); err != nil {
+		return err
+	}
+	rows := make([]struct{ Number, LastModified, Deleted, ChangeVector any }, len(got.Results))
+	for i, r := range got.Results {
+		rows[i].Number, rows[i].LastModified, rows[i].Deleted, rows[i].ChangeVector = i+1, r.Metadata.LastModified, r.Metadata.isDelete(), r.Metadata.ChangeVector
+	}
+	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No revisions. Check the ID, or turn revisions on with rookery revision configure --enable."))
+}
+
+func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
+	var got struct{ Results []documentHead }
+	if err := db.Get(cmd.Context(), "/revisions/bin", cli.Params("pageSize", cli.PageSize(cmd)), &got); err != nil {
+		return err
+	}
+	rows := make([]struct{ ID, Collection, DeletedAt string }, len(got.Results))
+	for i, r := range got.Results {
+		rows[i].ID, rows[i].Collection, rows[i].DeletedAt = r.Metadata.ID, r.Metadata.Collection, r.Metadata.LastModified
+	}
+	return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No deleted documents with revisions."))
+}
+
+// getRevision returns the one of a document that has a number or a change vector.
+func getRevision(cmd *cobra.Command, d cli.Remote, id, which string) (json.RawMessage, metadata, error) {
+	params := cli.Params("changeVector", which)
+	if n, err := strconv.ParseUint(which, 10, 31); err == nil && n > 0 {
+		params = cli.Params("id", id, "start", fmt.Sprint(n-1), "pageSize", "1")
+	} else if !strings.Contains(which, ":") {
+		return nil, metadata{}, cli.Usagef("%q is not a revision: expected a number from 1, or a change vector", which)
+	}
+	var got struct{ Results []json.RawMessage }
+	var head documentHead
+	err := d.Get(cmd.Context(), "/revisions", params, &got)
+	if err == nil && len(got.Results) > 0 && json.Unmarshal(got.Results[0], &head) == nil && strings.EqualFold(head.Metadata.ID, id) {
+		return got.Results[0], head.Metadata, nil
+	}
+	missing := fmt.Errorf("document %q has no revision %s: 'rookery revision list' shows them", id, which)
+	return nil, metadata{}, cmp.Or(cli.ReplaceNotFound(err, "%w", missing), missing)
+}
+
+func restoreRevision(cmd *cobra.Command, db cli.Remote, args []string) error {
+	_, head, err := getRevision(cmd, db, args[0], args[1])
+	if err != nil {
+		return err
+	}
+	if head.isDelete() {
+		return fmt.Errorf("revision %s is the deletion of %q: restore the next one in 'rookery revision list'", args[1], head.ID)
+	}
+	err = db.Exchange(cmd.Context(), http.MethodPost, "/revisions/revert/docs", nil, cli.Object{"IdToChangeVector": cli.Object{head.ID: head.ChangeVector}}, nil)
+	return cli.PrintIfOK(cmd, err, "Document %q restored to its version of %s.", head.ID, head.LastModified)
+}
+
+func newRevisionConfigureCommand() *cobra.Command {
+	var collection string
+	var count uint32
+	var age cli.DurationFlag
+	var purge, remove bool
+	cmd := cli.Configuration{Verb: "configure", Short: "Show or set which revisions are kept", Path: "/revisions/config", Default: cli.Object{"Default": nil}, Change: func(cmd *cobra.Command, c cli.Object) error {
+		parent, name := c, "Default"
+		if collection != "" {
+			parent, name = c.Child("Collections"), collection
+		}
+		if remove {
+			if !parent.Remove(name) {
+				return cli.Usagef("collection %q has no configuration of its own", name)
+			}
+			return nil
+		}
+		if !slices.ContainsFunc(keepFlags, cmd.Flags().Changed) {
+			return cli.Usagef("--collection needs a change, such as --enable; without any flag, the command shows all collections")
+		}
+		kept := parent.Child(name)
+		if kept["Disabled"] == nil {
+			kept["Disabled"] = false
+		}
+		cli.ApplyEnableFlags(cmd, kept)
+		cli.SetIfChanged(cmd, "keep", kept, "MinimumRevisionsToKeep", cli.NullIfZero(count))
+		cli.SetIfChanged(cmd, "keep-for", kept, "MinimumRevisionAgeToKeep", age)
+		cli.SetIfChanged(cmd, "purge-on-delete", kept, "PurgeOnDelete", purge)
+		return nil
+	}}.Command(`The configuration of a collection replaces the default one. With both limits set, a revision is deleted when it exceeds both;
+with none, all are kept.`)
+	cmd.Flags().StringVar(&collection, "collection", "", "change the configuration of this collection, not the default one")
+	cmd.Flags().Uint32Var(&count, "keep", 0, "keep this `number` of revisions per document; 0 removes this limit")
+	cmd.Flags().Var(&age, "keep-for", "keep revisions for this time, such as 30d; 0 removes this limit")
+	cmd.Flags().BoolVar(&purge, "purge-on-delete", false, "delete the revisions of a document together with it")
+	cmd.Flags().BoolVar(&remove, "remove", false, "remove the configuration; existing revisions stay")
+	cli.WithEnableFlags(cmd, "new revisions")
+	for _, flag := range keepFlags {
+		cmd.MarkFlagsMutuallyExclusive("remove", flag)
+	}
+	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/revisions/config", cmd)
+}
+
+var keepFlags = []string{"enable", "disable", "keep", "keep-for", "purge-on-delete"}
+
+func withCollections(cmd *cobra.Command, names *[]string) *cobra.Command {
+	cmd.Flags().StringArrayVar(names, "collection", nil, "only this `collection`; can be repeated")
+	return cli.WithConfirmation(cmd)
+}
+
+func newRevertCommand() *cobra.Command {
+	var at cli.TimeFlag
+	var collections []string
+	cmd := cli.DatabaseCommand("revert URL/DATABASE", "Revert all documents that have revisions to a point in time", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		if err := cli.Confirm(cmd, "revert %s of %q to %s, and delete documents that were created later", cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name, cli.FormatTime(at.Time)); err != nil {
+			return err
+		}
+		var result struct{ RevertedDocuments int64 }
+		err := cli.Operation{Name: "revert", Remote: db, Path: "/revisions/revert", Body: cli.Object{"Time": &at, "Collections": collections}}.Run(cmd, &result)
+		return cli.PrintIfOK(cmd, err, "Documents reverted: %d.", result.RevertedDocuments)
+	})
+	cmd.Flags().Var(&at, "time", "the point in time, "+cli.TimeFlagHelp)
+	_ = cmd.MarkFlagRequired("time") // the flag is there
+	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/revisions/revert",
+		withCollections(cmd, &collections))
+}
+
+func newEnforceCommand() *cobra.Command {
+	var collections []string
+	cmd := cli.DatabaseCommand("enforce URL/DATABASE", "Delete all revisions beyond the configured limits now", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		if err := cli.Confirm(cmd, "delete the revisions in %s of %q that exceed the limits, and all in collections without a configuration", cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name); err != nil {
+			return err
+		}
+		var result struct{ RemovedRevisions int64 }
+		err := cli.Operation{Name: "cleanup", Remote: db, Path: "/admin/revisions/config/enforce", Body: cli.Object{"Collections": collections}}.Run(cmd, &result)
+		return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.RemovedRevisions)
+	})
+	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/revisions/config/enforce",
+		cli.WithLongHelp(withCollections(cmd, &collections), "Otherwise, the revisions of a document are only deleted when it changes."))
+}
+
+func newRevisionDeleteCommand() *cobra.Command {
+	var r timeRange
+	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/revisions",
+		r.register(cli.WithConfirmation(cli.DatabaseCommand("delete URL/DATABASE ID…", "Delete the revisions of documents", cli.NonEmptyArgs(2, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, ids []string) error {
+			if err := cli.Confirm(cmd, "delete revisions of %s for good", strings.Join(ids, ", ")); err != nil {
+				return err
+			}
+			var result struct{ TotalDeletes int64 }
+			err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/revisions", nil, cli.Object{"DocumentIds": ids, "From": &r.From, "To": &r.To}, &result)
+			return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.TotalDeletes)
+		}))))
+}

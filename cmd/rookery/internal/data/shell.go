@@ -1,0 +1,257 @@
+package data
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/reeflective/readline"
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/query/schema"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newShellCommand() *cobra.Command {
+	var flags queryFlags
+	cmd := &cobra.Command{
+		Use:   "shell URL/DATABASE",
+		Short: "Open an interactive query shell",
+		Long: `Run queries interactively. Press Enter to run a query. It continues on the next line while a bracket or quote is open, or if
+the line ends with "\". Press Tab to complete keywords, collections, indexes and fields. Type .help for all commands.
+
+If standard input is not a terminal, end each query with ";" at the end of a line. The first error stops the run.`,
+		Example: "  rookery shell http://127.0.0.1:8080/Northwind",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			db, err := cli.ParseDatabaseURL(args[0])
+			if err != nil {
+				return err
+			}
+			a, err := newAsker(cmd, db, flags)
+			if err != nil {
+				return err
+			}
+			s := &shell{asker: a}
+			if in, ok := cmd.InOrStdin().(*os.File); ok && cli.IsTerminal(in) {
+				return s.talk(cmd.Context())
+			}
+			return s.runAll(cmd.Context(), cmd.InOrStdin())
+		},
+	}
+	flags.register(cmd)
+	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/queries", cmd)
+}
+
+// shell asks what somebody types.
+type shell struct {
+	*asker
+	known vocabulary
+}
+
+// errQuit ends the shell.
+var errQuit = errors.New("quit")
+
+// talk reads from a terminal until its user has enough.
+func (s *shell) talk(ctx context.Context) error {
+	s.known = vocabulary{db: s.db, fields: map[string][]string{}}
+	if err := s.known.load(ctx); err != nil {
+		return err
+	}
+	line := readline.NewShell()
+	line.Prompt.Primary(func() string { return s.db.Name + "> " })
+	line.Prompt.Secondary(func() string { return strings.Repeat(" ", len(s.db.Name)) + "… " })
+	line.AcceptMultiline = func(text []rune) bool { return isWhole(string(text)) }
+	line.Completer = func(text []rune, cursor int) readline.Completions {
+		word, all := s.known.complete(ctx, string(text[:cursor]))
+		list := readline.CompleteValues(all...).NoSort() // fields come first; without NoSpace, which takes away the last letter when a space follows
+		list.PREFIX = word
+		return list
+	}
+	if err := line.Config.Set("completion-ignore-case", true); err != nil {
+		return err
+	}
+	if name, err := historyFile(); err == nil {
+		line.History.AddFromFile("queries", name)
+	}
+	fmt.Fprintln(s.notes, "Type a query, for example: from Orders limit 5. Type .help for help, Ctrl-D to exit.")
+	for {
+		text, err := line.Readline()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if errors.Is(err, readline.ErrInterrupt) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if err = s.run(ctx, text); errors.Is(err, errQuit) {
+			return nil
+		}
+		if err != nil {
+			fmt.Fprintln(s.notes, err)
+		}
+	}
+}
+
+// historyFile is where queries of earlier runs are kept, for their user alone.
+func historyFile() (string, error) {
+	dir, err := os.UserConfigDir()
+	if err != nil {
+		return "", err
+	}
+	dir = filepath.Join(dir, "rookery")
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return "", err
+	}
+	name := filepath.Join(dir, "history")
+	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return "", err
+	}
+	return name, f.Close()
+}
+
+// runAll runs what a file or a pipe holds.
+func (s *shell) runAll(ctx context.Context, in io.Reader) error {
+	lines := bufio.NewScanner(in)
+	lines.Buffer(nil, 4<<20) // the longest query that a node takes
+	var text strings.Builder
+	for lines.Scan() {
+		line := strings.TrimRight(lines.Text(), " \t\r")
+		text.WriteString(line)
+		text.WriteByte('\n')
+		command := strings.HasPrefix(strings.TrimSpace(text.String()), ".")
+		if !command && !strings.HasSuffix(line, ";") {
+			continue
+		}
+		if err := s.run(ctx, text.String()); err != nil {
+			if errors.Is(err, errQuit) {
+				return nil
+			}
+			return err
+		}
+		text.Reset()
+	}
+	if err := lines.Err(); err != nil {
+		return err
+	}
+	return s.run(ctx, text.String())
+}
+
+// run answers one input: a query, or a command of the shell.
+func (s *shell) run(ctx context.Context, text string) error {
+	text = strings.TrimSpace(strings.ReplaceAll(text, "\\\n", "\n"))
+	if text == "" || text == ";" {
+		return nil
+	}
+	if command, ok := strings.CutPrefix(text, "."); ok {
+		name, rest, _ := strings.Cut(command, " ")
+		return s.command(ctx, strings.ToLower(name), strings.TrimSpace(rest))
+	}
+	return s.ask(ctx, text)
+}
+
+// shellHelp lists the commands.
+const shellHelp = `.output FORMAT  set the output format: table, json, ndjson, csv or spreadsheet
+.param N=VALUE  set the parameter $N to a JSON value or a plain string
+.params         list parameters
+.explain QUERY  show which indexes could answer a query
+.timings        turn query timings on or off
+.collections    list collections
+.schema [NAME]  show the fields of a collection, or of all
+.indexes        list indexes
+.quit           exit (or press Ctrl-D)
+`
+
+func (s *shell) command(ctx context.Context, name, rest string) error {
+	switch name {
+	case "help":
+		fmt.Fprint(s.notes, shellHelp)
+	case "output":
+		return s.setOutput(rest)
+	case "param":
+		return s.setParam(rest)
+	case "params":
+		for name, value := range s.params {
+			fmt.Fprintf(s.notes, "$%s = %s\n", name, value)
+		}
+	case "explain":
+		if rest == "" {
+			return errors.New(".explain needs a query: .explain from Orders where Total > 10")
+		}
+		return s.explain(ctx, rest)
+	case "timings":
+		s.flags.timings = !s.flags.timings
+		fmt.Fprintf(s.notes, "timings: %t\n", s.flags.timings)
+	case "collections", "indexes":
+		if err := s.known.read(ctx, s.db); err != nil {
+			return err
+		}
+		list := s.known.collections
+		if name == "indexes" {
+			list = s.known.indexes
+		}
+		for _, name := range list {
+			fmt.Fprintln(s.out, name)
+		}
+	case "schema":
+		return showSchemas(ctx, s.out, s.notes, s.db, strings.Trim(rest, `'";`), schemaFlags{sample: schema.SampleDefault})
+	case "quit", "exit":
+		return errQuit
+	default:
+		return fmt.Errorf("unknown command .%s: type .help for a list", name)
+	}
+	return nil
+}
+
+// isWhole says whether text can be run: no bracket, quote or comment is open, and it does not end with a backslash.
+func isWhole(text string) bool {
+	if strings.HasSuffix(text, "\\") {
+		return false
+	}
+	depth := 0
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; c {
+		case '(', '[', '{':
+			depth++
+		case ')', ']', '}':
+			depth--
+		case '\'', '"', '`':
+			end := closingQuote(text[i+1:], c)
+			if end < 0 {
+				return false
+			}
+			i += end + 1
+		case '/':
+			if strings.HasPrefix(text[i:], "//") {
+				end := strings.IndexByte(text[i:], '\n')
+				if end < 0 {
+					return depth <= 0
+				}
+				i += end
+			}
+		}
+	}
+	return depth <= 0
+}
+
+// closingQuote returns where quote stands in text; -1 when it does not.
+func closingQuote(text string, quote byte) int {
+	for i := 0; i < len(text); i++ {
+		switch text[i] {
+		case '\\':
+			i++
+		case quote:
+			return i
+		}
+	}
+	return -1
+}

@@ -1,0 +1,46 @@
+package data
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+func (f *transferFlags) register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.types, "types", "", "item types to include, comma-separated, e.g. Documents,Attachments")
+	cmd.Flags().StringArrayVar(&f.collections, "only", nil, "include only this collection; can be repeated")
+	cmd.Flags().StringVar(&f.transform, "transform", "", "JavaScript that transforms each document (this); throw 'skip' skips it; @FILE reads the script from a file")
+	cmd.Flags().StringVar(&f.format, "format", "", "dump, lines or csv")
+}
+
+// transferFlags are what export and import have in common: the options of the protocol.
+type transferFlags struct {
+	types       string
+	collections []string
+	transform   string
+	format      string
+}
+
+// options returns them as the node reads them.
+func (f *transferFlags) options() ([]byte, error) {
+	o := map[string]any{}
+	if f.types != "" {
+		o["OperateOnTypes"] = f.types
+	}
+	if len(f.collections) > 0 {
+		o["Collections"] = f.collections
+	}
+	if name, isFile := strings.CutPrefix(f.transform, "@"); isFile {
+		script, err := os.ReadFile(name)
+		if err != nil {
+			return nil, fmt.Errorf("read the script: %w", err)
+		}
+		o["TransformScript"] = string(script)
+	} else if f.transform != "" {
+		o["TransformScript"] = f.transform
+	}
+	return json.Marshal(o)
+}

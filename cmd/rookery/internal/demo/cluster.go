@@ -1,0 +1,228 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/security"
+)
+
+const (
+	// demoNodesMax is how many nodes vote at most.
+	demoNodesMax = 7
+)
+
+// demoTimes make the observer act within seconds, where a real cluster waits for minutes.
+var demoTimes = []string{
+	"--Cluster.ReceiveFromWorkerTimeoutInMs=3000", "--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=3",
+	"--Cluster.TimeBeforeMovingToRehabInSec=8", "--Cluster.TimeBeforeAddingReplicaInSec=15",
+}
+
+// demoNode is one node of the demo.
+type demoNode struct {
+	tag     string
+	cfg     config.Config
+	url     string
+	running *launch.Node // nil: it was killed
+	faults  *demoFaults
+	ballast int // documents with which its disk was filled
+}
+
+// clusterDemo is a cluster of nodes in this process.
+type clusterDemo struct {
+	version string
+	out     io.Writer
+	logs    *logbook.Book
+	links   transport.Switch
+	client  demoClient
+
+	mu    sync.Mutex // guards what follows, and running of the nodes
+	nodes []*demoNode
+}
+
+// demoCluster starts some nodes that hold one database together, and does what standard input says.
+func demoCluster(cmd *cobra.Command, address string, n int, once bool) error {
+	if n > demoNodesMax {
+		return cli.Usagef("--nodes can be 1 to %d", demoNodesMax)
+	}
+	dir, err := os.MkdirTemp("", "rookery-demo-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	d := &clusterDemo{version: cmd.Root().Version, out: cmd.OutOrStdout()}
+	began := time.Now()
+	err = d.start(ctx, address, dir, n)
+	if err == nil {
+		ctx, err = cli.Credentials{CertFile: d.adminFile()}.Attach(ctx)
+	}
+	if err == nil {
+		err = d.fill(ctx, began)
+	}
+	if err == nil && !once {
+		err = d.obey(ctx, cmd.InOrStdin())
+	}
+	return errors.Join(err, d.stop())
+}
+
+// start starts the nodes one after the other, and lets them join.
+func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) error {
+	var joining []string // settings with which a node joins by itself
+	base, err := url.Parse(address)
+	if err != nil {
+		return cli.Usagef("%q is no URL", address)
+	}
+	for i := range n {
+		tag := string(rune('A' + i))
+		cfg, _, err := config.Parse(slices.Concat([]string{launch.ServerURLSetting(freeAddress(nextAddress(base, i))), "--DataDir=" + filepath.Join(dir, tag)}, demoTimes, joining), nil, os.ReadFile)
+		if err != nil {
+			return err
+		}
+		if d.logs == nil {
+			d.logs = launch.NewLogs(io.Discard, cfg) // the cluster speaks of each node that it misses, which is what the demo is about
+		}
+		node := &demoNode{tag: tag, cfg: cfg, faults: newDemoFaults(d.links.From(tag))}
+		if err := d.run(node); err != nil {
+			return err
+		}
+		d.nodes = append(d.nodes, node)
+		switch first := d.nodes[0].running.Server; {
+		case i == 0 && cfg.Secured():
+			var token string
+			_, token, err = first.Security().NewJoinToken(ctx, security.JoinToken{Name: "demo"}, security.TokenLifetime)
+			joining = []string{"--Cluster.Join=" + node.url, launch.TokenSetting + token}
+		case cfg.Secured():
+			err = awaitJoined(ctx, node.running)
+		case i > 0:
+			_, err = first.AddNode(ctx, "", node.url, tag, false)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitJoined returns when a node has the state of the cluster that it joins.
+func awaitJoined(ctx context.Context, n *launch.Node) error {
+	ctx, cancel := context.WithTimeout(ctx, n.Server.Config().Cluster.OperationTimeout)
+	defer cancel()
+	for {
+		now, changed := n.Server.Cluster().Changed()
+		if len(now.Nodes) > 1 {
+			return nil
+		}
+		select {
+		case <-changed:
+		case err := <-n.Failed():
+			return err
+		case <-ctx.Done():
+			return fmt.Errorf("%s has not joined: %w", n.URL, ctx.Err())
+		}
+	}
+}
+
+// adminFile returns the administrator's certificate; empty if the demo is not secured.
+func (d *clusterDemo) adminFile() string {
+	if sec := d.nodes[0].running.Server.Security(); sec != nil {
+		return sec.File(security.AdminPFXFile)
+	}
+	return ""
+}
+
+// fill puts the sample database on all nodes.
+func (d *clusterDemo) fill(ctx context.Context, began time.Time) error {
+	first, n := d.nodes[0].url, len(d.nodes)
+	record := fmt.Sprintf(`{"DatabaseName":%q}`, demoDatabase)
+	if _, err := cli.Call(ctx, http.MethodPut, fmt.Sprintf("%s/admin/databases?name=%s&replicationFactor=%d", first, demoDatabase, n), record); err != nil {
+		return err
+	}
+	if _, err := cli.Call(ctx, http.MethodPost, first+"/databases/"+demoDatabase+"/studio/sample-data", ""); err != nil {
+		return err
+	}
+	if n > demoSessionsReplicas {
+		if err := createSessions(ctx, first); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(d.out, "%d nodes hold the database %s together, after %.1f s:\n\n", n, demoDatabase, time.Since(began).Seconds())
+	for _, node := range d.nodes {
+		fmt.Fprintf(d.out, "  %s  %s/studio/#/db/%s/documents\n", node.tag, node.url, demoDatabase)
+	}
+	if n > demoSessionsReplicas {
+		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that it loses. One of its documents expires each second.\n", demoSessions)
+	}
+	fmt.Fprintf(d.out, "\nNodes and replication: %s/studio/#/cluster\n", first)
+	if pfx := d.adminFile(); pfx != "" {
+		ca := filepath.Join(filepath.Dir(pfx), security.AuthoritiesFile)
+		fmt.Fprintf(d.out, "\nFor the Studio, import %s into your browser, and trust %s. For commands:\n\n  export ROOKERY_CERT=%[1]s\n  %[3]s cluster status %s\n", pfx, ca, os.Args[0], first)
+	}
+	return nil
+}
+
+// nextAddress is the address with the i-th port after its own.
+func nextAddress(base *url.URL, i int) string {
+	port, err := net.LookupPort("tcp", base.Port())
+	if err != nil || port == 0 {
+		return base.String()
+	}
+	u := *base
+	u.Host = net.JoinHostPort(base.Hostname(), fmt.Sprint(port+i))
+	return u.String()
+}
+
+// run starts a node, for the first time or again.
+func (d *clusterDemo) run(node *demoNode) error {
+	running, err := launch.Start(launch.Options{Config: node.cfg, Logs: d.logs, Version: d.version, Customize: node.faults.rig})
+	if err != nil {
+		return err
+	}
+	d.links.Name(running.Server.Cluster().NodeAddress(), node.tag)
+	node.running = running
+	if node.url == "" { // from now on it is there, whatever port was free
+		node.url = running.URL
+		u, err := url.Parse(running.URL)
+		if err != nil {
+			return err
+		}
+		if node.cfg.ServerURLs[0].Port, err = net.LookupPort("tcp", u.Port()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *clusterDemo) stop() (err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, node := range d.nodes {
+		node.faults.end() // closing waits for the disk
+	}
+	for _, node := range slices.Backward(d.nodes) {
+		if node.running != nil {
+			err = errors.Join(err, node.running.Kill())
+		}
+	}
+	return err
+}

@@ -1,0 +1,278 @@
+package demo
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+)
+
+const (
+	// demoReportAfter is when the demo shows what a command has led to: a new leader is elected in less.
+	demoReportAfter = 2 * time.Second
+	// demoBallastBytesMax and demoBallastBytesMin bound the batches that use up the space that a database has reserved on a full disk.
+	demoBallastBytesMax, demoBallastBytesMin = 1 << 20, 64
+	// demoBallastDocumentBytes fits into a page, so that single free pages are used up, too.
+	demoBallastDocumentBytes = 7 << 10
+	// demoBallastMax bounds the number of such documents: files reserve some megabytes.
+	demoBallastMax = 20_000
+)
+
+const demoHelp = `Commands:
+  kill B        stop node B at once, without telling the others
+  pause B       freeze node B: its connections stay open, and nothing comes back
+  resume        let paused nodes go on; "resume B" for one of them
+  cut A         cut node A off from the other nodes; clients still reach it
+  cut A B       cut the link between A and B
+  cut A > B     lose what A sends to B; "cut A >" what it sends to any node, "cut > A" what it is sent
+  slow-disk B   let all writes to the disk of node B hang
+  full-disk B   fill the disk of node B
+  heal          end all of that, and start the nodes that were killed
+  status        show who leads, and what each node has
+  quit          stop all nodes and delete their data
+Instead of a letter you can name the "leader", the "preferred" node that the client writes to, or the "owner" of the expiration task.`
+
+// obey does what each line of in says, while a client writes, until ctx or in ends.
+func (d *clusterDemo) obey(ctx context.Context, in io.Reader) error {
+	store, err := d.openStore(ctx)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(d.out, "\nA Go client writes a document every %d ms. It reports each error, and when it has to wait or to use another node.\n\n%s\n\n", demoWriteEvery.Milliseconds(), demoHelp)
+	ctx, cancel := context.WithCancel(ctx)
+	var working sync.WaitGroup
+	working.Go(func() { d.write(ctx, store) })
+	working.Go(func() { d.narrate(ctx) })
+	defer working.Wait()
+	defer cancel()
+	lines := readLines(ctx, in)
+	report, healing := time.NewTimer(demoReportAfter/2), false
+	for {
+		select {
+		case <-report.C:
+			if whole := d.report(ctx); healing && whole {
+				fmt.Fprintln(d.out, "the cluster has recovered: all replicas are up to date")
+			} else if healing {
+				report.Reset(demoReportAfter)
+			}
+		case line, ok := <-lines:
+			if !ok {
+				lines = nil // it runs on in the background
+				continue
+			}
+			words := strings.Fields(strings.ReplaceAll(line, ">", " > "))
+			switch {
+			case len(words) == 0:
+			case words[0] == "quit" || words[0] == "exit" || words[0] == "shutdown":
+				return nil
+			case words[0] == "help":
+				fmt.Fprintln(d.out, demoHelp)
+			case len(words) == 1 && words[0] == "status":
+				d.report(ctx)
+			default:
+				if err := d.do(ctx, words[0], words[1:]); err != nil {
+					fmt.Fprintln(d.out, err)
+					continue
+				}
+				report.Reset(demoReportAfter)
+				healing = words[0] == "heal"
+			}
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// readLines returns the lines of in. Its goroutine may outlast ctx: nothing interrupts a read from a terminal.
+func readLines(ctx context.Context, in io.Reader) <-chan string {
+	lines := make(chan string)
+	go func() {
+		defer close(lines)
+		for s := bufio.NewScanner(in); s.Scan(); {
+			select {
+			case lines <- s.Text():
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return lines
+}
+
+// do does what a command says.
+func (d *clusterDemo) do(ctx context.Context, command string, names []string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case command == "cut":
+		return d.cut(names)
+	case command == "heal" && len(names) == 0:
+		return d.heal(ctx)
+	case command == "resume" && len(names) == 0:
+		return d.resume(d.nodes...)
+	case !slices.Contains([]string{"kill", "pause", "resume", "slow-disk", "full-disk"}, command):
+		return fmt.Errorf("unknown command: %s\n%s", strings.Join(append([]string{command}, names...), " "), demoHelp)
+	case len(names) != 1:
+		return fmt.Errorf("%s needs one node, such as: %[1]s B", command)
+	}
+	node, err := d.find(names[0])
+	switch {
+	case err != nil:
+		return err
+	case node.running == nil:
+		return fmt.Errorf("node %s is not running: heal starts it again", node.tag)
+	case command == "kill":
+		return d.kill(node)
+	case command == "resume":
+		return d.resume(node)
+	case command == "full-disk":
+		return d.fillDisk(ctx, node)
+	case command == "pause":
+		node.faults.pause()
+		fmt.Fprintf(d.out, "node %s is paused\n", node.tag)
+	default:
+		node.faults.hangDisk()
+		fmt.Fprintf(d.out, "the disk of node %s hangs\n", node.tag)
+	}
+	return nil
+}
+
+// find returns the node with that tag or role.
+func (d *clusterDemo) find(name string) (*demoNode, error) {
+	tag := name
+	switch name {
+	case "leader":
+		tag = d.look().leader
+	case "owner":
+		tag = d.look().owner
+	case "preferred":
+		tag = d.client.now().node
+	}
+	if tag == "" {
+		return nil, fmt.Errorf("no node is %q at the moment: try again, or name a node by its letter", name)
+	}
+	i := slices.IndexFunc(d.nodes, func(n *demoNode) bool { return strings.EqualFold(n.tag, tag) })
+	if i < 0 {
+		return nil, fmt.Errorf("there is no node %s: choose one of A to %s", tag, d.nodes[len(d.nodes)-1].tag)
+	}
+	return d.nodes[i], nil
+}
+
+// cut takes one node or two, with ">" before, between or after them for one direction.
+func (d *clusterDemo) cut(words []string) error {
+	usage := errors.New("cut needs one node or two different ones, such as: cut A B, or cut A > B for one direction")
+	arrow := slices.Index(words, ">")
+	from, to := words[:min(1, len(words))], words[min(1, len(words)):]
+	if arrow >= 0 {
+		from, to = words[:arrow], words[arrow+1:]
+	}
+	if len(from) > 1 || len(to) > 1 || len(from)+len(to) == 0 {
+		return usage
+	}
+	ends, names := [2][]*demoNode{d.nodes, d.nodes}, [2]string{"the other nodes", "the other nodes"}
+	for i, named := range [][]string{from, to} {
+		if len(named) == 1 {
+			node, err := d.find(named[0])
+			if err != nil {
+				return err
+			}
+			ends[i], names[i] = []*demoNode{node}, "node "+node.tag
+		}
+	}
+	if names[0] == names[1] {
+		return usage
+	}
+	for _, a := range ends[0] {
+		for _, b := range ends[1] {
+			if arrow < 0 {
+				d.links.Cut(a.tag, b.tag)
+			} else {
+				d.links.CutOneWay(a.tag, b.tag)
+			}
+		}
+	}
+	switch {
+	case arrow >= 0:
+		fmt.Fprintf(d.out, "messages from %s to %s are lost\n", names[0], names[1])
+	case len(to) == 0:
+		fmt.Fprintf(d.out, "%s is cut off from all others\n", names[0])
+	default:
+		fmt.Fprintf(d.out, "the link between %s and %s is cut\n", ends[0][0].tag, ends[1][0].tag)
+	}
+	return nil
+}
+
+func (d *clusterDemo) kill(node *demoNode) error {
+	running := node.running
+	node.running = nil
+	node.faults.end() // closing waits for the disk
+	fmt.Fprintf(d.out, "node %s was killed\n", node.tag)
+	return running.Kill()
+}
+
+func (d *clusterDemo) resume(nodes ...*demoNode) error {
+	err := errors.New("nothing to resume: pause a node first, such as: pause B")
+	for _, node := range nodes {
+		if node.faults.resume() {
+			fmt.Fprintf(d.out, "node %s runs again\n", node.tag)
+			err = nil
+		}
+	}
+	return err
+}
+
+// fillDisk gives the files of a node no more space, and uses up what the client's database has reserved, or the audience would wait minutes for that.
+func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
+	if paused, hangs, _ := node.faults.now(); paused || hangs {
+		return fmt.Errorf("node %s takes no writes that could fill its disk: heal it first", node.tag)
+	}
+	node.faults.fillDisk()
+	for size := demoBallastBytesMax; size >= demoBallastBytesMin && node.ballast < demoBallastMax; {
+		count := max(1, size/demoBallastDocumentBytes)
+		put := `"Type":"PUT","Document":{"Text":"` + strings.Repeat("x", size/count) + `","@metadata":{"@collection":"Ballast"}}`
+		if changeBallast(ctx, node, put, node.ballast, node.ballast+count) != nil {
+			size /= 2
+			continue
+		}
+		node.ballast += count
+	}
+	fmt.Fprintf(d.out, "the disk of node %s is full\n", node.tag)
+	return nil
+}
+
+// changeBallast applies a command to the ballast documents of a node with numbers in [from, to), in one batch.
+func changeBallast(ctx context.Context, node *demoNode, command string, from, to int) error {
+	var commands []string
+	for i := from; i < to; i++ {
+		commands = append(commands, fmt.Sprintf(`{"Id":"ballast/%s/%d",%s}`, node.tag, i, command))
+	}
+	_, err := cli.Call(ctx, http.MethodPost, node.url+"/databases/"+demoDatabase+"/bulk_docs", `{"Commands":[`+strings.Join(commands, ",")+`]}`)
+	return err
+}
+
+func (d *clusterDemo) heal(ctx context.Context) error {
+	d.links.Heal()
+	for _, node := range d.nodes {
+		if node.faults.end(); node.running == nil {
+			if err := d.run(node); err != nil {
+				return err
+			}
+			fmt.Fprintf(d.out, "node %s is back\n", node.tag)
+		}
+	}
+	fmt.Fprintln(d.out, "all links and disks work")
+	for _, node := range d.nodes {
+		if node.ballast > 0 && changeBallast(ctx, node, `"Type":"DELETE"`, 0, node.ballast) == nil { // or the next heal tries again
+			node.ballast = 0
+		}
+	}
+	return nil
+}

@@ -1,0 +1,24 @@
+package demo
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
+)
+
+// Guides begin with the database of the demo, and with a first query that has no index yet.
+func TestShowDemo_LeavesNoAutomaticIndexes(t *testing.T) {
+	t.Parallel()
+	base := strings.TrimSuffix(clitest.StartSample(t), "/shop")
+	if err := showDemo(t.Context(), io.Discard, base); err != nil {
+		t.Fatal(err)
+	}
+	got, err := cli.Call(t.Context(), http.MethodGet, base+"/databases/"+demoDatabase+"/indexes?namesOnly=true", "")
+	if err != nil || string(got) != `{"Results":["Orders/ByCompanyName","Orders/SumByCompany","Products/Search"]}` {
+		t.Errorf("got %s, %v", got, err)
+	}
+}

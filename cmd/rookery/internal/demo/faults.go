@@ -1,0 +1,172 @@
+package demo
+
+import (
+	"context"
+	"net"
+	"sync"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/node"
+)
+
+// demoFaults stand between a node of the demo and its disk and network. Only the demo's commands reach them: no setting, flag or route does, and a node
+// of "rookery serve" has none.
+type demoFaults struct {
+	disk    *errorfs.FS
+	network transport.Network
+
+	mu      sync.Mutex    // guards what follows
+	resumed chan struct{} // closed when the pause ends; nil without one
+	unstuck chan error    // closed when the disk responds again; nil while it does
+	full    bool
+}
+
+func newDemoFaults(network transport.Network) *demoFaults {
+	f := &demoFaults{disk: errorfs.New(vfs.OS()), network: network}
+	f.disk.Fail(f.judge)
+	return f
+}
+
+// rig puts the faults into a node that is about to start.
+func (f *demoFaults) rig(o *node.Options) {
+	o.FS, o.Network = f.disk, f
+	for i, l := range o.Listeners {
+		o.Listeners[i] = pausableListener{l, f}
+	}
+	listen := o.ListenNodes
+	o.ListenNodes = func(last string) (net.Listener, string, error) {
+		l, address, err := listen(last)
+		if err != nil {
+			return nil, "", err
+		}
+		return pausableListener{l, f}, address, nil
+	}
+}
+
+// judge is the rule of the disk. As on a real one, space that a file has reserved can still be written when it is full.
+func (f *demoFaults) judge(op errorfs.Op) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case f.unstuck != nil && op.In(errorfs.Changing()...):
+		return &errorfs.WaitError{Until: f.unstuck}
+	case f.full && op.Kind == errorfs.Allocate:
+		return vfs.ErrNoSpace
+	}
+	return nil
+}
+
+func (f *demoFaults) hangDisk() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.unstuck == nil {
+		f.unstuck = make(chan error)
+	}
+}
+
+func (f *demoFaults) fillDisk() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.full = true
+}
+
+// pause freezes all connections of the node, which is what others see of a stopped process.
+func (f *demoFaults) pause() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.resumed == nil {
+		f.resumed = make(chan struct{})
+	}
+}
+
+// resume ends a pause, and tells whether there was one.
+func (f *demoFaults) resume() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.resumed == nil {
+		return false
+	}
+	close(f.resumed)
+	f.resumed = nil
+	return true
+}
+
+// end ends all faults.
+func (f *demoFaults) end() {
+	f.resume()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.unstuck != nil {
+		close(f.unstuck)
+	}
+	f.unstuck, f.full = nil, false
+}
+
+// now returns which faults there are.
+func (f *demoFaults) now() (paused, hangs, full bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.resumed != nil, f.unstuck != nil, f.full
+}
+
+// await returns when the node is not paused, or done is closed.
+func (f *demoFaults) await(done <-chan struct{}) {
+	f.mu.Lock()
+	resumed := f.resumed
+	f.mu.Unlock()
+	if resumed != nil {
+		select {
+		case <-resumed:
+		case <-done:
+		}
+	}
+}
+
+// Dial implements transport.Network.
+func (f *demoFaults) Dial(ctx context.Context, address string) (net.Conn, error) {
+	f.await(ctx.Done())
+	return f.pausable(f.network.Dial(ctx, address))
+}
+
+func (f *demoFaults) pausable(conn net.Conn, err error) (net.Conn, error) {
+	if err != nil {
+		return nil, err
+	}
+	return &pausableConn{Conn: conn, faults: f, closed: make(chan struct{})}, nil
+}
+
+type pausableListener struct {
+	net.Listener
+	faults *demoFaults
+}
+
+func (l pausableListener) Accept() (net.Conn, error) { return l.faults.pausable(l.Listener.Accept()) }
+
+// pausableConn carries nothing while its node is paused, and loses nothing.
+type pausableConn struct {
+	net.Conn
+	faults *demoFaults
+	once   sync.Once
+	closed chan struct{}
+}
+
+func (c *pausableConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.faults.await(c.closed)
+	return n, err
+}
+
+func (c *pausableConn) Write(b []byte) (int, error) {
+	c.faults.await(c.closed)
+	return c.Conn.Write(b)
+}
+
+func (c *pausableConn) Close() error {
+	c.once.Do(func() { close(c.closed) })
+	return c.Conn.Close()
+}
+
+// NetConn returns the socket, for those who ask the system about it.
+func (c *pausableConn) NetConn() net.Conn { return c.Conn }

@@ -1,0 +1,184 @@
+package demo
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/cluster/raft"
+	"github.com/rookerydb/rookery/internal/cluster/state"
+)
+
+const (
+	// demoSessions is a database that is not on all nodes, so that a lost replica can be replaced.
+	demoSessions         = "Sessions"
+	demoSessionsReplicas = 2
+	// demoSessionsCount documents expire there, one each second: enough for an hour.
+	demoSessionsCount = 3600
+	// demoLookEvery is how often the demo looks for news.
+	demoLookEvery = 100 * time.Millisecond
+	// demoAskTimeout is how long a report waits for a node.
+	demoAskTimeout = time.Second
+)
+
+// createSessions makes a database with dynamic node distribution and an expiration task that has work to do.
+func createSessions(ctx context.Context, base string) error {
+	puts := make([]string, demoSessionsCount)
+	for i := range puts {
+		expires := time.Now().Add(time.Duration(i+1) * time.Second).UTC().Format(time.RFC3339)
+		puts[i] = fmt.Sprintf(`{"Type":"PUT","Id":"sessions/%d","Document":{"@metadata":{"@collection":"Sessions","@expires":%q}}}`, i+1, expires)
+	}
+	root := "/databases/" + demoSessions
+	for _, r := range [][3]string{
+		{http.MethodPut, "/admin/databases?name=" + demoSessions, fmt.Sprintf(`{"DatabaseName":%q,"Topology":{"Members":["A","B"]}}`, demoSessions)},
+		{http.MethodPost, "/admin/databases/dynamic-node-distribution?enabled=true&name=" + demoSessions},
+		{http.MethodPost, root + "/bulk_docs", `{"Commands":[` + strings.Join(puts, ",") + `]}`},
+		{http.MethodPost, root + "/admin/expiration/config", `{"Disabled":false,"DeleteFrequencyInSec":1}`},
+	} {
+		if _, err := cli.Call(ctx, r[0], base+r[1], r[2]); err != nil {
+			return fmt.Errorf("create the database %s: %w", demoSessions, err)
+		}
+	}
+	return nil
+}
+
+// demoView is the cluster as the nodes that know most see it.
+type demoView struct {
+	state    *state.State         // nil: no node runs
+	leader   string               // empty: none
+	election cluster.LeaderChange // that made it the leader
+	owner    string               // of the expiration task; empty: none
+}
+
+// look asks the nodes that run. d.mu is held.
+func (d *clusterDemo) look() (v demoView) {
+	term := uint64(0)
+	for _, node := range d.nodes {
+		if paused, _, _ := node.faults.now(); paused || node.running == nil {
+			continue
+		}
+		c := node.running.Server.Cluster()
+		if now := c.State(); v.state == nil || now.Index > v.state.Index {
+			v.state = now
+		}
+		if l := c.Leadership(); l.Role == raft.Leader && l.Term > term {
+			v.leader, term = node.tag, l.Term
+			v.election = cluster.LeaderChange{Term: l.Term, Leader: node.tag, Former: l.Former, Reason: l.Reason}
+		}
+	}
+	if v.state == nil {
+		return v
+	}
+	if db, ok := v.state.Database(demoSessions); ok {
+		v.owner = db.Task(state.TaskName{Kind: "Expiration", Name: "Expiration"}).Holder
+	}
+	return v
+}
+
+// narrate tells what the cluster does by itself, until ctx ends.
+func (d *clusterDemo) narrate(ctx context.Context) {
+	clock := time.NewTicker(demoLookEvery)
+	defer clock.Stop()
+	var term, index uint64
+	var owner string
+	for {
+		select {
+		case <-clock.C:
+		case <-ctx.Done():
+			return
+		}
+		d.mu.Lock()
+		v := d.look()
+		d.mu.Unlock()
+		if v.election.Term > term {
+			if term > 0 {
+				fmt.Fprintln(d.out, "election:", v.election)
+			}
+			term = v.election.Term
+		}
+		if v.state == nil || v.state.Index <= index {
+			continue
+		}
+		for _, decision := range v.state.Decisions() {
+			if index > 0 && decision.Index > index {
+				fmt.Fprintln(d.out, "observer:", decision.Text())
+			}
+		}
+		if index = v.state.Index; v.owner != "" && v.owner != owner {
+			owner = v.owner
+			fmt.Fprintf(d.out, "task: node %s deletes the expired documents of %s\n", owner, demoSessions)
+		}
+	}
+}
+
+// report shows who leads, and what each node has. It is true when no node lacks anything.
+func (d *clusterDemo) report(ctx context.Context) (whole bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	v, tally := d.look(), d.client.now()
+	leader := "no node leads, so databases cannot be created or changed"
+	if whole = v.leader != ""; whole {
+		leader = "node " + v.leader + " leads"
+	}
+	counts := make([]string, len(d.nodes))
+	for i, node := range d.nodes {
+		text, count := node.condition(ctx)
+		counts[i], whole = node.tag+" "+text, whole && count >= tally.written
+	}
+	text := fmt.Sprintf("  %s; %v; the nodes have: %s\n", leader, tally, strings.Join(counts, ", "))
+	if v.state != nil {
+		for db := range v.state.Databases() {
+			t := &db.Topology
+			whole = whole && len(t.Members) == len(t.Nodes()) && len(t.Members) == t.ReplicationFactor
+			whole = whole && (db.Name != demoDatabase || tally.node == t.Members[0]) // the client is back at the preferred node
+			text += fmt.Sprintf("  %s: %s\n", db.Name, describeGroup(t))
+		}
+		whole = whole && !slices.ContainsFunc(v.state.Nodes, func(n state.Node) bool { return n.IsAway() })
+	}
+	fmt.Fprint(d.out, text)
+	return whole
+}
+
+func describeGroup(t *state.Topology) string {
+	text := "members " + strings.Join(t.Members, " ")
+	if len(t.Rehabs) > 0 {
+		text += ", in rehab " + strings.Join(t.Rehabs, " ")
+	}
+	if len(t.Promotables) > 0 {
+		text += ", catching up " + strings.Join(t.Promotables, " ")
+	}
+	return text
+}
+
+// condition says how a node is. count is how many of the client's documents it has, and -1 unless it is healthy.
+func (n *demoNode) condition(ctx context.Context) (text string, count int) {
+	paused, hangs, full := n.faults.now()
+	switch {
+	case n.running == nil:
+		return "is down", -1
+	case paused:
+		return "is paused", -1
+	}
+	ctx, cancel := context.WithTimeout(ctx, demoAskTimeout)
+	defer cancel()
+	body, err := cli.Call(ctx, http.MethodGet, n.url+"/databases/"+demoDatabase+"/collections/stats", "")
+	var stats struct{ Collections map[string]int }
+	if err != nil || json.Unmarshal(body, &stats) != nil {
+		return "does not answer", -1
+	}
+	switch count = stats.Collections["Heartbeats"]; {
+	case hangs:
+		return fmt.Sprint(count, " (disk hangs)"), -1
+	case full:
+		return fmt.Sprint(count, " (disk full)"), -1
+	case n.running.Server.DiskProblem() != nil:
+		return fmt.Sprint(count, " (disk recovers)"), -1
+	}
+	return fmt.Sprint(count), count
+}

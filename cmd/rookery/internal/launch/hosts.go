@@ -1,0 +1,49 @@
+package launch
+
+import (
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/rookerydb/rookery/internal/server/config"
+)
+
+// certificateHosts returns the names and addresses by which a secured node can be reached.
+func certificateHosts(cfg config.Config) []string {
+	if !cfg.Secured() {
+		return nil
+	}
+	hosts := []string{"localhost", "127.0.0.1", "::1"}
+	machine, _ := os.Hostname() // it is reached without that, too
+	for _, name := range append(cfg.HostNames(), machine) {
+		switch addr, err := netip.ParseAddr(name); {
+		case err == nil && addr.IsUnspecified():
+			hosts = append(hosts, machineAddresses()...)
+		case err == nil:
+			hosts = append(hosts, addr.WithZone("").Unmap().String())
+		case name != "" && name != "*" && !strings.ContainsFunc(name, func(c rune) bool { return c > unicode.MaxASCII }):
+			hosts = append(hosts, strings.ToLower(strings.TrimSuffix(name, ".")))
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
+}
+
+// machineAddresses returns the addresses by which other machines may reach this one, IPv4 first.
+func machineAddresses() []string {
+	var v4, v6 []string
+	all, _ := net.InterfaceAddrs() // without any, the node is reached by its names
+	for _, a := range all {
+		switch network, ok := a.(*net.IPNet); {
+		case !ok || !network.IP.IsGlobalUnicast():
+		case network.IP.To4() != nil:
+			v4 = append(v4, network.IP.String())
+		default:
+			v6 = append(v6, network.IP.String())
+		}
+	}
+	return append(v4, v6...)
+}

@@ -1,0 +1,186 @@
+package launch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/release"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/listen"
+	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/mistake"
+	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target/remote"
+	"github.com/rookerydb/rookery/internal/tasks/etl/drivers"
+	"github.com/rookerydb/rookery/studio"
+)
+
+// Node is a running node that listens on the addresses of its settings.
+type Node struct {
+	*node.Node
+	URL string // the address at which clients reach the node
+}
+
+// Options configure [Start].
+type Options struct {
+	Config config.Config
+	Logs   *logbook.Book
+
+	// Version is the version that the node reports. The default is release.Version().
+	Version string
+
+	// RequestStop is called when a client asks the process to exit. It may be nil.
+	RequestStop func()
+
+	// Customize, if not nil, can change the node's options just before the node starts. The demo
+	// uses it to inject disk and network faults.
+	Customize func(*node.Options)
+}
+
+// Start binds the addresses, opens the data and starts serving. The caller must call Stop on the
+// result, even after Options.RequestStop was called.
+func Start(opts Options) (*Node, error) {
+	cfg := opts.Config
+	log := slog.New(opts.Logs)
+	if err := config.CheckExposure(cfg, lookupHost); err != nil {
+		return nil, err
+	}
+	listeners, err := listenAll(cfg, log)
+	if err != nil {
+		return nil, err
+	}
+	url := reachableURL(cfg, listeners[0].Addr())
+	options := node.Options{
+		Config:      cfg,
+		Logger:      log,
+		Logs:        opts.Logs,
+		Version:     cmp.Or(opts.Version, release.Version()),
+		URL:         url,
+		Listeners:   listeners,
+		Machine:     lookAtMachine(cfg, log),
+		Studio:      studio.Handler(),
+		ListenNodes: func(last string) (net.Listener, string, error) { return listenNodes(cfg, last) },
+		Stop:        opts.RequestStop,
+		Hosts:       certificateHosts(cfg),
+		OpenTarget:  remote.Connect,
+		Drivers:     drivers.All(),
+		Consumers:   drivers.Consumers(),
+	}
+	if opts.Customize != nil {
+		opts.Customize(&options)
+	}
+	n, err := node.Start(options)
+	if err != nil {
+		return nil, err
+	}
+	return &Node{Node: n, URL: url}, nil
+}
+
+// lookupHost resolves a host name, to see whom an address would be open to.
+func lookupHost(host string) ([]netip.Addr, error) {
+	if listen.IsLocalhost(host) {
+		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}, nil
+	}
+	return net.DefaultResolver.LookupNetIP(context.Background(), "ip", host)
+}
+
+// listenAll binds every endpoint, or none.
+func listenAll(cfg config.Config, log *slog.Logger) ([]net.Listener, error) {
+	var listeners []net.Listener
+	for _, e := range cfg.ServerURLs {
+		l, err := listen.TCP(e.Address())
+		if listen.IsTaken(err) {
+			err = mistake.PortTaken.Errorf("address already in use")
+		}
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("bind %s: %w", e, err), node.CloseAll(listeners))
+		}
+		// People type localhost for the default address, and many clients try ::1 first. An address that somebody has set means only itself.
+		if cfg.Origin("ServerUrl").Source == config.Default && e.Host == "127.0.0.1" {
+			if l, err = listen.WithIPv6(l); err != nil {
+				log.Warn("another program has this port on ::1: use 127.0.0.1 instead of localhost", "url", e.String())
+			}
+		}
+		listeners = append(listeners, l)
+	}
+	return listeners, nil
+}
+
+// DefaultAddress is the default of the setting ServerUrl.
+const DefaultAddress = "http://127.0.0.1:8080"
+
+// ServerURLSetting returns the command-line setting that makes a node listen on address. For
+// [DefaultAddress] it leaves the setting empty, so that the node also listens on ::1.
+func ServerURLSetting(address string) string {
+	if address == DefaultAddress {
+		address = ""
+	}
+	return "--ServerUrl=" + address
+}
+
+// listenNodes binds the address for other nodes: that of the settings, else a port of the first HTTP address, the one of last time if it is free.
+func listenNodes(cfg config.Config, last string) (net.Listener, string, error) {
+	e := cfg.ServerURLs[0]
+	e.Port = 0
+	if len(cfg.TCPURLs) > 0 {
+		e = cfg.TCPURLs[0]
+	}
+	var l net.Listener
+	var err error
+	if _, port, split := net.SplitHostPort(last); split == nil && e.Port == 0 {
+		l, err = listen.TCP(net.JoinHostPort(e.Host, port))
+	}
+	if l == nil || err != nil {
+		l, err = listen.TCP(e.Address())
+	}
+	if err != nil {
+		return nil, "", fmt.Errorf("bind %s for other nodes: %w", e.Address(), err)
+	}
+	if u, err := url.Parse(cfg.PublicTCPURL); err == nil && u.Host != "" {
+		return l, u.Host, nil
+	}
+	host := e.Host
+	if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {
+		if u, err := url.Parse(reachableURL(cfg, l.Addr())); err == nil {
+			host = u.Hostname()
+		}
+	}
+	return l, net.JoinHostPort(host, strconv.Itoa(l.Addr().(*net.TCPAddr).Port)), nil
+}
+
+// reachableURL is the address that clients are told: the public one if set, else the first one bound with its real port.
+func reachableURL(cfg config.Config, bound net.Addr) string {
+	if cfg.PublicURL != "" {
+		return strings.TrimRight(cfg.PublicURL, "/")
+	}
+	e := cfg.ServerURLs[0]
+	if tcp, ok := bound.(*net.TCPAddr); ok {
+		e.Port = tcp.Port
+	}
+	if addr, err := netip.ParseAddr(e.Host); err == nil && addr.IsUnspecified() {
+		e.Host = "127.0.0.1"
+		if own := machineAddresses(); e.IsTLS() && len(own) > 0 {
+			e.Host = own[0]
+		}
+	}
+	return e.String()
+}
+
+// NewLogs returns a log that writes text lines to w. Its level starts at Logs.Mode, and can change
+// while the node runs.
+func NewLogs(w io.Writer, cfg config.Config) *logbook.Book {
+	level, _ := logbook.LevelOf(cfg.Logs.Mode.String()) // config knows no other modes
+	return logbook.New(slog.NewTextHandler(w, nil), level)
+}
+
+// TokenSetting is the prefix of the argument that "--token" abbreviates.
+const TokenSetting = "--Cluster.Token="

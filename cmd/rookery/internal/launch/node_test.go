@@ -1,0 +1,54 @@
+package launch
+
+import (
+	"log/slog"
+	"net"
+	"strconv"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/node"
+)
+
+func TestListen_LocalhostAndTheDefaultAnswerOnIPv6(t *testing.T) {
+	probe, err := net.Listen("tcp", "[::1]:0")
+	if err != nil {
+		t.Skipf("no IPv6 here: %v", err)
+	}
+	probe.Close()
+	connect := func(l net.Listener, hosts ...string) {
+		t.Helper()
+		for _, host := range hosts {
+			conn, err := net.Dial("tcp", net.JoinHostPort(host, strconv.Itoa(l.Addr().(*net.TCPAddr).Port)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			conn.Close()
+		}
+	}
+	for _, address := range []string{DefaultAddress, "http://localhost:8080"} {
+		cfg, _, err := config.Parse([]string{ServerURLSetting(address)}, nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := cfg.ServerURLs[0].String(); got != address {
+			t.Fatalf("got %s, want %s", got, address)
+		}
+		cfg.ServerURLs[0].Port = 0
+		listeners, err := listenAll(cfg, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = node.CloseAll(listeners) })
+		connect(listeners[0], "127.0.0.1", "::1")
+
+		nodes, told, err := listenNodes(cfg, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { nodes.Close() })
+		if host, _, _ := net.SplitHostPort(told); host == "localhost" {
+			connect(nodes, "127.0.0.1", "::1")
+		}
+	}
+}

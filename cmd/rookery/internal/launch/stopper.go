@@ -1,0 +1,97 @@
+package launch
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/config"
+)
+
+// parentPollEvery is how often a node started by a test driver looks whether the driver still lives.
+const parentPollEvery = 500 * time.Millisecond
+
+// Stopper waits for any of the events that stop a server: a signal, "shutdown" on standard input, a
+// client's request, or the exit of the parent process.
+type Stopper struct {
+	signals chan os.Signal // capacity 1: one wish is enough
+	asked   <-chan struct{}
+	console chan struct{} // capacity 1, too
+	parent  int           // process to live as long as; 0 for none
+}
+
+// NewStopper starts to watch for signals and to read stdin. The caller must call Close.
+func NewStopper(cfg config.Config, stdin io.Reader) *Stopper {
+	s := &Stopper{signals: make(chan os.Signal, 1), asked: watchStdin(stdin), console: make(chan struct{}, 1), parent: cfg.ParentProcessID}
+	signal.Notify(s.signals, os.Interrupt, syscall.SIGTERM)
+	return s
+}
+
+// RequestStop makes Wait return on behalf of a client. It does not block.
+func (s *Stopper) RequestStop() {
+	select {
+	case s.console <- struct{}{}:
+	default:
+	}
+}
+
+// Close restores the default handling of signals.
+func (s *Stopper) Close() { signal.Stop(s.signals) }
+
+// Wait blocks until the node should stop, and returns the reason. An error means that the node
+// itself failed.
+func (s *Stopper) Wait(n *Node) (reason string, err error) {
+	var poll <-chan time.Time
+	if s.parent > 0 {
+		ticker := time.NewTicker(parentPollEvery)
+		defer ticker.Stop()
+		poll = ticker.C
+	}
+	for {
+		select {
+		case sig := <-s.signals:
+			return sig.String(), nil
+		case <-s.asked:
+			return "standard input", nil
+		case <-s.console:
+			return "console script", nil
+		case err := <-n.Served():
+			return "", fmt.Errorf("serve %s: %w", n.URL, err)
+		case err := <-n.Failed():
+			return "", err
+		case <-poll:
+			if !cli.ProcessExists(s.parent) {
+				return "parent process is gone", nil
+			}
+		}
+	}
+}
+
+// watchStdin reports when standard input holds the word shutdown. Test drivers send it without a line end, so what has come
+// is looked at after each read. The end of the input means nothing: it is closed when a node runs in the background.
+func watchStdin(r io.Reader) <-chan struct{} {
+	asked := make(chan struct{})
+	go func() {
+		const word = "shutdown"
+		var seen string
+		buf := make([]byte, 256)
+		for {
+			n, err := r.Read(buf)
+			seen += string(buf[:n])
+			if strings.Contains(strings.ToLower(seen), word) {
+				close(asked)
+				return
+			}
+			seen = seen[max(0, len(seen)-len(word)):]
+			if err != nil {
+				return
+			}
+		}
+	}()
+	return asked
+}

@@ -1,0 +1,246 @@
+package offline
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/cluster"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/query/index"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/server/node"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/compression"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+)
+
+func newCheckCommand() *cobra.Command {
+	return cli.UsesFiles(&cobra.Command{
+		Use:   "check DIR",
+		Short: "Check the integrity of an offline data directory (read-only)",
+		Long: `Check every storage environment in DIR: page checksums, tree structure, free-space accounting, and the consistency of
+documents, of the contents of indexes, and of the cluster's log and values. Stop the server first. The command applies
+journals in memory only and never changes the files. To repair a damaged index, delete its directory: the server rebuilds it.
+
+For encrypted databases, the key file must be next to the database. The master key comes from the environment
+(ROOKERY_Security_MasterKey_Path, …) or from master.key in the data directory.
+
+Prints one line per environment and per problem. Exits with 1 if it finds a problem.`,
+		Example: `  rookery check ./data
+  rookery check ./data/Databases/northwind`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return check(cmd.OutOrStdout(), vfs.OS(), filepath.ToSlash(args[0]))
+		},
+	})
+}
+
+// noDatabaseID stands where an id is asked for: checking writes nothing, so no change vector gets it.
+const noDatabaseID = "AAAAAAAAAAAAAAAAAAAAAA"
+
+// check verifies all environments below dir.
+func check(out io.Writer, fsys vfs.FS, dir string) error {
+	dirs, err := findEnvironments(fsys, dir)
+	if err == nil {
+		dirs, err = withIndexes(fsys, dirs)
+	}
+	if err != nil {
+		return err
+	}
+	count, err := visitEnvironments(fsys, dirs, func(env *storage.Env, name string) (int, error) {
+		return checkEnvironment(out, fsys, env, name)
+	})
+	if err != nil {
+		return err
+	}
+	if count > 0 {
+		return &cli.ProblemsError{Count: count}
+	}
+	return nil
+}
+
+// checkEnvironment prints what is wrong with the environment in dir, and counts it.
+func checkEnvironment(out io.Writer, fsys vfs.FS, env *storage.Env, dir string) (count int, err error) {
+	packing := compression.Options{Env: env, FS: fsys, Dir: dir, Now: time.Now, Rand: node.NewRand(), ReadOnly: true}
+	if sealer, encrypted := env.Sealer(); encrypted {
+		packing.Sealer = sealer
+	}
+	packer, err := compression.Open(packing)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, packer.Close()) }()
+	report := func(problem error) {
+		count++
+		fmt.Fprintf(out, "%s: %v\n", dir, problem)
+	}
+	err = env.View(func(tx *storage.ReadTx) error {
+		for problem := range storage.Check(tx) {
+			report(problem)
+		}
+		store := bundle.New(bundle.Options{NodeTag: "A", DatabaseID: noDatabaseID, Now: time.Now, Rand: node.NewRand(), Compression: packer})
+		for _, problems := range []iter.Seq[error]{store.Check(tx), index.CheckContents(tx), cluster.Check(env)} {
+			reportAll(problems, report)
+		}
+		fmt.Fprintf(out, "%s: transaction %d, %d problems\n", dir, tx.ID(), count)
+		return nil
+	})
+	return count, err
+}
+
+// reportAll reports the problems of one check. The decoders of indexes trust bytes that have passed their
+// page checksum, and may panic on damage; that counts as a problem too, and the other checks still run.
+func reportAll(problems iter.Seq[error], report func(error)) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			report(fmt.Errorf("a structure cannot be decoded: %v", cause))
+		}
+	}()
+	for problem := range problems {
+		report(problem)
+	}
+}
+
+// withIndexes returns the directories of environments, each followed by the directories of its indexes.
+func withIndexes(fsys vfs.FS, dirs []string) ([]string, error) {
+	var all []string
+	for _, dir := range dirs {
+		indexes, err := environmentsBelow(fsys, path.Join(dir, database.IndexesDirName))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		all = append(all, dir)
+		all = append(all, slices.DeleteFunc(indexes, index.IsRemovedDirectory)...)
+	}
+	return all, nil
+}
+
+// keyDirOf returns the directory that holds the key of the environment in dir. An index is encrypted
+// with the key of its database.
+func keyDirOf(fsys vfs.FS, dir string) string {
+	parent := path.Dir(path.Clean(dir))
+	if path.Base(parent) != database.IndexesDirName {
+		return dir
+	}
+	if _, err := fsys.Stat(path.Join(path.Dir(parent), storage.DataFileName)); err != nil {
+		return dir
+	}
+	return path.Dir(parent)
+}
+
+// eachEnvironment opens every environment at or below dir, read-only, and adds up what fn counts. One that cannot
+// be opened counts as a problem of its own; the others are still visited.
+func eachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
+	dirs, err := findEnvironments(fsys, dir)
+	if err != nil {
+		return 0, err
+	}
+	return visitEnvironments(fsys, dirs, fn)
+}
+
+// visitEnvironments is eachEnvironment for a list of directories.
+func visitEnvironments(fsys vfs.FS, dirs []string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
+	total := 0
+	var failures []error
+	for _, d := range dirs {
+		env, err := openToRead(fsys, d)
+		if err != nil {
+			if storage.IsInvalidJournal(err) {
+				err = fmt.Errorf("%w; set Storage.Dangerous.IgnoreInvalidJournalErrors=true to open it without the data after the damage", err)
+			}
+			failures = append(failures, fmt.Errorf("open %s: %w", d, err))
+			continue
+		}
+		n, err := fn(env, d)
+		total += n
+		if err := errors.Join(err, env.Close()); err != nil {
+			failures = append(failures, fmt.Errorf("%s: %w", d, err))
+		}
+	}
+	return total, errors.Join(failures...)
+}
+
+// openToRead opens one environment, with its key when there is a key file.
+func openToRead(fsys vfs.FS, dir string) (*storage.Env, error) {
+	encryption, err := encryptionOf(fsys, keyDirOf(fsys, dir))
+	if err != nil {
+		return nil, err
+	}
+	return storage.Open(storage.Options{FS: fsys, Dir: dir, Now: time.Now, Rand: node.NewRand(), ReadOnly: true, Encryption: encryption})
+}
+
+// encryptionOf returns the key of the environment in dir; nil when there is no key file.
+func encryptionOf(fsys vfs.FS, dir string) (*storage.Encryption, error) {
+	c, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
+	if err != nil {
+		return nil, err
+	}
+	c.DataDir = path.Dir(path.Dir(dir)) // above the directory of all databases
+	db := keyring.Database{Name: path.Base(dir), Dir: dir}
+	k := server.OpenKeyring(c, fsys, rand.Reader, time.Now)
+	defer k.Close()
+	if has, err := k.Has(db); err != nil || !has {
+		return nil, err
+	}
+	key, err := k.Load(context.Background(), db)
+	if err != nil {
+		return nil, err
+	}
+	return &storage.Encryption{Key: key, Memory: secret.NewArena(secret.Options{}), Random: rand.Reader}, nil
+}
+
+// findEnvironments is environmentsBelow, but fails if there are none.
+func findEnvironments(fsys vfs.FS, dir string) ([]string, error) {
+	dirs, err := environmentsBelow(fsys, dir)
+	if err == nil && len(dirs) == 0 {
+		err = fmt.Errorf("no environment found in %s: expected a data directory, or a directory that contains %s",
+			dir, storage.DataFileName)
+	}
+	return dirs, err
+}
+
+// environmentsBelow returns the directories at or below dir that hold an environment. It does not
+// look inside of them, so it finds the indexes of a database only if dir is below the database.
+func environmentsBelow(fsys vfs.FS, dir string) ([]string, error) {
+	names, err := fsys.List(dir)
+	if err != nil {
+		return nil, err
+	}
+	var found []string
+	for _, name := range names {
+		full := path.Join(dir, name)
+		info, err := fsys.Stat(full)
+		if err != nil {
+			return nil, err
+		}
+		if !info.IsDir {
+			if name == storage.DataFileName {
+				return []string{dir}, nil
+			}
+			continue
+		}
+		below, err := environmentsBelow(fsys, full)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, below...)
+	}
+	return found, nil
+}

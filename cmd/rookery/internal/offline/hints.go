@@ -1,0 +1,64 @@
+package offline
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/server"
+)
+
+// whileRunning has the commands that need the files of a stopped server, and what to do instead while it runs.
+var whileRunning = map[string]string{
+	"check":           "To verify the data of a running server, 'rookery backup create URL/DATABASE DIR' reads all of it, and proves it with a restore.",
+	"compact":         "To compact a database of a running server, use 'rookery database compact URL/DATABASE'.",
+	"inspect":         "For a running server, use 'rookery database storage URL/DATABASE', or 'rookery document get URL/DATABASE ID'.",
+	"inspect storage": "For a running server, use 'rookery database storage URL/DATABASE'.",
+	"salvage":         "If the server can load the database, 'rookery export URL/DATABASE FILE' gets its documents out.",
+	"cluster recover": "While a majority of the nodes runs, use 'rookery cluster remove URL TAG' for those that are lost.",
+	"key print":       "Name its data directory with --DataDir=DIR.",
+	"key store":       "Name its data directory with --DataDir=DIR.",
+	"key rotate":      "Name its data directory with --DataDir=DIR.",
+}
+
+// AddHints makes the commands at and below cmd that need a stopped server suggest an alternative
+// when they get a URL, or find the files in use.
+func AddHints(cmd *cobra.Command) {
+	for _, sub := range cmd.Commands() {
+		AddHints(sub)
+	}
+	instead, run := whileRunning[cli.CommandPath(cmd)], cmd.RunE
+	if instead == "" {
+		return
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 && !strings.HasPrefix(args[0], "-") && cli.LooksLikeURL(args[0]) {
+			return cli.Usagef("this command works on the files of a stopped server, not on a URL.\n%s", instead)
+		}
+		err := run(cmd, args)
+		if inUse, ok := errors.AsType[*server.DataDirInUseError](err); ok && cmd.DisableFlagParsing {
+			return fmt.Errorf("data directory %q is in use by another server: stop that server, and run this command again", inUse.Dir)
+		}
+		if !isInUse(err) || len(args) == 0 || cli.ExitCode(err) != cli.ExitFailure { // salvage has its own words and codes
+			return err
+		}
+		return errors.Join(withoutInUse(err), fmt.Errorf("a running server, or another command, uses %s: stop it, and run this command again.\n%s", args[0], instead))
+	}
+}
+
+func isInUse(err error) bool {
+	return errors.As(err, new(*vfs.LockedError)) || errors.As(err, new(*server.DataDirInUseError))
+}
+
+// withoutInUse returns what else went wrong.
+func withoutInUse(err error) error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok { // only the outermost list is one of environments
+		return errors.Join(slices.DeleteFunc(slices.Clone(joined.Unwrap()), isInUse)...)
+	}
+	return nil
+}

@@ -1,0 +1,75 @@
+package offline
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/storage/iometrics"
+)
+
+// newInspectIOCommand draws exports of I/O events.
+func newInspectIOCommand() *cobra.Command {
+	var picture iometrics.Picture
+	cmd := &cobra.Command{
+		Use:   "io FILE|URL",
+		Short: "Draw a timeline of a database's disk I/O",
+		Long: `Draw a timeline of journal writes, flushes and syncs, with statistics and the slowest operations.
+
+FILE is a recording from GET /databases/{db}/debug/io-metrics?format=file. Use "-" for standard input.
+URL is the URL of a database on a running server.`,
+		Example: `  rookery inspect io http://127.0.0.1:8080/Northwind --last 10s
+  rookery inspect io io-metrics.ndjson --width 150`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return inspectIO(cmd, args[0], picture)
+		},
+	}
+	cmd.Flags().IntVar(&picture.Width, "width", 100, "width of the timeline in columns, 10 to 1000")
+	cmd.Flags().DurationVar(&picture.Last, "last", time.Duration(0), "draw only this much time before the last event; 0 draws everything")
+	return cli.UsesFiles(cli.Requires(access.ReadDatabase, "GET /databases/{db}/debug/io-metrics",
+		cli.WithCredentials(cmd)))
+}
+
+func inspectIO(cmd *cobra.Command, source string, picture iometrics.Picture) error {
+	exported, err := openExport(cmd.Context(), source, cmd.InOrStdin())
+	if err != nil {
+		return err
+	}
+	defer func() { _ = exported.Close() }()
+	export, err := iometrics.ReadExport(exported)
+	if err != nil {
+		return err
+	}
+	return picture.Draw(cmd.OutOrStdout(), export)
+}
+
+// openExport opens a file, standard input, or the answer of a server.
+func openExport(ctx context.Context, source string, stdin io.Reader) (io.ReadCloser, error) {
+	if source == "-" {
+		return io.NopCloser(stdin), nil
+	}
+	u, err := url.Parse(source)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" {
+		return os.Open(source)
+	}
+	const route = "/debug/io-metrics"
+	if u.Path = strings.TrimRight(u.Path, "/"); !strings.HasSuffix(strings.ToLower(u.Path), route) {
+		u.Path += route
+	}
+	u.RawQuery = "format=file"
+	answer, err := cli.Call(ctx, http.MethodGet, u.String(), "")
+	if err != nil {
+		return nil, err
+	}
+	return io.NopCloser(bytes.NewReader(answer)), nil
+}

@@ -1,0 +1,83 @@
+package offline
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/rookerydb/rookery/internal/base/vfs"
+)
+
+// The lines above "= data file" add up to it.
+func TestInspectStorage_AddsUp(t *testing.T) {
+	t.Parallel()
+	disk := filled(t, "data/Databases/shop")
+	for _, details := range []bool{false, true} {
+		var out bytes.Buffer
+		if err := inspectStorage(&out, disk, "data", details); err != nil {
+			t.Fatal(err)
+		}
+		var sum, file int64
+		for line := range strings.Lines(out.String()) {
+			number := regexp.MustCompile(`^ *(-?\d+) `).FindStringSubmatch(line)
+			if number == nil || file != 0 {
+				continue
+			}
+			n, err := strconv.ParseInt(number[1], 10, 64)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if strings.HasSuffix(line, "= data file\n") {
+				file = n
+			} else {
+				sum += n
+			}
+		}
+		if sum != file || file == 0 {
+			t.Errorf("the parts have %d bytes, the file %d:\n%s", sum, file, out.String())
+		}
+		if got := strings.Contains(out.String(), "%"); got != details {
+			t.Errorf("details %v:\n%s", details, out.String())
+		}
+		if !strings.Contains(out.String(), `section set "documents"`) {
+			t.Errorf("no documents in\n%s", out.String())
+		}
+	}
+}
+
+func TestInspect_ShowsOnePage(t *testing.T) {
+	t.Parallel()
+	disk, dir := filled(t, "data/Databases/shop"), t.TempDir()
+	for _, name := range disk.Files() {
+		content, err := vfs.ReadFile(disk, name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(os.MkdirAll(filepath.Join(dir, filepath.Dir(name)), 0o700), os.WriteFile(filepath.Join(dir, name), content, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f := func(page, want, wantError string) {
+		t.Helper()
+		var out bytes.Buffer
+		cmd := newInspectCommand()
+		cmd.SetOut(&out)
+		cmd.SetErr(&out)
+		cmd.SetArgs([]string{filepath.Join(dir, "data"), "--page", page})
+		err := cmd.ExecuteContext(t.Context())
+		if !strings.Contains(out.String(), want) || strings.Contains(out.String(), "catalog") {
+			t.Errorf("page %s: got %q, want %q alone", page, out.String(), want)
+		}
+		if err == nil != (wantError == "") || err != nil && !strings.Contains(err.Error(), wantError) {
+			t.Errorf("page %s: got %v, want %q", page, err, wantError)
+		}
+	}
+	f("0", "page 0: reserved", "")
+	f("2", "page 2: bitmap", "")
+	f("1000000", "", "page 1000000 is beyond the end")
+}

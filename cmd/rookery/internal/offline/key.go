@@ -1,0 +1,262 @@
+package offline
+
+import (
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/cmd/rookery/internal/launch"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/keyring"
+)
+
+// keyTextBytesMax is what is read where a key is expected: enough to tell that it is something else.
+const keyTextBytesMax = 1024
+
+const keySettings = `
+The data directory and the master key come from the settings, as for serve: --DataDir=DIR, --config-path FILE or the environment.
+Stop the server first.`
+
+func newKeyCommand() *cobra.Command {
+	key := &cobra.Command{
+		Use:   "key",
+		Short: "Manage encryption keys of databases and the master key",
+		Example: `  rookery key generate > vault.key
+  rookery key store Vault --DataDir=./data < vault.key
+  rookery key print Vault --yes-show --DataDir=./data
+  rookery key rotate --DataDir=./data`,
+	}
+	key.AddCommand(
+		newKeyGenerateCommand(),
+		newKeyPrintCommand(),
+		newKeyStoreCommand(),
+		newKeyRotateCommand(),
+	)
+	return key
+}
+
+func newKeyGenerateCommand() *cobra.Command {
+	return cli.UsesNoData(&cobra.Command{
+		Use:   "generate",
+		Short: "Print a new random key without storing it",
+		Args:  cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			var key [cli.KeyBytes]byte
+			_, _ = rand.Read(key[:]) // never fails: it ends the process instead
+			return printKey(cmd.OutOrStdout(), &key)
+		},
+	})
+}
+
+func newKeyPrintCommand() *cobra.Command {
+	return cli.UsesFiles(keyCommand(keyVerb{
+		use:   "print DATABASE --yes-show [--Key=Value]…",
+		short: "Print a database's encryption key as base64",
+		long: `Print the encryption key of a database as base64. Anyone with this key can read the database files, so you must confirm
+with --yes-show. To pass the key to salvage:
+  rookery key print Shop --yes-show --DataDir=DIR | rookery salvage --key-file - DIR OUT`,
+		flags: map[string]bool{"--yes-show": false},
+		args:  1,
+		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
+			if !c.has("--yes-show") {
+				return cli.Usagef("this prints the key in plain text: add --yes-show to confirm")
+			}
+			sealed, err := k.Load(cmd.Context(), server.KeyOf(c.config, c.args[0]))
+			if err != nil {
+				return err
+			}
+			defer sealed.Destroy()
+			defer sealed.Close()
+			return printKey(cmd.OutOrStdout(), sealed.Open())
+		},
+	}))
+}
+
+func newKeyStoreCommand() *cobra.Command {
+	return cli.UsesFiles(keyCommand(keyVerb{
+		use:   "store DATABASE [--replace] [--Key=Value]…",
+		short: "Store an encryption key for a new database",
+		long: `Store an encryption key from standard input (32 bytes, or 44 characters of base64) for a new encrypted database, or for a
+database whose key file is lost. An existing key is only replaced with --replace. Data that was encrypted with the replaced
+key can no longer be read.`,
+		flags: map[string]bool{"--replace": false},
+		args:  1,
+		run: func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
+			var key [cli.KeyBytes]byte
+			defer clear(key[:])
+			if err := readKeyFrom(cmd.InOrStdin(), &key, "standard input"); err != nil {
+				return err
+			}
+			store := k.Store
+			if c.has("--replace") {
+				store = k.Replace
+			}
+			return store(cmd.Context(), server.KeyOf(c.config, c.args[0]), &key)
+		},
+	}))
+}
+
+func newKeyRotateCommand() *cobra.Command {
+	return cli.UsesFiles(keyCommand(keyVerb{
+		use:   "rotate [--to FILE | --finish] [--Key=Value]…",
+		short: "Replace the master key; database keys stay the same",
+		long: `Replace the master key in its file with a new random key, and re-encrypt all database keys with it. You can interrupt the
+command and run it again: the master key in the file always opens every database.
+
+If a program or the environment provides the master key, rotate it in three steps:
+  rookery key rotate --to FILE   database keys now accept the current master key and the one in FILE
+  update the master key in your program or environment
+  rookery key rotate --finish    database keys now accept only the new master key`,
+		flags: map[string]bool{"--to": true, "--finish": false},
+		run:   func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error { return rotate(cmd, k, c) },
+	}))
+}
+
+func rotate(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error {
+	out := cmd.ErrOrStderr()
+	switch {
+	case c.has("--to") && c.has("--finish"):
+		return cli.Usagef("--to starts a rotation, --finish completes it: use only one of them")
+	case c.has("--finish"):
+		n, err := k.Settle(cmd.Context())
+		if err == nil {
+			fmt.Fprintf(out, "%d keys are now protected by the master key in the settings only\n", n)
+		}
+		return err
+	case !c.has("--to"):
+		return k.Rotate(cmd.Context())
+	}
+	var next [cli.KeyBytes]byte
+	defer clear(next[:])
+	file, err := os.Open(c.flags["--to"])
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	if err := readKeyFrom(file, &next, fmt.Sprintf("file %q", file.Name())); err != nil {
+		return err
+	}
+	n, err := k.Admit(cmd.Context(), &next)
+	if err == nil {
+		fmt.Fprintf(out, "%d keys are protected by both master keys; update the master key in your settings, then run rookery key rotate --finish\n", n)
+	}
+	return err
+}
+
+// keyVerb is one of the commands on a keyring.
+type keyVerb struct {
+	use, short, long string
+	flags            map[string]bool // of the command itself, and whether each takes a value; all else are settings
+	args             int             // how many arguments it needs
+	run              func(cmd *cobra.Command, k *keyring.Keyring, c keyCall) error
+}
+
+// keyCall is what a call of such a command says.
+type keyCall struct {
+	config config.Config
+	flags  map[string]string
+	args   []string
+}
+
+func (c keyCall) has(flag string) bool {
+	_, ok := c.flags[flag]
+	return ok
+}
+
+// keyCommand makes the command: it reads flags and settings, and opens the keyring.
+func keyCommand(v keyVerb) *cobra.Command {
+	return &cobra.Command{
+		Use: v.use, Short: v.short, Long: v.long + "\n" + keySettings,
+		DisableFlagParsing: true, // settings are not flags: config reads them
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if containsHelp(args) {
+				return cmd.Help()
+			}
+			call, err := readKeyCall(v, args)
+			if err != nil {
+				return err
+			}
+			return withKeyring(call.config, func(k *keyring.Keyring) error { return v.run(cmd, k, call) })
+		},
+	}
+}
+
+// readKeyCall takes the command's own flags and arguments out of args; the rest are settings, written --Key=Value.
+func readKeyCall(v keyVerb, args []string) (keyCall, error) {
+	c := keyCall{flags: map[string]string{}}
+	var settings []string
+	for i := 0; i < len(args); i++ {
+		name, value, hasValue := strings.Cut(args[i], "=")
+		takesValue, ours := v.flags[name]
+		switch {
+		case ours && takesValue && !hasValue:
+			if i++; i == len(args) {
+				return c, cli.Usagef("%s needs a value", name)
+			}
+			c.flags[name] = args[i]
+		case ours:
+			c.flags[name] = value
+		case strings.HasPrefix(args[i], "-"):
+			settings = append(settings, args[i])
+			if (args[i] == "-c" || args[i] == "--config-path") && i+1 < len(args) {
+				i++
+				settings = append(settings, args[i])
+			}
+		default:
+			c.args = append(c.args, args[i])
+		}
+	}
+	var err error
+	if c.config, _, err = config.Parse(settings, os.Environ(), os.ReadFile); err != nil {
+		return c, launch.ExplainSettingError(err)
+	}
+	if len(c.args) != v.args {
+		return c, cli.Usagef("accepts %d arg(s), received %d: rookery key %s", v.args, len(c.args), v.use)
+	}
+	return c, nil
+}
+
+// withKeyring calls fn with the keyring of a data directory that no server works on.
+func withKeyring(c config.Config, fn func(*keyring.Keyring) error) error {
+	k, lock, err := server.LockKeyring(c, vfs.OS(), rand.Reader, time.Now)
+	if err != nil {
+		return err
+	}
+	err = fn(k)
+	k.Close()
+	return errors.Join(err, lock.Close())
+}
+
+func printKey(out io.Writer, key *[cli.KeyBytes]byte) error {
+	_, err := fmt.Fprintln(out, base64.StdEncoding.EncodeToString(key[:]))
+	return err
+}
+
+// readKeyFrom reads the key that r holds, and nothing else.
+func readKeyFrom(r io.Reader, key *[cli.KeyBytes]byte, source string) error {
+	text, err := io.ReadAll(io.LimitReader(r, keyTextBytesMax))
+	defer clear(text)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", source, err)
+	}
+	return keyring.ReadKey(key, text, source)
+}
+
+func containsHelp(args []string) bool {
+	for _, arg := range args {
+		if arg == "-h" || arg == "--help" {
+			return true
+		}
+	}
+	return false
+}

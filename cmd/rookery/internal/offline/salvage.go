@@ -1,0 +1,214 @@
+package offline
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/documents/salvage"
+)
+
+// salvageFlags are the flags of rookery salvage.
+type salvageFlags struct {
+	force          bool
+	ignoreJournals bool
+	keyFile        string // "-": standard input; "": plain files
+}
+
+func newSalvageCommand() *cobra.Command {
+	var flags salvageFlags
+	cmd := &cobra.Command{
+		Use:   "salvage DATA_DIR OUT",
+		Short: "Recover documents from damaged database files (read-only)",
+		Long: `Recover documents from damaged database files. Use this as a last resort: restore from a backup or another node if you can.
+
+The command reads the files page by page and writes everything it can verify to OUT:
+
+  documents.ravendbdump          latest version of each document, with revisions, counters, time series and attachments
+  possibly-deleted.ravendbdump   documents that were deleted, or found in unused pages
+  report.json                    what was found, what is damaged, and what is lost
+
+Import the dumps with "rookery import". DATA_DIR is a database directory or a single data file; headers and journals may be
+missing. For a whole server data directory, each database gets its own directory in OUT, and the command goes on when one of them
+can't be salvaged. OUT needs free space for twice the recovered data. Indexes, settings and cluster data are not recovered.
+
+OUT is not encrypted. For an encrypted database, pass its key with --key-file; "rookery key print" prints it as long as
+the key file is intact. In a whole data directory, the key serves the databases that it fits, and unencrypted ones need none.
+Files that someone has tampered with can yield documents that were never stored.
+
+Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command failed or a database was not salvaged.`,
+		Example: `  rookery salvage ./data/Databases/northwind ./saved`,
+		Args:    cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			dir, out := filepath.ToSlash(filepath.Clean(args[0])), filepath.ToSlash(filepath.Clean(args[1]))
+			encryption, err := readKey(flags.keyFile, cmd.InOrStdin())
+			if err != nil {
+				return couldNotRun(err)
+			}
+			s := salvager{w: cmd.ErrOrStderr(), fs: vfs.OS(), flags: flags, encryption: encryption}
+			return s.all(dir, out)
+		},
+	}
+	cmd.Flags().BoolVar(&flags.force, "force", false, "write to OUT even if it is not empty, replacing files of an earlier run")
+	cmd.Flags().BoolVar(&flags.ignoreJournals, "ignore-journals", false, "read the data file only, without applying the journals")
+	cmd.Flags().StringVar(&flags.keyFile, "key-file", "", "file with the encryption key as base64; - reads it from standard input")
+	return cli.UsesFiles(cmd)
+}
+
+// encryption is salvage.Options.Encryption.
+type encryption func(env [16]byte) (salvage.Opener, error)
+
+// readKey reads the key of an encrypted database; nil when none was named.
+func readKey(name string, stdin io.Reader) (encryption, error) {
+	if name == "" {
+		return nil, nil
+	}
+	in := stdin
+	if name != "-" {
+		f, err := os.Open(name)
+		if err != nil {
+			return nil, fmt.Errorf("read key: %w", err)
+		}
+		defer f.Close()
+		in = f
+	}
+	text, err := io.ReadAll(io.LimitReader(in, 1024)) // a key has 44 characters
+	if err != nil {
+		return nil, fmt.Errorf("read key: %w", err)
+	}
+	key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text)))
+	if err != nil || len(key) != salvage.KeyBytes {
+		return nil, fmt.Errorf("the key must be %d bytes in base64", salvage.KeyBytes) // and nothing of what was read
+	}
+	return salvage.WithKey([salvage.KeyBytes]byte(key)), nil
+}
+
+// salvageError is an error of a run that ends with another code than other commands'.
+type salvageError struct {
+	err  error
+	code int
+}
+
+func (e *salvageError) Error() string { return e.err.Error() }
+
+func (e *salvageError) Unwrap() error { return e.err }
+
+func (e *salvageError) ExitCode() int { return e.code }
+
+// couldNotRun gives an error the code of a run that could not work; nil stays nil.
+func couldNotRun(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &salvageError{err: err, code: cli.ExitUsage}
+}
+
+// errDamaged says that all went well with files that are not.
+var errDamaged = errors.New("damage found; see report.json")
+
+// salvager runs salvage once for each environment.
+type salvager struct {
+	w          io.Writer // for people
+	fs         vfs.FS
+	flags      salvageFlags
+	encryption encryption
+}
+
+// all salvages the environment in dir, or all those of a server's data directory: one that cannot be salvaged keeps no other from it.
+func (s *salvager) all(dir, out string) error {
+	places, err := findRemains(s.fs, dir)
+	if err != nil {
+		return couldNotRun(err)
+	}
+	damaged, failed := false, 0
+	for _, place := range places {
+		report, err := s.one(path.Join(dir, place), path.Join(out, place))
+		if key, ok := errors.AsType[*salvage.KeyError](err); ok && key.Plain && place != "" {
+			plain := *s
+			plain.encryption = nil // the key is for the others
+			report, err = plain.one(path.Join(dir, place), path.Join(out, place))
+		}
+		switch {
+		case err == nil:
+			damaged = damaged || report.Damage()
+		case place == "":
+			return couldNotRun(err)
+		default:
+			failed++
+			fmt.Fprintf(s.w, "%s\n  not salvaged: %v\n", path.Join(dir, place), errors.Unwrap(err))
+		}
+	}
+	switch {
+	case failed > 0:
+		return couldNotRun(&notAllError{failed: failed, of: len(places)})
+	case damaged:
+		return &salvageError{err: errDamaged, code: cli.ExitFailure}
+	}
+	return nil
+}
+
+// notAllError says that some databases of a data directory were not salvaged; why was printed with each.
+type notAllError struct{ failed, of int }
+
+func (e *notAllError) Error() string {
+	return fmt.Sprintf("%d of %d databases were not salvaged; see above", e.failed, e.of)
+}
+
+func (s *salvager) one(dir, out string) (*salvage.Report, error) {
+	progress := cli.NewProgress(s.w, "salvage "+path.Base(dir), time.Now)
+	report, err := salvage.Run(salvage.Options{
+		FS: s.fs, Dir: dir, Out: out, Now: time.Now, Force: s.flags.force, IgnoreJournals: s.flags.ignoreJournals,
+		Encryption: s.encryption, Progress: progress.Update,
+	})
+	progress.End()
+	if err != nil {
+		return nil, fmt.Errorf("salvage %s: %w", dir, err)
+	}
+	report.Summary(s.w)
+	return report, nil
+}
+
+// findRemains returns where below dir there is something of a database, from dir: "" for dir itself. The cluster's own
+// environment has no documents and is left out.
+func findRemains(fsys vfs.FS, dir string) ([]string, error) {
+	info, err := fsys.Stat(dir)
+	if err != nil {
+		return nil, err
+	}
+	if !info.IsDir {
+		return []string{""}, nil
+	}
+	names, err := fsys.List(dir)
+	if err != nil {
+		return nil, err
+	}
+	if salvage.IsEnvironment(names) {
+		return []string{""}, nil
+	}
+	const databases = "Databases" // where a server keeps them
+	below, err := fsys.List(path.Join(dir, databases))
+	if err != nil {
+		return nil, &salvage.NothingFoundError{Dir: dir}
+	}
+	var found []string
+	for _, name := range below {
+		place := path.Join(databases, name)
+		if names, err := fsys.List(path.Join(dir, place)); err == nil && salvage.IsEnvironment(names) {
+			found = append(found, place)
+		}
+	}
+	if len(found) == 0 {
+		return nil, &salvage.NothingFoundError{Dir: dir}
+	}
+	return found, nil
+}

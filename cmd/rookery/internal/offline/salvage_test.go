@@ -1,0 +1,72 @@
+package offline
+
+import (
+	crand "crypto/rand"
+	"errors"
+	"math/rand/v2"
+	"path"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/salvage"
+	"github.com/rookerydb/rookery/internal/storage"
+	"github.com/rookerydb/rookery/internal/storage/secret"
+)
+
+// A data directory holds plain and encrypted databases. Each is salvaged as far as it can be, whatever becomes of the others.
+func TestSalvage_GoesOnBehindADatabaseWithAnotherKey(t *testing.T) {
+	disk := memfs.New(memfs.WithoutCrashes())
+	fill := func(name string, key *[salvage.KeyBytes]byte) {
+		t.Helper()
+		o := database.Options{
+			Name: name, Dir: "data/Databases/" + name, FS: disk, NodeTag: "A", DatabaseID: noDatabaseID, Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),
+		}
+		if key != nil {
+			sealed, err := secret.Seal(key, crand.Reader, secret.Options{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			o.Encryption = &storage.Encryption{Key: sealed, Memory: secret.NewArena(secret.Options{}), Random: crand.Reader}
+		}
+		db, err := database.Open(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		cmd := &database.NextHiLo{}
+		cmd.In.Tag = "users"
+		if err := errors.Join(db.Do(t.Context(), cmd), db.Close()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	key := [salvage.KeyBytes]byte{7}
+	fill("a-plain", nil)
+	fill("b-secret", new(key)) // what is sealed is wiped
+	fill("c-plain", nil)
+	fill("d-other", &[salvage.KeyBytes]byte{8})
+	f := func(what string, encryption encryption, lost string, saved ...string) {
+		t.Helper()
+		var said strings.Builder
+		out := "out " + what
+		s := salvager{w: &said, fs: disk, encryption: encryption}
+		err := s.all("data", out)
+		if coded, ok := errors.AsType[*salvageError](err); !ok || coded.code != cli.ExitUsage || !strings.Contains(err.Error(), lost+" of 4") {
+			t.Errorf("%s: got %v, want that %s of 4 databases were not salvaged", what, err, lost)
+		}
+		for _, name := range saved {
+			dump, err := vfs.ReadFile(disk, path.Join(out, "Databases", name, salvage.DocumentsName))
+			if err != nil || len(dump) == 0 {
+				t.Errorf("%s: %s was not salvaged: %v\n%s", what, name, err, said.String())
+			}
+		}
+		if n := strings.Count(said.String(), "not salvaged: "); n != 4-len(saved) {
+			t.Errorf("%s: %d databases are said not to be salvaged, want %d:\n%s", what, n, 4-len(saved), said.String())
+		}
+	}
+	f("without a key", nil, "2", "a-plain", "c-plain")
+	f("with one key", salvage.WithKey(key), "1", "a-plain", "b-secret", "c-plain")
+}

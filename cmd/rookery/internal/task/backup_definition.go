@@ -1,0 +1,121 @@
+package task
+
+import (
+	"fmt"
+	"net/http"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// backupFlags are what one-time and scheduled backups have in common.
+type backupFlags struct {
+	targetFlags
+	logical, noDrill bool
+	rate             float64
+}
+
+func (f *backupFlags) register(cmd *cobra.Command) {
+	f.targetFlags.register(cmd)
+	cmd.Flags().BoolVar(&f.logical, "logical", false, "write an export file, which any version reads, instead of a snapshot")
+	cmd.Flags().BoolVar(&f.noDrill, "no-drill", false, "skip the restore drill after a full backup")
+	cmd.Flags().Float64Var(&f.rate, "max-rate", 0, "upload at most so many `megabytes` per second")
+}
+
+func (f *backupFlags) definition(cmd *cobra.Command, db cli.Remote, locations []string) (map[string]any, error) {
+	body, err := f.targetFlags.definition(cmd, db.BaseURL, locations)
+	if err != nil {
+		return nil, err
+	}
+	body["BackupType"], body["SkipDrill"], body["MaxBytesPerSec"] = "Snapshot", f.noDrill, int64(f.rate*1e6)
+	if f.logical {
+		body["BackupType"] = "Backup"
+	}
+	return body, nil
+}
+
+func newBackupCreateCommand() *cobra.Command {
+	var flags backupFlags
+	cmd := cli.DatabaseCommand("create URL/DATABASE TARGET...", "Back up a database once", cobra.MinimumNArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		body, err := flags.definition(cmd, db, args)
+		if err != nil {
+			return err
+		}
+		return runBackup(cmd, cli.Operation{Name: "backup", Remote: db, Path: "/admin/backup", Body: body})
+	})
+	flags.register(cmd)
+	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backup", cmd)
+}
+
+type scheduleFlags struct {
+	backupFlags
+	full, incremental, zone string
+	noLog, replace          bool
+	keep, keepLog, lock     cli.DurationFlag
+}
+
+func newBackupScheduleCommand() *cobra.Command {
+	var f scheduleFlags
+	cmd := cli.DatabaseCommand("schedule URL/DATABASE NAME TARGET...", "Create or replace a backup schedule", cobra.MinimumNArgs(3), f.schedule)
+	cmd.Long = "Create or replace a backup schedule. By default it takes a snapshot now and every night, ships the log continuously,\nand removes nothing."
+	f.register(cmd)
+	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/periodic-backup", cmd)
+}
+
+func (f *scheduleFlags) register(cmd *cobra.Command) {
+	f.backupFlags.register(cmd)
+	cmd.Flags().StringVar(&f.full, "full", "0 2 * * *", "cron expression for full backups")
+	cmd.Flags().StringVar(&f.incremental, "incremental", "", "cron expression for incremental backups")
+	cmd.Flags().StringVar(&f.zone, "time-zone", "UTC", "time zone of the cron expressions, such as Europe/Berlin")
+	cmd.Flags().BoolVar(&f.noLog, "no-continuous", false, "do not ship the log between snapshots")
+	cmd.Flags().BoolVar(&f.replace, "replace", false, "replace the schedule that has this name, with all its options")
+	cmd.Flags().Var(&f.keep, "keep", "remove backups that are older than this, such as 30d")
+	cmd.Flags().Var(&f.keepLog, "keep-log", "with --keep: how far back every transaction can be restored")
+	cmd.Flags().Var(&f.lock, "object-lock", "have S3 or Azure refuse to delete files for this long")
+}
+
+// scheduled returns the definition of a schedule.
+func (f *scheduleFlags) scheduled(cmd *cobra.Command, at cli.Remote, name string, locations []string) (map[string]any, error) {
+	if f.keepLog > 0 && f.keep == 0 {
+		return nil, cli.Usagef("--keep-log needs --keep")
+	}
+	body, err := f.definition(cmd, at, locations)
+	if err != nil {
+		return nil, err
+	}
+	body["Name"], body["Continuous"], body["TimeZone"], body["ObjectLockFor"] = name, !f.logical && !f.noLog, f.zone, f.lock
+	body["FullBackupFrequency"], body["IncrementalBackupFrequency"] = f.full, f.incremental
+	if f.keep > 0 {
+		body["RetentionPolicy"] = map[string]cli.DurationFlag{"MinimumBackupAgeToKeep": f.keep, "PointInTimeFor": f.keepLog}
+	}
+	return body, nil
+}
+
+func errScheduleExists(name string) error {
+	return fmt.Errorf("the schedule %q exists: to replace it with all its options, add --replace", name)
+}
+
+func (f *scheduleFlags) schedule(cmd *cobra.Command, db cli.Remote, args []string) error {
+	body, err := f.scheduled(cmd, db, args[0], args[1:])
+	if err != nil {
+		return err
+	}
+	all, err := getBackups(cmd.Context(), db)
+	if err != nil {
+		return err
+	}
+	did := "created"
+	if old := all.find(args[0]); old != nil {
+		if !f.replace { // options that are left out, such as the key, would be lost
+			return errScheduleExists(old.Name)
+		}
+		body["TaskId"], did = old.TaskID, "replaced"
+	}
+	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/periodic-backup", nil, body, nil); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Schedule %s %s. 'rookery backup status' shows its state.\n", args[0], did)
+	return err
+}

@@ -1,0 +1,194 @@
+package task
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// remoteBackups is what a node tells of the backups of a database.
+type remoteBackups struct {
+	Warnings []struct{ Text string }
+	Tasks    []remoteSchedule
+}
+
+type remoteSchedule struct {
+	TaskID               json.Number
+	Name, State, Owner   string
+	NextFull, LastProven time.Time
+	Running              *struct{ Kind string }
+	Targets              []remoteTarget
+}
+
+type remoteTarget struct {
+	Location, Folder          string
+	LastFull, RestorableUntil time.Time
+	UnprotectedSec            *float64
+}
+
+func getBackups(ctx context.Context, d cli.Remote) (all remoteBackups, err error) {
+	err = d.Get(ctx, "/admin/backups", nil, &all)
+	return all, err
+}
+
+func (b *remoteBackups) find(name string) *remoteSchedule {
+	for i := range b.Tasks {
+		if strings.EqualFold(b.Tasks[i].Name, name) {
+			return &b.Tasks[i]
+		}
+	}
+	return nil
+}
+
+func (b *remoteBackups) names() (list []string) {
+	for _, t := range b.Tasks {
+		list = append(list, t.Name)
+	}
+	return list
+}
+
+// rows returns one for each target of each schedule.
+func (b *remoteBackups) rows() (rows []any) {
+	type line struct {
+		Schedule, State, Node, Target string
+		LastFull                      string `json:"Last full"`
+		Until                         string `json:"Restorable until"`
+		Unprotected                   string `json:"Unprotected for"`
+		Drill                         string `json:"Last drill"`
+		NextFull                      string `json:"Next full"`
+	}
+	for _, task := range b.Tasks {
+		l := line{Schedule: task.Name, State: task.State, Node: task.Owner, Drill: cli.FormatTime(task.LastProven), NextFull: cli.FormatTime(task.NextFull)}
+		if task.Running != nil {
+			l.State = "Running: " + strings.ToLower(task.Running.Kind)
+		}
+		if len(task.Targets) == 0 {
+			rows = append(rows, l)
+		}
+		for _, t := range task.Targets {
+			l.Target, l.LastFull, l.Until, l.Unprotected = t.Location, cli.FormatTime(t.LastFull), cli.FormatTime(t.RestorableUntil), ""
+			if t.UnprotectedSec != nil {
+				l.Unprotected = (time.Duration(*t.UnprotectedSec) * time.Second).String()
+			}
+			rows = append(rows, l)
+		}
+	}
+	return rows
+}
+
+func newBackupStatusCommand() *cobra.Command {
+	var check bool
+	cmd := cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE", "Show the schedules of a database, their targets and warnings", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+		var text json.RawMessage
+		var all remoteBackups
+		if err := db.Get(cmd.Context(), "/admin/backups", nil, &text); err != nil {
+			return err
+		}
+		if err := json.Unmarshal(text, &all); err != nil {
+			return err
+		}
+		if err := cli.ShowResponse(cmd, text, all.rows()); err != nil {
+			return err
+		}
+		for _, w := range all.Warnings {
+			cli.PrintWarnings(cmd.ErrOrStderr(), []string{cli.OneLine(w.Text)})
+		}
+		if check && len(all.Warnings) > 0 {
+			return errors.New("the backups need attention")
+		}
+		return nil
+	}))
+	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a warning")
+	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/backups", cmd)
+}
+
+// remotePoints is what a node has found in a target.
+type remotePoints struct {
+	Location  string
+	Problems  []string
+	Databases []struct {
+		Name    string
+		Backups []struct {
+			FileName, Kind, Timeline string
+			Full                     bool
+			remotePoint
+		}
+		Spans, Gaps []struct {
+			Timeline string
+			From, To remotePoint
+		}
+	}
+}
+
+type remotePoint struct {
+	Time        time.Time
+	Transaction uint64
+}
+
+func (p *remotePoints) rows() (rows []any) {
+	type line struct{ Database, Kind, From, To, Timeline, Transactions, File string }
+	for _, d := range p.Databases {
+		for _, b := range d.Backups {
+			l := line{Database: d.Name, Kind: b.Kind, From: cli.FormatExactTime(b.Time), Timeline: b.Timeline, File: b.FileName}
+			if !b.Full {
+				l.Kind += ", incremental"
+			}
+			if b.Transaction > 0 {
+				l.Transactions = fmt.Sprint(b.Transaction)
+			}
+			rows = append(rows, l)
+		}
+		for i, s := range append(d.Spans, d.Gaps...) {
+			l := line{d.Name, "Every transaction", cli.FormatExactTime(s.From.Time), cli.FormatExactTime(s.To.Time), s.Timeline, fmt.Sprintf("%d to %d", s.From.Transaction, s.To.Transaction), ""}
+			if i >= len(d.Spans) {
+				l.Kind = "Gap"
+			}
+			rows = append(rows, l)
+		}
+	}
+	return rows
+}
+
+func newBackupPointsCommand() *cobra.Command {
+	var flags targetFlags
+	cmd := cli.WithOutput(&cobra.Command{
+		Use: "points URL TARGET", Short: "List the restore points in a target", Args: cobra.ExactArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			node, _, err := taskListAt(args[0]) // with a database or without
+			if err != nil {
+				return err
+			}
+			body, err := flags.source(cmd, node.BaseURL, args[1])
+			if err != nil {
+				return err
+			}
+			var text json.RawMessage
+			var points remotePoints
+			if err := node.Server().Exchange(cmd.Context(), http.MethodPost, "/admin/restore/points", nil, body, &text); err != nil {
+				return err
+			}
+			if err := json.Unmarshal(text, &points); err != nil {
+				return err
+			}
+			for _, problem := range points.Problems {
+				cli.PrintWarnings(cmd.ErrOrStderr(), []string{cli.OneLine(problem)})
+			}
+			if len(points.Databases) == 0 {
+				return fmt.Errorf("no readable backups in %s", cmp.Or(points.Location, args[1]))
+			}
+			return cli.ShowResponse(cmd, text, points.rows())
+		},
+	})
+	flags.register(cmd)
+	return cli.Requires(access.Operate, "POST /admin/restore/points", cmd)
+}

@@ -1,0 +1,120 @@
+package task
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+const targetHelp = `
+A target is a folder on the server, s3://BUCKET/FOLDER, azure://ACCOUNT/CONTAINER/FOLDER or sftp://USER@HOST/FOLDER.
+The command sends the server the credentials that it finds in these environment variables:
+  S3      AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, and AWS_ENDPOINT_URL for other services
+  Azure   AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, and AZURE_STORAGE_SERVICE_ENDPOINT for another address
+  SFTP    ROOKERY_SFTP_PASSWORD: the password, or the passphrase of --ssh-key`
+
+// targetFlags are what commands need, beside its location, to reach a target and read its files.
+type targetFlags struct{ backupKey, sshKey, hostKey string }
+
+func (f *targetFlags) register(cmd *cobra.Command) {
+	cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n" + targetHelp
+	cmd.Flags().StringVar(&f.backupKey, "backup-key", "", "`file` with the key of encrypted backups, as 'rookery key generate' prints it; - reads standard input")
+	cmd.Flags().StringVar(&f.sshKey, "ssh-key", "", "`file` with the private key for SFTP")
+	cmd.Flags().StringVar(&f.hostKey, "host-key", "", "`fingerprint` of the SFTP server's key: SHA256:...")
+}
+
+// destination reads a location for the server at address, and adds the credentials.
+func (f *targetFlags) destination(address, location string) (target.Destination, error) {
+	d, err := target.ParseURL(location)
+	switch {
+	case err != nil:
+	case d.Local != nil && cli.IsLoopbackURL(address) && !strings.HasPrefix(location, "/"): // the server has another working directory
+		d.Local.FolderPath, err = filepath.Abs(d.Local.FolderPath)
+	case d.S3 != nil:
+		d.S3.AwsAccessKey, d.S3.AwsSecretKey, d.S3.AwsSessionToken = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
+		d.S3.AwsRegionName = cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+		d.S3.CustomServerURL = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
+		d.S3.ForcePathStyle = d.S3.CustomServerURL != ""
+		if d.S3.AwsAccessKey == "" || d.S3.AwsSecretKey == "" {
+			err = cli.Usagef("no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
+		}
+	case d.Azure != nil:
+		d.Azure.AccountKey, d.Azure.SasToken = os.Getenv("AZURE_STORAGE_KEY"), os.Getenv("AZURE_STORAGE_SAS_TOKEN")
+		d.Azure.CustomServerURL = os.Getenv("AZURE_STORAGE_SERVICE_ENDPOINT")
+		if d.Azure.AccountKey == "" && d.Azure.SasToken == "" {
+			err = cli.Usagef("no credentials for Azure: set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN")
+		}
+	case d.SFTP != nil:
+		err = f.addSFTP(d.SFTP)
+	}
+	return d, err
+}
+
+func (f *targetFlags) addSFTP(s *target.SFTPSettings) error {
+	s.HostKeyFingerprint = f.hostKey
+	password := os.Getenv("ROOKERY_SFTP_PASSWORD")
+	switch {
+	case f.hostKey == "":
+		return cli.Usagef("SFTP needs --host-key: 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub' on that server prints the fingerprint")
+	case f.sshKey == "" && password == "":
+		return cli.Usagef("no credentials for SFTP: use --ssh-key, or set ROOKERY_SFTP_PASSWORD")
+	case f.sshKey == "":
+		s.Password = password
+		return nil
+	}
+	key, err := os.ReadFile(f.sshKey)
+	s.PrivateKey, s.PrivateKeyPassphrase = string(key), password
+	return err
+}
+
+// settingsOf returns the settings of a destination, whichever kind it is.
+func settingsOf(d target.Destination) any {
+	return map[target.Kind]any{target.Local: d.Local, target.S3: d.S3, target.Azure: d.Azure, target.SFTP: d.SFTP}[d.Kind()]
+}
+
+// definition returns the members of a backup's definition that name its targets and its key.
+func (f *targetFlags) definition(cmd *cobra.Command, address string, locations []string) (map[string]any, error) {
+	body := map[string]any{}
+	for _, location := range locations {
+		d, err := f.destination(address, location)
+		if err != nil {
+			return nil, err
+		}
+		member := string(d.Kind()) + "Settings"
+		if body[member] != nil {
+			return nil, cli.Usagef("two targets of the kind %s: a backup can have one of each kind", d.Kind())
+		}
+		body[member] = settingsOf(d)
+	}
+	return body, f.addKey(cmd, body)
+}
+
+// source returns the members of a request that say which backups to read.
+func (f *targetFlags) source(cmd *cobra.Command, address, location string) (map[string]any, error) {
+	d, err := f.destination(address, location)
+	if err != nil {
+		return nil, err
+	}
+	body := map[string]any{"Type": d.Kind()}
+	if d.Local != nil {
+		body["BackupLocation"] = d.Local.FolderPath
+	} else {
+		body["Settings"] = settingsOf(d)
+	}
+	return body, f.addKey(cmd, body)
+}
+
+func (f *targetFlags) addKey(cmd *cobra.Command, body map[string]any) error {
+	if f.backupKey == "" {
+		return nil
+	}
+	key, err := cli.ReadKeyFile(cmd, f.backupKey)
+	body["BackupEncryptionSettings"] = map[string]string{"EncryptionMode": "UseProvidedKey", "Key": key}
+	return err
+}

@@ -1,0 +1,126 @@
+package task
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+const connectionStringsPath = "/admin/connection-strings"
+
+func newConnectionStringCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "connection-string", Short: "Manage the addresses and credentials that ETL, queue sinks and replication use",
+		Long: "Manage connection strings. Tasks only name them, so the same task can lead to another system in each environment. You cannot read a secret back.",
+		Example: `  printenv DW_PASSWORD | rookery connection-string put http://127.0.0.1:8080/Northwind dw --postgres 'Host=db.example.com;Database=dw' --user etl --password-file -
+  rookery connection-string put http://127.0.0.1:8080/Northwind events --kafka kafka.example.com:9092
+  rookery connection-string list http://127.0.0.1:8080/Northwind
+  rookery connection-string show http://127.0.0.1:8080/Northwind dw
+  rookery connection-string test http://127.0.0.1:8080/Northwind dw
+  rookery connection-string delete http://127.0.0.1:8080/Northwind events`,
+	}
+	test := onConnectionString("test", "Connect from the server, and report what is missing", testConnectionString)
+	test.Flags().String("for", "", "the `type` of task to test it for, such as Replication; by default, ETL")
+	test.Flags().Bool("allow-non-encrypted", false, "connect without TLS although the database is encrypted")
+	cmd.AddCommand(
+		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/connection-strings",
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the connection strings with the tasks that use them", cobra.ExactArgs(1), listConnectionStrings))),
+		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/connection-strings",
+			onConnectionString("show", "Print a connection string as JSON, with *** for its secrets", showConnectionString)),
+		newConnectionStringPutCommand(),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/connection-strings/test", test),
+		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/connection-strings",
+			onConnectionString("delete", "Delete a connection string that no task uses", func(cmd *cobra.Command, db cli.Remote, name, kind string) error {
+				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, connectionStringsPath, cli.Params("name", name, "type", kind), nil, nil), "Connection string %q deleted.", name)
+			})),
+	)
+	return cmd
+}
+
+func onConnectionString(verb, short string, do func(cmd *cobra.Command, db cli.Remote, name, kind string) error) *cobra.Command {
+	var kind string
+	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error { return do(cmd, db, args[0], kind) })
+	cmd.Flags().StringVar(&kind, "type", "", "Raven, Sql, Olap, ElasticSearch or Queue, if two have the name")
+	return cmd
+}
+
+// remoteConnection is what a node lists of a connection string.
+type remoteConnection struct {
+	Name, Type string
+	Target     struct{ Driver, Location string }
+	UsedBy     []string
+}
+
+func listConnectionStrings(cmd *cobra.Command, db cli.Remote, _ []string) error {
+	var got struct{ Results []json.RawMessage }
+	if err := db.Get(cmd.Context(), connectionStringsPath, nil, &got); err != nil {
+		return err
+	}
+	if len(got.Results) == 0 {
+		fmt.Fprintln(cmd.ErrOrStderr(), "No connection strings. Create one with 'rookery connection-string put'.")
+	}
+	return cli.ShowResults(cmd, got.Results, func(c *remoteConnection) any {
+		return struct{ Name, Type, Driver, Location, UsedBy string }{c.Name, c.Type, cmp.Or(c.Target.Driver, "none"), c.Target.Location, strings.Join(c.UsedBy, ", ")}
+	}, cli.FullTable)
+}
+
+func showConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) error {
+	var got map[string]json.RawMessage
+	var all []remoteConnection
+	if err := db.Get(cmd.Context(), connectionStringsPath, cli.Params("type", kind), &got); err != nil {
+		return err
+	}
+	if err := json.Unmarshal(got["Results"], &all); err != nil {
+		return err
+	}
+	var names []string
+	var found remoteConnection
+	for _, c := range all {
+		switch names = append(names, c.Name); {
+		case !strings.EqualFold(c.Name, name):
+		case found.Name != "":
+			return cli.Usagef("two connection strings are named %q: add --type %s or --type %s", name, found.Type, c.Type)
+		default:
+			found = c
+		}
+	}
+	var ofType map[string]json.RawMessage
+	if found.Name == "" || json.Unmarshal(got[found.Type+"ConnectionStrings"], &ofType) != nil {
+		return fmt.Errorf("connection string %q does not exist%s", name, cli.DidYouMean(name, names))
+	}
+	return cli.PrintJSON(cmd, ofType[found.Name])
+}
+
+func testConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) error {
+	var report struct {
+		Reachable           bool
+		Server, Error, Note string
+		Missing             []string
+	}
+	params := cli.Params("name", name, "type", kind, "taskType", cmd.Flag("for").Value.String(), "allowNonEncrypted", cmd.Flag("allow-non-encrypted").Value.String())
+	if err := db.Exchange(cmd.Context(), http.MethodPost, connectionStringsPath+"/test", params, nil, &report); err != nil {
+		return err
+	}
+	if !report.Reachable {
+		return fmt.Errorf("the server cannot connect with %q: %s", name, report.Error)
+	}
+	lines := []string{"Connected to " + cmp.Or(report.Server, "the target") + "."}
+	for _, missing := range report.Missing {
+		lines = append(lines, "Missing: "+missing)
+	}
+	if report.Note != "" {
+		lines = append(lines, "Note: "+report.Note)
+	}
+	if err := cli.PrintIfOK(cmd, nil, "%s", strings.Join(lines, "\n")); err != nil || len(report.Missing) == 0 {
+		return err
+	}
+	return errors.New("the target answers, but lacks something that tasks need")
+}

@@ -1,0 +1,261 @@
+package task
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
+const (
+	connectionPasswordVariable = "ROOKERY_CONNECTION_PASSWORD"
+	connectionKeyVariable      = "ROOKERY_CONNECTION_API_KEY"
+)
+
+// connectionFlags are those of 'connection-string put'.
+type connectionFlags struct {
+	user, passwordFile, keyFile, certificate, authority string
+	options                                             []string
+	targets                                             targetFlags
+
+	password, key string // from their files or variables
+}
+
+// connectionSystem is a flag that says where a connection string leads.
+type connectionSystem struct {
+	flag, usage string
+	takes       []string // the other flags that go with it
+	make        func(f *connectionFlags, cmd *cobra.Command, db cli.Remote, value string) (connection.String, error)
+}
+
+func connectionSystems() []connectionSystem {
+	login := []string{"user", "password-file"}
+	sql := func(flag, product, factory, userKey string) connectionSystem {
+		usage := fmt.Sprintf("a %s database: `text` such as 'Server=HOST;Database=NAME', or %s://HOST/NAME", product, flag)
+		return connectionSystem{flag, usage, append(login, "option"), func(f *connectionFlags, _ *cobra.Command, _ cli.Remote, text string) (connection.String, error) {
+			return f.sql(text, factory, userKey)
+		}}
+	}
+	return []connectionSystem{
+		sql("postgres", "PostgreSQL", "Npgsql", "Username"),
+		sql("mysql", "MySQL or MariaDB", "MySqlConnector.MySqlConnectorFactory", "User ID"),
+		sql("sqlserver", "SQL Server", "Microsoft.Data.SqlClient", "User ID"),
+		{"rookery", "a Rookery or RavenDB database: `URL/DATABASE`, or one for each node with commas between", []string{"target-key-file", "target-cert", "target-ca"}, (*connectionFlags).rookery},
+		{"kafka", "a Kafka cluster: `HOST:PORT`, or several with commas between", append(login, "option"), (*connectionFlags).kafka},
+		{"rabbitmq", "a RabbitMQ server: `URL` such as amqps://HOST/VHOST", login, (*connectionFlags).rabbitMQ},
+		{"elasticsearch", "an Elasticsearch or OpenSearch node: `URL`, or several with commas between", append(login, "target-key-file"), (*connectionFlags).elasticsearch},
+		{"parquet", "the `target` for Parquet files", []string{"ssh-key", "host-key"}, (*connectionFlags).parquet},
+		{"file", "a JSON `file` with a whole connection string, as 'show' prints it; - reads standard input", nil, (*connectionFlags).file},
+	}
+}
+
+func newConnectionStringPutCommand() *cobra.Command {
+	var f connectionFlags
+	cmd := cli.DatabaseCommand("put URL/DATABASE NAME", "Create or replace a connection string", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		c, err := f.connectionString(cmd, db)
+		if err != nil {
+			return err
+		}
+		c.Name = args[0]
+		if err := c.Validate(); err != nil {
+			return cli.Usagef("%v", err)
+		}
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, connectionStringsPath, nil, c.JSON(), nil), "Connection string %q saved: %s", c.Name, c.Location())
+	})
+	cmd.Long = "Create or replace a connection string, without connecting. Tasks that use it start again with it.\n\n" +
+		"Other users can read the arguments of a process, so give secrets in a file, on standard input, or in " + connectionPasswordVariable + " or " + connectionKeyVariable + ".\n" +
+		"*** in place of a secret keeps the stored one, unless the server or the account has changed.\n" + targetHelp
+	flags := cmd.Flags()
+	for _, system := range connectionSystems() {
+		flags.String(system.flag, "", system.usage)
+	}
+	flags.StringVar(&f.user, "user", "", "the user `name` at the target")
+	flags.StringVar(&f.passwordFile, "password-file", "", "`file` with the password; - reads standard input")
+	flags.StringArrayVar(&f.options, "option", nil, "`KEY=VALUE` for a SQL database or Kafka; may be repeated")
+	flags.StringVar(&f.keyFile, "target-key-file", "", "`file` with an API key of the target; - reads standard input")
+	flags.StringVar(&f.certificate, "target-cert", "", "PEM `file` with a client certificate for the target, and its private key")
+	flags.StringVar(&f.authority, "target-ca", "", "PEM `file` with the certificate authority of the target")
+	flags.StringVar(&f.targets.sshKey, "ssh-key", "", "`file` with the private key for SFTP")
+	flags.StringVar(&f.targets.hostKey, "host-key", "", "`fingerprint` of the SFTP server's key: SHA256:...")
+	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/connection-strings", cmd)
+}
+
+func (f *connectionFlags) connectionString(cmd *cobra.Command, db cli.Remote) (c connection.String, err error) {
+	all := connectionSystems()
+	chosen := slices.DeleteFunc(slices.Clone(all), func(s connectionSystem) bool { return !cmd.Flags().Changed(s.flag) })
+	if len(chosen) != 1 {
+		return c, cli.Usagef("give one of --postgres, --mysql, --sqlserver, --rookery, --kafka, --rabbitmq, --elasticsearch, --parquet and --file")
+	}
+	system := chosen[0]
+	for _, other := range all {
+		for _, flag := range other.takes {
+			if cmd.Flags().Changed(flag) && !slices.Contains(system.takes, flag) {
+				return c, cli.Usagef("--%s does not go with --%s", flag, system.flag)
+			}
+		}
+	}
+	if f.password, err = secretFrom(cmd, f.passwordFile, connectionPasswordVariable); err != nil {
+		return c, err
+	}
+	if f.key, err = secretFrom(cmd, f.keyFile, connectionKeyVariable); err != nil {
+		return c, err
+	}
+	return system.make(f, cmd, db, cmd.Flag(system.flag).Value.String())
+}
+
+// secretFrom reads a file without its last line break, or else a variable.
+func secretFrom(cmd *cobra.Command, file, variable string) (secret string, err error) {
+	switch file {
+	case "":
+		return os.Getenv(variable), nil
+	case "-":
+		if in, ok := cmd.InOrStdin().(*os.File); ok && cli.IsTerminal(in) {
+			return "", cli.Usagef("a terminal would show the secret: pipe it to standard input, name a file, or set %s", variable)
+		}
+		secret, err = cli.ReadSecret(cmd.InOrStdin(), "")
+	default:
+		secret, err = cli.ReadSecret(nil, file)
+	}
+	if secret = strings.TrimRight(secret, "\r\n"); err == nil && secret == "" {
+		err = cli.Usagef("the secret in %q is empty", file)
+	}
+	return secret, err
+}
+
+func (f *connectionFlags) optionPairs() (pairs [][2]string, err error) {
+	for i, option := range f.options {
+		key, value, ok := strings.Cut(option, "=")
+		if !ok || key == "" || strings.Contains(key, ";") {
+			return nil, cli.Usagef("--option number %d is not KEY=VALUE", i+1)
+		}
+		pairs = append(pairs, [2]string{key, value})
+	}
+	return pairs, nil
+}
+
+func (f *connectionFlags) sql(text, factory, userKey string) (c connection.String, err error) {
+	var pairs [][2]string
+	if scheme, _, ok := strings.Cut(text, "://"); ok && !strings.Contains(scheme, "=") {
+		if pairs, err = f.pairsOfURL(text, factory); err != nil {
+			return c, err
+		}
+		text = ""
+	}
+	options, err := f.optionPairs()
+	for _, p := range slices.Concat(pairs, [][2]string{{userKey, f.user}, {"Password", f.password}}, options) {
+		if p[1] != "" {
+			text = strings.TrimLeft(strings.TrimRight(text, "; ")+";", ";") + p[0] + "=" + connection.Quote(p[1])
+		}
+	}
+	return connection.String{Type: connection.SQL, SQLSettings: connection.SQLSettings{ConnectionString: text, FactoryName: factory}}, err
+}
+
+// pairsOfURL takes the user and the password out of a URL, unless flags give them.
+func (f *connectionFlags) pairsOfURL(text, factory string) ([][2]string, error) {
+	u, err := url.Parse(text)
+	if err != nil || u.Hostname() == "" { // its error would quote a password
+		return nil, cli.Usagef("the URL is not like postgres://USER@HOST:PORT/DATABASE")
+	}
+	password, _ := u.User.Password()
+	f.user, f.password = cmp.Or(f.user, u.User.Username()), cmp.Or(f.password, password)
+	pairs := [][2]string{{"Server", u.Hostname()}, {"Port", u.Port()}, {"Database", strings.TrimPrefix(u.Path, "/")}}
+	if strings.HasSuffix(factory, "SqlClient") && u.Port() != "" {
+		pairs[0][1], pairs[1][1] = u.Hostname()+","+u.Port(), ""
+	}
+	for _, key := range slices.Sorted(maps.Keys(u.Query())) {
+		pairs = append(pairs, [2]string{key, u.Query().Get(key)})
+	}
+	return pairs, nil
+}
+
+func (f *connectionFlags) rookery(_ *cobra.Command, _ cli.Remote, list string) (connection.String, error) {
+	c := connection.String{Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: f.key}}
+	for address := range strings.SplitSeq(list, ",") {
+		at, err := cli.ParseDatabaseURL(strings.TrimSpace(address))
+		if err != nil {
+			return c, err
+		}
+		if c.Database != "" && !strings.EqualFold(c.Database, at.Name) {
+			return c, cli.Usagef("--rookery names the databases %q and %q: all URLs must lead to one", c.Database, at.Name)
+		}
+		c.Database, c.URLs = at.Name, append(c.URLs, at.Server().BaseURL)
+	}
+	for into, file := range map[*string]string{&c.Certificate: f.certificate, &c.Authority: f.authority} {
+		if file == "" {
+			continue
+		}
+		text, err := os.ReadFile(file)
+		if *into = string(text); err != nil {
+			return c, err
+		}
+		if !strings.Contains(*into, "-----BEGIN CERTIFICATE-----") {
+			return c, cli.Usagef("%s has no certificate in PEM", file)
+		}
+	}
+	return c, nil
+}
+
+func (f *connectionFlags) kafka(_ *cobra.Command, _ cli.Remote, servers string) (connection.String, error) {
+	options := map[string]string{}
+	if f.user != "" || f.password != "" {
+		options = map[string]string{"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN", "sasl.username": f.user, "sasl.password": f.password}
+	}
+	pairs, err := f.optionPairs()
+	for _, p := range pairs {
+		options[strings.Replace(p[0], "sasl.mechanisms", "sasl.mechanism", 1)] = p[1] // two names of one option
+	}
+	kafka := &connection.KafkaSettings{BootstrapServers: servers, ConnectionOptions: options}
+	return connection.String{Type: connection.Queue, QueueSettings: connection.QueueSettings{BrokerType: connection.Kafka, Kafka: kafka}}, err
+}
+
+func (f *connectionFlags) rabbitMQ(_ *cobra.Command, _ cli.Remote, address string) (connection.String, error) {
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "amqp" && u.Scheme != "amqps" {
+		return connection.String{}, cli.Usagef("--rabbitmq is not a URL like amqps://USER@HOST/VHOST")
+	}
+	if password, _ := u.User.Password(); f.user != "" || f.password != "" {
+		u.User = url.UserPassword(cmp.Or(f.user, u.User.Username()), cmp.Or(f.password, password))
+		address = strings.Replace(u.String(), ":%2A%2A%2A@", ":***@", 1)
+	}
+	rabbit := &connection.RabbitMQSettings{ConnectionString: address}
+	return connection.String{Type: connection.Queue, QueueSettings: connection.QueueSettings{BrokerType: connection.RabbitMQ, RabbitMQ: rabbit}}, nil
+}
+
+func (f *connectionFlags) elasticsearch(_ *cobra.Command, _ cli.Remote, nodes string) (connection.String, error) {
+	c := connection.String{Type: connection.ElasticSearch, ElasticSettings: connection.ElasticSettings{Nodes: strings.Split(strings.ReplaceAll(nodes, " ", ""), ",")}}
+	switch id, key, hasID := strings.Cut(f.key, ":"); {
+	case f.user != "":
+		c.Authentication = &connection.ElasticAuthentication{Basic: &connection.ElasticBasic{Username: f.user, Password: f.password}}
+	case hasID:
+		c.Authentication = &connection.ElasticAuthentication{APIKey: &connection.ElasticAPIKey{ID: id, Key: key}}
+	case f.key != "":
+		c.Authentication = &connection.ElasticAuthentication{APIKey: &connection.ElasticAPIKey{Encoded: f.key}}
+	case f.password != "":
+		return c, cli.Usagef("a password needs --user")
+	}
+	return c, nil
+}
+
+func (f *connectionFlags) parquet(_ *cobra.Command, db cli.Remote, location string) (connection.String, error) {
+	to, err := f.targets.destination(db.BaseURL, location)
+	return connection.String{Type: connection.Olap, Settings: target.Settings{Local: to.Local, S3: to.S3, Azure: to.Azure, SFTP: to.SFTP}}, err
+}
+
+func (f *connectionFlags) file(cmd *cobra.Command, _ cli.Remote, name string) (connection.String, error) {
+	text, err := cli.ReadFileOrStdin(cmd.InOrStdin(), name)
+	if err != nil {
+		return connection.String{}, err
+	}
+	return connection.Parse(text)
+}

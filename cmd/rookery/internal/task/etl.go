@@ -1,0 +1,214 @@
+package task
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newETLCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "etl",
+		Short: "Send documents to other databases, files, search engines and brokers",
+		Example: `  rookery connection-string put http://127.0.0.1:8080/Northwind lake --parquet $PWD/lake
+  rookery etl test http://127.0.0.1:8080/Northwind sales --to lake --collection Orders --script "loadToOrders(noPartition(), { Freight: this.Freight })"
+  rookery etl put http://127.0.0.1:8080/Northwind sales --to lake --collection Orders --script "loadToOrders(noPartition(), { Freight: this.Freight })"
+  rookery etl check http://127.0.0.1:8080/Northwind sales
+  rookery etl list http://127.0.0.1:8080/Northwind
+  rookery etl show http://127.0.0.1:8080/Northwind sales
+  rookery etl status http://127.0.0.1:8080/Northwind sales
+  rookery etl dead-letters http://127.0.0.1:8080/Northwind sales
+  rookery etl retry http://127.0.0.1:8080/Northwind sales --all
+  rookery etl discard http://127.0.0.1:8080/Northwind sales --all
+  rookery etl reset http://127.0.0.1:8080/Northwind sales
+  rookery etl delete http://127.0.0.1:8080/Northwind sales`,
+	}
+	cmd.AddCommand(
+		newETLPutCommand(),
+		newETLListCommand(),
+		newETLShowCommand(),
+		newETLTestCommand(),
+		newETLCheckCommand(),
+		newETLStatusCommand(),
+		newETLResetCommand(),
+		newETLDeleteCommand(),
+	)
+	cmd.AddCommand(deadLetterCommands[etlDeadLetter](deadLetterKind{
+		owner:            "task",
+		listPath:         "/etl/dead-letters",
+		changePath:       "/admin/etl/dead-letters",
+		changePermission: access.AdminDatabase,
+		listShort:        "List the documents that an ETL task could not send",
+		listDetails:      "The formats json and ndjson also have the input of the script.",
+		retryShort:       "Send dead letters again",
+		discardShort:     "Remove dead letters; their documents stay",
+		retriedLabel:     "Dead letters to send again",
+		hasTransforms:    true,
+	})...)
+	return cmd
+}
+
+// etlDeadLetter holds the table columns of a dead letter.
+type etlDeadLetter struct {
+	ID, Transform, Step string
+	Line                *int
+	FailedAt, Error     string
+}
+
+// remoteETL is what a node tells of an ETL task.
+type remoteETL struct {
+	TaskName, TaskType, ConnectionStringName, Owner, Status, Reason string
+	TaskID                                                          uint64 `json:"TaskId"`
+	Transforms                                                      []remoteTransform
+}
+
+type remoteTransform struct {
+	Name, Status, Reason, NextTry, Guarantee, Note string
+	Processed, DeadLetters, HeldTombstones         int64
+	BatchSize                                      int
+	Lag                                            remoteLag
+}
+
+type remoteLag struct {
+	Items int64
+	More  bool
+}
+
+func (l remoteLag) String() string {
+	if l.More {
+		return strconv.FormatInt(l.Items, 10) + "+"
+	}
+	return strconv.FormatInt(l.Items, 10)
+}
+
+// row returns the columns of the table.
+func (t *remoteETL) row() any {
+	var sum remoteTransform
+	for _, each := range t.Transforms {
+		sum.Processed, sum.DeadLetters = sum.Processed+each.Processed, sum.DeadLetters+each.DeadLetters
+		sum.Lag = remoteLag{sum.Lag.Items + each.Lag.Items, sum.Lag.More || each.Lag.More}
+	}
+	return struct {
+		Name, Type, To, Status, Owner string
+		Processed                     int64
+		Lag                           string
+		DeadLetters                   int64
+		Reason                        string
+	}{t.TaskName, strings.TrimSuffix(t.TaskType, "Etl"), t.ConnectionStringName, t.Status, t.Owner, sum.Processed, sum.Lag.String(), sum.DeadLetters, t.Reason}
+}
+
+func (t *remoteTransform) row() any {
+	return struct {
+		Transform, Status           string
+		Processed                   int64
+		Lag                         string
+		DeadLetters, HeldTombstones int64
+		Guarantee, NextTry, Reason  string
+	}{t.Name, t.Status, t.Processed, t.Lag.String(), t.DeadLetters, t.HeldTombstones, t.Guarantee, t.NextTry, t.Reason}
+}
+
+// getETLStats decodes what the node tells of one task.
+func getETLStats(ctx context.Context, d cli.Remote, name string, into any) error {
+	var got struct{ Results []json.RawMessage }
+	if err := d.Get(ctx, "/etl/stats", url.Values{"name": {name}}, &got); err != nil {
+		return err
+	}
+	if len(got.Results) != 1 {
+		return fmt.Errorf("there is no ETL task %q", name)
+	}
+	return json.Unmarshal(got.Results[0], into)
+}
+
+// getETLConfiguration returns the definition of a task.
+func getETLConfiguration(ctx context.Context, d cli.Remote, t remoteETL) (json.RawMessage, error) {
+	var got struct{ Configuration json.RawMessage }
+	err := d.Get(ctx, "/task", url.Values{"taskName": {t.TaskName}, "type": {t.TaskType}}, &got)
+	return got.Configuration, err
+}
+
+// onETL returns a command on a task that exists.
+func onETL(verb, short string, do func(cmd *cobra.Command, db cli.Remote, t remoteETL) error) *cobra.Command {
+	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		var t remoteETL
+		if err := getETLStats(cmd.Context(), db, args[0], &t); err != nil {
+			return err
+		}
+		return do(cmd, db, t)
+	})
+}
+
+func newETLListCommand() *cobra.Command {
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/etl/stats",
+		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List ETL tasks with their owners and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			var got struct{ Results []json.RawMessage }
+			if err := db.Get(cmd.Context(), "/etl/stats", nil, &got); err != nil {
+				return err
+			}
+			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, got.Results, "No ETL tasks. Create one with rookery etl put."), (*remoteETL).row, cli.FullTable)
+		})))
+}
+
+func newETLShowCommand() *cobra.Command {
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/task",
+		onETL("show", "Print the definition of an ETL task, as put --file takes it", func(cmd *cobra.Command, db cli.Remote, t remoteETL) error {
+			text, err := getETLConfiguration(cmd.Context(), db, t)
+			if err != nil {
+				return err
+			}
+			return cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
+		}))
+}
+
+func newETLStatusCommand() *cobra.Command {
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/etl/stats",
+		cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE NAME", "Show how each transform of an ETL task stands", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			var got struct{ Transforms []json.RawMessage }
+			if err := getETLStats(cmd.Context(), db, args[0], &got); err != nil {
+				return err
+			}
+			var notes []string
+			err := cli.ShowResults(cmd, got.Transforms, func(t *remoteTransform) any {
+				if t.Note != "" {
+					notes = append(notes, t.Name+": "+t.Note)
+				}
+				return t.row()
+			}, cli.FullTable)
+			for _, text := range notes {
+				cli.Notef(cmd, "%s", text)
+			}
+			return err
+		})))
+}
+
+func newETLResetCommand() *cobra.Command {
+	var transform, from string
+	cmd := onETL("reset", "Send all documents again, or go on from another point", func(cmd *cobra.Command, db cli.Remote, t remoteETL) error {
+		params := cli.Params("configurationName", t.TaskName, "transformationName", transform, "from", from)
+		what := fmt.Sprintf("ETL task %q", t.TaskName)
+		if transform != "" {
+			what = fmt.Sprintf("Transform %q of %s", transform, what)
+		}
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), "RESET", "/admin/etl", params, nil, nil), "%s starts again from %s.", what, cmp.Or(from, "the beginning"))
+	})
+	cmd.Flags().StringVar(&transform, "transform", "", "reset only the transform with this `name`")
+	cmd.Flags().StringVar(&from, "from", "", "beginning (the default), now, a time or a change vector")
+	return cli.Requires(access.AdminDatabase, "RESET /databases/{db}/admin/etl", cmd)
+}
+
+func newETLDeleteCommand() *cobra.Command {
+	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks",
+		onETL("delete", "Delete an ETL task with its dead letters; what it has sent stays", func(cmd *cobra.Command, db cli.Remote, t remoteETL) error {
+			params := url.Values{"id": {strconv.FormatUint(t.TaskID, 10)}, "type": {t.TaskType}}
+			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil), "ETL task %q deleted.", t.TaskName)
+		}))
+}

@@ -1,0 +1,141 @@
+package task
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+const etlFlagsHelp = "\nThe definition is that of the task with this name, if there is one, or the JSON in --file. The other flags change it."
+
+// etlFlags are the flags with which put, test and check take a definition.
+type etlFlags struct {
+	file, to, transform, script, schedule string
+	collections, tables                   []string
+}
+
+func (f *etlFlags) addTo(cmd *cobra.Command) *cobra.Command {
+	cmd.Long = cmd.Short + "." + etlFlagsHelp
+	flags := cmd.Flags()
+	flags.StringVar(&f.file, "file", "", "read the whole definition from this JSON `file`, or - for standard input")
+	flags.StringVar(&f.to, "to", "", "`name` of the connection string")
+	flags.StringVar(&f.transform, "transform", "", "`name` of the transform, if the task has several or is to get another")
+	flags.StringArrayVar(&f.collections, "collection", nil, "a `collection` to read; repeat for more, or @all_docs for all")
+	flags.StringVar(&f.script, "script", "", "the `script`, @FILE, or - for standard input; without one, documents go as they are")
+	flags.StringArrayVar(&f.tables, "table", nil, "a SQL table and its column for document IDs, as `TABLE:COLUMN`; repeat for more")
+	flags.StringVar(&f.schedule, "schedule", "", "`cron` expression for Parquet files, in UTC (default every hour)")
+	return cmd
+}
+
+// etlObject is JSON of which only some members are changed.
+type etlObject = map[string]any
+
+// configuration returns the definition, and the ID of the task with that name; 0 if there is none.
+func (f *etlFlags) configuration(cmd *cobra.Command, db cli.Remote, name string) (def etlObject, id uint64, err error) {
+	var all struct{ Results []remoteETL }
+	if err := db.Get(cmd.Context(), "/etl/stats", nil, &all); err != nil {
+		return nil, 0, err
+	}
+	text, i := json.RawMessage("{}"), slices.IndexFunc(all.Results, func(t remoteETL) bool { return strings.EqualFold(t.TaskName, name) })
+	if i >= 0 {
+		id = all.Results[i].TaskID
+	}
+	switch {
+	case f.file != "":
+		text, err = cli.ReadJSON(cmd, f.file)
+	case i >= 0:
+		text, err = getETLConfiguration(cmd.Context(), db, all.Results[i])
+	case f.to == "" || len(f.collections) == 0:
+		err = cli.Usagef("there is no ETL task %q: define it with --to and --collection, or with --file", name)
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+	in := json.NewDecoder(bytes.NewReader(text))
+	if in.UseNumber(); in.Decode(&def) != nil || def == nil {
+		return nil, 0, cli.Usagef("the definition must be a JSON object")
+	}
+	def["Name"] = name
+	delete(def, "TaskId")
+	return def, id, f.change(cmd, def)
+}
+
+func (f *etlFlags) change(cmd *cobra.Command, def etlObject) error {
+	if f.to != "" {
+		def["ConnectionStringName"] = f.to
+	}
+	if f.schedule != "" {
+		def["RunFrequency"] = f.schedule
+	}
+	var tables []etlObject
+	for _, text := range f.tables {
+		i := strings.LastIndexByte(text, ':')
+		if i < 0 {
+			return cli.Usagef("--table %s: add the column for document IDs, such as %s:id", text, text)
+		}
+		tables = append(tables, etlObject{"TableName": text[:i], "DocumentIdColumn": text[i+1:]})
+		def["SqlTables"] = tables
+	}
+	if len(f.collections) == 0 && !cmd.Flags().Changed("script") {
+		return nil
+	}
+	transform, err := f.chosenTransform(def)
+	if err != nil {
+		return err
+	}
+	if slices.Equal(f.collections, []string{"@all_docs"}) {
+		transform["Collections"], transform["ApplyToAllDocuments"] = []string{}, true
+	} else if len(f.collections) > 0 {
+		transform["Collections"], transform["ApplyToAllDocuments"] = f.collections, false
+	}
+	if cmd.Flags().Changed("script") {
+		transform["Script"], err = cli.ReadScript(cmd, f.script)
+	}
+	return err
+}
+
+// chosenTransform returns the transform that the flags are about, which it adds if def lacks it.
+func (f *etlFlags) chosenTransform(def etlObject) (etlObject, error) {
+	transforms, _ := def["Transforms"].([]any)
+	if f.transform == "" && len(transforms) > 1 {
+		return nil, cli.Usagef("the task has %d transforms: name one with --transform", len(transforms))
+	}
+	for _, each := range transforms {
+		if t, ok := each.(etlObject); ok {
+			if name, _ := t["Name"].(string); f.transform == "" || strings.EqualFold(name, f.transform) {
+				return t, nil
+			}
+		}
+	}
+	added := etlObject{"Name": f.transform}
+	if f.transform == "" {
+		added["Name"] = "main"
+	}
+	def["Transforms"] = append(transforms, added)
+	return added, nil
+}
+
+func newETLPutCommand() *cobra.Command {
+	var flags etlFlags
+	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/etl",
+		flags.addTo(cli.DatabaseCommand("put URL/DATABASE NAME", "Create or change an ETL task", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			def, id, err := flags.configuration(cmd, db, args[0])
+			if err != nil {
+				return err
+			}
+			if id == 0 {
+				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/etl", nil, def, nil), "ETL task %q created.", args[0])
+			}
+			err = db.Exchange(cmd.Context(), http.MethodPut, "/admin/etl", url.Values{"id": {strconv.FormatUint(id, 10)}}, def, nil)
+			return cli.PrintIfOK(cmd, err, "ETL task %q changed. It goes on where it was; rookery etl reset sends all documents again.", args[0])
+		})))
+}

@@ -1,0 +1,185 @@
+package task
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// remoteTrial is what a transform would send.
+type remoteTrial struct {
+	Transform string
+	Steps     []remoteStep
+	Documents []struct {
+		ID     string
+		Rows   int
+		Output []string
+		Error  *struct {
+			Message      string
+			Line, Column int
+		}
+	}
+}
+
+type remoteStep struct {
+	Action, Target, Text string
+	Parameters           []json.RawMessage
+	Headers              map[string]string
+	Columns              []string
+	Rows                 [][]json.RawMessage
+}
+
+func newETLTestCommand() *cobra.Command {
+	var flags etlFlags
+	var files []string
+	var deleted, asJSON bool
+	cmd := cli.DatabaseCommand("test URL/DATABASE NAME [ID...]", "Show what an ETL task would send, without sending it", cli.NonEmptyArgs(2, 102), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		def, _, err := flags.configuration(cmd, db, args[0])
+		if err != nil {
+			return err
+		}
+		documents := make([]json.RawMessage, len(files))
+		for i, file := range files {
+			if documents[i], err = cli.ReadJSON(cmd, file); err != nil {
+				return err
+			}
+		}
+		var text json.RawMessage
+		trial := etlObject{"Configuration": def, "Transform": flags.transform, "DocumentIds": args[1:], "Documents": documents, "Deleted": deleted}
+		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/test", nil, trial, &text); err != nil {
+			return err
+		}
+		var got struct{ Results []remoteTrial }
+		if err := json.Unmarshal(text, &got); err != nil {
+			return err
+		}
+		var shown bytes.Buffer
+		failed := 0
+		for i := range got.Results {
+			failed += got.Results[i].writeTo(&shown)
+		}
+		if asJSON {
+			err = cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
+		} else if _, err = shown.WriteTo(cli.TerminalSafe(cmd.OutOrStdout())); err == nil {
+			cli.Notef(cmd, "Dry run: nothing was sent.")
+		}
+		if err == nil && failed > 0 {
+			err = fmt.Errorf("documents that would become dead letters: %d", failed)
+		}
+		return err
+	})
+	flags.addTo(cmd).Long += "\nWithout IDs it takes the first three documents. It ends with 1 if one of them fails."
+	cmd.Flags().StringArrayVar(&files, "document", nil, "try the document in this JSON `file`, with @id and @collection in its @metadata; repeat for more")
+	cmd.Flags().BoolVar(&deleted, "deleted", false, "show what a delete of the documents would send")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print the response of the server")
+	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/etl/test", cmd)
+}
+
+// writeTo returns how many documents have failed.
+func (t *remoteTrial) writeTo(w io.Writer) (failed int) {
+	fmt.Fprintf(w, "Transform %s\n", t.Transform)
+	if len(t.Documents) == 0 {
+		fmt.Fprintln(w, "  No documents in its collections.")
+	}
+	for _, d := range t.Documents {
+		switch {
+		case d.Error == nil && d.Rows == 1:
+			fmt.Fprintf(w, "  %s: 1 row\n", d.ID)
+		case d.Error == nil:
+			fmt.Fprintf(w, "  %s: %d rows\n", d.ID, d.Rows)
+		case d.Error.Line > 0:
+			fmt.Fprintf(w, "  %s: FAILED at line %d, column %d: %s\n", d.ID, d.Error.Line, d.Error.Column, d.Error.Message)
+		default:
+			fmt.Fprintf(w, "  %s: FAILED: %s\n", d.ID, d.Error.Message)
+		}
+		if d.Error != nil {
+			failed++
+		}
+		for _, line := range d.Output {
+			fmt.Fprintln(w, indented("log: "+line, "    "))
+		}
+	}
+	for i := range t.Steps {
+		t.Steps[i].writeTo(w)
+	}
+	fmt.Fprintln(w)
+	return failed
+}
+
+func (s *remoteStep) writeTo(w io.Writer) {
+	fmt.Fprintf(w, "\n%s %s\n", s.Action, s.Target)
+	for _, name := range slices.Sorted(maps.Keys(s.Headers)) {
+		fmt.Fprintf(w, "  %s: %s\n", name, s.Headers[name])
+	}
+	if s.Text != "" {
+		fmt.Fprintln(w, indented(s.Text, "  "))
+	}
+	for i, value := range s.Parameters {
+		fmt.Fprintf(w, "  parameter %d: %s\n", i+1, cli.UnescapeHTML(value))
+	}
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	if len(s.Columns) > 0 && len(s.Rows) > 0 {
+		fmt.Fprintln(table, "  "+strings.Join(s.Columns, "\t"))
+	}
+	for _, values := range s.Rows {
+		cells := make([]string, len(values))
+		for i, value := range values {
+			cells[i] = string(cli.UnescapeHTML(value))
+		}
+		fmt.Fprintln(table, "  "+strings.Join(cells, "\t"))
+	}
+	_ = table.Flush() // into memory
+}
+
+func indented(text, by string) string {
+	return by + strings.ReplaceAll(strings.TrimRight(text, "\n"), "\n", "\n"+by)
+}
+
+func newETLCheckCommand() *cobra.Command {
+	var flags etlFlags
+	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/etl/check",
+		flags.addTo(cli.DatabaseCommand("check URL/DATABASE NAME", "Check that the destination of an ETL task answers and has what the task needs", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			def, _, err := flags.configuration(cmd, db, args[0])
+			if err != nil {
+				return err
+			}
+			var got struct {
+				Results []struct {
+					Transform, Server, Error, Guarantee, Note string
+					Reachable                                 bool
+					Missing                                   []string
+				}
+			}
+			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/check", nil, def, &got); err != nil {
+				return err
+			}
+			w := cli.TerminalSafe(cmd.OutOrStdout())
+			for _, r := range got.Results {
+				if !r.Reachable {
+					return fmt.Errorf("the destination is not reachable: %s", r.Error)
+				}
+				fmt.Fprintf(w, "Transform %s: %s answers. Guarantee: %s.\n", r.Transform, cmp.Or(r.Server, "the destination"), r.Guarantee)
+				if r.Note != "" {
+					fmt.Fprintln(w, indented(r.Note, "  "))
+				}
+				for _, text := range r.Missing {
+					fmt.Fprintln(w, indented("Missing: "+text, "  "))
+					err = errors.New("the destination lacks something that the task needs")
+				}
+			}
+			return err
+		})))
+}

@@ -1,0 +1,164 @@
+package task
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// The types of the tasks of these commands.
+const (
+	externalType = "Replication"
+	hubType      = "PullReplicationAsHub"
+	sinkType     = "PullReplicationAsSink"
+)
+
+var replicationRoles = map[string]string{externalType: "external", hubType: "hub", sinkType: "sink"}
+
+func newReplicationCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "replication",
+		Short: "Replicate a database to or from another cluster",
+		Long: `Replicate a database to or from another cluster.
+
+'add' sends all changes to a database that this cluster can reach. For both ways, run it on each side.
+If only one side can connect, or may see only some documents, create a hub on the other side and a sink on this one.
+'rookery task' pauses, resumes and moves all of these.`,
+		Example: `  rookery database create http://127.0.0.1:8080/Copy
+  rookery replication add http://127.0.0.1:8080/Northwind http://127.0.0.1:8080/Copy --name copy --delay 1h
+  rookery replication list http://127.0.0.1:8080/Northwind
+  rookery replication delete http://127.0.0.1:8080/Northwind copy`,
+	}
+	cmd.AddCommand(
+		newReplicationAddCommand(),
+		newReplicationListCommand(),
+		newReplicationDeleteCommand(),
+		newHubCommand(),
+		newSinkCommand(),
+	)
+	return cmd
+}
+
+func newReplicationAddCommand() *cobra.Command {
+	var f linkFlags
+	var delay cli.DurationFlag
+	cmd := cli.DatabaseCommand("add URL/DATABASE [TO-URL/DATABASE...]", "Send all changes to a database of another cluster", cobra.MinimumNArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			to, err := f.other(cmd, args)
+			if err != nil {
+				return err
+			}
+			return f.put(cmd, db, link{
+				kind: externalType, name: "to-" + cmp.Or(to.Database, f.connectionString), to: to, path: "/admin/tasks/external-replication", member: "Watcher",
+				definition: map[string]any{"DelayReplicationFor": delay},
+			})
+		})
+	cmd.Long = cmd.Short + ".\nThe addresses are those by which this cluster reaches the other one. One is enough: it tells those of the other nodes."
+	f.register(cmd)
+	cmd.Flags().Var(&delay, "delay", "send each change only when it is this old, such as 30m or 1d")
+	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/external-replication", cmd)
+}
+
+// replicationTask is what a node tells of one of these tasks.
+type replicationTask struct {
+	remoteTask
+	Kind             string
+	TaskID           uint64 `json:"TaskId"`
+	ConnectionString string
+	Target           struct{ Location string }
+	Details          struct {
+		Status, Reason, Note string
+		HeldTombstones       int64
+	}
+}
+
+func (t *replicationTask) row() any {
+	lag := ""
+	if t.Lag != nil {
+		if lag = strconv.FormatInt(t.Lag.Items, 10); t.Lag.More {
+			lag += "+"
+		}
+	}
+	return struct{ Task, Type, Other, Status, Owner, Lag, Note string }{
+		t.Name, replicationRoles[t.Kind], t.Target.Location, t.Details.Status, t.Owner, lag, cmp.Or(t.Details.Reason, t.Details.Note),
+	}
+}
+
+// replicationTasks returns those of a database, also as the server has written them.
+func replicationTasks(cmd *cobra.Command, db cli.Remote) (tasks []replicationTask, texts []json.RawMessage, err error) {
+	var got struct{ Tasks []json.RawMessage }
+	if err := db.Get(cmd.Context(), "/tasks/status", nil, &got); err != nil {
+		return nil, nil, err
+	}
+	for _, text := range got.Tasks {
+		var t replicationTask
+		if err := json.Unmarshal(text, &t); err != nil {
+			return nil, nil, err
+		}
+		if replicationRoles[t.Kind] != "" {
+			tasks, texts = append(tasks, t), append(texts, text)
+		}
+	}
+	return tasks, texts, nil
+}
+
+var errNoReplicationTask = errors.New("does not exist")
+
+// findReplicationTask returns the task with a name. The error may be errNoReplicationTask.
+func findReplicationTask(cmd *cobra.Command, db cli.Remote, name string) (replicationTask, error) {
+	tasks, _, err := replicationTasks(cmd, db)
+	if err != nil {
+		return replicationTask{}, err
+	}
+	i := slices.IndexFunc(tasks, func(t replicationTask) bool { return strings.EqualFold(t.Name, name) })
+	if i < 0 {
+		return replicationTask{}, fmt.Errorf("replication task %q %w: 'rookery replication list' shows the names", name, errNoReplicationTask)
+	}
+	return tasks[i], nil
+}
+
+func newReplicationListCommand() *cobra.Command {
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/tasks/status",
+		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List external replication, hubs and sinks with their status", cobra.ExactArgs(1),
+			func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+				_, texts, err := replicationTasks(cmd, db)
+				if err != nil {
+					return err
+				}
+				if len(texts) == 0 {
+					fmt.Fprintln(cmd.ErrOrStderr(), "No replication with other clusters. 'rookery replication --help' shows how to add it.")
+				}
+				return cli.ShowResults(cmd, texts, (*replicationTask).row, cli.FullTable)
+			})))
+}
+
+func newReplicationDeleteCommand() *cobra.Command {
+	cmd := cli.DatabaseCommand("delete URL/DATABASE TASK", "Delete an external replication, a hub or a sink", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		t, err := findReplicationTask(cmd, db, args[0])
+		if err != nil {
+			return err
+		}
+		if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", url.Values{"type": {t.Kind}, "id": {strconv.FormatUint(t.TaskID, 10)}}, nil, nil); err != nil {
+			return err
+		}
+		also := ""
+		if t.ConnectionString == t.Name && deleteLinkString(cmd, db, t.Name) == nil { // it stays if another task uses it
+			also = ", with its connection string"
+		}
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s deleted%s. The documents stay on both sides.\n", t.Name, also)
+		return err
+	})
+	cmd.Long = cmd.Short + ".\nThe connection string that was created with it goes too, unless another task uses it. A hub takes the access of its sinks with it."
+	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks", cmd)
+}

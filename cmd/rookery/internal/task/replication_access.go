@@ -1,0 +1,227 @@
+package task
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+	"github.com/rookerydb/rookery/internal/server/cert"
+)
+
+const hubAccessPath = hubPath + "/access"
+
+// hubAccess is a certificate that a hub lets in.
+type hubAccess struct {
+	Name                 string
+	Thumbprint, NotAfter string   `json:",omitempty"`
+	CertificateBase64    string   `json:",omitempty"`
+	HubToSink            []string `json:"AllowedHubToSinkPaths"`
+	SinkToHub            []string `json:"AllowedSinkToHubPaths"`
+}
+
+func (a *hubAccess) row() any {
+	return struct{ Name, Thumbprint, Expires, HubToSink, SinkToHub string }{
+		a.Name, a.Thumbprint, a.NotAfter[:min(len(a.NotAfter), len("2006-01-02"))], strings.Join(a.HubToSink, " "), strings.Join(a.SinkToHub, " "),
+	}
+}
+
+type grantFlags struct {
+	hubAccess
+	out, certificate string
+	urls             []string
+	days             uint16
+}
+
+func newHubGrantCommand() *cobra.Command {
+	var f grantFlags
+	cmd := cli.DatabaseCommand("grant URL/DATABASE HUB NAME", "Let a sink in, and write the file that it needs", cli.NonEmptyArgs(3, 3), f.grant)
+	cmd.Long = cmd.Short + `.
+The file has a new certificate with its private key, and the hub's addresses. Take it to the sink's side, run 'rookery replication sink add', and delete it.
+The certificate is good for this hub and for nothing else. If NAME has one already, this command only changes its paths.`
+	flags := cmd.Flags()
+	flags.StringArrayVar(&f.HubToSink, "hub-to-sink", nil, "`path` that the sink gets: an ID, or a prefix such as 'products/*'; repeatable")
+	flags.StringArrayVar(&f.SinkToHub, "sink-to-hub", nil, "`path` that the sink may write; repeatable")
+	flags.StringVar(&f.out, "out", "", "new `file` for the sink, which only you can read (default NAME.sink)")
+	flags.StringArrayVar(&f.urls, "url", nil, "`address` by which the sink reaches this cluster; repeatable (default: those of the database's nodes)")
+	flags.Uint16Var(&f.days, "days", 0, "`number` of days until the certificate expires (default: five years)")
+	flags.StringVar(&f.certificate, "certificate", "", "register the certificate in this `file`, whose key the sink has, and write no file")
+	cmd.MarkFlagsMutuallyExclusive("certificate", "out")
+	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/tasks/pull-replication/hub/access", cmd)
+}
+
+func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) error {
+	hub := args[0]
+	f.Name = args[1]
+	info, err := getHub(cmd, db, hub)
+	if err != nil {
+		return err
+	}
+	if info.Definition.WithFiltering && len(f.HubToSink)+len(f.SinkToHub) == 0 {
+		return cli.Usagef("hub %s filters: give paths with --hub-to-sink or --sink-to-hub, '*' for all documents", hub)
+	}
+	if f.certificate != "" {
+		return f.registerFile(cmd, db, hub)
+	}
+	known, err := accessesNamed(cmd, db, hub, f.Name)
+	switch {
+	case err != nil:
+		return err
+	case len(known) == 0:
+		return f.issue(cmd, db, hub, info.Definition.Mode)
+	case f.out != "" || f.days != 0 || len(f.urls) > 0:
+		return fmt.Errorf("%s has a certificate, whose key is not stored: for a new file, grant another name, or revoke this one first", f.Name)
+	}
+	for _, old := range known {
+		if err := f.register(cmd, db, hub, old.Certificate); err != nil {
+			return err
+		}
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Paths of %s changed. It keeps its certificate.\n", f.Name)
+	return err
+}
+
+func (f *grantFlags) register(cmd *cobra.Command, db cli.Remote, hub, certificate string) error {
+	f.CertificateBase64 = certificate
+	return db.Exchange(cmd.Context(), http.MethodPut, hubAccessPath, url.Values{"name": {hub}}, f.hubAccess, nil)
+}
+
+func (f *grantFlags) registerFile(cmd *cobra.Command, db cli.Remote, hub string) error {
+	data, err := os.ReadFile(f.certificate)
+	if err != nil {
+		return err
+	}
+	c, err := cert.Parse(data, "", f.certificate)
+	if err != nil {
+		return err
+	}
+	if err := f.register(cmd, db, hub, base64.StdEncoding.EncodeToString(c.Raw)); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Certificate %s registered as %s.\n", cert.Thumbprint(c), f.Name)
+	return err
+}
+
+// issue writes the file before it registers the certificate, so that none is registered whose key is lost.
+func (f *grantFlags) issue(cmd *cobra.Command, db cli.Remote, hub, mode string) (err error) {
+	b := sinkBundle{Format: sinkBundleFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.modeWithin(mode), URLs: f.urls}
+	var made struct{ PublicKey, Certificate string }
+	params := url.Values{"name": {f.Name}, "validDays": {strconv.Itoa(int(f.days))}}
+	if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/pull-replication/generate-certificate", params, nil, &made); err != nil {
+		return err
+	}
+	if b.Certificate = made.Certificate; len(b.URLs) == 0 {
+		if b.URLs, err = announcedURLs(cmd, db); err != nil {
+			return err
+		}
+	}
+	if name := cmp.Or(cmd.Flag("ca").Value.String(), os.Getenv("ROOKERY_CA")); name != "" {
+		text, err := os.ReadFile(name)
+		if err != nil {
+			return err
+		}
+		b.Authority = string(text)
+	}
+	out := cmp.Or(f.out, strings.NewReplacer("/", "-", `\`, "-").Replace(f.Name)+".sink")
+	if err := b.write(out); err != nil {
+		return err
+	}
+	if err := f.register(cmd, db, hub, made.PublicKey); err != nil {
+		return errors.Join(err, os.Remove(out))
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Wrote %s, which has a private key and leads to %s.\nOn the sink's side, run: rookery replication sink add URL/DATABASE %[1]s\n", out, strings.Join(b.URLs, ", "))
+	return err
+}
+
+// modeWithin returns the directions that have paths, or else those of the hub.
+func (f *grantFlags) modeWithin(hub string) string {
+	switch {
+	case len(f.HubToSink) > 0 && len(f.SinkToHub) == 0:
+		return "HubToSink"
+	case len(f.HubToSink) == 0 && len(f.SinkToHub) > 0:
+		return "SinkToHub"
+	}
+	return hub
+}
+
+// announcedURLs returns the addresses that the nodes of a database give themselves. The one of this command may be good on this machine only.
+func announcedURLs(cmd *cobra.Command, db cli.Remote) (urls []string, err error) {
+	server := cli.Remote{BaseURL: strings.TrimSuffix(db.BaseURL, "/databases/"+url.PathEscape(db.Name))}
+	var group struct {
+		Nodes []struct{ URL, ClusterTag string }
+	}
+	var cluster struct {
+		Topology struct{ AllNodes map[string]string }
+	}
+	if err := errors.Join(server.Get(cmd.Context(), "/topology", url.Values{"name": {db.Name}}, &group), server.Get(cmd.Context(), "/cluster/topology", nil, &cluster)); err != nil {
+		return nil, err
+	}
+	for _, n := range group.Nodes {
+		urls = append(urls, cmp.Or(cluster.Topology.AllNodes[n.ClusterTag], n.URL))
+	}
+	return urls, nil
+}
+
+func listAccesses(cmd *cobra.Command, db cli.Remote, hub string) ([]json.RawMessage, error) {
+	var got struct{ Results []json.RawMessage }
+	err := db.Get(cmd.Context(), hubAccessPath, url.Values{"name": {hub}}, &got)
+	return got.Results, err
+}
+
+type registeredAccess struct{ Name, Thumbprint, Certificate string }
+
+// accessesNamed returns those with a name or a thumbprint.
+func accessesNamed(cmd *cobra.Command, db cli.Remote, hub, name string) (found []registeredAccess, err error) {
+	texts, err := listAccesses(cmd, db, hub)
+	for _, text := range texts {
+		var a registeredAccess
+		if err := json.Unmarshal(text, &a); err != nil {
+			return nil, err
+		}
+		if strings.EqualFold(a.Name, name) || strings.EqualFold(a.Thumbprint, name) {
+			found = append(found, a)
+		}
+	}
+	return found, err
+}
+
+func newHubAccessCommand() *cobra.Command {
+	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/tasks/pull-replication/hub/access",
+		cli.WithOutput(cli.DatabaseCommand("access URL/DATABASE HUB", "List the certificates that a hub lets in", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			texts, err := listAccesses(cmd, db, args[0])
+			if err != nil {
+				return err
+			}
+			return cli.ShowResults(cmd, texts, (*hubAccess).row, cli.FullTable)
+		})))
+}
+
+func newHubRevokeCommand() *cobra.Command {
+	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks/pull-replication/hub/access",
+		cli.DatabaseCommand("revoke URL/DATABASE HUB NAME|THUMBPRINT", "Lock a sink out, and end its connection", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			found, err := accessesNamed(cmd, db, args[0], args[1])
+			if err != nil {
+				return err
+			}
+			if len(found) == 0 {
+				return fmt.Errorf("hub %s has no access %q: 'rookery replication hub access' shows the names", args[0], args[1])
+			}
+			for _, a := range found {
+				if err := db.Exchange(cmd.Context(), http.MethodDelete, hubAccessPath, url.Values{"name": args[:1], "thumbprint": {a.Thumbprint}}, nil, nil); err != nil {
+					return err
+				}
+				fmt.Fprintf(cmd.OutOrStdout(), "Certificate %s of %s revoked.\n", a.Thumbprint, a.Name)
+			}
+			return nil
+		}))
+}

@@ -1,0 +1,192 @@
+package task
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/cert"
+)
+
+// linkFlags are what an external replication and a sink have in common: both connect to another database.
+type linkFlags struct {
+	name, node, connectionString string
+	certFile, keyFile, caFile    string
+	replace                      bool
+	wait                         time.Duration
+}
+
+func (f *linkFlags) register(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.name, "name", "", "name of the task, and of its connection string")
+	flags.StringVar(&f.node, "node", "", "`tag` of the preferred node")
+	flags.StringVar(&f.connectionString, "connection-string", "", "`name` of a stored connection string, in place of the other database's URL")
+	flags.StringVar(&f.certFile, "to-cert", "", "client certificate `file` for the other cluster, PFX or PEM (password in $ROOKERY_TO_CERT_PASSWORD)")
+	flags.StringVar(&f.keyFile, "to-key-file", "", "`file` with an API key for the other cluster")
+	flags.StringVar(&f.caFile, "to-ca", "", "PEM `file` with the other cluster's certificate authority, if the certificate lacks it")
+	flags.BoolVar(&f.replace, "replace", false, "replace the task and the connection string of that name; the task keeps its position")
+	flags.DurationVar(&f.wait, "wait", 5*time.Second, "how long to wait for the first connection, to report how it went")
+	cmd.MarkFlagsMutuallyExclusive("to-cert", "to-key-file")
+	for _, name := range []string{"to-cert", "to-key-file", "to-ca"} {
+		cmd.MarkFlagsMutuallyExclusive("connection-string", name)
+	}
+}
+
+// otherDatabase is a connection string of the type Raven.
+type otherDatabase struct {
+	Name, Type, Database string
+	URLs                 []string `json:"TopologyDiscoveryUrls"`
+	APIKey               string   `json:"ApiKey,omitempty"`
+	Certificate          string   `json:",omitempty"`
+	Authority            string   `json:",omitempty"`
+}
+
+// other returns the connection string for addresses of one database. It is empty if a stored one is to be used.
+func (f *linkFlags) other(cmd *cobra.Command, addresses []string) (to otherDatabase, err error) {
+	if (f.connectionString == "") == (len(addresses) == 0) {
+		return to, cli.UsageErrorWithHelp(cmd, "name the other database either by its URL or with --connection-string")
+	}
+	scheme := "http"
+	if f.certFile+f.keyFile+f.caFile != "" {
+		scheme = "https"
+	}
+	for _, text := range addresses {
+		a, err := cli.ParseAddress(text, scheme)
+		switch {
+		case err != nil:
+			return to, err
+		case a.Database == "":
+			return to, cli.Usagef("%q has no database name: expected a URL such as %s/shop", text, a.Server)
+		case to.Database != "" && !strings.EqualFold(to.Database, a.Database):
+			return to, cli.Usagef("the URLs name the databases %s and %s: a task has one, and several URLs are nodes of its cluster", to.Database, a.Database)
+		}
+		to.Database, to.URLs = a.Database, append(to.URLs, a.Server)
+	}
+	return to, f.readCredentials(&to)
+}
+
+func (f *linkFlags) readCredentials(to *otherDatabase) error {
+	if strings.HasPrefix(f.keyFile, "rk1-") { // the error of ReadFile would print it
+		return cli.Usagef("--to-key-file takes the name of a file, not the key: other users can read the arguments of a process")
+	}
+	for name, into := range map[string]*string{f.keyFile: &to.APIKey, f.caFile: &to.Authority} {
+		if name != "" {
+			text, err := os.ReadFile(name)
+			if err != nil {
+				return err
+			}
+			*into = strings.TrimSpace(string(text))
+		}
+	}
+	if f.certFile == "" {
+		return nil
+	}
+	data, err := os.ReadFile(f.certFile)
+	if err != nil {
+		return err
+	}
+	pair, err := cert.ParsePair(data, os.Getenv("ROOKERY_TO_CERT_PASSWORD"), f.certFile)
+	if err != nil {
+		return err
+	}
+	text, err := pair.PEM()
+	to.Certificate = string(text)
+	return err
+}
+
+// link is a task to put.
+type link struct {
+	kind, name   string // name is the default
+	to           otherDatabase
+	path, member string // the route, and the member of its body that has the definition
+	definition   map[string]any
+}
+
+// put stores the connection string and the task. It leaves no new connection string behind if the task is refused.
+func (f *linkFlags) put(cmd *cobra.Command, db cli.Remote, l link) error {
+	name := cmp.Or(f.name, l.name)
+	id, err := idToReplace(cmd, db, l.kind, name, f.replace)
+	if err != nil {
+		return err
+	}
+	isNew := false
+	if f.connectionString == "" {
+		if isNew, err = f.putString(cmd, db, name, l.to); err != nil {
+			return err
+		}
+	}
+	l.definition["TaskId"], l.definition["Name"], l.definition["ConnectionStringName"] = id, name, cmp.Or(f.connectionString, name)
+	if f.node != "" {
+		l.definition["MentorNode"] = f.node
+	}
+	if err := db.Exchange(cmd.Context(), http.MethodPost, l.path, nil, map[string]any{l.member: l.definition}, nil); err != nil {
+		if isNew {
+			err = errors.Join(err, deleteLinkString(cmd, db, name))
+		}
+		return err
+	}
+	did := "created"
+	if id != 0 {
+		did = "replaced"
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. %s\n", name, did, f.firstOutcome(cmd, db, name, id != 0))
+	return err
+}
+
+// idToReplace returns that of the task with a name, or 0 if there is none.
+func idToReplace(cmd *cobra.Command, db cli.Remote, kind, name string, replace bool) (uint64, error) {
+	switch old, err := findReplicationTask(cmd, db, name); {
+	case errors.Is(err, errNoReplicationTask):
+		return 0, nil
+	case err != nil:
+		return 0, err
+	case old.Kind != kind:
+		return 0, fmt.Errorf("a task of the type %q is named %s: choose another name", replicationRoles[old.Kind], old.Name)
+	case !replace:
+		return 0, fmt.Errorf("task %s exists: choose another name, or add --replace", old.Name)
+	default:
+		return old.TaskID, nil
+	}
+}
+
+func (f *linkFlags) putString(cmd *cobra.Command, db cli.Remote, name string, to otherDatabase) (isNew bool, err error) {
+	var old struct{ RavenConnectionStrings map[string]any }
+	if err := db.Get(cmd.Context(), "/admin/connection-strings", url.Values{"connectionStringName": {name}, "type": {"Raven"}}, &old); err != nil {
+		return false, err
+	}
+	if isNew = len(old.RavenConnectionStrings) == 0; !isNew && !f.replace {
+		return false, fmt.Errorf("connection string %s exists: use it with --connection-string, choose another --name, or add --replace", name)
+	}
+	to.Name, to.Type = name, "Raven"
+	return isNew, db.Exchange(cmd.Context(), http.MethodPut, "/admin/connection-strings", nil, to, nil)
+}
+
+func deleteLinkString(cmd *cobra.Command, db cli.Remote, name string) error {
+	return db.Exchange(cmd.Context(), http.MethodDelete, "/admin/connection-strings", url.Values{"connectionString": {name}, "type": {"Raven"}}, nil, nil)
+}
+
+// firstOutcome waits for a new task to connect or to fail, and says which. The status of a replaced one may still be that of the old definition.
+func (f *linkFlags) firstOutcome(cmd *cobra.Command, db cli.Remote, name string, replaced bool) string {
+	const unknown = "'rookery replication list' shows its status."
+	ticker := time.NewTicker(100 * time.Millisecond)
+	defer ticker.Stop()
+	for until := time.Now().Add(f.wait); !replaced && time.Now().Before(until); <-ticker.C {
+		switch t, err := findReplicationTask(cmd, db, name); {
+		case err != nil:
+			return unknown
+		case t.Details.Status == "Retrying":
+			return "It is not connected, and keeps trying: " + t.Details.Reason
+		case t.Details.Note != "":
+			return t.Details.Note
+		}
+	}
+	return unknown
+}

@@ -1,0 +1,120 @@
+package task
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+const sinkBundleFormat = "rookery sink 1"
+
+// sinkBundle is the file that takes all that a sink needs from the hub's side to its own.
+type sinkBundle struct {
+	Format                              string
+	URLs                                []string `json:"Urls"`
+	Database, HubName, AccessName, Mode string
+	Certificate                         string // PFX with the private key, in base64
+	Authority                           string `json:",omitempty"`
+}
+
+func (b *sinkBundle) write(name string) error {
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	out := json.NewEncoder(file)
+	out.SetIndent("", "  ")
+	if err := errors.Join(out.Encode(b), file.Close()); err != nil {
+		return errors.Join(err, os.Remove(name))
+	}
+	return nil
+}
+
+func readSinkBundle(name string) (b sinkBundle, err error) {
+	text, err := os.ReadFile(name)
+	if err == nil && (json.Unmarshal(text, &b) != nil || b.Format != sinkBundleFormat) {
+		err = fmt.Errorf("%s is not a file of 'rookery replication hub grant'", name)
+	}
+	return b, err
+}
+
+type sinkFlags struct {
+	linkFlags
+	hub, mode                  string
+	urls, hubToSink, sinkToHub []string
+}
+
+func newSinkCommand() *cobra.Command {
+	var f sinkFlags
+	add := cli.DatabaseCommand("add URL/DATABASE [FILE | HUB-URL/DATABASE...]", "Connect a database to a hub", cobra.MinimumNArgs(1), f.add)
+	add.Long = add.Short + ".\nFILE is from 'rookery replication hub grant'. Without one, give the URL of the hub's database and --hub."
+	f.register(add)
+	flags := add.Flags()
+	flags.StringVar(&f.hub, "hub", "", "`name` of the hub")
+	flags.StringVar(&f.mode, "mode", "", "hub-to-sink, sink-to-hub or both (default: as in FILE, or hub-to-sink)")
+	flags.StringArrayVar(&f.urls, "url", nil, "`address` to use in place of those in FILE, such as that of a tunnel; repeatable")
+	flags.StringArrayVar(&f.hubToSink, "hub-to-sink", nil, "take only this `path` of what the hub allows, such as 'products/*'; repeatable")
+	flags.StringArrayVar(&f.sinkToHub, "sink-to-hub", nil, "send only this `path` of what the hub allows; repeatable")
+	cmd := &cobra.Command{
+		Use:   "sink",
+		Short: "Replicate with a hub, over a connection that this cluster opens",
+		Example: `  rookery replication hub create http://127.0.0.1:8080/Northwind catalog
+  rookery database create http://127.0.0.1:8080/Store
+  rookery replication sink add http://127.0.0.1:8080/Store http://127.0.0.1:8080/Northwind --hub catalog --hub-to-sink 'products/*'`,
+	}
+	cmd.AddCommand(cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/sink-pull-replication", add))
+	return cmd
+}
+
+func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err error) {
+	var b sinkBundle
+	var to otherDatabase
+	switch {
+	case len(args) == 1 && !cli.LooksLikeURL(args[0]):
+		b, to, err = f.fromFile(args[0])
+	case len(f.urls) > 0:
+		err = cli.Usagef("--url replaces the addresses in a file: without one, give them as arguments")
+	default:
+		to, err = f.other(cmd, args)
+	}
+	if err != nil {
+		return err
+	}
+	hub := cmp.Or(f.hub, b.HubName)
+	if hub == "" {
+		return cli.Usagef("name the hub with --hub")
+	}
+	mode := cmp.Or(b.Mode, "HubToSink")
+	if f.mode != "" {
+		if mode, err = parseLinkMode(f.mode); err != nil {
+			return err
+		}
+	}
+	sink := map[string]any{"HubName": hub, "Mode": mode, "AllowedHubToSinkPaths": f.hubToSink, "AllowedSinkToHubPaths": f.sinkToHub}
+	if b.Certificate != "" {
+		sink["AccessName"], sink["CertificateWithPrivateKey"] = b.AccessName, b.Certificate
+	} else if f.certFile+f.keyFile != "" {
+		sink["CertificateWithPrivateKey"] = nil // one that a replaced task has would go first
+	}
+	return f.put(cmd, db, link{kind: sinkType, name: "sink-of-" + hub, to: to, path: "/admin/tasks/sink-pull-replication", member: "PullReplicationAsSink", definition: sink})
+}
+
+func (f *sinkFlags) fromFile(name string) (b sinkBundle, to otherDatabase, err error) {
+	if f.certFile+f.keyFile != "" {
+		return b, to, cli.Usagef("the file has the sink's certificate: leave out --to-cert and --to-key-file")
+	}
+	if b, err = readSinkBundle(name); err != nil {
+		return b, to, err
+	}
+	if to = (otherDatabase{Database: b.Database, URLs: b.URLs, Authority: b.Authority}); len(f.urls) > 0 {
+		to.URLs = f.urls
+	}
+	return b, to, f.readCredentials(&to)
+}

@@ -1,0 +1,179 @@
+package task
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newSubscriptionCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "subscription",
+		Short: "Manage subscriptions and their dead letters",
+		Example: `  rookery subscription create http://127.0.0.1:8080/Northwind mail "from Orders" --retries 5 --order-by Company
+  rookery subscription list http://127.0.0.1:8080/Northwind
+  rookery subscription show http://127.0.0.1:8080/Northwind mail
+  rookery subscription update http://127.0.0.1:8080/Northwind mail "from Orders where Freight > 100"
+  rookery subscription dead-letters http://127.0.0.1:8080/Northwind mail
+  rookery subscription retry http://127.0.0.1:8080/Northwind mail --all
+  rookery subscription discard http://127.0.0.1:8080/Northwind mail --all
+  rookery subscription drop http://127.0.0.1:8080/Northwind mail
+  rookery subscription disable http://127.0.0.1:8080/Northwind mail
+  rookery subscription enable http://127.0.0.1:8080/Northwind mail
+  rookery subscription delete http://127.0.0.1:8080/Northwind mail`,
+	}
+	cmd.AddCommand(
+		newSubscriptionListCommand(),
+		newSubscriptionShowCommand(),
+		newSubscriptionCreateCommand(),
+		newSubscriptionUpdateCommand(),
+		newSubscriptionDeleteCommand(),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/state",
+			newSubscriptionSwitchCommand("enable", "Enable a disabled subscription", false)),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/state",
+			newSubscriptionSwitchCommand("disable", "Disable a subscription: end its workers and keep its position", true)),
+		newSubscriptionDropCommand(),
+	)
+	cmd.AddCommand(deadLetterCommands[subscriptionDeadLetter](deadLetterKind{
+		owner:            "subscription",
+		listPath:         "/subscriptions/dead-letters",
+		changePath:       "/subscriptions/dead-letters",
+		changePermission: access.WriteDatabase,
+		listShort:        "List the dead letters of a subscription with their errors",
+		retryShort:       "Deliver dead letters again",
+		discardShort:     "Remove dead letters; their documents stay",
+		retriedLabel:     "Dead letters to deliver again",
+		hasRetries:       true,
+		errEmptyName:     errNoSubscriptionName,
+	})...)
+	return cmd
+}
+
+// subscriptionDeadLetter holds the table columns of a dead letter.
+type subscriptionDeadLetter struct {
+	ID                       string
+	Tries                    int
+	FailedAt, NextTry, Error string
+}
+
+// remoteSubscription is what a node tells of a subscription.
+type remoteSubscription struct {
+	SubscriptionName, State, Owner, Reason string
+	Workers                                []json.RawMessage
+	Lag                                    struct {
+		Documents int64
+		AtLeast   bool
+		Seconds   float64
+	}
+	InFlight, Retrying, DeadLetters int64
+}
+
+// row returns the columns of the table.
+func (s *remoteSubscription) row() any {
+	lag := strconv.FormatInt(s.Lag.Documents, 10)
+	if s.Lag.AtLeast {
+		lag += "+"
+	}
+	return struct {
+		Name, State, Owner              string
+		Workers                         int
+		Lag, LagSeconds                 string
+		InFlight, Retrying, DeadLetters int64
+		Reason                          string
+	}{s.SubscriptionName, s.State, s.Owner, len(s.Workers), lag, strconv.FormatFloat(s.Lag.Seconds, 'f', 1, 64), s.InFlight, s.Retrying, s.DeadLetters, s.Reason}
+}
+
+func newSubscriptionListCommand() *cobra.Command {
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/subscriptions/status",
+		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List subscriptions with their owners, workers and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			var got struct{ Results []json.RawMessage }
+			if err := db.Get(cmd.Context(), "/subscriptions/status", nil, &got); err != nil {
+				return err
+			}
+			if len(got.Results) == 0 {
+				fmt.Fprintln(cmd.ErrOrStderr(), "No subscriptions. Create one with rookery subscription create.")
+			}
+			return cli.ShowResults(cmd, got.Results, (*remoteSubscription).row, cli.FullTable)
+		})))
+}
+
+func newSubscriptionShowCommand() *cobra.Command {
+	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/subscriptions/status",
+		onSubscription("show", "Print the definition, workers and recent errors of a subscription", func(cmd *cobra.Command, db cli.Remote, name string) error {
+			var got struct{ Results []json.RawMessage }
+			if err := db.Get(cmd.Context(), "/subscriptions/status", url.Values{"name": {name}}, &got); err != nil {
+				return err
+			}
+			if len(got.Results) != 1 {
+				return fmt.Errorf("there is no subscription %q", name)
+			}
+			return cli.PrintJSON(cmd, cli.EscapeControls(got.Results[0]))
+		}))
+}
+
+func newSubscriptionDeleteCommand() *cobra.Command {
+	return cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/subscriptions",
+		onSubscription("delete", "Delete a subscription with its dead letters", func(cmd *cobra.Command, db cli.Remote, name string) error {
+			if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": {name}}, &struct{}{}); err != nil { // a delete takes a typo for success
+				return err
+			}
+			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/subscriptions", url.Values{"taskName": {name}}, nil, nil), "Subscription %q deleted.", name)
+		}))
+}
+
+func newSubscriptionSwitchCommand(verb, short string, disable bool) *cobra.Command {
+	return onSubscription(verb, short, func(cmd *cobra.Command, db cli.Remote, name string) error {
+		params := url.Values{"type": {"Subscription"}, "taskName": {name}, "disable": {strconv.FormatBool(disable)}}
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/admin/tasks/state", params, nil, nil), "Subscription %q %sd.", name, verb)
+	})
+}
+
+func newSubscriptionDropCommand() *cobra.Command {
+	var worker string
+	cmd := onSubscription("drop", "Disconnect the workers of a subscription", func(cmd *cobra.Command, db cli.Remote, name string) error {
+		params, whom := url.Values{"name": {name}}, "Workers"
+		if worker != "" {
+			if err := requireWorker(cmd.Context(), db, name, worker); err != nil {
+				return err
+			}
+			params["workerId"], whom = []string{worker}, fmt.Sprintf("Worker %q", worker)
+		}
+		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPost, "/subscriptions/drop", params, nil, nil), "%s of subscription %q disconnected.", whom, name)
+	})
+	cmd.Flags().StringVar(&worker, "worker", "", "disconnect only the worker with this `ID`")
+	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/subscriptions/drop", cmd)
+}
+
+// requireWorker refuses the ID of a worker that is not connected: a drop takes a typo for success.
+func requireWorker(ctx context.Context, d cli.Remote, name, id string) error {
+	type worker struct{ ID string }
+	var got struct{ Results []struct{ Workers []worker } }
+	if err := d.Get(ctx, "/subscriptions/status", url.Values{"name": {name}}, &got); err != nil {
+		return err
+	}
+	if len(got.Results) != 1 || !slices.Contains(got.Results[0].Workers, worker{id}) {
+		return fmt.Errorf("subscription %q has no worker %q: rookery subscription show lists the IDs", name, id)
+	}
+	return nil
+}
+
+var errNoSubscriptionName = cli.Usagef("the name of the subscription is empty: rookery subscription list shows the names")
+
+// onSubscription returns a command whose arguments are a database and the name of a subscription.
+func onSubscription(verb, short string, do func(cmd *cobra.Command, db cli.Remote, name string) error) *cobra.Command {
+	return cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		if args[0] == "" { // some routes would take it for all
+			return errNoSubscriptionName
+		}
+		return do(cmd, db, args[0])
+	})
+}

@@ -1,0 +1,145 @@
+package task
+
+import (
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+// definitionFlags are the flags of create and update. The type of zero is that of the flag. Those that begin with "webhook" are properties of the webhook.
+var definitionFlags = []struct {
+	name, property string
+	zero           any
+	usage          string
+}{
+	{"from", "ChangeVector", "", fromUsage},
+	{"deletes", "Deletes", false, "also deliver deletes"},
+	{"order-by", "OrderBy", "", "`path` of the ordering key: documents with the same key are handled one after the other"},
+	{"visibility-timeout", "VisibilityTimeout", time.Duration(0), "how long a worker may keep a batch before others get it"},
+	{"retries", "Retries", 0, "failed deliveries after which a document is a dead letter"},
+	{"retry-after", "RetryAfter", time.Duration(0), "first pause before a retry; it doubles (default 1s)"},
+	{"retry-after-max", "RetryAfterMax", time.Duration(0), "longest pause before a retry (default 15m)"},
+	{"delayed", "Delayed", false, "hold back documents until their @refresh time"},
+	{"node", "MentorNode", "", "`tag` of the preferred node"},
+	{"pin", "PinToMentorNode", false, "never run on another node than the preferred one"},
+	{"webhook", "Url", "", "`URL` that the server posts the documents to; empty removes it"},
+	{"webhook-secret", "SecretName", "", "`name` of the secret that signs the requests; see rookery secret"},
+	{"webhook-previous-secret", "PreviousSecretName", "", "`name` of a secret that also signs them while you change secrets"},
+	{"webhook-max-docs", "MaxDocs", 0, "most documents in one request"},
+	{"webhook-timeout", "Timeout", time.Duration(0), "timeout of one request"},
+}
+
+func withDefinitionFlags(cmd *cobra.Command) *cobra.Command {
+	for _, f := range definitionFlags {
+		switch f.zero.(type) {
+		case bool:
+			cmd.Flags().Bool(f.name, false, f.usage)
+		case int:
+			cmd.Flags().Int(f.name, 0, f.usage)
+		case time.Duration:
+			cmd.Flags().Duration(f.name, 0, f.usage)
+		default:
+			cmd.Flags().String(f.name, "", f.usage)
+		}
+	}
+	return cmd
+}
+
+// givenDefinition returns the properties whose flags are set: of the subscription, and of its webhook.
+func givenDefinition(cmd *cobra.Command) (definition, webhook map[string]any, err error) {
+	definition, webhook = map[string]any{}, map[string]any{}
+	for _, f := range definitionFlags {
+		if !cmd.Flags().Changed(f.name) {
+			continue
+		}
+		into := definition
+		if strings.HasPrefix(f.name, "webhook") {
+			into = webhook
+		}
+		if into[f.property], err = definitionValue(cmd, f.name, f.zero); err != nil {
+			return nil, nil, err
+		}
+	}
+	return definition, webhook, nil
+}
+
+func definitionValue(cmd *cobra.Command, name string, zero any) (any, error) {
+	switch zero.(type) {
+	case bool:
+		return cmd.Flags().GetBool(name)
+	case int:
+		return cmd.Flags().GetInt(name)
+	case time.Duration:
+		d, err := cmd.Flags().GetDuration(name)
+		if d < 0 {
+			err = cli.Usagef("--%s is negative: expected a duration such as 30s", name)
+		}
+		return cli.FormatTimeSpan(d), err
+	}
+	text, err := cmd.Flags().GetString(name)
+	if name == "from" {
+		text = startPoint(text)
+	}
+	return text, err
+}
+
+func newSubscriptionCreateCommand() *cobra.Command {
+	return cli.Requires(access.WriteDatabase, "PUT /databases/{db}/subscriptions",
+		withDefinitionFlags(cli.DatabaseCommand("create URL/DATABASE NAME QUERY", "Create a subscription", cobra.ExactArgs(3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			definition, webhook, err := givenDefinition(cmd)
+			if err != nil {
+				return err
+			}
+			if definition["Name"], definition["Query"] = args[0], args[1]; len(webhook) > 0 {
+				definition["Webhook"] = webhook
+			}
+			var got struct{ Name string }
+			err = db.Exchange(cmd.Context(), http.MethodPut, "/subscriptions", nil, definition, &got)
+			return cli.PrintIfOK(cmd, err, "Subscription %q created.", got.Name)
+		})))
+}
+
+func newSubscriptionUpdateCommand() *cobra.Command {
+	cmd := cli.DatabaseCommand("update URL/DATABASE NAME [QUERY]", "Change the query, options or position of a subscription", cobra.RangeArgs(2, 3), updateSubscription)
+	cmd.Long = cmd.Short + ". What you don't pass stays as it is. Turn an option off with a value such as --retries=0 or --deletes=false."
+	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/subscriptions/update",
+		withDefinitionFlags(cmd))
+}
+
+func updateSubscription(cmd *cobra.Command, db cli.Remote, args []string) error {
+	definition, webhook, err := givenDefinition(cmd)
+	switch {
+	case err != nil:
+		return err
+	case len(args) == 2:
+		definition["Query"] = args[1]
+	case len(definition)+len(webhook) == 0:
+		return cli.Usagef("nothing to change: pass a query or a flag")
+	}
+	definition["Name"] = args[0]
+	if webhook["Url"] == "" {
+		definition["Webhook"] = struct{}{}
+	} else if len(webhook) > 0 { // the server replaces a webhook as a whole
+		var now struct{ Webhook map[string]any }
+		if err := db.Get(cmd.Context(), "/subscriptions/state", url.Values{"name": args[:1]}, &now); err != nil {
+			return err
+		}
+		merged := map[string]any{}
+		maps.Copy(merged, now.Webhook)
+		maps.Copy(merged, webhook)
+		definition["Webhook"] = merged
+	}
+	err = db.Exchange(cmd.Context(), http.MethodPost, "/subscriptions/update", nil, definition, nil)
+	if refused, ok := errors.AsType[*cli.RemoteError](err); ok && refused.StatusCode == http.StatusNotModified {
+		return cli.PrintIfOK(cmd, nil, "Subscription %q is unchanged.", args[0])
+	}
+	return cli.PrintIfOK(cmd, err, "Subscription %q updated.", args[0])
+}

@@ -1,0 +1,144 @@
+package task
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
+	"github.com/rookerydb/rookery/internal/server/access"
+)
+
+func newTaskCommand() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "task",
+		Short: "List, pause, restart, move and delete background tasks",
+		Example: `  rookery database expiration http://127.0.0.1:8080/Northwind --enable
+  rookery task list http://127.0.0.1:8080
+  rookery task pause http://127.0.0.1:8080/Northwind Expiration
+  rookery task resume http://127.0.0.1:8080/Northwind Expiration
+  rookery task restart http://127.0.0.1:8080/Northwind Expiration
+  rookery task assign http://127.0.0.1:8080/Northwind Expiration A --pin
+  rookery task unassign http://127.0.0.1:8080/Northwind Expiration
+  rookery connection-string put http://127.0.0.1:8080/Northwind lake --parquet $PWD/lake
+  rookery etl put http://127.0.0.1:8080/Northwind orders --to lake --collection Orders --script 'loadToOrders(noPartition(), this)'
+  rookery task history http://127.0.0.1:8080/Northwind orders
+  rookery task delete http://127.0.0.1:8080/Northwind orders`,
+	}
+	restart := onTask("restart URL/DATABASE TASK", "Restart a task from the beginning or from a position", "restart", "restarted", 2)
+	restart.Flags().String("from", "beginning", "beginning, or a position if the task has one to go back to; for a subscription now, a time or a change vector; for a Kafka sink latest")
+	assign := onTask("assign URL/DATABASE TASK NODE", "Set the preferred node of a task", "assign", "assigned", 3)
+	assign.Flags().Bool("pin", false, "never run the task on another node")
+	cmd.AddCommand(
+		newTaskListCommand(),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/restart", restart),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/assign", assign),
+		newResumeRestoredCommand(),
+		newTaskDeleteCommand(),
+		newTaskHistoryCommand(),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/pause",
+			onTask("pause URL/DATABASE TASK", "Pause a task", "pause", "paused", 2)),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/resume",
+			onTask("resume URL/DATABASE TASK", "Resume a paused task", "resume", "resumed", 2)),
+		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/tasks/assign",
+			onTask("unassign URL/DATABASE TASK", "Remove the preferred node of a task", "assign", "unassigned", 2)),
+	)
+	return cmd
+}
+
+// remoteTask is what a node tells of a task.
+type remoteTask struct {
+	Database, Name, State, Owner, Why, Position string
+	Processed                                   int64
+	Lag                                         *struct {
+		Items int64
+		More  bool
+	}
+	LastError struct{ Message string }
+
+	Kind    string
+	TaskID  uint64 // of ETL, queue sinks and replication, like the rest
+	Target  struct{ Location string }
+	Details struct{ Reason string }
+}
+
+// row returns the columns of the table.
+func (t *remoteTask) row() any {
+	lag := ""
+	if t.Lag != nil {
+		if lag = strconv.FormatInt(t.Lag.Items, 10); t.Lag.More {
+			lag += "+"
+		}
+	}
+	return struct {
+		Database, Task, State, Owner, Why, Position string
+		Processed                                   int64
+		Lag, LastError, Kind, Target                string
+	}{t.Database, t.Name, t.State, t.Owner, t.Why, t.Position, t.Processed, lag, cmp.Or(t.Details.Reason, t.LastError.Message), t.Kind, t.Target.Location}
+}
+
+func newTaskListCommand() *cobra.Command {
+	return cli.Requires(access.Operate, "GET /admin/cluster/tasks", cli.WithOutput(&cobra.Command{
+		Use: "list URL[/DATABASE]", Short: "List tasks with their owners, progress and lag", Args: cobra.ExactArgs(1),
+		Long: "List tasks with their owners, progress and lag: of one database, which needs only read access to it, or of all.\n" +
+			"The formats json and ndjson have all properties of the API.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			from, path, err := taskListAt(args[0])
+			if err != nil {
+				return err
+			}
+			var got struct {
+				NodeTag   string
+				HasLeader bool
+				Tasks     []json.RawMessage
+			}
+			if err := from.Get(cmd.Context(), path, nil, &got); err != nil {
+				return err
+			}
+			if !got.HasLeader {
+				fmt.Fprintf(cmd.ErrOrStderr(), "Node %s has no leader: this list may be out of date.\n", got.NodeTag)
+			}
+			if len(got.Tasks) == 0 {
+				fmt.Fprintln(cmd.ErrOrStderr(), "No tasks. Create a subscription, a backup or an ETL task, or configure expiration, refresh, time series policies or conflict resolution to get one.")
+			}
+			return cli.ShowResults(cmd, got.Tasks, (*remoteTask).row, "table")
+		},
+	}))
+}
+
+// taskListAt returns where the tasks are listed that a URL asks for.
+func taskListAt(text string) (cli.Remote, string, error) {
+	at, err := cli.ParseServerOrDatabase(text)
+	if at.Name == "" {
+		return at, "/admin/cluster/tasks", err
+	}
+	return at, "/tasks/status", err
+}
+
+// onTask returns a command that posts to a route of a task. Its arguments are the database, the task and, if there are three, a node.
+func onTask(use, short, route, did string, arguments int) *cobra.Command {
+	return cli.DatabaseCommand(use, short, cobra.ExactArgs(arguments), func(cmd *cobra.Command, db cli.Remote, args []string) error {
+		params := url.Values{"name": args[:1], "node": args[1:]}
+		for _, name := range []string{"from", "pin"} {
+			if flag := cmd.Flags().Lookup(name); flag != nil {
+				params.Set(name, flag.Value.String())
+			}
+		}
+		resp, err := db.Send(cmd.Context(), http.MethodPost, "/admin/tasks/"+route, params, nil, "")
+		if err != nil {
+			return err
+		}
+		var got struct{ Task remoteTask }
+		if err := errors.Join(json.NewDecoder(resp.Body).Decode(&got), resp.Body.Close()); err != nil {
+			return err
+		}
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s %s. Owner: %s (%s).\n", got.Task.Name, did, cmp.Or(got.Task.Owner, "none"), got.Task.Why)
+		return err
+	})
+}
