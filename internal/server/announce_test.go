@@ -13,6 +13,7 @@ import (
 
 // Who opens a node alone under another address finds it there.
 func TestOpen_AnnouncesItsAddress(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	for _, url := range []string{"http://a:1", "http://a:2"} {
 		o := options(disk)
@@ -29,6 +30,7 @@ func TestOpen_AnnouncesItsAddress(t *testing.T) {
 
 // Three nodes that start with new addresses have no leader, who could decide them, before they are open.
 func TestOpen_NeedsNoLeader(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
 		o := options(disk)

@@ -70,6 +70,7 @@ func (c *compaction) end() error {
 }
 
 func TestCompact_ClosesOneDatabaseAndBringsItBack(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	db, other := create(t, s, "Shop"), create(t, s, "Other")
 	for i := range 100 {
@@ -101,6 +102,7 @@ func TestCompact_ClosesOneDatabaseAndBringsItBack(t *testing.T) {
 }
 
 func TestCompact_CancelledBringsTheDatabaseBack(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	put(t, create(t, s, "Shop"), "users")
 	ctx, cancel := context.WithCancel(t.Context())
@@ -116,6 +118,7 @@ func TestCompact_CancelledBringsTheDatabaseBack(t *testing.T) {
 
 // A decision of the cluster, and closing the server, end a compaction instead of waiting for it.
 func TestCompact_GivesWayToADecision(t *testing.T) {
+	t.Parallel()
 	f := func(name string, decide func(s *server.Server) error, after string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
@@ -150,6 +153,7 @@ func TestCompact_GivesWayToADecision(t *testing.T) {
 
 // A database that is disabled can be compacted, and stays so.
 func TestCompact_DisabledDatabase(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	put(t, create(t, s, "Shop"), "users")
 	if _, err := s.SetDisabled(t.Context(), "", state.SetDisabled{Names: []string{"Shop"}, Disabled: true}); err != nil {
@@ -164,6 +168,7 @@ func TestCompact_DisabledDatabase(t *testing.T) {
 
 // A compaction waits for those who still read.
 func TestCompact_WaitsForTheLastReader(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, options(memfs.New()))
 		db := create(t, s, "Shop")
@@ -193,6 +198,7 @@ func TestCompact_WaitsForTheLastReader(t *testing.T) {
 }
 
 func TestCompact_Refuses(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	_, err := s.Compact(t.Context(), "None", nil)
 	wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
@@ -207,6 +213,7 @@ func TestCompact_Refuses(t *testing.T) {
 
 // An encrypted database is compacted with its key, opened with it again, and shows no text afterwards.
 func TestCompact_EncryptedDatabase(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s := open(t, options(disk, "--Security.UnsecuredEncryption.Allowed=true"))
 	_, err := s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "Shop", Record: []byte(`{"Encrypted":true}`)})

@@ -10,7 +10,8 @@ import (
 func (u *localReplica) follow(s *Server, decided *state.State, record *state.Database) {
 	code := u.code.Swap(decided.CodeEtag) // of analyzers that all databases have
 	upgraded := u.clusterVersion.Swap(int64(decided.ClusterVersion())) != int64(decided.ClusterVersion())
-	if old := u.SwapLatest(record); upgraded || old == nil || old.Etag != record.Etag || old.SubscriptionsEtag != record.SubscriptionsEtag || code != decided.CodeEtag {
+	if old := u.SwapLatest(record); upgraded || old == nil || old.Etag != record.Etag ||
+		old.SubscriptionsEtag != record.SubscriptionsEtag || code != decided.CodeEtag {
 		u.configure(s)
 	}
 	if tasks := u.ongoing.Load(); tasks != nil {

@@ -15,6 +15,7 @@ import (
 
 // The configuration of revisions is in force when the answer comes, after a restart, and after the database was closed and opened.
 func TestServer_DatabasesFollowTheirConfiguration(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s, err := server.Open(options(disk))
 	if err != nil {

@@ -93,6 +93,7 @@ func wantDecided(t *testing.T, s *server.Server, x, y string) {
 }
 
 func TestViewDecided_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) {
+	t.Parallel()
 	for _, body := range []json.RawMessage{json.RawMessage(`{"v":3}`), nil} {
 		overtake(t, body, func(s *server.Server) { wantDecided(t, s, string(body), string(body)) })
 	}
@@ -100,6 +101,7 @@ func TestViewDecided_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) 
 
 // After the recovery of a cluster, documents may be of transactions that its log has lost.
 func TestViewDecided_DoesNotWaitForALostTransaction(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")
 	lost := commandFor(db.Store(), func(tx *storage.WriteTx) error { return replicateX(s, db, tx, 1000, json.RawMessage(`{"v":1}`)) })
@@ -110,6 +112,7 @@ func TestViewDecided_DoesNotWaitForALostTransaction(t *testing.T) {
 }
 
 func TestTransact_CreatesADocumentWhoseDeletionIsAheadOfTheLog(t *testing.T) {
+	t.Parallel()
 	overtake(t, nil, func(s *server.Server) {
 		cmd := values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: "x", Document: json.RawMessage(`{}`)}}}
 		if _, _, err := s.Transact(t.Context(), "", cmd, []string{""}); err != nil {

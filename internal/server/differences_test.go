@@ -120,6 +120,7 @@ func threeConfigured(t *testing.T, settings ...string) (all []*configured) {
 }
 
 func TestSettings_MismatchAtJoin(t *testing.T) {
+	t.Parallel()
 	f := func(settings, refused, warned string) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
@@ -160,6 +161,7 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 
 // Even the setting that keeps a node from joining can be changed node by node.
 func TestSettings_ChangeByRollingRestart(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		all := threeConfigured(t)
 		const key = "Cluster.ElectionTimeoutInMs"
@@ -183,6 +185,7 @@ func TestSettings_ChangeByRollingRestart(t *testing.T) {
 
 // Traffic can hide heartbeats that come too seldom.
 func TestCluster_IdleHasNoElections(t *testing.T) {
+	t.Parallel()
 	const idle = 10 * time.Minute
 	synctest.Test(t, func(t *testing.T) {
 		all := threeConfigured(t)
@@ -197,6 +200,7 @@ func TestCluster_IdleHasNoElections(t *testing.T) {
 }
 
 func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const capped = "--Cluster.MaximalAllowedClusterVersion=1"
 		all := threeConfigured(t, capped)
@@ -244,6 +248,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 
 // A member that was downgraded before it heard of the switch finds nothing in its own log that stops it.
 func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		all := threeConfigured(t)
 		c := all[2].Cluster()
@@ -263,6 +268,7 @@ func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 }
 
 func TestClusterVersion_RisesWhenASingleServerStartsToReplicate(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n := startConfigured(t, &clustertest.Network{}, "a")
 		f := func(kind string, want int) {
@@ -279,6 +285,7 @@ func TestClusterVersion_RisesWhenASingleServerStartsToReplicate(t *testing.T) {
 }
 
 func TestClusterVersion_OfANodeThatIsAlone(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n := startConfigured(t, &clustertest.Network{}, "a", "--Cluster.MaximalAllowedClusterVersion=1")
 		_, err := n.Propose(t.Context(), "", state.SetAway{Tag: "A"})

@@ -12,6 +12,7 @@ import (
 )
 
 func TestEvents_TellACrashFromAStop(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
 		s := open(t, options(disk))

@@ -28,6 +28,7 @@ func failing(on *atomic.Bool, part string, kinds ...errorfs.Kind) errorfs.Rule {
 }
 
 func TestServer_FilesThatCannotBeErasedGoAtTheNextStart(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []errorfs.Kind{errorfs.RemoveAll, errorfs.SyncDir} {
 		disk := errorfs.New(memfs.New())
 		var on atomic.Bool
@@ -54,6 +55,7 @@ func TestServer_FilesThatCannotBeErasedGoAtTheNextStart(t *testing.T) {
 }
 
 func TestOpen_ReportsDiskErrors(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []errorfs.Kind{errorfs.MkdirAll, errorfs.Lock, errorfs.WriteAt} {
 		disk := errorfs.New(memfs.New())
 		disk.Fail(errorfs.From(0, errDisk, kind))
@@ -71,6 +73,7 @@ func TestOpen_ReportsDiskErrors(t *testing.T) {
 
 // A cluster log that has failed decides nothing more; databases that are open go on.
 func TestServer_FailedLogLeavesDatabasesAlone(t *testing.T) {
+	t.Parallel()
 	disk := errorfs.New(memfs.New())
 	var on atomic.Bool
 	s, err := server.Open(options(disk))
@@ -96,6 +99,7 @@ func TestServer_FailedLogLeavesDatabasesAlone(t *testing.T) {
 }
 
 func TestOpen_FailsOnADamagedLog(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())
 	s := open(t, options(disk))
 	create(t, s, "a")

@@ -16,5 +16,8 @@ func (u *localReplica) newFollower(s *Server) *feed.Follower {
 		}
 		return append(u.subscriptions.FeedTasks(d), u.ongoing.Load().FeedTasks(d)...), changed, true
 	}
-	return feed.NewFollower(feed.FollowerOptions{DB: u.DB, Logger: s.log, Prefixes: []string{subscriptions.ConsumerPrefix, etl.ConsumerPrefix}, Tasks: tasks, HeldTombstonesMax: s.config.HeldTombstonesMax})
+	return feed.NewFollower(feed.FollowerOptions{
+		DB: u.DB, Logger: s.log, Prefixes: []string{subscriptions.ConsumerPrefix, etl.ConsumerPrefix},
+		Tasks: tasks, HeldTombstonesMax: s.config.HeldTombstonesMax,
+	})
 }

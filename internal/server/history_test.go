@@ -15,6 +15,7 @@ import (
 )
 
 func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		o, _ := watched(&gauge{available: 400})
 		s := open(t, o)
@@ -60,6 +61,7 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 }
 
 func TestHistory_OfASubscriptionComesFromItsOwner(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		all := threeConfigured(t)
 		a, c := all[0], all[2]

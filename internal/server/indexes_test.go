@@ -62,6 +62,7 @@ func wantIndexes(t *testing.T, db *database.DB, want ...string) {
 
 // An automatic index goes when a wider one has served as much for 15 seconds.
 func TestServer_RemovesAutoIndexesThatNobodyNeeds(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		o := options(memfs.New(memfs.WithoutCrashes()))
 		o.Now = time.Now
@@ -79,6 +80,7 @@ func TestServer_RemovesAutoIndexesThatNobodyNeeds(t *testing.T) {
 
 // Indexes of an encrypted database have nothing of its documents in clear, in their files nor in the names of these, and open again with them.
 func TestIndexes_OfEncryptedDatabase(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s := open(t, options(disk, allowed...))
 	db := mustCreateEncrypted(t, s, "Secret")

@@ -87,6 +87,7 @@ func wantNowhere(t testing.TB, disk *memfs.FS, words ...[]byte) {
 }
 
 func TestEncrypted_LivesLikeAnyOther(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s := open(t, options(disk, allowed...))
 	db := mustCreateEncrypted(t, s, "Secret")
@@ -122,6 +123,7 @@ func TestEncrypted_LivesLikeAnyOther(t *testing.T) {
 }
 
 func TestEncrypted_NeedsTLSOrThatSomebodyAcceptsTheRisk(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	err := createEncrypted(t, s, "Secret")
 	wantError[*server.EncryptionRefusedError](t, err, fault.Invalid)
@@ -140,6 +142,7 @@ func TestEncrypted_NeedsTLSOrThatSomebodyAcceptsTheRisk(t *testing.T) {
 
 // TestEncrypted_WithoutAMasterKeyNothingIsMade: what stands in the way is told before the cluster has decided anything.
 func TestEncrypted_WithoutAMasterKeyNothingIsMade(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New(), append(allowed, "--Security.MasterKey.Path=no/such.key")...))
 	err := createEncrypted(t, s, "Secret")
 	wantError[*server.EncryptionRefusedError](t, err, fault.Invalid)
@@ -164,6 +167,7 @@ func masterFile(t testing.TB, disk vfs.FS, name string, first byte) string {
 // TestEncrypted_WrongMasterKeyHarmsNoOther: the encrypted database is refused with the reason, all others run, and with the right
 // key it is there again.
 func TestEncrypted_WrongMasterKeyHarmsNoOther(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	right, wrong := masterFile(t, disk, "right", 1), masterFile(t, disk, "wrong", 2)
 	s := open(t, options(disk, append(allowed, right)...))
@@ -190,6 +194,7 @@ func TestEncrypted_WrongMasterKeyHarmsNoOther(t *testing.T) {
 
 // TestEncrypted_LostKeyFileIsTold: files without their key are not overwritten by new ones.
 func TestEncrypted_LostKeyFileIsTold(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s := open(t, options(disk, allowed...))
 	write(t, mustCreateEncrypted(t, s, "Secret"), "a")
@@ -213,6 +218,7 @@ func TestEncrypted_LostKeyFileIsTold(t *testing.T) {
 
 // TestEncrypted_SwappedFilesAreRefused: neither another database's key file nor another one's data is taken.
 func TestEncrypted_SwappedFilesAreRefused(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s := open(t, options(disk, allowed...))
 	for _, name := range []string{"one", "two", "three"} {
@@ -241,6 +247,7 @@ func TestEncrypted_SwappedFilesAreRefused(t *testing.T) {
 }
 
 func TestStoreKey_IsTheKeyOfTheDatabaseMadeNext(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s := open(t, options(disk, allowed...))
 	var key [32]byte
@@ -278,6 +285,7 @@ func TestStoreKey_IsTheKeyOfTheDatabaseMadeNext(t *testing.T) {
 }
 
 func TestLockKeyring_WantsADataDirectoryOfItsOwn(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	o := options(disk)
 	if _, _, err := server.LockKeyring(o.Config, disk, nil, o.Now); err == nil || !strings.Contains(err.Error(), "no data directory") {
@@ -294,6 +302,7 @@ func TestLockKeyring_WantsADataDirectoryOfItsOwn(t *testing.T) {
 // TestEncrypted_SurvivesPowerCut: a database that was made is there, or was never acknowledged, wherever power is cut; its key
 // never gets lost on the way.
 func TestEncrypted_SurvivesPowerCut(t *testing.T) {
+	t.Parallel()
 	begun := memfs.New()
 	mustClose(t, open(t, options(begun, allowed...)))
 	step := 1
@@ -329,6 +338,7 @@ func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 
 // TestEncrypted_IsCompactedWithItsKey: what is left is encrypted as before, and opens.
 func TestEncrypted_IsCompactedWithItsKey(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s := open(t, options(disk, allowed...))
 	write(t, mustCreateEncrypted(t, s, "Secret"), "a")
@@ -362,6 +372,7 @@ func TestEncrypted_MemoryIsGivenBack(t *testing.T) {
 
 // Who hears of an encrypted database before it has its key waits for that.
 func TestEncrypted_ValuesWhileItIsMade(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New(), allowed...))
 	for i := range 20 {
 		name := fmt.Sprint("db", i)
@@ -386,6 +397,7 @@ func TestEncrypted_ValuesWhileItIsMade(t *testing.T) {
 // TestEncrypted_ClusterHoldsNothingInClear: documents of cluster-wide transactions, their ids, compare-exchange values and identities go through the
 // cluster's log. With a wrong master key a decided document waits; with the right one it comes.
 func TestEncrypted_ClusterHoldsNothingInClear(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s := open(t, options(disk, allowed...))
 	mustCreateEncrypted(t, s, "db")

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
@@ -16,47 +17,50 @@ import (
 
 // A node tells what is wrong with it, and that it has passed.
 func TestClusterOverview_FullDisk(t *testing.T) {
-	disk := memfs.New(memfs.WithoutCrashes())
-	o := options(disk)
-	o.Now = time.Now
-	s := open(t, o)
-	db := create(t, s, "Shop")
-	wait := func(what string, is func(server.NodeOverview) bool) {
-		t.Helper()
-		for deadline := time.Now().Add(time.Minute); ; <-time.After(20 * time.Millisecond) {
-			now := s.ClusterOverview()
-			if len(now.Nodes) == 1 && now.Nodes[0].Responds && is(now.Nodes[0]) {
-				return
-			}
-			if time.Now().After(deadline) {
-				t.Fatalf("after a minute it is not so that %s: %+v", what, now.Nodes)
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		disk := memfs.New(memfs.WithoutCrashes())
+		o := options(disk)
+		o.Now = time.Now
+		s := open(t, o)
+		db := create(t, s, "Shop")
+		wait := func(what string, is func(server.NodeOverview) bool) {
+			t.Helper()
+			for deadline := time.Now().Add(time.Minute); ; <-time.After(20 * time.Millisecond) {
+				now := s.ClusterOverview()
+				if len(now.Nodes) == 1 && now.Nodes[0].Responds && is(now.Nodes[0]) {
+					return
+				}
+				if time.Now().After(deadline) {
+					t.Fatalf("after a minute it is not so that %s: %+v", what, now.Nodes)
+				}
 			}
 		}
-	}
-	isFull := func(p peers.Problem) bool { return p.Kind == peers.DiskFull && p.Database == "Shop" }
-	wait("all is well", func(n server.NodeOverview) bool { return len(n.Record.Databases) == 1 && len(n.Record.Problems) == 0 })
+		isFull := func(p peers.Problem) bool { return p.Kind == peers.DiskFull && p.Database == "Shop" }
+		wait("all is well", func(n server.NodeOverview) bool { return len(n.Record.Databases) == 1 && len(n.Record.Problems) == 0 })
 
-	put := func() error {
-		text := make([]byte, 1<<20)
-		for i, r := 0, rand.New(rand.NewPCG(1, 1)); i < len(text); i++ {
-			text[i] = byte('a' + r.IntN(26))
+		put := func() error {
+			text := make([]byte, 1<<20)
+			for i, r := 0, rand.New(rand.NewPCG(1, 1)); i < len(text); i++ {
+				text[i] = byte('a' + r.IntN(26))
+			}
+			doc, err := jsondoc.Parse([]byte(`{"text":"` + string(text) + `"}`))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return db.Do(t.Context(), &database.Put{In: docstore.Put{ID: "a/", Data: doc}})
 		}
-		doc, err := jsondoc.Parse([]byte(`{"text":"` + string(text) + `"}`))
-		if err != nil {
+		disk.SetSizeBytesMax(disk.UsedBytes())
+		for range 100 {
+			if put() != nil {
+				break
+			}
+		}
+		wait("the disk is full", func(n server.NodeOverview) bool { return slices.ContainsFunc(n.Record.Problems, isFull) })
+		disk.SetSizeBytesMax(1 << 40)
+		if err := put(); err != nil {
 			t.Fatal(err)
 		}
-		return db.Do(t.Context(), &database.Put{In: docstore.Put{ID: "a/", Data: doc}})
-	}
-	disk.SetSizeBytesMax(disk.UsedBytes())
-	for range 100 {
-		if put() != nil {
-			break
-		}
-	}
-	wait("the disk is full", func(n server.NodeOverview) bool { return slices.ContainsFunc(n.Record.Problems, isFull) })
-	disk.SetSizeBytesMax(1 << 40)
-	if err := put(); err != nil {
-		t.Fatal(err)
-	}
-	wait("it is full no more", func(n server.NodeOverview) bool { return len(n.Record.Problems) == 0 })
+		wait("it is full no more", func(n server.NodeOverview) bool { return len(n.Record.Problems) == 0 })
+	})
 }

@@ -8,6 +8,7 @@ import (
 
 // A node hears only that it has lost a database, and next that it has the same one again.
 func TestNextReplica_ReopensForgottenDatabase(t *testing.T) {
+	t.Parallel()
 	record := &state.Database{Name: "db", ID: "id"}
 	u := newLocalReplica(record, nil)
 	close(u.settled)

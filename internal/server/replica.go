@@ -67,7 +67,6 @@ type localReplica struct {
 
 	closing atomic.Bool
 	closed  chan struct{} // closed when closeOpen has done its work
-
 }
 
 // desiredState is the part of a record that decides whether a database is open on this node. When

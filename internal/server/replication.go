@@ -93,7 +93,8 @@ func (u *localReplica) mentoring(s *Server, tag string) replication.Mentoring {
 	now := s.cluster.State()
 	own, _ := now.Node(s.NodeTag())
 	return replication.Mentoring{
-		Mentor: now.Mentor(record, tag), LastResort: own.Draining || !slices.Contains(record.Topology.Members, own.Tag), IsNew: slices.Contains(record.Topology.Promotables, tag),
+		Mentor: now.Mentor(record, tag), LastResort: own.Draining ||
+			!slices.Contains(record.Topology.Members, own.Tag), IsNew: slices.Contains(record.Topology.Promotables, tag),
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 
 // A database that met a full disk when it was enabled opens by itself when there is room, without another request or a restart.
 func TestServer_OpensADatabaseWhenThereIsRoomAgain(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := errorfs.New(memfs.New())
 		s := open(t, options(disk))
@@ -51,6 +52,7 @@ func TestServer_OpensADatabaseWhenThereIsRoomAgain(t *testing.T) {
 
 // A database that the disk has no room for is refused at once, and is not there when room comes.
 func TestCreateDatabase_RefusedOnAFullDiskIsNotThereLater(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
 		s := open(t, options(disk))
@@ -69,6 +71,7 @@ func TestCreateDatabase_RefusedOnAFullDiskIsNotThereLater(t *testing.T) {
 
 // A database that is disabled and enabled during a long read opens when the read has ended.
 func TestServer_OpensADatabaseWhenItsLastReaderHasGone(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, options(memfs.New()))
 		db := create(t, s, "Shop")

@@ -12,6 +12,7 @@ import (
 )
 
 func TestSecret_ComesFromAFileInTheDirectory(t *testing.T) {
+	t.Parallel()
 	if runtime.GOOS == "windows" {
 		t.Skip("links need a privilege")
 	}

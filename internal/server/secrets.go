@@ -27,7 +27,10 @@ func (s *Server) Secret(name string) (hidden.Value, error) {
 		}
 	}
 	if dir == "" {
-		return hidden.Value{}, cmp.Or(security.CheckSecretName(name), mistake.NoSecretFile.Errorf("secret %q does not exist: this server has no secret store and no directory of secrets", name))
+		return hidden.Value{}, cmp.Or(
+			security.CheckSecretName(name),
+			mistake.NoSecretFile.Errorf("secret %q does not exist: this server has no secret store and no directory of secrets", name),
+		)
 	}
 	return secretFromFile(dir, name)
 }

@@ -14,6 +14,7 @@ import (
 )
 
 func TestSecure_RenewsTheCertificateWithoutARestart(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		cfg, _, err := config.Parse([]string{"--DataDir=data", "--Setup.Mode=Secured"}, nil, nil)
 		if err != nil {

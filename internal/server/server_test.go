@@ -119,6 +119,7 @@ func TestServer_StartsEmptyAndStops(t *testing.T) {
 }
 
 func TestServer_CreatedDatabaseCanBeUsedAtOnce(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	for i := range 20 {
 		name := fmt.Sprint("Shop", i)
@@ -138,6 +139,7 @@ func TestServer_CreatedDatabaseCanBeUsedAtOnce(t *testing.T) {
 }
 
 func TestServer_RepeatedRequestCreatesOnce(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	first, err := s.CreateDatabase(t.Context(), "r1", state.CreateDatabase{Name: "a"})
 	if err != nil {
@@ -150,6 +152,7 @@ func TestServer_RepeatedRequestCreatesOnce(t *testing.T) {
 }
 
 func TestServer_RestartOpensWhatWasThere(t *testing.T) {
+	t.Parallel()
 	fs := memfs.New()
 	s := open(t, options(fs))
 	ids := map[string]string{}
@@ -180,6 +183,7 @@ func TestServer_RestartOpensWhatWasThere(t *testing.T) {
 }
 
 func TestServer_DisabledDatabaseAnswersNobody(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	db := create(t, s, "a")
 	set := func(disabled bool) {
@@ -213,6 +217,7 @@ func exists(t testing.TB, fs vfs.FS, dir string) bool {
 }
 
 func TestServer_DeleteErasesOrLeavesFiles(t *testing.T) {
+	t.Parallel()
 	fs := memfs.New()
 	s := open(t, options(fs))
 	for _, name := range []string{"hard", "soft", "kept"} {
@@ -250,6 +255,7 @@ func TestServer_DeleteErasesOrLeavesFiles(t *testing.T) {
 
 // A power cut between the decision to delete and the removal of the last file leaves nothing behind after the restart.
 func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
+	t.Parallel()
 	work := func(fs vfs.FS) (created, deleted bool) {
 		s, err := server.Open(options(fs))
 		if err != nil {
@@ -319,6 +325,7 @@ func waitGone(t *testing.T, s *server.Server) {
 }
 
 func TestServer_FaultyDatabaseLeavesOthersAlone(t *testing.T) {
+	t.Parallel()
 	fs := memfs.New(memfs.WithoutCrashes())
 	s := open(t, options(fs))
 	create(t, s, "good")
@@ -352,6 +359,7 @@ func TestServer_FaultyDatabaseLeavesOthersAlone(t *testing.T) {
 }
 
 func TestServer_SecondServerOnTheSameDirectoryIsRefused(t *testing.T) {
+	t.Parallel()
 	fs := memfs.New()
 	s := open(t, options(fs))
 	_, err := server.Open(options(fs))
@@ -364,6 +372,7 @@ func TestServer_SecondServerOnTheSameDirectoryIsRefused(t *testing.T) {
 }
 
 func TestServer_RunInMemoryTouchesNoDisk(t *testing.T) {
+	t.Parallel()
 	fs := memfs.New()
 	s := open(t, options(fs, "--RunInMemory=true"))
 	create(t, s, "a")
@@ -373,6 +382,7 @@ func TestServer_RunInMemoryTouchesNoDisk(t *testing.T) {
 }
 
 func TestServer_OpensTheDataDirOnARealDisk(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := open(t, options(vfs.OS(), "--DataDir="+dir))
 	id := create(t, s, "Größe").ID()
@@ -387,6 +397,7 @@ func TestServer_OpensTheDataDirOnARealDisk(t *testing.T) {
 }
 
 func TestServer_ContextBoundsTheWait(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -397,6 +408,7 @@ func TestServer_ContextBoundsTheWait(t *testing.T) {
 }
 
 func TestServer_ManyAtOnce(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	var wg sync.WaitGroup
 	for i := range 8 {
@@ -438,6 +450,7 @@ func TestServer_FindingADatabaseAllocatesNothing(t *testing.T) {
 }
 
 func TestDirName(t *testing.T) {
+	t.Parallel()
 	f := func(name, want string) {
 		t.Helper()
 		if got := server.DirName(name); got != want {
@@ -527,6 +540,7 @@ func BenchmarkOpen_Empty(b *testing.B) {
 
 // TestDatabase_NamesTheWayOutOfADamagedJournal: the error tells of the setting that opens the database all the same.
 func TestDatabase_NamesTheWayOutOfADamagedJournal(t *testing.T) {
+	t.Parallel()
 	const setting = "Storage.Dangerous.IgnoreInvalidJournalErrors"
 	fs := memfs.New()
 	s := open(t, options(fs))

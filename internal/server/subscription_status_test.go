@@ -77,6 +77,7 @@ func statusOf(t *testing.T, s *server.Server, name string) server.LiveSubscripti
 }
 
 func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		all := threeConfigured(t)
 		a, b, c := all[0], all[1], all[2]
@@ -123,6 +124,7 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 }
 
 func TestSubscriptions_ThatMoveTogetherAreOneEvent(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes a cluster of its own")
 	}
@@ -154,6 +156,7 @@ func TestSubscriptions_ThatMoveTogetherAreOneEvent(t *testing.T) {
 }
 
 func TestSubscriptions_NeedClusterVersion3(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New(), "--Cluster.MaximalAllowedClusterVersion=2"))
 	create(t, s, "db")
 	_, err := s.CreateSubscription(t.Context(), "", "db", definedAs("a", "Orders"))
@@ -162,6 +165,7 @@ func TestSubscriptions_NeedClusterVersion3(t *testing.T) {
 
 // The position of an encrypted database is sealed, and still opens under another name and after a restart.
 func TestSubscription_KeepsASealedPosition(t *testing.T) {
+	t.Parallel()
 	disk := memfs.New()
 	s := open(t, options(disk, allowed...))
 	db := mustCreateEncrypted(t, s, "db")

@@ -107,6 +107,7 @@ type committed struct {
 // Sessions at once are as good as one after the other in the order of their indexes: each has read what the ones before it have left, and an answer
 // that was given before a session began stands before it.
 func TestTransactions_AreSerializable(t *testing.T) {
+	t.Parallel()
 	const sessions, rounds = 8, 60
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")
@@ -193,6 +194,7 @@ func putOrdinary(ctx context.Context, db *database.DB, id, text string) error {
 // After a power cut at any operation on either environment, decided transactions are in the database whole, once, and over what they came after:
 // an ordinary write that followed one is not undone by applying it again.
 func TestTransactions_SurvivePowerCuts(t *testing.T) {
+	t.Parallel()
 	stride := 1
 	if testing.Short() {
 		stride = 7
@@ -303,6 +305,7 @@ func repeatLast(t *testing.T, s *server.Server, name string, acked int) {
 }
 
 func TestTransactions_WaitForAClosedDatabase(t *testing.T) {
+	t.Parallel()
 	t.Run("clear", func(t *testing.T) {
 		s := open(t, options(memfs.New()))
 		create(t, s, "db")
@@ -362,6 +365,7 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 }
 
 func TestTransactions_OrdinaryWritesAreSeen(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New()))
 	db := create(t, s, "db")
 	save := func(w *wide, err error, text string) error {
@@ -415,6 +419,7 @@ func TestTransactions_OrdinaryWritesAreSeen(t *testing.T) {
 
 // An ordinary write beside a cluster-wide transaction makes it fail, comes before it or after it. Whichever it is, the transaction is there whole or not at all.
 func TestTransactions_BesideOrdinaryWrites(t *testing.T) {
+	t.Parallel()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")
 	for i := range 200 {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestQuorumOf(t *testing.T) {
+	t.Parallel()
 	f := func(concern string, group state.Topology, want string) {
 		t.Helper()
 		record := &state.Database{Topology: group, Settings: map[string]string{"Consistency.WriteConcern": concern}}

@@ -37,7 +37,10 @@ func (s *Service) Put(ctx context.Context, database string, task definition.Task
 	var old state.Backup
 	if task.TaskID != 0 {
 		old, err = taskconfig.Ref{ID: task.TaskID}.FindBackup(d)
-		if err != nil && !slices.ContainsFunc(taskconfig.InactiveTasks(d, state.RecordBackups), func(k taskconfig.InactiveTask) bool { return k.TaskID == task.TaskID }) {
+		if err != nil && !slices.ContainsFunc(
+			taskconfig.InactiveTasks(d, state.RecordBackups),
+			func(k taskconfig.InactiveTask) bool { return k.TaskID == task.TaskID },
+		) {
 			return taskconfig.Result{}, err
 		}
 	}
@@ -103,7 +106,9 @@ func (s *Service) prepareBackup(d *state.Database, old state.Backup, task defini
 }
 
 // completeDefinition refuses a definition that the caller may not use, and gives it the secrets of old that it only has masks for.
-func (s *Service) completeDefinition(d *state.Database, old state.Backup, def definition.Definition, byOperator bool) (_ definition.Definition, oldSecrets definition.Secrets, err error) {
+func (s *Service) completeDefinition(
+	d *state.Database, old state.Backup, def definition.Definition, byOperator bool,
+) (_ definition.Definition, oldSecrets definition.Secrets, err error) {
 	was, _ := definition.Parse(old.Definition) // a new one has none
 	oldSecrets, unread := s.backupSecrets(d, old)
 	if def, err = def.WithSecretsOf(was.Definition, oldSecrets); err != nil {

@@ -141,7 +141,10 @@ func (s *Service) Operation(ctx context.Context, database string, id operation.I
 	for _, b := range d.Backups {
 		owners[now.TaskOwner(d, d.Task(b.Task())).Tag] = true
 	}
-	tags := append(slices.Sorted(maps.Keys(owners)), slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return owners[tag] })...) // a task may have moved
+	tags := append(
+		slices.Sorted(maps.Keys(owners)),
+		slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return owners[tag] })...,
+	) // a task may have moved
 	for _, tag := range tags {
 		if node, ok := now.Node(tag); !ok || tag == s.cluster.Tag() || node.IsAway() {
 			continue
@@ -150,7 +153,10 @@ func (s *Service) Operation(ctx context.Context, database string, id operation.I
 		answer, err := s.askOfBackups(bounded, tag, d, q)
 		cancel()
 		if told := answer.Operation; told != nil {
-			status := operation.Status{ID: id, Spec: operation.Spec{Database: d.Name, Kind: told.Kind, Needs: access.AdminDatabase}, State: told.State, Progress: told.Progress, Result: told.Result}
+			status := operation.Status{
+				ID: id, Spec: operation.Spec{Database: d.Name, Kind: told.Kind, Needs: access.AdminDatabase},
+				State: told.State, Progress: told.Progress, Result: told.Result,
+			}
 			if told.Error != nil {
 				status.Err = told.Error
 			}

@@ -32,7 +32,10 @@ func RedactedServerWideBackup(b state.ServerWideBackup) definition.Task {
 
 func shownTask(b state.Backup, paused bool, to state.Assignment) definition.Task {
 	stored, _ := definition.Parse(b.Definition) // one that cannot be read says so when it runs
-	t := definition.Task{TaskID: b.ID, Name: b.Name, Disabled: paused, PinToMentorNode: to.Pinned, CreatedAt: b.CreatedAt.UTC().Format("2006-01-02T15:04:05.0000000Z")}
+	t := definition.Task{
+		TaskID: b.ID, Name: b.Name, Disabled: paused, PinToMentorNode: to.Pinned,
+		CreatedAt: b.CreatedAt.UTC().Format("2006-01-02T15:04:05.0000000Z"),
+	}
 	if t.Definition, _ = stored.Split(); to.Mentor != "" {
 		t.MentorNode = &to.Mentor
 	}
@@ -74,7 +77,10 @@ func onlyKeptBackups(d *state.Database, member jsondoc.Value) ([]byte, error) {
 		case !isOurs || isKept && task.Name != b.Name:
 			kept = append(kept, item.Raw())
 		case !isSameTask(task, RedactedBackup(d, b)):
-			return nil, &state.BackupConflictError{Name: b.Name, Why: "differs from the one in this record: read the record again, and change backup tasks with POST /databases/{db}/admin/periodic-backup"}
+			return nil, &state.BackupConflictError{
+				Name: b.Name,
+				Why:  "differs from the one in this record: read the record again, and change backup tasks with POST /databases/{db}/admin/periodic-backup",
+			}
 		}
 	}
 	return state.MustMarshal(kept), nil

@@ -48,7 +48,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 }
 
 // Close cancels one-time backups, and waits for them.
-func (r *Replica) Close() { r.backups.Close() }
+func (rep *Replica) Close() { rep.backups.Close() }
 
 // Job returns the job that follows the schedule of each backup task in one long pass. r may be nil
 // if the job is only used to list tasks.
@@ -61,12 +61,12 @@ func Job(r *Replica) job.Job {
 	}
 }
 
-func (r *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
+func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 	var list []job.Definition
 	for _, b := range d.Backups {
 		plan := func(o job.Options) (job.Plan, error) {
 			// The schedule reports its own progress to the task.
-			pass := func(ctx context.Context) (int64, error) { return 0, r.backups.Run(ctx, b, o.Task) }
+			pass := func(ctx context.Context) (int64, error) { return 0, rep.backups.Run(ctx, b, o.Task) }
 			return job.Plan{Every: job.RestartPauseMax, Pass: pass}, nil
 		}
 		list = append(list, job.Definition{Name: b.Name, Etag: b.Etag, Plan: plan})

@@ -59,7 +59,10 @@ func (r *restoration) checkName(context.Context) error {
 	dir := r.s.databaseDir(r.name)
 	names, err := r.s.fs.List(dir)
 	if len(names) > 0 {
-		return restore.Invalidf("the directory %q is not empty: it has the files of a deleted database, or a stored key. Choose another name, or move the directory away", dir)
+		return restore.Invalidf(
+			"the directory %q is not empty: it has the files of a deleted database, or a stored key. Choose another name, or move the directory away",
+			dir,
+		)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -119,7 +122,10 @@ func (r *restoration) chooseKeys(ctx context.Context) error {
 	case r.key == nil:
 		return restore.Invalidf("without TLS, nodes do not send each other keys: give an EncryptionKey, and store it on the nodes of the other replicas afterwards")
 	default:
-		r.note(fmt.Sprintf("Without TLS, nodes do not send each other keys: store the database's key on the nodes of the other replicas (POST /admin/secrets?name=%s).", r.name))
+		r.note(fmt.Sprintf(
+			"Without TLS, nodes do not send each other keys: store the database's key on the nodes of the other replicas (POST /admin/secrets?name=%s).",
+			r.name,
+		))
 	}
 	return err
 }
@@ -145,7 +151,10 @@ func (r *restoration) checkRoom(context.Context) error {
 	}
 	needed += restore.Room(r.path)
 	if free, known := vfs.FreeBytes(r.s.fs, r.s.databasesDir); known && free < needed {
-		return &storage.DiskFullError{Err: fmt.Errorf("restoring database %q needs at least %d MiB, and %d MiB are free: %w", r.name, needed>>20, free>>20, vfs.ErrNoSpace)}
+		return &storage.DiskFullError{Err: fmt.Errorf(
+			"restoring database %q needs at least %d MiB, and %d MiB are free: %w", r.name, needed>>20, free>>20,
+			vfs.ErrNoSpace,
+		)}
 	}
 	return nil
 }

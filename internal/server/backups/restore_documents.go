@@ -55,7 +55,10 @@ func (q *DocumentsRequest) check() error {
 	case (len(q.IDs) == 0) == (q.Collection == ""):
 		return restore.Invalidf("give either Ids, a list of document IDs, or Collection")
 	case len(q.IDs) > browse.IDsMax:
-		return restore.Invalidf("Ids has %d entries, but may have %d at most: send several requests, or restore the Collection with OnlyMissing", len(q.IDs), browse.IDsMax)
+		return restore.Invalidf(
+			"Ids has %d entries, but may have %d at most: send several requests, or restore the Collection with OnlyMissing",
+			len(q.IDs), browse.IDsMax,
+		)
 	case q.Into == "" && !q.Preview:
 		return restore.Invalidf("Into is missing: name the database that gets the documents, or set Preview to look at them")
 	}
@@ -145,7 +148,9 @@ func (s *Service) openPoint(
 	random, last := s.node.NewRand(), p.Last()
 	fs, temp := s.backupTemp()
 	o := database.Options{
-		Name: last.Database, Dir: path.Join(temp, fmt.Sprintf("browse-%016x", random.Uint64())), FS: fs, NodeTag: s.cluster.Tag(), DatabaseID: state.NewDatabaseID(random),
+		Name: last.Database, Dir: path.Join(
+			temp, fmt.Sprintf("browse-%016x", random.Uint64()),
+		), FS: fs, NodeTag: s.cluster.Tag(), DatabaseID: state.NewDatabaseID(random),
 		Now: s.now, Rand: random, Logger: s.log,
 		Storage: database.StorageOptions{
 			FlushAboveBytes: s.profile.FlushAboveBytes, MaxUnflushedBytes: s.profile.MaxUnflushedBytes, PoolBytesMax: s.profile.PoolBytesMax, TxPageBytesMax: s.profile.TxPageBytesMax,
@@ -197,7 +202,9 @@ func (s *Service) StartDocumentsRestore(ctx context.Context, q DocumentsRequest)
 	if err != nil {
 		return 0, err
 	}
-	id, err := s.operations.Start(operation.Spec{Kind: "DocumentsRestore", Description: d.into.Name()}, func(ctx context.Context, report func(any)) (result any, err error) {
+	id, err := s.operations.Start(operation.Spec{
+		Kind: "DocumentsRestore", Description: d.into.Name(),
+	}, func(ctx context.Context, report func(any)) (result any, err error) {
 		defer d.close()
 		err = d.into.RunLoad(ctx, func(ctx context.Context) (err error) {
 			result, err = s.restoreDocuments(ctx, d, report)

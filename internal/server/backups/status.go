@@ -126,7 +126,11 @@ func (s *Service) judge(all *Status) {
 	}
 	for _, k := range taskconfig.InactiveTasks(all.Record, state.RecordBackups) {
 		if !k.Disabled {
-			warn(schedule.NotRunning, 0, "The backup definition %.80q is only stored in the database record, and does not run. Create a backup task with this name to replace it.", k.Name)
+			warn(
+				schedule.NotRunning, 0,
+				"The backup definition %.80q is only stored in the database record, and does not run. Create a backup task with this name to replace it.",
+				k.Name,
+			)
 			break
 		}
 	}

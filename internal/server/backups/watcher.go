@@ -151,7 +151,10 @@ func (w *backupWatcher) tellUnproven(decided *state.State, now time.Time) {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	s.log.Warn("databases without a recent proven backup", "databases", text, "hint", "create a backup task, or set Backup.WarnAfterInHrs=0")
-	s.events.Add(eventlog.Event{Kind: eventlog.TaskEvent, Severity: eventlog.Warning, Node: s.cluster.Tag(), Text: "Databases without a recent proven backup: " + text})
+	s.events.Add(eventlog.Event{
+		Kind: eventlog.TaskEvent, Severity: eventlog.Warning, Node: s.cluster.Tag(),
+		Text: "Databases without a recent proven backup: " + text,
+	})
 	w.toldAt, w.unproven = now, slices.Sorted(slices.Values(names))
 }
 

@@ -27,7 +27,10 @@ func (s *Service) reportDifferences(before []cluster.Difference) []cluster.Diffe
 	now := s.cluster.Differences()
 	for _, d := range now {
 		if !slices.Contains(before, d) {
-			s.log.Warn("a setting differs between nodes: give all of them the same value", "setting", d.Key, "node", d.Node, "value", d.Value, "other_node", d.OtherNode, "other_value", d.OtherValue)
+			s.log.Warn(
+				"a setting differs between nodes: give all of them the same value", "setting", d.Key, "node", d.Node,
+				"value", d.Value, "other_node", d.OtherNode, "other_value", d.OtherValue,
+			)
 			s.events.Add(eventlog.Event{Kind: eventlog.SettingsEvent, Severity: eventlog.Warning, Node: d.Node, Text: d.String()})
 		}
 	}

@@ -68,7 +68,10 @@ func (s *Service) DrainProgress(ctx context.Context, tag string) (DrainProgress,
 }
 
 func progressOf(n state.Node) DrainProgress {
-	return DrainProgress{NodeTag: n.Tag, Draining: n.Draining, MoveReplicas: n.MovesReplicas, Waiting: []string{}, Warnings: []string{}, Databases: []DrainedDatabase{}}
+	return DrainProgress{
+		NodeTag: n.Tag, Draining: n.Draining, MoveReplicas: n.MovesReplicas, Waiting: []string{},
+		Warnings: []string{}, Databases: []DrainedDatabase{},
+	}
 }
 
 func (s *Service) askDrainProgress(ctx context.Context, tag string, index uint64, p *DrainProgress) error {

@@ -231,11 +231,17 @@ func (s *Service) TransferLeadership(ctx context.Context) {
 
 // RecordFailedJoin records why this node cannot join the cluster of the node at seed.
 func (s *Service) RecordFailedJoin(seed string, why error) {
-	s.events.AddRepeated(eventlog.Event{Kind: eventlog.RefusalEvent, Severity: eventlog.Warning, Text: withoutPassword(seed, fmt.Sprintf("This node cannot join the cluster at %s: %v", seed, why))})
+	s.events.AddRepeated(eventlog.Event{
+		Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,
+		Text: withoutPassword(seed, fmt.Sprintf("This node cannot join the cluster at %s: %v", seed, why)),
+	})
 }
 
 func (s *Service) noteRefusedJoin(from, why string) {
-	s.events.AddRepeated(eventlog.Event{Kind: eventlog.RefusalEvent, Severity: eventlog.Warning, Text: withoutPassword(from, fmt.Sprintf("The node at %s was not added: %s", from, why))})
+	s.events.AddRepeated(eventlog.Event{
+		Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,
+		Text: withoutPassword(from, fmt.Sprintf("The node at %s was not added: %s", from, why)),
+	})
 }
 
 // withoutPassword returns a text that quotes a URL without the password in that.

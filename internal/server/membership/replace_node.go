@@ -34,7 +34,10 @@ func (s *Service) ReplaceNode(ctx context.Context, removal Removal, nodeURL stri
 	}
 	now := s.cluster.State()
 	if r, ok := now.Reservation(tag); ok {
-		s.events.Add(eventlog.Event{Kind: eventlog.MembershipEvent, Severity: eventlog.Info, Node: tag, Text: fmt.Sprintf("The next node that joins from %s replaces node %s", r.URL, tag)})
+		s.events.Add(eventlog.Event{
+			Kind: eventlog.MembershipEvent, Severity: eventlog.Info, Node: tag,
+			Text: fmt.Sprintf("The next node that joins from %s replaces node %s", r.URL, tag),
+		})
 	}
 	if _, ok := now.Node(tag); !ok {
 		return cluster.MemberResult{Index: reserved.Index, Tag: tag}, nil, nil

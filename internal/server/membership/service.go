@@ -24,8 +24,6 @@ type Node interface {
 	Audit(e audit.Entry)
 	// Go runs work in a goroutine. The server cancels its context and waits for it when it closes.
 	Go(work func(ctx context.Context))
-	// Context returns a context that ends when the server begins to close.
-	Context() context.Context
 }
 
 // Options holds the dependencies of a Service. All are required unless their comment says otherwise.

@@ -33,7 +33,10 @@ func (s *Service) RunHealthReports(ctx context.Context) {
 		l := latest.Load()
 		r := l.record
 		if took := s.now().Sub(l.at); took > stuckAfter {
-			r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", took.Round(time.Second))})
+			r.Problems = append(
+				slices.Clip(r.Problems),
+				peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: fmt.Sprintf("The disk has not responded for %v.", took.Round(time.Second))},
+			)
 		} else if err := s.DiskProblem(); err != nil {
 			r.Problems = append(slices.Clip(r.Problems), peers.Problem{Kind: peers.SlowDisk, Hangs: true, Text: err.Error()})
 		}
@@ -107,7 +110,10 @@ func (l *healthSampler) record() peers.Record {
 	l.readDatabases(&r)
 	r.Problems = append(r.Problems, s.problems.Problems()...)
 	if l.slow > 0 && now.Sub(l.slowAt) < slowShownFor {
-		r.Problems = append(r.Problems, peers.Problem{Kind: peers.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", l.slow, s.config.Storage.SlowIOAfter)})
+		r.Problems = append(
+			r.Problems,
+			peers.Problem{Kind: peers.SlowDisk, Text: fmt.Sprintf("%d disk operations took longer than %v.", l.slow, s.config.Storage.SlowIOAfter)},
+		)
 	} else {
 		l.slow = 0
 	}

@@ -14,7 +14,13 @@ func decidedEvents(before, now *state.State) (list []eventlog.Event) {
 		return nil
 	}
 	if version := now.ClusterVersion(); version != before.ClusterVersion() && len(before.Nodes) > 1 { // a node that is alone switches by itself
-		list = append(list, eventlog.Event{Kind: eventlog.VersionEvent, Severity: eventlog.Good, Text: fmt.Sprintf("The cluster switched from version %d to version %d", before.ClusterVersion(), version)})
+		list = append(
+			list,
+			eventlog.Event{
+				Kind: eventlog.VersionEvent, Severity: eventlog.Good,
+				Text: fmt.Sprintf("The cluster switched from version %d to version %d", before.ClusterVersion(), version),
+			},
+		)
 	}
 	list = append(list, nodeEvents(before, now)...)
 	decided := decisionEvents(before, now)
@@ -47,7 +53,10 @@ func nodeEvents(before, now *state.State) (list []eventlog.Event) {
 			continue
 		}
 		if was.Role != n.Role {
-			about(eventlog.MembershipEvent, eventlog.Info, n.Tag, "is a "+map[state.Role]string{state.Member: "member and votes", state.Watcher: "watcher", state.Promotable: "promotable node"}[n.Role])
+			about(
+				eventlog.MembershipEvent, eventlog.Info, n.Tag,
+				"is a "+map[state.Role]string{state.Member: "member and votes", state.Watcher: "watcher", state.Promotable: "promotable node"}[n.Role],
+			)
 		}
 		switch {
 		case n.Draining && !was.Draining:
@@ -62,7 +71,13 @@ func nodeEvents(before, now *state.State) (list []eventlog.Event) {
 // replicaEvents tells which replicas have come, are complete, have fallen behind, have another mentor, and have gone.
 func replicaEvents(before, now *state.State, was, d *state.Database) (list []eventlog.Event) {
 	about := func(severity eventlog.Severity, tag, format string, more ...any) {
-		list = append(list, eventlog.Event{Kind: eventlog.ReplicaEvent, Severity: severity, Node: tag, Database: d.Name, Text: d.Name + ": " + fmt.Sprintf(format, append([]any{tag}, more...)...)})
+		list = append(
+			list,
+			eventlog.Event{
+				Kind: eventlog.ReplicaEvent, Severity: severity, Node: tag, Database: d.Name,
+				Text: d.Name + ": " + fmt.Sprintf(format, append([]any{tag}, more...)...),
+			},
+		)
 	}
 	for _, tag := range d.Topology.Nodes() {
 		switch {

@@ -56,7 +56,10 @@ func (w *watcher) look() {
 	case before == nil:
 	case before.ClusterID != now.State.ClusterID:
 		w.joined = w.service.now()
-		w.note(eventlog.Event{Kind: eventlog.MembershipEvent, Node: w.service.cluster.Tag(), Text: fmt.Sprintf("This node is now node %s of cluster %s", w.service.cluster.Tag(), now.State.ClusterID)})
+		w.note(eventlog.Event{
+			Kind: eventlog.MembershipEvent, Node: w.service.cluster.Tag(),
+			Text: fmt.Sprintf("This node is now node %s of cluster %s", w.service.cluster.Tag(), now.State.ClusterID),
+		})
 	default:
 		w.compareSignsOfLife(now)
 		for _, e := range decidedEvents(before, now.State) {
@@ -81,7 +84,10 @@ func (w *watcher) round() {
 	w.noteConnections(now)
 	for _, r := range w.service.cluster.Refusals(w.refusal) {
 		w.refusal = r.Number
-		w.service.events.AddRepeated(eventlog.Event{Kind: eventlog.RefusalEvent, Severity: eventlog.Warning, Text: fmt.Sprintf("A connection from %s was refused: %s", r.From, r.Reason)})
+		w.service.events.AddRepeated(eventlog.Event{
+			Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,
+			Text: fmt.Sprintf("A connection from %s was refused: %s", r.From, r.Reason),
+		})
 	}
 	w.service.events.Tick()
 }
@@ -122,7 +128,10 @@ func (w *watcher) compareProblems(tag string, before, now []peers.Problem) {
 	}
 	for i, p := range now {
 		if !has(before, p) && !has(now[:i], p) {
-			w.note(eventlog.Event{Severity: eventlog.Warning, Node: tag, Database: p.Database, Text: fmt.Sprintf("Node %s reports %s: %s", tag, w.problemName(p), p.Text)})
+			w.note(eventlog.Event{
+				Severity: eventlog.Warning, Node: tag, Database: p.Database,
+				Text: fmt.Sprintf("Node %s reports %s: %s", tag, w.problemName(p), p.Text),
+			})
 		}
 	}
 	for i, p := range before {

@@ -102,7 +102,10 @@ func (s *Service) prepareOngoing(d *state.Database, c Change) (cmd state.PutOngo
 	if err != nil {
 		return cmd, err
 	}
-	t := state.OngoingTask{Key: old.Key, ID: old.ID, Etag: cmp.Or(c.Etag, old.Etag), Kind: c.Kind, Name: cmp.Or(c.Name, old.Name, c.freeName(d, kind)), Definition: c.Definition}
+	t := state.OngoingTask{
+		Key: old.Key, ID: old.ID, Etag: cmp.Or(c.Etag, old.Etag), Kind: c.Kind,
+		Name: cmp.Or(c.Name, old.Name, c.freeName(d, kind)), Definition: c.Definition,
+	}
 	if kind.Connection != "" {
 		t.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString}
 	}
@@ -134,7 +137,8 @@ func (s *Service) prepareOngoing(d *state.Database, c Change) (cmd state.PutOngo
 func (c *Change) replaced(d *state.Database, kind state.OngoingKind) (old state.OngoingTask, err error) {
 	switch {
 	case c.ID != 0:
-		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil && slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.Member), func(k taskconfig.InactiveTask) bool { return k.TaskID == c.ID }) {
+		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil &&
+			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.Member), func(k taskconfig.InactiveTask) bool { return k.TaskID == c.ID }) {
 			err = nil // it takes the place of one that the record only keeps
 		}
 	case c.Replace || c.Kind == state.HubKind:

@@ -28,7 +28,9 @@ func (s *Service) PutConnectionString(ctx context.Context, requestID, database s
 }
 
 // prepareConnection checks a string that takes the place of old, which is zero for a new one, and returns it as the cluster keeps it. d is nil for a server-wide one.
-func (s *Service) prepareConnection(d *state.Database, old state.ConnectionString, c connection.String, byOperator bool) (stored state.ConnectionString, err error) {
+func (s *Service) prepareConnection(
+	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
+) (stored state.ConnectionString, err error) {
 	stored.ConnectionName = nameOfConnection(c)
 	if c.HasMasks() || !byOperator {
 		stored.Etag = old.Etag
@@ -44,7 +46,9 @@ func (s *Service) prepareConnection(d *state.Database, old state.ConnectionStrin
 }
 
 // completeConnection refuses a string that the caller may not use, and gives it the secrets of old that it only has masks for.
-func (s *Service) completeConnection(d *state.Database, old state.ConnectionString, c connection.String, byOperator bool) (_ connection.String, approved bool, err error) {
+func (s *Service) completeConnection(
+	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
+) (_ connection.String, approved bool, err error) {
 	if old.ServerWide && d != nil {
 		return c, false, &state.ConnectionConflictError{Name: old.Name, Why: state.IsServerWide}
 	}

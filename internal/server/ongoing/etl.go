@@ -147,7 +147,8 @@ func (s *Service) PutETL(ctx context.Context, requestID, database string, id uin
 		return taskconfig.Result{}, err
 	}
 	c.ID, c.RequestID = id, requestID
-	if old, err := (taskconfig.Ref{ID: id}).FindOngoing(d); id != 0 && err == nil && (!bytes.Equal(old.Definition, c.Definition) || old.ConnectionString.Name != c.ConnectionString) {
+	if old, err := (taskconfig.Ref{ID: id}).FindOngoing(d); id != 0 && err == nil &&
+		(!bytes.Equal(old.Definition, c.Definition) || old.ConnectionString.Name != c.ConnectionString) {
 		if o := s.ongoingOf(d, old); o.replica != nil && etl.ReadProgress(o.replica.Jobs.SavedPosition(d, old.Task())).HasPaused() {
 			c.Disabled = false
 		}

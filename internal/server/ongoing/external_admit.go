@@ -60,7 +60,8 @@ type terms struct {
 }
 
 func (t terms) equal(other terms) bool {
-	return t.record.ID == other.record.ID && t.task.Etag == other.task.Etag && t.mentor == other.mentor && t.mode == other.mode && t.caller.Name == other.caller.Name &&
+	return t.record.ID == other.record.ID && t.task.Etag == other.task.Etag && t.mentor == other.mentor && t.mode == other.mode &&
+		t.caller.Name == other.caller.Name &&
 		slices.Equal(t.rights.HubToSink, other.rights.HubToSink) && slices.Equal(t.rights.SinkToHub, other.rights.SinkToHub)
 }
 
@@ -156,7 +157,10 @@ func (s *Service) identifyApplicant(t *terms, a InboundPeer) (paths definition.P
 }
 
 func errNoHubAccess(hub, why string) error {
-	return &kindError{Of: fault.Forbidden, Text: fmt.Sprintf("hub %.128q refuses these credentials, as %s: ask its administrator to run 'rookery replication hub grant'", hub, why)}
+	return &kindError{
+		Of:   fault.Forbidden,
+		Text: fmt.Sprintf("hub %.128q refuses these credentials, as %s: ask its administrator to run 'rookery replication hub grant'", hub, why),
+	}
 }
 
 func hubOf(d *state.Database, def state.OngoingTask) security.Hub {

@@ -60,7 +60,10 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID, database, hub, na
 	case s.security == nil:
 		return errHubsUnsecured
 	case parsed.WithFiltering && paths.Directions() == 0:
-		return &kindError{Of: fault.Invalid, Text: fmt.Sprintf(`hub %q filters: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`, def.Name)}
+		return &kindError{
+			Of:   fault.Invalid,
+			Text: fmt.Sprintf(`hub %q filters: give AllowedHubToSinkPaths or AllowedSinkToHubPaths, ["*"] for all documents`, def.Name),
+		}
 	}
 	a := security.HubAccess{Hub: hubOf(d, def), Name: name, HubToSink: paths.HubToSink, SinkToHub: paths.SinkToHub}
 	return s.afterAccessChange(ctx, s.security.PutHubAccess(ctx, requestID, a, c))

@@ -108,7 +108,10 @@ func (x *externalSessions) refusal() error {
 	case x.closed:
 		return errUnitClosed
 	case len(x.all) >= externalSessionsMax:
-		return &kindError{Of: fault.Unavailable, Text: fmt.Sprintf("the database has %d connections with other clusters on this node, which is the limit", externalSessionsMax)}
+		return &kindError{
+			Of:   fault.Unavailable,
+			Text: fmt.Sprintf("the database has %d connections with other clusters on this node, which is the limit", externalSessionsMax),
+		}
 	}
 	return nil
 }

@@ -63,7 +63,10 @@ func (s *Service) StoredJSON(d *state.Database, c Change) json.RawMessage {
 	cmd, err := s.prepareOngoing(d, c)
 	if err != nil {
 		kind, _ := state.FindOngoingKind(c.Kind)
-		cmd.Task = state.OngoingTask{Kind: c.Kind, Name: c.Name, Definition: c.Definition, ConnectionString: state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString}}
+		cmd.Task = state.OngoingTask{
+			Kind: c.Kind, Name: c.Name, Definition: c.Definition,
+			ConnectionString: state.ConnectionName{Type: kind.Connection, Name: c.ConnectionString},
+		}
 	}
 	return TaskJSON(d, cmd.Task)
 }

@@ -58,7 +58,10 @@ func RedactedConnections(d *state.Database, connectionType string) map[string]js
 // PutRecord calls propose with a client's record, without what AddToRecord has added to it. It then
 // stores the connection strings that are new or changed in the record. d is the database that the
 // record replaces, or an empty one with its name.
-func (s *Service) PutRecord(ctx context.Context, d *state.Database, record json.RawMessage, propose func(json.RawMessage) (cluster.Result, error)) (result cluster.Result, err error) {
+func (s *Service) PutRecord(
+	ctx context.Context, d *state.Database, record json.RawMessage,
+	propose func(json.RawMessage) (cluster.Result, error),
+) (result cluster.Result, err error) {
 	var brought []connection.String
 	record, err = taskconfig.MapProperties(record, func(name string, value jsondoc.Value) ([]byte, error) {
 		if i := slices.IndexFunc(state.OngoingKinds, func(k state.OngoingKind) bool { return k.Member == name }); i >= 0 && value.Kind() == jsondoc.Array {
@@ -96,7 +99,10 @@ func withoutShownOngoing(d *state.Database, kind state.OngoingKind, list jsondoc
 		case missing != nil || slices.Contains(before, sent) && (sent.TaskID != t.ID || sent.Name != t.Name):
 			kept = append(kept, item.Raw())
 		case !agrees(item.Raw(), TaskJSON(d, t)):
-			return nil, &state.OngoingConflictError{Name: t.Name, Why: "differs from the one in this record: read the record again, and change tasks with their own routes"}
+			return nil, &state.OngoingConflictError{
+				Name: t.Name,
+				Why:  "differs from the one in this record: read the record again, and change tasks with their own routes",
+			}
 		}
 	}
 	return state.MustMarshal(kept), nil

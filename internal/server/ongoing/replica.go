@@ -26,12 +26,12 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 
 // Follow ends the sessions with other clusters that the new state no longer allows. d is the
 // replica's record in that state.
-func (r *Replica) Follow(now *state.State, d *state.Database) {
-	r.external.follow(now, d, r.service.cluster.Tag())
+func (rep *Replica) Follow(now *state.State, d *state.Database) {
+	rep.external.follow(now, d, rep.service.cluster.Tag())
 }
 
 // Close ends all sessions with other clusters, and waits for them.
-func (r *Replica) Close() { r.external.close() }
+func (rep *Replica) Close() { rep.external.close() }
 
 // Jobs returns one job for each kind of ongoing task. Each task runs in one long pass, which ends
 // when its definition or its connection string changes. r may be nil if the jobs are only used to
@@ -49,22 +49,22 @@ func Jobs(r *Replica) []job.Job {
 	return jobs
 }
 
-func (r *Replica) definitions(d *state.Database, kind string) iter.Seq[job.Definition] {
+func (rep *Replica) definitions(d *state.Database, kind string) iter.Seq[job.Definition] {
 	var list []job.Definition
 	for _, def := range d.Ongoing {
 		if def.Kind != kind {
 			continue
 		}
 		def.History = nil // A running task does not need earlier definitions.
-		plan := func(o job.Options) (job.Plan, error) { return r.plan(def, o.Task), nil }
+		plan := func(o job.Options) (job.Plan, error) { return rep.plan(def, o.Task), nil }
 		list = append(list, job.Definition{Name: def.Name, Key: def.Key, Etag: d.OngoingEtag(def), Plan: plan})
 	}
 	return job.SortedByName(list)
 }
 
-func (r *Replica) plan(def state.OngoingTask, hold *job.Task) job.Plan {
+func (rep *Replica) plan(def state.OngoingTask, hold *job.Task) job.Plan {
 	// Each call uses the newest record, which has the current connection string.
-	bind := func() boundTask { return boundTask{s: r.service, replica: r, d: r.Latest(), def: def} }
+	bind := func() boundTask { return boundTask{s: rep.service, replica: rep, d: rep.Latest(), def: def} }
 	plan := job.LongPass(func(ctx context.Context) error { return bind().run(ctx, hold) })
 	plan.Lag = func(position string) (job.Lag, error) { return bind().lag(position) }
 	plan.Seek = func(position, from string) (string, error) { return bind().seek(position, from) }

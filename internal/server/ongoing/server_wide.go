@@ -33,7 +33,9 @@ func findReplication(now *state.State, ref taskconfig.Ref) (state.ServerWideRepl
 	if r, ok := taskconfig.ServerWideReplications(now).Find(ref); ok {
 		return r, nil
 	}
-	return state.ServerWideReplication{}, asUnknown(&state.OngoingMissingError{TaskName: state.TaskName{Kind: "server-wide replication", Name: ref.Name}, ID: ref.ID})
+	return state.ServerWideReplication{}, asUnknown(&state.OngoingMissingError{
+		TaskName: state.TaskName{Kind: "server-wide replication", Name: ref.Name}, ID: ref.ID,
+	})
 }
 
 // PutServerWide creates an external replication for all databases, or replaces the one with the TaskId, or else with the name. text is as official clients send it,
@@ -61,7 +63,10 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 		return taskconfig.Result{}, err
 	}
 	c.Definition = state.MustMarshal(m)
-	r.Task = state.OngoingTask{Key: old.Task.Key, ID: old.Task.ID, Etag: old.Task.Etag, Kind: c.Kind, Name: to.Name, ConnectionString: r.To.ConnectionName, Definition: c.Definition}
+	r.Task = state.OngoingTask{
+		Key: old.Task.Key, ID: old.Task.ID, Etag: old.Task.Etag, Kind: c.Kind, Name: to.Name,
+		ConnectionString: r.To.ConnectionName, Definition: c.Definition,
+	}
 	if check := kindOf(c.Kind).Check; check != nil { // as in a database that has nothing else
 		d := &state.Database{Name: to.Database, ConnectionStrings: []state.ConnectionString{r.To}}
 		d.ConnectionStrings[0].ServerWide = true

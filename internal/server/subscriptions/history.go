@@ -29,12 +29,12 @@ type history struct {
 
 // Sample adds a sample to the history of each subscription that this node owns. lastEtag is the
 // database's last etag at the time now.
-func (r *Replica) Sample(now time.Time, lastEtag int64) {
-	v, err := r.viewSubscriptions(r.service)
+func (rep *Replica) Sample(now time.Time, lastEtag int64) {
+	v, err := rep.viewSubscriptions(rep.service)
 	if err != nil {
 		return // The database was deleted.
 	}
-	r.history.add(now, v.deliveries(lastEtag, now.Add(historyLagTimeMax)))
+	rep.history.add(now, v.deliveries(lastEtag, now.Add(historyLagTimeMax)))
 }
 
 // deliveries reads those of the subscriptions that this node owns. After until it counts no more lag.

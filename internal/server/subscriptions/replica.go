@@ -55,7 +55,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 }
 
 // Close disconnects all workers.
-func (r *Replica) Close() { r.hub.Close() }
+func (rep *Replica) Close() { rep.hub.Close() }
 
 // Job returns the job that serves each subscription in one long pass. r may be nil if the job is
 // only used to list tasks.
@@ -69,11 +69,11 @@ func Job(r *Replica) job.Job {
 	}
 }
 
-func (r *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
+func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 	return func(yield func(job.Definition) bool) {
 		for i := range d.Subscriptions {
 			def := &d.Subscriptions[i]
-			plan := func(o job.Options) (job.Plan, error) { return r.plan(o, *def), nil }
+			plan := func(o job.Options) (job.Plan, error) { return rep.plan(o, *def), nil }
 			if !yield(job.Definition{Name: def.Name, Key: def.ID, Etag: def.Etag, Plan: plan}) {
 				return
 			}
@@ -81,9 +81,9 @@ func (r *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 	}
 }
 
-func (r *Replica) plan(o job.Options, def state.Subscription) job.Plan {
+func (rep *Replica) plan(o job.Options, def state.Subscription) job.Plan {
 	plan := job.LongPass(func(ctx context.Context) error {
-		_, err := r.hub.Run(ctx, def, o.Task)
+		_, err := rep.hub.Run(ctx, def, o.Task)
 		if _, gone := errors.AsType[*webhook.GoneError](err); gone {
 			return o.Task.Pause(ctx, err)
 		}
@@ -113,10 +113,10 @@ func sourceOf(def state.Subscription) (feed.Source, error) {
 
 // FeedTasks returns the subscriptions of d at their saved positions, for the replica's
 // feed.Follower. It must not be called concurrently.
-func (r *Replica) FeedTasks(d *state.Database) []feed.Task {
+func (rep *Replica) FeedTasks(d *state.Database) []feed.Task {
 	var list []feed.Task
-	cached := r.sources
-	r.sources = map[string]feed.Source{}
+	cached := rep.sources
+	rep.sources = map[string]feed.Source{}
 	for _, def := range d.Subscriptions {
 		source, ok := cached[def.Query]
 		if !ok {
@@ -125,9 +125,9 @@ func (r *Replica) FeedTasks(d *state.Database) []feed.Task {
 				continue // The owner reports the error, and delivers nothing.
 			}
 		}
-		r.sources[def.Query] = source
+		rep.sources[def.Query] = source
 		source.Deletes = def.Deletes
-		position := r.Jobs.SavedPosition(d, def.Task())
+		position := rep.Jobs.SavedPosition(d, def.Task())
 		list = append(list, feed.Task{Name: ConsumerPrefix + def.Name, Source: source, Position: position})
 	}
 	return list

@@ -45,7 +45,7 @@ type subscriptionView struct {
 
 // viewSubscriptions first catches up with the leader, if there is one: a worker may have been confirmed, or a subscription created, on another node a moment ago.
 func (s *Service) viewSubscriptions(ctx context.Context, database string) (subscriptionView, error) {
-	s.taskConfig.SyncedState(ctx)
+	s.taskConfig.SyncedState(ctx) // The view reads the state again once the database is open.
 	rep, err := s.replicas.Await(ctx, database)
 	if err != nil {
 		return subscriptionView{}, err

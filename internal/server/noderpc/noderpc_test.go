@@ -1,0 +1,59 @@
+package noderpc_test
+
+import (
+	"context"
+	"net"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/cluster/transport"
+	"github.com/rookerydb/rookery/internal/server/noderpc"
+)
+
+// peer is a Dialer that serves each connection with its function.
+type peer func(int) (int, bool)
+
+func (handle peer) Dial(context.Context, string, string) (*transport.Conn, error) {
+	client, server := net.Pipe()
+	go func() {
+		conn := transport.Over(server, time.Minute)
+		defer func() { _ = conn.Close() }()
+		noderpc.Serve(conn, handle)
+	}()
+	return transport.Over(client, time.Minute), nil
+}
+
+func TestCall_ReturnsResponseOrError(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		increment := peer(func(n int) (int, bool) { return n + 1, n >= 0 })
+		f := func(request any, want int, wantErr bool) {
+			t.Helper()
+			var got int
+			err := noderpc.Call(t.Context(), increment, noderpc.Endpoint{}, request, &got)
+			if got != want || (err != nil) != wantErr {
+				t.Errorf("request %v: got %d, %v; want %d, error %t", request, got, err, want, wantErr)
+			}
+		}
+		f(41, 42, false)
+		f(nil, 1, false)
+		f(-1, 0, true)
+		f("not a number", 0, true)
+	})
+}
+
+func TestCall_EndsWithContext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stalled := peer(func(int) (int, bool) {
+			<-t.Context().Done()
+			return 0, false
+		})
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		start := time.Now()
+		err := noderpc.Call(ctx, stalled, noderpc.Endpoint{}, 1, new(int))
+		if took := time.Since(start); err == nil || took != time.Second {
+			t.Errorf("got %v after %v, want an error after 1s", err, took)
+		}
+	})
+}
