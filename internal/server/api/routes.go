@@ -21,9 +21,9 @@ func (h *Handler) routes(stop func(), monitor monitorapi.Options) []web.Route {
 		h.documentRoutes(),
 		queryapi.Routes(h.env),
 		taskapi.Routes(h.env),
+		monitorapi.Routes(h.env, monitor),
 		clusterapi.Routes(h.env, stop),
 		h.nodeRoutes(),
-		monitorapi.Routes(h.env, monitor),
 		securityapi.Routes(h.env),
 	)
 }

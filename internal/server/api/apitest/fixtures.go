@@ -40,9 +40,14 @@ func OrderJSON(i int) string {
 // DiscardWriter is an http.ResponseWriter that keeps nothing, so that only the handler is measured.
 type DiscardWriter struct{ Headers http.Header }
 
-func (s *DiscardWriter) Header() http.Header         { return s.Headers }
+// Header returns Headers.
+func (s *DiscardWriter) Header() http.Header { return s.Headers }
+
+// Write discards p.
 func (s *DiscardWriter) Write(p []byte) (int, error) { return len(p), nil }
-func (s *DiscardWriter) WriteHeader(int)             {}
+
+// WriteHeader does nothing.
+func (s *DiscardWriter) WriteHeader(int) {}
 
 // NextOperationID reserves an operation ID in db1.
 func (n *Node) NextOperationID() string {

@@ -14,7 +14,7 @@ import (
 )
 
 // Streams answer with as many documents as there are, in bounded memory and from one snapshot. How long a client may take is
-// bounded where the answer flows: see reply.flow.
+// bounded where the answer flows: see web.Response.FlushIfFull.
 
 // streamFormat is how the rows of a stream are written.
 type streamFormat uint8

@@ -127,6 +127,7 @@ func auditedSource(body []byte) string {
 	return fmt.Sprintf("Location=%q", d.Location())
 }
 
+// OriginOfWebhook returns the scheme and host of a webhook's URL, whose other parts may be secret.
 func OriginOfWebhook(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {

@@ -27,8 +27,8 @@ func ParseBodyIn(buf []byte, body string) (left []byte, text string, err error) 
 // ServeWithIdleTimeout returns a handler that calls serve with the idle timeout that all routes have.
 func ServeWithIdleTimeout(timeout time.Duration, serve func(w io.Writer, body io.Reader)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		in := idleTimeoutReader{in: r.Body, w: w, timeout: timeout}
+		in := IdleTimeoutReader{in: r.Body, w: w, timeout: timeout}
 		defer in.Done()
-		serve(&idleTimeoutWriter{ResponseWriter: w, Request: r, Timeout: timeout}, &in)
+		serve(&IdleTimeoutWriter{ResponseWriter: w, Request: r, Timeout: timeout}, &in)
 	})
 }

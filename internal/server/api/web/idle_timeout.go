@@ -18,25 +18,25 @@ import (
 // A client may be as slow as it likes, but has to go on: one that takes or sends nothing at all for a while (Http.StalledClientTimeoutInSec) would keep
 // memory, snapshots and its connection for ever.
 
-// idleTimeoutWriter writes a response, and fails if the client reads nothing for Timeout.
-type idleTimeoutWriter struct {
+// IdleTimeoutWriter writes a response, and fails if the client reads nothing for Timeout.
+type IdleTimeoutWriter struct {
 	http.ResponseWriter
 	Request *http.Request
 	Timeout time.Duration // without progress
 	stopped atomic.Bool   // somebody has set a deadline that must stay
 }
 
-// Unwrap is for http.ResponseController.
-func (w *idleTimeoutWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+// Unwrap returns the underlying writer, for http.ResponseController.
+func (w *IdleTimeoutWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 // conn is the connection of the request; nil when there is none.
-func (w *idleTimeoutWriter) conn() net.Conn {
+func (w *IdleTimeoutWriter) conn() net.Conn {
 	conn, _ := w.Request.Context().Value(ConnKey{}).(net.Conn)
 	return conn
 }
 
-// Write sends p. It ends with an error when the client takes nothing of it for too long.
-func (w *idleTimeoutWriter) Write(p []byte) (n int, err error) {
+// Write sends p. It fails if the client reads nothing for Timeout.
+func (w *IdleTimeoutWriter) Write(p []byte) (n int, err error) {
 	if w.stopped.Load() {
 		return w.ResponseWriter.Write(p)
 	}
@@ -66,7 +66,7 @@ func (w *idleTimeoutWriter) Write(p []byte) (n int, err error) {
 
 // watch moves the deadline on as long as the client takes something, until stop is called. What it takes may be seen in the system's queue only, which
 // holds megabytes.
-func (w *idleTimeoutWriter) watch(control *http.ResponseController, conn net.Conn) (stop func()) {
+func (w *IdleTimeoutWriter) watch(control *http.ResponseController, conn net.Conn) (stop func()) {
 	left, _ := queued(conn)
 	var mu sync.Mutex // guards all below
 	var timer *time.Timer
@@ -94,7 +94,7 @@ func (w *idleTimeoutWriter) watch(control *http.ResponseController, conn net.Con
 }
 
 // extend gives the client the whole time again, unless somebody ends the write.
-func (w *idleTimeoutWriter) extend(control *http.ResponseController) {
+func (w *IdleTimeoutWriter) extend(control *http.ResponseController) {
 	_ = control.SetWriteDeadline(time.Now().Add(w.Timeout)) // who has none does not wait either
 	if w.stopped.Load() {
 		_ = control.SetWriteDeadline(time.Unix(1, 0))
@@ -103,13 +103,13 @@ func (w *idleTimeoutWriter) extend(control *http.ResponseController) {
 
 // SetDeadline sets a write deadline that later writes do not extend. It may be called while another
 // goroutine writes.
-func (w *idleTimeoutWriter) SetDeadline(at time.Time) error {
+func (w *IdleTimeoutWriter) SetDeadline(at time.Time) error {
 	w.stopped.Store(true)
 	return http.NewResponseController(w.ResponseWriter).SetWriteDeadline(at)
 }
 
 // resume lets be written what follows SetDeadline.
-func (w *idleTimeoutWriter) resume() {
+func (w *IdleTimeoutWriter) resume() {
 	w.stopped.Store(false)
 	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Time{}) // as in extend
 }
@@ -126,8 +126,8 @@ func WithConn(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, ConnKey{}, conn)
 }
 
-// idleTimeoutReader reads a request body, and fails if the client sends nothing for timeout.
-type idleTimeoutReader struct {
+// IdleTimeoutReader reads a request body, and fails if the client sends nothing for timeout.
+type IdleTimeoutReader struct {
 	in      io.Reader
 	w       http.ResponseWriter // nil: there is no connection
 	timeout time.Duration       // without progress
@@ -136,15 +136,15 @@ type idleTimeoutReader struct {
 
 // WithIdleTimeout wraps in, which is the body of r or a part of it. The caller must call Done on
 // the result.
-func (r *Request) WithIdleTimeout(in io.Reader) idleTimeoutReader {
-	p := idleTimeoutReader{in: in}
+func (r *Request) WithIdleTimeout(in io.Reader) IdleTimeoutReader {
+	p := IdleTimeoutReader{in: in}
 	if r.Response != nil && r.Conn.ResponseWriter != nil {
 		p.w, p.timeout = r.Conn.ResponseWriter, r.Conn.Timeout
 	}
 	return p
 }
 
-func (p *idleTimeoutReader) Read(b []byte) (int, error) {
+func (p *IdleTimeoutReader) Read(b []byte) (int, error) {
 	if p.w != nil {
 		p.set = http.NewResponseController(p.w).SetReadDeadline(time.Now().Add(p.timeout)) == nil // who has none does not wait either
 	}
@@ -158,7 +158,7 @@ func (p *idleTimeoutReader) Read(b []byte) (int, error) {
 
 // Done clears the read deadline, because net/http keeps reading the connection to detect its end
 // while the handler runs.
-func (p *idleTimeoutReader) Done() {
+func (p *IdleTimeoutReader) Done() {
 	if p.set {
 		_ = http.NewResponseController(p.w).SetReadDeadline(time.Time{}) // it could be set before
 	}

@@ -5,10 +5,11 @@ import "time"
 // Limits of requests and responses.
 const (
 
-	// BodyBytesMax bounds a request body: the largest document with room for the batch around it.
+	// BodyBytesMax limits a request body: the largest document, plus the batch around it.
 	BodyBytesMax = 512 << 20
-	// LargeBodyBytes is from which length on bodies share a part of the memory that the server plans with, one in bodyRoomShare: one of many small values takes
-	// thirteen times its length, so all of them leave more than half.
+	// LargeBodyBytes is the size from which a body needs the parse budget, which is 1/bodyRoomShare
+	// of the server's memory. A body of many small values takes 13 times its size when parsed, so
+	// all such bodies together leave more than half of the memory.
 	LargeBodyBytes = 16 << 20
 	bodyRoomShare  = 32
 	// bodyBytesAhead is how much memory a body gets on the strength of its announced length alone; the rest when it comes.
@@ -31,7 +32,8 @@ const (
 	// raftIndexWaitMax is how long a request waits for the node to know what its client has seen. A client that
 	// has seen what never was here, because the data was replaced, must get an answer.
 	raftIndexWaitMax = 15 * time.Second
-	// SocketsMax bounds the WebSockets of a node: each has two goroutines, and half a megabyte when its client is behind.
+	// SocketsMax limits the WebSockets of a node. Each has two goroutines, and uses half a megabyte
+	// when its client is slow.
 	SocketsMax = 256
 	// flowWaitTight is how long a long answer may have waited for its client altogether when memory for page versions runs short.
 	flowWaitTight = 5 * time.Second

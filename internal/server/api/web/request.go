@@ -36,7 +36,7 @@ type Request struct {
 	ParseBytes    int64 // acquired from ParseBudget
 	ReceiveBudget *RequestBudget
 	ReceiveBytes  int64 // acquired from ReceiveBudget
-	BodyReader    idleTimeoutReader
+	BodyReader    IdleTimeoutReader
 
 	DB        *database.DB // the database in the path; nil if there is none
 	DBName    string

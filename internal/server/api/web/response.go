@@ -34,7 +34,7 @@ type Response struct {
 	ContentType  string // "" means JSON
 
 	Writer      http.ResponseWriter // points to Conn; nil for inner requests, which never flush
-	Conn        idleTimeoutWriter
+	Conn        IdleTimeoutWriter
 	HeadersSent bool
 	SentBytes   int64         // bytes of the body that have been sent
 	Hijacked    bool          // the handler has taken over the connection, and Send does nothing
