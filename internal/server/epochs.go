@@ -1,7 +1,11 @@
 package server
 
 import (
+	"slices"
+
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/tasks/etl"
+	"github.com/rookerydb/rookery/internal/tasks/feed"
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
@@ -11,6 +15,24 @@ func (u *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 		Allowed: func() bool { return s.hasVersion(state.DurabilityVersion) },
 		IsNew:   !u.existed,
 		Rand:    s.newRand(),
+
+		Consumed: u.consumed.Load,
+		HasUnverifiableReaders: func() bool {
+			return slices.ContainsFunc(u.Latest().Ongoing, func(t state.OngoingTask) bool { return etl.IsKind(t.Kind) })
+		},
+	}
+}
+
+// loadConsumed records how far the saved positions of the subscriptions reach into this replica's
+// writes. The positions are in the Raft log, so they outlast a rollback of the database's files.
+func (u *localReplica) loadConsumed(s *Server) {
+	d, ok := s.cluster.State().Database(u.Record.Name)
+	if !ok || d.ID != u.Record.ID {
+		return
+	}
+	for _, def := range d.Subscriptions {
+		reached := feed.Reached(u.Jobs.SavedPosition(d, def.Task())).Latest(s.NodeTag(), u.DB.ID())
+		u.consumed.Store(max(u.consumed.Load(), reached.Etag))
 	}
 }
 

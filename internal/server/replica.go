@@ -59,6 +59,8 @@ type localReplica struct {
 
 	synced initialSync
 
+	consumed atomic.Int64 // see loadConsumed
+
 	existed bool // the replica was on this node when the server started, or has been open since
 
 	unread bool // the copy could not be opened to hand over its writes
@@ -240,6 +242,7 @@ func (u *localReplica) open(ctx context.Context, s *Server) {
 	u.ongoing.Store(s.ongoing.NewReplica(&u.Replica))
 	u.monitor = s.monitor.NewReplica(&u.Replica, u.subscriptions.Sample)
 	u.Jobs = u.newJobs(s)
+	u.loadConsumed(s)
 	u.feeds = u.newFollower(s)
 }
 

@@ -51,7 +51,7 @@ crash: ## CRASH_IMAGES power cuts, and SAME_ANSWER_RUNS histories under many opt
 answers: ## compare the results of QUESTIONS queries with those of a scan; SEED replays one history
 	ask() { $(LONG_TEST) -timeout 30m -run "$$2" -v ./internal/$$1 -rapid.checks=$$(( $(QUESTIONS) / $$3 + 1 )) $(if $(SEED),-rapid.seed=$(SEED)) | $(QUIET); }; \
 	ask query SameAnswer 80 & first=$$!; \
-	ask server/api SameAnswer_WholeDatabases 400; ask server/api SameAnswer_Shops 200; wait $$first
+	ask server/api/queryapi SameAnswer_WholeDatabases 400; ask server/api/queryapi SameAnswer_Shops 200; wait $$first
 
 .PHONY: sim
 sim: ## model tests with CHECKS histories each; SEED replays one

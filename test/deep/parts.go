@@ -48,7 +48,7 @@ var parts = []part{
 	{
 		name:     "answers",
 		proves:   "200,000 queries get the results that a scan without indexes gives",
-		packages: []string{"./internal/query", "./internal/server/api"},
+		packages: []string{"./internal/query", "./internal/server/api/queryapi"},
 		targets:  []string{"answers"},
 		duration: 250 * time.Second,
 	},

@@ -1,6 +1,7 @@
 package failover_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -110,6 +111,64 @@ func TestRestartedNode_KeepsItsChangeVectorEntry(t *testing.T) {
 			if want := fmt.Sprintf(`-%s"`, db.ID()); !strings.Contains(got, want) || strings.Count(got, "C:") != 1 {
 				t.Errorf("after restart %d the response is %s, want one entry with the replica's ID", i+1, got)
 			}
+		}
+	})
+}
+
+// A single replica has no peer that could notice its rollback, but a subscription's position does.
+func TestRolledBackReplica_SubscriptionMissesNoNewWrite(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const solo = "/databases/solo"
+		c := newCluster(t)
+		c.ask("c", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["C"]}}`)
+		c.ask("c", "PUT", solo+"/subscriptions", `{"Name":"all","Query":"from @all_docs"}`)
+		writeAndConsume := func(prefix string, count int) int {
+			for i := range count {
+				c.ask("c", "PUT", fmt.Sprint(solo, "/docs?id=", prefix, i), `{}`)
+			}
+			var batch struct {
+				Batch string
+				Items []any
+			}
+			must(t, json.Unmarshal([]byte(c.ask("c", "POST", solo+"/subscriptions/next?name=all&wait=10", "")), &batch))
+			c.ask("c", "POST", solo+"/subscriptions/ack?name=all&batch="+batch.Batch, "")
+			return len(batch.Items)
+		}
+		writeAndConsume("lost/", 10)
+		c.settle()
+		c.machines["c"].stop()
+		must(t, c.machines["c"].disk.RemoveAll("data/Databases/solo"))
+		c.start("c")
+		c.settle()
+		if got := writeAndConsume("new/", 15); got != 15 {
+			t.Errorf("the worker got %d new documents, want 15", got)
+		}
+	})
+}
+
+// The destination of an ETL task stores its own position, and cannot be asked before a write.
+func TestRestart_StartsEpochOnlyWithETL(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const solo = "/databases/solo"
+		c := newCluster(t)
+		c.ask("c", "PUT", "/admin/databases?name=solo", `{"DatabaseName":"solo","Topology":{"Members":["C"]}}`)
+		entriesAfterRestart := func() int {
+			c.ask("c", "PUT", solo+"/docs?id=doc", `{}`)
+			c.restartOn("c", c.machines["c"].disk)
+			c.settle()
+			var put struct{ ChangeVector string }
+			must(t, json.Unmarshal([]byte(c.ask("c", "PUT", solo+"/docs?id=doc", `{}`)), &put))
+			return strings.Count(put.ChangeVector, "C:")
+		}
+		if got := entriesAfterRestart(); got != 1 {
+			t.Errorf("without ETL, the change vector has %d entries, want 1", got)
+		}
+		c.ask("c", "PUT", solo+"/admin/connection-strings", `{"Type":"Raven","Name":"to","Database":"d","TopologyDiscoveryUrls":["http://destination.invalid"]}`)
+		c.ask("c", "PUT", solo+"/admin/etl", `{"EtlType":"Raven","Name":"e","ConnectionStringName":"to","Disabled":true,"Transforms":[{"Name":"t","Collections":["Items"]}]}`)
+		if got := entriesAfterRestart(); got != 2 {
+			t.Errorf("with ETL, the change vector has %d entries, want 2", got)
 		}
 	})
 }

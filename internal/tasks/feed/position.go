@@ -136,6 +136,20 @@ func ChangeVector(text string) string {
 	return withoutZeros(newest.done).String()
 }
 
+// Reached returns a vector that contains every write that a position has handled or passed. It is
+// empty if text is not a position.
+func Reached(text string) changevector.Vector {
+	p, err := decode(text)
+	if err != nil {
+		return nil
+	}
+	reached := changevector.Merge(changevector.Merge(p.read, p.reach), p.parts)
+	for _, c := range p.cuts {
+		reached = changevector.Merge(reached, c.done)
+	}
+	return reached
+}
+
 func withoutZeros(v vector) vector {
 	return slices.DeleteFunc(v, func(e changevector.Entry) bool { return e.Etag == 0 })
 }

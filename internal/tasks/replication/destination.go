@@ -18,6 +18,7 @@ type destination struct {
 	Streams              []stream  // the one in use first
 
 	Marks     string `json:",omitempty"` // the high-water marks of its replicas, as one change vector
+	Received  string `json:",omitempty"` // likewise, from the batches that it has sent over other links
 	Rollbacks int    `json:",omitempty"` // how often it has lost changes; Streams and Marks count from the last time
 	Resent    int    `json:",omitempty"` // after which of those rollbacks it has caught up
 }
@@ -78,9 +79,11 @@ func (d *destination) merge(other *destination) (changed bool) {
 		return changed
 	}
 	if other.Rollbacks > d.Rollbacks {
-		d.Rollbacks, d.Streams, d.Marks, changed = other.Rollbacks, nil, "", true
+		d.Rollbacks, d.Streams, changed = other.Rollbacks, nil, true
+		d.Marks, d.Received = "", ""
 	}
-	changed = d.mergeMarks(other.Marks) || changed
+	changed = mergeMarks(&d.Marks, other.Marks) || changed
+	changed = mergeMarks(&d.Received, other.Received) || changed
 	for _, theirs := range other.Streams {
 		if mine := d.streamOf(theirs.Paths); mine != nil {
 			later(&mine.Began, theirs.Began)

@@ -18,6 +18,12 @@ type EpochOptions struct {
 	// IsNew means that the replica was created while this process ran. If its files have no write
 	// of its own, it then cannot have lost any.
 	IsNew bool
+	// HasUnverifiableReaders reports whether the replica's changes go to a system that stores its own
+	// position in them, such as the destination of an ETL task. It may be nil.
+	HasUnverifiableReaders func() bool
+	// Consumed returns the highest etag of this replica that the saved position of a task includes.
+	// It may be nil.
+	Consumed func() int64
 	// Rand generates the ID of an epoch. The Set owns it.
 	Rand *rand.Rand
 }
@@ -35,9 +41,10 @@ type epochGuard struct {
 
 	mu         sync.Mutex
 	decided    bool
-	epochAfter int64 // where the newest epoch of this process begins; 0 if it has started none
-	lost       int64 // the highest etag that a peer has and the files lack; 0 if there is none
-	fork       *fork // planned and not yet committed
+	nextID     string // the ID of the next epoch, if a hello has announced it
+	epochAfter int64  // where the newest epoch of this process begins; 0 if it has started none
+	lost       int64  // the highest etag that a peer has and the files lack; 0 if there is none
+	fork       *fork  // planned and not yet committed
 	isForking  bool
 
 	// The maps are by the peer's replica ID.
@@ -79,10 +86,22 @@ func (g *epochGuard) decide() (docstore.Epoch, bool) {
 	o := &g.set.o
 	peers := g.set.linkedReplicas()
 	hasExternalPeers := g.set.outside.needsEpoch(len(peers) > 0)
+	if o.Epochs.HasUnverifiableReaders != nil && o.Epochs.HasUnverifiableReaders() {
+		hasExternalPeers = true
+	}
+	var consumed int64
+	if o.Epochs.Consumed != nil {
+		consumed = o.Epochs.Consumed()
+	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.decided = true
+	if consumed > g.opened {
+		o.Logger.Warn("the replica's files are older than the position of a task",
+			"db", o.DB.Name(), "last_etag", g.opened, "task_etag", consumed)
+		g.lost = max(g.lost, consumed)
+	}
 	verified := g.isNew || !hasExternalPeers && containsAll(g.confirmed, peers)
 	if verified && g.lost == 0 || !o.Epochs.Allowed() {
 		return docstore.Epoch{}, false
@@ -101,7 +120,38 @@ func (g *epochGuard) newEpochLocked() docstore.Epoch {
 	if used := max(g.opened, g.lost); g.epochAfter <= used { // The clock was set back.
 		g.epochAfter = used + epochGapMin
 	}
-	return docstore.Epoch{ID: changevector.NewEpochID(o.DB.ID(), o.Epochs.Rand), After: g.epochAfter}
+	epoch := docstore.Epoch{ID: g.nextIDLocked(), After: g.epochAfter}
+	g.nextID = ""
+	return epoch
+}
+
+func (g *epochGuard) nextIDLocked() string {
+	if g.nextID == "" {
+		g.nextID = changevector.NewEpochID(g.set.o.DB.ID(), g.set.o.Epochs.Rand)
+	}
+	return g.nextID
+}
+
+// writerID returns the ID that the replica's next write is expected to have, without forcing the
+// decision. A replica that sends to another cluster starts an epoch at its first write, unless it is
+// new.
+func (g *epochGuard) writerID() string {
+	o := &g.set.o
+	mayStartEpoch := o.Epochs != nil && !g.isNew && o.Epochs.Allowed()
+	g.mu.Lock()
+	decided, next := g.decided, ""
+	if !decided && mayStartEpoch {
+		next = g.nextIDLocked()
+	}
+	g.mu.Unlock()
+	switch {
+	case decided:
+		return o.DB.Store().WriterID()
+	case mayStartEpoch:
+		return next
+	}
+	_, id := o.DB.Store().Owner()
+	return id
 }
 
 func containsAll(set map[string]bool, keys []string) bool {
@@ -145,7 +195,10 @@ func (g *epochGuard) verify(peer Member, response *accept, theirs changevector.V
 		return from, nil
 	}
 	g.noteLostLocked(peer.Tag, max(received, known))
-	g.planForkLocked(peer, max(received, known), theirs)
+	if known > last { // Writes up to last prove nothing: another replica may have relayed them.
+		received = max(received, known)
+	}
+	g.planForkLocked(peer, received, theirs)
 	return bundle.Position{Own: min(from.Own, g.opened), Relayed: min(from.Relayed, g.opened)}, nil
 }
 

@@ -58,7 +58,7 @@ func (e *exporter) begin() error {
 	}
 	e.reader = externalReader{
 		set: e.set, flow: *e.out, delay: e.o.Delay, earlier: earlier, at: min(at, last), from: digest(db.GroupID()), to: digest(e.theirs.GroupID),
-		sendsOrigins: e.theirs.Origins,
+		sendsOrigins: e.theirs.Origins, hasLostWrite: e.lostWrites(),
 	}
 	if !e.heard.IsEmpty && last-at > offerMax { // it may have much of that: from another sender, or from a backup
 		e.reader.offersUpto = last

@@ -26,6 +26,8 @@ type hello struct {
 	Link              string     `json:",omitempty"`
 	Send, Receive     *allowance `json:",omitempty"`
 	Mark              *string    `json:",omitempty"` // the replica's high-water mark; nil from older builds
+	// Writer is the ID under which the replica writes from now on; empty from older builds.
+	Writer string `json:",omitempty"`
 	// Origins says that this side can decode items that have an origin.
 	Origins bool `json:",omitempty"`
 }
@@ -45,6 +47,7 @@ func allowanceOf(f *Flow) *allowance {
 
 func (s *Set) helloOf(o *Session) (hello, error) {
 	db := s.o.DB
+	writer := s.epochs.writerID()
 	var mark string
 	err := db.View(func(tx *storage.ReadTx) (err error) {
 		mark, err = s.highWaterMark(tx)
@@ -52,7 +55,7 @@ func (s *Set) helloOf(o *Session) (hello, error) {
 	})
 	return hello{
 		Oldest: protocolOldest, Newest: protocolNewest, Database: db.Name(), GroupID: db.GroupID(), Replica: db.ID(), Tag: s.o.Tag, Link: o.Link,
-		Send: allowanceOf(o.Send), Receive: allowanceOf(o.Receive), Mark: &mark, Origins: true,
+		Send: allowanceOf(o.Send), Receive: allowanceOf(o.Receive), Mark: &mark, Writer: writer, Origins: true,
 	}, err
 }
 

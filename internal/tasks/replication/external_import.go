@@ -137,7 +137,7 @@ func (m *importer) take(ctx context.Context, body []byte) error {
 	if err != nil {
 		return err
 	}
-	m.noteMark(h.Mark)
+	m.noteBatchMark(h.Mark)
 	cmd := &database.Replicated{Source: m.source, To: bundle.Position{Own: h.To.Own}, Foreign: &bundle.Foreign{Arrivals: list}}
 	cmd.Foreign.Delivered = m.set.outside.delivered(m.theirs.GroupID)
 	if m.isGuarded {

@@ -30,6 +30,8 @@ type externalReader struct {
 	resendUpto   int64 // see exporter.beginResend
 	sendsOrigins bool  // the other side can decode them
 
+	hasLostWrite func(changevector.Vector) bool // see exchange.lostWrites
+
 	waiting []moment // that at has not come to, the oldest first
 	passed  []moment // that it has
 	notedAt time.Time
@@ -120,8 +122,12 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 		if !r.wants(c) {
 			return item, false, nil
 		}
+		vector, err := changevector.Parse(string(c.VectorText()))
+		if err != nil {
+			return item, false, err
+		}
 		to := r.to
-		if c.Etag <= r.resendUpto {
+		if c.Etag <= r.resendUpto || r.hasLostWrite(vector) {
 			to = "" // No group counts as a holder.
 		}
 		if item, ok, err = store.Outgoing(tx, *c, r.from, to); ok && len(item.Attachments) > 0 {

@@ -11,6 +11,9 @@ import (
 // has acknowledged, and its own writes that it has sent here. To notice that, each side reports its
 // high-water mark: the last etag that its replica has written or received in each epoch. A hello
 // with a lower mark than an earlier message had restarts the destination's progress.
+//
+// Messages on other links can overtake a hello, so they prove a loss only for the epochs that the
+// replica has ended. The hello therefore names the ID under which the replica still writes.
 
 // highWaterMark returns the mark of this replica as text.
 func (s *Set) highWaterMark(tx storage.Tx) (string, error) {
@@ -29,20 +32,36 @@ func (x *exchange) theirMark(text string) changevector.Vector {
 	return marksOf(v, x.theirs.Tag, x.theirs.Replica)
 }
 
+// lostWrites returns a function that reports whether a change vector has a write of the other
+// side's replica that the replica lacked when it sent its hello.
+func (x *exchange) lostWrites() func(changevector.Vector) bool {
+	if x.theirs.Mark == nil || x.theirs.Writer == "" {
+		return func(changevector.Vector) bool { return false }
+	}
+	mark := x.theirMark(*x.theirs.Mark).Version()
+	isLost := func(e changevector.Entry) bool {
+		hasEnded := e.DatabaseID != x.theirs.Writer && changevector.SameReplica(e.DatabaseID, x.theirs.Replica)
+		return hasEnded && !mark.Includes(e)
+	}
+	return func(v changevector.Vector) bool { return slices.ContainsFunc(v.Version(), isLost) }
+}
+
 // detectRollbackLocked restarts the progress of p if the hello of x shows that p has lost changes.
 func (o *outside) detectRollbackLocked(x *exchange, p *peer) {
 	if x.theirs.Mark == nil || len(p.Streams) == 0 {
 		return
 	}
 	now, before := x.theirMark(*x.theirs.Mark), x.theirMark(p.Marks)
-	if order := changevector.Compare(before, now); order == changevector.Before || order == changevector.Equal {
+	order := changevector.Compare(before, now)
+	if (order == changevector.Before || order == changevector.Equal) && !x.lostWrites()(x.theirMark(p.Received)) {
 		return
 	}
 	o.set.o.Logger.Warn("a database outside the group has lost changes that it had: sending them again",
 		"db", o.set.o.DB.Name(), "destination", p.Database, "node", x.theirs.Tag)
 	p.Rollbacks++
 	p.Streams = []stream{{Paths: p.Streams[0].Paths, Began: p.Streams[0].Began}}
-	p.Marks, p.stored, p.isChanged = now.String(), 0, true
+	p.Marks, p.Received = now.String(), ""
+	p.stored, p.isChanged = 0, true
 }
 
 // noteMark records a mark from a message of the other side.
@@ -52,21 +71,36 @@ func (x *exchange) noteMark(text string) {
 	}
 	mark := x.theirMark(text).String()
 	x.count(func(p *peer) {
-		if p.Rollbacks == x.rollbacks && p.mergeMarks(mark) {
+		if p.Rollbacks == x.rollbacks && mergeMarks(&p.Marks, mark) {
 			p.isChanged = true
 		}
 	})
 }
 
-// mergeMarks adds marks to those of d, and reports whether any was new.
-func (d *destination) mergeMarks(text string) bool {
-	mine, _ := changevector.Parse(d.Marks)
+// noteBatchMark is noteMark for a batch. It also records the mark for the other links that send to
+// the same database, because those withhold the writes that came from there.
+func (x *exchange) noteBatchMark(text string) {
+	x.noteMark(text)
+	mark := x.theirMark(text).String()
+	o := &x.set.outside
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, p := range o.peers {
+		if p != x.peer && p.DatabaseID == x.theirs.GroupID && len(p.Streams) > 0 && mergeMarks(&p.Received, mark) {
+			p.isChanged = true
+		}
+	}
+}
+
+// mergeMarks adds the marks in text to those in marks, and reports whether any was new.
+func mergeMarks(marks *string, text string) bool {
+	mine, _ := changevector.Parse(*marks)
 	more, _ := changevector.Parse(text)
 	merged := changevector.Merge(mine, more)
 	if len(merged) > marksPerDestinationMax || slices.Equal(merged, mine) {
 		return false
 	}
-	d.Marks = merged.String()
+	*marks = merged.String()
 	return true
 }
 

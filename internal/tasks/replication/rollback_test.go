@@ -185,6 +185,32 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 	})
 }
 
+// A peer that got the writes of the new epoch from a third replica has not seen a second history of
+// that epoch, so the replica must not fork.
+func TestSet_DoesNotForkForRelayedWrites(t *testing.T) {
+	inBubble(t, 3, func(g *group) {
+		t, b, victim := g.t, g.copies[1], g.copies[2]
+		victim.put(t, "docs/total", `{}`)
+		g.wantSame()
+		snapshot := victim.snapshot()
+		victim.order(t, "orders/lost")
+		g.wantSame()
+		g.network.CutLink("C", "B")
+		g.network.CutLink("B", "C")
+		g.rollBack(victim, snapshot)
+		victim.order(t, "orders/new")
+		pass(time.Minute)
+		b.wantOrders(t, 2)
+		before, _ := b.document(t, "orders/new")
+		g.network.HealAll()
+		pass(time.Minute)
+		g.wantSame()
+		if after, _ := victim.document(t, "orders/new"); after.ChangeVector != before.ChangeVector {
+			t.Errorf("the document was reissued: its change vector is %s, want %s", after.ChangeVector, before.ChangeVector)
+		}
+	})
+}
+
 // The lost history has more epochs than a vector lists, and they follow each other quickly.
 func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 	const epochs = changevector.EpochsMax + 3
@@ -432,6 +458,71 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 			})
 		})
 	}
+}
+
+// With one task in each direction, the other side may never have sent anything, so no
+// acknowledgement has shown it how far the rolled-back replica was.
+func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
+	for _, newWrites := range []int{0, 30} {
+		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
+			inWorld(t, func(w *world) {
+				t, x, y := w.t, w.add(1), w.add(1)
+				victim := x.copies[0]
+				there, back := w.replicate(x, y).connect(0, 0), w.replicate(y, x).connect(0, 0)
+				victim.put(t, "docs/total", `{}`)
+				settle()
+				snapshot := victim.snapshot()
+				for i := range 10 {
+					victim.order(t, fmt.Sprint("orders/lost-", i))
+				}
+				settle()
+				w.cutAll()
+				x.rollBack(victim, snapshot)
+				for i := range newWrites {
+					victim.order(t, fmt.Sprint("orders/new-", i))
+				}
+				there.connect(0, 0)
+				back.connect(0, 0)
+				settle()
+				victim.wantOrders(t, 10+newWrites)
+				y.copies[0].wantOrders(t, 10+newWrites)
+
+				// The rollback is repaired once, and new writes have no echo.
+				sent, _ := back.rows()
+				victim.put(t, "docs/later", `{}`)
+				settle()
+				back.connect(0, 0)
+				settle()
+				back.wantRows(sent, 0)
+			})
+		})
+	}
+}
+
+// The hub has lost the sink's writes too, and gets them back from another sink after the first one
+// has connected.
+func TestExchange_ReturnsLostWritesThatArriveLater(t *testing.T) {
+	inWorld(t, func(w *world) {
+		t, hub, sink, other := w.t, w.add(1), w.add(1), w.add(1)
+		victim := sink.copies[0]
+		first, second := w.sink(sink, hub).connect(0, 0), w.sink(other, hub).connect(0, 0)
+		victim.put(t, "docs/total", `{}`)
+		settle()
+		ofHub, ofSink := hub.copies[0].snapshot(), victim.snapshot()
+		for i := range 10 {
+			victim.order(t, fmt.Sprint("orders/lost-", i))
+		}
+		settle()
+		w.cutAll()
+		hub.rollBack(hub.copies[0], ofHub)
+		sink.rollBack(victim, ofSink)
+		first.connect(0, 0)
+		settle()
+		second.connect(0, 0)
+		settle()
+		hub.copies[0].wantOrders(t, 10)
+		victim.wantOrders(t, 10)
+	})
 }
 
 func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
