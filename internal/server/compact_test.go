@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -78,9 +79,9 @@ func TestCompact_ClosesOneDatabaseAndBringsItBack(t *testing.T) {
 	}
 	c := beginCompaction(t.Context(), s, "SHOP")
 	_, err := s.Database(t.Context(), "Shop")
-	wantError[*server.DatabaseCompactingError](t, err, fault.Unavailable)
+	wantError[*replica.CompactingError](t, err, fault.Unavailable)
 	_, err = s.Compact(t.Context(), "Shop", nil)
-	wantError[*server.DatabaseCompactingError](t, err, fault.Unavailable)
+	wantError[*replica.CompactingError](t, err, fault.Unavailable)
 	put(t, other, "users")
 	create(t, s, "New")
 	if got, want := status(s), "New+ Other+ Shop!"; got != want {
@@ -163,7 +164,7 @@ func TestCompact_DisabledDatabase(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := s.Database(t.Context(), "Shop")
-	wantError[*server.DatabaseDisabledError](t, err, fault.Unavailable)
+	wantError[*replica.DisabledError](t, err, fault.Unavailable)
 }
 
 // A compaction waits for those who still read.
@@ -204,7 +205,7 @@ func TestCompact_Refuses(t *testing.T) {
 	wantError[*state.DatabaseMissingError](t, err, fault.NotFound)
 	mustClose(t, s)
 	_, err = s.Compact(t.Context(), "None", nil)
-	wantError[*server.ClosedError](t, err, fault.Unavailable)
+	wantError[*replica.ServerClosedError](t, err, fault.Unavailable)
 	inMemory := open(t, options(nil, "--RunInMemory=true"))
 	create(t, inMemory, "Shop")
 	_, err = inMemory.Compact(t.Context(), "Shop", nil)

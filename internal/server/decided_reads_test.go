@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -56,7 +57,7 @@ func overtake(t *testing.T, body json.RawMessage, request func(s *server.Server)
 	t.Helper()
 	s := open(t, options(memfs.New(memfs.WithoutCrashes())))
 	db := create(t, s, "db")
-	if _, err := s.DatabaseAt(t.Context(), "db", decideBoth(t, s, json.RawMessage(`{"v":1}`))); err != nil {
+	if _, err := s.ClusterTx().DatabaseAt(t.Context(), "db", decideBoth(t, s, json.RawMessage(`{"v":1}`))); err != nil {
 		t.Fatal(err)
 	}
 	var running sync.WaitGroup
@@ -77,7 +78,7 @@ func overtake(t *testing.T, body json.RawMessage, request func(s *server.Server)
 func wantDecided(t *testing.T, s *server.Server, x, y string) {
 	t.Helper()
 	got, ids := map[string]string{"x": "", "y": ""}, []string{"x", "y"}
-	err := s.ViewDecided(t.Context(), "db", ids, new(database.Holding), func(v server.DecidedView) error {
+	err := s.ClusterTx().View(t.Context(), "db", ids, new(database.Holding), func(v clustertx.Snapshot) error {
 		for _, id := range ids {
 			if doc, ok, err := v.DB.Store().Get(v.Tx, id); err != nil {
 				return err
@@ -115,7 +116,7 @@ func TestTransact_CreatesADocumentWhoseDeletionIsAheadOfTheLog(t *testing.T) {
 	t.Parallel()
 	overtake(t, nil, func(s *server.Server) {
 		cmd := values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: "x", Document: json.RawMessage(`{}`)}}}
-		if _, _, err := s.Transact(t.Context(), "", cmd, []string{""}); err != nil {
+		if _, _, err := s.ClusterTx().Transact(t.Context(), "", cmd, []string{""}); err != nil {
 			t.Error(err)
 		}
 	})

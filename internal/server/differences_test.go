@@ -71,10 +71,10 @@ func (n *configured) restart(settings ...string) {
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	s.TellAddress(o.URL, n.host)
+	s.Membership().PublishAddress(o.URL, n.host)
 	go func() { _ = s.Cluster().Serve(port) }() // ends with the port
 	n.Server, n.stop = s, sync.OnceFunc(func() {
-		s.HandOver(n.t.Context())
+		s.Membership().TransferLeadership(n.t.Context())
 		if err := errors.Join(port.Close(), s.Close()); err != nil {
 			n.t.Error(err)
 		}
@@ -82,13 +82,13 @@ func (n *configured) restart(settings ...string) {
 }
 
 func (n *configured) add(other *configured) error {
-	_, err := n.ChangeMembers(n.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: other.host}})
+	_, err := n.Membership().ChangeMembers(n.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: other.host}})
 	return err
 }
 
 // differing returns the problems with settings that n shows, each after the tag of its node.
 func (n *configured) differing() (list []string) {
-	for _, node := range n.ClusterOverview().Nodes {
+	for _, node := range n.Monitor().ClusterOverview().Nodes {
 		for _, p := range node.Record.Problems {
 			if p.Kind == peers.SettingDiffers {
 				list = append(list, node.Tag+": "+p.Text)
@@ -99,8 +99,8 @@ func (n *configured) differing() (list []string) {
 }
 
 func (n *configured) noted(text string) bool {
-	events, _ := n.Events(eventlog.Query{Limit: 1000})
-	return slices.ContainsFunc(events, func(e server.Event) bool { return strings.Contains(e.Text, text) })
+	events, _ := n.Monitor().Events(eventlog.Query{Limit: 1000})
+	return slices.ContainsFunc(events, func(e eventlog.Event) bool { return strings.Contains(e.Text, text) })
 }
 
 // threeConfigured returns a cluster of A, B and C.
@@ -208,7 +208,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		wantRefused := func(why string) {
 			t.Helper()
 			<-time.After(3 * time.Second)
-			_, err := a.FinishUpgrade(t.Context(), "")
+			_, err := a.Membership().FinishUpgrade(t.Context(), "")
 			wantError[*state.UpgradeError](t, err, fault.Conflict)
 			if !strings.Contains(fmt.Sprint(err), why) || a.Cluster().State().ClusterVersion() != state.FirstVersion {
 				t.Fatalf("error %v, want one with %q and no change", err, why)
@@ -236,7 +236,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		c.restart()
 		<-time.After(3 * time.Second)
 		for _, n := range all { // again, it changes nothing
-			if u, err := n.FinishUpgrade(t.Context(), ""); err != nil || u.State != cluster.UpgradeDone || u.ClusterVersion != state.NewestVersion {
+			if u, err := n.Membership().FinishUpgrade(t.Context(), ""); err != nil || u.State != cluster.UpgradeDone || u.ClusterVersion != state.NewestVersion {
 				t.Errorf("node %s: %+v, error %v", n.host, u, err)
 			}
 		}

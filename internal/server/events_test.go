@@ -17,12 +17,12 @@ func TestEvents_TellACrashFromAStop(t *testing.T) {
 		disk := memfs.New()
 		s := open(t, options(disk))
 		for range 3 {
-			s.NoteFailedJoin("http://ada:secret@b:1", errors.New("no\x1b[2J"))
+			s.Membership().RecordFailedJoin("http://ada:secret@b:1", errors.New("no\x1b[2J"))
 		}
 		mustClose(t, s)
 		open(t, options(disk))
 		synctest.Wait()
-		list, _ := open(t, options(disk.AfterCrash(memfs.CrashModes()[0], 1))).Events(eventlog.Query{OldestFirst: true})
+		list, _ := open(t, options(disk.AfterCrash(memfs.CrashModes()[0], 1))).Monitor().Events(eventlog.Query{OldestFirst: true})
 		var got []string
 		for _, e := range list {
 			got = append(got, e.Text+strings.Repeat("+", int(e.Count)))

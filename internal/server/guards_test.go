@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -22,7 +23,7 @@ func saveX(t *testing.T, s *server.Server, seen, body string) error {
 	if body != "" {
 		w.Document = json.RawMessage(body)
 	}
-	_, _, err := s.Transact(t.Context(), "", values.Transaction{Name: "db", Documents: []values.DocumentWrite{w}}, []string{seen})
+	_, _, err := s.ClusterTx().Transact(t.Context(), "", values.Transaction{Name: "db", Documents: []values.DocumentWrite{w}}, []string{seen})
 	return err
 }
 
@@ -64,7 +65,7 @@ func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := saveX(t, s, "", `{"v":2}`); !errors.As(err, new(*server.LogBehindError)) {
+	if err := saveX(t, s, "", `{"v":2}`); !errors.As(err, new(*clustertx.LogBehindError)) {
 		t.Errorf("got %v and documents %v, want a LogBehindError", err, bodies(t, db))
 	}
 }
@@ -78,7 +79,7 @@ func TestSettleTransactions_KeepsRowsWhileABackupHoldsThem(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []int{1, 0} {
-		s.SettleTransactions(t.Context())
+		s.ClusterTx().ApplyPending(t.Context())
 		if got, err := s.Cluster().DatabasesWithTransactions(); err != nil || len(got) != want {
 			t.Errorf("got %v, %v, want rows of %d databases", got, err, want)
 		}

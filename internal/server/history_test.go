@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -24,7 +24,7 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 		wantEtags := func(want ...int64) {
 			t.Helper()
 			var got []int64
-			list := s.ActivityHistory("DB")
+			list := s.Monitor().ActivityHistory("DB")
 			for i, sample := range list {
 				got = append(got, sample.Value.LastEtag)
 				if sample.Value.DiskBytes == 0 || i > 0 && sample.At.Sub(list[i-1].At) != 5*time.Second {
@@ -49,7 +49,7 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 			t.Fatal(err)
 		}
 		passSeconds(5)
-		list, owner, err := s.DeliveryHistory(t.Context(), "db", server.SubscriptionRef{Name: "orders"})
+		list, owner, err := s.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
 		var got [][2]int64
 		for _, sample := range list {
 			got = append(got, [2]int64{sample.Value.Delivered, sample.Value.Lag.Items})
@@ -77,7 +77,7 @@ func TestHistory_OfASubscriptionComesFromItsOwner(t *testing.T) {
 		passSeconds(1)
 		fill(t, mustFind(t, c.Server, "db"), "Orders", 3)
 		passSeconds(5)
-		list, owner, err := a.DeliveryHistory(t.Context(), "db", server.SubscriptionRef{Name: "orders"})
+		list, owner, err := a.Subscriptions().DeliveryHistory(t.Context(), "db", taskconfig.Ref{Name: "orders"})
 		if err != nil || owner != "C" || len(list) == 0 || list[len(list)-1].Value.Lag.Items != 3 || !list[len(list)-1].Value.LagKnown {
 			t.Errorf("node A tells %+v of node %q: %v", list, owner, err)
 		}

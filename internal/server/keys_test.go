@@ -20,6 +20,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/keyring"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -177,7 +178,7 @@ func TestEncrypted_WrongMasterKeyHarmsNoOther(t *testing.T) {
 
 	s = open(t, options(disk, append(allowed, wrong)...))
 	_, err := s.Database(t.Context(), "Secret")
-	wantError[*server.DatabaseLoadError](t, err, fault.Unavailable)
+	wantError[*replica.LoadError](t, err, fault.Unavailable)
 	wantError[*keyring.WrongMasterError](t, err, fault.Unavailable)
 	wantDocument(t, mustFind(t, s, "plain"), "a")
 	write(t, mustCreateEncrypted(t, s, "other"), "a") // and new ones can be made under the key that there is
@@ -430,8 +431,8 @@ func TestEncrypted_ClusterHoldsNothingInClear(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = open(t, options(disk, "--Security.MasterKey.Path=elsewhere"))
-	_, err = s.DatabaseAt(t.Context(), "db", decided.Index)
-	wantError[*server.DatabaseLoadError](t, err, fault.Unavailable)
+	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", decided.Index)
+	wantError[*replica.LoadError](t, err, fault.Unavailable)
 	if _, err := s.ProposeValues(t.Context(), "", values.PutCompareExchange{Name: "db", Key: marker, Value: json.RawMessage(`{}`)}); err == nil {
 		t.Error("a value of a database without its key was taken")
 	}

@@ -58,18 +58,18 @@ func TestServer_SaysWhenMemoryIsLow(t *testing.T) {
 		create(t, s, "Shop")
 		want := func(severity memory.Severity, changes int) {
 			t.Helper()
-			got := s.MemoryStatus()
+			got := s.Monitor().MemoryStatus()
 			if got.Severity != severity || len(got.Changes) != changes || got.LowBytes != 512<<20/10 {
 				t.Errorf("status %+v, want %v after %d changes", got, severity, changes)
 			}
 		}
 		passSeconds(2)
 		want(memory.Normal, 0)
-		given := s.MemoryStatus().GivenBack
+		given := s.Monitor().MemoryStatus().GivenBack
 		g.set(30)
 		passSeconds(1)
 		want(memory.Low, 1)
-		if got := s.MemoryStatus(); got.GivenBack != given+1 || got.AvailableBytes != 30<<20 {
+		if got := s.Monitor().MemoryStatus(); got.GivenBack != given+1 || got.AvailableBytes != 30<<20 {
 			t.Errorf("status %+v, want memory given back once more than %d times", got, given)
 		}
 		g.set(10)
@@ -93,7 +93,7 @@ func TestServer_RemembersHowItStood(t *testing.T) {
 		o, _ := watched(&gauge{available: 400})
 		s := open(t, o)
 		passSeconds(12)
-		list := s.Moments()
+		list := s.Monitor().ProcessSamples()
 		if len(list) != 3 {
 			t.Fatalf("%d moments in 12 seconds, want 3", len(list))
 		}
@@ -113,16 +113,16 @@ func TestServer_GivesMemoryBackOnceAfterAPeak(t *testing.T) {
 		o, _ := watched(&gauge{available: 400})
 		s := open(t, o)
 		passSeconds(30) // what opening took has been given back
-		before := s.MemoryStatus().GivenBack
+		before := s.Monitor().MemoryStatus().GivenBack
 		for range 4 {
 			peak = make([]byte, 16<<20)
 			passSeconds(1)
 		}
-		if got := s.MemoryStatus().GivenBack; got != before {
+		if got := s.Monitor().MemoryStatus().GivenBack; got != before {
 			t.Errorf("given back %d times during the load", got-before)
 		}
 		passSeconds(30)
-		if got := s.MemoryStatus().GivenBack; got != before+1 {
+		if got := s.Monitor().MemoryStatus().GivenBack; got != before+1 {
 			t.Errorf("given back %d times after the load, want once", got-before)
 		}
 	})
@@ -133,20 +133,20 @@ var peak []byte
 func TestServer_FollowsTheMachine(t *testing.T) {
 	o, _ := watched(&gauge{available: 400})
 	small := open(t, o)
-	if got, want := small.MemoryProfile(), memory.ProfileOf(512<<20); got != want {
+	if got, want := small.Monitor().MemoryProfile(), memory.ProfileOf(512<<20); got != want {
 		t.Errorf("profile %+v, want %+v", got, want)
 	}
-	if got := small.MemoryLimit(); got.Bytes != 512<<20 || got.Source != memory.Physical {
+	if got := small.Monitor().MemoryLimit(); got.Bytes != 512<<20 || got.Source != memory.Physical {
 		t.Errorf("limit %+v", got)
 	}
 	set := options(memfs.New(), "--Memory.LowMemoryLimitInMb=7")
 	large := open(t, set)
 	want := memory.ProfileOf(0)
 	want.LowBytes = 7 << 20
-	if got := large.MemoryProfile(); got != want {
+	if got := large.Monitor().MemoryProfile(); got != want {
 		t.Errorf("profile without a machine %+v, want %+v", got, want)
 	}
-	if got := large.MemoryLimit(); got != (memory.Limit{}) {
+	if got := large.Monitor().MemoryLimit(); got != (memory.Limit{}) {
 		t.Errorf("limit without a machine %+v", got)
 	}
 }
@@ -156,7 +156,7 @@ func TestServer_ReportsWhatDatabasesHold(t *testing.T) {
 	create(t, s, "Shop")
 	create(t, s, "lower")
 	got := map[string]bool{}
-	for _, d := range s.DatabaseMemory() {
+	for _, d := range s.Monitor().DatabaseMemory() {
 		if got[d.Name] || d.HeldBytes < d.UnflushedBytes {
 			t.Errorf("%+v", d)
 		}
@@ -165,7 +165,7 @@ func TestServer_ReportsWhatDatabasesHold(t *testing.T) {
 	if !got["Shop"] || !got["lower"] || len(got) != 2 {
 		t.Errorf("databases %v", got)
 	}
-	if r := s.MemoryReport(); r.HeapInUseBytes == 0 {
+	if r := s.Monitor().MemoryReport(); r.HeapInUseBytes == 0 {
 		t.Errorf("report %+v", r)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
-	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
 // A node tells what is wrong with it, and that it has passed.
@@ -24,10 +24,10 @@ func TestClusterOverview_FullDisk(t *testing.T) {
 		o.Now = time.Now
 		s := open(t, o)
 		db := create(t, s, "Shop")
-		wait := func(what string, is func(server.NodeOverview) bool) {
+		wait := func(what string, is func(monitor.NodeOverview) bool) {
 			t.Helper()
 			for deadline := time.Now().Add(time.Minute); ; <-time.After(20 * time.Millisecond) {
-				now := s.ClusterOverview()
+				now := s.Monitor().ClusterOverview()
 				if len(now.Nodes) == 1 && now.Nodes[0].Responds && is(now.Nodes[0]) {
 					return
 				}
@@ -37,7 +37,7 @@ func TestClusterOverview_FullDisk(t *testing.T) {
 			}
 		}
 		isFull := func(p peers.Problem) bool { return p.Kind == peers.DiskFull && p.Database == "Shop" }
-		wait("all is well", func(n server.NodeOverview) bool { return len(n.Record.Databases) == 1 && len(n.Record.Problems) == 0 })
+		wait("all is well", func(n monitor.NodeOverview) bool { return len(n.Record.Databases) == 1 && len(n.Record.Problems) == 0 })
 
 		put := func() error {
 			text := make([]byte, 1<<20)
@@ -56,11 +56,11 @@ func TestClusterOverview_FullDisk(t *testing.T) {
 				break
 			}
 		}
-		wait("the disk is full", func(n server.NodeOverview) bool { return slices.ContainsFunc(n.Record.Problems, isFull) })
+		wait("the disk is full", func(n monitor.NodeOverview) bool { return slices.ContainsFunc(n.Record.Problems, isFull) })
 		disk.SetSizeBytesMax(1 << 40)
 		if err := put(); err != nil {
 			t.Fatal(err)
 		}
-		wait("it is full no more", func(n server.NodeOverview) bool { return len(n.Record.Problems) == 0 })
+		wait("it is full no more", func(n monitor.NodeOverview) bool { return len(n.Record.Problems) == 0 })
 	})
 }

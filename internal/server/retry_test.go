@@ -12,7 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -39,7 +39,7 @@ func TestServer_OpensADatabaseWhenThereIsRoomAgain(t *testing.T) {
 		})
 		enable(true)
 		_, err := s.Database(t.Context(), "Shop")
-		wantError[*server.DatabaseLoadError](t, err, fault.Unavailable)
+		wantError[*replica.LoadError](t, err, fault.Unavailable)
 		if !errors.As(err, new(*storage.DiskFullError)) {
 			t.Errorf("open on a full disk: %v, want *storage.DiskFullError in it", err)
 		}
@@ -92,7 +92,7 @@ func TestServer_OpensADatabaseWhenItsLastReaderHasGone(t *testing.T) {
 		}
 		synctest.Wait()
 		_, err := s.Database(t.Context(), "Shop")
-		wantError[*server.DatabaseLoadError](t, err, fault.Unavailable)
+		wantError[*replica.LoadError](t, err, fault.Unavailable)
 		close(finish)
 		if err := <-ended; err != nil {
 			t.Error(err)

@@ -22,6 +22,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/config"
+	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
 func options(fs vfs.FS, args ...string) server.Options {
@@ -111,7 +112,7 @@ func TestServer_StartsEmptyAndStops(t *testing.T) {
 	mustClose(t, s)
 	mustClose(t, s)
 	_, err = s.Database(t.Context(), "none")
-	wantError[*server.ClosedError](t, err, fault.Unavailable)
+	wantError[*replica.ServerClosedError](t, err, fault.Unavailable)
 	_, err = s.CreateDatabase(t.Context(), "", state.CreateDatabase{Name: "a"})
 	if fault.Of(err) != fault.Unavailable {
 		t.Errorf("create on a closed server: %v", err)
@@ -173,7 +174,7 @@ func TestServer_RestartOpensWhatWasThere(t *testing.T) {
 		}
 	}
 	_, err := s.Database(t.Context(), "b")
-	wantError[*server.DatabaseDisabledError](t, err, fault.Unavailable)
+	wantError[*replica.DisabledError](t, err, fault.Unavailable)
 	if n, _ := s.Cluster().State().Node("A"); n.URL != "http://a:2" {
 		t.Errorf("node = %+v", n)
 	}
@@ -194,7 +195,7 @@ func TestServer_DisabledDatabaseAnswersNobody(t *testing.T) {
 	}
 	set(true)
 	_, err := s.Database(t.Context(), "a")
-	wantError[*server.DatabaseDisabledError](t, err, fault.Unavailable)
+	wantError[*replica.DisabledError](t, err, fault.Unavailable)
 	set(false)
 	next := mustFind(t, s, "a")
 	if next == db || next.ID() != db.ID() {
@@ -344,7 +345,7 @@ func TestServer_FaultyDatabaseLeavesOthersAlone(t *testing.T) {
 	s = open(t, options(fs))
 	mustFind(t, s, "good")
 	_, err := s.Database(t.Context(), "bad")
-	e, ok := errors.AsType[*server.DatabaseLoadError](err)
+	e, ok := errors.AsType[*replica.LoadError](err)
 	if !ok || e.Name != "bad" || e.Cause == nil {
 		t.Errorf("err = %v, want *DatabaseLoadError", err)
 	}
@@ -453,7 +454,7 @@ func TestDirName(t *testing.T) {
 	t.Parallel()
 	f := func(name, want string) {
 		t.Helper()
-		if got := server.DirName(name); got != want {
+		if got := replica.DirName(name); got != want {
 			t.Errorf("DirName(%q) = %q, want %q", name, got, want)
 		}
 	}
@@ -468,7 +469,7 @@ func TestDirName(t *testing.T) {
 	f("a b", "a%20b")
 	f("ä", "%c3%a4")
 	f("a\x00b", "a%00b")
-	long1, long2 := server.DirName(strings.Repeat("ä", 127)+"a"), server.DirName(strings.Repeat("ä", 127)+"b")
+	long1, long2 := replica.DirName(strings.Repeat("ä", 127)+"a"), replica.DirName(strings.Repeat("ä", 127)+"b")
 	if long1 == long2 || len(long1) > 255 || len(long2) > 255 {
 		t.Errorf("long names: %q, %q", long1, long2)
 	}
@@ -482,7 +483,7 @@ func FuzzDirName(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, name string) {
-		dir := server.DirName(name)
+		dir := replica.DirName(name)
 		if len(dir) > 255 || strings.ContainsAny(dir, "/\\:\x00") || strings.HasPrefix(dir, ".") || dir != strings.ToLower(dir) {
 			t.Fatalf("DirName(%q) = %q", name, dir)
 		}
@@ -555,7 +556,7 @@ func TestDatabase_NamesTheWayOutOfADamagedJournal(t *testing.T) {
 	}
 	s = open(t, options(fs))
 	_, err := s.Database(t.Context(), "bad")
-	if _, ok := errors.AsType[*server.DatabaseLoadError](err); !ok || !strings.Contains(err.Error(), setting) {
+	if _, ok := errors.AsType[*replica.LoadError](err); !ok || !strings.Contains(err.Error(), setting) {
 		t.Errorf("%v: want a *DatabaseLoadError that names %s", err, setting)
 	}
 	mustClose(t, s)

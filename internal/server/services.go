@@ -26,14 +26,14 @@ import (
 // ClusterTx returns the service for cluster-wide transactions and compare-exchange values.
 func (s *Server) ClusterTx() *clustertx.Service { return s.clusterTx }
 
-// SubscriptionService returns the service for subscriptions.
-func (s *Server) SubscriptionService() *subscriptions.Service { return s.subscriptions }
+// Subscriptions returns the service for subscriptions.
+func (s *Server) Subscriptions() *subscriptions.Service { return s.subscriptions }
 
 // Membership returns the service that adds, drains and removes nodes.
 func (s *Server) Membership() *membership.Service { return s.membership }
 
-// BackupService returns the service for backups and restores.
-func (s *Server) BackupService() *backups.Service { return s.backups }
+// Backups returns the service for backups and restores.
+func (s *Server) Backups() *backups.Service { return s.backups }
 
 // Ongoing returns the service for ETL, queue sinks, external replication and connection strings.
 func (s *Server) Ongoing() *ongoing.Service { return s.ongoing }

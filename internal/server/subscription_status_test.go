@@ -17,20 +17,22 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
 // definedAs asks for a subscription to a collection.
-func definedAs(name, collection string) server.SubscriptionChange {
-	return server.SubscriptionChange{SubscriptionRef: server.SubscriptionRef{Name: name}, Define: func(def state.Subscription) (state.Subscription, error) {
+func definedAs(name, collection string) subscriptions.Change {
+	return subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Define: func(def state.Subscription) (state.Subscription, error) {
 		def.Query = "from " + collection
 		return def, nil
 	}}
 }
 
-func mustSubscribe(t testing.TB, s *server.Server, c server.SubscriptionChange) server.ChangedSubscription {
+func mustSubscribe(t testing.TB, s *server.Server, c subscriptions.Change) subscriptions.Result {
 	t.Helper()
-	done, err := s.CreateSubscription(t.Context(), "", "db", c)
+	done, err := s.Subscriptions().Create(t.Context(), "", "db", c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +41,7 @@ func mustSubscribe(t testing.TB, s *server.Server, c server.SubscriptionChange) 
 
 func mustConnect(t testing.TB, s *server.Server, name string, o subscription.WorkerOptions) *subscription.Worker {
 	t.Helper()
-	hub, err := s.Subscriptions(t.Context(), "db")
+	hub, err := s.Subscriptions().Hub(t.Context(), "db")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,9 +69,9 @@ func fill(t testing.TB, db *database.DB, collection string, count int) {
 	}
 }
 
-func statusOf(t *testing.T, s *server.Server, name string) server.LiveSubscription {
+func statusOf(t *testing.T, s *server.Server, name string) subscriptions.LiveStatus {
 	t.Helper()
-	list, err := s.SubscriptionStatus(t.Context(), "db", server.SubscriptionRef{Name: name})
+	list, err := s.Subscriptions().Status(t.Context(), "db", taskconfig.Ref{Name: name})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,7 +105,7 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 		if len(got.Served.Workers) != 1 || got.Status.Progress.Processed != 2 || got.Status.Lag.Items != 1 || got.Status.ShownPosition() == "" || got.Status.Progress.ConnectedAt.IsZero() {
 			t.Errorf("node B tells %+v with the lag %+v", got, got.Status.Lag)
 		}
-		if err := b.DropWorkers(t.Context(), "db", server.SubscriptionRef{Name: "s0"}, "w"); err != nil {
+		if err := b.Subscriptions().DropWorkers(t.Context(), "db", taskconfig.Ref{Name: "s0"}, "w"); err != nil {
 			t.Fatal(err)
 		}
 		<-w.Done()
@@ -142,7 +144,7 @@ func TestSubscriptions_ThatMoveTogetherAreOneEvent(t *testing.T) {
 		<-time.After(3 * time.Second)
 		all[2].stop()
 		<-time.After(5 * time.Second)
-		events, _ := a.Events(eventlog.Query{Limit: 1000})
+		events, _ := a.Monitor().Events(eventlog.Query{Limit: 1000})
 		var moves []string
 		for _, e := range events {
 			if strings.Contains(e.Text, "moved from node C to node A") {
@@ -159,7 +161,7 @@ func TestSubscriptions_NeedClusterVersion3(t *testing.T) {
 	t.Parallel()
 	s := open(t, options(memfs.New(), "--Cluster.MaximalAllowedClusterVersion=2"))
 	create(t, s, "db")
-	_, err := s.CreateSubscription(t.Context(), "", "db", definedAs("a", "Orders"))
+	_, err := s.Subscriptions().Create(t.Context(), "", "db", definedAs("a", "Orders"))
 	wantError[*state.VersionError](t, err, fault.Conflict)
 }
 
@@ -174,7 +176,7 @@ func TestSubscription_KeepsASealedPosition(t *testing.T) {
 	c.From = new("LastDocument")
 	c.ID = mustSubscribe(t, s, c).ID
 	c.Name, c.From = "b", nil
-	if _, err := s.UpdateSubscription(t.Context(), "", "db", c, false); err != nil {
+	if _, err := s.Subscriptions().Update(t.Context(), "", "db", c, false); err != nil {
 		t.Fatal(err)
 	}
 	mustClose(t, s)

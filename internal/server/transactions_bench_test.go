@@ -31,7 +31,7 @@ func BenchmarkTransact(b *testing.B) {
 							return
 						}
 						cmd := values.Transaction{Name: "db", Documents: []values.DocumentWrite{{ID: fmt.Sprint("users/", i), Document: document}}}
-						if _, _, err := s.Transact(b.Context(), "", cmd, []string{""}); err != nil {
+						if _, _, err := s.ClusterTx().Transact(b.Context(), "", cmd, []string{""}); err != nil {
 							b.Error(err)
 							return
 						}

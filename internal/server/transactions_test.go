@@ -22,6 +22,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -36,11 +38,11 @@ type wide struct {
 // load reads documents as a cluster-wide session does: guards first.
 func load(ctx context.Context, s *server.Server, ids ...string) (*wide, error) {
 	w := &wide{s: s, cmd: values.Transaction{Name: "db"}, read: map[string]string{}}
-	guards, err := s.Guards("db", ids)
+	guards, err := s.ClusterTx().Guards("db", ids)
 	if err != nil {
 		return nil, err
 	}
-	db, err := s.DatabaseAt(ctx, "db", guards.Index)
+	db, err := s.ClusterTx().DatabaseAt(ctx, "db", guards.Index)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +75,7 @@ func (w *wide) save(ctx context.Context, requestID string, body func(id string) 
 			w.cmd.Documents[i].Document = json.RawMessage(text)
 		}
 	}
-	result, _, err := w.s.Transact(ctx, requestID, w.cmd, w.seen)
+	result, _, err := w.s.ClusterTx().Transact(ctx, requestID, w.cmd, w.seen)
 	return result.Index, err
 }
 
@@ -149,7 +151,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 				}
 				mu.Unlock()
 				if round%10 == 0 {
-					s.SettleTransactions(t.Context())
+					s.ClusterTx().ApplyPending(t.Context())
 				}
 			}
 		})
@@ -176,7 +178,7 @@ func TestTransactions_AreSerializable(t *testing.T) {
 	if len(history) < rounds || conflicts == 0 {
 		t.Error("that proves little")
 	}
-	s.SettleTransactions(t.Context())
+	s.ClusterTx().ApplyPending(t.Context())
 	if first, err := s.Cluster().DatabasesWithTransactions(); err != nil || len(first) > 0 {
 		t.Errorf("rows left: %v, %v", first, err)
 	}
@@ -233,7 +235,7 @@ func transactionsSurvivePowerCuts(t *testing.T, stride int, record string, setti
 			}
 			acked++
 			if i == 3 {
-				s.SettleTransactions(ctx)
+				s.ClusterTx().ApplyPending(ctx)
 			}
 		}
 		return acked
@@ -333,9 +335,9 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.SettleTransactions(t.Context()) // nothing can be done
-	_, err = s.DatabaseAt(t.Context(), "db", result.Index)
-	wantError[*server.DatabaseDisabledError](t, err, fault.Unavailable)
+	s.ClusterTx().ApplyPending(t.Context()) // nothing can be done
+	_, err = s.ClusterTx().DatabaseAt(t.Context(), "db", result.Index)
+	wantError[*replica.DisabledError](t, err, fault.Unavailable)
 	disable(false)
 	if got := bodies(t, mustFind(t, s, "db")); got["a"] != `{"n":1}` {
 		t.Errorf("documents of the opened database: %v", got)
@@ -343,9 +345,9 @@ func transactionsWaitForAClosedDatabase(t *testing.T, s *server.Server) {
 
 	// one that no request waits for is found by looking, or by who knows of it
 	for i, find := range []func(index uint64){
-		func(uint64) { s.SettleTransactions(t.Context()) },
+		func(uint64) { s.ClusterTx().ApplyPending(t.Context()) },
 		func(index uint64) {
-			if _, err := s.DatabaseAt(t.Context(), "db", index); err != nil {
+			if _, err := s.ClusterTx().DatabaseAt(t.Context(), "db", index); err != nil {
 				t.Error(err)
 			}
 		},
@@ -384,13 +386,13 @@ func TestTransactions_OrdinaryWritesAreSeen(t *testing.T) {
 	if err := putOrdinary(t.Context(), db, "a", `{"n":2}`); err != nil {
 		t.Fatal(err)
 	}
-	wantError[*server.StaleDocumentError](t, save(stale, err, `{"n":3}`), fault.Conflict)
+	wantError[*clustertx.StaleDocumentError](t, save(stale, err, `{"n":3}`), fault.Conflict)
 	w, err = load(t.Context(), s, "a")
 	if err := save(w, err, `{"n":4}`); err != nil {
 		t.Error(err)
 	}
 	w.seen[0] = "nonsense"
-	wantError[*server.StaleDocumentError](t, save(w, nil, `{"n":5}`), fault.Conflict)
+	wantError[*clustertx.StaleDocumentError](t, save(w, nil, `{"n":5}`), fault.Conflict)
 
 	// a guard that was changed by hand does not shut the document for ever
 	guard := func(key string) (index uint64) {
@@ -436,7 +438,7 @@ func TestTransactions_BesideOrdinaryWrites(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := bodies(t, db)
-		if _, refused := errors.AsType[*server.StaleDocumentError](err); refused {
+		if _, refused := errors.AsType[*clustertx.StaleDocumentError](err); refused {
 			if got["a"] != ordinary || got["b"] != before {
 				t.Fatalf("round %d: refused, and there is %v", i, got)
 			}

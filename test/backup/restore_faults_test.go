@@ -66,7 +66,7 @@ func TestRestore_NamesADamagedFile(t *testing.T) {
 // needsFile tells whether a restore of the newest point reads a file.
 func needsFile(t *testing.T, n *testNode, folder, name string) bool {
 	t.Helper()
-	b, err := n.Server.OpenBackup(t.Context(), restore.Source{BackupLocation: folder})
+	b, err := n.Server.Backups().Open(t.Context(), restore.Source{BackupLocation: folder})
 	must(t, err)
 	defer b.Close()
 	p, err := b.Find()
@@ -84,7 +84,7 @@ func TestRestore_RebuildsADamagedIndex(t *testing.T) {
 	s := newShop(n, "Shop", t.TempDir(), "Snapshot", nil, nil)
 	want := backuptest.IndexDigest(t, n.db("Shop"))
 	s.backUp(true)
-	b, err := n.Server.OpenBackup(t.Context(), restore.Source{BackupLocation: s.folder})
+	b, err := n.Server.Backups().Open(t.Context(), restore.Source{BackupLocation: s.folder})
 	must(t, err)
 	defer b.Close()
 	part := b.Catalog.Backups[0].Indexes[0].Parts[0]

@@ -351,7 +351,7 @@ func TestRestore_StartsWithItsTasksOff(t *testing.T) {
 			for range 4 {
 				revisions()
 			}
-			n.Server.ExpireValues(t.Context())
+			n.Server.ClusterTx().ExpireValues(t.Context())
 			if on, kept := running(), revisions(); len(on) > 0 || kept != 5 || n.contents("Copy")["cluster value expired"] == "" {
 				t.Errorf("the tasks %v are on, %d of 5 revisions are left, or a value has expired", on, kept)
 			}
@@ -359,7 +359,7 @@ func TestRestore_StartsWithItsTasksOff(t *testing.T) {
 			wantParts(t, n.ok("GET", "/databases", nil), `"TasksOff":true`)
 
 			wantParts(t, n.ok("POST", "/databases/Copy/admin/restore/resume-tasks", nil), `"Expiration"`)
-			n.Server.ExpireValues(t.Context())
+			n.Server.ClusterTx().ExpireValues(t.Context())
 			if on, kept := running(), revisions(); !slices.Equal(on, wantOff) || kept != 3 || n.contents("Copy")["cluster value expired"] != "" {
 				t.Errorf("the tasks %v are on, %d revisions are kept, or a value has not expired", on, kept)
 			}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 )
 
@@ -48,7 +48,7 @@ func TestSchedule_IsUnprotectedWhileItsOwnerIsGone(t *testing.T) {
 	await(t, "A knows of the first backup", func() bool {
 		now := a.Server.Cluster().State()
 		d, _ := now.Database("shop")
-		return !a.Server.SavedBackups(now, d).Tasks[0].Status.LastBackup.IsZero()
+		return !a.Server.Backups().SavedStatus(now, d).Tasks[0].Status.LastBackup.IsZero()
 	})
 	b.kill() // A has no majority, so nobody decides that B is away; but it takes writes
 	a.ok("PUT", "/databases/shop/docs?id=a", "{}")
@@ -123,9 +123,9 @@ func TestRetention_SparesWhatAnotherNodeReads(t *testing.T) {
 	}
 	s.backUp(true)
 
-	request := server.DocumentsRequest{IDs: []string{"word"}, Preview: true}
+	request := backups.DocumentsRequest{IDs: []string{"word"}, Preview: true}
 	request.BackupLocation = s.folder
-	must(t, b.Server.PreviewDocuments(t.Context(), request, func(_, _ *database.DB, _ server.DocumentsPoint) error {
+	must(t, b.Server.Backups().PreviewDocuments(t.Context(), request, func(_, _ *database.DB, _ backups.DocumentsPoint) error {
 		s.backUp(true)
 		wantBackups("while B reads the first", 2)
 		return nil

@@ -65,7 +65,7 @@ func newCluster(t *testing.T) *nodes {
 	first := c.start(hosts[0])
 	for _, host := range hosts[1:] {
 		c.start(host)
-		_, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host}})
+		_, err := first.Membership().ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host}})
 		must(t, err)
 	}
 	c.settle()
@@ -94,7 +94,7 @@ func (c *nodes) start(host string) *server.Server {
 		URL: "http://" + host, Network: port,
 	})
 	must(c.t, err)
-	s.TellAddress("http://"+host, host)
+	s.Membership().PublishAddress("http://"+host, host)
 	go func() { _ = s.Cluster().Serve(port) }() // ends with the port
 	m.Server, m.stop = s, func() { must(c.t, errors.Join(port.Close(), s.Close())) }
 	c.t.Cleanup(m.stop)

@@ -13,7 +13,7 @@ import (
 
 // logged returns the texts of a node's events that contain part, oldest first.
 func (c *nodes) logged(host, part string) (texts []string) {
-	list, _ := c.machines[host].Events(eventlog.Query{Text: part, OldestFirst: true})
+	list, _ := c.machines[host].Monitor().Events(eventlog.Query{Text: part, OldestFirst: true})
 	for _, e := range list {
 		texts = append(texts, e.Text)
 	}
@@ -31,7 +31,7 @@ func (c *nodes) wantLogged(host, part string, times int) {
 func (c *nodes) wantCuts(host string, want ...string) {
 	c.t.Helper()
 	var got []string
-	for _, n := range c.machines[host].ClusterOverview().Nodes {
+	for _, n := range c.machines[host].Monitor().ClusterOverview().Nodes {
 		for _, to := range n.Record.Unreached {
 			got = append(got, n.Tag+">"+to)
 		}
@@ -79,7 +79,7 @@ func TestEvents_TellTheStoryOnEveryNode(t *testing.T) {
 		// Elections follow each other faster than a node looks.
 		first := c.leadership("a").Term
 		for range 3 {
-			must(t, c.machines["a"].Reelect(t.Context()))
+			must(t, c.machines["a"].Membership().Reelect(t.Context()))
 			<-time.After(50 * time.Millisecond)
 		}
 		<-time.After(2 * time.Second)

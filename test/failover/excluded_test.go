@@ -73,7 +73,7 @@ func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 		c.ask("b", "DELETE", "/admin/cluster/node?nodeTag=A", "")
 		restart(oldCopy)
 		<-time.After(5 * time.Second)
-		_, err := c.machines["b"].ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: "a", Tag: "A"}})
+		_, err := c.machines["b"].Membership().ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: "a", Tag: "A"}})
 		must(t, err)
 		c.ask("b", "PUT", "/admin/databases/node?name=shop&node=A", "")
 		c.settle()

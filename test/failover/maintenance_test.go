@@ -13,14 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
-	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/membership"
 )
 
 // wantDrain checks whether a node is safe to stop, as another one says it, and that the response contains some texts.
 func (c *nodes) wantDrain(host, tag string, safe bool, texts ...string) {
 	c.t.Helper()
 	body := c.ask(host, "GET", "/admin/cluster/drain?nodeTag="+tag, "")
-	var p server.DrainProgress
+	var p membership.DrainProgress
 	must(c.t, json.Unmarshal([]byte(body), &p))
 	if p.SafeToStop != safe || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(body, text) }) {
 		c.t.Errorf("got %s, want SafeToStop %t and %q", body, safe, texts)
@@ -98,7 +98,7 @@ func (c *nodes) rebuild(host string) (join func() error) {
 	m.faults = errorfs.New(m.disk)
 	c.start(host)
 	return func() error {
-		_, err := c.machines["b"].ChangeMembers(c.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host, URL: "http://" + host}})
+		_, err := c.machines["b"].Membership().ChangeMembers(c.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host, URL: "http://" + host}})
 		return err
 	}
 }

@@ -32,7 +32,7 @@ func observed(t *testing.T, settings []string, test func(c *nodes)) {
 		first := c.start("a")
 		for _, host := range hosts[1:] {
 			c.start(host)
-			_, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host}})
+			_, err := first.Membership().ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: host}})
 			must(t, err)
 		}
 		<-time.After(2 * time.Second)

@@ -116,7 +116,7 @@ func TestHangingDisk_OfTheLeaderEndsItsLeadWithinTwoSeconds(t *testing.T) {
 				heal()
 				c.settle()
 				must(t, c.decide("a", time.Second))
-				must(t, c.machines["a"].DiskProblem())
+				must(t, c.machines["a"].Monitor().DiskProblem())
 			})
 		})
 	}

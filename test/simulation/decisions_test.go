@@ -44,7 +44,7 @@ func takeNumber(c *client) error {
 func transact(c *client) error {
 	id := fmt.Sprint("decided/", c.number)
 	f := c.w.model.begin("document "+id, fmt.Sprint(c.number))
-	_, _, err := c.l.Transact(c.ctx, fmt.Sprint("transaction ", c.number), values.Transaction{Name: dbName, Documents: []values.DocumentWrite{{
+	_, _, err := c.l.ClusterTx().Transact(c.ctx, fmt.Sprint("transaction ", c.number), values.Transaction{Name: dbName, Documents: []values.DocumentWrite{{
 		ID: id, Document: json.RawMessage(fmt.Sprintf(`{"v":"%d","@metadata":{"@collection":"Decided"}}`, c.number)),
 	}}}, []string{""})
 	err = c.live(err)
@@ -171,7 +171,7 @@ func changeMembers(f *client) error {
 		return errSkipped // it asks the spare node, which is alone
 	}
 	f.about = " " + string(text)
-	_, err = f.l.ChangeMembers(f.ctx, change)
+	_, err = f.l.Membership().ChangeMembers(f.ctx, change)
 	return f.live(err)
 }
 

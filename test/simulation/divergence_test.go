@@ -87,8 +87,8 @@ func diverge(f *trouble) {
 func awaitReplicas(c *client) {
 	ctx, cancel := context.WithTimeout(c.ctx, reconnectTime)
 	defer cancel()
-	if others, err := c.l.OtherMembers(ctx, dbName); err == nil {
-		_, _ = c.l.AwaitMembers(ctx, dbName, changevector.Entry{}, others) // other faults may prevent it
+	if others, err := c.l.Membership().OtherMembers(ctx, dbName); err == nil {
+		_, _ = c.l.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, others) // other faults may prevent it
 	}
 }
 

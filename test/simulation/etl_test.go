@@ -84,9 +84,9 @@ func (w *world) export() {
 	defer cancel()
 	l := w.nodes[0].now()
 	to := connection.String{Name: etlTask, Type: connection.Raven, RavenSettings: connection.RavenSettings{Database: "copy", URLs: []string{"https://copy.invalid"}}}
-	_, err := l.PutConnectionString(ctx, "", dbName, to, false)
+	_, err := l.Ongoing().PutConnectionString(ctx, "", dbName, to, false)
 	if err == nil {
-		_, err = l.PutETL(ctx, "", dbName, 0, fmt.Appendf(nil, `{"Name":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"all","Collections":["Orders"]}]}`, etlTask))
+		_, err = l.Ongoing().PutETL(ctx, "", dbName, 0, fmt.Appendf(nil, `{"Name":%q,"ConnectionStringName":%[1]q,"Transforms":[{"Name":"all","Collections":["Orders"]}]}`, etlTask))
 	}
 	if err != nil {
 		w.t.Fatal(err)

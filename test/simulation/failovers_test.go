@@ -141,7 +141,7 @@ func (w *world) notWhole() string {
 		c := &client{w: w, l: n.now(), ctx: ctx, db: n.now().db(ctx)}
 		err := c.do(&database.Put{In: docstore.Put{ID: "probes/" + n.address, Data: c.text(`{"v":%d}`, w.orders)}})
 		if err == nil {
-			_, err = c.l.AwaitMembers(ctx, dbName, changevector.Entry{}, len(w.nodes)-1)
+			_, err = c.l.Membership().AwaitMembers(ctx, dbName, changevector.Entry{}, len(w.nodes)-1)
 		}
 		if err != nil {
 			return fmt.Sprintf("a write on %s does not reach the others: %v", n.address, err)

@@ -13,7 +13,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
@@ -34,7 +37,7 @@ type session struct {
 
 // load returns the field v of a document and its change vector. Both are zero if it is missing.
 func (s session) load(id string) (version int, vector string) {
-	read := func(view server.DecidedView) error {
+	read := func(view clustertx.Snapshot) error {
 		doc, ok, err := view.DB.Store().Get(view.Tx, id)
 		if err != nil || !ok {
 			return err
@@ -44,16 +47,16 @@ func (s session) load(id string) (version int, vector string) {
 		version, vector = int(n), view.Guards.Vector(id, doc.ChangeVector)
 		return nil
 	}
-	s.w.must("load "+id, s.l.ViewDecided(s.w.t.Context(), s.database, []string{id}, new(database.Holding), read))
+	s.w.must("load "+id, s.l.ClusterTx().View(s.w.t.Context(), s.database, []string{id}, new(database.Holding), read))
 	return version, vector
 }
 
 // commit reports whether a transaction was acknowledged. It is false for a concurrency conflict.
 func (s session) commit(cmd values.Transaction, seen ...string) bool {
 	cmd.Name = s.database
-	_, _, err := s.l.Transact(s.w.t.Context(), "", cmd, seen)
+	_, _, err := s.l.ClusterTx().Transact(s.w.t.Context(), "", cmd, seen)
 	s.w.note("%s: transaction on %s of %s, seen %q: %v", s.l.node.address, cmd.Documents[0].ID, s.database, seen, err)
-	if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*server.StaleDocumentError)) {
+	if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*clustertx.StaleDocumentError)) {
 		return false
 	}
 	s.w.must("commit a transaction", err)
@@ -93,7 +96,7 @@ func (s session) appendToLedger() {
 // hasEntry reports which parts of a transaction of the ledger the database has.
 func (s session) hasEntry(n int) (document, value bool) {
 	version, _ := s.load(ledgerEntry(n))
-	err := s.l.ReadValues(s.w.t.Context(), s.database, func(v *values.View) (err error) {
+	err := s.l.ClusterTx().ReadValues(s.w.t.Context(), s.database, func(v *values.View) (err error) {
 		_, value, err = v.Get(ledgerEntry(n))
 		return err
 	})
@@ -159,12 +162,12 @@ func (w *world) restoreLedger(size int) {
 	anywhere().appendToLedger()
 
 	l := anywhere().l
-	w.must("resume the node", l.Resume(ctx, "", l.NodeTag()))
+	w.must("resume the node", l.Membership().Resume(ctx, "", l.NodeTag()))
 	task, err := definition.Parse(fmt.Appendf(nil, continuousBackup, l.NodeTag()))
 	w.must("parse the backup task", err)
-	created, err := l.PutBackup(ctx, dbName, task, server.BackupChange{ByOperator: true})
+	created, err := l.Backups().Put(ctx, dbName, task, backups.ChangeOptions{ByOperator: true})
 	w.must("create the backup task", err)
-	ref := server.BackupRef{ID: created.ID}
+	ref := taskconfig.Ref{ID: created.ID}
 	w.awaitBackup(l, ref, time.Time{})
 
 	var point time.Time
@@ -181,7 +184,7 @@ func (w *world) restoreLedger(size int) {
 
 	const name = "copy"
 	source := restore.Source{BackupLocation: "/continuous", PointInTime: point.UTC().Format(time.RFC3339Nano)}
-	id, err := l.StartRestore(ctx, server.RestoreRequest{Source: source, DatabaseName: name, SkipIndexes: true})
+	id, err := l.Backups().StartRestore(ctx, backups.RestoreRequest{Source: source, DatabaseName: name, SkipIndexes: true})
 	w.must("start the restore", err)
 	w.until("the restore ends", agreeWithin, func() string {
 		status, err := l.Operations().Status("", id)
@@ -197,16 +200,16 @@ func (w *world) restoreLedger(size int) {
 	restored.checkGuards(ledgerEntry(1))
 	w.log.seen[restorePart]++
 
-	_, err = l.DeleteBackup(ctx, dbName, ref, server.BackupChange{ByOperator: true})
+	_, err = l.Backups().Delete(ctx, dbName, ref, backups.ChangeOptions{ByOperator: true})
 	w.must("delete the backup task", err)
 	_, err = l.Propose(ctx, "", state.DeleteDatabases{Names: []string{name}, HardDelete: true})
 	w.must("delete the copy", err)
 }
 
 // awaitBackup waits until a task has a full backup, and can restore to a time after point.
-func (w *world) awaitBackup(l *life, ref server.BackupRef, point time.Time) {
+func (w *world) awaitBackup(l *life, ref taskconfig.Ref, point time.Time) {
 	w.until("the backup is in its target", 2*agreeWithin, func() string {
-		backups, err := l.Backups(w.t.Context(), dbName)
+		backups, err := l.Backups().Status(w.t.Context(), dbName)
 		w.must("list the backups", err)
 		task, err := backups.Find(ref)
 		w.must("find the backup task", err)

@@ -19,10 +19,10 @@ func maintain(c *client) (err error) {
 	case choice == 1:
 		moves := spareStays && c.rand.IntN(2) == 0
 		c.about = fmt.Sprint(" drain ", tag, " ", moves)
-		err = c.l.Drain(c.ctx, "", tag, moves)
+		err = c.l.Membership().Drain(c.ctx, "", tag, moves)
 	default:
 		c.about = " resume " + tag
-		err = c.l.Resume(c.ctx, "", tag)
+		err = c.l.Membership().Resume(c.ctx, "", tag)
 	}
 	return c.live(err)
 }

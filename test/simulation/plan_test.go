@@ -214,7 +214,7 @@ var faults = []fault{
 		if l := f.n.now(); l != nil && l.Server != nil {
 			ctx, cancel := context.WithTimeout(f.w.t.Context(), time.Second)
 			defer cancel()
-			l.HandOver(ctx)
+			l.Membership().TransferLeadership(ctx)
 		}
 	}},
 }

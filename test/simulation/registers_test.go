@@ -9,7 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/test/histories"
 )
 
@@ -82,7 +82,7 @@ func numberIn(value []byte) int {
 
 func readValues(c *client) error {
 	op := c.beginOp(valueRegisters)
-	err := c.live(c.l.ReadValues(c.ctx, dbName, func(v *values.View) error {
+	err := c.live(c.l.ClusterTx().ReadValues(c.ctx, dbName, func(v *values.View) error {
 		for _, key := range registerKeys {
 			found, _, err := v.Get(key)
 			if err != nil {
@@ -128,7 +128,7 @@ func readRegisters(c *client) error {
 // loadRegisters loads the documents as a cluster-wide session does.
 func (c *client) loadRegisters() (numbers map[string]int, vectors map[string]string, err error) {
 	op, vectors := c.beginOp(documentRegisters), map[string]string{}
-	err = c.live(c.l.ViewDecided(c.ctx, dbName, registerKeys, new(database.Holding), func(v server.DecidedView) error {
+	err = c.live(c.l.ClusterTx().View(c.ctx, dbName, registerKeys, new(database.Holding), func(v clustertx.Snapshot) error {
 		for _, id := range registerKeys {
 			doc, ok, err := v.DB.Store().Get(v.Tx, id)
 			if err != nil {
@@ -172,8 +172,8 @@ func swapRegisters(c *client) error {
 			}
 			cmd.Documents, seen = append(cmd.Documents, write), append(seen, vectors[id])
 		}
-		_, _, err := c.l.Transact(ctx, requestID, cmd, seen)
-		if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*server.StaleDocumentError)) {
+		_, _, err := c.l.ClusterTx().Transact(ctx, requestID, cmd, seen)
+		if errors.As(err, new(*values.TransactionConflictError)) || errors.As(err, new(*clustertx.StaleDocumentError)) {
 			return false, nil
 		}
 		return true, err

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
 
 // checked is the subscription whose workers are checked.
@@ -28,8 +29,8 @@ func unchanged(def state.Subscription) (state.Subscription, error) { return def,
 
 func changeSubscription(c *client) (err error) {
 	nodes := c.l.Cluster().State().Nodes
-	change := server.SubscriptionChange{SubscriptionRef: server.SubscriptionRef{Name: checked}, Define: unchanged}
-	side := server.SubscriptionRef{Name: fmt.Sprint("side ", c.rand.IntN(2))}
+	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checked}, Define: unchanged}
+	side := taskconfig.Ref{Name: fmt.Sprint("side ", c.rand.IntN(2))}
 	switch c.rand.IntN(7) {
 	case 0:
 		change.Disabled = new(c.rand.IntN(3) == 0)
@@ -39,14 +40,14 @@ func changeSubscription(c *client) (err error) {
 		change.Mentor = &nodes[c.rand.IntN(len(nodes))].Tag
 	case 4:
 		c.about = " delete " + side.Name
-		_, err = c.l.DeleteSubscription(c.ctx, "", dbName, side, func(state.Subscription) error { return nil })
+		_, err = c.l.Subscriptions().Delete(c.ctx, "", dbName, side, func(state.Subscription) error { return nil })
 		return c.live(err)
 	default:
-		change.SubscriptionRef, change.Define = side, defined("from Once", c.rand.IntN(2) == 0)
+		change.Ref, change.Define = side, defined("from Once", c.rand.IntN(2) == 0)
 		change.From = &[]string{"BeginningOfTime", "LastDocument"}[c.rand.IntN(2)]
 	}
 	c.about = " " + change.Name
-	_, err = c.l.UpdateSubscription(c.ctx, "", dbName, change, change.Name != checked)
+	_, err = c.l.Subscriptions().Update(c.ctx, "", dbName, change, change.Name != checked)
 	return c.live(err)
 }
 
@@ -54,8 +55,8 @@ func changeSubscription(c *client) (err error) {
 func (w *world) define(query string) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 	defer cancel()
-	change := server.SubscriptionChange{SubscriptionRef: server.SubscriptionRef{Name: checked}, Define: defined(query, true)}
-	if _, err := w.nodes[0].now().CreateSubscription(ctx, "", dbName, change); err != nil {
+	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checked}, Define: defined(query, true)}
+	if _, err := w.nodes[0].now().Subscriptions().Create(ctx, "", dbName, change); err != nil {
 		w.t.Fatal(err)
 	}
 	pause(100 * time.Millisecond)
@@ -71,8 +72,8 @@ func (w *world) subscribe() *consumer {
 func (w *world) checkSubscription(c *consumer, size int) {
 	l := w.holders(size)[0].now()
 	w.until("the workers have all", agreeWithin, func() string {
-		change := server.SubscriptionChange{SubscriptionRef: server.SubscriptionRef{Name: checked}, Define: unchanged, Disabled: new(false)}
-		if _, err := l.UpdateSubscription(w.t.Context(), "", dbName, change, false); err != nil {
+		change := subscriptions.Change{Ref: taskconfig.Ref{Name: checked}, Define: unchanged, Disabled: new(false)}
+		if _, err := l.Subscriptions().Update(w.t.Context(), "", dbName, change, false); err != nil {
 			return err.Error()
 		}
 		return c.missed(l, "")

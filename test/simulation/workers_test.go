@@ -88,7 +88,7 @@ func (c *consumer) work(ctx context.Context, l *life, r *rand.Rand) error {
 	}
 	connecting, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	hub, err := l.Subscriptions(connecting, dbName)
+	hub, err := l.Subscriptions().Hub(connecting, dbName)
 	if err != nil {
 		return err
 	}

@@ -208,7 +208,7 @@ func (n *node) start() {
 		return
 	}
 	l.Server = s
-	s.TellAddress("http://"+n.address, n.address)
+	s.Membership().PublishAddress("http://"+n.address, n.address)
 	go func() { _ = s.Cluster().Serve(l.port) }() // ends with the port
 }
 
@@ -255,7 +255,7 @@ func (n *node) stop() {
 	}
 	ctx, cancel := context.WithTimeout(n.w.t.Context(), 5*time.Second)
 	defer cancel()
-	l.HandOver(ctx)
+	l.Membership().TransferLeadership(ctx)
 	l.close()
 	n.mu.Lock()
 	n.life = nil
@@ -284,7 +284,7 @@ func (w *world) form(size int) {
 	defer cancel()
 	first := w.nodes[0].life
 	for _, n := range w.nodes[1:] {
-		if _, err := first.ChangeMembers(ctx, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
+		if _, err := first.Membership().ChangeMembers(ctx, cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}}); err != nil {
 			w.t.Fatalf("%s does not join: %v", n.address, err)
 		}
 	}

@@ -26,15 +26,16 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/query/running"
 	"github.com/rookerydb/rookery/internal/query/script"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/dbdef"
 	"github.com/rookerydb/rookery/internal/server/api/docapi"
 	"github.com/rookerydb/rookery/internal/server/api/taskapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/dbrecord"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/server/throttle"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
@@ -69,7 +70,7 @@ func statusFor(err error) web.ErrorStatus {
 	case ofSubscription:
 	case web.IsError[*state.DatabaseMissingError](err):
 		a = web.ErrorStatus{Code: http.StatusServiceUnavailable, Type: exceptions + "Database.DatabaseDoesNotExistException"}
-	case web.IsError[*server.DatabaseElsewhereError](err): // clients look for the nodes that have it
+	case web.IsError[*replica.ElsewhereError](err): // clients look for the nodes that have it
 		a = web.ErrorStatus{Code: http.StatusGone, Type: exceptions + "Database.DatabaseNotRelevantException"}
 	case web.IsError[*raft.NoLeaderError](err):
 		a.Type = exceptions + "Cluster.NoLeaderException"
@@ -77,7 +78,7 @@ func statusFor(err error) web.ErrorStatus {
 		a.Type = exceptions + "Cluster.UnsafeMembershipChangeException"
 	case web.IsError[*cluster.ExcludedError](err):
 		a.Type = exceptions + "Cluster.NodeIsPassiveException"
-	case web.IsError[*server.DatabaseDisabledError](err):
+	case web.IsError[*replica.DisabledError](err):
 		a = web.ErrorStatus{Code: http.StatusServiceUnavailable, Type: exceptions + "Database.DatabaseDisabledException"}
 	case storage.IsDiskFull(err):
 		a = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptions + "DiskFullException"}
@@ -125,7 +126,7 @@ func statusFor(err error) web.ErrorStatus {
 		a = web.ErrorStatus{Code: http.StatusTooManyRequests, Type: exceptions + "RavenException"}
 	case web.IsError[*throttle.BusyError](err):
 		a.Code = http.StatusTooManyRequests
-	case web.IsError[*values.TransactionConflictError](err), web.IsError[*server.StaleDocumentError](err):
+	case web.IsError[*values.TransactionConflictError](err), web.IsError[*clustertx.StaleDocumentError](err):
 		a.Type = exceptions + "ClusterTransactionConcurrencyException"
 	case web.IsError[*docapi.IncompleteIDError](err), web.IsError[*values.GuardWriteError](err), web.IsError[*docstore.UnsavedError](err):
 		a.Type = exceptions + "RavenException"
@@ -171,7 +172,7 @@ func (h *Handler) fail(r *web.Request, err error) {
 	if missing, ok := errors.AsType[*state.DatabaseMissingError](err); ok {
 		r.SetHeader("Database-Missing", strings.Map(web.SanitizeHeaderRune, missing.Name))
 	}
-	if web.IsError[*server.DatabaseCompactingError](err) || web.IsError[*state.RestoringError](err) {
+	if web.IsError[*replica.CompactingError](err) || web.IsError[*state.RestoringError](err) {
 		r.SetHeader("Retry-After", retryAfterSeconds)
 	}
 	if moved, ok := errors.AsType[*taskapi.RedirectError](err); ok {

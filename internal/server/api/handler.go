@@ -50,7 +50,7 @@ func New(o Options) *Handler {
 	if o.Logs == nil {
 		o.Logs = logbook.New(slog.DiscardHandler, slog.LevelError)
 	}
-	memoryBytes := o.Server.MemoryLimit().Bytes
+	memoryBytes := o.Server.Monitor().MemoryLimit().Bytes
 	h := &Handler{
 		env:            web.NewEnv(o.Server, o.Now, o.Logger),
 		server:         o.Server,
@@ -66,7 +66,7 @@ func New(o Options) *Handler {
 	if o.FeedTiming != (web.FeedTiming{}) {
 		h.env.FeedTiming = o.FeedTiming
 	}
-	times, _ := o.Server.ProcessorTimes()
+	times, _ := o.Server.Monitor().CPUTimes()
 	h.list = h.routes(o.Stop, monitorapi.Options{Traffic: h.traffic, Logs: o.Logs, ProcessorTimes: times})
 	h.router = web.NewRouter(h.list)
 	h.contract = newContract(h.list, web.PublicVersion(o.Server))
@@ -111,7 +111,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 		h.parseBudget.Release(r.ParseBytes)
 		h.receiveBudget.Release(r.ReceiveBytes)
 	}()
-	if h.server.DiskHangs() {
+	if h.server.Monitor().DiskStalled() {
 		w.Header().Set(diskHeader, "hangs")
 	}
 	h.serve(&r)
@@ -176,7 +176,7 @@ func (h *Handler) dispatch(r *web.Request) error {
 	}
 	if name != "" {
 		r.DBName = name
-		db, err := h.server.DatabaseAt(r.HTTP.Context(), name, known)
+		db, err := h.server.ClusterTx().DatabaseAt(r.HTTP.Context(), name, known)
 		if err != nil {
 			return h.unlessRestoring(r, err)
 		}

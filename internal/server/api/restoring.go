@@ -32,7 +32,7 @@ func (h *Handler) unlessRestoring(r *web.Request, err error) error {
 			r.Str(`,`)
 		}
 		var found bool
-		if err := h.server.ViewRestoring(r.DBName, func(db *database.DB) (err error) {
+		if err := h.server.Backups().ViewRestoring(r.DBName, func(db *database.DB) (err error) {
 			found, err = render.DocumentOrNull(r.Response, db, id, metadataOnly)
 			return err
 		}); err != nil {

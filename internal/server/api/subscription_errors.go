@@ -5,9 +5,9 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/taskapi"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -19,7 +19,7 @@ func subscriptionStatusFor(err error) (a web.ErrorStatus, ok bool) {
 	switch {
 	case web.IsError[*state.SubscriptionMissingError](err), web.IsError[*subscription.MissingError](err): // not 404, of which clients make a null
 		a = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptions + "SubscriptionDoesNotExistException"}
-	case web.IsError[*state.SubscriptionExistsError](err), web.IsError[*server.InvalidSubscriptionError](err): // not 409, whose type clients do not read
+	case web.IsError[*state.SubscriptionExistsError](err), web.IsError[*subscriptions.InvalidError](err): // not 409, whose type clients do not read
 		a = web.ErrorStatus{Code: http.StatusBadRequest, Type: subscriptionExceptions + "SubscriptionException"}
 	case web.IsError[*subscription.InvalidError](err):
 		a.Type = subscriptionExceptions + "SubscriptionInvalidStateException"
@@ -29,7 +29,7 @@ func subscriptionStatusFor(err error) (a web.ErrorStatus, ok bool) {
 		a.Type = subscriptionExceptions + "SubscriptionClosedException"
 	case web.IsError[*taskapi.RedirectError](err):
 		a = web.ErrorStatus{Code: http.StatusTemporaryRedirect, Type: subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"}
-	case web.IsError[*subscription.ElsewhereError](err), web.IsError[*server.OwnerUnreachedError](err):
+	case web.IsError[*subscription.ElsewhereError](err), web.IsError[*subscriptions.OwnerUnreachableError](err):
 		a.Type = subscriptionExceptions + "SubscriptionDoesNotBelongToNodeException"
 	case web.IsError[*subscription.BatchExpiredError](err):
 		a.Type = subscriptionExceptions + "SubscriptionBatchExpiredException"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
 
@@ -41,7 +41,7 @@ func (n *Node) join(ctx context.Context, seed, own string) {
 		if err != nil && err.Error() != said {
 			said = err.Error()
 			n.log.Warn("cannot join the cluster yet", "seed", seed, "err", err)
-			n.Server.NoteFailedJoin(seed, err)
+			n.Server.Membership().RecordFailedJoin(seed, err)
 		}
 		timer := time.NewTimer(joinEvery)
 		select {
@@ -64,7 +64,7 @@ func (n *Node) tryJoin(ctx context.Context, seed, own string) (isDone bool, err 
 	case c.IsForming():
 		return false, nil // another node wants to join this one, which may be about to join a third
 	}
-	isBehind, err := n.Server.Meet(ctx, seed)
+	isBehind, err := n.Server.Membership().Discover(ctx, seed)
 	if isBehind {
 		return false, requestJoin(ctx, seed, own)
 	}
@@ -78,12 +78,12 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, own string) (isDone boo
 		if c.IsAlone() || c.Leadership().Leader != "" {
 			return true, nil
 		}
-		isBehind, err := n.Server.Meet(ctx, seed)
+		isBehind, err := n.Server.Membership().Discover(ctx, seed)
 		if !isBehind && (err == nil || !strings.Contains(err.Error(), mistake.NodeRetired.Code)) { // the other node's refusal comes as text
 			return false, err // it may yet hear that it was removed
 		}
 	}
-	address, err := server.TLSAddressOf(seed)
+	address, err := membership.TLSAddressOf(seed)
 	if err == nil {
 		err = sec.Join(ctx, address, own)
 	}
@@ -99,7 +99,7 @@ func isFinal(err error) bool {
 // giveUp ends a node that has nothing to serve. One that has data goes on.
 func (n *Node) giveUp(seed string, why error) {
 	n.log.Error("cannot join the cluster", "seed", seed, "err", why)
-	n.Server.NoteFailedJoin(seed, why)
+	n.Server.Membership().RecordFailedJoin(seed, why)
 	if n.Server.Security().NeedsToJoin() {
 		n.failed <- fmt.Errorf("join %s: %w", seed, why)
 	}

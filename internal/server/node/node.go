@@ -21,6 +21,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/security"
 	"github.com/rookerydb/rookery/internal/server/tcpapi"
 	"github.com/rookerydb/rookery/internal/server/tlsport"
@@ -124,12 +125,12 @@ func (n *Node) serveNodes(o Options) error {
 	case o.ListenNodes == nil || !secured && security.HasAuthority(n.Server.Cluster().State()): // it is opened for repairs
 		return nil
 	case o.Config.SharesTLSPort():
-		address, err := server.TLSAddressOf(o.URL)
+		address, err := membership.TLSAddressOf(o.URL)
 		if u, bad := url.Parse(o.Config.PublicTCPURL); bad == nil && u.Host != "" {
 			address = u.Host
 		}
 		if err == nil {
-			n.Server.TellAddress(o.URL, address)
+			n.Server.Membership().PublishAddress(o.URL, address)
 		}
 		return err
 	}
@@ -138,9 +139,9 @@ func (n *Node) serveNodes(o Options) error {
 	if err != nil {
 		return err
 	}
-	n.Server.TellAddress(o.URL, address)
+	n.Server.Membership().PublishAddress(o.URL, address)
 	if o.Config.Secured() {
-		return n.openPort(l, o, n.Server.WorkerCertificate).Close() // no HTTP here
+		return n.openPort(l, o, n.Server.Subscriptions().WorkerCertificate).Close() // no HTTP here
 	}
 	port := tlsport.WithoutTLS(l, o.Logger)
 	n.nodes, n.ports = l, append(n.ports, port)
@@ -190,7 +191,7 @@ func (n *Node) Stop() error {
 	n.stopJoin()
 	n.Server.BeginStop()
 	n.workers.Shutdown()
-	n.Server.HandOver(ctx)
+	n.Server.Membership().TransferLeadership(ctx)
 	err := n.http.Shutdown(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = n.http.Close()

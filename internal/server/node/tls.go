@@ -34,7 +34,7 @@ func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientH
 	n.ports = append(n.ports, port)
 	if o.ListenNodes != nil {
 		go n.acceptNodes(security.NodeListener(port.Listener(security.NodeProtocol)))
-		n.joins.Go(func() { n.Server.ServeJoins(port.Listener(join.Protocol)) })
+		n.joins.Go(func() { n.Server.Membership().ServeJoins(port.Listener(join.Protocol)) })
 		n.joins.Go(func() { n.workers.Serve(port.Listener(tlsport.Workers)) })
 	}
 	return port.Listener(tlsport.HTTP)

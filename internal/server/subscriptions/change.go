@@ -19,13 +19,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/webhook"
 )
 
-// SubscriptionRef selects a subscription: by its ID, or without one by its name.
-type SubscriptionRef = taskconfig.Ref
-
 // Change is a request to create or update a subscription. A nil field keeps its value, or gets its
 // default in a new subscription.
 type Change struct {
-	SubscriptionRef // with an ID, Name is the new name
+	taskconfig.Ref // with an ID, Name is the new name
 
 	// Define returns the definition that is wanted in the place of old, or refuses the change. It is called again when old was changed meanwhile.
 	Define           func(old state.Subscription) (state.Subscription, error)
@@ -36,7 +33,7 @@ type Change struct {
 
 // Result is the outcome of a Change.
 type Result struct {
-	SubscriptionRef
+	taskconfig.Ref
 	Index    uint64 // of the log: a node that has come so far has the subscription as it was asked for
 	Modified bool
 }
@@ -83,7 +80,7 @@ func (s *Service) Update(ctx context.Context, requestID, dbName string, c Change
 
 // Delete deletes a subscription, unless check returns an error for its definition. Errors: those of
 // replica.Source.Await, Node.Propose and state.DeleteSubscription.
-func (s *Service) Delete(ctx context.Context, requestID, dbName string, ref SubscriptionRef, check func(state.Subscription) error) (Result, error) {
+func (s *Service) Delete(ctx context.Context, requestID, dbName string, ref taskconfig.Ref, check func(state.Subscription) error) (Result, error) {
 	return s.decideSubscription(ctx, requestID, dbName, func(e *subscriptionEdit) (Result, error) {
 		def, err := ref.FindSubscription(e.record)
 		if err == nil {
@@ -236,7 +233,7 @@ func (e *subscriptionEdit) assignment(was state.Assignment, c Change) (state.Ass
 }
 
 func (e *subscriptionEdit) unchanged(def state.Subscription) Result {
-	return Result{SubscriptionRef: SubscriptionRef{ID: def.ID, Name: def.Name}, Index: e.now.Index}
+	return Result{Ref: taskconfig.Ref{ID: def.ID, Name: def.Name}, Index: e.now.Index}
 }
 
 // propose has cmd decided, which is about the subscription with an ID; 0 for a new one.
@@ -250,7 +247,7 @@ func (e *subscriptionEdit) propose(ctx context.Context, id uint64, cmd state.Com
 	case id == 0:
 		id = result.Index
 	}
-	return Result{SubscriptionRef: SubscriptionRef{ID: id, Name: result.Outcomes[0].Name}, Index: result.Index, Modified: true}, nil
+	return Result{Ref: taskconfig.Ref{ID: id, Name: result.Outcomes[0].Name}, Index: result.Index, Modified: true}, nil
 }
 
 // HasWritesOf reports whether db has all writes of the change vector in text, so that a

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/samples"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
@@ -98,7 +99,7 @@ func (h *history) of(def state.Subscription) []samples.Sample[Delivery] {
 // DeliveryHistory returns the samples that the owner of a subscription has of the last five
 // minutes, oldest first, and the owner's tag. Both are empty if it has no owner. Errors: those of
 // Find, and *OwnerUnreachableError.
-func (s *Service) DeliveryHistory(ctx context.Context, database string, ref SubscriptionRef) (list []samples.Sample[Delivery], owner string, err error) {
+func (s *Service) DeliveryHistory(ctx context.Context, database string, ref taskconfig.Ref) (list []samples.Sample[Delivery], owner string, err error) {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {
 		return nil, "", err

@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/server/noderpc"
 	"github.com/rookerydb/rookery/internal/server/samples"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
@@ -44,7 +45,7 @@ type LiveStatus struct {
 }
 
 // Status is like Find, but adds the live status from the owner of each subscription.
-func (s *Service) Status(ctx context.Context, database string, ref SubscriptionRef) ([]LiveStatus, error) {
+func (s *Service) Status(ctx context.Context, database string, ref taskconfig.Ref) ([]LiveStatus, error) {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {
 		return nil, err
@@ -69,7 +70,7 @@ func (s *Service) Status(ctx context.Context, database string, ref SubscriptionR
 
 // DropWorkers disconnects the worker with this ID from a subscription, on whichever node owns it.
 // An empty ID means all workers. Errors: those of Find, and *OwnerUnreachableError.
-func (s *Service) DropWorkers(ctx context.Context, database string, ref SubscriptionRef, workerID string) error {
+func (s *Service) DropWorkers(ctx context.Context, database string, ref taskconfig.Ref, workerID string) error {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
@@ -27,7 +28,7 @@ type Subscription struct {
 // Find returns the subscription that ref selects, or all of them, sorted by name, for the zero ref.
 // Their status has no lag. Errors: those of replica.Source.Await, and
 // *state.SubscriptionMissingError.
-func (s *Service) Find(ctx context.Context, database string, ref SubscriptionRef) ([]Subscription, error) {
+func (s *Service) Find(ctx context.Context, database string, ref taskconfig.Ref) ([]Subscription, error) {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {
 		return nil, err
@@ -66,9 +67,9 @@ func (v *subscriptionView) task(def state.Subscription) job.TaskStatus {
 	return v.replica.Jobs.Status(v.now, v.record, def.Task())
 }
 
-func (v *subscriptionView) find(ref SubscriptionRef) ([]Subscription, error) {
+func (v *subscriptionView) find(ref taskconfig.Ref) ([]Subscription, error) {
 	definitions := v.record.Subscriptions
-	if ref != (SubscriptionRef{}) {
+	if ref != (taskconfig.Ref{}) {
 		def, err := ref.FindSubscription(v.record)
 		if err != nil {
 			return nil, err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/query/rql"
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -37,9 +38,9 @@ type worker interface {
 type serving struct{ *server.Server }
 
 func (n serving) connect(ctx context.Context, database, name string, o subscription.WorkerOptions) (worker, error) {
-	hub, err := n.Subscriptions(ctx, database)
-	if _, elsewhere := errors.AsType[*server.DatabaseElsewhereError](err); elsewhere {
-		owner, missing := n.SubscriptionOwner(ctx, database, name)
+	hub, err := n.Subscriptions().Hub(ctx, database)
+	if _, elsewhere := errors.AsType[*replica.ElsewhereError](err); elsewhere {
+		owner, missing := n.Subscriptions().Owner(ctx, database, name)
 		return nil, cmp.Or[error](missing, &subscription.ElsewhereError{Name: name, Tag: owner, Why: err.Error()})
 	}
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/replica"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -47,7 +47,7 @@ func lastMessage(err error, tag string) (m message, ok bool) {
 	switch {
 	case isOfConnection(err):
 		return message{}, false
-	case errors.Is(err, errStopping), is[*server.ClosedError](err): // not Closed, after which some clients never come back
+	case errors.Is(err, errStopping), is[*replica.ServerClosedError](err): // not Closed, after which some clients never come back
 		return status("Redirect", redirect(tag, "", err))
 	case errors.Is(err, errRevoked): // the next attempt is refused with the type and the reason that clients know
 		return status("Closed", map[string]any{"CanReconnect": true})
@@ -61,7 +61,7 @@ func lastMessage(err error, tag string) (m message, ok bool) {
 		return status("ConcurrencyReconnect", nil)
 	case is[*state.DatabaseMissingError](err):
 		return failure("Database.DatabaseDoesNotExistException")
-	case is[*server.DatabaseDisabledError](err):
+	case is[*replica.DisabledError](err):
 		return failure("Database.DatabaseDisabledException")
 	}
 	return failure("RavenException")

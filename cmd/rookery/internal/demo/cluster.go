@@ -115,7 +115,7 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 		case cfg.Secured():
 			err = awaitJoined(ctx, node.running)
 		case i > 0:
-			_, err = first.AddNode(ctx, "", node.url, tag, false)
+			_, err = first.Membership().AddNode(ctx, "", node.url, tag, false)
 		}
 		if err != nil {
 			return err

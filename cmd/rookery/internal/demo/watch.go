@@ -177,7 +177,7 @@ func (n *demoNode) condition(ctx context.Context) (text string, count int) {
 		return fmt.Sprint(count, " (disk hangs)"), -1
 	case full:
 		return fmt.Sprint(count, " (disk full)"), -1
-	case n.running.Server.DiskProblem() != nil:
+	case n.running.Server.Monitor().DiskProblem() != nil:
 		return fmt.Sprint(count, " (disk recovers)"), -1
 	}
 	return fmt.Sprint(count), count

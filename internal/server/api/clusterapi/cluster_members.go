@@ -4,8 +4,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/membership"
 )
 
 // getClusterTopology lists the nodes, who leads, and how this node is connected to the others.
@@ -123,7 +123,7 @@ func (h *handler) putNode(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	result, err := h.server.AddNode(r.HTTP.Context(), r.RaftRequestID(), nodeURL, r.Params.Get("tag"), watcher)
+	result, err := h.membership.AddNode(r.HTTP.Context(), r.RaftRequestID(), nodeURL, r.Params.Get("tag"), watcher)
 	return h.memberResult(r, result, err)
 }
 
@@ -133,7 +133,7 @@ func (h *handler) moveNode(r *web.Request) error {
 	if tag == "" || nodeURL == "" {
 		return &web.InvalidError{What: "parameters nodeTag and url", Want: "the tag of a node and the new URL of its HTTP API"}
 	}
-	result, err := h.server.MoveNode(r.HTTP.Context(), r.RaftRequestID(), tag, nodeURL)
+	result, err := h.membership.MoveNode(r.HTTP.Context(), r.RaftRequestID(), tag, nodeURL)
 	return h.memberResult(r, result, err)
 }
 
@@ -142,18 +142,18 @@ func (h *handler) deleteNode(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	result, warnings, err := h.server.RemoveNode(r.HTTP.Context(), removal)
+	result, warnings, err := h.membership.RemoveNode(r.HTTP.Context(), removal)
 	return h.memberResult(r, result, err, warnings...)
 }
 
 // readRemoval reads the parameters of a route that removes a node.
-func readRemoval(r *web.Request) (server.Removal, error) {
+func readRemoval(r *web.Request) (membership.Removal, error) {
 	tag, err := nodeTagParam(r)
 	if err != nil {
-		return server.Removal{}, err
+		return membership.Removal{}, err
 	}
 	force, err := r.BoolParam("force")
-	return server.Removal{Tag: tag, RequestID: r.RaftRequestID(), Force: force}, err
+	return membership.Removal{Tag: tag, RequestID: r.RaftRequestID(), Force: force}, err
 }
 
 func (h *handler) promoteNode(r *web.Request) error { return h.changeRole(r, state.Member) }
@@ -170,7 +170,7 @@ func (h *handler) changeRole(r *web.Request, role state.Role) error {
 		return err
 	}
 	change := cluster.MemberChange{Role: &state.ChangeRole{Tag: tag, Role: role}, Request: r.RaftRequestID(), Force: force}
-	result, err := h.server.ChangeMembers(r.HTTP.Context(), change)
+	result, err := h.membership.ChangeMembers(r.HTTP.Context(), change)
 	return h.memberResult(r, result, err)
 }
 
@@ -233,7 +233,7 @@ func (h *handler) awaitIndex(r *web.Request) error {
 }
 
 func (h *handler) reelectLeader(r *web.Request) error {
-	if err := h.server.Reelect(r.HTTP.Context()); err != nil {
+	if err := h.membership.Reelect(r.HTTP.Context()); err != nil {
 		return err
 	}
 	r.NoContent()
@@ -310,7 +310,7 @@ func (h *handler) modifyTopology(r *web.Request) error {
 		}
 		nodes = append(nodes, tags...)
 	}
-	index, err := h.server.MoveDatabase(r.HTTP.Context(), r.RaftRequestID(), name, nodes)
+	index, err := h.membership.MoveDatabase(r.HTTP.Context(), r.RaftRequestID(), name, nodes)
 	if err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ func startMember(t *testing.T, seed uint64) *apitest.Node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.Server.TellAddress(n.URL, l.Addr().String())
+	n.Server.Membership().PublishAddress(n.URL, l.Addr().String())
 	served := make(chan struct{})
 	go func() {
 		defer close(served)

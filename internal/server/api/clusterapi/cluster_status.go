@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
+	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
 // clusterMetrics are the whole cluster, as this node knows it. Sizes are bytes.
@@ -22,7 +22,7 @@ type clusterMetrics struct {
 	Upgrade   cluster.Upgrade
 	Nodes     []clusterNode
 	Databases []clusterDatabase
-	Events    []server.Event
+	Events    []eventlog.Event
 
 	ObserverSuspended bool
 }
@@ -84,9 +84,9 @@ const reasonTimeout = 500 * time.Millisecond
 
 // getClusterStatus tells how the whole cluster is.
 func (h *handler) getClusterStatus(r *web.Request) error {
-	o := h.server.ClusterOverview()
+	o := h.monitor.ClusterOverview()
 	told := clusterMetrics{NodeTag: h.server.NodeTag(), Leader: web.NilIfEmpty(o.Leader), Term: o.Term, Nodes: []clusterNode{}, Databases: []clusterDatabase{}}
-	told.Events, _ = h.server.Events(eventlog.Query{Limit: statusEvents})
+	told.Events, _ = h.monitor.Events(eventlog.Query{Limit: statusEvents})
 	told.Upgrade = h.server.Cluster().Upgrade()
 	for _, n := range o.Nodes {
 		one := clusterNode{
@@ -133,7 +133,7 @@ func (h *handler) explainSilence(ctx context.Context, nodes []clusterNode) {
 }
 
 // databaseIn returns a database with what the nodes of its group say of it.
-func databaseIn(o *server.ClusterOverview, d *state.Database) clusterDatabase {
+func databaseIn(o *monitor.ClusterOverview, d *state.Database) clusterDatabase {
 	told := clusterDatabase{
 		Name: d.Name, Disabled: d.Disabled, Members: append([]string{}, d.Topology.Members...), Promotables: append([]string{}, d.Topology.Promotables...),
 		Replicas: []clusterReplica{}, Links: []clusterLink{},
@@ -161,7 +161,7 @@ func databaseIn(o *server.ClusterOverview, d *state.Database) clusterDatabase {
 }
 
 // reasonOf says why a replica lags behind the one on a node; empty when it does not, or only waits for its turn.
-func reasonOf(o *server.ClusterOverview, d *state.Database, from server.NodeOverview, l peers.Link) string {
+func reasonOf(o *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, l peers.Link) string {
 	to, _ := o.Node(l.To)
 	switch {
 	case !from.Responds:

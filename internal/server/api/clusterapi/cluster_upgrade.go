@@ -12,7 +12,7 @@ func (h *handler) getUpgrade(r *web.Request) error {
 
 // finishUpgrade raises the cluster version.
 func (h *handler) finishUpgrade(r *web.Request) error {
-	u, err := h.server.FinishUpgrade(r.HTTP.Context(), r.RaftRequestID())
+	u, err := h.membership.FinishUpgrade(r.HTTP.Context(), r.RaftRequestID())
 	if err != nil {
 		return err
 	}
@@ -21,7 +21,7 @@ func (h *handler) finishUpgrade(r *web.Request) error {
 
 // withBuilds names the builds that tell their version only by gossip.
 func (h *handler) withBuilds(u cluster.Upgrade) cluster.Upgrade {
-	o := h.server.ClusterOverview()
+	o := h.monitor.ClusterOverview()
 	for i := range u.Nodes {
 		b := &u.Nodes[i]
 		if n, _ := o.Node(b.Tag); b.Build == "" && n.Responds && b.NewestVersion > 0 {

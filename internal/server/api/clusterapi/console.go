@@ -109,7 +109,7 @@ func (h *handler) consoleAddNode(r *web.Request, args []string) error {
 			}
 		}
 	}
-	_, err := h.server.AddNode(r.HTTP.Context(), "", url, tag, watcher)
+	_, err := h.membership.AddNode(r.HTTP.Context(), "", url, tag, watcher)
 	return err
 }
 

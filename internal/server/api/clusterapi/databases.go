@@ -105,7 +105,7 @@ func writeDatabaseRecord(r *web.Response, db *state.Database) {
 	if indexes != nil {
 		indexes = index.ShownMembers(indexes)
 	}
-	r.Buf = server.WithShownTasks(db).AppendRecord(r.Buf, indexes)
+	r.Buf = server.WithRedactedTasks(db).AppendRecord(r.Buf, indexes)
 }
 
 // getOwnRecord answers with the record of the database in the path.
@@ -168,7 +168,7 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 		if !ok || stored.Etag != etag {
 			return dbrecord.Result{}, nil // the cluster refuses the update, unless it is a repeated request
 		}
-		check.Stored, check.Shown = stored, server.WithShownTasks(stored)
+		check.Stored, check.Shown = stored, server.WithRedactedTasks(stored)
 		check.ShownIndexes = index.ShownMembers(stored.Field("Indexes"))
 	}
 	check.Config = h.server.Config()
@@ -475,7 +475,7 @@ type backupSummary struct {
 }
 
 func (h *handler) summaryOfBackups(now *state.State, d *state.Database) []byte {
-	all := h.server.SavedBackups(now, d)
+	all := h.backups.SavedStatus(now, d)
 	summary := backupSummary{HasSchedule: all.HasSchedule, LastProven: web.NilIfZero(all.LastProven)}
 	if len(all.Warnings) > 0 {
 		summary.Warning = &all.Warnings[0].Text

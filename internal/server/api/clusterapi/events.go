@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
@@ -26,7 +25,7 @@ type eventPage struct {
 	Saved   uint64
 	Error   *string
 	More    bool
-	Results []server.Event
+	Results []eventlog.Event
 }
 
 // getEvents lists this node's event log.
@@ -37,7 +36,7 @@ func (h *handler) getEvents(r *web.Request) error {
 	}
 	size := q.Limit
 	q.Limit++
-	list, status := h.server.Events(q)
+	list, status := h.monitor.Events(q)
 	page := eventPage{
 		NodeTag: h.server.NodeTag(), Started: h.server.StartedAt().UTC(), Last: status.Last, Saved: status.Saved, More: len(list) > size, Results: list[:min(size, len(list))],
 	}
@@ -61,7 +60,7 @@ func eventQuery(r *web.Request) (eventlog.Query, error) {
 	var err error
 	if kinds := r.Params.Get("kind"); kinds != "" {
 		for text := range strings.SplitSeq(kinds, ",") {
-			kind, err := wordAmong("kind", text, server.EventKinds())
+			kind, err := wordAmong("kind", text, eventlog.Kinds())
 			if err != nil {
 				return q, err
 			}
@@ -71,7 +70,7 @@ func eventQuery(r *web.Request) (eventlog.Query, error) {
 		}
 	}
 	if text := r.Params.Get("severity"); text != "" {
-		if q.Severity, err = wordAmong("severity", text, []eventlog.Severity{server.Info, server.Good, server.Warning}); err != nil {
+		if q.Severity, err = wordAmong("severity", text, []eventlog.Severity{eventlog.Info, eventlog.Good, eventlog.Warning}); err != nil {
 			return q, err
 		}
 	}

@@ -43,7 +43,7 @@ func writeBuildInfo(r *web.Response) {
 
 // getHealth says that the database is open and takes writes.
 func (h *handler) getHealth(r *web.Request) error {
-	if err := h.server.DiskProblem(); err != nil {
+	if err := h.monitor.DiskProblem(); err != nil {
 		return err
 	}
 	if err := r.DB.CanWrite(); err != nil {
@@ -69,7 +69,7 @@ func (h *handler) getNodeInfo(r *web.Request) error {
 	r.Str(`,"Certificate":null,"ClusterStatus":`)
 	r.Quote(clusterStatus(st, lead))
 	r.IntField(`,"NumberOfCores":`, int64(runtime.NumCPU()))
-	installed, usable := h.server.InstalledMemory(), h.server.MemoryLimit().Bytes
+	installed, usable := h.monitor.InstalledMemory(), h.monitor.MemoryLimit().Bytes
 	r.Str(`,"InstalledMemoryInGb":`)
 	writeGigabytes(r.Response, cmp.Or(installed, usable))
 	r.Str(`,"UsableMemoryInGb":`)

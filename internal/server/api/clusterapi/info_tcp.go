@@ -6,16 +6,17 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/mistake"
 	"github.com/rookerydb/rookery/internal/server/security"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
 )
 
 // getInfoTCP tells workers and other nodes where to connect to this node. Clients also use it as a health check.
 func (h *handler) getInfoTCP(r *web.Request) error {
-	h.tellPort(r, h.server.OwnWorkerPort(localAddr(r)))
+	h.tellPort(r, h.subscriptions.OwnWorkerPort(localAddr(r)))
 	return nil
 }
 
@@ -31,11 +32,11 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 	if h.server.Security() != nil && r.HTTP.TLS == nil {
 		return mistake.WorkerWithoutCertificate.Errorf("this server accepts TCP workers only with TLS")
 	}
-	owner, err := h.server.SubscriptionOwner(r.HTTP.Context(), database, r.Params.Get("remote-task"))
+	owner, err := h.subscriptions.Owner(r.HTTP.Context(), database, r.Params.Get("remote-task"))
 	if err != nil {
 		return err
 	}
-	port := h.server.WorkerPortOf(r.HTTP.Context(), owner, localAddr(r))
+	port := h.subscriptions.WorkerPortOf(r.HTTP.Context(), owner, localAddr(r))
 	if port.Address == "" {
 		return &web.UnsupportedError{What: "a TCP worker on a node without a TCP port, such as an embedded one,", Hint: "use HTTP streaming (POST /databases/{db}/subscriptions/stream)"}
 	}
@@ -44,7 +45,7 @@ func (h *handler) getRemoteTaskTCP(r *web.Request) error {
 }
 
 // tellPort leaves Urls empty: clients try those first, and hide their errors.
-func (h *handler) tellPort(r *web.Request, p server.WorkerPort) {
+func (h *handler) tellPort(r *web.Request, p subscriptions.WorkerPort) {
 	r.Str(`{"Url":`)
 	if p.Address == "" {
 		r.Str(`null`)
@@ -68,13 +69,13 @@ func (h *handler) tellPort(r *web.Request, p server.WorkerPort) {
 
 // addressFor returns the address of a port as this client reaches it. Without public addresses, a node does not know its name in a container or behind NAT,
 // but the request does.
-func (h *handler) addressFor(r *web.Request, p server.WorkerPort) string {
+func (h *handler) addressFor(r *web.Request, p subscriptions.WorkerPort) string {
 	settings := h.server.Config()
 	if p.NodeTag != h.server.NodeTag() || settings.PublicURL != "" || settings.PublicTCPURL != "" || r.HTTP.Host == "" {
 		return p.Address
 	}
 	if settings.SharesTLSPort() && r.HTTP.TLS != nil {
-		if address, err := server.TLSAddressOf("https://" + r.HTTP.Host); err == nil {
+		if address, err := membership.TLSAddressOf("https://" + r.HTTP.Host); err == nil {
 			return address
 		}
 	}

@@ -12,7 +12,7 @@ func (h *handler) drainNode(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := h.server.Drain(r.HTTP.Context(), r.RaftRequestID(), tag, moves); err != nil {
+	if err := h.membership.Drain(r.HTTP.Context(), r.RaftRequestID(), tag, moves); err != nil {
 		return err
 	}
 	return h.getDrain(r)
@@ -24,7 +24,7 @@ func (h *handler) resumeNode(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := h.server.Resume(r.HTTP.Context(), r.RaftRequestID(), tag); err != nil {
+	if err := h.membership.Resume(r.HTTP.Context(), r.RaftRequestID(), tag); err != nil {
 		return err
 	}
 	return h.getDrain(r)
@@ -36,7 +36,7 @@ func (h *handler) getDrain(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	progress, err := h.server.DrainProgress(r.HTTP.Context(), tag)
+	progress, err := h.membership.DrainProgress(r.HTTP.Context(), tag)
 	if err != nil {
 		return err
 	}
@@ -49,6 +49,6 @@ func (h *handler) replaceNode(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	result, warnings, err := h.server.ReplaceNode(r.HTTP.Context(), removal, r.Params.Get("url"))
+	result, warnings, err := h.membership.ReplaceNode(r.HTTP.Context(), removal, r.Params.Get("url"))
 	return h.memberResult(r, result, err, warnings...)
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/observer"
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
 // getDecisions lists what the observer has decided, newest first.
@@ -91,13 +91,13 @@ func (h *handler) getMaintenanceStats(r *web.Request) error {
 		ReportedAt *time.Time
 		Databases  map[string]replica
 	}
-	o, told := h.server.ClusterOverview(), map[string]node{}
+	o, told := h.monitor.ClusterOverview(), map[string]node{}
 	for i, n := range o.Nodes {
 		one := node{Status: "Ok", ReportedAt: web.NilIfZero(n.Heard), Databases: map[string]replica{}}
 		switch {
 		case o.State.Nodes[i].IsAway():
 			one.Status = "Away"
-		case h.server.IsSuspect(n):
+		case h.monitor.IsSuspect(n):
 			one.Status = "Suspect"
 		}
 		for d := range o.State.Databases() {
@@ -126,7 +126,7 @@ func replicaRole(d *state.Database, tag string) string {
 	return "Member"
 }
 
-func replicaStatus(o *server.ClusterOverview, d *state.Database, tag string) (status state.ReplicaStatus, problem string) {
+func replicaStatus(o *monitor.ClusterOverview, d *state.Database, tag string) (status state.ReplicaStatus, problem string) {
 	decided, _ := o.State.Node(tag)
 	n, _ := o.Node(tag)
 	if !n.Responds || decided.IsAway() && !n.Heard.After(decided.AwaySince) {
@@ -143,7 +143,7 @@ type catchingUp struct {
 	Reason           *string // why it was demoted
 }
 
-func catchingUpIn(o *server.ClusterOverview, d *state.Database) []catchingUp {
+func catchingUpIn(o *monitor.ClusterOverview, d *state.Database) []catchingUp {
 	list := []catchingUp{}
 	for _, tag := range slices.Concat(d.Topology.Promotables, d.Topology.Rehabs) {
 		status, _ := replicaStatus(o, d, tag)

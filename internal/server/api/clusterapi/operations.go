@@ -105,5 +105,5 @@ func (h *handler) backupOperation(r *web.Request, missing error, cancels bool) (
 		return operation.Status{}, missing
 	}
 	id, _ := r.OperationID() // it was looked for
-	return h.server.BackupOperation(r.HTTP.Context(), r.DBName, id, cancels)
+	return h.backups.Operation(r.HTTP.Context(), r.DBName, id, cancels)
 }

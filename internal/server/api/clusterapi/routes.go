@@ -8,27 +8,39 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/membership"
+	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
 )
 
 // handler holds the dependencies of this package's routes.
 type handler struct {
-	env    *web.Env
-	server *server.Server
-	now    func() time.Time
-	log    *slog.Logger
-	stop   func() // may be nil
+	env           *web.Env
+	server        *server.Server
+	backups       *backups.Service
+	membership    *membership.Service
+	monitor       *monitor.Service
+	subscriptions *subscriptions.Service
+	now           func() time.Time
+	log           *slog.Logger
+	stop          func() // may be nil
 }
 
 // Routes returns the routes for nodes, databases, topology and operations. The console calls stop
 // to end the process; stop is nil for an embedded node.
 func Routes(env *web.Env, stop func()) []web.Route {
 	h := &handler{
-		env:    env,
-		server: env.Server,
-		now:    env.Now,
-		log:    env.Log,
-		stop:   stop,
+		env:           env,
+		server:        env.Server,
+		backups:       env.Backups,
+		membership:    env.Membership,
+		monitor:       env.Monitor,
+		subscriptions: env.Subscriptions,
+		now:           env.Now,
+		log:           env.Log,
+		stop:          stop,
 	}
 	return slices.Concat(
 		h.nodeRoutes(),

@@ -8,16 +8,16 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/membership"
 )
 
 // replicaWait says how many other nodes must have a batch before it is answered.
 type replicaWait struct {
-	server *server.Server
-	nodes  int
-	most   time.Duration
-	throws bool // it is an error when they take longer
+	membership *membership.Service
+	nodes      int
+	most       time.Duration
+	throws     bool // it is an error when they take longer
 
 	position changevector.Entry // of the batch; zero: all that this replica has
 }
@@ -33,8 +33,8 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	if wanted == "" && most == 0 {
 		return w, nil
 	}
-	w = replicaWait{server: h.server, most: cmp.Or(most, replicasWaitDefault), throws: throws || !r.Params.Has("throwOnTimeoutInWaitForReplicas")}
-	others, err := h.server.OtherMembers(r.HTTP.Context(), r.DB.Name())
+	w = replicaWait{membership: h.membership, most: cmp.Or(most, replicasWaitDefault), throws: throws || !r.Params.Has("throwOnTimeoutInWaitForReplicas")}
+	others, err := h.membership.OtherMembers(r.HTTP.Context(), r.DB.Name())
 	if err != nil {
 		return w, err
 	}
@@ -61,7 +61,7 @@ func (w *replicaWait) await(r *web.Request) error {
 	}
 	ctx, cancel := context.WithTimeout(r.HTTP.Context(), w.most)
 	defer cancel()
-	have, err := w.server.AwaitMembers(ctx, r.DB.Name(), w.position, w.nodes)
+	have, err := w.membership.AwaitMembers(ctx, r.DB.Name(), w.position, w.nodes)
 	if err == nil || !w.throws {
 		return nil
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -57,7 +57,7 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	if err := b.decode(body); err != nil {
 		return err
 	}
-	result, db, err := h.server.Transact(r.HTTP.Context(), r.RaftRequestID(), b.cmd, b.seen)
+	result, db, err := h.clusterTx.Transact(r.HTTP.Context(), r.RaftRequestID(), b.cmd, b.seen)
 	if err != nil {
 		return err
 	}
@@ -266,7 +266,7 @@ func (o *clusterOutcome) isOurs(changeVector string) bool {
 }
 
 // LoadGuards holds the atomic guards of the documents that a cluster-wide session loads.
-type LoadGuards struct{ server.Guards }
+type LoadGuards struct{ clustertx.Guards }
 
 // IsClusterWide reports whether r is a load of a cluster-wide session.
 func IsClusterWide(r *web.Request) bool {
@@ -280,7 +280,7 @@ func ViewWithGuards(env *web.Env, r *web.Request, ids []string, clusterWide bool
 	if !clusterWide || r.SnapshotToken != "" || r.Tx != nil {
 		return r.View(func(tx *storage.ReadTx) error { return read(tx, nil) })
 	}
-	return env.Server.ViewDecided(r.HTTP.Context(), r.DBName, ids, &r.Holding, func(v server.DecidedView) error {
+	return env.ClusterTx.View(r.HTTP.Context(), r.DBName, ids, &r.Holding, func(v clustertx.Snapshot) error {
 		r.DB = v.DB
 		return read(v.Tx, &LoadGuards{v.Guards})
 	})

@@ -24,7 +24,7 @@ func (h *handler) getCompareExchange(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	return h.server.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
+	return h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
 		list := v.List(r.Params.Get("startsWith"))
 		if r.Params.Has("key") {
 			keys := r.Params.All("key")
@@ -177,7 +177,7 @@ func (h *handler) changeExchange(r *web.Request, cmd state.Command) error {
 // included values for an error.
 func (h *handler) exchangeIncludes(r *web.Request, found []render.LoadedDocument, paths []string, first bool) error {
 	vector, seen := render.CompareExchangeVector(h.env, r), map[string]bool{}
-	return h.server.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
+	return h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
 		for key := range textsAt(found, paths) {
 			folded := strings.ToLower(key)
 			if seen[folded] || values.IsGuardKey(key) {

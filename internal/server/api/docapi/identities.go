@@ -76,7 +76,7 @@ func identityName(r *web.Request) (string, error) {
 // getIdentities lists all identities with the number that each has given last.
 func (h *handler) getIdentities(r *web.Request) error {
 	r.Str(`{`)
-	err := h.server.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
+	err := h.clusterTx.ReadValues(r.HTTP.Context(), r.DBName, func(v *values.View) error {
 		first := true
 		for identity, err := range v.Identities() {
 			if err != nil {

@@ -7,16 +7,20 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
+	"github.com/rookerydb/rookery/internal/server/membership"
 	"github.com/rookerydb/rookery/internal/server/openapi"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
 // handler holds the dependencies of this package's routes.
 type handler struct {
-	env      *web.Env
-	server   *server.Server
-	executor *executor.Executor
-	now      func() time.Time
+	env        *web.Env
+	server     *server.Server
+	clusterTx  *clustertx.Service
+	membership *membership.Service
+	executor   *executor.Executor
+	now        func() time.Time
 
 	bulkKinds []bulkKind
 }
@@ -25,11 +29,13 @@ type handler struct {
 // and changes.
 func Routes(env *web.Env) []web.Route {
 	h := &handler{
-		env:       env,
-		server:    env.Server,
-		executor:  env.Executor,
-		now:       env.Now,
-		bulkKinds: newBulkKinds(),
+		env:        env,
+		server:     env.Server,
+		clusterTx:  env.ClusterTx,
+		membership: env.Membership,
+		executor:   env.Executor,
+		now:        env.Now,
+		bulkKinds:  newBulkKinds(),
 	}
 	return slices.Concat(
 		h.databaseAdminRoutes(),

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/memory"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/monitor"
 )
 
 // memoryPart is a part of a memory report as it is shown.
@@ -33,12 +33,12 @@ func memoryParts(m memory.Report) []memoryPart {
 
 // getMemoryStats tells where the memory of this process is.
 func (h *handler) getMemoryStats(r *web.Request) error {
-	report := h.server.MemoryReport()
+	report := h.monitor.MemoryReport()
 	r.IntField(`{"Resident":`, report.ResidentBytes)
 	r.IntField(`,"Explained":`, report.ExplainedBytes())
 	r.IntField(`,"Untouched":`, report.UntouchedBytes)
 	r.IntField(`,"Anonymous":`, report.AnonymousBytes)
-	writeMemoryStatus(r.Response, h.server.MemoryLimit(), h.server.MemoryStatus(), report.AddressSpace)
+	writeMemoryStatus(r.Response, h.monitor.MemoryLimit(), h.monitor.MemoryStatus(), report.AddressSpace)
 	r.Str(`,"Parts":[`)
 	for i, p := range memoryParts(report) {
 		r.Comma(i)
@@ -59,8 +59,8 @@ func (h *handler) getMemoryStats(r *web.Request) error {
 		r.Str(`}`)
 	}
 	r.Str(`]`)
-	writeDatabaseMemory(r.Response, h.server.DatabaseMemory())
-	writeMemoryProfile(r.Response, h.server.MemoryProfile())
+	writeDatabaseMemory(r.Response, h.monitor.DatabaseMemory())
+	writeMemoryProfile(r.Response, h.monitor.MemoryProfile())
 	r.Str(`}`)
 	return nil
 }
@@ -91,8 +91,8 @@ func writeMemoryStatus(r *web.Response, limit memory.Limit, s memory.Status, spa
 	r.Str(`}`)
 }
 
-func writeDatabaseMemory(r *web.Response, list []server.DatabaseMemory) {
-	slices.SortFunc(list, func(a, b server.DatabaseMemory) int { return cmp.Compare(a.Name, b.Name) })
+func writeDatabaseMemory(r *web.Response, list []monitor.DatabaseMemory) {
+	slices.SortFunc(list, func(a, b monitor.DatabaseMemory) int { return cmp.Compare(a.Name, b.Name) })
 	r.Str(`,"Databases":[`)
 	for i, d := range list {
 		r.Comma(i)

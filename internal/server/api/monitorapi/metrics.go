@@ -12,8 +12,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/memory"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
@@ -90,7 +90,7 @@ type metricsCache struct {
 	text    []byte
 	number  uint64 // of readings
 	before  requestTotals
-	times   server.ProcessorTimes
+	times   monitor.CPUTimes
 	volumes map[iometrics.Kind]iometrics.Totals
 }
 
@@ -129,8 +129,8 @@ func (h *handler) readMetrics() (text []byte, number uint64, err error) {
 	}
 	told := nodeMetrics{Time: now.UTC(), Interval: web.Milliseconds(now.Sub(begun))}
 	seconds := max(now.Sub(begun), time.Microsecond).Seconds()
-	f.processor(&told, h.server)
-	told.Memory = memoryNow(h.server)
+	f.processor(&told, h.monitor)
+	told.Memory = memoryNow(h.monitor)
 	told.Runtime = runtimeOf(memory.ReadNow(os.DirFS("/")))
 	f.requests(&told.Requests, h.traffic, seconds)
 	open := h.server.OpenDatabases()
@@ -146,8 +146,8 @@ func (h *handler) readMetrics() (text []byte, number uint64, err error) {
 	return f.text, f.number, nil
 }
 
-func (f *metricsCache) processor(told *nodeMetrics, s *server.Server) {
-	times, _ := s.ProcessorTimes()
+func (f *metricsCache) processor(told *nodeMetrics, s *monitor.Service) {
+	times, _ := s.CPUTimes()
 	told.Processor.Cores = runtime.NumCPU()
 	told.Processor.Process, told.Processor.Machine = times.SharesSince(f.times)
 	f.times = times
@@ -168,8 +168,8 @@ type sampleMetrics struct {
 // getStatsHistory tells how the process stood in the last half hour.
 func (h *handler) getStatsHistory(r *web.Request) error {
 	told := struct{ Results []sampleMetrics }{[]sampleMetrics{}}
-	var before server.ProcessorTimes
-	for i, m := range h.server.Moments() {
+	var before monitor.CPUTimes
+	for i, m := range h.monitor.ProcessSamples() {
 		one := sampleMetrics{Time: m.At, Resident: m.ResidentBytes, Available: m.AvailableBytes, runtimeMetrics: runtimeOf(m.Reading)}
 		if i > 0 {
 			one.Process, one.Machine = m.Processor.SharesSince(before)
@@ -180,7 +180,7 @@ func (h *handler) getStatsHistory(r *web.Request) error {
 	return r.JSON(told)
 }
 
-func memoryNow(s *server.Server) memoryMetrics {
+func memoryNow(s *monitor.Service) memoryMetrics {
 	report, status := s.MemoryReport(), s.MemoryStatus()
 	m := memoryMetrics{
 		Resident: report.ResidentBytes, Limit: s.MemoryLimit().Bytes, Available: status.AvailableBytes, Severity: status.Severity.String(), Parts: []partMetrics{},
@@ -337,7 +337,7 @@ func progressOf(db *database.DB) (progressMetrics, error) {
 func (h *handler) addBackupMetrics(to *databaseMetrics) {
 	now := h.server.Cluster().State()
 	if d, ok := now.Database(to.Name); ok && len(d.Backups) > 0 {
-		all := h.server.SavedBackups(now, d)
+		all := h.backups.SavedStatus(now, d)
 		if to.LastProvenRestore = web.NilIfZero(all.LastProven); !all.Unknown {
 			if span, ok := all.Unprotected(); ok {
 				to.UnprotectedSec = new(span.Seconds())

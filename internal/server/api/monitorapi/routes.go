@@ -8,7 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/logbook"
+	"github.com/rookerydb/rookery/internal/server/monitor"
 	"github.com/rookerydb/rookery/internal/server/openapi"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
@@ -17,13 +19,15 @@ import (
 type Options struct {
 	Traffic        *Traffic
 	Logs           *logbook.Book
-	ProcessorTimes server.ProcessorTimes // the baseline for the first reading of CPU usage
+	ProcessorTimes monitor.CPUTimes // the baseline for the first reading of CPU usage
 }
 
 // handler holds the dependencies of this package's routes.
 type handler struct {
 	env      *web.Env
 	server   *server.Server
+	backups  *backups.Service
+	monitor  *monitor.Service
 	executor *executor.Executor
 	now      func() time.Time
 
@@ -39,6 +43,8 @@ func Routes(env *web.Env, o Options) []web.Route {
 	h := &handler{
 		env:       env,
 		server:    env.Server,
+		backups:   env.Backups,
+		monitor:   env.Monitor,
 		executor:  env.Executor,
 		now:       env.Now,
 		traffic:   o.Traffic,

@@ -13,7 +13,7 @@ func (h *handler) getDatabaseHistory(r *web.Request) error {
 		LastEtag, Indexed, Size int64
 	}
 	results := []sample{}
-	for _, s := range h.server.ActivityHistory(r.DBName) {
+	for _, s := range h.monitor.ActivityHistory(r.DBName) {
 		results = append(results, sample{s.At, s.Value.LastEtag, s.Value.Indexed, s.Value.DiskBytes})
 	}
 	return r.JSON(struct{ Results []sample }{results})

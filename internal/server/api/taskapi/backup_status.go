@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 	"github.com/rookerydb/rookery/internal/tasks/job"
@@ -33,13 +33,13 @@ type backupMetrics struct {
 
 // getBackups tells how the backups of a database stand.
 func (h *handler) getBackups(r *web.Request) error {
-	all, err := h.server.Backups(r.HTTP.Context(), r.DBName)
+	all, err := h.backups.Status(r.HTTP.Context(), r.DBName)
 	if err != nil {
 		return err
 	}
 	tasks := make([]backupMetrics, len(all.Tasks))
 	for i, t := range all.Tasks {
-		s, shown := &t.Status, server.ShownBackup(all.Record, t.Backup)
+		s, shown := &t.Status, backups.RedactedBackup(all.Record, t.Backup)
 		tasks[i] = backupMetrics{
 			TaskID: t.ID, Name: t.Name, ServerWide: t.ServerWide, Disabled: shown.Disabled, Live: t.Live, State: t.Task.State, Owner: web.NilIfEmpty(t.Task.Owner.Tag), Why: t.Task.Owner.Why,
 			Definition: shown, LastFull: web.NilIfZero(s.LastFull()), LastIncremental: web.NilIfZero(s.LastIncremental()), LastProven: web.NilIfZero(s.LastProven()),
@@ -78,8 +78,8 @@ func (h *handler) getPeriodicBackupStatus(r *web.Request) error {
 	return r.JSON(map[string]any{"Status": status, "IsSharded": false})
 }
 
-func periodicStatusOf(d *state.Database, t server.BackupTask) map[string]any {
-	s, shown := &t.Status, server.ShownBackup(d, t.Backup)
+func periodicStatusOf(d *state.Database, t backups.Task) map[string]any {
+	s, shown := &t.Status, backups.RedactedBackup(d, t.Backup)
 	last := cmp.Or(s.Last, &schedule.Run{})
 	status := map[string]any{
 		"TaskId": t.ID, "BackupType": shown.BackupType, "IsFull": last.Kind == schedule.Full, "IsEncrypted": isEncrypted(d, shown), "NodeTag": web.NilIfEmpty(last.Node),
@@ -135,8 +135,8 @@ func isEncrypted(d *state.Database, t definition.Task) bool {
 }
 
 // ongoingBackup returns a backup task in the form of the routes for ongoing tasks.
-func (h *handler) ongoingBackup(d *state.Database, t server.BackupTask) map[string]any {
-	s, shown, now := &t.Status, server.ShownBackup(d, t.Backup), h.now()
+func (h *handler) ongoingBackup(d *state.Database, t backups.Task) map[string]any {
+	s, shown, now := &t.Status, backups.RedactedBackup(d, t.Backup), h.now()
 	owner, _ := h.server.Cluster().State().Node(t.Task.Owner.Tag)
 	told := map[string]any{
 		"TaskId": t.ID, "TaskType": state.BackupKind, "TaskName": t.Name, "TaskState": "Enabled", "TaskConnectionStatus": "NotActive",

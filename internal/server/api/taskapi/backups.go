@@ -7,10 +7,11 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/server/operation"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 	"github.com/rookerydb/rookery/internal/tasks/backup/schedule"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
@@ -40,18 +41,18 @@ func readBackupTask(r *web.Request) (definition.Task, error) {
 	return task, err
 }
 
-func backupChange(r *web.Request) server.BackupChange {
-	return server.BackupChange{RequestID: r.RaftRequestID(), ByOperator: r.Caller.May(access.Operate, "")}
+func backupChange(r *web.Request) backups.ChangeOptions {
+	return backups.ChangeOptions{RequestID: r.RaftRequestID(), ByOperator: r.Caller.May(access.Operate, "")}
 }
 
 // backupID reads the parameter taskId.
-func backupID(r *web.Request) (server.BackupRef, error) {
+func backupID(r *web.Request) (taskconfig.Ref, error) {
 	text := r.Params.Get("taskId")
 	id, err := strconv.ParseUint(text, 10, 63)
 	if err != nil || id == 0 {
-		return server.BackupRef{}, &web.InvalidError{What: "parameter taskId", Value: text, Want: "the ID of a backup task"}
+		return taskconfig.Ref{}, &web.InvalidError{What: "parameter taskId", Value: text, Want: "the ID of a backup task"}
 	}
-	return server.BackupRef{ID: id}, nil
+	return taskconfig.Ref{ID: id}, nil
 }
 
 // namedDatabase reads the database of a route that has it in a parameter, and refuses a caller who lacks a permission for it.
@@ -69,7 +70,7 @@ func (h *handler) putBackupTask(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.server.PutBackup(r.HTTP.Context(), r.DBName, task, backupChange(r))
+	done, err := h.backups.Put(r.HTTP.Context(), r.DBName, task, backupChange(r))
 	if err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func (h *handler) putBackupTask(r *web.Request) error {
 	return changedBackup(r, done)
 }
 
-func changedBackup(r *web.Request, done server.ChangedBackup) error {
+func changedBackup(r *web.Request, done taskconfig.Result) error {
 	return r.JSON(struct {
 		Name             string
 		TaskID           uint64 `json:"TaskId"`
@@ -91,18 +92,18 @@ func (h *handler) getBackupTask(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	return r.JSON(server.ShownBackup(all.Record, task.Backup))
+	return r.JSON(backups.RedactedBackup(all.Record, task.Backup))
 }
 
 // namedBackup returns the task in the parameters name and taskId.
-func (h *handler) namedBackup(r *web.Request, needs access.Permission) (all server.Backups, task server.BackupTask, err error) {
+func (h *handler) namedBackup(r *web.Request, needs access.Permission) (all backups.Status, task backups.Task, err error) {
 	name, err := namedDatabase(r, "name", needs)
 	if err != nil {
 		return all, task, err
 	}
 	ref, err := backupID(r)
 	if err == nil {
-		all, err = h.server.Backups(r.HTTP.Context(), name)
+		all, err = h.backups.Status(r.HTTP.Context(), name)
 	}
 	if err == nil {
 		task, err = all.Find(ref)
@@ -142,7 +143,7 @@ func (h *handler) startBackupRun(r *web.Request, kind schedule.Kind) error {
 	if err != nil {
 		return err
 	}
-	owner, id, err := h.server.StartBackup(r.HTTP.Context(), r.DBName, ref, kind)
+	owner, id, err := h.backups.Start(r.HTTP.Context(), r.DBName, ref, kind)
 	if err != nil {
 		return err
 	}
@@ -167,7 +168,7 @@ func (h *handler) backUpOnce(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	id, err := h.server.BackUpOnce(r.HTTP.Context(), r.DBName, task.Definition, backupChange(r).ByOperator, operation.ID(reserved))
+	id, err := h.backups.StartOnce(r.HTTP.Context(), r.DBName, task.Definition, backupChange(r).ByOperator, operation.ID(reserved))
 	if err != nil {
 		return err
 	}
@@ -189,7 +190,7 @@ func (h *handler) delayBackup(r *web.Request) error {
 	if err != nil || by == 0 {
 		return &web.InvalidError{What: "parameter duration", Value: text, Want: "a time span such as 01:00:00"}
 	}
-	if err := h.server.DelayBackup(r.HTTP.Context(), name, ref.ID, by.Duration()); err != nil {
+	if err := h.backups.Delay(r.HTTP.Context(), name, ref.ID, by.Duration()); err != nil {
 		return err
 	}
 	r.NoContent()
@@ -202,7 +203,7 @@ func (h *handler) tryBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	trial, err := h.server.TryBackup(r.HTTP.Context(), r.DBName, task, backupChange(r).ByOperator)
+	trial, err := h.backups.Test(r.HTTP.Context(), r.DBName, task, backupChange(r).ByOperator)
 	if err != nil {
 		return err
 	}
@@ -214,7 +215,7 @@ func (h *handler) putServerWideBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.server.PutServerWideBackup(r.HTTP.Context(), task, backupChange(r))
+	done, err := h.backups.PutServerWide(r.HTTP.Context(), task, backupChange(r))
 	if err != nil {
 		return err
 	}
@@ -241,8 +242,8 @@ func (h *handler) getServerWideBackups(r *web.Request) error {
 		return err
 	}
 	told := struct{ Results []definition.Task }{[]definition.Task{}}
-	for _, b := range h.server.ServerWideBackups(r.HTTP.Context(), server.BackupRef{Name: r.Params.Get("name")}) {
-		told.Results = append(told.Results, server.ShownServerWideBackup(b))
+	for _, b := range h.backups.ListServerWide(r.HTTP.Context(), taskconfig.Ref{Name: r.Params.Get("name")}) {
+		told.Results = append(told.Results, backups.RedactedServerWideBackup(b))
 	}
 	return r.JSON(told)
 }
@@ -256,7 +257,7 @@ func (h *handler) switchServerWideBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, err := h.server.SwitchServerWideBackup(r.HTTP.Context(), name, disable, backupChange(r)); err != nil {
+	if _, err := h.backups.SetServerWideDisabled(r.HTTP.Context(), name, disable, backupChange(r)); err != nil {
 		return err
 	}
 	r.NoContent() // some clients fail on a body
@@ -268,7 +269,7 @@ func (h *handler) deleteServerWideBackup(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.server.DeleteServerWideBackup(r.HTTP.Context(), name, backupChange(r))
+	done, err := h.backups.DeleteServerWide(r.HTTP.Context(), name, backupChange(r))
 	if err != nil {
 		return err
 	}

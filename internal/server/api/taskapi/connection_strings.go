@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
@@ -78,7 +78,7 @@ func (h *handler) putConnectionString(r *web.Request) error {
 	if c == nil {
 		return &web.InvalidError{What: "the request body", Want: "a connection string with Name and Type"}
 	}
-	result, err := h.server.PutConnectionString(r.HTTP.Context(), r.RaftRequestID(), r.DBName, *c, r.Caller.May(access.Operate, ""))
+	result, err := h.ongoing.PutConnectionString(r.HTTP.Context(), r.RaftRequestID(), r.DBName, *c, r.Caller.May(access.Operate, ""))
 	if err != nil {
 		return err
 	}
@@ -108,13 +108,13 @@ func (h *handler) getConnectionStrings(r *web.Request) error {
 	}
 	told, uses := map[string]any{}, []connectionUse{}
 	for _, of := range state.ConnectionTypes {
-		named := server.ShownConnections(d, of)
+		named := ongoing.RedactedConnections(d, of)
 		maps.DeleteFunc(named, func(called string, _ json.RawMessage) bool { return isOther(of, called) })
 		told[state.RecordConnections(of)] = named
 	}
 	for _, c := range d.ConnectionStrings {
 		if !isOther(c.Type, c.Name) {
-			shown := server.ShownConnection(d, c)
+			shown := ongoing.RedactedConnection(d, c)
 			driver, _ := shown.Driver() // it is stored nevertheless
 			uses = append(uses, connectionUse{c.Name, c.Type, taskTarget{web.NilIfEmpty(driver), shown.Location()}, append([]string{}, d.UsersOf(c.ConnectionName)...), c.ServerWide})
 		}
@@ -128,7 +128,7 @@ func (h *handler) deleteConnectionString(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	result, err := h.server.DeleteConnectionString(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name)
+	result, err := h.ongoing.DeleteConnectionString(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name)
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (h *handler) deleteConnectionString(r *web.Request) error {
 }
 
 func (h *handler) testConnectionString(r *web.Request) (err error) {
-	test := server.ConnectionTest{ByOperator: r.Caller.May(access.Operate, "")}
+	test := ongoing.ConnectionTest{ByOperator: r.Caller.May(access.Operate, "")}
 	if text := r.Params.Get("taskType"); text != "" {
 		kind, ok := state.FindOngoingKind(text)
 		if test.Kind = kind.Name; !ok {
@@ -152,7 +152,7 @@ func (h *handler) testConnectionString(r *web.Request) (err error) {
 	if err != nil {
 		return err
 	}
-	report, err := h.server.TestConnection(r.HTTP.Context(), r.DBName, test)
+	report, err := h.ongoing.TestConnection(r.HTTP.Context(), r.DBName, test)
 	if err != nil {
 		return err
 	}

@@ -142,7 +142,7 @@ func (h *handler) etlDeadLetters(r *web.Request) (deadletter.List, error) {
 	if name == "" {
 		return deadletter.List{}, &web.InvalidError{What: "parameter name", Want: "the name of an ETL task"}
 	}
-	task, err := h.server.FindETL(r.HTTP.Context(), r.DBName, name)
+	task, err := h.ongoing.FindETL(r.HTTP.Context(), r.DBName, name)
 	return deadletter.List{DB: r.DB, Task: task.Key, Script: r.Params.Get("transform")}, err
 }
 

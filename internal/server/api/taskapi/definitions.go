@@ -27,7 +27,7 @@ func (h *handler) definitionKinds(r *web.Request) ([]*deploy.Kind, error) {
 		return nil, err
 	}
 	d := deployment{h, r, record}
-	return slices.Concat([]*deploy.Kind{d.policies(), d.analyzers(), d.sorters(), d.indexes(), d.subscriptions(), d.backups()}, d.ongoingKinds()), nil
+	return slices.Concat([]*deploy.Kind{d.policies(), d.analyzers(), d.sorters(), d.indexes(), d.subscriptionKind(), d.backupKind()}, d.ongoingKinds()), nil
 }
 
 func (h *handler) getDefinitions(r *web.Request) error {

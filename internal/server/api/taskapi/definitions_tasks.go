@@ -8,9 +8,12 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
@@ -38,7 +41,7 @@ type subscriptionFile struct {
 }
 
 func (d deployment) subscriptionText(def state.Subscription) []byte {
-	s := stateOf(d.r, server.Subscription{Subscription: def})
+	s := stateOf(d.r, subscriptions.Subscription{Subscription: def})
 	return state.MustMarshal(subscriptionFile{
 		Name: def.Name, Query: s.Query, Deletes: s.Deletes, Delayed: s.Delayed, OrderBy: s.OrderBy, Retries: s.Retries,
 		VisibilityTimeout: s.VisibilityTimeout, RetryAfter: s.RetryAfter, RetryAfterMax: s.RetryAfterMax, Webhook: s.Webhook,
@@ -75,7 +78,7 @@ func (d deployment) subscriptionIn(name string, text []byte) (state.Subscription
 	return defineSubscription(doc.Root(), state.Subscription{Name: name})
 }
 
-func (d deployment) subscriptions() *deploy.Kind {
+func (d deployment) subscriptionKind() *deploy.Kind {
 	ctx := d.r.HTTP.Context()
 	return &deploy.Kind{
 		Name: "Subscription", Folder: "subscriptions", Terse: true, Local: localOfTasks, Initial: initialOfTasks, Hide: hideWebhook,
@@ -97,12 +100,12 @@ func (d deployment) subscriptions() *deploy.Kind {
 			if def.Webhook != nil {
 				startDisabled(c, "the address and the secret of its webhook")
 			}
-			return server.CheckSubscription(d.r.DB, def)
+			return subscriptions.Check(d.r.DB, def)
 		},
 		Apply: func(c *deploy.Change) (err error) {
-			change := server.SubscriptionChange{SubscriptionRef: server.SubscriptionRef{Name: c.Name}}
+			change := subscriptions.Change{Ref: taskconfig.Ref{Name: c.Name}}
 			if c.Action == deploy.Delete {
-				_, err = d.server.DeleteSubscription(ctx, "", d.record.Name, change.SubscriptionRef, func(state.Subscription) error { return nil })
+				_, err = d.subscriptions.Delete(ctx, "", d.record.Name, change.Ref, func(state.Subscription) error { return nil })
 				return err
 			}
 			def, _ := d.subscriptionIn(c.Name, c.Text())
@@ -113,22 +116,22 @@ func (d deployment) subscriptions() *deploy.Kind {
 			if c.Action == deploy.Create {
 				change.Disabled = new(c.Wanted["Disabled"] == true)
 			}
-			_, err = d.server.UpdateSubscription(ctx, "", d.record.Name, change, c.Action == deploy.Create)
+			_, err = d.subscriptions.Update(ctx, "", d.record.Name, change, c.Action == deploy.Create)
 			return err
 		},
 	}
 }
 
 // backups has the database's own. Server-wide ones belong to the cluster.
-func (d deployment) backups() *deploy.Kind {
+func (d deployment) backupKind() *deploy.Kind {
 	change := func(c *deploy.Change, checkOnly bool) (err error) {
-		by := server.BackupChange{ByOperator: d.r.Caller.May(access.Operate, ""), CheckOnly: checkOnly}
+		by := backups.ChangeOptions{ByOperator: d.r.Caller.May(access.Operate, ""), CheckOnly: checkOnly}
 		if c.Action == deploy.Delete {
-			_, err = d.server.DeleteBackup(d.r.HTTP.Context(), d.record.Name, server.BackupRef{Name: c.Name}, by)
+			_, err = d.backups.Delete(d.r.HTTP.Context(), d.record.Name, taskconfig.Ref{Name: c.Name}, by)
 			return err
 		}
 		task, _ := definition.Parse(c.Text()) // Normal has read it
-		_, err = d.server.PutBackup(d.r.HTTP.Context(), d.record.Name, task, by)
+		_, err = d.backups.Put(d.r.HTTP.Context(), d.record.Name, task, by)
 		return err
 	}
 	return &deploy.Kind{
@@ -136,7 +139,7 @@ func (d deployment) backups() *deploy.Kind {
 		List: func() (list []deploy.Stored, _ error) {
 			for _, b := range d.record.Backups {
 				if !b.ServerWide {
-					list = append(list, deploy.Stored{Name: b.Name, Text: state.MustMarshal(server.ShownBackup(d.record, b))})
+					list = append(list, deploy.Stored{Name: b.Name, Text: state.MustMarshal(backups.RedactedBackup(d.record, b))})
 				}
 			}
 			return list, nil
@@ -159,29 +162,29 @@ func (d deployment) backups() *deploy.Kind {
 
 func (d deployment) ongoingKinds() []*deploy.Kind {
 	return []*deploy.Kind{
-		d.ongoing("Etl", "etl", state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind),
-		d.ongoing("QueueSink", "queue-sinks", state.QueueSinkKind), d.ongoing("Replication", "replications", state.ReplicationKind),
-		d.ongoing("Hub", "hubs", state.HubKind), d.ongoing("Sink", "sinks", state.SinkKind),
+		d.ongoingKind("Etl", "etl", state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind),
+		d.ongoingKind("QueueSink", "queue-sinks", state.QueueSinkKind), d.ongoingKind("Replication", "replications", state.ReplicationKind),
+		d.ongoingKind("Hub", "hubs", state.HubKind), d.ongoingKind("Sink", "sinks", state.SinkKind),
 	}
 }
 
 // ongoing has the tasks of some types, which are those of ETL if there are several.
-func (d deployment) ongoing(name, folder string, types ...string) *deploy.Kind {
-	read := func(text []byte) (_ server.OngoingChange, err error) {
+func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Kind {
+	read := func(text []byte) (_ ongoing.Change, err error) {
 		kind := types[0]
 		if len(types) > 1 {
-			if kind, err = server.EtlKind(d.record, text); err != nil {
-				return server.OngoingChange{}, err
+			if kind, err = ongoing.ETLKind(d.record, text); err != nil {
+				return ongoing.Change{}, err
 			}
 		}
-		return server.ParseOngoing(kind, text)
+		return ongoing.Parse(kind, text)
 	}
 	return &deploy.Kind{
 		Name: name, Folder: folder, Local: localOfTasks, Initial: initialOfTasks,
 		List: func() (list []deploy.Stored, _ error) {
 			for _, t := range d.record.Ongoing {
 				if slices.Contains(types, t.Kind) && !t.ServerWide {
-					list = append(list, deploy.Stored{Name: t.Name, Text: server.OngoingJSON(d.record, t)})
+					list = append(list, deploy.Stored{Name: t.Name, Text: ongoing.TaskJSON(d.record, t)})
 				}
 			}
 			return list, nil
@@ -191,7 +194,7 @@ func (d deployment) ongoing(name, folder string, types ...string) *deploy.Kind {
 			if err != nil {
 				return nil, err
 			}
-			return d.server.OngoingAsStored(d.record, c), nil
+			return d.ongoing.StoredJSON(d.record, c), nil
 		},
 		Prepare: func(c *deploy.Change, _ []*deploy.Change) error {
 			if c.Action == deploy.Delete {
@@ -201,15 +204,15 @@ func (d deployment) ongoing(name, folder string, types ...string) *deploy.Kind {
 				return &state.OngoingConflictError{Name: other.Name, Why: "exists with the type " + other.Kind + ": delete it first, or choose another name"}
 			}
 			change, _ := read(c.Text()) // Normal has read it
-			return d.server.CheckOngoingTask(d.record, change)
+			return d.ongoing.Check(d.record, change)
 		},
 		Apply: func(c *deploy.Change) (err error) {
 			if c.Action == deploy.Delete {
-				_, err = d.server.DeleteOngoingTask(d.r.HTTP.Context(), "", d.record.Name, server.OngoingRef{Name: c.Name})
+				_, err = d.ongoing.Delete(d.r.HTTP.Context(), "", d.record.Name, taskconfig.Ref{Name: c.Name})
 				return err
 			}
 			change, _ := read(c.Text())
-			_, err = d.server.PutOngoingTask(d.r.HTTP.Context(), d.record.Name, change)
+			_, err = d.ongoing.Put(d.r.HTTP.Context(), d.record.Name, change)
 			return err
 		},
 	}

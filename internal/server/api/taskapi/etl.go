@@ -22,7 +22,7 @@ func (h *handler) putETL(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.server.PutETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, id, text)
+	done, err := h.ongoing.PutETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, id, text)
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func (h *handler) resetETL(r *web.Request) error {
 	if name == "" {
 		return &web.InvalidError{What: "parameter configurationName", Want: "the name of an ETL task"}
 	}
-	result, err := h.server.ResetETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name, r.Params.Get("transformationName"), r.Params.Get("from"))
+	result, err := h.ongoing.ResetETL(r.HTTP.Context(), r.RaftRequestID(), r.DBName, name, r.Params.Get("transformationName"), r.Params.Get("from"))
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (h *handler) tryETL(r *web.Request) error {
 	if len(body.Configuration) == 0 && name == "" {
 		return &web.InvalidError{What: "property Configuration", Want: "a task as it is put, or the name of a stored one in the parameter name"}
 	}
-	runner, task, err := h.server.ETLTask(r.HTTP.Context(), r.DBName, name, body.Configuration)
+	runner, task, err := h.ongoing.ETLTask(r.HTTP.Context(), r.DBName, name, body.Configuration)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (h *handler) checkETL(r *web.Request) (err error) {
 			return &web.InvalidError{What: "the request body", Want: "a task as it is put, or the name of a stored one in the parameter name"}
 		}
 	}
-	runner, task, err := h.server.ETLTask(r.HTTP.Context(), r.DBName, name, text)
+	runner, task, err := h.ongoing.ETLTask(r.HTTP.Context(), r.DBName, name, text)
 	if err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ type batchMetrics struct {
 }
 
 func (h *handler) getETLStats(r *web.Request) error {
-	list, err := h.server.ETLStatuses(r.HTTP.Context(), r.DBName, r.Params.Get("name"))
+	list, err := h.ongoing.ETLStatuses(r.HTTP.Context(), r.DBName, r.Params.Get("name"))
 	if err != nil {
 		return err
 	}

@@ -7,8 +7,9 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/taskdef"
 )
@@ -36,7 +37,7 @@ type taskDetails struct {
 	DeadLetters, HeldTombstones *int64
 }
 
-func newOngoingMetrics(t server.OngoingStatus) *ongoingMetrics {
+func newOngoingMetrics(t ongoing.Status) *ongoingMetrics {
 	d := t.Details
 	told := &ongoingMetrics{TaskID: t.ID, ConnectionString: web.NilIfEmpty(t.ConnectionString.Name), Details: taskDetails{
 		Status: d.Status, Reason: web.NilIfEmpty(d.Reason), NextTry: web.NilIfZero(d.NextTry), Guarantee: web.NilIfEmpty(string(d.Guarantee)), Note: web.NilIfEmpty(d.Note),
@@ -51,9 +52,9 @@ func newOngoingMetrics(t server.OngoingStatus) *ongoingMetrics {
 // ongoingInfo returns a task in the form that official clients read.
 func (h *handler) ongoingInfo(r *web.Request, d *state.Database, def state.OngoingTask) map[string]any {
 	now := h.server.Cluster().State()
-	t := h.server.OngoingStatus(now, d, def)
+	t := h.ongoing.Status(now, d, def)
 	owner, _ := now.Node(t.Status.Owner.Tag)
-	configuration := server.OngoingJSON(d, def)
+	configuration := ongoing.TaskJSON(d, def)
 	if r.Header["Raven-Client-Version"] != nil { // official clients know it by the type of the task, and the one for Node.js throws when it is told
 		m := taskdef.MembersOf(configuration)
 		delete(m, "EtlType")
@@ -71,14 +72,14 @@ func (h *handler) ongoingInfo(r *web.Request, d *state.Database, def state.Ongoi
 		told["TaskConnectionStatus"] = "None"
 	case owner.Tag != h.server.NodeTag():
 		told["TaskConnectionStatus"] = "NotOnThisNode"
-	case t.Details.Status == server.OngoingRetrying:
+	case t.Details.Status == ongoing.Retrying:
 		told["TaskConnectionStatus"] = "Reconnect"
 	}
 	if !t.Status.Task.Paused {
 		told["TaskState"] = stateOfScripts(configuration)
 	}
 	addDestination(told, d, def)
-	h.server.AddOngoingMembers(d, t, told)
+	h.ongoing.AddProperties(d, t, told)
 	return told
 }
 
@@ -102,7 +103,7 @@ func addDestination(told map[string]any, d *state.Database, def state.OngoingTas
 		return
 	}
 	stored, defined := d.ConnectionString(def.ConnectionString)
-	to := server.ShownConnection(d, stored)
+	to := ongoing.RedactedConnection(d, stored)
 	told["ConnectionStringName"], told["ConnectionStringDefined"] = def.ConnectionString.Name, defined
 	switch connection.Type(def.ConnectionString.Type) {
 	case connection.Raven:
@@ -128,7 +129,7 @@ func (h *handler) getTaskHistory(r *web.Request) error {
 	if name == "" {
 		return &web.InvalidError{What: "parameter name", Want: "the name of an ETL, queue sink or replication task"}
 	}
-	_, t, err := h.server.FindOngoingTask(r.HTTP.Context(), r.DBName, server.OngoingRef{Name: name})
+	_, t, err := h.ongoing.Find(r.HTTP.Context(), r.DBName, taskconfig.Ref{Name: name})
 	if err != nil {
 		return err
 	}

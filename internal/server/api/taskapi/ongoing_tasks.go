@@ -6,8 +6,10 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
 
 // The routes for what official clients call ongoing tasks. Subscriptions and backups are among them, besides those that the cluster's state calls so.
@@ -33,7 +35,7 @@ type responsibleNode struct {
 }
 
 // taskRef reads which task a request is about. Clients that name it send a parameter for the ID too, with nothing or "undefined" in it.
-func taskRef(r *web.Request, idParam string) (ref server.SubscriptionRef, err error) {
+func taskRef(r *web.Request, idParam string) (ref taskconfig.Ref, err error) {
 	switch kind := r.Params.Get("type"); {
 	case web.ContainsFold(otherTaskTypes, kind):
 		return ref, &web.MissingFeatureError{Feature: "tasks of the type " + kind, Method: r.Method, Path: r.Path + " with type=" + kind}
@@ -60,17 +62,13 @@ func isAboutOngoing(r *web.Request) bool {
 	return ok
 }
 
-func ongoingRef(r *web.Request, ref server.SubscriptionRef) server.OngoingRef {
+func ongoingRef(r *web.Request, ref taskconfig.Ref) taskconfig.Ref {
 	kind, _ := state.FindOngoingKind(r.Params.Get("type"))
-	return server.OngoingRef{Kind: kind.Name, ID: ref.ID, Name: ref.Name}
+	return taskconfig.Ref{Kind: kind.Name, ID: ref.ID, Name: ref.Name}
 }
 
-func backupRef(ref server.SubscriptionRef) server.BackupRef {
-	return server.BackupRef(ref)
-}
-
-func (h *handler) getOngoingBackup(r *web.Request, ref server.BackupRef) error {
-	all, err := h.server.Backups(r.HTTP.Context(), r.DBName)
+func (h *handler) getOngoingBackup(r *web.Request, ref taskconfig.Ref) error {
+	all, err := h.backups.Status(r.HTTP.Context(), r.DBName)
 	if err != nil {
 		return err
 	}
@@ -87,10 +85,10 @@ func (h *handler) getOngoingTask(r *web.Request) error {
 		return err
 	}
 	if isAboutBackup(r) {
-		return h.getOngoingBackup(r, backupRef(ref))
+		return h.getOngoingBackup(r, ref)
 	}
 	if isAboutOngoing(r) {
-		d, def, err := h.server.FindOngoingTask(r.HTTP.Context(), r.DBName, ongoingRef(r, ref))
+		d, def, err := h.ongoing.Find(r.HTTP.Context(), r.DBName, ongoingRef(r, ref))
 		if err != nil {
 			return err
 		}
@@ -107,11 +105,11 @@ func (h *handler) getOngoingTask(r *web.Request) error {
 }
 
 func (h *handler) getOngoingTasks(r *web.Request) error {
-	subscriptions, err := h.ongoingTasks(r, server.SubscriptionRef{})
+	subscriptions, err := h.ongoingTasks(r, taskconfig.Ref{})
 	if err != nil {
 		return err
 	}
-	backups, err := h.server.Backups(r.HTTP.Context(), r.DBName)
+	backups, err := h.backups.Status(r.HTTP.Context(), r.DBName)
 	if err != nil {
 		return err
 	}
@@ -125,7 +123,7 @@ func (h *handler) getOngoingTasks(r *web.Request) error {
 	hubs := []json.RawMessage{}
 	for _, def := range backups.Record.Ongoing {
 		if tasks = append(tasks, h.ongoingInfo(r, backups.Record, def)); def.Kind == state.HubKind {
-			hubs = append(hubs, server.OngoingJSON(backups.Record, def))
+			hubs = append(hubs, ongoing.TaskJSON(backups.Record, def))
 		}
 	}
 	return r.JSON(struct {
@@ -135,12 +133,12 @@ func (h *handler) getOngoingTasks(r *web.Request) error {
 	}{tasks, tasks, len(subscriptions), hubs})
 }
 
-func (h *handler) ongoingTasks(r *web.Request, ref server.SubscriptionRef) ([]ongoingTask, error) {
-	list, err := h.server.FindSubscriptions(r.HTTP.Context(), r.DBName, ref)
+func (h *handler) ongoingTasks(r *web.Request, ref taskconfig.Ref) ([]ongoingTask, error) {
+	list, err := h.subscriptions.Find(r.HTTP.Context(), r.DBName, ref)
 	if err != nil {
 		return nil, err
 	}
-	hub, err := h.server.Subscriptions(r.HTTP.Context(), r.DBName)
+	hub, err := h.subscriptions.Hub(r.HTTP.Context(), r.DBName)
 	if err != nil {
 		return nil, err
 	}
@@ -180,14 +178,14 @@ func (h *handler) switchOngoingTask(r *web.Request) error {
 		return err
 	}
 	if isAboutBackup(r) {
-		done, err := h.server.SwitchBackup(r.HTTP.Context(), r.DBName, backupRef(ref), disable, backupChange(r))
+		done, err := h.backups.SetDisabled(r.HTTP.Context(), r.DBName, ref, disable, backupChange(r))
 		if err != nil {
 			return err
 		}
 		return h.tellChangedTask(r, done.ID, done.Index)
 	}
 	if isAboutOngoing(r) {
-		done, err := h.server.SwitchOngoingTask(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref), disable)
+		done, err := h.ongoing.SetDisabled(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref), disable)
 		if err != nil {
 			return err
 		}
@@ -197,7 +195,7 @@ func (h *handler) switchOngoingTask(r *web.Request) error {
 		ref.Name = "" // it would be a new name
 	}
 	keep := func(old state.Subscription) (state.Subscription, error) { return old, nil }
-	done, err := h.server.UpdateSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, server.SubscriptionChange{SubscriptionRef: ref, Define: keep, Disabled: &disable}, false)
+	done, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, subscriptions.Change{Ref: ref, Define: keep, Disabled: &disable}, false)
 	if err != nil {
 		return err
 	}
@@ -217,20 +215,20 @@ func (h *handler) deleteOngoingTask(r *web.Request) error {
 		return err
 	}
 	if isAboutBackup(r) {
-		done, err := h.server.DeleteBackup(r.HTTP.Context(), r.DBName, backupRef(ref), backupChange(r))
+		done, err := h.backups.Delete(r.HTTP.Context(), r.DBName, ref, backupChange(r))
 		if err != nil {
 			return err
 		}
 		return h.tellChangedTask(r, done.ID, done.Index)
 	}
 	if isAboutOngoing(r) {
-		done, err := h.server.DeleteOngoingTask(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref))
+		done, err := h.ongoing.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ongoingRef(r, ref))
 		if err != nil {
 			return err
 		}
 		return h.tellChangedTask(r, done.ID, done.Index)
 	}
-	done, err := h.server.DeleteSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(state.Subscription) error { return nil })
+	done, err := h.subscriptions.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(state.Subscription) error { return nil })
 	if err != nil {
 		return err
 	}
@@ -244,7 +242,7 @@ func (h *handler) tellChangedTask(r *web.Request, id, index uint64) error {
 			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
 		} else if def, ok := d.BackupByID(id); ok {
 			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
-		} else if def, err := (server.OngoingRef{ID: id}).FindOngoing(d); err == nil {
+		} else if def, err := (taskconfig.Ref{ID: id}).FindOngoing(d); err == nil {
 			owner = now.TaskOwner(d, d.Task(def.Task())).Tag
 		}
 	}

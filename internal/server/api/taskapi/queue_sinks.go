@@ -5,8 +5,9 @@ import (
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
@@ -17,7 +18,7 @@ func (h *handler) putQueueSink(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	change, err := server.ParseOngoing(state.QueueSinkKind, text)
+	change, err := ongoing.Parse(state.QueueSinkKind, text)
 	if err != nil {
 		return err
 	}
@@ -27,7 +28,7 @@ func (h *handler) putQueueSink(r *web.Request) error {
 			return &web.InvalidError{What: "parameter id", Value: id, Want: "the TaskId of the sink to replace"}
 		}
 	}
-	done, err := h.server.PutOngoingTask(r.HTTP.Context(), r.DBName, change)
+	done, err := h.ongoing.Put(r.HTTP.Context(), r.DBName, change)
 	if err != nil {
 		return err
 	}
@@ -61,7 +62,7 @@ func (h *handler) tryQueueSink(r *web.Request) error {
 	if text := ""; json.Unmarshal(body.Message, &text) == nil { // else it is the JSON itself
 		m.Body = []byte(text)
 	}
-	trial, err := h.server.TryQueueSink(r.HTTP.Context(), r.DBName, queuesink.Options{DB: r.DB, Definition: def}, body.Script, m)
+	trial, err := h.ongoing.TestQueueSink(r.HTTP.Context(), r.DBName, queuesink.Options{DB: r.DB, Definition: def}, body.Script, m)
 	if err != nil {
 		return err
 	}
@@ -73,6 +74,6 @@ func (h *handler) namedQueueSink(r *web.Request, want string) (state.OngoingTask
 	if name == "" {
 		return state.OngoingTask{}, &web.InvalidError{What: "parameter name", Want: want}
 	}
-	_, sink, err := h.server.FindOngoingTask(r.HTTP.Context(), r.DBName, server.OngoingRef{Kind: state.QueueSinkKind, Name: name})
+	_, sink, err := h.ongoing.Find(r.HTTP.Context(), r.DBName, taskconfig.Ref{Kind: state.QueueSinkKind, Name: name})
 	return sink, err
 }

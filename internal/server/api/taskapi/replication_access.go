@@ -50,7 +50,7 @@ func (h *handler) putHubAccess(r *web.Request) error {
 		r.Audit.Target += " Thumbprint=" + cert.Thumbprint(c) + " HubToSink=" + web.Truncate(fmt.Sprintf("%q", in.HubToSink)) + " SinkToHub=" + web.Truncate(fmt.Sprintf("%q", in.SinkToHub))
 	}
 	r.NoContent()
-	return h.server.PutHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, in.Name, c, in.Paths)
+	return h.ongoing.PutHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, in.Name, c, in.Paths)
 }
 
 func (h *handler) deleteHubAccess(r *web.Request) error {
@@ -59,7 +59,7 @@ func (h *handler) deleteHubAccess(r *web.Request) error {
 		return err
 	}
 	r.NoContent()
-	return h.server.DeleteHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, r.Params.Get("thumbprint"))
+	return h.ongoing.DeleteHubAccess(r.HTTP.Context(), r.RaftRequestID(), r.DBName, hub, r.Params.Get("thumbprint"))
 }
 
 type hubAccess struct {
@@ -76,7 +76,7 @@ func (h *handler) getHubAccesses(r *web.Request) error {
 	if err := cmp.Or(err1, err2, err3); err != nil {
 		return err
 	}
-	all, err := h.server.HubAccesses(r.HTTP.Context(), r.DBName, hub)
+	all, err := h.ongoing.HubAccesses(r.HTTP.Context(), r.DBName, hub)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (h *handler) generateSinkCertificate(r *web.Request) error {
 	if err != nil || days > sinkCertificateDaysMax {
 		return &web.InvalidError{What: "parameter validDays", Value: r.Params.Get("validDays"), Want: "a number of days up to " + strconv.Itoa(sinkCertificateDaysMax)}
 	}
-	pair, err := h.server.NewSinkCertificate(cmp.Or(r.Params.Get("name"), "Replication sink"), time.Duration(days)*24*time.Hour)
+	pair, err := h.ongoing.NewSinkCertificate(cmp.Or(r.Params.Get("name"), "Replication sink"), time.Duration(days)*24*time.Hour)
 	if err != nil {
 		return err
 	}

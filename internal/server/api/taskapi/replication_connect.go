@@ -6,10 +6,10 @@ import (
 
 	"github.com/coder/websocket"
 
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/audit"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 	"github.com/rookerydb/rookery/internal/tasks/replication/dial"
 )
@@ -24,7 +24,7 @@ func (h *handler) connectReplication(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	admission, err := h.server.Admit(r.HTTP.Context(), applicant)
+	admission, err := h.ongoing.Admit(r.HTTP.Context(), applicant)
 	if err != nil {
 		return err
 	}
@@ -51,8 +51,8 @@ func (h *handler) connectReplication(r *web.Request) error {
 	return nil
 }
 
-func (h *handler) applicantOf(r *web.Request) (a server.Applicant, err error) {
-	a = server.Applicant{Database: r.Params.Get("database"), DatabaseID: r.Params.Get("databaseId"), Hub: r.Params.Get("hub"), Address: r.ClientIP(), TLS: r.HTTP.TLS != nil}
+func (h *handler) applicantOf(r *web.Request) (a ongoing.InboundPeer, err error) {
+	a = ongoing.InboundPeer{Database: r.Params.Get("database"), DatabaseID: r.Params.Get("databaseId"), Hub: r.Params.Get("hub"), Address: r.ClientIP(), TLS: r.HTTP.TLS != nil}
 	if a.Database == "" {
 		return a, &web.InvalidError{What: "parameter database", Want: "the database's name"}
 	}

@@ -8,8 +8,9 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/instant"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
 )
 
@@ -38,16 +39,16 @@ func (h *handler) putReplicationTask(r *web.Request, kind, member string) error 
 		}
 		r.AuditBody(text)
 	}
-	change, err := server.ParseOngoing(kind, text)
+	change, err := ongoing.Parse(kind, text)
 	if err != nil {
 		return err
 	}
-	if sent := memberOf(text, server.SinkCertificateMember); sent != nil && change.Secrets[server.SinkCertificateMember] == "" {
-		change.Secrets[server.SinkCertificateMember] = "" // null removes it, and one that is left out stays
+	if sent := memberOf(text, ongoing.SinkCertificateProperty); sent != nil && change.Secrets[ongoing.SinkCertificateProperty] == "" {
+		change.Secrets[ongoing.SinkCertificateProperty] = "" // null removes it, and one that is left out stays
 	}
 	auditReplicationTarget(r, h.server.Cluster().State(), change.ConnectionString)
 	change.RequestID = r.RaftRequestID()
-	done, err := h.server.PutOngoingTask(r.HTTP.Context(), r.DBName, change)
+	done, err := h.ongoing.Put(r.HTTP.Context(), r.DBName, change)
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func memberOf(text []byte, name string) json.RawMessage {
 func auditReplicationTarget(r *web.Request, now *state.State, connectionString string) {
 	if d, ok := now.Database(r.DBName); ok && r.Audit != nil {
 		if stored, ok := d.ConnectionString(state.ConnectionName{Type: "Raven", Name: connectionString}); ok {
-			r.Audit.Target += " Target=" + strconv.Quote(web.Truncate(server.ShownConnection(d, stored).Location()))
+			r.Audit.Target += " Target=" + strconv.Quote(web.Truncate(ongoing.RedactedConnection(d, stored).Location()))
 		}
 	}
 }
@@ -91,11 +92,11 @@ type connectedSink struct {
 
 // getHub returns the definition of a hub, and its sinks on all nodes.
 func (h *handler) getHub(r *web.Request) error {
-	ref := server.OngoingRef{Kind: state.HubKind, Name: r.Params.Get("name")}
+	ref := taskconfig.Ref{Kind: state.HubKind, Name: r.Params.Get("name")}
 	if ref.ID, _ = strconv.ParseUint(r.Params.Get("key"), 10, 63); ref.ID == 0 && ref.Name == "" {
 		return &web.InvalidError{What: "parameter key", Value: r.Params.Get("key"), Want: "the ID of a hub, or its name in the parameter name"}
 	}
-	d, def, err := h.server.FindOngoingTask(r.HTTP.Context(), r.DBName, ref)
+	d, def, err := h.ongoing.Find(r.HTTP.Context(), r.DBName, ref)
 	if err != nil {
 		return err
 	}
@@ -104,7 +105,7 @@ func (h *handler) getHub(r *web.Request) error {
 		return err
 	}
 	now, sinks := h.server.Cluster().State(), []connectedSink{}
-	for _, s := range h.server.ConnectedSinks(r.HTTP.Context(), d, def) {
+	for _, s := range h.ongoing.ConnectedSinks(r.HTTP.Context(), d, def) {
 		node, _ := now.Node(s.Node)
 		sinks = append(sinks, connectedSink{
 			TaskID: def.ID, TaskType: def.Kind, TaskName: def.Name, TaskState: "Enabled", TaskConnectionStatus: "Active",
@@ -116,7 +117,7 @@ func (h *handler) getHub(r *web.Request) error {
 	return r.JSON(struct {
 		Definition   json.RawMessage
 		OngoingTasks []connectedSink
-	}{server.HubJSON(d, def), sinks})
+	}{ongoing.HubJSON(d, def), sinks})
 }
 
 func (h *handler) putServerWideReplication(r *web.Request) error {
@@ -125,14 +126,14 @@ func (h *handler) putServerWideReplication(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.server.PutServerWideReplication(r.HTTP.Context(), r.RaftRequestID(), text)
+	done, err := h.ongoing.PutServerWide(r.HTTP.Context(), r.RaftRequestID(), text)
 	if err != nil {
 		return err
 	}
 	if r.Audit != nil { // the addresses have been checked, and have no credentials
 		r.Audit.Target = strings.TrimSpace(r.Audit.Target + " Target=" + web.Truncate(string(memberOf(text, "TopologyDiscoveryUrls"))))
 	}
-	return changedBackup(r, server.ChangedBackup(done))
+	return changedBackup(r, done)
 }
 
 // isAboutReplication tells the two types of server-wide tasks apart. Without a type, it is a backup.
@@ -145,8 +146,8 @@ func (h *handler) getServerWideTasks(r *web.Request) error {
 		return h.getServerWideBackups(r)
 	}
 	results := []json.RawMessage{}
-	for _, one := range h.server.ServerWideReplications(r.HTTP.Context(), r.Params.Get("name")) {
-		results = append(results, server.ShownServerWideReplication(one))
+	for _, one := range h.ongoing.ListServerWide(r.HTTP.Context(), r.Params.Get("name")) {
+		results = append(results, ongoing.RedactedServerWideReplication(one))
 	}
 	return r.JSON(map[string]any{"Results": results})
 }
@@ -161,7 +162,7 @@ func (h *handler) switchServerWideTask(r *web.Request) error {
 		return err
 	}
 	r.NoContent() // some clients fail on a body
-	_, err := h.server.SwitchServerWideReplication(r.HTTP.Context(), r.RaftRequestID(), name, disable)
+	_, err := h.ongoing.SetServerWideDisabled(r.HTTP.Context(), r.RaftRequestID(), name, disable)
 	return err
 }
 
@@ -173,9 +174,9 @@ func (h *handler) deleteServerWideTask(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	done, err := h.server.DeleteServerWideReplication(r.HTTP.Context(), r.RaftRequestID(), name)
+	done, err := h.ongoing.DeleteServerWide(r.HTTP.Context(), r.RaftRequestID(), name)
 	if err != nil {
 		return err
 	}
-	return changedBackup(r, server.ChangedBackup(done))
+	return changedBackup(r, done)
 }

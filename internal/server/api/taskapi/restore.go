@@ -7,8 +7,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/tasks/backup/restore"
 )
 
@@ -18,7 +18,7 @@ func (h *handler) postRestorePoints(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	b, err := h.server.OpenBackup(r.HTTP.Context(), source)
+	b, err := h.backups.Open(r.HTTP.Context(), source)
 	if err != nil {
 		return err
 	}
@@ -44,11 +44,11 @@ func pointsSource(r *web.Request) (s restore.Source, err error) {
 
 // postRestore begins to restore a database on this node.
 func (h *handler) postRestore(r *web.Request) error {
-	var wanted server.RestoreRequest
+	var wanted backups.RestoreRequest
 	if err := readRestoreRequest(r, &wanted); err != nil {
 		return err
 	}
-	id, err := h.server.StartRestore(r.HTTP.Context(), wanted)
+	id, err := h.backups.StartRestore(r.HTTP.Context(), wanted)
 	if err != nil {
 		return err
 	}

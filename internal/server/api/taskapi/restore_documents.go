@@ -5,9 +5,9 @@ import (
 
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/backups"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -16,16 +16,16 @@ const previewedMax = 25
 
 // postRestoreDocuments shows documents of a backup, or begins to bring them back.
 func (h *handler) postRestoreDocuments(r *web.Request) error {
-	var wanted server.DocumentsRequest
+	var wanted backups.DocumentsRequest
 	if err := readRestoreRequest(r, &wanted); err != nil {
 		return err
 	}
 	if wanted.Preview {
-		return h.server.PreviewDocuments(r.HTTP.Context(), wanted, func(backup, current *database.DB, at server.DocumentsPoint) error {
+		return h.backups.PreviewDocuments(r.HTTP.Context(), wanted, func(backup, current *database.DB, at backups.DocumentsPoint) error {
 			return writePreview(r, &wanted, backup, current, at)
 		})
 	}
-	id, err := h.server.StartDocumentsRestore(r.HTTP.Context(), wanted)
+	id, err := h.backups.StartDocumentsRestore(r.HTTP.Context(), wanted)
 	if err != nil {
 		return err
 	}
@@ -33,13 +33,13 @@ func (h *handler) postRestoreDocuments(r *web.Request) error {
 	return nil
 }
 
-func writePreview(r *web.Request, wanted *server.DocumentsRequest, backup, current *database.DB, at server.DocumentsPoint) error {
+func writePreview(r *web.Request, wanted *backups.DocumentsRequest, backup, current *database.DB, at backups.DocumentsPoint) error {
 	ids, total, err := previewedIDs(wanted, backup)
 	if err != nil {
 		return err
 	}
 	head, err := json.Marshal(struct {
-		server.DocumentsPoint
+		backups.DocumentsPoint
 		Total int64
 	}{at, total})
 	if err != nil {
@@ -76,7 +76,7 @@ func writePreview(r *web.Request, wanted *server.DocumentsRequest, backup, curre
 func isConflict(err error) bool { return web.IsError[*docstore.InConflictError](err) }
 
 // previewedIDs returns the documents to show, and how many of those that are wanted the backup has. So it has fetched them before the answer begins.
-func previewedIDs(wanted *server.DocumentsRequest, backup *database.DB) (ids []string, total int64, err error) {
+func previewedIDs(wanted *backups.DocumentsRequest, backup *database.DB) (ids []string, total int64, err error) {
 	store := backup.Store()
 	for _, id := range wanted.IDs {
 		if err := backup.View(func(tx *storage.ReadTx) error {

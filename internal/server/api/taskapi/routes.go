@@ -8,26 +8,35 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/render"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
 	"github.com/rookerydb/rookery/internal/server/openapi"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
 // handler holds the dependencies of this package's routes.
 type handler struct {
-	env      *web.Env
-	server   *server.Server
-	executor *executor.Executor
-	now      func() time.Time
+	env           *web.Env
+	server        *server.Server
+	backups       *backups.Service
+	ongoing       *ongoing.Service
+	subscriptions *subscriptions.Service
+	executor      *executor.Executor
+	now           func() time.Time
 }
 
 // Routes returns the routes for backups, ETL, queue sinks, replication, subscriptions, import and
 // export.
 func Routes(env *web.Env) []web.Route {
 	h := &handler{
-		env:      env,
-		server:   env.Server,
-		executor: env.Executor,
-		now:      env.Now,
+		env:           env,
+		server:        env.Server,
+		backups:       env.Backups,
+		ongoing:       env.Ongoing,
+		subscriptions: env.Subscriptions,
+		executor:      env.Executor,
+		now:           env.Now,
 	}
 	return slices.Concat(
 		h.restoreRoutes(),

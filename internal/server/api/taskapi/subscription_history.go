@@ -13,7 +13,7 @@ func (h *handler) getSubscriptionHistory(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	list, owner, err := h.server.DeliveryHistory(r.HTTP.Context(), r.DBName, ref)
+	list, owner, err := h.subscriptions.DeliveryHistory(r.HTTP.Context(), r.DBName, ref)
 	if err != nil {
 		return err
 	}

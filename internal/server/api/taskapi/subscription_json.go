@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
 )
 
 // subscriptionState is a subscription as routes and exports tell it.
@@ -39,7 +39,7 @@ type webhookState struct {
 }
 
 // stateOf returns s as the caller may see it.
-func stateOf(r *web.Request, s server.Subscription) subscriptionState {
+func stateOf(r *web.Request, s subscriptions.Subscription) subscriptionState {
 	t, p := s.Status.Task, s.Status.Progress
 	told := subscriptionState{
 		SubscriptionID: s.ID, SubscriptionName: s.Name, Query: s.Query, ChangeVectorForNextBatchStartingPoint: web.NilIfEmpty(s.Status.ShownPosition()),
@@ -172,8 +172,8 @@ func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 }
 
 // subscriptionChange reads what the body of a request to create or update asks for.
-func subscriptionChange(r *web.Request, body jsondoc.Value) (server.SubscriptionChange, error) {
-	c := server.SubscriptionChange{Define: func(old state.Subscription) (state.Subscription, error) {
+func subscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.Change, error) {
+	c := subscriptions.Change{Define: func(old state.Subscription) (state.Subscription, error) {
 		def, err := defineSubscription(body, old)
 		if err == nil {
 			err = mayChange(r, old, def)

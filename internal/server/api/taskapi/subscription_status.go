@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
@@ -50,7 +50,7 @@ func (h *handler) getSubscriptionStatus(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	list, err := h.server.SubscriptionStatus(r.HTTP.Context(), r.DBName, ref)
+	list, err := h.subscriptions.Status(r.HTTP.Context(), r.DBName, ref)
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (h *handler) getSubscriptionStatus(r *web.Request) error {
 	return r.JSON(struct{ Results []subscriptionStatus }{results})
 }
 
-func statusOf(r *web.Request, s *server.LiveSubscription, now time.Time) subscriptionStatus {
+func statusOf(r *web.Request, s *subscriptions.LiveStatus, now time.Time) subscriptionStatus {
 	told := subscriptionStatus{
 		subscriptionState: stateOf(r, s.Subscription), Owner: web.NilIfEmpty(s.Status.Owner.Tag), OwnerReason: s.Status.Owner.Why, Delivered: s.Status.Progress.Processed,
 		InFlight: s.Served.InFlight, Retrying: s.Failed.Retrying, DeadLetters: s.Failed.Dead, Workers: []workerStatus{}, Errors: []subscriptionFailure{},
@@ -85,7 +85,7 @@ func statusOf(r *web.Request, s *server.LiveSubscription, now time.Time) subscri
 }
 
 // summaryOf says in a word how a subscription stands, and why where that is not plain.
-func summaryOf(s *server.LiveSubscription) (state, reason string) {
+func summaryOf(s *subscriptions.LiveStatus) (state, reason string) {
 	owner, p := s.Status.Owner, s.Status.Progress
 	switch {
 	case s.Status.Task.Paused && p.Failing:
@@ -118,7 +118,7 @@ func (h *handler) getSubscriptionConnections(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	list, err := h.server.SubscriptionStatus(r.HTTP.Context(), r.DBName, ref)
+	list, err := h.subscriptions.Status(r.HTTP.Context(), r.DBName, ref)
 	if err == nil {
 		err = list[0].Unreached
 	}

@@ -7,20 +7,21 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 )
 
 // transferredSubscriptions implements transfer.Subscriptions with the rights of a request.
 type transferredSubscriptions struct {
-	server  *server.Server
+	service *subscriptions.Service
 	request *web.Request
 }
 
 // All implements transfer.Subscriptions.
 func (t transferredSubscriptions) All(ctx context.Context) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
-		list, err := t.server.FindSubscriptions(ctx, t.request.DBName, server.SubscriptionRef{})
+		list, err := t.service.Find(ctx, t.request.DBName, taskconfig.Ref{})
 		if err != nil {
 			yield(nil, err)
 			return
@@ -51,18 +52,18 @@ func (t transferredSubscriptions) Put(ctx context.Context, item jsondoc.Value) (
 	if def.Webhook != nil && !disabled { // a copy of a database must not call the receivers of the original by itself
 		notes, disabled = append(notes, "has a webhook and was disabled: check its address and secret, then enable it"), true
 	}
-	c := server.SubscriptionChange{SubscriptionRef: server.SubscriptionRef{Name: name}, Disabled: &disabled}
+	c := subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Disabled: &disabled}
 	c.Define = func(old state.Subscription) (state.Subscription, error) {
 		def.ID, def.Etag, def.Name = old.ID, old.Etag, old.Name
 		return def, mayChange(t.request, old, def)
 	}
-	if _, err = t.server.UpdateSubscription(ctx, "", t.request.DBName, c, false); web.IsError[*state.SubscriptionMissingError](err) {
-		if server.HasWritesOf(t.request.DB, from) {
+	if _, err = t.service.Update(ctx, "", t.request.DBName, c, false); web.IsError[*state.SubscriptionMissingError](err) {
+		if subscriptions.HasWritesOf(t.request.DB, from) {
 			c.From = &from
 		} else if from != "" {
 			notes = append(notes, "starts from the beginning, as its position belongs to another database")
 		}
-		_, err = t.server.CreateSubscription(ctx, "", t.request.DBName, c)
+		_, err = t.service.Create(ctx, "", t.request.DBName, c)
 	}
 	if err != nil {
 		return nil, err

@@ -8,8 +8,9 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster/state"
-	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/api/web"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
+	"github.com/rookerydb/rookery/internal/server/taskconfig"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
@@ -23,11 +24,11 @@ func (h *handler) putSubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	var done server.ChangedSubscription
+	var done subscriptions.Result
 	if c.ID = ref.ID; c.ID != 0 {
-		done, err = h.server.UpdateSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, true)
+		done, err = h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, true)
 	} else {
-		done, err = h.server.CreateSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c)
+		done, err = h.subscriptions.Create(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c)
 	}
 	if err != nil {
 		return err
@@ -47,10 +48,10 @@ func (h *handler) updateSubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if c.SubscriptionRef == (server.SubscriptionRef{}) {
+	if c.Ref == (taskconfig.Ref{}) {
 		return &web.InvalidError{What: "property Name", Want: "the name of a subscription, or its ID in the property Id"}
 	}
-	done, err := h.server.UpdateSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, createNew)
+	done, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName, c, createNew)
 	if err != nil {
 		return err
 	}
@@ -61,16 +62,16 @@ func (h *handler) updateSubscription(r *web.Request) error {
 	return changedSubscription(r, done)
 }
 
-func readSubscriptionChange(r *web.Request) (server.SubscriptionChange, jsondoc.Value, error) {
+func readSubscriptionChange(r *web.Request) (subscriptions.Change, jsondoc.Value, error) {
 	body, err := r.ReadObject()
 	if err != nil {
-		return server.SubscriptionChange{}, body, err
+		return subscriptions.Change{}, body, err
 	}
 	c, err := subscriptionChange(r, body)
 	return c, body, err
 }
 
-func changedSubscription(r *web.Request, done server.ChangedSubscription) error {
+func changedSubscription(r *web.Request, done subscriptions.Result) error {
 	return r.JSON(struct {
 		Name             string
 		SubscriptionID   uint64 `json:"SubscriptionId"`
@@ -84,7 +85,7 @@ func (h *handler) deleteSubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	_, err = h.server.DeleteSubscription(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(def state.Subscription) error { return mayChange(r, def) })
+	_, err = h.subscriptions.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(def state.Subscription) error { return mayChange(r, def) })
 	if err != nil && !web.IsError[*state.SubscriptionMissingError](err) {
 		return err
 	}
@@ -93,19 +94,19 @@ func (h *handler) deleteSubscription(r *web.Request) error {
 }
 
 // subscriptionFilter reads the parameter id, and the one that has a name. Both may be missing.
-func subscriptionFilter(r *web.Request, nameParam string) (server.SubscriptionRef, error) {
+func subscriptionFilter(r *web.Request, nameParam string) (taskconfig.Ref, error) {
 	text := r.Params.Get("id")
 	id, err := strconv.ParseUint(cmp.Or(text, "0"), 10, 63)
 	if err != nil {
-		return server.SubscriptionRef{}, &web.InvalidError{What: "parameter id", Value: text, Want: "the SubscriptionId of a subscription"}
+		return taskconfig.Ref{}, &web.InvalidError{What: "parameter id", Value: text, Want: "the SubscriptionId of a subscription"}
 	}
-	return server.SubscriptionRef{ID: id, Name: r.Params.Get(nameParam)}, nil
+	return taskconfig.Ref{ID: id, Name: r.Params.Get(nameParam)}, nil
 }
 
 // subscriptionRef is subscriptionFilter for a request that must select one.
-func subscriptionRef(r *web.Request, nameParam string) (server.SubscriptionRef, error) {
+func subscriptionRef(r *web.Request, nameParam string) (taskconfig.Ref, error) {
 	ref, err := subscriptionFilter(r, nameParam)
-	if err == nil && ref == (server.SubscriptionRef{}) {
+	if err == nil && ref == (taskconfig.Ref{}) {
 		err = &web.InvalidError{What: "parameter " + nameParam, Want: "the name of a subscription"}
 	}
 	return ref, err
@@ -116,7 +117,7 @@ func (h *handler) getSubscriptionState(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	list, err := h.server.FindSubscriptions(r.HTTP.Context(), r.DBName, ref)
+	list, err := h.subscriptions.Find(r.HTTP.Context(), r.DBName, ref)
 	if err != nil {
 		return err
 	}
@@ -132,7 +133,7 @@ func (h *handler) getSubscriptions(r *web.Request) error {
 	if err = cmp.Or(startErr, sizeErr, runningErr, err); err != nil {
 		return err
 	}
-	find := h.server.FindSubscriptions
+	find := h.subscriptions.Find
 	if running {
 		find = h.subscriptionsWithWorkers
 	}
@@ -148,8 +149,8 @@ func (h *handler) getSubscriptions(r *web.Request) error {
 	return r.JSON(struct{ Results []subscriptionState }{results})
 }
 
-func (h *handler) subscriptionsWithWorkers(ctx context.Context, database string, ref server.SubscriptionRef) (list []server.Subscription, err error) {
-	all, err := h.server.SubscriptionStatus(ctx, database, ref)
+func (h *handler) subscriptionsWithWorkers(ctx context.Context, database string, ref taskconfig.Ref) (list []subscriptions.Subscription, err error) {
+	all, err := h.subscriptions.Status(ctx, database, ref)
 	for _, s := range all {
 		if len(s.Served.Workers) > 0 {
 			list = append(list, s.Subscription)
@@ -163,7 +164,7 @@ func (h *handler) dropSubscriptionWorkers(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	if err := h.server.DropWorkers(r.HTTP.Context(), r.DBName, ref, r.Params.Get("workerId")); err != nil {
+	if err := h.subscriptions.DropWorkers(r.HTTP.Context(), r.DBName, ref, r.Params.Get("workerId")); err != nil {
 		return err
 	}
 	r.Status = http.StatusNoContent
@@ -186,7 +187,7 @@ func (h *handler) trySubscription(r *web.Request) error {
 	if err := cmp.Or(defErr, fromErr, idsErr, def.Check()); err != nil {
 		return err
 	}
-	hub, err := h.server.Subscriptions(r.HTTP.Context(), r.DBName)
+	hub, err := h.subscriptions.Hub(r.HTTP.Context(), r.DBName)
 	if err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ func (h *handler) taskMetrics(d *state.Database, s job.TaskStatus) taskMetrics {
 		told.Position = nil // unless its kind can show it
 	}
 	if def, _ := d.OngoingByName(t.Name); def.Task() == t.TaskName {
-		ongoing := h.server.DescribeOngoing(d, def, s)
+		ongoing := h.ongoing.Describe(d, def, s)
 		told.ongoingMetrics, told.Position, told.Seekable = newOngoingMetrics(ongoing), web.NilIfEmpty(ongoing.Position), ongoing.Status.Seekable
 	}
 	return told

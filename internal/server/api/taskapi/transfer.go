@@ -45,7 +45,7 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "an export inside multi_get"}
 	}
-	o := transfer.ExportOptions{Now: h.now(), Subscriptions: transferredSubscriptions{h.server, r}}
+	o := transfer.ExportOptions{Now: h.now(), Subscriptions: transferredSubscriptions{h.subscriptions, r}}
 	if o.Options, err = transferOptions(r, options); err != nil {
 		return err
 	}
@@ -197,7 +197,7 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 
 // importOptions puts together what the form and the parameters say.
 func (h *handler) importOptions(r *web.Request, text []byte) (o transfer.ImportOptions, err error) {
-	o.Now, o.Subscriptions = h.now(), transferredSubscriptions{h.server, r}
+	o.Now, o.Subscriptions = h.now(), transferredSubscriptions{h.subscriptions, r}
 	if o.Options, err = transferOptions(r, text); err != nil {
 		return o, err
 	}

@@ -103,7 +103,7 @@ func (h *handler) withHub(r *web.Request, do func(hub *subscription.Hub, name st
 	if err != nil {
 		return err
 	}
-	hub, err := h.server.Subscriptions(r.HTTP.Context(), r.DBName)
+	hub, err := h.subscriptions.Hub(r.HTTP.Context(), r.DBName)
 	if err == nil {
 		err = do(hub, name)
 	}

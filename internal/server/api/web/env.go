@@ -7,6 +7,12 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/server"
+	"github.com/rookerydb/rookery/internal/server/backups"
+	"github.com/rookerydb/rookery/internal/server/clustertx"
+	"github.com/rookerydb/rookery/internal/server/membership"
+	"github.com/rookerydb/rookery/internal/server/monitor"
+	"github.com/rookerydb/rookery/internal/server/ongoing"
+	"github.com/rookerydb/rookery/internal/server/subscriptions"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
@@ -20,6 +26,14 @@ type Env struct {
 	Dispatcher Dispatcher
 	FeedTiming FeedTiming
 
+	// The services of Server. Each package of routes takes those that it uses.
+	ClusterTx     *clustertx.Service
+	Subscriptions *subscriptions.Service
+	Membership    *membership.Service
+	Backups       *backups.Service
+	Ongoing       *ongoing.Service
+	Monitor       *monitor.Service
+
 	// Silenced makes the node refuse every route but the console. A console script sets it.
 	Silenced atomic.Bool
 
@@ -30,13 +44,19 @@ type Env struct {
 // NewEnv returns the environment for s. The caller must set Dispatcher.
 func NewEnv(s *server.Server, now func() time.Time, log *slog.Logger) *Env {
 	return &Env{
-		Server:      s,
-		Executor:    s.Executor(),
-		Now:         now,
-		Log:         log,
-		FeedTiming:  DefaultFeedTiming,
-		configuring: make(chan struct{}, 1),
-		sockets:     make(chan struct{}, SocketsMax),
+		Server:        s,
+		Executor:      s.Executor(),
+		ClusterTx:     s.ClusterTx(),
+		Subscriptions: s.Subscriptions(),
+		Membership:    s.Membership(),
+		Backups:       s.Backups(),
+		Ongoing:       s.Ongoing(),
+		Monitor:       s.Monitor(),
+		Now:           now,
+		Log:           log,
+		FeedTiming:    DefaultFeedTiming,
+		configuring:   make(chan struct{}, 1),
+		sockets:       make(chan struct{}, SocketsMax),
 	}
 }
 
