@@ -132,11 +132,11 @@ func stream[T any](ctx context.Context, s *Session, c *call, yield func(*T, erro
 		yield(nil, err)
 		return
 	}
+	defer func() { _ = a.stream.Close() }()
 	if !a.found() {
 		yield(nil, &IndexMissingError{&ServerError{Status: a.status, Message: "the query names an index that is not there", URL: a.url}})
 		return
 	}
-	defer func() { _ = a.stream.Close() }()
 	for d, err := range streamed(a, "Results", parseDocument) {
 		if err != nil {
 			yield(nil, err)

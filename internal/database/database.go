@@ -38,8 +38,8 @@ type Options struct {
 	// BatchBytesMax bounds the documents in one transaction, in bytes: larger ones make larger journal records, and hold more in
 	// memory. Default 16 MiB.
 	BatchBytesMax int
+	Values        index.Values // the compare-exchange values of the database, for indexes; nil: there are none
 	// Scripts runs patches. It is the caller's, who closes it after the database. Nil: patches by script are refused.
-	Values  index.Values // the compare-exchange values of the database, for indexes; nil: there are none
 	Scripts *script.Engine
 	// ScriptLimits bound one script; zero fields mean the defaults of package script.
 	ScriptLimits script.Limits

@@ -71,7 +71,7 @@ func wantAbsent(t *testing.T, disk *memfs.FS, marker string) {
 func TestEncrypted_AsksForItsKey(t *testing.T) {
 	f := func(created, opened *storage.Encryption, want string) {
 		t.Helper()
-		disk := memfs.New()
+		disk := memfs.New(memfs.Record())
 		opts := storagetest.Options(disk)
 		opts.Encryption = created
 		env, err := storage.Open(opts)
@@ -86,7 +86,7 @@ func TestEncrypted_AsksForItsKey(t *testing.T) {
 		if !errors.As(err, &wrong) || fault.Of(err) != fault.Forbidden || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want *KeyError with %q", err, want)
 		}
-		for _, op := range disk.Ops()[min(before, len(disk.Ops())):] {
+		for _, op := range disk.Ops()[before:] {
 			if strings.HasPrefix(op.String(), "write") {
 				t.Errorf("refused, but did %v", op)
 			}

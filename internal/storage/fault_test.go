@@ -246,7 +246,7 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 	for range 30 {
 		must(t, w.Commit(env))
 	}
-	left := disk.AfterCrash(memfs.SyncedOnly, 0) // nothing was flushed: all is in the journals
+	left := disk.AfterCrash(memfs.SyncedOnly, 0, memfs.Record()) // nothing was flushed: all is in the journals
 	ops := left.OpCount()
 	opts := storagetest.Options(left)
 	opts.ReadOnly = true
@@ -262,7 +262,7 @@ func TestOpen_ReadOnlyChangesNothing(t *testing.T) {
 		}
 	}
 	must(t, readOnly.Close())
-	for _, op := range left.Ops()[min(ops, len(left.Ops())):] {
+	for _, op := range left.Ops()[ops:] {
 		if op.Kind != memfs.Lock && op.Kind != memfs.Create {
 			t.Errorf("it did: %v", op)
 		}

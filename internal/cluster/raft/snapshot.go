@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"fmt"
 
 	"go.etcd.io/raft/v3"
@@ -56,7 +57,8 @@ func (l *Log) SnapshotSent(to uint64, ok bool) {
 }
 
 // Install takes a snapshot whose rows have all arrived. It may be too old by now: then nothing changes, and Machine.Install is not called.
-func (l *Log) Install(message []byte) error {
+func (l *Log) Install(message []byte) (err error) {
+	defer func() { err = cmp.Or(err, l.broken) }()
 	defer recoverLibrary(&l.broken)
 	if l.room.pause > 0 {
 		return l.room.full // it would be installed later, when its rows may be gone again

@@ -36,9 +36,11 @@ func (v View) Get(key []byte) (value []byte, ok bool, err error) {
 		if !ok {
 			return nil, false, corrupt(no, entryReason)
 		}
-		if no, ok = n.child(i); !ok {
+		child, ok := n.child(i)
+		if !ok {
 			return nil, false, corrupt(no, entryReason)
 		}
+		no = child
 	}
 	n, err := load(v.pages, no, page.Leaf)
 	if err != nil {
