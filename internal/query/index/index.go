@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -148,7 +149,7 @@ func (x *Index) hurry(more bool) {
 func (x *Index) rest(ctx context.Context) {
 	switch p := x.spec.Load().priority(); {
 	case p == PriorityLow, p == PriorityNormal && x.set.hurried.Load() > 0:
-		x.pause(ctx, batchTimeMax)
+		_ = retry.Sleep(ctx, batchTimeMax)
 	}
 }
 

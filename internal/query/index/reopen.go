@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
@@ -69,14 +70,16 @@ func (s *Set) keep() {
 }
 
 // longer is how long to wait after waiting so long in vain.
-func longer(waited time.Duration) time.Duration { return min(max(2*waited, retryAfter), retryMax) }
+func longer(waited time.Duration) time.Duration {
+	return retry.Backoff{Min: retryAfter, Max: retryMax}.Next(waited)
+}
 
 // resumeLater has an index that could not write forget what it gathered, and waits: for a moment in any case, and then until it is rung, or for
 // longer each time. It is false when ctx has ended, or the index can go on no more, which err says.
 func (x *Index) resumeLater(ctx context.Context) (more bool, err error) {
 	x.waited = longer(x.waited)
 	for {
-		if !x.pause(ctx, retryAfter) {
+		if retry.Sleep(ctx, retryAfter) != nil {
 			return false, nil
 		}
 		clock := time.NewTimer(x.waited - retryAfter)

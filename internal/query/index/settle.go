@@ -81,18 +81,6 @@ func (x *Index) openSinkAgain() (err error) {
 	return err
 }
 
-// pause waits so long. It is false when ctx has ended.
-func (x *Index) pause(ctx context.Context, long time.Duration) bool {
-	clock := time.NewTimer(long)
-	defer clock.Stop()
-	select {
-	case <-clock.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // speed is how fast an index maps, as a mean over the last minute or so.
 type speed struct {
 	at        time.Time

@@ -17,6 +17,7 @@ import (
 
 	protocol "github.com/mholt/acmez/v3/acme"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/server/config"
 	"github.com/rookerydb/rookery/internal/server/mistake"
 )
@@ -195,14 +196,13 @@ func describe(p *protocol.Problem) string {
 
 // poll calls done until it says so or fails.
 func poll(ctx context.Context, done func() (bool, error)) error {
-	for pause := pollFirst; ; pause = min(2*pause, pollMax) {
+	backoff := retry.Backoff{Min: pollFirst, Max: pollMax}
+	for pause := pollFirst; ; pause = backoff.Next(pause) {
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := retry.Sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
 // Throttle counts failed logins. The zero value is ready, and safe for concurrent use.
@@ -30,12 +31,7 @@ func (t *Throttle) Wait(ctx context.Context, source, name string) error {
 		return err
 	}
 	defer t.leave(source)
-	select {
-	case <-time.After(delay):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return retry.Sleep(ctx, delay)
 }
 
 // Failed counts a failed attempt.

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
@@ -56,7 +57,7 @@ func (s *shipper) surveyWhileSending(ctx context.Context, hold *storage.LogHold)
 		defer stop()
 		v, err = s.r.survey(unlisted, s.d, timeline)
 	})
-	for pause(unlisted, shipEvery) {
+	for retry.Sleep(unlisted, shipEvery) == nil {
 		if err := s.send(ctx, hold); err != nil {
 			return nil, err
 		}

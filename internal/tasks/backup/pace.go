@@ -5,6 +5,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
@@ -41,7 +42,7 @@ func (p *pacer) step(ctx context.Context) error {
 	if p.working.IsZero() || now.Sub(p.lastBusy) > busyFor {
 		p.working = now
 	} else if owed := now.Sub(p.working) * p.factor(); owed >= pauseMin {
-		pause(ctx, min(owed, pauseMax))
+		_ = retry.Sleep(ctx, min(owed, pauseMax))
 		p.rest()
 	}
 	return context.Cause(ctx)
@@ -59,7 +60,7 @@ func (t yielding) yielder(ctx context.Context) func() bool {
 		age := time.Since(t.env.LastCommit().Time)
 		busy := age.Abs() < busyFor
 		if busy {
-			pause(ctx, yieldFor)
+			_ = retry.Sleep(ctx, yieldFor)
 		}
 		return busy
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
@@ -216,7 +217,7 @@ func (m *targetMemory) damaged() []string {
 // Watch keeps the backups proven until ctx ends. Each hour it verifies some files, so that each is read again within 30 days. With Config.Drill it
 // makes a drill each day if the task is continuous, and makes up for one that was interrupted or has failed. Status has the outcomes.
 func (r *Runner) Watch(ctx context.Context) {
-	for r.check() == nil && pause(ctx, watchEvery) {
+	for r.check() == nil && retry.Sleep(ctx, watchEvery) == nil {
 		for _, d := range r.destinations {
 			budgetBytes, drill := r.due(d)
 			if budgetBytes > 0 {

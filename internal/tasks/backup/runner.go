@@ -194,15 +194,6 @@ func (t turn) take(ctx context.Context) error {
 
 func (t turn) give() { <-t }
 
-// pause returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}
-
 // failing returns what is known of a failure after one more outcome.
 func failing(before *Failure, err error, now time.Time) *Failure {
 	if err == nil {

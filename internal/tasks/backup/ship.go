@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
@@ -28,7 +29,7 @@ func (r *Runner) Ship(ctx context.Context) error {
 		wg.Go(func() { s.run(ctx) })
 	}
 	wg.Go(func() { r.catchUp(ctx) })
-	for pause(ctx, pollEvery) && !is[*storage.ClosedError](r.unlessClosed()) {
+	for retry.Sleep(ctx, pollEvery) == nil && !is[*storage.ClosedError](r.unlessClosed()) {
 		r.observe()
 	}
 	cancel()
@@ -69,9 +70,9 @@ func (r *Runner) observe() {
 
 // catchUp makes backups for the targets in which the log has nothing to build on.
 func (r *Runner) catchUp(ctx context.Context) {
-	for wait, retry := pollEvery, retryMin; pause(ctx, wait); {
+	for wait, delay := pollEvery, retryMin; retry.Sleep(ctx, wait) == nil; {
 		if wait = pollEvery; len(r.needy()) == 0 {
-			retry = retryMin
+			delay = retryMin
 			continue
 		}
 		result, err := r.backUpNeedy(ctx)
@@ -85,9 +86,9 @@ func (r *Runner) catchUp(ctx context.Context) {
 			r.o.OnBackup(result, err)
 		}
 		// Also after a success: a target that damages every file must not get backups without end.
-		for until := time.Now().Add(retry); time.Now().Before(until) && !r.hasNewNeed(result) && pause(ctx, pollEvery); {
+		for until := time.Now().Add(delay); time.Now().Before(until) && !r.hasNewNeed(result) && retry.Sleep(ctx, pollEvery) == nil; {
 		}
-		retry = min(2*retry, retryMax)
+		delay = retry.Backoff{Min: retryMin, Max: retryMax}.Next(delay)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/planted"
@@ -105,7 +106,7 @@ func (s *shipper) run(ctx context.Context) {
 			_ = s.step(ctx) // Status has it
 		}
 		s.turn.give()
-		pause(ctx, pollEvery)
+		_ = retry.Sleep(ctx, pollEvery)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
@@ -44,8 +45,8 @@ func (p *pace) loaded(documents int, took time.Duration) {
 
 // backoff returns the pause after so many failures in a row. It is scattered by a fifth, so that the tasks of one destination do not all come back at once.
 func backoff(failures int, most time.Duration, err error) time.Duration {
-	wait := min(backoffMin<<min(failures-1, 20), most)
-	wait -= rand.N(wait/5 + 1)
+	wait := retry.Backoff{Min: backoffMin, Max: most}.Delay(failures)
+	wait = retry.Jitter(wait, rand.Float64()/5)
 	if busy, ok := errors.AsType[*load.BusyError](err); ok {
 		wait = max(wait, min(busy.RetryAfter, most))
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -51,7 +52,7 @@ func (r *reader) run(ctx context.Context, batches chan<- *batch) error {
 			if err := r.await(ctx); err != nil {
 				return err
 			}
-			rest(ctx, gatherTime-time.Since(began))
+			_ = retry.Sleep(ctx, gatherTime-time.Since(began))
 		}
 	}
 }

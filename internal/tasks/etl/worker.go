@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/tasks/backup/cron"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
@@ -53,13 +54,13 @@ func (w *worker) run(ctx context.Context) error {
 			w.change(w.pipe.name, func(s *Standing) { s.RanAt = began })
 			_ = w.hold.Save(ctx) // else it is saved in a few seconds
 		case errors.Is(err, load.ErrChanged) && w.rereads == rereadsMax:
-			rest(ctx, w.failed(errNoContent))
+			_ = retry.Sleep(ctx, w.failed(errNoContent))
 		case errors.Is(err, load.ErrChanged):
 			w.rereads++
 			w.pace.halve() // or a document that changes all the time would keep the others back
-			rest(ctx, gatherTime)
+			_ = retry.Sleep(ctx, gatherTime)
 		default:
-			rest(ctx, w.failed(err))
+			_ = retry.Sleep(ctx, w.failed(err))
 		}
 	}
 	return ctx.Err()
@@ -72,7 +73,7 @@ func (w *worker) awaitSchedule(ctx context.Context) bool {
 		if wait <= 0 {
 			return true
 		}
-		rest(ctx, min(wait, time.Minute)) // the clock may be set meanwhile
+		_ = retry.Sleep(ctx, min(wait, time.Minute)) // the clock may be set meanwhile
 	}
 	return false
 }
@@ -132,14 +133,4 @@ func (w *worker) nextNumber() (n uint64) {
 		n = t.number
 	})
 	return n
-}
-
-func rest(ctx context.Context, d time.Duration) {
-	if d <= 0 {
-		return
-	}
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

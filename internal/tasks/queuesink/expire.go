@@ -3,8 +3,8 @@ package queuesink
 import (
 	"context"
 	"strings"
-	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/storage"
 )
@@ -12,10 +12,8 @@ import (
 // expire forgets the IDs of messages that are older than the sink's window. It does not while the broker is absent, which may hold messages that were stored and not acknowledged.
 func (s *sink) expire(ctx context.Context, works func(backlog int64)) error {
 	for after, wasFailing := int64(0), false; ; {
-		select {
-		case <-time.After(expireEvery):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := retry.Sleep(ctx, expireEvery); err != nil {
+			return err
 		}
 		works(0)
 		isFailing := StatusOf(s.Task.Position()).Reason != ""

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query/patch"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
@@ -126,7 +127,8 @@ func (s *sink) hearOthers(ctx context.Context) {
 // persist repeats work until it succeeds, ctx ends or the task has to pause. work calls works
 // whenever it has made progress.
 func (s *sink) persist(ctx context.Context, name string, work func(ctx context.Context, works func(backlog int64)) error) error {
-	for pause := backoffMin; ; pause = min(2*pause, backoffMax) {
+	backoff := retry.Backoff{Min: backoffMin, Max: backoffMax}
+	for pause := backoffMin; ; pause = backoff.Next(pause) {
 		err := work(ctx, func(backlog int64) {
 			pause = backoffMin
 			s.status.works(name, backlog)
@@ -145,10 +147,8 @@ func (s *sink) persist(ctx context.Context, name string, work func(ctx context.C
 			s.Logger.Warn("queue sink failed", "err", err)
 		}
 		s.status.fails(name, err, s.Now().Add(pause))
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := retry.Sleep(ctx, pause); err != nil {
+			return err
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -65,12 +66,12 @@ func contentsIn(contents map[blob.Hash]*bundle.Content) bundle.Contents {
 
 // whileFull repeats a write until the disk has room for it.
 func whileFull(ctx context.Context, write func() error) error {
-	for pause := retryFirst; ; pause = min(2*pause, retryLast) {
+	for pause := retryFirst; ; pause = nextRetry(pause) {
 		err := write()
 		if _, full := errors.AsType[*storage.DiskFullError](err); !full {
 			return err
 		}
-		if !rest(ctx, pause) {
+		if retry.Sleep(ctx, pause) != nil {
 			return ctx.Err()
 		}
 	}

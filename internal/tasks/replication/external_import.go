@@ -11,6 +11,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/blob"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -176,7 +177,7 @@ func (m *importer) store(ctx context.Context, cmd *database.Replicated) error {
 	for waited := time.Duration(0); ; waited += retryFirst {
 		cmd.Foreign.Trims = waited >= aheadPatience
 		err := whileFull(ctx, func() error { return m.set.o.DB.Do(ctx, cmd) })
-		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.Foreign.Trims || !rest(ctx, retryFirst) {
+		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.Foreign.Trims || retry.Sleep(ctx, retryFirst) != nil {
 			return err // else a write of another replica was quicker on its way around
 		}
 	}

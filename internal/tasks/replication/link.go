@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -62,12 +63,12 @@ func (l *link) run(ctx context.Context) {
 	defer feed.Close()
 	l.note(func(s *LinkState) { s.Confirmed = feed.Position() })
 	for l.leaves {
-		if l.holdBack(ctx, feed); !rest(ctx, retryLast) {
+		if l.holdBack(ctx, feed); retry.Sleep(ctx, retryLast) != nil {
 			return
 		}
 	}
 	said := ""
-	for pause := retryFirst; ; pause = min(2*pause, retryLast) {
+	for pause := retryFirst; ; pause = nextRetry(pause) {
 		began := l.set.o.Now()
 		err := l.send(ctx, feed)
 		if ctx.Err() != nil {
@@ -99,6 +100,11 @@ func (l *link) run(ctx context.Context) {
 	}
 }
 
+// nextRetry returns the pause that follows the given one while an operation keeps failing.
+func nextRetry(pause time.Duration) time.Duration {
+	return retry.Backoff{Min: retryFirst, Max: retryLast}.Next(pause)
+}
+
 // awayError reports that the other node could not be reached.
 type awayError struct {
 	error
@@ -111,7 +117,7 @@ func (e *awayError) Unwrap() error { return e.error }
 // follow registers the link with the change feed, which takes a write: a full disk puts it off. It returns nil when ctx ends.
 func (l *link) follow(ctx context.Context) *database.Consumer {
 	said := ""
-	for pause := retryFirst; ; pause = min(2*pause, retryLast) {
+	for pause := retryFirst; ; pause = nextRetry(pause) {
 		feed, err := l.set.o.DB.Follow(ctx, consumerPrefix+l.member.Tag)
 		if err == nil {
 			return feed
@@ -121,16 +127,13 @@ func (l *link) follow(ctx context.Context) *database.Consumer {
 			l.set.o.Logger.Warn("replication cannot begin yet", "db", l.set.o.DB.Name(), "node", l.member.Tag, "err", err)
 		}
 		l.note(func(s *LinkState) { s.Connected, s.Err = false, err })
-		if !rest(ctx, pause) {
+		if retry.Sleep(ctx, pause) != nil {
 			return nil
 		}
 	}
 }
 
-// rest waits, and is false when ctx ends.
-func rest(ctx context.Context, pause time.Duration) bool { return restUntil(ctx, pause, nil) }
-
-// restUntil is rest that may end early.
+// restUntil waits for the pause, or until enough is ready. It reports false if ctx ends first.
 func restUntil(ctx context.Context, pause time.Duration, enough <-chan struct{}) bool {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()

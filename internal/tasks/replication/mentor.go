@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
@@ -71,7 +72,7 @@ func (l *link) awaitAccept(ctx context.Context, conn *wire, there *accept) error
 			taken = l.set.o.Now()
 		}
 		l.note(func(s *LinkState) { s.Connected, s.Standby, s.Err = true, true, nil })
-		if !rest(ctx, standbyEvery) {
+		if retry.Sleep(ctx, standbyEvery) != nil {
 			return ctx.Err()
 		}
 		if err := sendJSON(conn, standbyKind, l.bid(l.set.o.Now().Sub(taken))); err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
 // Pacer slows the feeding of replicas while their mentor's node has clients. All databases of a node share one, as they share processor and disk. A nil Pacer never waits.
@@ -29,7 +31,7 @@ func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
 func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
 	for s.o.Pacer != nil && !s.isNeeded(tag) {
 		pause, busy := s.o.Pacer.reserve()
-		if pause <= 0 || !rest(ctx, min(pause, loadWindow)) {
+		if pause <= 0 || retry.Sleep(ctx, min(pause, loadWindow)) != nil {
 			return busy
 		}
 	}

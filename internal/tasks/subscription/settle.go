@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/storage/planted"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
 )
@@ -111,11 +112,7 @@ func (q *queue) fail(e *entry, now time.Time, f Failure) {
 
 // backoff returns the pause after so many failures.
 func (q *queue) backoff(tries int) time.Duration {
-	pause := q.retryAfter
-	for ; tries > 1 && pause < q.retryAfterMax; tries-- {
-		pause *= 2
-	}
-	return min(pause, q.retryAfterMax)
+	return retry.Backoff{Min: q.retryAfter, Max: q.retryAfterMax}.Delay(tries)
 }
 
 // store has an entry kept by the database, so that the position can pass it.

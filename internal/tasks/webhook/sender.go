@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
@@ -85,21 +86,10 @@ func (s *sender) wait(ctx context.Context, o outcome) error {
 	length, trouble := recheckEvery, o.err
 	if o.verdict != unsent {
 		first, longest := s.def.Backoff()
-		s.backoff = min(max(2*s.backoff, first), longest)
-		length = max(time.Duration(float64(s.backoff)*(1-jitter*s.Jitter())), o.retryAfter)
+		s.backoff = retry.Backoff{Min: first, Max: longest}.Next(s.backoff)
+		length = max(retry.Jitter(s.backoff, jitter*s.Jitter()), o.retryAfter)
 		trouble = fmt.Errorf("%w; next try at %s", o.err, time.Now().Add(length).UTC().Format(time.RFC3339))
 	}
 	s.worker.Report(trouble)
-	return pause(ctx, length)
-}
-
-func pause(ctx context.Context, length time.Duration) error {
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return retry.Sleep(ctx, length)
 }

@@ -3,6 +3,7 @@ package schedule
 import (
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 )
@@ -81,7 +82,7 @@ func (s *Status) owe(kind Kind, at time.Time) {
 
 // pause returns how long to wait after the failures so far.
 func (s *Status) pause() time.Duration {
-	return min(retryMin<<min(max(s.Failures, 1)-1, 16), retryMax)
+	return retry.Backoff{Min: retryMin, Max: retryMax}.Delay(s.Failures)
 }
 
 // AfterRunning returns the status as it will be when the backup that runs has succeeded, to tell what comes after that.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
 // Backoff says how a failed call is repeated. The zero value makes 6 attempts within about 15 seconds; longer outages are for the task to wait out, which shows them.
@@ -48,7 +49,7 @@ func (b Backoff) after(ctx context.Context, location string, attempt int, err er
 		return &UnavailableError{Location: location, Attempts: attempt, Err: err}
 	}
 	longest := cmp.Or(b.First, 500*time.Millisecond) << min(attempt-1, 6)
-	return cmp.Or(pause(ctx, longest-rand.N(longest/4+1)), errAgain)
+	return cmp.Or(retry.Sleep(ctx, longest-rand.N(longest/4+1)), errAgain)
 }
 
 // passes says whether err may go away by itself.

@@ -5,6 +5,8 @@ import (
 	"io"
 	"sync"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
 // Limiter is a rate that any number of targets share. Uploads and downloads each have the whole rate, as on a network link. A nil Limiter limits nothing.
@@ -37,17 +39,7 @@ func (p *pace) wait(ctx context.Context, n int) error {
 	p.paid = p.paid.Add(time.Duration(float64(n) / float64(p.bytesPerSecond) * float64(time.Second)))
 	ahead := p.paid.Sub(now)
 	p.mu.Unlock()
-	return pause(ctx, ahead-burst)
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	if d > 0 {
-		select {
-		case <-time.After(d):
-		case <-ctx.Done():
-		}
-	}
-	return ctx.Err()
+	return retry.Sleep(ctx, ahead-burst)
 }
 
 // Throttle returns t with its transfers held to the rate of l. Apply it twice for the rates of a task and of a server.
