@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/test/nodes"
 	"github.com/rookerydb/rookery/test/outside"
@@ -48,8 +49,8 @@ func runToEnd(t *testing.T, cmd *exec.Cmd) {
 }
 
 // testNode is what destinations get in these tests.
-func testNode() load.Node {
-	return load.Node{Policy: outside.OnlyHere(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)}
+func testNode() connection.Node {
+	return connection.Node{Policy: outside.OnlyHere(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // startNodes runs three processes of the real binary, which can connect to 127.0.0.1 only.

@@ -99,6 +99,13 @@ func Format(d time.Duration) string {
 	return text
 }
 
+// FormatFull is like Format, but always writes the days and all seven digits of the fraction.
+func FormatFull(d time.Duration) string {
+	d = max(d, 0)
+	return fmt.Sprintf("%d.%02d:%02d:%02d.%07d",
+		d/day, d/time.Hour%24, d/time.Minute%60, d/time.Second%60, d%time.Second/tick)
+}
+
 // parts holds the unchecked parts of a time span.
 type parts struct {
 	days, hours, minutes, seconds string

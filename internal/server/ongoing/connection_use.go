@@ -56,13 +56,13 @@ func lacksConnection(d *state.Database, t state.OngoingTask) error {
 }
 
 // nodeFor returns what this node gives to a string that Connection has returned.
-func (s *Service) nodeFor(d *state.Database, c connection.String) load.Node {
+func (s *Service) nodeFor(d *state.Database, c connection.String) connection.Node {
 	stored, _ := d.ConnectionString(nameOfConnection(c))
 	return s.nodeWith(d, c, stored.ByOperator)
 }
 
-func (s *Service) nodeWith(d *state.Database, c connection.String, approved bool) load.Node {
-	node := load.Node{Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name)}
+func (s *Service) nodeWith(d *state.Database, c connection.String, approved bool) connection.Node {
+	node := connection.Node{Policy: s.config.Outgoing, Files: s.targets, RequireTLS: d.Encrypted, Now: s.now, Logger: s.log.With("db", d.Name)}
 	if s.security != nil {
 		if node.RootCAs = s.security.RootCAs(); approved && c.UsesNodeCertificate() {
 			node.Certificate = s.security.OwnCertificate
@@ -114,7 +114,7 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 		return load.Report{}, err
 	}
 	var c connection.String
-	var node load.Node
+	var node connection.Node
 	if test.Sent == nil {
 		c, err = s.Connection(d, test.Stored)
 		node = s.nodeFor(d, c)
@@ -142,7 +142,7 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 	return report, c.Redact(err)
 }
 
-func (s *Service) tryConnection(ctx context.Context, d *state.Database, c connection.String, node load.Node, kind string) (load.Report, error) {
+func (s *Service) tryConnection(ctx context.Context, d *state.Database, c connection.String, node connection.Node, kind string) (load.Report, error) {
 	if own := kindOf(kind).Test; own != nil {
 		return own(ctx, s, d, c, node), nil
 	}

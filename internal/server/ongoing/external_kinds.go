@@ -10,6 +10,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/hidden"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/tasks/replication/definition"
@@ -113,4 +114,4 @@ func HubJSON(d *state.Database, def state.OngoingTask) []byte {
 	return state.MustMarshal(m)
 }
 
-func spanOf(d time.Duration) definition.Span { return definition.Span(d) }
+func spanOf(d time.Duration) timespan.Span { return timespan.Span(d) }

@@ -48,7 +48,7 @@ type ongoingKind struct {
 	// Members adds to what GET /task tells, or replaces some of it.
 	Members func(o boundTask, status job.TaskStatus, members map[string]any)
 	// Test tries a connection string for this kind of task, in the place of its driver's Check.
-	Test func(ctx context.Context, s *Service, d *state.Database, to connection.String, node load.Node) load.Report
+	Test func(ctx context.Context, s *Service, d *state.Database, to connection.String, node connection.Node) load.Report
 }
 
 // boundTask is an ongoing task on this node.
@@ -60,10 +60,10 @@ type boundTask struct {
 }
 
 // connect returns the task's connection string with its secrets, and what it may use of the node. It makes no connection.
-func (o boundTask) connect() (connection.String, load.Node, error) {
+func (o boundTask) connect() (connection.String, connection.Node, error) {
 	to, err := o.s.Connection(o.d, o.def.ConnectionString)
 	if err != nil {
-		return to, load.Node{}, err
+		return to, connection.Node{}, err
 	}
 	node := o.s.nodeFor(o.d, to)
 	node.RequireTLS = node.RequireTLS && string(membersOf(o.def.Definition)["AllowEtlOnNonEncryptedChannel"]) != "true"

@@ -11,7 +11,6 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
-	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 	"github.com/rookerydb/rookery/internal/tasks/job"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink"
@@ -68,7 +67,7 @@ func (o boundTask) queueSink() queuesink.Definition {
 }
 
 // consumer makes one for the queues of a script, without connecting.
-func (o boundTask) consumer(to connection.String, node load.Node, queues []string) (consume.Consumer, error) {
+func (o boundTask) consumer(to connection.String, node connection.Node, queues []string) (consume.Consumer, error) {
 	name, err := to.Driver()
 	if err != nil {
 		return nil, err

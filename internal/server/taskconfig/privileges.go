@@ -6,14 +6,14 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/tasks/backup/definition"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
 // CheckPrivileges returns a *PrivilegeError if a definition needs privileges that its author lacks.
 // Only an operator may use the node's files, programs and secrets. The administrator of a database
 // may use folders below Backup.LocalRootPath, except the data directory.
-func (s *Service) CheckPrivileges(privileges []definition.Privilege, targets target.Settings, byOperator bool) error {
+func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets target.Settings, byOperator bool) error {
 	for _, p := range privileges {
 		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDir(targets.Local.FolderPath)) {
 			return &PrivilegeError{p}
@@ -50,7 +50,7 @@ func (s *Service) CheckTargets(targets target.Settings) error {
 }
 
 // PrivilegeError reports a backup definition or a connection string that only an operator may use.
-type PrivilegeError struct{ definition.Privilege }
+type PrivilegeError struct{ connection.Privilege }
 
 // Kind implements the fault package's contract.
 func (e *PrivilegeError) Kind() fault.Kind { return fault.Forbidden }

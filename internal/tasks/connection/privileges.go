@@ -7,11 +7,16 @@ import (
 	"slices"
 	"strings"
 
-	backup "github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
-// Privilege is a part of a connection string that reaches beyond its database.
-type Privilege = backup.Privilege
+// Privilege describes a setting of a connection string or backup task that reaches beyond its
+// database, such as a path on the server.
+type Privilege struct {
+	Property string // the JSON property that holds the setting
+	Does     string // what the setting allows, as a phrase that follows "to"
+	IsFolder bool   // whether the setting is the folder of a local target
+}
 
 const readsFile = "read a file of the server"
 
@@ -45,7 +50,7 @@ func (c String) Privileges() (list []Privilege) {
 		list = append(list, privilegesIn("RabbitMqConnectionSettings.ConnectionString", c.RabbitMQ.ConnectionString)...)
 	}
 	list = append(list, privilegesIn("ConnectionString", c.ConnectionString)...)
-	return append(list, (&backup.Definition{Settings: c.Settings}).Privileges(&backup.Definition{})...)
+	return append(list, TargetPrivileges(c.Settings, target.Settings{})...)
 }
 
 func privilegesIn(property, text string) (list []Privilege) {

@@ -66,7 +66,7 @@ type Task struct {
 	Definition definition.Definition
 	Connection connection.String // with its secrets
 	Driver     load.Driver
-	Node       load.Node
+	Node       connection.Node
 }
 
 // Hold is this node's hold on a task, as a *job.Task has it.

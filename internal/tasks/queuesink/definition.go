@@ -9,8 +9,8 @@ import (
 	"unicode"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/query/script"
-	backup "github.com/rookerydb/rookery/internal/tasks/backup/definition"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
@@ -22,7 +22,7 @@ type Definition struct {
 	// AllowEtlOnNonEncryptedChannel lets an encrypted database read over a connection without TLS. It has the name that it has in ETL.
 	AllowEtlOnNonEncryptedChannel bool
 	// DeduplicationWindow is for how long a message with the ID of an earlier one is dropped. Nil: WindowDefault; 0: never.
-	DeduplicationWindow *backup.Span
+	DeduplicationWindow *timespan.Span
 	Scripts             []Script
 }
 
@@ -77,7 +77,7 @@ func (d *Definition) Check(engine *script.Engine) error {
 	case len(d.Scripts) > ScriptsMax:
 		return refuse("Scripts", "there are %d, and the limit is %d", len(d.Scripts), ScriptsMax)
 	case d.Window() > WindowMax:
-		return refuse("DeduplicationWindow", "the limit is %s", backup.Span(WindowMax))
+		return refuse("DeduplicationWindow", "the limit is %s", timespan.Span(WindowMax))
 	}
 	var queues []string
 	for i, s := range d.Scripts {

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
-	backup "github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
@@ -163,5 +163,5 @@ func (d *Definition) Guarantee(s Status) (_ load.Guarantee, note string) {
 	case d.Window() == 0:
 		return load.AtLeastOnce, note
 	}
-	return load.AtLeastOnce, strings.TrimSpace("A message with an ID is applied once within " + backup.Span(d.Window()).String() + ". " + note)
+	return load.AtLeastOnce, strings.TrimSpace("A message with an ID is applied once within " + timespan.Span(d.Window()).String() + ". " + note)
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
 // Client is an http.RoundTripper, so it follows no redirect by itself. Any number of goroutines may use it.
@@ -20,7 +19,7 @@ type Client struct {
 }
 
 // New returns a client without connecting. The error is a *SettingsError.
-func New(to connection.RavenSettings, node load.Node) (*Client, error) {
+func New(to connection.RavenSettings, node connection.Node) (*Client, error) {
 	settings, err := tlsSettings(to, node)
 	if err != nil {
 		return nil, err
@@ -41,7 +40,7 @@ func New(to connection.RavenSettings, node load.Node) (*Client, error) {
 	return c, nil
 }
 
-func tlsSettings(to connection.RavenSettings, node load.Node) (*tls.Config, error) {
+func tlsSettings(to connection.RavenSettings, node connection.Node) (*tls.Config, error) {
 	roots := trusted(node)
 	if to.Authority != "" && !roots.AppendCertsFromPEM([]byte(to.Authority)) {
 		return nil, &SettingsError{"the Authority of the connection string has no certificate in PEM format: use certificates/ca.pem of the other cluster"}
@@ -76,7 +75,7 @@ func tlsSettings(to connection.RavenSettings, node load.Node) (*tls.Config, erro
 }
 
 // trusted returns a pool that may be changed.
-func trusted(node load.Node) *x509.CertPool {
+func trusted(node connection.Node) *x509.CertPool {
 	if node.RootCAs != nil {
 		return node.RootCAs.Clone()
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -165,7 +166,7 @@ func (h *handler) ongoingBackup(d *state.Database, t backups.Task) map[string]an
 	if times, err := shown.Timetable(); err == nil && !shown.Disabled {
 		if kind, at := s.AfterRunning().Next(times, now); !at.IsZero() {
 			told["NextBackup"] = map[string]any{
-				"TimeSpan": definition.Span(at.Sub(now)), "DateTime": clientTime(at), "IsFull": kind == schedule.Full, "OriginalBackupTime": clientTime(s.DelayedFrom),
+				"TimeSpan": timespan.Span(at.Sub(now)), "DateTime": clientTime(at), "IsFull": kind == schedule.Full, "OriginalBackupTime": clientTime(s.DelayedFrom),
 			}
 		}
 	}

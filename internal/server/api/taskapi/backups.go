@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -186,7 +187,7 @@ func (h *handler) delayBackup(r *web.Request) error {
 		return err
 	}
 	text := r.Params.Get("duration")
-	by, err := definition.ParseSpan(text)
+	by, err := timespan.ParseSpan(text)
 	if err != nil || by == 0 {
 		return &web.InvalidError{What: "parameter duration", Value: text, Want: "a time span such as 01:00:00"}
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/instant"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
@@ -83,7 +84,7 @@ type connectedSink struct {
 	ResponsibleNode                                     responsibleNode
 	DestinationURL                                      string `json:"DestinationUrl"`
 	DestinationDatabase                                 string
-	DelayReplicationFor                                 definition.Span
+	DelayReplicationFor                                 timespan.Span
 	Mode                                                definition.Mode
 	AccessName                                          *string
 	From, Since                                         string
@@ -110,7 +111,7 @@ func (h *handler) getHub(r *web.Request) error {
 		sinks = append(sinks, connectedSink{
 			TaskID: def.ID, TaskType: def.Kind, TaskName: def.Name, TaskState: "Enabled", TaskConnectionStatus: "Active",
 			ResponsibleNode: responsibleNode{NodeTag: web.NilIfEmpty(s.Node), NodeURL: web.NilIfEmpty(node.URL), ResponsibleNode: web.NilIfEmpty(s.Node)},
-			DestinationURL:  s.Address, DestinationDatabase: s.Database, DelayReplicationFor: definition.Span(hub.Delay.Duration()), Mode: s.Mode,
+			DestinationURL:  s.Address, DestinationDatabase: s.Database, DelayReplicationFor: timespan.Span(hub.Delay.Duration()), Mode: s.Mode,
 			AccessName: web.NilIfEmpty(s.Access), From: s.Address, Since: string(instant.Append(nil, s.Since)), Lag: s.Lag, HeldTombstones: s.HeldTombstones,
 		})
 	}

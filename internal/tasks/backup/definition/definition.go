@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
@@ -51,9 +52,9 @@ type Definition struct {
 	TimeZone                   string `json:",omitempty"`
 	Continuous                 bool
 
-	MaxBytesPerSec int64 `json:",omitempty"`
-	ObjectLockFor  *Span `json:",omitempty"`
-	SkipDrill      bool  `json:",omitempty"`
+	MaxBytesPerSec int64          `json:",omitempty"`
+	ObjectLockFor  *timespan.Span `json:",omitempty"`
+	SkipDrill      bool           `json:",omitempty"`
 
 	RetentionPolicy          *Retention
 	SnapshotSettings         *SnapshotSettings
@@ -64,9 +65,9 @@ type Definition struct {
 // Retention says which backups stay.
 type Retention struct {
 	Disabled               bool
-	MinimumBackupAgeToKeep *Span
-	PointInTimeFor         *Span `json:",omitempty"`
-	MinimumChains          int   `json:",omitempty"`
+	MinimumBackupAgeToKeep *timespan.Span
+	PointInTimeFor         *timespan.Span `json:",omitempty"`
+	MinimumChains          int            `json:",omitempty"`
 }
 
 // SnapshotSettings say how files are compressed, and whether a snapshot has the pages of indexes.
@@ -103,6 +104,9 @@ func Parse(text []byte) (t Task, err error) {
 			return t, invalid("it must be a JSON object, not a JSON %s", got)
 		}
 		return t, invalid("%s cannot be this %s (at byte %d)", strings.TrimPrefix(strings.TrimPrefix(wrong.Field, "Definition."), "Settings."), got, wrong.Offset)
+	}
+	if _, ok := errors.AsType[*timespan.SyntaxError](err); ok {
+		return t, invalid("%v", err)
 	}
 	if broken, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return t, invalid("it is not valid JSON at byte %d", broken.Offset)

@@ -1,11 +1,11 @@
 package definition
 
 import (
-	"encoding/json"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/hidden"
 	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
 const keyProperty = "BackupEncryptionSettings.Key"
@@ -61,69 +61,9 @@ func (d Definition) mapSecrets(f func(property, value string) (string, error)) (
 	return d, err
 }
 
-// Privilege is a part of a definition that reaches beyond its database.
-type Privilege struct {
-	Property string
-	Does     string // for people, after "to"
-	IsFolder bool
-}
-
 // Privileges returns what d asks of the node itself: a folder, a program, a secret of the server. A target that old has just so does not count, since whoever defined it was allowed to.
-func (d *Definition) Privileges(old *Definition) (list []Privilege) {
-	was := old.allTargets()
-	for kind, to := range d.allTargets() {
-		if to.identity == "" || to.identity == was[kind].identity {
-			continue
-		}
-		settings := to.name + "Settings."
-		if to.script != nil && to.script.Exec != "" {
-			list = append(list, Privilege{Property: settings + "GetBackupConfigurationScript", Does: "run a program on the server"})
-		}
-		if to.secretName != "" {
-			list = append(list, Privilege{Property: settings + "SecretName", Does: "use a secret of the server"})
-		}
-		if to.name == string(target.Local) && d.Local.FolderPath != "" {
-			list = append(list, Privilege{Property: settings + "FolderPath", Does: "write to a folder of the server, unless the setting Backup.LocalRootPath says where", IsFolder: true})
-		}
-	}
-	return list
-}
-
-// anyTarget is what all kinds of targets have.
-type anyTarget struct {
-	name       string
-	identity   string // all of its settings but Disabled; empty: there are none
-	script     *target.Script
-	secretName string
-}
-
-// allTargets has the disabled ones too, which the next request could enable.
-func (d *Definition) allTargets() (all [4]anyTarget) {
-	identity := func(settings any) string {
-		text, _ := json.Marshal(settings) // strings, numbers and booleans
-		return string(text)
-	}
-	if d.Local != nil {
-		s := *d.Local
-		s.Disabled = false
-		all[0] = anyTarget{string(target.Local), identity(s), s.Script, ""}
-	}
-	if d.S3 != nil {
-		s := *d.S3
-		s.Disabled = false
-		all[1] = anyTarget{string(target.S3), identity(s), s.Script, s.SecretName}
-	}
-	if d.Azure != nil {
-		s := *d.Azure
-		s.Disabled = false
-		all[2] = anyTarget{string(target.Azure), identity(s), s.Script, s.SecretName}
-	}
-	if d.SFTP != nil {
-		s := *d.SFTP
-		s.Disabled = false
-		all[3] = anyTarget{string(target.SFTP), identity(s), s.Script, s.SecretName}
-	}
-	return all
+func (d *Definition) Privileges(old *Definition) []connection.Privilege {
+	return connection.TargetPrivileges(d.Settings, old.Settings)
 }
 
 // InDatabase returns a server-wide definition as the administrators of one database see it: with its folder in each target, and without what only operators may know.

@@ -49,6 +49,8 @@ func (t *Times) Next(after time.Time) time.Time {
 	return t.schedule.Next(after, t.zone)
 }
 
+const day = 24 * time.Hour
+
 // LongestPause returns the longest time without a run in the year and a bit from a time on, or up to a day more; 0 if there are no runs.
 func (t *Times) LongestPause(from time.Time) (longest time.Duration) {
 	for at, end := from, from.AddDate(1, 2, 0); t != nil && at.Before(end); {

@@ -3,11 +3,11 @@ package logical
 import (
 	"context"
 	"errors"
-	"fmt"
 	"iter"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 )
@@ -49,6 +49,5 @@ func span(d time.Duration) *string {
 	if d == 0 {
 		return nil
 	}
-	const day = 24 * time.Hour
-	return new(fmt.Sprintf("%d.%02d:%02d:%02d.%07d", d/day, d%day/time.Hour, d%time.Hour/time.Minute, d%time.Minute/time.Second, d%time.Second/100))
+	return new(timespan.FormatFull(d))
 }

@@ -68,7 +68,7 @@ func statusOf(err error) int {
 	return 0
 }
 
-func newClient(settings connection.ElasticSettings, node load.Node) (*client, error) {
+func newClient(settings connection.ElasticSettings, node connection.Node) (*client, error) {
 	c := &client{}
 	for i, text := range settings.Nodes {
 		switch u, err := url.Parse(strings.TrimSpace(text)); {

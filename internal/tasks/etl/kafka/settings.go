@@ -18,19 +18,18 @@ import (
 
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
-	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
 // settings are a connection string that has been checked.
 type settings struct {
 	chosen
-	node  load.Node
+	node  connection.Node
 	seeds []string
 	tls   *tls.Config    // nil: plain text
 	sasl  sasl.Mechanism // nil: no login
 }
 
-func readSettings(k *connection.KafkaSettings, node load.Node) (s *settings, err error) {
+func readSettings(k *connection.KafkaSettings, node connection.Node) (s *settings, err error) {
 	if k == nil {
 		k = &connection.KafkaSettings{}
 	}

@@ -2,14 +2,8 @@ package load
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
-	"log/slog"
-	"time"
 
-	"github.com/rookerydb/rookery/internal/base/outgoing"
-	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/definition"
 )
@@ -99,20 +93,7 @@ type Options struct {
 	// SourceID is the database ID of the replica that the task reads, by which a destination can tell that it is the source. It may be empty.
 	SourceID string
 
-	Node
-}
-
-// Node is what a node gives to all that connects to other systems.
-type Node struct {
-	Policy  outgoing.Policy // makes every connection
-	RootCAs *x509.CertPool  // nil: those of the system
-	// Certificate returns the node's own. It is nil if there is none, or if no operator has approved its use.
-	Certificate func() *tls.Certificate
-	Files       target.Options
-	// RequireTLS refuses connections without TLS, as the database is encrypted.
-	RequireTLS bool
-	Now        func() time.Time
-	Logger     *slog.Logger
+	connection.Node
 }
 
 // Driver makes a destination without connecting. Its error says what is wrong with the definition or the connection string, and is of the kind Invalid.

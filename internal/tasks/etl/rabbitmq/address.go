@@ -13,18 +13,17 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
-	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
 // address is a connection string that has been checked.
 type address struct {
 	amqp.URI
-	node      load.Node
+	node      connection.Node
 	heartbeat time.Duration
 }
 
 // readAddress quotes nothing of the URL in its errors but the names of parameters, as a password that is not escaped can be anywhere in it.
-func readAddress(settings *connection.RabbitMQSettings, node load.Node) (*address, error) {
+func readAddress(settings *connection.RabbitMQSettings, node connection.Node) (*address, error) {
 	if settings == nil {
 		settings = &connection.RabbitMQSettings{}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func destinationAt(url string, requireTLS bool) (load.Destination, error) {
-	o := load.Options{Node: load.Node{RequireTLS: requireTLS}}
+	o := load.Options{Node: connection.Node{RequireTLS: requireTLS}}
 	o.Connection.RabbitMQ = &connection.RabbitMQSettings{ConnectionString: url}
 	return rabbitmq.NewDestination(o)
 }

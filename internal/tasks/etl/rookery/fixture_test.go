@@ -66,7 +66,7 @@ func (s *site) options(source string, targets ...string) load.Options {
 	return load.Options{
 		Connection: connection.String{Type: connection.Raven, RavenSettings: to}, Definition: definition.Definition{EtlType: connection.Raven},
 		Transform: definition.Transform{Name: "t", Collections: []string{"Orders"}, Script: source}, Targets: targets,
-		Task: "task", Source: "/databases/Shop/etl/copy", Node: load.Node{Policy: outgoing.Policy{AllowLoopback: true}, Now: time.Now},
+		Task: "task", Source: "/databases/Shop/etl/copy", Node: connection.Node{Policy: outgoing.Policy{AllowLoopback: true}, Now: time.Now},
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
 // Consumer reads the queues of one script. One call is made at a time, and calls end soon after their context. After an error the sink closes it, and begins again with Open.
@@ -91,7 +90,7 @@ type Options struct {
 	Queues     []string
 	Name       string // of the sink, for the operators of the broker
 
-	load.Node
+	connection.Node
 }
 
 // Driver makes a consumer without connecting. Its error says what is wrong with the queues or the connection string, and is of the kind Invalid.

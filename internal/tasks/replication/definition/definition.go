@@ -8,22 +8,19 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	backup "github.com/rookerydb/rookery/internal/tasks/backup/definition"
+	"github.com/rookerydb/rookery/internal/base/timespan"
 )
-
-// Span is a duration as clients write it.
-type Span = backup.Span
 
 // External sends all changes of a database to the one in its connection string.
 type External struct {
-	Delay *Span `json:"DelayReplicationFor"`
+	Delay *timespan.Span `json:"DelayReplicationFor"`
 }
 
 // Hub lets sinks connect.
 type Hub struct {
 	Mode          Mode
-	Delay         *Span `json:"DelayReplicationFor"` // of what it sends
-	WithFiltering bool  // only registered certificates get in, each with its paths
+	Delay         *timespan.Span `json:"DelayReplicationFor"` // of what it sends
+	WithFiltering bool           // only registered certificates get in, each with its paths
 
 	PreventDeletionsMode string
 	Certificates         map[string]string // how old clients registered sinks
@@ -89,7 +86,7 @@ func decode(text []byte, into any) error {
 	if e, ok := errors.AsType[*json.SyntaxError](err); ok { // its text quotes the definition, which may have a key
 		return invalid("the definition is not valid JSON at byte %d", e.Offset)
 	}
-	if _, ok := errors.AsType[*backup.InvalidError](err); ok {
+	if _, ok := errors.AsType[*timespan.SyntaxError](err); ok {
 		return invalid("DelayReplicationFor: %v", err)
 	}
 	return err

@@ -14,7 +14,6 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
@@ -42,7 +41,7 @@ type Connection struct {
 }
 
 // New returns a dialer without connecting. Errors are those of remote.New.
-func New(to connection.RavenSettings, node load.Node) (d *Dialer, err error) {
+func New(to connection.RavenSettings, node connection.Node) (d *Dialer, err error) {
 	d = &Dialer{to: to}
 	d.to.URLs = nil
 	for _, address := range to.URLs {

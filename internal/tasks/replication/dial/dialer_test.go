@@ -13,7 +13,6 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/outgoing"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
-	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
 // fake is a node of the other cluster.
@@ -47,12 +46,12 @@ func serve(t *testing.T, handle http.HandlerFunc) *httptest.Server {
 	return s
 }
 
-func onlyHere() load.Node {
+func onlyHere() connection.Node {
 	here, _ := outgoing.ParseRule("127.0.0.1")
-	return load.Node{Policy: outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{here}}}
+	return connection.Node{Policy: outgoing.Policy{AllowLoopback: true, Allowed: []outgoing.Rule{here}}}
 }
 
-func newDialer(t *testing.T, node load.Node, urls ...string) *Dialer {
+func newDialer(t *testing.T, node connection.Node, urls ...string) *Dialer {
 	t.Helper()
 	d, err := New(connection.RavenSettings{Database: "db", URLs: urls}, node)
 	if err != nil {
@@ -118,7 +117,7 @@ func TestConnect_SaysWhatTheOtherSideIs(t *testing.T) {
 
 func TestConnect_KeepsToThePolicyAndToTLS(t *testing.T) {
 	a := startFake(t, "one")
-	want(t, newDialer(t, load.Node{}, a.URL), "Outgoing.AllowLoopback")
+	want(t, newDialer(t, connection.Node{}, a.URL), "Outgoing.AllowLoopback")
 	encrypted := onlyHere()
 	encrypted.RequireTLS = true
 	want(t, newDialer(t, encrypted, a.URL), "does not use TLS")

@@ -1,0 +1,30 @@
+package connection
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"log/slog"
+	"time"
+
+	"github.com/rookerydb/rookery/internal/base/outgoing"
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
+)
+
+// Node holds the resources and restrictions of the local node for a task that connects to another
+// system.
+type Node struct {
+	// Policy makes every outgoing connection.
+	Policy outgoing.Policy
+	// RootCAs verifies the certificates of other systems. Nil means the roots of the operating system.
+	RootCAs *x509.CertPool
+	// Certificate returns the node's own certificate. The field is nil if the node has none, or if no
+	// operator has approved its use.
+	Certificate func() *tls.Certificate
+	// Files configures the targets that files are written to.
+	Files target.Options
+	// RequireTLS refuses connections without TLS. It is set for encrypted databases.
+	RequireTLS bool
+
+	Now    func() time.Time
+	Logger *slog.Logger
+}
