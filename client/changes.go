@@ -6,11 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"iter"
-	"net/http"
 	"strings"
 	"time"
-
-	"github.com/rookerydb/rookery/client/internal/websocket"
 )
 
 // Watch says what Store.Changes shall tell of.
@@ -118,37 +115,33 @@ func (s *Store) follow(ctx context.Context, watches []Watch, tell func(Change) b
 
 // mayPass tells errors that another connection may not meet.
 func mayPass(err error) bool {
-	if e, ok := errors.AsType[*websocket.CloseError](err); ok {
-		const policyViolation = 1008 // such as too many watches
-		return e.Code != policyViolation
+	if e, ok := errors.AsType[*socketClosedError](err); ok {
+		return !e.isPolicyViolation()
 	}
 	return !is[*DatabaseMissingError](err) && !is[*AuthorizationError](err) && !is[*UnsupportedError](err) && !is[*AnswerError](err)
 }
 
 // listen hands changes to tell as long as one connection lasts. watched says whether it came so far that the server had confirmed all.
 func (s *Store) listen(ctx context.Context, watches []Watch, tell func(Change) bool) (watched bool, err error) {
-	conn, url, err := s.dialChanges(ctx)
+	conn, err := s.dialSocket(ctx, "/changes")
 	if err != nil {
 		return false, err
 	}
-	defer func() { _ = conn.Close() }()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	silence := time.AfterFunc(silenceMax, func() { _ = conn.Close() })
-	defer silence.Stop()
-	conn.Heard = func() { silence.Reset(silenceMax) }
+	defer conn.close()
+	defer context.AfterFunc(ctx, conn.close)()
 	for i, w := range watches {
-		if err := conn.Write(w.message(i + 1)); err != nil {
+		if err := conn.write(ctx, w.message(i+1)); err != nil {
 			return false, err
 		}
 	}
 	for confirmed := 0; ; {
-		text, err := conn.Read()
+		text, err := conn.read(ctx)
 		if err != nil {
 			return watched, err
 		}
 		var list []notice
 		if err := json.Unmarshal(text, &list); err != nil {
-			return watched, &AnswerError{url, err}
+			return watched, &AnswerError{conn.url, err}
 		}
 		for _, n := range list {
 			c, ok := n.change()
@@ -163,21 +156,6 @@ func (s *Store) listen(ctx context.Context, watches []Watch, tell func(Change) b
 			}
 		}
 	}
-}
-
-// dialChanges makes a WebSocket to a node.
-func (s *Store) dialChanges(ctx context.Context) (conn *websocket.Conn, url string, err error) {
-	header := http.Header{}
-	key := websocket.Handshake(header)
-	a, err := s.do(ctx, &call{method: http.MethodGet, path: "/changes", effect: reads, stream: true, header: header})
-	if err != nil {
-		return nil, "", err
-	}
-	if conn, err = websocket.Accept(a.status, a.header, a.stream, key); err != nil {
-		_ = a.stream.Close()
-		return nil, "", &AnswerError{a.url, err}
-	}
-	return conn, a.url, nil
 }
 
 // message is the command that begins a watch.

@@ -24,7 +24,7 @@
 // overwritten, SaveChanges gives a *ConcurrencyError. Store.Transact (transact.go) also guards what was only read, on one snapshot.
 //
 // A request goes Session or Store -> (*Store).do (executor.go), which chooses a node (nodes.go), asks the cache, sends, and goes to
-// the next node when that is safe. The package needs the standard library only and shares no types with the server.
+// the next node when that is safe. The package needs only the standard library and github.com/coder/websocket, and shares no types with the server.
 //
 // Goroutines: one for each node that failed, which asks until it is well again, one for a refresh of the topology on its way, one
 // for each snapshot that is being given back, for each BulkInsert, and for each loop over Store.Changes. Store.Close ends them and waits.

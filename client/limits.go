@@ -64,6 +64,10 @@ const (
 	reconnectLast  = 5 * time.Second
 	silenceMax     = 20 * time.Second
 
+	// socketMessageBytesMax limits one WebSocket message. Servers batch changes only briefly, and
+	// disconnect a client that has 8 MiB pending.
+	socketMessageBytesMax = 64 << 20
+
 	// The state of an operation is asked for after operationAskFirst, then with twice the pause each time up to operationAskLast.
 	operationAskFirst = 10 * time.Millisecond
 	operationAskLast  = time.Second
