@@ -47,16 +47,6 @@ func (i Identity) Check() error {
 	return nil
 }
 
-// ParseHeader reads what Export.Header returned: whose it is, the export's start, and how many pages the data file had.
-// *CorruptError, *NewerFormatError.
-func ParseHeader(b []byte) (id Identity, start LogPoint, pages PageNo, err error) {
-	h, err := decodeExported(b)
-	if err != nil {
-		return Identity{}, LogPoint{}, 0, err
-	}
-	return h.identity(), h.point(), h.nextPage, nil
-}
-
 func decodeExported(b []byte) (header, error) {
 	h, err := decodeHeader(b)
 	if newer, ok := errors.AsType[*NewerFormatError](err); ok {

@@ -59,15 +59,6 @@ func (m *mark) start() journal.Start {
 	return journal.Start{Position: m.end, Tx: uint64(m.tx), Hash: m.hash}
 }
 
-// ParseLogRecord verifies the Bytes of a LogRecord, for which it needs no key, and keeps them. *CorruptError, *NewerFormatError.
-func ParseLogRecord(b []byte) (LogRecord, error) {
-	h, err := journal.ReadUnpadded(b)
-	if err != nil {
-		return LogRecord{}, asRecordError(err)
-	}
-	return logRecord(h, b), nil
-}
-
 func logRecord(h journal.Header, b []byte) LogRecord {
 	return LogRecord{LogPoint: LogPoint{Tx: TxID(h.Tx), Hash: h.Hash, Time: timeOf(commitTime(h.State))}, Prev: h.Prev, Bytes: b}
 }

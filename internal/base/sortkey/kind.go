@@ -37,27 +37,3 @@ func AppendBool(dst []byte, b bool) []byte {
 	}
 	return AppendKind(dst, False)
 }
-
-// DecodeBool reads what AppendBool wrote at the front of src. The error is a *CorruptError.
-func DecodeBool(src []byte) (b bool, rest []byte, err error) {
-	k, rest, err := DecodeKind(src)
-	if err != nil {
-		return false, src, err
-	}
-	if k != False && k != True {
-		return false, src, &CorruptError{What: "bool", Msg: "the marker of another kind"}
-	}
-	return k == True, rest, nil
-}
-
-// DecodeNull reads what AppendNull wrote at the front of src. The error is a *CorruptError.
-func DecodeNull(src []byte) (rest []byte, err error) {
-	k, rest, err := DecodeKind(src)
-	if err != nil {
-		return src, err
-	}
-	if k != Null {
-		return src, &CorruptError{What: "null", Msg: "the marker of another kind"}
-	}
-	return rest, nil
-}

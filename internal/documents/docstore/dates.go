@@ -65,12 +65,6 @@ func datesOf(body jsondoc.Doc) (d dates) {
 	return d
 }
 
-// HasExpired tells whether the document with this body was to be deleted by now.
-func HasExpired(body jsondoc.Doc, now time.Time) bool {
-	at := datesOf(body)[Expiration]
-	return at != 0 && at <= dateOf(now)
-}
-
 // AwaitsRefresh tells whether the document with this body is to be touched at some time.
 func AwaitsRefresh(body jsondoc.Doc) bool { return datesOf(body)[Refresh] != 0 }
 

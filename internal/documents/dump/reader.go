@@ -275,9 +275,6 @@ func (r *Reader) Report() Report {
 // Form returns what the file is.
 func (r *Reader) Form() Form { return r.form }
 
-// Compression returns how the file is compressed.
-func (r *Reader) Compression() Compression { return r.plain.compression }
-
 // Close gives the memory of the decompressor back; the given io.Reader stays open. It may be called again.
 func (r *Reader) Close() error {
 	r.plain.close()

@@ -9,7 +9,7 @@
 // that existing start scripts go on working; those whose absence somebody could notice come with a warning.
 //
 // CheckExposure (exposure.go) refuses to serve strangers without authentication unless somebody asked for it twice.
-// Markdown (markdown.go) prints the table as docs/settings.md.
+// A test (markdown_test.go) prints the table as docs/settings.md.
 //
 // The package reads no file, variable or flag itself: the binary hands them in. It starts no goroutine.
 package config

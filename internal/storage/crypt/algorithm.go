@@ -2,9 +2,7 @@ package crypt
 
 import (
 	"fmt"
-	"strings"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"golang.org/x/sys/cpu"
 )
 
@@ -42,24 +40,4 @@ func (a Algorithm) String() string {
 	default:
 		return fmt.Sprintf("algorithm %d", uint8(a))
 	}
-}
-
-// ParseAlgorithm reads what String writes for known algorithms, in any case; else *AlgorithmError.
-func ParseAlgorithm(text string) (Algorithm, error) {
-	for _, a := range []Algorithm{AESGCM, ChaCha20Poly1305} {
-		if strings.EqualFold(text, a.String()) {
-			return a, nil
-		}
-	}
-	return 0, &AlgorithmError{Text: text}
-}
-
-// AlgorithmError reports the name of a cipher that we do not have.
-type AlgorithmError struct{ Text string }
-
-// Kind is Invalid.
-func (*AlgorithmError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *AlgorithmError) Error() string {
-	return fmt.Sprintf("%q is no algorithm: use %v or %v", e.Text, AESGCM, ChaCha20Poly1305)
 }

@@ -2,32 +2,17 @@ package crypt_test
 
 import (
 	"bytes"
-	"errors"
-	"strings"
 	"sync"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-func TestAlgorithm_PrintsAndParsesItself(t *testing.T) {
+func TestAlgorithm_RecognizesKnownCiphers(t *testing.T) {
 	for _, a := range algorithms {
-		for _, text := range []string{a.String(), strings.ToLower(a.String())} {
-			if got, err := crypt.ParseAlgorithm(text); got != a || err != nil {
-				t.Errorf("%q: got %v, %v", text, got, err)
-			}
-		}
 		if !a.Known() {
 			t.Errorf("%v is not known", a)
-		}
-	}
-	for _, text := range []string{"", "aes", "algorithm 1"} {
-		_, err := crypt.ParseAlgorithm(text)
-		var wrong *crypt.AlgorithmError
-		if !errors.As(err, &wrong) || wrong.Text != text || fault.Of(err) != fault.Invalid {
-			t.Errorf("%q: got %v", text, err)
 		}
 	}
 	if got := crypt.Algorithm(9); got.Known() || got.String() != "algorithm 9" {

@@ -63,20 +63,6 @@ func AppendEnd(dst []byte, events int) []byte {
 	return append(dst, "}\n"...)
 }
 
-// AppendExport appends x as a file.
-func AppendExport(dst []byte, x Export) []byte {
-	dst = AppendHead(dst, x)
-	n := 0
-	for _, env := range x.Environments {
-		dst = AppendEnvironment(dst, env)
-		for _, e := range env.Events {
-			dst = append(AppendEvent(dst, e), '\n')
-		}
-		n += len(env.Events)
-	}
-	return AppendEnd(dst, n)
-}
-
 // ReadExport reads a file. *FormatError when it is none, a newer one, or cut off; errors of r are passed on.
 func ReadExport(r io.Reader) (Export, error) {
 	lines := bufio.NewScanner(r)

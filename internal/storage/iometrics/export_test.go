@@ -38,7 +38,7 @@ func TestExport_TextIsThatOfTheDocument(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := strings.ReplaceAll(string(page), "\r\n", "\n")
-	if written := string(iometrics.AppendExport(nil, sample())); !strings.Contains(text, "```json\n"+written+"```\n") {
+	if written := string(appendExport(nil, sample())); !strings.Contains(text, "```json\n"+written+"```\n") {
 		t.Errorf("the example is not what is written:\n%s", written)
 	}
 	for _, kind := range iometrics.Kinds() {
@@ -55,7 +55,7 @@ func TestExport_ComesBackAsItWas(t *testing.T) {
 	}, x iometrics.Export,
 	) {
 		t.Helper()
-		got, err := iometrics.ReadExport(bytes.NewReader(iometrics.AppendExport(nil, x)))
+		got, err := iometrics.ReadExport(bytes.NewReader(appendExport(nil, x)))
 		if err != nil {
 			t.Fatalf("%v", err)
 		}
@@ -92,7 +92,7 @@ func drawExport(t *rapid.T) iometrics.Export {
 
 // TestReadExport_TellsWhatIsWrong: with the line where it is.
 func TestReadExport_TellsWhatIsWrong(t *testing.T) {
-	whole := string(iometrics.AppendExport(nil, sample()))
+	whole := string(appendExport(nil, sample()))
 	f := func(line int, reason, text string) {
 		t.Helper()
 		_, err := iometrics.ReadExport(strings.NewReader(text))
@@ -132,14 +132,14 @@ func TestReadExport_TellsWhatIsWrong(t *testing.T) {
 
 // FuzzReadExport: no bytes make it panic, and what it accepts is written as it was.
 func FuzzReadExport(f *testing.F) {
-	f.Add(iometrics.AppendExport(nil, sample()))
-	f.Add(iometrics.AppendExport(nil, iometrics.Export{}))
+	f.Add(appendExport(nil, sample()))
+	f.Add(appendExport(nil, iometrics.Export{}))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		x, err := iometrics.ReadExport(bytes.NewReader(text))
 		if err != nil {
 			return
 		}
-		again, err := iometrics.ReadExport(bytes.NewReader(iometrics.AppendExport(nil, x)))
+		again, err := iometrics.ReadExport(bytes.NewReader(appendExport(nil, x)))
 		if diff := cmp.Diff(x, again); err != nil || diff != "" {
 			t.Errorf("%v: %s", err, diff)
 		}
@@ -148,4 +148,18 @@ func FuzzReadExport(f *testing.F) {
 			t.Error(err)
 		}
 	})
+}
+
+// appendExport appends x as a file.
+func appendExport(dst []byte, x iometrics.Export) []byte {
+	dst = iometrics.AppendHead(dst, x)
+	n := 0
+	for _, env := range x.Environments {
+		dst = iometrics.AppendEnvironment(dst, env)
+		for _, e := range env.Events {
+			dst = append(iometrics.AppendEvent(dst, e), '\n')
+		}
+		n += len(env.Events)
+	}
+	return iometrics.AppendEnd(dst, n)
 }

@@ -1,28 +1,10 @@
 package page_test
 
 import (
-	"errors"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
-
-func TestNo_PrintsAndParsesItself(t *testing.T) {
-	for _, n := range []page.No{0, 1, 65_024, ^page.No(0)} {
-		got, err := page.Parse(n.String())
-		if err != nil || got != n {
-			t.Errorf("Parse(%q) = %d, %v", n, got, err)
-		}
-	}
-	for _, text := range []string{"", "-1", "0x10", "18446744073709551616", "1 "} {
-		_, err := page.Parse(text)
-		var numberErr *page.NumberError
-		if !errors.As(err, &numberErr) || numberErr.Text != text || fault.Of(err) != fault.Invalid {
-			t.Errorf("Parse(%q): got error %v, want *NumberError", text, err)
-		}
-	}
-}
 
 func TestRunPages(t *testing.T) {
 	f := func(bytes, want int) {

@@ -17,9 +17,6 @@ func ReadDataPage(p []byte, no page.No) (DataPage, error) {
 	return DataPage{d}, err
 }
 
-// Header is the number of the section's header page.
-func (p DataPage) Header() page.No { return p.d.header() }
-
 // Slots is how many slots there are, free ones included.
 func (p DataPage) Slots() int { return p.d.slotCount() }
 

@@ -1,5 +1,12 @@
 package etl
 
+import (
+	"github.com/rookerydb/rookery/internal/tasks/connection"
+)
+
 const PositionsBytesMax = positionsBytesMax
 
 var Message = message
+
+// KindOf returns the kind of the tasks that load through a type of connection string.
+func KindOf(t connection.Type) string { return string(t) + kindSuffix }

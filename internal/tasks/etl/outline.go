@@ -15,9 +15,6 @@ const ConsumerPrefix = "etl/"
 
 const kindSuffix = "Etl"
 
-// KindOf returns the kind of the tasks that load through a type of connection string.
-func KindOf(t connection.Type) string { return string(t) + kindSuffix }
-
 // IsKind tells whether a kind of task is ETL.
 func IsKind(kind string) bool { return strings.HasSuffix(kind, kindSuffix) }
 

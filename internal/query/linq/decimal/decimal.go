@@ -22,19 +22,6 @@ type Decimal struct {
 	negative bool
 }
 
-// New returns n / 10^scale, for a scale of up to ScaleMax.
-func New(n int64, scale int) Decimal {
-	d, _ := fit(words{low: magnitude(n)}, scale, n < 0, false)
-	return d
-}
-
-func magnitude(n int64) uint64 {
-	if n < 0 {
-		return -uint64(n)
-	}
-	return uint64(n)
-}
-
 // Int64 returns d as n / 10^scale, if n is so small.
 func (d Decimal) Int64() (n int64, scale int, ok bool) {
 	if d.high != 0 || d.low > 1<<63-1 {

@@ -4,9 +4,7 @@ import (
 	"crypto/cipher"
 	"encoding/binary"
 	"encoding/hex"
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/klauspost/compress/s2"
@@ -25,19 +23,6 @@ const (
 	Zstd
 	NoCompression
 )
-
-// ParseCompression reads "S2", "Zstd" or "None" in any case. The empty string is S2.
-func ParseCompression(text string) (Compression, error) {
-	switch strings.ToLower(text) {
-	case "", "s2":
-		return S2, nil
-	case "zstd":
-		return Zstd, nil
-	case "none":
-		return NoCompression, nil
-	}
-	return 0, &InvalidError{fmt.Sprintf("unknown compression %q: use S2, Zstd or None", text)}
-}
 
 // Packing says how files are written. The zero value compresses with S2 and does not encrypt.
 type Packing struct {

@@ -60,9 +60,6 @@ func (w *PartWriter) Add(no storage.PageNo, pages []byte) error {
 // Pages returns how many pages the part has so far.
 func (w *PartWriter) Pages() int { return w.part.Pages }
 
-// Full says whether it is time to finish the part.
-func (w *PartWriter) Full() bool { return w.part.Pages >= PartPages }
-
 // Finish ends the part, which must have pages. Its name is left for Manifest.PartName. The bytes are valid until the next Add: to pack
 // while a part is uploaded, take turns between writers.
 func (w *PartWriter) Finish() (Part, []byte) {

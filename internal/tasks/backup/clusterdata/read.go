@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
@@ -120,9 +119,6 @@ func (d *Data) take(e *entry) error {
 
 func (d *Data) put(e entry) { d.entries[e.name()] = e }
 
-// Index returns the last entry of the original cluster's log that the data has.
-func (d *Data) Index() uint64 { return d.head.Index }
-
 // Counts returns how many compare-exchange values, identities and subscriptions there are.
 func (d *Data) Counts() (values, identities, subscriptions int) {
 	counts := map[kind]int{}
@@ -130,17 +126,6 @@ func (d *Data) Counts() (values, identities, subscriptions int) {
 		counts[e.Kind]++
 	}
 	return counts[valueKind], counts[identityKind], counts[subscriptionKind]
-}
-
-// Digest is the same for the same data, whether it came whole or in parts. Pending transactions do not count: they depend on the state of the documents.
-func (d *Data) Digest() string {
-	sum := sha256.New()
-	for _, e := range slices.SortedFunc(maps.Values(d.entries), compare) {
-		if e.Kind != transactionKind {
-			e.addTo(sum)
-		}
-	}
-	return hex.EncodeToString(sum.Sum(nil))
 }
 
 func compare(a, b entry) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key)) }

@@ -44,15 +44,6 @@ type Retention struct {
 	Warnings []string // what stays although the rule might let it go
 }
 
-// Files returns all names of Remove in order.
-func (r Retention) Files() []string {
-	var all []string
-	for _, removal := range r.Remove {
-		all = append(all, removal.Files...)
-	}
-	return all
-}
-
 // chain is the backups in one folder.
 type chain struct {
 	folder     string

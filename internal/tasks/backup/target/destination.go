@@ -128,3 +128,10 @@ func ParseURL(text string) (Destination, error) {
 	}
 	return Destination{}, Invalidf("the backup location is not valid: %s, without credentials", forms) // not quoted, for it may have some
 }
+
+func joinLocation(location, dir string) string {
+	if dir = strings.Trim(dir, "/"); dir == "" {
+		return location
+	}
+	return strings.TrimSuffix(location, "/") + "/" + dir
+}

@@ -27,7 +27,7 @@ func TestTargets_Conform(t *testing.T) {
 		m.SetFaults(func(c targettest.Call) targettest.Fault {
 			return map[int]targettest.Fault{0: targettest.FailBefore, 3: targettest.FailAfter}[c.No%6]
 		})
-		return target.Throttle(target.Retry(target.Sub(m, "a/b"), target.Backoff{Attempts: 100, First: 1}), target.NewLimiter(1<<40))
+		return target.Throttle(target.Retry(targettest.Sub(m, "a/b"), target.Backoff{Attempts: 100, First: 1}), target.NewLimiter(1<<40))
 	})
 }
 

@@ -83,7 +83,7 @@ func Opener(targets ...*Memory) target.Opener {
 		d.Subfolder = ""
 		for _, m := range targets {
 			if m.location == d.Location() {
-				return target.Sub(m, dir), nil
+				return Sub(m, dir), nil
 			}
 		}
 		return nil, target.Invalidf("the test has no target %s", d)

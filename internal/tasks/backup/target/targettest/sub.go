@@ -1,4 +1,4 @@
-package target
+package targettest
 
 import (
 	"context"
@@ -6,10 +6,12 @@ import (
 	"iter"
 	"strings"
 	"time"
+
+	"github.com/rookerydb/rookery/internal/tasks/backup/target"
 )
 
 // Sub returns the files of t below the folder dir as a target. Closing it closes t, and Sweep covers all of t.
-func Sub(t Target, dir string) Target {
+func Sub(t target.Target, dir string) target.Target {
 	if dir = strings.Trim(dir, "/"); dir == "" {
 		return t
 	}
@@ -17,11 +19,11 @@ func Sub(t Target, dir string) Target {
 }
 
 type sub struct {
-	Target
+	target.Target
 	prefix string
 }
 
-func (s sub) Put(ctx context.Context, name string, c Content, keepUntil time.Time) error {
+func (s sub) Put(ctx context.Context, name string, c target.Content, keepUntil time.Time) error {
 	return s.Target.Put(ctx, s.prefix+name, c, keepUntil)
 }
 
@@ -29,8 +31,8 @@ func (s sub) Get(ctx context.Context, name string, from, length int64) (io.ReadC
 	return s.Target.Get(ctx, s.prefix+name, from, length)
 }
 
-func (s sub) List(ctx context.Context, prefix string) iter.Seq2[Object, error] {
-	return func(yield func(Object, error) bool) {
+func (s sub) List(ctx context.Context, prefix string) iter.Seq2[target.Object, error] {
+	return func(yield func(target.Object, error) bool) {
 		for o, err := range s.Target.List(ctx, s.prefix+prefix) {
 			o.Name = strings.TrimPrefix(o.Name, s.prefix)
 			if !yield(o, err) {
@@ -44,11 +46,6 @@ func (s sub) Remove(ctx context.Context, name string) error {
 	return s.Target.Remove(ctx, s.prefix+name)
 }
 
-func (s sub) Location() string { return joinLocation(s.Target.Location(), s.prefix) }
-
-func joinLocation(location, dir string) string {
-	if dir = strings.Trim(dir, "/"); dir == "" {
-		return location
-	}
-	return strings.TrimSuffix(location, "/") + "/" + dir
+func (s sub) Location() string {
+	return strings.TrimSuffix(s.Target.Location(), "/") + "/" + strings.TrimSuffix(s.prefix, "/")
 }
