@@ -27,7 +27,7 @@ while IFS=: read -r file declaration; do
 	echo "fuzz ${file%/*} ${declaration#func }"
 	fuzz "${file%/*}" "${declaration#func }"
 	count=$((count + 1))
-done < <(grep -roE --include='*_test.go' '^func Fuzz\w+' internal client | sort)
+done < <(grep -roE --include='*_test.go' '^func Fuzz\w+' internal client test/salvage | sort)
 
 if [ "$count" -eq 0 ]; then
 	echo "no fuzz targets found" >&2

@@ -22,8 +22,9 @@ packages() {
 	keep-lost-dictionary | forget-use) echo "./internal/storage/compression" ;;
 	lose-merged) echo "./internal/documents/counter" ;;
 	skip-table | add-entry | keep-round) echo "./internal/documents/bundle" ;;
-	keep-counters | hold-nothing | release-nothing | stale-record | skip-read-set | trust-plan | tell-early | keep-refused | clean-under-reader | \
-		decide-twice | lease-moves | keep-old-date | forget-version | miss-conflict | roll-up-rest | restore-anew | forget-waiter | forget-early) echo "./internal/database" ;;
+	trust-plan | tell-early | clean-under-reader | forget-waiter | forget-early) echo "./internal/database" ;;
+	keep-counters | hold-nothing | release-nothing | stale-record | skip-read-set | keep-refused | decide-twice | lease-moves | keep-old-date | \
+		forget-version | miss-conflict | roll-up-rest | restore-anew) echo "./test/model" ;;
 	ignore-key | forget-waiting | drop-lost | pass-failed | forget-retry) echo "./internal/tasks/subscription" ;;
 	mark-early) echo "./internal/tasks/transfer" ;;
 	manifest-early | ship-unconfirmed | retain-unproven | resume-blind | keep-timeline) echo "./internal/tasks/backup" ;;
@@ -32,7 +33,7 @@ packages() {
 	take-older | keep-removed | keep-life | forget-age | send-in-order) echo "./internal/cluster/peers" ;;
 	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "./internal/tasks/feed" ;;
 	echo | receive-unmarked | revive-own | rank-own-decisions | trust-foreign | confirm-uncopied | hold-on-sender | trust-hash) echo "./internal/tasks/replication" ;;
-	none) echo "./internal/tasks/replication ./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./internal/tasks/transfer ./internal/tasks/backup ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
+	none) echo "./internal/tasks/replication ./internal/tasks/feed ./internal/storage ./internal/storage/compression ./internal/documents/counter ./internal/documents/bundle ./internal/database ./test/model ./internal/tasks/transfer ./internal/tasks/backup ./internal/tasks/subscription ./internal/cluster ./internal/cluster/raft ./internal/cluster/peers" ;;
 	*) echo "./internal/storage" ;;
 	esac
 }
@@ -86,7 +87,7 @@ selection() {
 }
 
 patched=$(mktemp -d) # not in the project, whose checks look at all Go files
-trap 'rm -rf "$patched"; find internal -path "*/testdata/rapid" -prune -exec rm -rf {} +' EXIT # failures that were planted
+trap 'rm -rf "$patched"; find internal test/model -path "*/testdata/rapid" -prune -exec rm -rf {} +' EXIT # failures that were planted
 
 printf '%-22s %-8s %s\n' fault seconds "found by"
 for fault in ${FAULTS:-none $listed}; do

@@ -48,11 +48,11 @@ func inFull(name string) string {
 }
 
 // climbs returns one sentence for each import that goes from a folder to one above it, and for each package outside the
-// folders. No line in layers.txt allows these.
+// folders. No line in layers.txt allows these. The rule also holds for xxxtest packages.
 func climbs(files []sourceFile) []string {
 	found := map[string]bool{}
 	for _, f := range files {
-		if !strings.HasPrefix(f.pkg, "internal/") || isTestPackage(f.pkg) {
+		if !strings.HasPrefix(f.pkg, "internal/") || f.pkg == "internal/archtest" {
 			continue
 		}
 		from := floor(f.pkg)
@@ -159,7 +159,7 @@ func allowsTest(from, to string) bool {
 	return isTestPackage(to) || to == "." || within(to, []string{"internal/base/vfs", from})
 }
 
-// isTestPackage says whether only tests live in pkg or import it: those are on no floor.
+// isTestPackage says whether only tests live in pkg or import it: those have no line in layers.txt.
 func isTestPackage(pkg string) bool {
 	return strings.HasSuffix(path.Base(pkg), "test") || pkg == "test" || strings.HasPrefix(pkg, "test/")
 }
@@ -330,6 +330,8 @@ func TestFloors_FindPlantedClimbs(t *testing.T) {
 	server := `import _ "` + module + `/internal/server/api"`
 	f(map[string]string{"internal/storage/table/t.go": "package table\n" + server},
 		"internal/storage/table/t.go imports internal/server/api, which is on a higher floor")
+	f(map[string]string{"internal/storage/storagetest/s.go": "package storagetest\n" + server},
+		"internal/storage/storagetest/s.go imports internal/server/api, which is on a higher floor")
 	f(map[string]string{"internal/util/u.go": "package util"},
 		"package internal/util is on no floor: move it into one of the folders server, tasks, cluster, database, query, documents, storage, base")
 	// down, to the side, from above all floors, and in tests

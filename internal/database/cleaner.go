@@ -196,3 +196,13 @@ func (c *cleanContent) Run(tx *storage.WriteTx, store *bundle.Store) (err error)
 
 // SizeBytes implements Command.
 func (c *cleanContent) SizeBytes() int { return 0 }
+
+// WaitCleaned waits until the background removal of unused attachment contents is idle. Tests call
+// it to make the sequence of disk operations repeatable.
+func (db *DB) WaitCleaned() {
+	db.cleaner.mu.Lock()
+	defer db.cleaner.mu.Unlock()
+	for db.cleaner.awake {
+		db.cleaner.idle.Wait()
+	}
+}

@@ -7,15 +7,6 @@ import (
 // DoOnce is Do without trying again.
 func (db *DB) DoOnce(ctx context.Context, cmd Command) error { return db.commitOnce(ctx, cmd) }
 
-// WaitCleaned waits until the cleaner has nothing to do.
-func (db *DB) WaitCleaned() {
-	db.cleaner.mu.Lock()
-	defer db.cleaner.mu.Unlock()
-	for db.cleaner.awake {
-		db.cleaner.idle.Wait()
-	}
-}
-
 // HeldBytesMax is what uploads of one request keep in memory.
 const HeldBytesMax = heldBytesMax
 

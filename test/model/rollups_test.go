@@ -1,6 +1,7 @@
-package database_test
+package model_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -8,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/database/upstairstest"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
+	"github.com/rookerydb/rookery/internal/tasks/rollup"
 )
 
 // Time series that are rolled up, and grow old.
@@ -146,5 +147,6 @@ func (l *landlord) rollUpAll() {
 			l.want.rollUp(key, name, now)
 		}
 	}
-	l.must("roll up", upstairstest.RollUp(l.db, seriesPolicies(), l.author.now))
+	_, err := rollup.Apply(context.Background(), l.db, seriesPolicies(), l.author.now)
+	l.must("roll up", err)
 }

@@ -1,14 +1,17 @@
-package database_test
+package model_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/database/upstairstest"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/documents/dump"
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
+	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
 // The history goes on in a copy: a new database into which all was imported.
@@ -41,7 +44,7 @@ func (l *landlord) move() {
 	db, err := database.Open(l.options)
 	l.must("open a copy", err)
 	db.Store().SetCompressionPolicy(&l.compress)
-	report, err := upstairstest.Copy(old, db, l.author.now)
+	report, err := exportAndImport(old, db, l.author.now)
 	l.must("copy", err)
 	if report.ProblemCount > 0 {
 		l.must("copy", fmt.Errorf("problems: %+v", report))
@@ -49,4 +52,21 @@ func (l *landlord) move() {
 	l.must("close the original", old.Close())
 	l.db, l.leases, l.want = db, nil, l.want.copied()
 	l.follow()
+}
+
+// exportAndImport copies one database into another through an export file. The file holds
+// everything except documents in conflict and the data that the cluster stores.
+func exportAndImport(from, to *database.DB, now time.Time) (transfer.Report, error) {
+	ctx := context.Background()
+	o := dump.DefaultOptions()
+	o.OperateOnTypes = dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Attachments,
+		dump.CounterGroups, dump.TimeSeries, dump.Tombstones)
+	ignoreProgress := func(transfer.Report) {}
+
+	var file bytes.Buffer
+	export := transfer.ExportOptions{Options: o, Form: dump.Dump, Now: now}
+	if report, err := transfer.Export(ctx, from, nil, &file, export, ignoreProgress); err != nil {
+		return report, err
+	}
+	return transfer.Import(ctx, to, nil, &file, transfer.ImportOptions{Options: o, Now: now}, ignoreProgress)
 }

@@ -12,10 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore/seriesrow"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 // When pages are there only in older versions, rows contradict each other. These tests make such rows, all of them in use.

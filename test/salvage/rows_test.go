@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 // Kinds of rows that this version does not know are counted, and never taken for documents.
@@ -113,22 +113,4 @@ func TestRun_NamesDamagedLongValues(t *testing.T) {
 	f("a bit in the last page", "Long/1", 5*page.SizeBytes)
 	f("a bit in the page's number", "", 1)
 	f("a bit in the row's header", "", page.HeaderBytes+1)
-}
-
-// A header is read as the engine writes it.
-func TestHeader_IsAsTheEngineWritesIt(t *testing.T) {
-	d := salvagetest.Build(t, smallShape(3))
-	env, err := salvagetest.Open(d.Disk)
-	must(t, err)
-	defer env.Close()
-	tx, err := env.Read()
-	must(t, err)
-	defer tx.Close()
-	h, why := salvage.DecodeHeader(read(t, d.Disk, headerTwo))
-	if other, _ := salvage.DecodeHeader(read(t, d.Disk, headerOne)); other.Sequence > h.Sequence {
-		h = other
-	}
-	if why != "" || h.Tx != uint64(tx.ID()) || h.NextPage == 0 || h.Env == [16]byte{} {
-		t.Errorf("got %+v, %q, want transaction %d", h, why, tx.ID())
-	}
 }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 var databaseKey = [salvage.KeyBytes]byte{1, 2, 3}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 // BenchmarkRun salvages a database of ROOKERY_SALVAGE_MB megabytes (64 without it) on the disk of the temporary folder. The

@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 const out = "out"

@@ -8,10 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 func TestRun_OpensCompressedBodies(t *testing.T) {

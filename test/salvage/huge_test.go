@@ -16,9 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/storage/page"
 	"github.com/rookerydb/rookery/internal/storage/table/row"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 // Values near the largest that there can be (a run of pages has 508 MB), in a file of 9 GB with holes, so that places pass 4 GiB. It

@@ -6,12 +6,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/storage/journal"
 	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 const (
@@ -287,9 +289,10 @@ func TestRun_TakesTheNewerHeader(t *testing.T) {
 	for _, name := range []string{headerOne, headerTwo} {
 		newer := read(t, d.Disk, name)
 		d.Disk.Corrupt(name, func(b []byte) []byte {
-			binary.LittleEndian.PutUint64(b[32:], 1) // sequence
-			binary.LittleEndian.PutUint64(b[40:], 5) // transaction
-			return salvage.SealHeader(b)
+			binary.LittleEndian.PutUint64(b[32:], 1)                     // sequence
+			binary.LittleEndian.PutUint64(b[40:], 5)                     // transaction
+			binary.LittleEndian.PutUint64(b[4088:], xxh3.Hash(b[:4088])) // checksum
+			return b
 		})
 		if got := run(t, d.Disk); got.report.Damage() {
 			t.Errorf("with an old %s: damage: %+v", name, got.report.Journals)

@@ -8,10 +8,9 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
-	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/storage/journal"
 	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 // salvageBytes runs over an environment with these files, which must end without an error.
@@ -68,16 +67,5 @@ func FuzzRecord(f *testing.F) {
 			log, _, _ = journal.AppendRecord(log, journal.Header{Journal: 1, Tx: tx + 2, NextPage: 64}, payload, 1<<20, nil)
 		}
 		salvageBytes(t, nil, nil, log)
-	})
-}
-
-// FuzzDecodeHeader: no bytes make it panic.
-func FuzzDecodeHeader(f *testing.F) {
-	d := salvagetest.Build(f, salvagetest.Shape{Seed: 1, Ops: 1, IDs: 1})
-	f.Add(read(f, d.Disk, headerOne))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		if _, why := salvage.DecodeHeader(b); why != "" && len(b) == 4096 {
-			salvage.DecodeHeader(salvage.SealHeader(bytes.Clone(b)))
-		}
 	})
 }

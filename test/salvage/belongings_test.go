@@ -8,8 +8,8 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/documents/salvage"
-	"github.com/rookerydb/rookery/internal/documents/salvage/salvagetest"
 	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
 func estateShapes(seed uint64, acts int) salvagetest.EstateShape {

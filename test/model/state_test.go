@@ -1,4 +1,4 @@
-package database_test
+package model_test
 
 import (
 	"cmp"
@@ -216,7 +216,7 @@ func sorted[V any](m map[string]V) []string {
 	return slices.SortedFunc(maps.Keys(m), func(a, b string) int { return cmp.Compare(strings.ToLower(a), strings.ToLower(b)) })
 }
 
-// Texts. The same are made of a database (estate_read_test.go), line by line, so that a difference tells what it is.
+// Texts. The same are made of a database (read_test.go), line by line, so that a difference tells what it is.
 
 // text is all that there is.
 func (e *estate) text() string {

@@ -1,15 +1,16 @@
-package database_test
+package model_test
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/database"
-	"github.com/rookerydb/rookery/internal/database/upstairstest"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/tasks/expiry"
 )
 
 // Documents that expire, and such as are refreshed. The clock of those who look after that is the author's: it goes on with each act, while the database's stands still, or leases would end.
@@ -83,7 +84,7 @@ func (l *landlord) pass() {
 	l.want = l.want.clone()
 	for _, on := range []docstore.Schedule{docstore.Refresh, docstore.Expiration} {
 		want := int64(l.want.meet(on, l.author.now, len(l.want.documents)))
-		got, err := upstairstest.Meet(l.db, on, l.author.now)
+		got, err := expiry.Apply(context.Background(), l.db, on, l.author.now, 0)
 		l.must("meet a schedule", err)
 		if got != want {
 			l.must("meet a schedule", fmt.Errorf("%s was met for %d documents, want %d", scheduleKeys[on], got, want))

@@ -1,0 +1,129 @@
+package model_test
+
+import (
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/database"
+	"github.com/rookerydb/rookery/internal/documents/bundle"
+	"github.com/rookerydb/rookery/internal/documents/docstore"
+	"github.com/rookerydb/rookery/internal/query/patch"
+	"github.com/rookerydb/rookery/internal/storage"
+)
+
+const (
+	databaseID    = "0123456789012345678901"
+	recordingFile = "db1/recordings/first.rec"
+)
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// clip shortens a difference: documents may be long.
+func clip(s string) string {
+	const clipBytes = 4000
+	if len(s) <= clipBytes {
+		return s
+	}
+	return s[:clipBytes] + "…"
+}
+
+// numberFrom reads a number from the environment.
+func numberFrom(variable string, otherwise uint64) uint64 {
+	if n, err := strconv.ParseUint(os.Getenv(variable), 10, 64); err == nil {
+		return n
+	}
+	return otherwise
+}
+
+func smallOptions(fsys vfs.FS) database.Options {
+	return database.Options{
+		Name: "db1", Dir: "db1", FS: fsys, NodeTag: "A", DatabaseID: databaseID,
+		Now:  func() time.Time { return time.Unix(1_700_000_000, 0).UTC() },
+		Rand: rand.New(rand.NewPCG(1, 2)), Logger: slog.New(slog.DiscardHandler),
+		Storage: database.StorageOptions{
+			JournalBytesMin: 8 << 10, JournalBytesMax: 64 << 10, CompressAboveBytes: 2 << 10, ManualFlush: true,
+		},
+	}
+}
+
+// answeredAndBegun returns how many commands were answered before an operation, and how many had begun.
+func answeredAndBegun(acked, began []int, op int) (answered, begun int) {
+	for i := range acked {
+		if acked[i] <= op {
+			answered = i + 1
+		}
+		if began[i] <= op {
+			begun = i + 1
+		}
+	}
+	return answered, max(answered, begun)
+}
+
+// attached is what the model knows of an attachment.
+type attached struct{ name, contentType, content string }
+
+func mustRapid(t rapid.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// blocker is a command that stops in the middle of its batch until it is released, so that a test can fill the queue.
+type blocker struct {
+	once             sync.Once
+	started, release chan struct{}
+}
+
+func newBlocker() *blocker {
+	return &blocker{started: make(chan struct{}), release: make(chan struct{})}
+}
+
+func (b *blocker) Run(*storage.WriteTx, *bundle.Store) error {
+	b.once.Do(func() { close(b.started) })
+	<-b.release
+	return nil
+}
+
+func (b *blocker) SizeBytes() int { return 0 }
+
+func fileOf(t *testing.T, disk vfs.FS) []byte {
+	t.Helper()
+	b, err := vfs.ReadFile(disk, recordingFile)
+	must(t, err)
+	return b
+}
+
+func patchOf(id, source string, args ...string) *database.Patch {
+	c := &database.Patch{In: patch.Request{ID: id, Change: patch.Change{Script: source}}}
+	if len(args) > 0 {
+		doc, err := jsondoc.Parse([]byte(args[0]))
+		if err != nil {
+			panic(err)
+		}
+		c.In.Change.Args = doc
+	}
+	return c
+}
+
+func putCommand(id, text string, e docstore.Expected) *database.Put {
+	doc, err := jsondoc.Parse([]byte(text))
+	if err != nil {
+		panic(err)
+	}
+	return &database.Put{In: docstore.Put{ID: id, Expected: e, Data: doc}}
+}

@@ -1,0 +1,123 @@
+package salvage_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/zeebo/xxh3"
+
+	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/vfs"
+	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
+	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
+	"github.com/rookerydb/rookery/internal/storage/journal"
+	"github.com/rookerydb/rookery/internal/storage/page"
+	"github.com/rookerydb/rookery/internal/storage/table/row"
+	"github.com/rookerydb/rookery/test/salvage/salvagetest"
+)
+
+// onePage is a page of its kind, written by transaction tx.
+func onePage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
+	p := make([]byte, page.SizeBytes)
+	page.Init(p, no, kind)
+	page.SetTx(p, tx)
+	page.SetOwner(p, uint64(owner))
+	return p
+}
+
+// change is one page's in a record of its own.
+type change struct {
+	tx      uint64
+	payload []byte
+}
+
+// newPage is the change that run is there from its transaction on.
+func newPage(run []byte) change {
+	clear(page.MAC(run))
+	return change{tx: page.Tx(run), payload: journal.AppendPage(nil, uint64(page.Number(run)), xxh3.Hash(run), nil, run)}
+}
+
+// handMade salvages a data file with these runs, and a journal with these changes. There are no headers.
+func handMade(t *testing.T, stored [][]byte, log ...change) outcome {
+	t.Helper()
+	disk := memfs.New(memfs.WithoutCrashes())
+	must(t, disk.MkdirAll(journals))
+	data := make([]byte, 64*page.SizeBytes)
+	for _, run := range stored {
+		page.Seal(run)
+		copy(data[page.Number(run)*page.SizeBytes:], run)
+	}
+	var records []byte
+	for _, c := range log {
+		records, _, _ = journal.AppendRecord(records, journal.Header{Journal: 1, Tx: c.tx, NextPage: 64}, c.payload, 1<<20, nil)
+	}
+	must(t, vfs.WriteFileDurable(disk, salvagetest.Data, data))
+	must(t, vfs.WriteFileDurable(disk, journals+"/0000000000000000001.journal", records))
+	return run(t, disk)
+}
+
+// longRun is a run of four pages with a document.
+func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
+	t.Helper()
+	doc, err := jsondoc.Parse([]byte(`{"t":"` + strings.Repeat("long ", 5000) + `"}`))
+	must(t, err)
+	run := sealRun(no, row.Append(nil, docrow.DocumentKind, salvagetest.Fields(id, int64(tx), doc)...))
+	page.SetTx(run, tx)
+	if len(run) != 4*page.SizeBytes {
+		t.Fatalf("the run has %d bytes", len(run))
+	}
+	return run
+}
+
+// A page that was written where a long value was: whichever of them is in the file or in the journal, the newer one counts.
+func TestRun_TellsWhatIsNewerInsideOfRuns(t *testing.T) {
+	f := func(what string, stored [][]byte, log []change, documents, deleted string) {
+		t.Helper()
+		got := handMade(t, stored, log...)
+		got.wantOnly(t, what, documents, deleted)
+	}
+	runs := func(runs ...[]byte) [][]byte { return runs }
+	log := func(changes ...change) []change { return changes }
+	inner := func(tx uint64) []byte { return onePage(12, page.Leaf, tx, 0) }
+	a := func() []byte { return longRun(t, 10, 5, "a") }
+	f("run alone", runs(a()), nil, "a", "")
+	f("newer page in the journal", runs(a()), log(newPage(inner(9))), "", "a")
+	f("older page in the journal", runs(a()), log(newPage(inner(3))), "a", "")
+	f("run in the journal", nil, log(newPage(a())), "a", "")
+	f("run in the journal, older page in the file", runs(inner(3)), log(newPage(a())), "a", "")
+	f("both in the journal", nil, log(newPage(a()), newPage(inner(9))), "", "a")
+	f("the run is free again", nil, log(newPage(a()), change{tx: 6, payload: journal.AppendFree(nil, 10, 4)}), "", "")
+}
+
+// wantOnly checks that there is at most one document in either file, with this id; "" is none.
+func (o outcome) wantOnly(t *testing.T, what, documents, deleted string) {
+	t.Helper()
+	f := func(file, want string, got map[string]string) {
+		t.Helper()
+		if want == "" && len(got) == 0 || len(got) == 1 && got[want] != "" {
+			return
+		}
+		t.Errorf("%s: %s: got %.80v, want %q", what, file, got, want)
+	}
+	f("documents", documents, o.documents)
+	f("possibly deleted", deleted, o.deleted)
+}
+
+// A page whose newest version cannot be rebuilt is taken in an older one, and listed.
+func TestRun_ListsOutdatedPages(t *testing.T) {
+	f := func(what string, outdated int, log ...change) {
+		t.Helper()
+		got := handMade(t, nil, log...)
+		got.wantOnly(t, what, "a", "")
+		if got.report.Journals.Outdated != outdated || got.lists(10) != (outdated > 0) || got.report.Rows.Uncertain != 1 {
+			t.Errorf("%s: got %d pages outdated, %+v, %d rows uncertain", what, got.report.Journals.Outdated, got.report.DamagedPages, got.report.Rows.Uncertain)
+		}
+	}
+	a := func() change { return newPage(longRun(t, 10, 5, "a")) }
+	other := func(tx uint64) change { return newPage(onePage(40, page.Leaf, tx, 0)) }
+	unprovable := change{tx: 6, payload: journal.AppendPage(nil, 10, 1234, make([]byte, 4*page.SizeBytes), make([]byte, 4*page.SizeBytes))}
+	f("no gap", 0, a(), other(6))
+	f("a gap behind", 4, a(), other(9)) // 6 to 8 may have changed it
+	f("a gap before", 0, other(2), a(), other(6))
+	f("a change that cannot be proven", 4, a(), unprovable)
+}
