@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
@@ -301,7 +302,7 @@ func (c *Cluster) waitIndexIn(ctx context.Context, life int, index uint64) error
 // decided.
 //
 // An *UncertainError means that the command may still take effect: repeated with the same RequestID, it does so once. After any other error it did nothing and
-// never will: that of ctx, *storage.DiskFullError, *CommandTooLargeError, *ClosedError, *FailedError, *raft.NoLeaderError when there was no leader until ctx ended.
+// never will: that of ctx, *storage.DiskFullError, fault.TooLarge, *ClosedError, *FailedError, *raft.NoLeaderError when there was no leader until ctx ended.
 // A node that is cut off does not wait for the deadline of ctx, and wraps the error in a *NoMajorityError.
 //
 // An excluded node returns an *ExcludedError. Nodes that were left out of a recovery may still form
@@ -472,7 +473,9 @@ func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pending, error) {
 	}
 	data, err := AppendProposal(nil, p)
 	if err == nil && len(data) > c.commandBytesMax {
-		err = &CommandTooLargeError{Bytes: len(data), BytesMax: c.commandBytesMax}
+		err = fault.Errorf(fault.TooLarge,
+			"the command has %d bytes, the limit is %d (Cluster.MaxSizeOfSingleRaftCommandInMb)",
+			len(data), c.commandBytesMax)
 	}
 	if err != nil {
 		sealed.Close()

@@ -7,16 +7,6 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CommandTooLargeError reports a command that would not fit the log's bound.
-type CommandTooLargeError struct{ Bytes, BytesMax int }
-
-// Kind implements the fault package's contract.
-func (e *CommandTooLargeError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *CommandTooLargeError) Error() string {
-	return fmt.Sprintf("the command has %d bytes, the limit is %d (Cluster.MaxSizeOfSingleRaftCommandInMb)", e.Bytes, e.BytesMax)
-}
-
 // ClosedError reports a call on a cluster that is closed or closing.
 type ClosedError struct{}
 
@@ -62,15 +52,7 @@ func (e *UncertainError) Error() string {
 }
 
 // errLostContact is why a node that was far behind does not see every decision.
-var errLostContact = lostContactError{}
-
-type lostContactError struct{}
-
-func (lostContactError) Kind() fault.Kind { return fault.Timeout }
-
-func (lostContactError) Error() string {
-	return "this node lost contact with the cluster while the command was under way"
-}
+var errLostContact = fault.Errorf(fault.Timeout, "this node lost contact with the cluster while the command was under way")
 
 // JoinError reports a node that cannot become one of this cluster.
 type JoinError struct {

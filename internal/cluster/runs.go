@@ -128,26 +128,14 @@ func knowsRun(from transport.Identity, seen raftstore.Run) bool {
 func (k *keeper) stopCopy(ctx context.Context) {
 	for _, p := range k.c.endpoint.Peers() {
 		if refused, ok := errors.AsType[*transport.RefusedError](p.Err); ok && refused.Copied && refused.By != "" {
-			_ = k.c.call(ctx, func() { k.c.log.Fail(&CopyError{Cause: refused}) }) // else it has ended already
+			failure := fault.Errorf(fault.Conflict, "this node does not take part in the cluster: %w", refused)
+			_ = k.c.call(ctx, func() { k.c.log.Fail(failure) }) // else it has ended already
 		}
 	}
 }
 
 func remedyForCopies(tag string) string {
 	return fmt.Sprintf("If the one to keep is refused, run 'rookery cluster remove URL %s' with the URL of another node, and restart it with --join", tag)
-}
-
-// CopyError reports that this node takes part in its cluster no more, as another node knows that its data is not the newest of this node.
-type CopyError struct{ Cause error }
-
-// Kind implements the fault package's contract.
-func (e *CopyError) Kind() fault.Kind { return fault.Conflict }
-
-// Unwrap returns what the other node said.
-func (e *CopyError) Unwrap() error { return e.Cause }
-
-func (e *CopyError) Error() string {
-	return fmt.Sprintf("this node does not take part in the cluster: %v", e.Cause)
 }
 
 // doubtFor is how long two starts of one node are seen together, at least, before the later one is taken for a copy.

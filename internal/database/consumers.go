@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/planted"
@@ -33,11 +34,11 @@ type consumers struct {
 // Follow begins to run the consumer with that name, which says what it is for: replication/…, subscriptions/…. One that is not registered is from now on: it begins at etag 0, with all there is. It goes on where it was
 // after a restart, and is there until Unfollow.
 //
-// *bundle.ConsumerNameError, *ConsumerRunsError, and those of Do.
+// fault.Invalid, fault.Conflict, and those of Do.
 func (db *DB) Follow(ctx context.Context, name string) (*Consumer, error) {
 	c := &Consumer{db: db, name: name}
 	if !db.consumers.add(c) {
-		return nil, &ConsumerRunsError{Name: name}
+		return nil, fault.Errorf(fault.Conflict, "consumer %q of the change feed is already running", name)
 	}
 	cmd := follow{name: name}
 	if err := db.Do(ctx, &cmd); err != nil {

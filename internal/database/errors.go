@@ -14,26 +14,6 @@ func (e *ClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ClosedError) Error() string { return fmt.Sprintf("database %q is closed", e.Name) }
 
-// ConsumerRunsError reports a consumer of the change feed that is running already.
-type ConsumerRunsError struct{ Name string }
-
-// Kind implements the fault package's contract.
-func (e *ConsumerRunsError) Kind() fault.Kind { return fault.Conflict }
-
-func (e *ConsumerRunsError) Error() string {
-	return fmt.Sprintf("consumer %q of the change feed is already running", e.Name)
-}
-
-// BusyError reports that too many writes wait already; nothing was done.
-type BusyError struct{ Waiting int }
-
-// Kind implements the fault package's contract.
-func (e *BusyError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *BusyError) Error() string {
-	return fmt.Sprintf("%d writes are pending, which is the limit: try again later", e.Waiting)
-}
-
 // LeaseOverError reports a token that stands for no leased snapshot, any more or at all.
 type LeaseOverError struct{}
 
@@ -113,13 +93,3 @@ func (e *ReplayError) Error() string {
 }
 
 func (e *ReplayError) Unwrap() error { return e.Err }
-
-// MissingRevisionError reports that no revision of a document keeps a state. Nothing was written.
-type MissingRevisionError struct{ ID, ChangeVector string }
-
-// Kind implements the fault package's contract.
-func (e *MissingRevisionError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *MissingRevisionError) Error() string {
-	return fmt.Sprintf("document %s has no revision with change vector %q", e.ID, e.ChangeVector)
-}

@@ -3,6 +3,7 @@ package database
 import (
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -14,14 +15,14 @@ type Revert struct {
 	Changed          bool   // false: it was as it was then already
 }
 
-// Run implements Command. *MissingRevisionError.
+// Run implements Command. fault.Invalid.
 func (c *Revert) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	revision, ok, err := store.RevisionAt(tx, c.ChangeVector)
 	if err != nil {
 		return err
 	}
 	if !ok || !store.SameID(revision.ID, c.ID) {
-		return &MissingRevisionError{ID: c.ID, ChangeVector: c.ChangeVector}
+		return fault.Errorf(fault.Invalid, "document %s has no revision with change vector %q", c.ID, c.ChangeVector)
 	}
 	c.Changed, err = store.Revert(tx, revision)
 	return err

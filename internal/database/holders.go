@@ -2,7 +2,6 @@ package database
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -77,23 +76,15 @@ func (h *Holding) hide() {
 	h.tx = nil
 }
 
-// Err is a *HeldBackError when the reader was ended, else nil.
+// Err is an error of kind fault.Unavailable when the reader was ended, else nil.
 func (h *Holding) Err() error {
 	if held := h.over.Load(); held > 0 {
-		return &HeldBackError{HeldBytes: held, MostBytes: h.db.options.Storage.HeldBackBytesMax}
+		return fault.Errorf(fault.Unavailable,
+			"the response was ended: while the client read it, its snapshot held back %d bytes of journals, and "+
+				"the limit is %d bytes, or less on a full disk (Storage.MaxHeldBackInMb)",
+			held, h.db.options.Storage.HeldBackBytesMax)
 	}
 	return nil
-}
-
-// HeldBackError reports a reader that was ended because its state held back too much of the disk.
-type HeldBackError struct{ HeldBytes, MostBytes int64 }
-
-// Kind is Unavailable: reading anew helps.
-func (*HeldBackError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *HeldBackError) Error() string {
-	return fmt.Sprintf("the response was ended: while the client read it, its snapshot held back %d bytes of journals, and the limit is %d bytes, or less on a full disk (Storage.MaxHeldBackInMb)",
-		e.HeldBytes, e.MostBytes)
 }
 
 // holders are those of a database that are shown.

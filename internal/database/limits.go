@@ -13,7 +13,7 @@ const (
 	planAttemptsMax = 4                     // plans of one command before a slow script is given up
 )
 
-// Bounds of the write queue. They keep memory and latency of one batch in hand; passing the count is a *BusyError.
+// Bounds of the write queue. They keep memory and latency of one batch in hand; passing the count is an error of kind fault.Unavailable.
 const (
 	queueCountMax = 65536    // commands that may wait; more means that the disk is far behind its callers
 	batchCountMax = 8192     // commands in one transaction; a larger batch only adds latency

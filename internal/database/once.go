@@ -26,7 +26,7 @@ type Once struct {
 	Replayed bool // Out is of an earlier attempt: the commands have not run, and have no outcomes
 }
 
-// run runs batch unless it has a receipt. Besides the errors of batch: *SupersededError, *UnsafeRetryError.
+// run runs batch unless it has a receipt. Besides the errors of batch: fault.Invalid, *UnsafeRetryError.
 func (o *Once) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
 	last, ok, err := store.Receipts().Get(tx, o.ID.Writer)
 	if err != nil {
@@ -38,7 +38,9 @@ func (o *Once) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error
 		return nil
 	}
 	if ok && last.Number > o.ID.Number {
-		return &SupersededError{ID: o.ID, Last: last.Number}
+		return fault.Errorf(fault.Invalid,
+			"write %s is older than write %d of the same writer: give each write a higher number, and send one at a time",
+			o.ID, last.Number)
 	}
 	if err := batch.runCommands(tx, store); err != nil {
 		return err
@@ -136,19 +138,6 @@ func (r *retry) lacks(e changevector.Entry) bool {
 	}
 	// If the node is known under another ID, the entry is of the database from which the document was imported.
 	return !slices.ContainsFunc(r.known, func(k changevector.Entry) bool { return k.Tag == e.Tag })
-}
-
-// SupersededError reports a write whose writer has gone on to a later one. Nothing was written.
-type SupersededError struct {
-	ID   receipt.ID
-	Last uint64
-}
-
-// Kind implements the fault package's contract.
-func (e *SupersededError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *SupersededError) Error() string {
-	return fmt.Sprintf("write %s is older than write %d of the same writer: give each write a higher number, and send one at a time", e.ID, e.Last)
 }
 
 // UnsafeRetryError reports a retry that could be applied twice. Nothing was written on this node.

@@ -50,7 +50,8 @@ func (c *Replicated) Run(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	if at != c.From && c.Foreign == nil {
-		return &PositionError{Source: c.Source, Expected: at, Got: c.From}
+		return fault.Errorf(fault.Conflict, "a batch of replica %s begins at %+v, and the one before ended at %+v",
+			c.Source, c.From, at)
 	}
 	if err := store.Settle(tx, c.Settled); err != nil {
 		return err
@@ -123,19 +124,6 @@ func (c *Replicated) SizeBytes() (n int) {
 }
 
 func sizeOf(item *bundle.Item) int { return len(item.Data) + len(item.Row) }
-
-// PositionError reports a batch that does not follow on what is here: another connection of the same source was quicker.
-type PositionError struct {
-	Source        string
-	Expected, Got bundle.Position
-}
-
-// Kind implements the fault package's contract.
-func (e *PositionError) Kind() fault.Kind { return fault.Conflict }
-
-func (e *PositionError) Error() string {
-	return fmt.Sprintf("a batch of replica %s begins at %+v, and the one before ended at %+v", e.Source, e.Got, e.Expected)
-}
 
 // Settle notes what all copies of the database have.
 type Settle struct{ Vector changevector.Vector }

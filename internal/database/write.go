@@ -26,7 +26,7 @@ type Command interface {
 //
 // Commands of concurrent callers share one transaction and one journal write. When ctx ends before the command is taken
 // into a batch, it is withdrawn and ctx's error is returned; later the outcome is waited for. Errors are the command's
-// own, *BusyError, *ClosedError, and those of storage's commit.
+// own, fault.Unavailable, *ClosedError, and those of storage's commit.
 //
 // If ctx comes from WithWriteConcern or RunLoad, the command is recorded there.
 func (db *DB) Do(ctx context.Context, cmd Command) error {

@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -60,7 +61,8 @@ func (q *writeQueue) add(p *pending) (leads bool, err error) {
 		return false, &ClosedError{Name: q.name}
 	}
 	if len(q.waiting) >= queueCountMax {
-		return false, &BusyError{Waiting: len(q.waiting)}
+		return false, fault.Errorf(fault.Unavailable, "%d writes are pending, which is the limit: try again later",
+			len(q.waiting))
 	}
 	q.waiting = append(q.waiting, p)
 	if q.growing {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
 )
@@ -50,7 +51,8 @@ func (s *seen) add() (bool, error) {
 		return false, nil
 	}
 	if len(s.hashes) == distinctMax {
-		return false, &DistinctError{Max: distinctMax}
+		return false, fault.Errorf(fault.TooLarge,
+			"select distinct matches more than %d distinct rows: narrow the query, or remove distinct", distinctMax)
 	}
 	if s.hashes == nil {
 		s.hashes = map[xxh3.Uint128]bool{}

@@ -36,33 +36,3 @@ func (e *TooManyError) Kind() fault.Kind { return fault.TooLarge }
 func (e *TooManyError) Error() string {
 	return fmt.Sprintf("more than %d ids to order by id() desc: narrow the query with startsWith(id(), …), or order ascending", e.Max)
 }
-
-// FieldsError reports a query that asks for more than an automatic index is made for.
-type FieldsError struct{ Why string }
-
-// Kind reports fault.TooLarge.
-func (e *FieldsError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *FieldsError) Error() string {
-	return "the query uses " + e.Why + ", which exceeds the limits of an auto-index"
-}
-
-// DistinctError reports more different rows than select distinct can tell apart.
-type DistinctError struct{ Max int }
-
-// Kind reports fault.TooLarge.
-func (e *DistinctError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *DistinctError) Error() string {
-	return fmt.Sprintf("select distinct matches more than %d distinct rows: narrow the query, or remove distinct", e.Max)
-}
-
-// IncludedError reports an answer that brings more documents beside its rows than can be remembered.
-type IncludedError struct{ Max int }
-
-// Kind reports fault.TooLarge.
-func (e *IncludedError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *IncludedError) Error() string {
-	return fmt.Sprintf("the results include more than %d documents: use paging, or remove include", e.Max)
-}

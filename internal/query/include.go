@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -127,7 +128,8 @@ func (r *Result) gather(row *Row) error {
 		return err
 	}
 	if len(r.included.ids) > includedMax {
-		return &IncludedError{Max: includedMax}
+		return fault.Errorf(fault.TooLarge, "the results include more than %d documents: use paging, or remove include",
+			includedMax)
 	}
 	r.included.missed = r.included.missed[:0]
 	for i := range in.documents {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/query/index"
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 	"github.com/rookerydb/rookery/internal/query/rql"
@@ -136,9 +137,12 @@ func (t *translator) want(f index.NeedField) string {
 	}
 	switch {
 	case len(t.need.Fields) == fieldsMax:
-		t.fail(&FieldsError{Why: fmt.Sprintf("more than %d fields", fieldsMax)})
+		t.fail(fault.Errorf(fault.TooLarge,
+			"the query uses more than %d fields, which exceeds the limits of an auto-index", fieldsMax))
 	case len(name) > inverted.FieldNameBytesMax:
-		t.fail(&FieldsError{Why: fmt.Sprintf("a field whose name has %d bytes, more than %d", len(name), inverted.FieldNameBytesMax)})
+		t.fail(fault.Errorf(fault.TooLarge,
+			"the query uses a field whose name has %d bytes, more than %d, which exceeds the limits of an auto-index",
+			len(name), inverted.FieldNameBytesMax))
 	default:
 		t.need.Fields = append(t.need.Fields, f)
 	}

@@ -80,16 +80,6 @@ func (e *ReaderTooOldError) Error() string {
 		e.HeldBytes, e.Age, e.BoundBytes)
 }
 
-// TxTooLargeError reports a transaction that changed more than Options.MaxUnflushedBytes. It can only be rolled back.
-type TxTooLargeError struct{ Bytes int64 }
-
-// Kind is TooLarge.
-func (*TxTooLargeError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *TxTooLargeError) Error() string {
-	return fmt.Sprintf("transaction changed %d bytes of pages, more than the bound", e.Bytes)
-}
-
 // ClosedError reports a call on an environment after Close.
 type ClosedError struct{ Dir string }
 
@@ -146,19 +136,6 @@ func (e *NewerFormatError) Error() string {
 	}
 	return fmt.Sprintf("environment %q has %sformat %d, this version reads up to %d: open it with the version that wrote it",
 		e.Dir, part, e.Found, e.Readable)
-}
-
-// KindError reports a name that stands for another kind of structure than asked for.
-type KindError struct {
-	Name        string
-	Want, Found string
-}
-
-// Kind is Conflict.
-func (*KindError) Kind() fault.Kind { return fault.Conflict }
-
-func (e *KindError) Error() string {
-	return fmt.Sprintf("%q is a %s, not a %s", e.Name, e.Found, e.Want)
 }
 
 // NameError reports a name that is empty or longer than NameBytesMax.

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/storage/btree"
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
@@ -22,7 +23,7 @@ func (h *handle) isNothing() bool { return h.kind == 0 }
 
 // WriteTree opens the tree called name to be changed; created when missing. It is valid until the transaction ends.
 //
-// *NameError, *KindError when the name stands for something else, *CorruptError.
+// *NameError, fault.Conflict when the name stands for something else, *CorruptError.
 func (tx *WriteTx) WriteTree(name string) (*btree.Tree, error) {
 	h, err := tx.w.open(name, structureState{kind: kindTree})
 	if err != nil {
@@ -103,7 +104,7 @@ func (w *writer) open(name string, fresh structureState) (*handle, error) {
 		}
 	}
 	if h.kind != fresh.kind {
-		return nil, &KindError{Name: name, Want: fresh.kind.String(), Found: h.kind.String()}
+		return nil, fault.Errorf(fault.Conflict, "%q is a %s, not a %s", name, h.kind.String(), fresh.kind.String())
 	}
 	return h, nil
 }

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/storage/btree"
@@ -204,7 +205,7 @@ func (w *writer) leave(old *buffer) {
 // bound refuses transactions that change more than may be held in memory.
 func (w *writer) bound() error {
 	if changed := w.tableBytes - w.base.tableBytes; changed > w.env.opts.MaxUnflushedBytes {
-		return w.stick(&TxTooLargeError{Bytes: changed})
+		return w.stick(fault.Errorf(fault.TooLarge, "transaction changed %d bytes of pages, more than the bound", changed))
 	}
 	return nil
 }

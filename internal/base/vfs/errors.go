@@ -9,21 +9,11 @@ import (
 
 // ErrNoSpace is found by errors.Is in every error that says the disk, or the quota of its user, is full. Nothing else of
 // the operation is promised: a write may have been done in part. Its kind is Unavailable: space may come back.
-var ErrNoSpace error = noSpaceError{}
-
-type noSpaceError struct{}
-
-func (noSpaceError) Error() string    { return "no space left" }
-func (noSpaceError) Kind() fault.Kind { return fault.Unavailable }
+var ErrNoSpace = fault.Errorf(fault.Unavailable, "no space left")
 
 // ErrExhausted is found by errors.Is in every error that says that the system lacks something it will have again: files that may
 // be open, memory. The operation did nothing, or may at least be repeated. Sync never says so: see File.
-var ErrExhausted error = exhaustedError{}
-
-type exhaustedError struct{}
-
-func (exhaustedError) Error() string    { return "the system is short of resources" }
-func (exhaustedError) Kind() fault.Kind { return fault.Unavailable }
+var ErrExhausted = fault.Errorf(fault.Unavailable, "the system is short of resources")
 
 // Passes says whether err is of a kind that goes away by itself, so that whatever can be repeated is worth it.
 func Passes(err error) bool { return errors.Is(err, ErrNoSpace) || errors.Is(err, ErrExhausted) }

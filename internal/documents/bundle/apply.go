@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
@@ -20,10 +21,10 @@ func openRow(what string, data []byte, problem func(*row.Row) string) (row.Row, 
 		return r, err
 	}
 	if why := problem(&r); why != "" {
-		return r, &DamagedRowError{What: what, Why: why}
+		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: %s", what, why)
 	}
 	if len(rest) > 0 {
-		return r, &DamagedRowError{What: what, Why: "something follows it"}
+		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: something follows it", what)
 	}
 	return r, nil
 }

@@ -10,7 +10,7 @@ import (
 // ApplyCounters merges a group of counters as another replica has stored it: data is a whole stored row, as the change feed has it. The document may be there or not, or in conflict; counters show as soon as
 // it is. It reports whether anything changed.
 //
-// *DamagedRowError and *row.CorruptError for what is no such row. After any other error, drop tx.
+// fault.Corrupt and *row.CorruptError for what is no such row. After any other error, drop tx.
 func (s *Store) ApplyCounters(tx *storage.WriteTx, data []byte) (changed bool, err error) {
 	r, err := openRow("counters", data, countrow.Problem)
 	if err != nil {

@@ -2,9 +2,9 @@ package bundle
 
 import (
 	"encoding/binary"
-	"fmt"
 	"iter"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -45,10 +45,12 @@ func (s *Store) Consumers(tx storage.Tx) iter.Seq2[Consumer, error] {
 	}
 }
 
-// Follow registers a consumer, unless it is, and returns its position: 0 for a new one, which has to read all there is. *ConsumerNameError.
+// Follow registers a consumer, unless it is, and returns its position: 0 for a new one, which has to read all there is. fault.Invalid.
 func (s *Store) Follow(tx *storage.WriteTx, name string) (position int64, err error) {
 	if name == "" || len(name) > ConsumerNameBytesMax {
-		return 0, &ConsumerNameError{Name: name}
+		return 0, fault.Errorf(fault.Invalid,
+			"the name of a consumer of the change feed needs 1 to %d bytes, this one has %d",
+			ConsumerNameBytesMax, len(name))
 	}
 	position, known, err := consumer(tx, name)
 	if err != nil || known {
@@ -108,7 +110,8 @@ func putConsumer(tx *storage.WriteTx, name string, position int64) error {
 
 func decodeConsumer(key, value []byte) (Consumer, error) {
 	if len(value) != consumerBytes || value[0] != consumerVersion {
-		return Consumer{}, &CorruptConsumerError{Name: string(key), Why: "its record is of an unknown version or length"}
+		return Consumer{}, fault.Errorf(fault.Corrupt,
+			"consumer %q of the change feed: its record is of an unknown version or length", string(key))
 	}
 	return Consumer{Name: string(key), Position: int64(binary.BigEndian.Uint64(value[1:]))}, nil
 }
@@ -122,7 +125,8 @@ func (s *Store) checkConsumers(tx storage.Tx) iter.Seq[error] {
 		}
 		for c, err := range s.Consumers(tx) {
 			if err == nil && (c.Position < 0 || c.Position > last) {
-				err = &CorruptConsumerError{Name: c.Name, Why: fmt.Sprintf("it is at etag %d, the last one given is %d", c.Position, last)}
+				err = fault.Errorf(fault.Corrupt,
+					"consumer %q of the change feed: it is at etag %d, the last one given is %d", c.Name, c.Position, last)
 			}
 			if err != nil && !yield(err) {
 				return

@@ -35,24 +35,3 @@ func (e *NameError) Kind() fault.Kind {
 }
 
 func (e *NameError) Error() string { return fmt.Sprintf("counter name %q: %s", e.Name, e.Why) }
-
-// PartsError reports a counter of another copy that cannot be merged, as no copy makes such ones. Nothing was written.
-type PartsError struct{ Name, Why string }
-
-// Kind implements the fault package's contract.
-func (e *PartsError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *PartsError) Error() string {
-	return fmt.Sprintf("counter %q cannot be merged: %s", e.Name, e.Why)
-}
-
-// CorruptError reports a stored group that this package cannot have written.
-type CorruptError struct {
-	Document string // in lower case
-	Why      string
-}
-
-// Kind implements the fault package's contract.
-func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
-
-func (e *CorruptError) Error() string { return fmt.Sprintf("counters of %q: %s", e.Document, e.Why) }

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/documents/counter/countrow"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -116,7 +117,7 @@ func (op *Op) check() error {
 		return &NameError{Name: op.Name, Why: "it is not UTF-8"}
 	}
 	if why := op.Parts.Problem(); op.Act == Merge && why != "" {
-		return &PartsError{Name: op.Name, Why: why}
+		return fault.Errorf(fault.Invalid, "counter %q cannot be merged: %s", op.Name, why)
 	}
 	return nil
 }
@@ -296,5 +297,5 @@ func (s *Store) Drop(tx *storage.WriteTx, document []byte) error {
 }
 
 func corrupt(document []byte, why string) error {
-	return &CorruptError{Document: string(bytes.TrimSuffix(document, []byte{0})), Why: why}
+	return fault.Errorf(fault.Corrupt, "counters of %q: %s", string(bytes.TrimSuffix(document, []byte{0})), why)
 }

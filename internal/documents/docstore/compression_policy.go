@@ -31,15 +31,7 @@ func (p *CompressionPolicy) packs(key []byte) bool {
 	return p.All || len(p.Collections) > 0 && p.Collections[string(key[:len(key)-1])]
 }
 
-// CompressionError reports a configuration of compression that cannot be followed.
-type CompressionError struct{ Why string }
-
-// Kind implements the fault package's contract.
-func (e *CompressionError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *CompressionError) Error() string { return "configuration of compression: " + e.Why }
-
-// ParseCompressionPolicy reads a configuration as clients put it. Empty and null are none: nil. *CompressionError.
+// ParseCompressionPolicy reads a configuration as clients put it. Empty and null are none: nil. fault.Invalid.
 func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 	var in *struct {
 		Collections                               []string
@@ -49,7 +41,7 @@ func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 		return nil, nil
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, &CompressionError{Why: Misfit(err)}
+		return nil, fault.Errorf(fault.Invalid, "configuration of compression: %s", Misfit(err))
 	}
 	if in == nil {
 		return nil, nil
@@ -57,7 +49,7 @@ func ParseCompressionPolicy(text []byte) (*CompressionPolicy, error) {
 	p := &CompressionPolicy{All: in.CompressAllCollections, Revisions: in.CompressRevisions, Collections: make(map[string]bool, len(in.Collections))}
 	for _, name := range in.Collections {
 		if name == "" {
-			return nil, &CompressionError{Why: "a collection has no name"}
+			return nil, fault.Errorf(fault.Invalid, "configuration of compression: a collection has no name")
 		}
 		p.Collections[string(appendFolded(nil, name))] = true
 	}

@@ -77,17 +77,7 @@ func OfRow(row *table.Row) (Receipt, error) {
 	writer := string(row.Field(fieldWriter))
 	r, ok := Decode(writer, string(row.Field(FieldPosition)), row.Field(fieldOutcome))
 	if !ok || len(row.Field(fieldStored)) != 8 {
-		return Receipt{}, &CorruptError{Writer: writer}
+		return Receipt{}, fault.Errorf(fault.Corrupt, "the receipt of writer %q is damaged", writer)
 	}
 	return r, nil
-}
-
-// CorruptError reports a row that is not a receipt.
-type CorruptError struct{ Writer string }
-
-// Kind implements the fault package's contract.
-func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
-
-func (e *CorruptError) Error() string {
-	return fmt.Sprintf("the receipt of writer %q is damaged", e.Writer)
 }

@@ -1,7 +1,6 @@
 package geo
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,20 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// SyntaxError says where and why a text is no shape.
-type SyntaxError struct {
-	Off int // in the text, in bytes
-	Msg string
-}
-
-// Kind implements the fault package's contract.
-func (*SyntaxError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *SyntaxError) Error() string { return fmt.Sprintf("shape, character %d: %s", e.Off+1, e.Msg) }
-
 // Parse reads a shape in WKT (OGC 06-103r4, section 7): POINT (30 10), LINESTRING, POLYGON, their MULTI forms, GEOMETRYCOLLECTION; and ENVELOPE (minX, maxX,
 // maxY, minY) and CIRCLE (x y d=radius), as many programs write them. The longitude comes first. Letters' case does not matter; more than two coordinates
-// are read, and the rest left out. The error is a *SyntaxError.
+// are read, and the rest left out. The error is of kind fault.Invalid.
 func Parse(text string) (*Shape, error) {
 	p := parser{text: text}
 	var s Shape
@@ -50,7 +38,7 @@ type parser struct {
 
 func (p *parser) fail(msg string) {
 	if p.err == nil {
-		p.err = &SyntaxError{p.at, msg}
+		p.err = fault.Errorf(fault.Invalid, "shape, character %d: %s", p.at+1, msg)
 	}
 }
 

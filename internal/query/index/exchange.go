@@ -57,13 +57,6 @@ func (s *Set) RingValues() {
 	}
 }
 
-// valuesError reports that the cluster does not tell its values now, such as those of a database that is being deleted.
-type valuesError struct{ cause error }
-
-func (*valuesError) Kind() fault.Kind { return fault.Unavailable }
-func (e *valuesError) Unwrap() error  { return e.cause }
-func (e *valuesError) Error() string  { return fmt.Sprintf("read compare-exchange values: %v", e.cause) }
-
 // withValues runs fn while the world has the values, if maps want them.
 func (b *batch) withValues(fn func() error) error {
 	x := b.x
@@ -77,7 +70,7 @@ func (b *batch) withValues(fn func() error) error {
 		return fn()
 	})
 	if err != nil && !begun {
-		return &valuesError{err}
+		return fault.Errorf(fault.Unavailable, "read compare-exchange values: %w", err)
 	}
 	return err
 }

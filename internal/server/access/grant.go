@@ -1,8 +1,6 @@
 package access
 
 import (
-	"fmt"
-
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
@@ -108,30 +106,24 @@ func (g Grant) MayManage(other Grant) bool {
 	return g.May(max(Operate, other.Clearance.permission()), "")
 }
 
-// Validate refuses a grant that does not mean what its author thinks, with an *InvalidGrantError.
+// Validate refuses a grant that does not mean what its author thinks, with an error of kind fault.Invalid.
 func (g Grant) Validate() error {
 	if g.Clearance.permission() == Anyone {
-		return &InvalidGrantError{fmt.Sprintf("the clearance is %q: expected ValidUser, Operator, ClusterAdmin or ClusterNode", g.Clearance)}
+		return fault.Errorf(fault.Invalid,
+			"the clearance is %q: expected ValidUser, Operator, ClusterAdmin or ClusterNode", g.Clearance)
 	}
 	seen := map[string]bool{}
 	for name, level := range g.Databases {
 		switch err := state.ValidateName(name); {
 		case err != nil:
-			return &InvalidGrantError{err.Error()}
+			return fault.Errorf(fault.Invalid, "%v", err)
 		case level.permission() == AnyUser:
-			return &InvalidGrantError{fmt.Sprintf("the access to database %q is %q: expected Read, ReadWrite or Admin", name, level)}
+			return fault.Errorf(fault.Invalid, "the access to database %q is %q: expected Read, ReadWrite or Admin",
+				name, level)
 		case seen[state.Key(name)]:
-			return &InvalidGrantError{fmt.Sprintf("database %q is listed twice", name)}
+			return fault.Errorf(fault.Invalid, "database %q is listed twice", name)
 		}
 		seen[state.Key(name)] = true
 	}
 	return nil
 }
-
-// InvalidGrantError reports a grant with an unknown clearance, level or name.
-type InvalidGrantError struct{ Why string }
-
-// Kind implements the fault package's contract.
-func (e *InvalidGrantError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *InvalidGrantError) Error() string { return e.Why }

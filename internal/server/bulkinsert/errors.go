@@ -26,15 +26,3 @@ func (e *SyntaxError) Kind() fault.Kind {
 func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("command %d of the stream, byte %d: %s", e.No, e.Off, e.Msg)
 }
-
-// ShortError reports a stream that ends within the content of an attachment.
-type ShortError struct {
-	Missing int64 // bytes
-}
-
-// Kind implements the fault package's contract.
-func (*ShortError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *ShortError) Error() string {
-	return fmt.Sprintf("the stream ends in the content behind the command, of which %d bytes are missing (is ContentLength right?)", e.Missing)
-}

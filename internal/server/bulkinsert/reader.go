@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
 // Command is one command as it was sent.
@@ -114,7 +116,9 @@ func (r *rawReader) Read(p []byte) (int, error) {
 	if r.next == len(r.buf) {
 		err := (*Reader)(r).fill()
 		if _, cut := errors.AsType[*SyntaxError](err); cut {
-			err = &ShortError{Missing: r.raw}
+			err = fault.Errorf(fault.Invalid,
+				"the stream ends in the content behind the command, of which %d bytes are missing (is ContentLength right?)",
+				r.raw)
 		}
 		if err != nil {
 			return 0, err

@@ -40,21 +40,6 @@ func (e *InvalidSettingError) Error() string {
 	return fmt.Sprintf("setting %s: value %q (%s) is not %s", e.Key, e.Value, e.Origin, e.Want)
 }
 
-// UnsupportedSettingError reports a value that is well formed and asks for something that this version does not offer.
-// It is refused rather than ignored because whoever wrote it relies on it.
-type UnsupportedSettingError struct {
-	Key, Value string
-	Origin     Origin
-	Why        string
-}
-
-// Kind implements the fault package's contract.
-func (e *UnsupportedSettingError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *UnsupportedSettingError) Error() string {
-	return fmt.Sprintf("setting %s=%s (%s) is refused: %s", e.Key, e.Value, e.Origin, e.Why)
-}
-
 // ArgumentError reports a command-line argument that is no setting at all, or one without its value.
 type ArgumentError struct {
 	Arg  string

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
 // given is one key and value as a source gave it.
@@ -18,7 +20,7 @@ type given struct {
 // An empty value means "as if it were not set".
 //
 // readFile is called only when args name a file. Errors: *UnknownSettingError, *InvalidSettingError,
-// *UnsupportedSettingError, *ArgumentError, *FileError.
+// fault.Invalid, *ArgumentError, *FileError.
 func Parse(args, env []string, readFile func(string) ([]byte, error)) (Config, []Warning, error) {
 	t := newTable()
 	p := parser{table: t, chosen: map[string]given{}}
@@ -137,7 +139,7 @@ func (p *parser) set(c *Config, s *Setting) error {
 		g = given{text: s.Default} // its zero origin is Default
 	}
 	if why := s.whyRefused(c, g); why != "" {
-		return &UnsupportedSettingError{Key: s.Key, Value: s.shown(g.text), Origin: g.origin, Why: why}
+		return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s", s.Key, s.shown(g.text), g.origin, why)
 	}
 	v, want := s.read(g.text)
 	if want != "" && s.onceText {

@@ -3,6 +3,8 @@ package config
 import (
 	"slices"
 	"strings"
+
+	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
 // Security are the settings of TLS and authentication.
@@ -57,5 +59,6 @@ func (c Config) CheckPlainIsMeant() error {
 }
 
 func (c Config) refusal(key, why string) error {
-	return &UnsupportedSettingError{Key: key, Value: c.byKey[strings.ToLower(key)].Value, Origin: c.Origin(key), Why: why}
+	return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s",
+		key, c.byKey[strings.ToLower(key)].Value, c.Origin(key), why)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Connection returns a connection string of d with its secrets, if this node may use it. Errors: *state.ConnectionMissingError, *connection.InvalidError, *taskconfig.PrivilegeError.
+// Connection returns a connection string of d with its secrets, if this node may use it. Errors: *state.ConnectionMissingError, fault.Invalid, *taskconfig.PrivilegeError.
 func (s *Service) Connection(d *state.Database, name state.ConnectionName) (connection.String, error) {
 	stored, ok := d.ConnectionString(name)
 	if !ok {
@@ -88,7 +88,7 @@ func (s *Service) nodesOnLoopback() (list []netip.AddrPort) {
 	return list
 }
 
-// driverFor returns the driver that a connection string needs. The error is a *connection.InvalidError.
+// driverFor returns the driver that a connection string needs. The error is of kind fault.Invalid.
 func (s *Service) driverFor(c connection.String) (load.Driver, error) {
 	name, err := c.Driver()
 	if err == nil && s.drivers[name] == nil {

@@ -34,16 +34,6 @@ func (e *BusyError) Error() string {
 	return fmt.Sprintf("%d operations are running, which is the limit: try again later", e.Running)
 }
 
-// ClosedError reports a call after Close.
-type ClosedError struct{}
-
-// Kind implements the fault package's contract.
-func (*ClosedError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *ClosedError) Error() string {
-	return "the server is shutting down: no new operations can start"
-}
-
 // PanicError reports work that panicked: a defect of ours.
 type PanicError struct {
 	Value any

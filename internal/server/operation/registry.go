@@ -70,7 +70,7 @@ func (r *Registry) Reserve(database string) ID {
 
 // Start begins an operation in a goroutine of its own. It does not end with the request that asked for it, but by Kill and Close.
 //
-// *BusyError, *ClosedError.
+// *BusyError, fault.Unavailable.
 func (r *Registry) Start(spec Spec, work Work) (ID, error) {
 	id, err := r.start(spec, work)
 	if err == nil {
@@ -148,7 +148,7 @@ func (r *Registry) beginHere(ctx context.Context, id ID, spec Spec) (context.Con
 
 func (r *Registry) mayStartLocked() error {
 	if r.closed {
-		return &ClosedError{}
+		return fault.Errorf(fault.Unavailable, "the server is shutting down: no new operations can start")
 	}
 	if len(r.active) >= runningMax {
 		return &BusyError{Running: len(r.active)}

@@ -30,7 +30,7 @@ type Stats struct {
 func NewArena(o Options) *Arena { return &Arena{options: o} }
 
 // Take lends n bytes, a multiple of FrameBytes above zero. What they hold is of no meaning. The borrower owns them until
-// Give. Errors are *MemoryError, and *LockError when Options.MustLock.
+// Give. Errors are of kind fault.Unavailable, and *LockError when Options.MustLock.
 func (a *Arena) Take(n int) ([]byte, error) {
 	invariant.Assert(n > 0 && n%FrameBytes == 0, "memory is taken that is no whole frames")
 	a.chunksMu.Lock()

@@ -21,18 +21,3 @@ func (e *LockError) Error() string {
 }
 
 func (e *LockError) Unwrap() error { return e.Err }
-
-// MemoryError reports that the system gave no memory.
-type MemoryError struct {
-	Bytes int
-	Err   error
-}
-
-// Kind is Unavailable.
-func (*MemoryError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *MemoryError) Error() string {
-	return fmt.Sprintf("take %d bytes outside the heap: %v", e.Bytes, e.Err)
-}
-
-func (e *MemoryError) Unwrap() error { return e.Err }

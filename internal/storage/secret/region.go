@@ -1,19 +1,21 @@
 package secret
 
+import "github.com/rookerydb/rookery/internal/base/fault"
+
 // region is a piece of memory as the system gives it: zero, outside the heap, aligned to its pages.
 type region struct {
 	bytes   []byte
 	lockErr error // nil when the memory is locked
 }
 
-// takeRegion takes n bytes, rounded up to pages of the system. *MemoryError, or *LockError when o.MustLock; of the latter
+// takeRegion takes n bytes, rounded up to pages of the system. fault.Unavailable, or *LockError when o.MustLock; of the latter
 // the region without bytes tells too.
 func takeRegion(n int, o Options) (region, error) {
 	page := systemPageBytes()
 	n = (n + page - 1) / page * page
 	bytes, err := systemTake(n)
 	if err != nil {
-		return region{}, &MemoryError{Bytes: n, Err: err}
+		return region{}, fault.Errorf(fault.Unavailable, "take %d bytes outside the heap: %w", n, err)
 	}
 	r := region{bytes: bytes}
 	if err := systemLock(bytes); err != nil {

@@ -27,7 +27,7 @@ const (
 	clearOff    = 64
 )
 
-// Seal takes over key: it is wiped. The pad is drawn from random, which must be fit for keys. Errors are *MemoryError,
+// Seal takes over key: it is wiped. The pad is drawn from random, which must be fit for keys. Errors are of kind fault.Unavailable,
 // *LockError when o.MustLock, and those of random; key is wiped then, too. End with Destroy, or leave it to the collector, which
 // destroys what nobody refers to any more.
 func Seal(key *[KeyBytes]byte, random io.Reader, o Options) (*Sealed, error) {

@@ -23,7 +23,7 @@ const factoryNames = "Npgsql, MySqlConnector.MySqlConnectorFactory or Microsoft.
 
 var hostKeys = []string{"host", "server", "datasource", "address", "addr", "networkaddress"}
 
-// Driver returns the name of the driver that c needs. The error is an *InvalidError.
+// Driver returns the name of the driver that c needs. The error is of kind fault.Invalid.
 func (c String) Driver() (name string, err error) {
 	switch {
 	case c.Type == Raven:

@@ -24,7 +24,7 @@ func (p Pair) Name() string {
 }
 
 // Pairs reads text such as `Host=db; Password='a;b'`, in its order; of two pairs with one key the later counts. A value may stand in single or double quotes, in which that
-// quote is doubled. The error is an *InvalidError, which has a position and never quotes the text.
+// quote is doubled. The error is of kind fault.Invalid, which has a position and never quotes the text.
 func Pairs(text string) (pairs []Pair, err error) {
 	for at := 0; ; {
 		if at = skip(text, at, blanks+";"); at == len(text) {

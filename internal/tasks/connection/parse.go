@@ -16,17 +16,9 @@ import (
 // Types are all of them.
 var Types = []Type{Raven, SQL, Olap, ElasticSearch, Queue}
 
-// InvalidError reports a connection string that cannot be used. It never quotes a secret.
-type InvalidError struct{ Why string }
-
-// Kind implements the fault package's contract.
-func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *InvalidError) Error() string { return "invalid connection string: " + e.Why }
-
-// Invalidf returns an *InvalidError.
+// Invalidf returns an error of kind fault.Invalid.
 func Invalidf(format string, args ...any) error {
-	return &InvalidError{Why: fmt.Sprintf(format, args...)}
+	return fault.Errorf(fault.Invalid, "invalid connection string: %s", fmt.Sprintf(format, args...))
 }
 
 // ParseType takes any case.
@@ -37,7 +29,7 @@ func ParseType(text string) (Type, bool) {
 	return "", false
 }
 
-// Parse reads a connection string as clients put it. It drops members that it does not know, and those of other types: they may have secrets. The error is an *InvalidError.
+// Parse reads a connection string as clients put it. It drops members that it does not know, and those of other types: they may have secrets. The error is of kind fault.Invalid.
 func Parse(text []byte) (String, error) { return ParseAs(text, "", "") }
 
 // ParseAs is Parse for one that may leave its type and name to the place where it stands.

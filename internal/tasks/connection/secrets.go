@@ -27,7 +27,7 @@ func (c String) Split() (String, Secrets) {
 	}), secrets
 }
 
-// Join undoes Split. A secret that is not there is an *InvalidError.
+// Join undoes Split. A secret that is not there is an error of kind fault.Invalid.
 func (c String) Join(secrets Secrets) (whole String, err error) {
 	whole = c.mapSecrets(func(property, _ string) string {
 		if secrets[property] == "" {

@@ -18,17 +18,6 @@ type Configuration struct {
 // Script resolves the conflicts of a collection.
 type Script struct{ Script string }
 
-// ConfigurationError reports a configuration that cannot be followed.
-type ConfigurationError struct{ Cause error }
-
-// Kind implements the fault package's contract.
-func (e *ConfigurationError) Kind() fault.Kind { return fault.Invalid }
-
-// Unwrap returns what is wrong.
-func (e *ConfigurationError) Unwrap() error { return e.Cause }
-
-func (e *ConfigurationError) Error() string { return "conflict resolution: " + e.Cause.Error() }
-
 // Parse reads a configuration; nil when there is none: then the latest version wins.
 func Parse(text []byte) (*Configuration, error) {
 	if len(text) == 0 || string(text) == "null" {
@@ -36,7 +25,7 @@ func Parse(text []byte) (*Configuration, error) {
 	}
 	var c Configuration
 	if err := json.Unmarshal(text, &c); err != nil {
-		return nil, &ConfigurationError{err}
+		return nil, fault.Errorf(fault.Invalid, "conflict resolution: %w", err)
 	}
 	for name, s := range c.ResolveByCollection {
 		if s.Script == "" {
@@ -50,7 +39,7 @@ func Parse(text []byte) (*Configuration, error) {
 func (c *Configuration) Check(engine *script.Engine) error {
 	for _, s := range c.ResolveByCollection {
 		if _, err := compile(engine, s.Script); err != nil {
-			return &ConfigurationError{err}
+			return fault.Errorf(fault.Invalid, "conflict resolution: %w", err)
 		}
 	}
 	return nil

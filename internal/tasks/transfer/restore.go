@@ -36,16 +36,6 @@ func (*ChainError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *ChainError) Error() string { return e.Why }
 
-// NewerBackupError reports a backup that this version cannot restore.
-type NewerBackupError struct{ Version int }
-
-// Kind implements the fault package's contract.
-func (*NewerBackupError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *NewerBackupError) Error() string {
-	return fmt.Sprintf("the backup has format version %d, and this server reads versions up to %d: restore it with a newer server, or import it", e.Version, headerVersion)
-}
-
 // restore is what an importer has besides when it restores.
 type restore struct {
 	RestoreOptions
@@ -89,7 +79,9 @@ func (r *restore) takeHeader(record jsondoc.Value) error {
 	}
 	switch p := r.Previous; {
 	case h.Version > headerVersion:
-		return &NewerBackupError{Version: h.Version}
+		return fault.Errorf(fault.Invalid,
+			"the backup has format version %d, and this server reads versions up to %d: restore it with a newer server, or import it",
+			h.Version, headerVersion)
 	case p == nil && h.Incremental:
 		return &ChainError{Why: "it is an incremental backup, and the full backup before it is missing"}
 	case p != nil && !h.Incremental:

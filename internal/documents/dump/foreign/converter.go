@@ -1,8 +1,6 @@
 package foreign
 
 import (
-	"fmt"
-
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
@@ -26,14 +24,9 @@ type Attachment struct {
 	Data              []byte
 }
 
-// ValueError says that one value cannot be converted.
-type ValueError struct{ Msg string }
-
-func (e *ValueError) Error() string { return e.Msg }
-
-func (e *ValueError) Kind() fault.Kind { return fault.Invalid }
-
-func invalid(format string, args ...any) error { return &ValueError{Msg: fmt.Sprintf(format, args...)} }
+func invalid(format string, args ...any) error {
+	return fault.Errorf(fault.Invalid, format, args...)
+}
 
 // FileError says that a value shows the whole file to be of no use.
 type FileError struct{ Msg string }
@@ -58,7 +51,7 @@ type Converter struct {
 
 const metadata = "@metadata"
 
-// Convert converts an object. name is the key that the file gives it from outside, or empty. Errors: *ValueError, *FileError, and
+// Convert converts an object. name is the key that the file gives it from outside, or empty. Errors: fault.Invalid, *FileError, and
 // *jsondoc.SyntaxError for a result that is too large.
 func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error) {
 	const keptBytesMax = 4 << 20 // one huge document must not hold memory for good

@@ -22,14 +22,3 @@ func (e *CorruptError) Error() string {
 	}
 	return fmt.Sprintf("%s, group %d: %s", e.Tree, e.Group, e.Why)
 }
-
-// LimitError reports a document or group that is more than an index takes.
-type LimitError struct {
-	What string // "rows of one document"
-	Max  int
-}
-
-// Kind implements the fault package's contract.
-func (e *LimitError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *LimitError) Error() string { return fmt.Sprintf("more than %d %s", e.Max, e.What) }

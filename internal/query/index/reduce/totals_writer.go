@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
@@ -88,7 +89,7 @@ func (w *TotalsWriter) alongKeys(p place) place {
 // Put replaces what the document gave before, and returns how many rows it gives now: one, unless arrays lead to keys. id is in lower case and kept; doc is not. meta is its whole
 // metadata, if paths lead there; else the zero Value will do.
 //
-// *LimitError when the arrays of the document make too many rows: then it is as it was before.
+// fault.TooLarge when the arrays of the document make too many rows: then it is as it was before.
 func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err error) {
 	from := len(w.rows)
 	w.at[0], w.meta = doc, meta
@@ -140,7 +141,7 @@ func (w *TotalsWriter) each(i int, v jsondoc.Value, from int) (some bool, err er
 // row makes a row of where the steps stand.
 func (w *TotalsWriter) row(from int) error {
 	if len(w.rows)-from == rowsMax {
-		return &LimitError{What: "rows of one document", Max: rowsMax}
+		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)
 	}
 	w.key = w.key[:0]
 	for i, k := range w.totals.def.Keys {

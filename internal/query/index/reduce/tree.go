@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
@@ -209,7 +210,7 @@ func (t *trees) reduce(ctx context.Context, memory *arena) (jsondoc.Doc, error) 
 	case err != nil:
 		return nil, err
 	case len(result) > resultBytesMax:
-		return nil, &LimitError{What: "bytes in the result of a group", Max: resultBytesMax}
+		return nil, fault.Errorf(fault.TooLarge, "more than %d bytes in the result of a group", resultBytesMax)
 	}
 	return memory.take(result), nil
 }

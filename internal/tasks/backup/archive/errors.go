@@ -68,14 +68,6 @@ func (e *NewerFormatError) Error() string {
 		fileWords(e.Name), e.Found, Version)
 }
 
-// InvalidError reports a key or a setting that cannot be used.
-type InvalidError struct{ Reason string }
-
-// Kind is Invalid.
-func (*InvalidError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *InvalidError) Error() string { return e.Reason }
-
 // TooLargeError reports that a bound of limits.go was passed.
 type TooLargeError struct {
 	What string

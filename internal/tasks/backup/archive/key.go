@@ -12,6 +12,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 	"golang.org/x/crypto/chacha20poly1305"
@@ -49,7 +50,8 @@ func ParseKey(text string) (*Key, error) {
 	b, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
 	defer clear(b)
 	if err != nil || len(b) != KeyBytes {
-		return nil, &InvalidError{"a backup's encryption key must be 32 random bytes in base64 (44 characters); `openssl rand -base64 32` makes one"}
+		return nil, fault.Errorf(fault.Invalid,
+			"a backup's encryption key must be 32 random bytes in base64 (44 characters); `openssl rand -base64 32` makes one")
 	}
 	return NewKey((*[KeyBytes]byte)(b)), nil
 }
@@ -76,7 +78,8 @@ func (k *Key) Wrap(databaseKey *[KeyBytes]byte) []byte {
 func (k *Key) Unwrap(databaseKey *[KeyBytes]byte, wrapped []byte) error {
 	const n = crypt.WrapNonceBytes
 	if k == nil || len(wrapped) != n+crypt.WrappedBytes || !crypt.Unwrap(databaseKey, &k.root, (*[n]byte)(wrapped), wrapped[n:], []byte(wrapInfo)) {
-		return &InvalidError{"the backup does not contain the database's key, or the backup's key does not open it"}
+		return fault.Errorf(fault.Invalid,
+			"the backup does not contain the database's key, or the backup's key does not open it")
 	}
 	return nil
 }

@@ -25,16 +25,6 @@ type putBack struct {
 	kept, changed bool
 }
 
-// ChangedError reports an attachment that went from the live document while that was being restored.
-type ChangedError struct{ ID, Attachment string }
-
-// Kind is Conflict.
-func (*ChangedError) Kind() fault.Kind { return fault.Conflict }
-
-func (e *ChangedError) Error() string {
-	return fmt.Sprintf("attachment %q of document %q changed during the restore; run the restore again", e.Attachment, e.ID)
-}
-
 // Run implements database.Command.
 func (c *putBack) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	there, exists, err := store.Get(tx, c.ID)
@@ -68,7 +58,8 @@ func (c *putBack) write(tx *storage.WriteTx, store *bundle.Store) error {
 		return fmt.Errorf("restore document %q: %w", c.ID, err)
 	}
 	if len(missing) > 0 {
-		return &ChangedError{ID: c.ID, Attachment: missing[0].Name}
+		return fault.Errorf(fault.Conflict,
+			"attachment %q of document %q changed during the restore; run the restore again", missing[0].Name, c.ID)
 	}
 	ops, err := c.counterOps(tx, store) // anew: counters go with a document of another collection, and hidden ones come back
 	if err != nil || len(ops) == 0 {

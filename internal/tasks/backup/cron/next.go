@@ -1,7 +1,6 @@
 package cron
 
 import (
-	"fmt"
 	"time"
 	_ "time/tzdata" // a small container has no zone files, and any node may have to run a schedule
 
@@ -76,21 +75,13 @@ func (s Schedule) hasDay(t time.Time) bool {
 	return ofMonth && ofWeek || s.eitherDay && (ofMonth || ofWeek)
 }
 
-// Zone returns the time zone with an IANA name; UTC for the empty one. "Local" is refused, because nodes may differ in it. The error is a *ZoneError.
+// Zone returns the time zone with an IANA name; UTC for the empty one. "Local" is refused, because nodes may differ in it. The error is of kind fault.Invalid.
 func Zone(name string) (*time.Location, error) {
 	zone, err := time.LoadLocation(name)
 	if err != nil || zone == time.Local || name == "localtime" {
-		return nil, &ZoneError{Name: name[:min(len(name), textBytesMax)]}
+		return nil, fault.Errorf(fault.Invalid,
+			"unknown time zone %q: use an IANA name such as Europe/Berlin or America/New_York, or UTC",
+			name[:min(len(name), textBytesMax)])
 	}
 	return zone, nil
-}
-
-// ZoneError reports a name that is no time zone.
-type ZoneError struct{ Name string }
-
-// Kind implements the fault package's contract.
-func (e *ZoneError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *ZoneError) Error() string {
-	return fmt.Sprintf("unknown time zone %q: use an IANA name such as Europe/Berlin or America/New_York, or UTC", e.Name)
 }

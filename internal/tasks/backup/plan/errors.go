@@ -45,11 +45,3 @@ func (e *AmbiguousError) Error() string {
 	return "this location has backups of several databases: " + strings.Join(e.Databases, ", ") +
 		". Choose a source database by name or ID, or give the folder of one backup"
 }
-
-// InvalidError reports a Want that contradicts itself.
-type InvalidError struct{ Reason string }
-
-// Kind is Invalid.
-func (*InvalidError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *InvalidError) Error() string { return e.Reason }

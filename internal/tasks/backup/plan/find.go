@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
@@ -73,11 +74,12 @@ func (p Path) Objects() []archive.Object {
 	return all
 }
 
-// Find returns the files for a restore. It refuses with a *NoPointError, an *AmbiguousError, an *InvalidError, or the error of a manifest
+// Find returns the files for a restore. It refuses with a *NoPointError, an *AmbiguousError, an error of kind fault.Invalid, or the error of a manifest
 // that cannot be read. It knows only what the catalog does: a file of the right size can still turn out to be damaged.
 func Find(c *archive.Catalog, w Want) (Path, error) {
 	if w.Tx != 0 && !w.Time.IsZero() || w.LastFileName != "" && (w.Tx != 0 || !w.Time.IsZero()) {
-		return Path{}, &InvalidError{"a restore point is a time, a transaction or a file name: give only one of them"}
+		return Path{}, fault.Errorf(fault.Invalid,
+			"a restore point is a time, a transaction or a file name: give only one of them")
 	}
 	c, err := choose(c, w)
 	if err != nil {

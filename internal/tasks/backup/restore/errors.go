@@ -7,16 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// InvalidError reports a request that cannot be honored as it is.
-type InvalidError struct{ Reason string }
-
-// Kind is Invalid.
-func (*InvalidError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *InvalidError) Error() string { return e.Reason }
-
-// Invalidf returns an *InvalidError.
-func Invalidf(format string, args ...any) error { return &InvalidError{fmt.Sprintf(format, args...)} }
+// Invalidf returns an error of kind fault.Invalid.
+func Invalidf(format string, args ...any) error {
+	return fault.Errorf(fault.Invalid, format, args...)
+}
 
 // listed joins names for an error.
 func listed(names []string) string {

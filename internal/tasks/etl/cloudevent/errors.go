@@ -1,7 +1,6 @@
 package cloudevent
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -9,16 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// InvalidError reports a definition or a connection string that a broker cannot work with.
-type InvalidError struct{ Why string }
-
-// Kind implements the fault package's contract.
-func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *InvalidError) Error() string { return e.Why }
-
-// Invalidf returns an *InvalidError.
-func Invalidf(format string, args ...any) error { return &InvalidError{fmt.Sprintf(format, args...)} }
+// Invalidf returns an error of kind fault.Invalid.
+func Invalidf(format string, args ...any) error {
+	return fault.Errorf(fault.Invalid, format, args...)
+}
 
 // Refusals are the reasons why changes cannot be sent, by their index in the batch.
 type Refusals map[int]error

@@ -41,7 +41,7 @@ type Maker struct {
 	plain   bool               // there is no script: a document goes to the queue of its collection
 }
 
-// NewMaker returns the maker for a destination. The error is an *InvalidError.
+// NewMaker returns the maker for a destination. The error is of kind fault.Invalid.
 func NewMaker(o load.Options) (*Maker, error) {
 	m := &Maker{source: o.Source, plain: strings.TrimSpace(o.Transform.Script) == ""}
 	if all := o.Definition.Transforms; len(all) > 0 && all[0].Name != o.Transform.Name {

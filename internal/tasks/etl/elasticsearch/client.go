@@ -32,14 +32,9 @@ type client struct {
 	authorization string
 }
 
-// invalidError reports a definition or a connection string that cannot work.
-type invalidError struct{ message string }
-
-func invalidf(format string, args ...any) error { return &invalidError{fmt.Sprintf(format, args...)} }
-
-func (e *invalidError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *invalidError) Error() string { return e.message }
+func invalidf(format string, args ...any) error {
+	return fault.Errorf(fault.Invalid, format, args...)
+}
 
 // failure is the server's error for a request, or for an item of one. Nothing else of a response is quoted: the address may be that of another service.
 type failure struct {

@@ -8,16 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// InvalidError reports a mistake in a definition or a connection string.
-type InvalidError struct{ Message string }
-
-// Kind implements the fault package's contract.
-func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *InvalidError) Error() string { return e.Message }
-
-// Invalidf returns an *InvalidError.
-func Invalidf(format string, args ...any) error { return &InvalidError{fmt.Sprintf(format, args...)} }
+// Invalidf returns an error of kind fault.Invalid.
+func Invalidf(format string, args ...any) error {
+	return fault.Errorf(fault.Invalid, format, args...)
+}
 
 // Cause is whose fault an error of the server is.
 type Cause int

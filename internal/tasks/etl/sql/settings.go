@@ -88,7 +88,7 @@ type Syntax struct {
 	Finish func(s *Settings, o *load.Options) error
 }
 
-// Parse reads the connection string of o. Errors are a *connection.InvalidError, and quote no value: a password may have ended up anywhere.
+// Parse reads the connection string of o. Errors are of kind fault.Invalid, and quote no value: a password may have ended up anywhere.
 func (x *Syntax) Parse(o load.Options) (*Settings, error) {
 	pairs, err := x.pairs(strings.TrimSpace(o.Connection.ConnectionString))
 	if err != nil {

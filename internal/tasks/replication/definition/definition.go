@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -46,7 +45,7 @@ type Sink struct {
 	Password    string `json:"CertificatePassword"`
 }
 
-// ParseExternal reads and checks a definition. The error is an *InvalidError, as for the other kinds.
+// ParseExternal reads and checks a definition. The error is of kind fault.Invalid, as for the other kinds.
 func ParseExternal(text []byte) (e External, err error) { return e, decode(text, &e) }
 
 // ParseHub reads and checks a definition.
@@ -92,12 +91,6 @@ func decode(text []byte, into any) error {
 	return err
 }
 
-// InvalidError reports a definition that cannot be used.
-type InvalidError struct{ Why string }
-
-// Kind implements the fault package's contract.
-func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *InvalidError) Error() string { return e.Why }
-
-func invalid(format string, args ...any) error { return &InvalidError{fmt.Sprintf(format, args...)} }
+func invalid(format string, args ...any) error {
+	return fault.Errorf(fault.Invalid, format, args...)
+}

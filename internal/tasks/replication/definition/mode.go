@@ -14,7 +14,7 @@ const (
 	SinkToHub
 )
 
-// ParseMode reads None, HubToSink, SinkToHub, or both with a comma between them. The error is an *InvalidError.
+// ParseMode reads None, HubToSink, SinkToHub, or both with a comma between them. The error is of kind fault.Invalid.
 func ParseMode(text string) (m Mode, err error) {
 	for part := range strings.SplitSeq(text, ",") {
 		switch strings.ToLower(strings.TrimSpace(part)) {
