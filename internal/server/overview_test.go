@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/peers"
 	"github.com/rookerydb/rookery/internal/database"
@@ -17,6 +18,7 @@ import (
 
 // A node tells what is wrong with it, and that it has passed.
 func TestClusterOverview_FullDisk(t *testing.T) {
+	tiertest.Medium(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New(memfs.WithoutCrashes())

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -256,6 +257,7 @@ func TestServer_DeleteErasesOrLeavesFiles(t *testing.T) {
 
 // A power cut between the decision to delete and the removal of the last file leaves nothing behind after the restart.
 func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	t.Parallel()
 	work := func(fs vfs.FS) (created, deleted bool) {
 		s, err := server.Open(options(fs))

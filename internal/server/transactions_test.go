@@ -15,6 +15,7 @@ import (
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -196,6 +197,8 @@ func putOrdinary(ctx context.Context, db *database.DB, id, text string) error {
 // After a power cut at any operation on either environment, decided transactions are in the database whole, once, and over what they came after:
 // an ordinary write that followed one is not undone by applying it again.
 func TestTransactions_SurvivePowerCuts(t *testing.T) {
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
 	t.Parallel()
 	stride := 1
 	if testing.Short() {

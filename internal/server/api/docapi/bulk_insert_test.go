@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
@@ -84,9 +85,7 @@ func TestBulkInsert_ErrorsTellWhere(t *testing.T) {
 
 // The answer comes with the end of the array, though the client keeps its request open.
 func TestBulkInsert_AnswersAtTheEndOfTheArray(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits five seconds for an idle connection to close")
-	}
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)
 	f := func(status int, body string) *apitest.RawConn {
@@ -141,9 +140,7 @@ func awaitDocument(n *apitest.Node, id string) {
 
 // A connection that breaks off anywhere leaves all commands that came whole, and nothing of the next.
 func TestBulkInsert_CutAnywhereLeavesWholeCommands(t *testing.T) {
-	if testing.Short() {
-		t.Skip("cuts a request at every byte")
-	}
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)
 	parts := []string{"[", insertPut("a") + ",", `{"Type":"HeartBeat"}`, insertPut("b"), "," + insertPut("c"), "]"}

@@ -15,6 +15,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
@@ -387,9 +388,7 @@ func TestChanges_WhoIsTooSlowIsTold(t *testing.T) {
 
 // TestChanges_WhoIsGoneIsDropped: a client that answers no ping takes no room for long.
 func TestChanges_WhoIsGoneIsDropped(t *testing.T) {
-	if testing.Short() {
-		t.Skip("waits for a ping to time out")
-	}
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	n.OpenStalledSocket(changesPath)

@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
 // Scripts that do all they can to keep the node busy, while others read and write.
 func TestPatch_HostileScriptsHoldUpNobody(t *testing.T) {
+	tiertest.Medium(t)
 	// Not parallel: it loads all cores and measures response times.
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=victim", `{"v":0}`)

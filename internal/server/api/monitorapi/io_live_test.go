@@ -13,6 +13,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
@@ -105,9 +106,7 @@ func (v *viewer) watch(ctx context.Context, last *atomic.Uint64) <-chan error {
 
 // TestLive_EveryClientSeesEveryEvent: clients that come early, late and in the middle, beside one that never reads.
 func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs many clients against many writes")
-	}
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
 	var last atomic.Uint64

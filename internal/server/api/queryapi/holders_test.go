@@ -8,15 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
 // While a client does not read, what others write cannot leave the journals. Who that is can be seen, and it ends when it is too much.
 func TestStreams_EndWhenTheyHoldBackTheDisk(t *testing.T) {
-	if testing.Short() {
-		t.Skip("writes 45 MiB")
-	}
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Storage.MaxHeldBackInMb=16")
 	letters, chance := make([]byte, 1<<20), rand.New(rand.NewPCG(5, 6))

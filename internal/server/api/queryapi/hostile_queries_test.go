@@ -9,15 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
 // Whatever is asked ends, with an answer or with an error that says which bound it passed; and meanwhile others are answered.
 func TestQueries_HostileOnesEndWhileOthersAreAnswered(t *testing.T) {
+	tiertest.Medium(t)
 	// Not parallel: it loads all cores and measures response times.
-	if testing.Short() {
-		t.Skip("runs queries until they reach their limits")
-	}
 	n := apitest.Start(t)
 	fillWords(t, n)
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`)

@@ -15,6 +15,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/query/shoptest"
@@ -27,9 +28,8 @@ import (
 // places, and the rows of indexes that were defined. The answers were worked out without a database. On the way databases close and open again, and the node
 // loses its power while indexes are at work.
 func TestSameAnswer_Shops(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compares many random queries")
-	}
+	tiertest.Medium(t)
+	tiertest.SkipUnderRace(t)
 	t.Parallel()
 	disk := memfs.New()
 	n, stop := serveShops(t, disk)

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/query/querytest"
 	"github.com/rookerydb/rookery/internal/query/schema"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
@@ -19,6 +20,7 @@ import (
 // TestSameAnswer_WholeDatabases asks databases as clients do, and looks at each document beside. Indexes make and widen themselves on the way;
 // documents change, databases close and open again, and answers come in pages. Questions about fields that no document has are asked again when documents may have them.
 func TestSameAnswer_WholeDatabases(t *testing.T) {
+	tiertest.SkipUnderRace(t)
 	t.Parallel()
 	n := apitest.Start(t)
 	databases, asked := 0, 0

@@ -6,14 +6,13 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
 func TestCertificates_AnOperatorCannotRise(t *testing.T) {
-	if testing.Short() {
-		t.Skip("generates the keys of a secured node")
-	}
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.StartSecured(t)
 	operator, admin := n.RegisterCertificate(0, "Operator", ""), n.RegisterCertificate(0, "ClusterAdmin", "")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/cluster/values"
 	"github.com/rookerydb/rookery/internal/documents/attachment"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
@@ -240,9 +241,7 @@ func fillLittle(n *apitest.Node) {
 
 // An import that stops at each item in turn goes on behind it, and ends with the same database.
 func TestTransfer_GoesOnWhereItStopped(t *testing.T) {
-	if testing.Short() {
-		t.Skip("interrupts many imports")
-	}
+	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.Start(t)
 	fill(n)
